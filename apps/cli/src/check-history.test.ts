@@ -16,12 +16,8 @@ async function check(
   input: string | Uint8Array,
   ...options: string[]
 ): Promise<Omit<RunResult, "bytes">> {
-  const {
-    exitCode,
-    output,
-    stderr: complaints,
-  } = await run(["check-history", "-", ...options], { input });
-  return { exitCode, output, stderr: complaints };
+  const { exitCode, output, stderr } = await run(["check-history", "-", ...options], { input });
+  return { exitCode, output, stderr };
 }
 
 const lines = (...operations: readonly object[]): string =>
@@ -43,8 +39,8 @@ const stale = lines(
 
 describe("verdicts", () => {
   test("a linearizable history prints Ok and exits with 0", async () => {
-    const { exitCode, output, stderr: complaints } = await check(good);
-    expect({ exitCode, complaints }).toEqual({ exitCode: 0, complaints: "" });
+    const { exitCode, output, stderr } = await check(good);
+    expect({ exitCode, complaints: stderr }).toEqual({ exitCode: 0, complaints: "" });
     expect(output).toMatch(/^Ok: some order explains all 2 operations\.\n2 operations /);
   });
 
@@ -166,13 +162,9 @@ describe("--html", () => {
   });
 
   test("--html exits with 64 if the report cannot be written", async () => {
-    const { exitCode, stderr: complaints } = await check(
-      good,
-      "--html",
-      join(directory, "no", "such"),
-    );
+    const { exitCode, stderr } = await check(good, "--html", join(directory, "no", "such"));
     expect(exitCode).toBe(64);
-    expect(complaints).toMatch(/^error: cannot write .*such: ENOENT/);
+    expect(stderr).toMatch(/^error: cannot write .*such: ENOENT/);
   });
 });
 
@@ -186,11 +178,9 @@ describe("invalid input", () => {
   });
 
   test("an invalid fault record is reported with its line number and exits with 64", async () => {
-    const { exitCode, stderr: complaints } = await check(
-      `${good}{"fault":"cut","from":2,"until":1}\n`,
-    );
+    const { exitCode, stderr } = await check(`${good}{"fault":"cut","from":2,"until":1}\n`);
     expect(exitCode).toBe(64);
-    expect(complaints).toBe('error: line 3: expected "until" at or after "from", got 1 before 2\n');
+    expect(stderr).toBe('error: line 3: expected "until" at or after "from", got 1 before 2\n');
   });
 
   test("--output json reports a parse error with its line number", async () => {
@@ -204,9 +194,9 @@ describe("invalid input", () => {
 
   test("a history with invalid UTF-8 exits with 64", async () => {
     const bytes = Buffer.concat([Buffer.from(good), Buffer.from([0xff, 0x0a])]);
-    const { exitCode, stderr: complaints } = await check(bytes);
+    const { exitCode, stderr } = await check(bytes);
     expect(exitCode).toBe(64);
-    expect(complaints).toContain("error: line 3: expected UTF-8, got other bytes; save the file");
+    expect(stderr).toContain("error: line 3: expected UTF-8, got other bytes; save the file");
   });
 
   test.each([
@@ -244,8 +234,8 @@ describe("invalid input", () => {
       "line 1: cannot decompress the gzip data",
     ],
   ])("check-history rejects %s with exit code 64", async (_what, input, reason) => {
-    const { exitCode, stderr: complaints } = await check(input);
-    expect({ exitCode, complaints }).toEqual({
+    const { exitCode, stderr } = await check(input);
+    expect({ exitCode, complaints: stderr }).toEqual({
       exitCode: 64,
       complaints: expect.stringContaining(`error: ${reason}`) as string,
     });
@@ -261,9 +251,9 @@ describe("invalid input", () => {
   });
 
   test("a missing file or a missing file argument exits with 64", async () => {
-    const { exitCode, stderr: complaints } = await run(["check-history", join(directory, "none")]);
+    const { exitCode, stderr } = await run(["check-history", join(directory, "none")]);
     expect(exitCode).toBe(64);
-    expect(complaints).toMatch(/^error: cannot read .*none: ENOENT/);
+    expect(stderr).toMatch(/^error: cannot read .*none: ENOENT/);
     expect((await run(["check-history"])).exitCode).toBe(64);
   });
 });

@@ -42,9 +42,9 @@ test("the recording command escapes control characters and isolates right-to-lef
 });
 
 test("the recording command exits with 64 if the file is missing or is not a recording", async () => {
-  const { exitCode, stderr: complaints } = await run(["recording", "-"], { input: "Dear diary" });
+  const { exitCode, stderr } = await run(["recording", "-"], { input: "Dear diary" });
   expect(exitCode).toBe(EXIT.usage);
-  expect(complaints).toContain(
+  expect(stderr).toContain(
     "expected a recording of Raftarium (.jsonl.gz or .jsonl), got other text",
   );
   expect((await run(["recording", "/no/such/file"])).stderr).toContain("ENOENT");

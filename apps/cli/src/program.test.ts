@@ -73,9 +73,9 @@ describe("exit codes", () => {
   test.each(["127.0.0.1:99999", "here", "a/b:1", "300.1.1.1:7101"])(
     "the invalid endpoint %s exits with 64",
     async (endpoint) => {
-      const { exitCode, stderr: complaints } = await run(["--endpoints", endpoint, "get", "fruit"]);
+      const { exitCode, stderr } = await run(["--endpoints", endpoint, "get", "fruit"]);
       expect(exitCode).toBe(EXIT.usage);
-      expect(complaints).toContain(`expected host:port,host:port…, got '${endpoint}'`);
+      expect(stderr).toContain(`expected host:port,host:port…, got '${endpoint}'`);
     },
   );
 

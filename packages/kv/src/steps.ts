@@ -31,7 +31,7 @@ export class WorkBudget {
     this.answerBytesMax = responseBytesMax;
   }
 
-  isTooMuch(moreBytes = 0): boolean {
+  isResponseTooLarge(moreBytes = 0): boolean {
     return this.answerBytes + moreBytes > this.answerBytesMax;
   }
 

@@ -3,7 +3,7 @@ import { isKnownViolation, linksByKey, formatList, type BodyOf } from "@raftariu
 import { describeLinkChanges } from "./describe-links.ts";
 import { event, shared, type FeedEvent } from "./feed-event.ts";
 import type { Describers, DescribedEvent } from "./feed-event.ts";
-import { say, strong } from "./spans.ts";
+import { richText, strong } from "./spans.ts";
 import { EXCLUSION_TEXTS, speedText } from "./format.ts";
 
 function formatExit({ health, cause, lastWords }: BodyOf<"health-changed">): string {
@@ -22,28 +22,30 @@ function describeHealth({
 }: DescribedEvent<"health-changed">): FeedEvent | null {
   const { health, pid } = body;
   if (node === undefined || node.healthAtUs === 0) {
-    if (health === "starting") return shared(nodeId, say`began to start`);
-    if (health === "silent") return shared(nodeId, say`gave no answer yet`);
-    if (health === "running") return shared(nodeId, say`ran when this page began to watch`);
-    if (health !== "paused") return shared(nodeId, say`had ended before`);
+    if (health === "starting") return shared(nodeId, richText`began to start`);
+    if (health === "silent") return shared(nodeId, richText`gave no answer yet`);
+    if (health === "running") return shared(nodeId, richText`ran when this page began to watch`);
+    if (health !== "paused") return shared(nodeId, richText`had ended before`);
   } else if (node.health === health && node.pid === pid) return null;
   switch (health) {
     case "starting":
-      return event(nodeId, say`was started again${pid === 0 ? "" : `, as process ${pid}`}`);
+      return event(nodeId, richText`was started again${pid === 0 ? "" : `, as process ${pid}`}`);
     case "running":
       return node?.health === "paused"
-        ? event(nodeId, say`${strong("was resumed")} (SIGCONT)`)
+        ? event(nodeId, richText`${strong("was resumed")} (SIGCONT)`)
         : node?.health === "silent"
-          ? event(nodeId, say`${strong("answers again")}`)
-          : shared(nodeId, say`is up`, { words: ({ many }) => (many ? say`are up` : say`is up`) });
+          ? event(nodeId, richText`${strong("answers again")}`)
+          : shared(nodeId, richText`is up`, {
+              words: ({ many }) => (many ? richText`are up` : richText`is up`),
+            });
     case "paused":
-      return event(nodeId, say`${strong("was paused")} (SIGSTOP)`);
+      return event(nodeId, richText`${strong("was paused")} (SIGSTOP)`);
     case "silent":
-      return event(nodeId, say`${strong("gives no answer")}: ${body.cause}`);
+      return event(nodeId, richText`${strong("gives no answer")}: ${body.cause}`);
     case "stopped":
     case "crashed":
       if (node?.clockErrorUs !== undefined && health === "crashed") {
-        return event(nodeId, say`${strong("has ended")}: ${body.cause}`);
+        return event(nodeId, richText`${strong("has ended")}: ${body.cause}`);
       }
       return event(nodeId, [strong(formatExit(body))]);
   }
@@ -64,26 +66,26 @@ export const clusterDescribers: Describers = {
     ];
     const words =
       faults.length === 0 ? "has a sound disk" : `has a disk that ${formatList(faults)}`;
-    return event(nodeId, say`${words}`);
+    return event(nodeId, richText`${words}`);
   },
   "clock-changed"({ nodeId, body: { rate }, node }) {
     if (rate === (node?.clockRate ?? 1)) return null;
-    if (rate === 1) return event(nodeId, say`has a clock that runs right`);
+    if (rate === 1) return event(nodeId, richText`has a clock that runs right`);
     const times = Number((rate > 1 ? rate : 1 / rate).toFixed(2));
     const wrong = rate > 1 ? "fast" : "slow";
-    return event(nodeId, say`has a clock that runs ${times} times too ${wrong}`);
+    return event(nodeId, richText`has a clock that runs ${times} times too ${wrong}`);
   },
   "replacement-changed"({ body: { lostId, successorId, problem } }) {
     if (successorId !== null) {
       const successor = strong(`Node ${successorId}`);
       const did = `took the place of node ${lostId}, and gets what the others know`;
-      return event(null, say`${successor} ${did}`);
+      return event(null, richText`${successor} ${did}`);
     }
     const rest =
       problem === ""
         ? " is being replaced by a new member, at the same address"
         : ` can't be replaced yet: ${problem}`;
-    return event(null, say`${strong(`Node ${lostId}`)}${rest}`);
+    return event(null, richText`${strong(`Node ${lostId}`)}${rest}`);
   },
   "links-changed"({ body: { links }, view }) {
     const ids = view.nodes.map((node) => node.nodeId);
@@ -99,7 +101,7 @@ export const clusterDescribers: Describers = {
       return event(null, [strong(frozen ? "Time was frozen" : "Time goes on")]);
     }
     if (speed === view.speed) return null;
-    return event(null, say`The speed is now ${strong(speedText(speed))}`);
+    return event(null, richText`The speed is now ${strong(speedText(speed))}`);
   },
   "timing-changed"({ body: { timing } }) {
     const { heartbeatMs, electionTimeoutMinMs, electionTimeoutMaxMs } = timing;
@@ -108,7 +110,7 @@ export const clusterDescribers: Describers = {
     const times = `a heartbeat every ${heartbeatMs} ms, an election after ${silence}`;
     const asks = preVote ? "" : ", without a pre-vote";
     const one = entriesPerAppendMax === 1 ? ", one entry a message" : "";
-    return event(null, say`${strong("Raft's times are now ")}${times}${asks}${one}`);
+    return event(null, richText`${strong("Raft's times are now ")}${times}${asks}${one}`);
   },
   /**
    * Describes only changes of the target rate. The achieved rate is observed every second and would
@@ -118,15 +120,15 @@ export const clusterDescribers: Describers = {
     const { requestsPerSecond } = load;
     if (requestsPerSecond === (view.load?.requestsPerSecond ?? 0)) return null;
     if (requestsPerSecond === 0) return event(null, [strong("The load ended")]);
-    return event(null, say`Clients write ${strong(`${requestsPerSecond} times a second`)}`);
+    return event(null, richText`Clients write ${strong(`${requestsPerSecond} times a second`)}`);
   },
   "invariant-violated"({ body: { invariant, explanation }, timeUs, view }) {
     if (isKnownViolation(view, explanation, timeUs)) return null;
-    const words = say`${strong(`Invariant violated: ${invariant}. `)}${explanation}`;
+    const words = richText`${strong(`Invariant violated: ${invariant}. `)}${explanation}`;
     return event(null, words, { tone: "broken" });
   },
   gap() {
-    const words = say`Some of what happened here is missing from this list`;
+    const words = richText`Some of what happened here is missing from this list`;
     return event(null, words, { tone: "quiet", isBarrier: false });
   },
 };

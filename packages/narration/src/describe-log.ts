@@ -10,7 +10,7 @@ import {
 } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import { counted, detail, event, formatIndexRange, shared, type Describers } from "./feed-event.ts";
-import { say, strong, strongTerm, type TextSpan } from "./spans.ts";
+import { richText, strong, strongTerm, type TextSpan } from "./spans.ts";
 import { formatReplicaCount, formatMembers, formatNodes } from "./format.ts";
 
 /**
@@ -28,7 +28,7 @@ function termSuffix(
     (other) => differs(node, other, from, to) || wasTruncated(other, from, to),
   );
   if (term === undefined || !isAmbiguous) return [];
-  return say`${entryAt(node, from)?.term === term ? " of" : ", the last of"} ${strongTerm(term)}`;
+  return richText`${entryAt(node, from)?.term === term ? " of" : ", the last of"} ${strongTerm(term)}`;
 }
 
 /**
@@ -70,11 +70,11 @@ export const logDescribers: Describers = {
     // nodes share a line.
     const key = `stored ${from}-${durableIndex} ${term ?? `of ${nodeId}`} ${since}`;
     const suffix = termSuffix(view, node, from, durableIndex);
-    const words = say`stored ${formatIndexRange(from, durableIndex)}${suffix}`;
+    const words = richText`stored ${formatIndexRange(from, durableIndex)}${suffix}`;
     const reached = view.nodes.map(
       (other) => [other.nodeId, other === node ? durableIndex : other.durableIndex] as const,
     );
-    const all = () => say`On disk by now: ${formatDurableIndexes(reached)}`;
+    const all = () => richText`On disk by now: ${formatDurableIndexes(reached)}`;
     const underLoad = counted(null, "stored", all, { tone: "quiet", count: 0 });
     return shared(nodeId, words, { key, tone: "quiet", underLoad });
   },
@@ -87,17 +87,17 @@ export const logDescribers: Describers = {
     if (from > commitIndex) return null;
     if (node?.role !== "leader") {
       const are = `${formatIndexRange(from, commitIndex)} ${from === commitIndex ? "is" : "are"}`;
-      return detail(nodeId, say`knows that ${are} committed`);
+      return detail(nodeId, richText`knows that ${are} committed`);
     }
     const term = entryAt(node, commitIndex)?.term;
     const suffix = termSuffix(view, node, from, commitIndex);
     const copies = formatReplicaCount(view, commitIndex, term ?? node.term);
     const words = (count: number) =>
-      say`committed ${strong(formatIndexRange(commitIndex - count + 1, commitIndex))}${suffix}`;
+      richText`committed ${strong(formatIndexRange(commitIndex - count + 1, commitIndex))}${suffix}`;
     const count = commitIndex - node.commitIndex;
     // Under load, omit the replica count, because busy nodes report their durable index late.
     const underLoad = counted(nodeId, `committed by ${nodeId}`, words, { count });
-    return event(nodeId, say`${words(count)}: on ${copies} disks`, { underLoad });
+    return event(nodeId, richText`${words(count)}: on ${copies} disks`, { underLoad });
   },
   "log-truncated"({ nodeId, body: { fromIndex }, node, view }) {
     const last = Math.max(fromIndex, node?.lastIndex ?? fromIndex);
@@ -105,12 +105,12 @@ export const logDescribers: Describers = {
     const leaderId = node?.leaderId ?? null;
     const cause = leaderId === null ? "" : `: node ${leaderId}'s log differs there`;
     const subject = strong(`took back ${formatIndexRange(fromIndex, last)}`);
-    return event(nodeId, say`${subject}${suffix}, never committed${cause}`);
+    return event(nodeId, richText`${subject}${suffix}, never committed${cause}`);
   },
   "log-compacted": ({ nodeId, body }) =>
-    shared(nodeId, say`put all through index ${body.throughIndex} into a snapshot`),
+    shared(nodeId, richText`put all through index ${body.throughIndex} into a snapshot`),
   restored: ({ nodeId, body }) =>
-    shared(nodeId, say`took over a snapshot of all through index ${body.snapshotIndex}`),
+    shared(nodeId, richText`took over a snapshot of all through index ${body.snapshotIndex}`),
   "snapshot-transfer"({ nodeId, body, node }) {
     const { direction, peerId, snapshotIndex, done } = body;
     if (direction !== "sending") return null;
@@ -119,7 +119,7 @@ export const logDescribers: Describers = {
     );
     if (!done && earlier?.snapshotIndex === snapshotIndex) return null;
     const verb = done ? "has sent node" : "began to send node";
-    const words = say`${verb} ${peerId} its snapshot of all through index ${snapshotIndex}`;
+    const words = richText`${verb} ${peerId} its snapshot of all through index ${snapshotIndex}`;
     return event(nodeId, words, { isBarrier: false });
   },
   "read-confirmed"({ nodeId, body: { readCount, acknowledgedBy }, view }) {
@@ -132,21 +132,21 @@ export const logDescribers: Describers = {
         ? " by its lease; stale if clocks run wrong"
         : `: ${by} ${by === 1 ? "other still follows" : "others still follow"} it`;
     const words = (count: number) =>
-      say`may answer ${count === 1 ? "a read" : `${count} reads`}${because}`;
+      richText`may answer ${count === 1 ? "a read" : `${count} reads`}${because}`;
     return counted(nodeId, `read ${nodeId} ${because}`, words, { tone: "quiet", count: readCount });
   },
   "transfer-changed"({ nodeId, body: { phase, targetId } }) {
     if (phase !== "started" && phase !== "aborted") return null;
     const verb = phase === "started" ? "hands leadership to" : "gave up handing leadership to";
-    return event(nodeId, say`${verb} node ${targetId ?? "?"}`);
+    return event(nodeId, richText`${verb} node ${targetId ?? "?"}`);
   },
   "configuration-changed"({ nodeId, body: { configuration, committed }, node, view }) {
     if (node !== undefined && isMembershipCommitted(node, configuration)) return null;
     const members = `the members ${formatMembers(configuration)}`;
     if (leaderOf(view)?.nodeId === nodeId) {
-      return event(nodeId, say`${committed ? "committed" : "proposed"} ${members}`);
+      return event(nodeId, richText`${committed ? "committed" : "proposed"} ${members}`);
     }
     const verb = committed ? "knows to be committed" : "goes by";
-    return detail(nodeId, say`${verb} ${members}`);
+    return detail(nodeId, richText`${verb} ${members}`);
   },
 };

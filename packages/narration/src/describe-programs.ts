@@ -1,7 +1,7 @@
 /** Describes observations about clients' watches, leases and lease-based locks. */
 import { locksOf, type LeaseView, type LockContender, type LockView } from "@raftarium/observer";
 import { event, type Describers, type DescribedEvent, type FeedEvent } from "./feed-event.ts";
-import { say, strong, type TextSpan } from "./spans.ts";
+import { richText, strong, type TextSpan } from "./spans.ts";
 import { isLockKey, contenderName, programName } from "./programs.ts";
 
 function formatContender(contender: LockContender): TextSpan {
@@ -9,7 +9,7 @@ function formatContender(contender: LockContender): TextSpan {
   return strong(isNamed ? name : `${name} (lease ${language})`);
 }
 
-function formatLock({ name, places }: LockView): TextSpan {
+function formatLock({ name, positions: places }: LockView): TextSpan {
   return strong(places[0]?.key.value === "" ? `the lock ${name}` : name);
 }
 
@@ -17,8 +17,8 @@ function formatLock({ name, places }: LockView): TextSpan {
 function describeLockLoss(lock: LockView, holder: LockContender, expired: readonly string[]) {
   const clientName = formatContender(holder);
   if (!expired.includes(holder.lease.leaseId))
-    return say`${clientName} gave back ${formatLock(lock)}`;
-  return say`The lease of ${clientName} ended, as it was not renewed, and took ${formatLock(lock)} with it`;
+    return richText`${clientName} gave back ${formatLock(lock)}`;
+  return richText`The lease of ${clientName} ended, as it was not renewed, and took ${formatLock(lock)} with it`;
 }
 
 /** Describes the change to one lock between two lease reports. */
@@ -27,18 +27,18 @@ function describeLockChange(
   now: LockView | undefined,
   expired: readonly string[],
 ): readonly TextSpan[] {
-  const [had, has] = [before?.places[0], now?.places[0]];
+  const [had, has] = [before?.positions[0], now?.positions[0]];
   const isSame = had?.lease.leaseId === has?.lease.leaseId;
   if (!isSame) {
     const loss = before && had ? describeLockLoss(before, had, expired) : [];
     if (now === undefined || has === undefined) return loss;
-    if (loss.length > 0) return say`${loss}: ${formatContender(has)} has it now`;
-    return say`${formatContender(has)} ${now.hasLine ? "got" : "keeps"} ${formatLock(now)}`;
+    if (loss.length > 0) return richText`${loss}: ${formatContender(has)} has it now`;
+    return richText`${formatContender(has)} ${now.hasLine ? "got" : "keeps"} ${formatLock(now)}`;
   }
-  const [last, ahead] = now?.places.toReversed() ?? [];
-  const isNew = before?.places.every(({ lease }) => lease.leaseId !== last?.lease.leaseId);
+  const [last, ahead] = now?.positions.toReversed() ?? [];
+  const isNew = before?.positions.every(({ lease }) => lease.leaseId !== last?.lease.leaseId);
   if (now === undefined || last === undefined || ahead === undefined || isNew !== true) return [];
-  return say`${formatContender(last)} waits for ${formatLock(now)}, behind ${formatContender(ahead)}`;
+  return richText`${formatContender(last)} waits for ${formatLock(now)}, behind ${formatContender(ahead)}`;
 }
 
 function locksByName(leases: readonly LeaseView[]): ReadonlyMap<string, LockView> {
@@ -51,7 +51,7 @@ function describeLeases({ body, view }: DescribedEvent<"leases-changed">): FeedE
     .map((name) => describeLockChange(before.get(name), now.get(name), body.expired))
     .filter((words) => words.length > 0);
   if (changes.length === 0) return null;
-  const words = changes.reduce((before, after) => say`${before}. ${after}`);
+  const words = changes.reduce((before, after) => richText`${before}. ${after}`);
   return event(null, words, { isBarrier: false });
 }
 
@@ -62,7 +62,7 @@ function describeWatchers(described: DescribedEvent<"watchers-changed">): FeedEv
   const [range] = added?.ranges.filter((each) => !isLockKey(each, view)) ?? [];
   if (added === undefined || range === undefined) return null;
   const clientName = strong(programName(added.client).name);
-  return event(null, say`${clientName} watches ${strong(range)}, at node ${nodeId}`, {
+  return event(null, richText`${clientName} watches ${strong(range)}, at node ${nodeId}`, {
     isBarrier: false,
   });
 }
@@ -74,7 +74,7 @@ export const programDescribers: Describers = {
     if (isLockKey(description.split("=")[0] ?? "", view)) return null;
     const { name } = programName(client);
     const more = count > 1 ? ` and ${count - 1} more` : "";
-    const words = say`${name} received ${description}${more}`;
+    const words = richText`${name} received ${description}${more}`;
     return event(null, words, { tone: "quiet", isBarrier: false, underLoad: null });
   },
 };

@@ -3,7 +3,7 @@ import { sanitizeForDisplay } from "@raftarium/bytes";
 import { staleReadOf, type RequestView } from "@raftarium/observer";
 import { counted, event, formatDuration } from "./feed-event.ts";
 import type { FeedEvent, Describers, DescribedEvent } from "./feed-event.ts";
-import { say, strong, type TextSpan } from "./spans.ts";
+import { richText, strong, type TextSpan } from "./spans.ts";
 import { isLeaseMaintenance, programName } from "./programs.ts";
 import { stripEtcdPrefix } from "./format.ts";
 
@@ -34,7 +34,7 @@ function formatRequestSuffix(
   request: RequestSummary & { readonly write: boolean },
 ): readonly TextSpan[] {
   const isVerb = !request.write || request.intent !== undefined;
-  return say`${isVerb ? " to" : ":"} ${strong(requestText(request))}`;
+  return richText`${isVerb ? " to" : ":"} ${strong(requestText(request))}`;
 }
 
 /** Explains why a client is retrying a request, based on the previous attempt. */
@@ -70,16 +70,16 @@ function describeResponse({
   const many = (verb: string): FeedEvent => {
     const words = (count: number) =>
       count === 1
-        ? say`${verb} 1 request: ${requestSpan}${cause}`
-        : say`${verb} ${count} requests, the last: ${requestSpan}${cause}`;
+        ? richText`${verb} 1 request: ${requestSpan}${cause}`
+        : richText`${verb} ${count} requests, the last: ${requestSpan}${cause}`;
     return counted(nodeId, `${nodeId} ${outcome}`, words);
   };
   if (outcome === "failed") {
     const underLoad = many("refused");
-    return event(nodeId, say`refused ${requestSpan}${cause}`, { isBarrier: false, underLoad });
+    return event(nodeId, richText`refused ${requestSpan}${cause}`, { isBarrier: false, underLoad });
   }
   if (outcome === "unknown") {
-    const words = say`does not know whether ${requestSpan} took effect${cause}`;
+    const words = richText`does not know whether ${requestSpan} took effect${cause}`;
     const underLoad = many("does not know the outcome of");
     return event(nodeId, words, { isBarrier: false, underLoad });
   }
@@ -88,11 +88,11 @@ function describeResponse({
   if (stale === null) {
     const more = { tone: "quiet", isBarrier: false, underLoad: null } as const;
     const key = `answer ${requestId}`;
-    return event(nodeId, say`answered its client ${after}`, { key, ...more });
+    return event(nodeId, richText`answered its client ${after}`, { key, ...more });
   }
   const read = strong(stale.read ?? "that there is no such key");
   const now = `${stale.committed ?? "its deletion"} is committed`;
-  return event(nodeId, say`answered ${requestSpan} ${after}: ${read}, stale: ${now}`, {
+  return event(nodeId, richText`answered ${requestSpan} ${after}: ${read}, stale: ${now}`, {
     isBarrier: false,
   });
 }
@@ -113,14 +113,14 @@ export const requestDescribers: Describers = {
     const earlier = view.requests.get(body.requestId);
     if (earlier !== undefined && earlier.description === body.description) {
       const cause = formatRetryReason(earlier);
-      const words = say`The same client asked node ${nodeId} again${requestSpan}: ${cause}`;
+      const words = richText`The same client asked node ${nodeId} again${requestSpan}: ${cause}`;
       return event(null, words, { key, isBarrier: false });
     }
     const last = strong(requestText(body));
     const clientName = body.client === undefined ? "A client" : programName(body.client).name;
-    const one = say`${clientName} asked node ${nodeId}${requestSpan}`;
+    const one = richText`${clientName} asked node ${nodeId}${requestSpan}`;
     const some = (count: number) =>
-      count === 1 ? one : say`Clients made ${count} requests, the last: ${last}`;
+      count === 1 ? one : richText`Clients made ${count} requests, the last: ${last}`;
     return event(null, one, { key, isBarrier: false, underLoad: counted(null, "requests", some) });
   },
   "request-forwarded"({ body: { requestId, leaderId }, view }) {
@@ -130,8 +130,8 @@ export const requestDescribers: Describers = {
       return null;
     const { nodeId } = request;
     const key = `request ${requestId}`;
-    const words = say`forwarded ${strong(requestText(request))} to node ${leaderId}`;
-    const more = say`; node ${nodeId} forwarded it to node ${leaderId}`;
+    const words = richText`forwarded ${strong(requestText(request))} to node ${leaderId}`;
+    const more = richText`; node ${nodeId} forwarded it to node ${leaderId}`;
     return event(nodeId, words, { key, isBarrier: false, more, underLoad: null });
   },
   /**
@@ -145,7 +145,7 @@ export const requestDescribers: Describers = {
     const cause =
       ` again, at index ${index}: the same request's entry at index ${request.index} was taken ` +
       "back, and its client still waits. So it may yet take effect, even after later writes";
-    return event(nodeId, say`proposed ${strong(requestText(request))}${cause}`);
+    return event(nodeId, richText`proposed ${strong(requestText(request))}${cause}`);
   },
   "request-finished": describeResponse,
 };

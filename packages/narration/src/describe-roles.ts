@@ -3,7 +3,7 @@ import { isCampaigning, reasonText, votersText } from "@raftarium/observer";
 import type { RoleReason, Term } from "@raftarium/raft";
 import { detail, event, formatDuration, shared } from "./feed-event.ts";
 import type { FeedEvent, DescribedEvent } from "./feed-event.ts";
-import { say, strong, strongTerm } from "./spans.ts";
+import { richText, strong, strongTerm } from "./spans.ts";
 
 type Change = DescribedEvent<"role-changed">;
 
@@ -63,11 +63,11 @@ function describeVictory(change: Change): FeedEvent {
   const { nodeId, body } = change;
   const { term, why } = body;
   if (why?.kind !== "won") {
-    return event(nodeId, say`leads ${strongTerm(term)}${formatReasonSuffix(change)}`);
+    return event(nodeId, richText`leads ${strongTerm(term)}${formatReasonSuffix(change)}`);
   }
   const votes = why.votes.length === 1 ? "the vote" : "the votes";
   const voters = votersText(why.votes, nodeId);
-  return event(nodeId, say`won ${strongTerm(term)} with ${votes} of ${voters}`);
+  return event(nodeId, richText`won ${strongTerm(term)} with ${votes} of ${voters}`);
 }
 
 function describeCampaign(change: Change): FeedEvent {
@@ -75,15 +75,15 @@ function describeCampaign(change: Change): FeedEvent {
   const { role, term, why } = body;
   const step = (words: Parameters<typeof event>[1]) => event(nodeId, words, { isBarrier: false });
   if (role === "candidate") {
-    return step(say`stands for election in ${strongTerm(term)}${formatReasonSuffix(change)}`);
+    return step(richText`stands for election in ${strongTerm(term)}${formatReasonSuffix(change)}`);
   }
   if (node !== undefined && isCampaigning(node)) {
-    return step(say`was not answered by enough, and asks again about ${strongTerm(term + 1)}`);
+    return step(richText`was not answered by enough, and asks again about ${strongTerm(term + 1)}`);
   }
-  const asks = say`asks whether it would win ${strongTerm(term + 1)}`;
+  const asks = richText`asks whether it would win ${strongTerm(term + 1)}`;
   return why !== undefined && REASONS_WITHOUT_SUBJECT.has(why.kind)
-    ? step(say`${formatReason(change, why)}, and ${asks}`)
-    : step(say`${asks}${formatReasonSuffix(change)}`);
+    ? step(richText`${formatReason(change, why)}, and ${asks}`)
+    : step(richText`${asks}${formatReasonSuffix(change)}`);
 }
 
 function describeFollower(change: Change): FeedEvent | null {
@@ -91,7 +91,7 @@ function describeFollower(change: Change): FeedEvent | null {
   const { term, leaderId, votedFor } = body;
   switch (node?.role) {
     case "leader":
-      return event(nodeId, say`${strong("stepped down")}${formatReasonSuffix(change)}`);
+      return event(nodeId, richText`${strong("stepped down")}${formatReasonSuffix(change)}`);
     case "candidate":
       return describeDefeat(change, "lost the election of ", term);
     case "pre-candidate":
@@ -100,12 +100,12 @@ function describeFollower(change: Change): FeedEvent | null {
   }
   if (leaderId !== null && leaderId !== nodeId) {
     if (node?.leaderId === leaderId && node.term === term) return describeMinorChange(change);
-    return shared(nodeId, say`accepted node ${leaderId} as the leader of ${strongTerm(term)}`);
+    return shared(nodeId, richText`accepted node ${leaderId} as the leader of ${strongTerm(term)}`);
   }
   if (votedFor === null || (node?.votedFor === votedFor && node.term === term)) {
     return describeMinorChange(change);
   }
-  return shared(nodeId, say`voted for node ${votedFor} in ${strongTerm(term)}`);
+  return shared(nodeId, richText`voted for node ${votedFor} in ${strongTerm(term)}`);
 }
 
 /**
@@ -116,15 +116,17 @@ function describeMinorChange(change: Change): FeedEvent {
   const { nodeId, body } = change;
   const { role, term, why } = body;
   return why !== undefined && REASONS_WITHOUT_SUBJECT.has(why.kind)
-    ? detail(nodeId, say`${formatReason(change, why)}`)
-    : detail(nodeId, say`is a ${role} in ${strongTerm(term)}${formatReasonSuffix(change)}`);
+    ? detail(nodeId, richText`${formatReason(change, why)}`)
+    : detail(nodeId, richText`is a ${role} in ${strongTerm(term)}${formatReasonSuffix(change)}`);
 }
 
 function describeDefeat(change: Change, lost: string, term: Term): FeedEvent {
   const { nodeId, body } = change;
   if (body.why?.kind === "refused") {
-    return event(nodeId, say`${lost}${strongTerm(term)}: a majority refused`, { isBarrier: false });
+    return event(nodeId, richText`${lost}${strongTerm(term)}: a majority refused`, {
+      isBarrier: false,
+    });
   }
-  const words = say`${strong("gave up its election")}${formatReasonSuffix(change)}`;
+  const words = richText`${strong("gave up its election")}${formatReasonSuffix(change)}`;
   return event(nodeId, words, { isBarrier: false });
 }

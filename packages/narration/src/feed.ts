@@ -17,7 +17,7 @@ import {
 import type { NodeId } from "@raftarium/raft";
 import { describeObservation, isSilent } from "./describe.ts";
 import type { FeedEvent, FeedTone } from "./feed-event.ts";
-import { say, strong, spansToText, type TextSpan } from "./spans.ts";
+import { richText, strong, spansToText, type TextSpan } from "./spans.ts";
 import { capitalised, formatNodes } from "./format.ts";
 
 export interface FeedLine {
@@ -72,7 +72,7 @@ interface Line {
 function subject(nodeIds: readonly NodeId[], nodeCount: number): readonly TextSpan[] {
   if (nodeIds.length === 0) return [];
   const areAll = nodeIds.length >= ALL_MIN && nodeIds.length === nodeCount;
-  return say`${strong(areAll ? "All nodes" : capitalised(formatNodes(nodeIds)))} `;
+  return richText`${strong(areAll ? "All nodes" : capitalised(formatNodes(nodeIds)))} `;
 }
 
 function union(a: readonly NodeId[], b: readonly NodeId[]): readonly NodeId[] {

@@ -3,7 +3,7 @@
 export { createFeed, type FeedLine } from "./feed.ts";
 export { describeObservation } from "./describe.ts";
 export { requestText } from "./describe-requests.ts";
-export { plainTerm, say, strong, spansToText, type TextSpan } from "./spans.ts";
+export { plainTerm, richText, strong, spansToText, type TextSpan } from "./spans.ts";
 export { messageText } from "./describe-messages.ts";
 export { dueText } from "./due-text.ts";
 export { formatDiagnosisNote, formatDiagnosis, type DiagnosisNote } from "./format-diagnosis.ts";

@@ -30,7 +30,10 @@ type Part = string | number | TextSpan | readonly TextSpan[];
  * A template tag that builds a sentence from text and spans: say`${strong("Node 2")} leads
  * ${strongTerm(3)}`.
  */
-export function say(texts: TemplateStringsArray, ...parts: readonly Part[]): readonly TextSpan[] {
+export function richText(
+  texts: TemplateStringsArray,
+  ...parts: readonly Part[]
+): readonly TextSpan[] {
   const spans: TextSpan[] = [];
   let plain = "";
   for (const [at, text] of texts.entries()) {

@@ -19,7 +19,7 @@ export function diagnoseRequest(view: ClusterView, request: RequestView): Diagno
   const found = diagnosePendingRequest(view, request);
   const isRead = found.kind === "few-reached" && found.purpose === "write" && !request.write;
   const diagnosis: Diagnosis = isRead ? { ...found, purpose: "read" } : found;
-  return view.frozen && severityOf(diagnosis) === "usual" ? { kind: "frozen" } : diagnosis;
+  return view.frozen && severityOf(diagnosis) === "normal" ? { kind: "frozen" } : diagnosis;
 }
 
 function diagnosePendingRequest(view: ClusterView, request: RequestView): Diagnosis {
@@ -56,7 +56,7 @@ function diagnoseProposedRequest(
     return { kind: "overruled", index, leaderId: leader.nodeId };
   }
   const diagnosis = diagnoseNode(view, leader.nodeId);
-  if (diagnosis !== null && severityOf(diagnosis) === "trouble") return diagnosis;
+  if (diagnosis !== null && severityOf(diagnosis) === "blocked") return diagnosis;
   return diagnoseEntry(view, leader, index);
 }
 
@@ -66,7 +66,7 @@ function diagnoseProposedRequest(
  */
 function diagnoseCommittedRequest(view: ClusterView, nodeId: number, index: number): Diagnosis {
   const diagnosis = diagnoseNode(view, nodeId);
-  if (diagnosis !== null && severityOf(diagnosis) === "trouble") return diagnosis;
+  if (diagnosis !== null && severityOf(diagnosis) === "blocked") return diagnosis;
   return { kind: "not-applied", index, nodeId };
 }
 

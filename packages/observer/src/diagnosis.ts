@@ -80,10 +80,10 @@ export type Diagnosis =
   | { readonly kind: "frozen" };
 
 /**
- * The severity of a diagnosis: progress is blocked (`trouble`), the cause is already visible in the
- * node's state (`plain`), or the wait is part of normal operation (`usual`).
+ * The severity of a diagnosis: progress is blocked (`blocked`), the cause is already visible in the
+ * node's state (`visible`), or the wait is part of normal operation (`normal`).
  */
-export type Severity = "trouble" | "plain" | "usual";
+export type Severity = "blocked" | "visible" | "normal";
 
 const OBVIOUS_KINDS: ReadonlySet<Diagnosis["kind"]> = new Set<Diagnosis["kind"]>([
   "not-running",
@@ -103,6 +103,6 @@ const NORMAL_KINDS: ReadonlySet<Diagnosis["kind"]> = new Set<Diagnosis["kind"]>(
 ]);
 
 export function severityOf({ kind }: Diagnosis): Severity {
-  if (OBVIOUS_KINDS.has(kind)) return "plain";
-  return NORMAL_KINDS.has(kind) ? "usual" : "trouble";
+  if (OBVIOUS_KINDS.has(kind)) return "visible";
+  return NORMAL_KINDS.has(kind) ? "normal" : "blocked";
 }

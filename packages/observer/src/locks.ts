@@ -16,23 +16,23 @@ export interface LockView {
   readonly name: string;
   /** True if the lock has a wait queue. */
   readonly hasLine: boolean;
-  readonly places: readonly LockContender[];
+  readonly positions: readonly LockContender[];
 }
 
 /** Returns the locks that the leases' keys represent, in the order in which they were acquired. */
 export function locksOf(leases: readonly LeaseView[]): readonly LockView[] {
-  const places = leases
+  const positions = leases
     .flatMap((lease) => lease.keys.map((key) => ({ lease, key })))
     .toSorted((a, b) => a.key.revision - b.key.revision);
-  const locks = new Map<string, LockView & { readonly places: LockContender[] }>();
-  for (const contender of places) {
+  const locks = new Map<string, LockView & { readonly positions: LockContender[] }>();
+  for (const contender of positions) {
     const { lease, key } = contender;
     const end = `/${lease.leaseId}`;
     const hasLine = key.key.endsWith(end);
     const name = hasLine ? key.key.slice(0, -end.length) : key.key;
     const known = locks.get(name);
-    if (known === undefined) locks.set(name, { name, hasLine, places: [contender] });
-    else known.places.push(contender);
+    if (known === undefined) locks.set(name, { name, hasLine, positions: [contender] });
+    else known.positions.push(contender);
   }
   return [...locks.values()];
 }

@@ -55,14 +55,14 @@ describe("ring layout", () => {
     for (const size of [SIZE, { width: 390, height: 430 }, { width: 1400, height: 760 }]) {
       test(`${count} nodes do not overlap and fit on a stage of ${size.width}x${size.height}`, () => {
         const ids = Array.from({ length: count }, (_, at) => at + 1);
-        const { positions: places, timerRadius } = layoutOf(ids, size);
-        expect(places.size).toBe(count);
-        for (const a of places.values()) {
+        const { positions, timerRadius } = layoutOf(ids, size);
+        expect(positions.size).toBe(count);
+        for (const a of positions.values()) {
           expect(a.x - timerRadius).toBeGreaterThanOrEqual(0);
           expect(a.x + timerRadius).toBeLessThanOrEqual(size.width);
           expect(a.y - timerRadius).toBeGreaterThanOrEqual(0);
           expect(a.y + timerRadius).toBeLessThanOrEqual(size.height);
-          for (const b of places.values()) {
+          for (const b of positions.values()) {
             if (a === b) continue;
             expect(Math.hypot(a.x - b.x, a.y - b.y)).toBeGreaterThan(2 * timerRadius);
           }
@@ -106,8 +106,8 @@ describe("ring layout", () => {
   }
 
   test("the ring spans more than half the width of a low stage", () => {
-    const { positions: places } = layoutOf([1, 2, 3, 4, 5], { width: 984, height: 314 });
-    const along = [...places.values()].map(({ x }) => x);
+    const { positions } = layoutOf([1, 2, 3, 4, 5], { width: 984, height: 314 });
+    const along = [...positions.values()].map(({ x }) => x);
     expect(Math.max(...along) - Math.min(...along)).toBeGreaterThan(984 / 2);
   });
 
@@ -115,8 +115,8 @@ describe("ring layout", () => {
     for (const width of [640, 768, 947]) {
       for (const count of [5, 9]) {
         const ids = Array.from({ length: count }, (_, at) => at + 1);
-        const { positions: places, timerRadius } = layoutOf(ids, { width, height: 440 });
-        for (const { x, labelSide } of places.values()) {
+        const { positions, timerRadius } = layoutOf(ids, { width, height: 440 });
+        for (const { x, labelSide } of positions.values()) {
           // At a font size of 12 pixels, the label is 115 pixels wide. Beside a node, it starts 14
           // pixels from the timer arc.
           const ends = { right: x + timerRadius + 14 + 115, left: 0, above: x + 58, below: x + 58 };
@@ -127,8 +127,8 @@ describe("ring layout", () => {
   });
 
   test("the first node is placed at the top and the others follow clockwise", () => {
-    const { positions: places, centre } = layoutOf([1, 2, 3, 4, 5], SIZE);
-    const at = (id: number) => places.get(id) ?? { x: 0, y: 0 };
+    const { positions, centre } = layoutOf([1, 2, 3, 4, 5], SIZE);
+    const at = (id: number) => positions.get(id) ?? { x: 0, y: 0 };
     expect(at(1).x).toBeCloseTo(centre.x);
     expect(at(2).x).toBeGreaterThan(at(1).x);
     expect(at(5).x).toBeLessThan(at(1).x);

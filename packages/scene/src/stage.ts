@@ -46,12 +46,12 @@ function bendOf(delayMs: number, scale: number): number {
  * cluster.
  */
 function votesOf(node: ClusterNode, layout: Layout, position: NodePosition): readonly VoteDot[] {
-  const { positions: places, centre, ringX, ringY, nodeRadius } = layout;
+  const { positions, centre, ringX, ringY, nodeRadius } = layout;
   if (!isCampaigning(node) || ringY === 0) return [];
   const voters = node.configuration.voters;
   const radius = nodeRadius * 0.27;
-  return (voters.length > 0 ? voters : [...places.keys()]).flatMap((voterId) => {
-    const at = places.get(voterId);
+  return (voters.length > 0 ? voters : [...positions.keys()]).flatMap((voterId) => {
+    const at = positions.get(voterId);
     if (at === undefined) return [];
     const x = position.x + ((at.x - centre.x) / ringX) * radius * 1.15;
     const y = position.y + nodeRadius * 0.43 + ((at.y - centre.y) / ringY) * radius * 0.85;

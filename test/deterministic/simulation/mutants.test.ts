@@ -49,8 +49,8 @@ const SHOWN_BY: readonly (readonly [bug: string, seed: number])[] = [
 
 describe("the simulator detects an injected bug", () => {
   for (const mutant of MUTANTS) {
-    const { bug, preset: world } = mutant;
-    if (world === null) continue;
+    const { bug, preset } = mutant;
+    if (preset === null) continue;
     test(bug, { timeout: 300_000 }, async () => {
       using loaded = await loadMutant(mutant);
       let killedBy = "";
@@ -58,8 +58,8 @@ describe("the simulator detects an injected bug", () => {
       const seeds = [first, ...Array.from({ length: SEEDS_MAX }, (_, before) => before + 1)];
       for (const seed of seeds) {
         const { sabotage } = loaded;
-        const nodeCount = nodeCountOf(seed, world);
-        const result = simulate({ seed, nodeCount, seconds: 6, sabotage, overrides: world });
+        const nodeCount = nodeCountOf(seed, preset);
+        const result = simulate({ seed, nodeCount, seconds: 6, sabotage, overrides: preset });
         killedBy = result.violation?.invariant ?? "";
         if (killedBy !== "") break;
       }
@@ -69,22 +69,22 @@ describe("the simulator detects an injected bug", () => {
 });
 
 test("the unmodified code causes no violation in any mutant preset", { timeout: 300_000 }, () => {
-  const used = new Set(MUTANTS.flatMap(({ preset: world }) => (world === null ? [] : [world])));
-  const all = NAMED_PRESETS.map(([, world]) => world);
+  const used = new Set(MUTANTS.flatMap(({ preset }) => (preset === null ? [] : [preset])));
+  const all = NAMED_PRESETS.map(([, preset]) => preset);
   expect(all).toEqual(expect.arrayContaining([...used]));
-  for (const world of all) expect(firstViolation(world, CLEAN_SEEDS)).toBeNull();
+  for (const preset of all) expect(firstViolation(preset, CLEAN_SEEDS)).toBeNull();
 });
 
 test("each checker is evaluated independently of the others", { timeout: 60_000 }, async () => {
   const mutant = MUTANTS.find(({ bug }) => bug.startsWith("a reply sets matchIndex"))!;
-  const world = mutant.preset!;
+  const preset = mutant.preset!;
   using loaded = await loadMutant(mutant);
   const limits = { oracleSeeds: 20, seedsMax: 20, oraclesMsMax: 60_000, anyMsMax: 60_000 };
-  const { first } = runOracles(world, loaded.sabotage, limits);
+  const { first } = runOracles(preset, loaded.sabotage, limits);
   expect([...first.keys()].toSorted()).toEqual([...ORACLES].toSorted());
   // A run that stops at the first violation ends before the reference model detects the bug.
   const { seed } = first.get("reference model")!;
-  const options = { seed, nodeCount: nodeCountOf(seed, world), seconds: 6, overrides: world };
+  const options = { seed, nodeCount: nodeCountOf(seed, preset), seconds: 6, overrides: preset };
   const stopped = simulate({ ...options, sabotage: loaded.sabotage });
   expect(stopped.violations.map(({ invariant }) => oracleOf(invariant))).toEqual(["invariants"]);
 });
@@ -101,7 +101,7 @@ test(
 );
 
 test("the patches of mutants without a preset also apply to the source", async () => {
-  const withoutPreset = MUTANTS.filter(({ preset: world }) => world === null);
+  const withoutPreset = MUTANTS.filter(({ preset }) => preset === null);
   expect(withoutPreset.length).toBeGreaterThan(0);
   for (const mutant of withoutPreset) (await loadMutant(mutant))[Symbol.dispose]();
 });

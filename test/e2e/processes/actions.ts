@@ -37,7 +37,7 @@ export function actionOf(
 }
 
 /** Records in `seen` the value that a successful operation read or wrote. */
-export function remember(seen: Map<string, Value>, action: Action): void {
+export function recordSeenValue(seen: Map<string, Value>, action: Action): void {
   if (action.kind === "get" || action.kind === "put") seen.set(action.key, action.value);
   if (action.kind === "delete") seen.set(action.key, null);
   if (action.kind === "cas" && action.swapped === true) seen.set(action.key, action.value);

@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { HOMELESS } from "./no-home.ts";
+import { NO_HOME_ENV } from "./no-home.ts";
 import { mountTest } from "./mounts.ts";
 import { playgroundOf, type Playground } from "./playground.ts";
 import { run } from "./spawn.ts";
@@ -31,7 +31,7 @@ async function start(name: string, ...flags: string[]): Promise<Playground> {
   const folder = join(parent, name);
   mkdirSync(folder);
   const main = ["apps/playground/src/main.ts", "--port", "0", "--nodes", "1", ...flags];
-  const command = ["env", `NODE_OPTIONS=${HOMELESS.NODE_OPTIONS}`, process.execPath, ...main];
+  const command = ["env", `NODE_OPTIONS=${NO_HOME_ENV.NODE_OPTIONS}`, process.execPath, ...main];
   const inside = ["--mount", "sh", "-c", SCRIPT, "sh", root, folder, ...command];
   return playgroundOf(run("unshare", inside));
 }

@@ -10,7 +10,7 @@ import { createRandom } from "@raftarium/node";
 import type { Random } from "@raftarium/raft";
 import { expect } from "vitest";
 import { REPORTS } from "../../support/reports.ts";
-import { ACTIONS, actionOf, remember } from "./actions.ts";
+import { ACTIONS, actionOf, recordSeenValue } from "./actions.ts";
 import {
   RpcError,
   base64Of,
@@ -94,7 +94,7 @@ export class SharedKeyClients {
       const request = actionOf(kind, key, `${nodeId}.${round}`, seen.get(key) ?? null);
       const { action, outcome } = await this.#send(client, request, nodeId, TIMEOUT_MS);
       keyToRecheck = outcome === "ok" ? null : key;
-      if (outcome === "ok") remember(seen, action);
+      if (outcome === "ok") recordSeenValue(seen, action);
       if (outcome === "unknown") client = this.#newClient();
       const delayMs = outcome === "ok" ? DELAY_MS : DELAY_AFTER_ERROR_MS;
       await new Promise((resolve) => setTimeout(resolve, delayMs));

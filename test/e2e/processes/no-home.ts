@@ -14,6 +14,6 @@ syncBuiltinESMExports();
 /**
  * Environment variables that make `os.homedir()` throw in a Node.js process and in its children.
  */
-export const HOMELESS = {
+export const NO_HOME_ENV = {
   NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(PRELOAD_SOURCE)}`,
 } as const;

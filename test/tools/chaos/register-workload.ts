@@ -7,7 +7,7 @@ import type { Action, Operation, Outcome, Value } from "@raftarium/linearizabili
 import type { RaftClient } from "@raftarium/client";
 import { createRandom } from "@raftarium/node";
 import type { Random } from "@raftarium/raft";
-import { ACTIONS, actionOf, remember } from "../../e2e/processes/actions.ts";
+import { ACTIONS, actionOf, recordSeenValue } from "../../e2e/processes/actions.ts";
 import { executeAction } from "./execute-action.ts";
 
 const KEYS = 4;
@@ -80,7 +80,7 @@ export class RegisterWorkload {
       const request = actionOf(kind, key, `${hostId}.${round}`, seen.get(key) ?? null);
       const { action, outcome } = await this.#record(client, hostId, request);
       failedKey = outcome === "ok" ? null : key;
-      if (outcome === "ok") remember(seen, action);
+      if (outcome === "ok") recordSeenValue(seen, action);
       await pause(outcome === "ok" ? THINK_TIME_MS : FAILURE_BACKOFF_MS);
     }
   }

@@ -36,7 +36,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "requests/dispatcher.ts",
-        from: "    request.underWay = true;\n    write.propose",
+        from: "    request.inFlight = true;\n    write.propose",
         to: "    write.propose",
       },
     ],

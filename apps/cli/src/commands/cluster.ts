@@ -27,8 +27,8 @@ export function addClusterCommands(program: Command, run: RunCommand): void {
     .description("Transfer leadership to another voting member")
     .argument("<node>", "ID of the new leader", parseInteger(1))
     .action((nodeId: number) =>
-      run(({ callCluster: askNodes }) =>
-        askNodes(
+      run(({ callCluster: callNodes }) =>
+        callNodes(
           (client) => client.moveLeader(BigInt(nodeId)),
           () => `Node ${nodeId} leads.`,
           () => ({ leaderId: nodeId }),
@@ -41,7 +41,7 @@ export function addClusterCommands(program: Command, run: RunCommand): void {
 function addMemberCommands(member: Command, run: RunCommand): void {
   /** Runs a membership request and prints the resulting member list. */
   const members = (send: (client: RaftClient) => Promise<Outcome<Members>>): Promise<void> =>
-    run(({ callCluster: askNodes }) => askNodes(send, membersText, membersJson));
+    run(({ callCluster: callNodes }) => callNodes(send, membersText, membersJson));
   member
     .command("list")
     .description("List all members of the cluster")

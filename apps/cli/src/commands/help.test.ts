@@ -29,9 +29,9 @@ describe("help and global options", () => {
     ["--cert a.crt get fruit", "expected a certificate and its key"],
     ["--cacert /nowhere/ca.crt get fruit", "expected a readable file"],
   ])("the command line '%s' exits with 64 and prints: %s", async (typed, hint) => {
-    const { exitCode, stderr: complaints } = await run(typed.split(" "));
+    const { exitCode, stderr } = await run(typed.split(" "));
     expect(exitCode).toBe(EXIT.usage);
-    expect(complaints).toContain(hint);
+    expect(stderr).toContain(hint);
   });
 
   test("a --timeout without a unit prints a warning that names both interpretations", async () => {

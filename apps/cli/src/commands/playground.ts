@@ -42,15 +42,15 @@ type SendAction = (call: ActionCall, done: string) => Promise<void>;
 
 export function addPlaygroundCommands(program: Command, run: RunCommand): void {
   const sendAction: SendAction = ({ method: called, request }, done) =>
-    run(({ callPlayground: askPlayground }) => askPlayground(called, request, () => done));
+    run(({ callPlayground }) => callPlayground(called, request, () => done));
   const command = (name: string, description: string): Command =>
     program.command(name).description(`Playground: ${description}`);
   const nodeCommand = (name: string, description: string): Command =>
     command(name, description).argument("<node>", "node ID", parseInteger(1));
 
   command("cluster", "print the processes, the speed and the cut links").action(() =>
-    run(({ callPlayground: askPlayground }) =>
-      askPlayground(method.getCluster, {}, clusterText, clusterJson, "read"),
+    run(({ callPlayground }) =>
+      callPlayground(method.getCluster, {}, clusterText, clusterJson, "read"),
     ),
   );
   for (const [kind, { command: described }] of Object.entries(NODE_ACTIONS)) {
@@ -61,17 +61,17 @@ export function addPlaygroundCommands(program: Command, run: RunCommand): void {
     );
   }
   command("add", "add a node, which becomes a voter once it has caught up").action(() =>
-    run(({ callPlayground: askPlayground }) =>
-      askPlayground(method.addNode, {}, ({ nodeId }) => `node ${nodeId} added`, idJson),
+    run(({ callPlayground }) =>
+      callPlayground(method.addNode, {}, ({ nodeId }) => `node ${nodeId} added`, idJson),
     ),
   );
   nodeCommand("wipe", "stop a node, delete its data and add it back as a new member").action(
     (wiped: number) =>
-      run(({ callPlayground: askPlayground }) => {
+      run(({ callPlayground }) => {
         const request = { nodeId: BigInt(wiped) };
         const text = ({ nodeId }: { readonly nodeId: bigint }) =>
           `node ${wiped} wiped: it is node ${nodeId} now`;
-        return askPlayground(method.wipeNode, request, text, idJson);
+        return callPlayground(method.wipeNode, request, text, idJson);
       }),
   );
   nodeCommand("disk", "inject disk faults into a node; without options, clear them")
@@ -178,7 +178,7 @@ const idJson = ({ nodeId }: { readonly nodeId: bigint }): object => ({ nodeId: N
 
 /** Sets the faults of one link. With no options set, this heals the link. */
 function setLink(
-  { callPlayground: askPlayground }: Context,
+  { callPlayground }: Context,
   source: number,
   target: number,
   options: LinkOptions,
@@ -188,7 +188,7 @@ function setLink(
   const link = { source, target, ...fault, messageKinds: kinds };
   const { method: called, request } = callOf({ kind: "link", link });
   const done = `link ${source} to ${target} ${isFaulty(link) ? "set" : "healed"}`;
-  return askPlayground(called, request, () => done);
+  return callPlayground(called, request, () => done);
 }
 
 /** Converts an enum name to kebab case, such as `PRE_CANDIDATE` to `pre-candidate`. */

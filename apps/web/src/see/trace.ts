@@ -4,7 +4,7 @@
  */
 import type { Finding } from "@raftarium/any-raft";
 import type { Observation } from "@raftarium/observer";
-import { plainTerm, say, strong, type FeedLine, type TextSpan } from "@raftarium/narration";
+import { plainTerm, richText, strong, type FeedLine, type TextSpan } from "@raftarium/narration";
 import { nodeName } from "../state/node-names.ts";
 
 interface NodeState {
@@ -31,7 +31,7 @@ export class RunTrace {
   readonly #nodes = new Map<number, NodeState>();
 
   #add(atUs: number, nodeId: number, event: readonly TextSpan[]): void {
-    const words = say`${strong(`Node ${nodeName(nodeId)}`)} ${event}`;
+    const words = richText`${strong(`Node ${nodeName(nodeId)}`)} ${event}`;
     const id = this.lines.length;
     this.lines.push({ id, atUs, nodeIds: [nodeId], words, tone: "plain", count: 1 });
   }
@@ -48,7 +48,7 @@ export class RunTrace {
     if (body.kind === "node-view") {
       const { role, term, commitIndex, lastIndex } = body.view;
       this.#nodes.set(nodeId, { role, term, commitIndex, lastIndex });
-      if (incarnation > 1) this.#add(timeUs, nodeId, say`starts again in ${plainTerm(term)}`);
+      if (incarnation > 1) this.#add(timeUs, nodeId, richText`starts again in ${plainTerm(term)}`);
     }
     const node = this.#nodes.get(nodeId);
     if (node === undefined) return;
@@ -58,11 +58,11 @@ export class RunTrace {
         const isNew = role !== node.role || term !== node.term;
         if (role === "leader" && isNew) {
           this.lastProgressUs = timeUs;
-          this.#add(timeUs, nodeId, say`leads ${plainTerm(term)}`);
+          this.#add(timeUs, nodeId, richText`leads ${plainTerm(term)}`);
         } else if (role === "candidate" && isNew) {
-          this.#add(timeUs, nodeId, say`asks for votes in ${plainTerm(term)}`);
+          this.#add(timeUs, nodeId, richText`asks for votes in ${plainTerm(term)}`);
         } else if (node.role === "leader" && term !== node.term) {
-          this.#add(timeUs, nodeId, say`leads no more: it is in ${plainTerm(term)}`);
+          this.#add(timeUs, nodeId, richText`leads no more: it is in ${plainTerm(term)}`);
         }
         Object.assign(node, { role, term });
         break;
@@ -71,7 +71,7 @@ export class RunTrace {
         const range = indexes(node.commitIndex + 1, body.commitIndex);
         if (node.role === "leader") {
           this.lastProgressUs = timeUs;
-          this.#add(timeUs, nodeId, say`commits ${range}`);
+          this.#add(timeUs, nodeId, richText`commits ${range}`);
         }
         node.commitIndex = body.commitIndex;
         break;
@@ -80,11 +80,11 @@ export class RunTrace {
         node.lastIndex = body.entries.at(-1)?.index ?? node.lastIndex;
         break;
       case "log-truncated":
-        this.#add(timeUs, nodeId, say`deletes ${indexes(body.fromIndex, node.lastIndex)}`);
+        this.#add(timeUs, nodeId, richText`deletes ${indexes(body.fromIndex, node.lastIndex)}`);
         node.lastIndex = body.fromIndex - 1;
         break;
       case "health-changed":
-        if (body.health === "stopped") this.#add(timeUs, nodeId, say`stops`);
+        if (body.health === "stopped") this.#add(timeUs, nodeId, richText`stops`);
         break;
       default:
     }

@@ -42,10 +42,10 @@ const CLIENT_CLEARANCE = 34;
  *   none.
  */
 export function legendVariant(layout: Layout, lastClientY: number): LegendVariant {
-  const { size, positions: places, hasColumn } = layout;
+  const { size, positions, hasColumn } = layout;
   if (size.width < STAGE_WIDTH_MIN) return "none";
   const below = hasColumn ? size.height - lastClientY - CLIENT_CLEARANCE : Infinity;
-  const extents = [...places.values()].flatMap((place) => extentsOf(place, layout));
+  const extents = [...positions.values()].flatMap((position) => extentsOf(position, layout));
   const fits = ({ width, height }: Size): boolean =>
     below >= height &&
     extents.every(({ left, bottom }) => left >= width || size.height - bottom >= height);

@@ -24,7 +24,7 @@ interface Reason {
 const NO_REASON: Reason = { key: "", note: ["", ""], text: "" };
 
 function reasonOf(diagnosis: Diagnosis | null, timeUs: number): Reason {
-  if (diagnosis === null || severityOf(diagnosis) !== "trouble") return NO_REASON;
+  if (diagnosis === null || severityOf(diagnosis) !== "blocked") return NO_REASON;
   return {
     key: diagnosis.kind,
     note: formatDiagnosisNote(diagnosis, timeUs),

@@ -113,12 +113,16 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageFor) {
       motion = motionOf(view, timeUs, stage, { expectedFlightUs: flightUs, marksMax: MARKS_MAX });
       const clientsBefore = clientMotion;
       clientMotion = clientMotionOf(view, timeUs, stage);
-      const { requests: asked, watchEvents: news } = clientMotion;
+      const { requests, watchEvents } = clientMotion;
       const moves =
         before === null || hasMoved(before, motion) || !isSameMotion(clientsBefore, clientMotion);
       const { messages, timers } = motion;
       const count =
-        messages.length + timers.length + asked.length + news.length + stage.strips.length;
+        messages.length +
+        timers.length +
+        requests.length +
+        watchEvents.length +
+        stage.strips.length;
       const empty = count === 0 && marked === null;
       if (empty && !painted) return moves;
       painted = !empty;

@@ -1,7 +1,7 @@
 /** Checks that all nodes apply the same commands in order (State Machine Safety, section 5.4.3). */
 import { dropOldest } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
-import { say } from "@raftarium/narration";
+import { richText } from "@raftarium/narration";
 import type { Explanation } from "../explain/causes.ts";
 import type { NodeFormatter } from "../explain/format.ts";
 
@@ -39,7 +39,7 @@ export class AppliedCommands {
     const lastIndex = this.#lastIndex.get(nodeId) ?? 0;
     this.#lastIndex.set(nodeId, Math.max(lastIndex, index));
     if (index <= lastIndex) {
-      const sentence = say`${naming.Node(nodeId)} applies index ${index} after index ${lastIndex}.`;
+      const sentence = richText`${naming.Node(nodeId)} applies index ${index} after index ${lastIndex}.`;
       return { sentence, steps: [], ...CAUSE };
     }
     const before = this.#byIndex.get(index);
@@ -50,7 +50,7 @@ export class AppliedCommands {
     }
     if (before.command === command) return null;
     const other = naming.node(before.nodeId);
-    const sentence = say`${naming.Node(nodeId)} applies ${command} at index ${index}, where ${other} has applied ${before.command}.`;
+    const sentence = richText`${naming.Node(nodeId)} applies ${command} at index ${index}, where ${other} has applied ${before.command}.`;
     return { sentence, steps: [], ...CAUSE };
   }
 }

@@ -1,6 +1,6 @@
 /** Collects the client history of a run, and checks it for linearizability when the run ends. */
 import { checkLinearizable, describeAction, type Action, type Operation } from "@raftarium/checker";
-import { say } from "@raftarium/narration";
+import { richText } from "@raftarium/narration";
 import type { Explanation } from "../explain/causes.ts";
 import type { Fields } from "../events.ts";
 import { nameOf, textOf } from "../fields.ts";
@@ -95,11 +95,11 @@ export class ClientHistory {
     const atUs = Math.max(...window.map((operation) => operation.return ?? operation.call));
     return {
       atUs,
-      sentence: say`${sentence}.`,
+      sentence: richText`${sentence}.`,
       steps: window.map(({ client, action, call }) => ({
         atUs: call,
         nodeId: 0,
-        words: say`Client ${this.#nameOf(client)}: ${describeAction(action)}.`,
+        words: richText`Client ${this.#nameOf(client)}: ${describeAction(action)}.`,
       })),
       section: "8",
       cause:

@@ -1,7 +1,7 @@
 /** Explains violations in which a committed entry is missing from a log or differs in it. */
 import type { ViolationFacts } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
-import { capitalised, plainTerm, say } from "@raftarium/narration";
+import { capitalised, plainTerm, richText } from "@raftarium/narration";
 import type { FindingStep } from "../run.ts";
 import {
   isUpToDate,
@@ -21,7 +21,7 @@ export function commitStep(commit: Commit, naming: NodeFormatter): FindingStep {
     holders.length === 0
       ? "."
       : `: ${naming.nodes(holders)} ${holders.length === 1 ? "has" : "have"} it.`;
-  const words = say`${naming.Node(nodeId)} commits index ${index} in ${plainTerm(inTerm)}${have}`;
+  const words = richText`${naming.Node(nodeId)} commits index ${index} in ${plainTerm(inTerm)}${have}`;
   return { atUs, nodeId, words, ...(messageId !== null && { messageId }) };
 }
 
@@ -41,8 +41,8 @@ function findInvalidVote(
 
 function grantStep(grant: GrantedVote, isInvalid: boolean, naming: NodeFormatter): FindingStep {
   const { atUs, nodeId, messageId, end, candidateId } = grant;
-  const own = isInvalid ? say`, although its own log ${formatLogEnd(end)}` : "";
-  const words = say`${naming.Node(nodeId)} votes for ${naming.node(candidateId)}${own}.`;
+  const own = isInvalid ? richText`, although its own log ${formatLogEnd(end)}` : "";
+  const words = richText`${naming.Node(nodeId)} votes for ${naming.node(candidateId)}${own}.`;
   return { atUs, nodeId, words, messageId };
 }
 
@@ -63,7 +63,7 @@ export function electionSteps(
   const steps = grants.map((grant) => grantStep(grant, invalidVotes.includes(grant), naming));
   if (candidacy === undefined) return { steps, invalidVotes };
   const name = naming.Node(leaderId);
-  const words = say`${name} requests votes in ${plainTerm(ofTerm)}. Its log ${formatLogEnd(candidacy)}.`;
+  const words = richText`${name} requests votes in ${plainTerm(ofTerm)}. Its log ${formatLogEnd(candidacy)}.`;
   // Link the step to a request that was granted, preferring one that should have been rejected.
   const [messageId] = [...invalidVotes, ...grants].flatMap(
     ({ nodeId }) => candidacy.messageIds.get(nodeId) ?? [],
@@ -90,7 +90,7 @@ function truncationStep(
   const range =
     fromIndex === throughIndex ? `index ${fromIndex}` : `indexes ${fromIndex} to ${throughIndex}`;
   const trigger = by === null ? "" : ` after a message from ${naming.node(by.sourceId)}`;
-  const words = say`${naming.Node(nodeId)} deletes ${range}${trigger}.`;
+  const words = richText`${naming.Node(nodeId)} deletes ${range}${trigger}.`;
   return { atUs, nodeId, words, ...(by !== null && { messageId: by.messageId }) };
 }
 
@@ -127,9 +127,9 @@ export function explainMissing(
   const commit = timeline.commitOf(index);
   const found =
     foundTerm === null
-      ? say`without index ${index}, which was`
-      : say`with an entry of ${plainTerm(foundTerm)} at index ${index}, but an entry of ${plainTerm(committedTerm)} was`;
-  const leads = say`${naming.Node(leaderId)} leads ${plainTerm(leaderTerm)} ${found}`;
+      ? richText`without index ${index}, which was`
+      : richText`with an entry of ${plainTerm(foundTerm)} at index ${index}, but an entry of ${plainTerm(committedTerm)} was`;
+  const leads = richText`${naming.Node(leaderId)} leads ${plainTerm(leaderTerm)} ${found}`;
   const voters = invalidVotes.map(({ nodeId }) => nodeId);
   const although =
     voters.length === 0
@@ -146,7 +146,7 @@ export function explainMissing(
     ...steps,
   ];
   return {
-    sentence: say`${leads} committed in ${plainTerm(committedIn)}.${although}`,
+    sentence: richText`${leads} committed in ${plainTerm(committedIn)}.${although}`,
     steps: all.toSorted((a, b) => a.atUs - b.atUs),
     ...(invalidVotes.length > 0 ? CAUSES.upToDate : other.cause),
   };
@@ -168,7 +168,7 @@ export function explainCommitted(
       entryCount === 0
         ? "no entries"
         : `${entryCount} ${entryCount === 1 ? "entry" : "entries"} after index ${prevLogIndex}`;
-    const words = say`${naming.Node(last.sourceId)} sends ${naming.node(nodeId)} ${payload}, with leaderCommit ${leaderCommit}.`;
+    const words = richText`${naming.Node(last.sourceId)} sends ${naming.node(nodeId)} ${payload}, with leaderCommit ${leaderCommit}.`;
     lastSteps.push({ atUs: last.atUs, nodeId: last.sourceId, words, messageId: last.messageId });
   }
   const matchedThrough =
@@ -177,19 +177,19 @@ export function explainCommitted(
     const { fromIndex, commitIndex } = facts;
     const truncation = timeline.truncations.findLast((other) => other.nodeId === nodeId);
     const isUnnecessary = truncation !== undefined && isUnnecessaryTruncation(truncation);
-    const sentence = say`${name} truncates its log from index ${fromIndex}, although its commit index is ${commitIndex}.`;
+    const sentence = richText`${name} truncates its log from index ${fromIndex}, although its commit index is ${commitIndex}.`;
     const cause = isUnnecessary ? CAUSES.staleAppendTruncates : causeOf(fromIndex, timeline).cause;
     return { sentence, steps: lastSteps, ...cause };
   }
   if (facts.kind === "committed-beyond-log") {
     const { index, lastIndex } = facts;
-    const sentence = say`${name} commits index ${index}, but its log ends at index ${lastIndex}.`;
+    const sentence = richText`${name} commits index ${index}, but its log ends at index ${lastIndex}.`;
     return { sentence, steps: lastSteps, ...CAUSES.beyondAppend };
   }
   const { index, committedTerm, foundTerm } = facts;
   const commit = timeline.commitOf(index);
   const steps = [...(commit === null ? [] : [commitStep(commit, naming)]), ...lastSteps];
-  const sentence = say`${name} commits an entry of ${plainTerm(foundTerm)} at index ${index}, where an entry of ${plainTerm(committedTerm)} is already committed.`;
+  const sentence = richText`${name} commits an entry of ${plainTerm(foundTerm)} at index ${index}, where an entry of ${plainTerm(committedTerm)} is already committed.`;
   const isMismatch =
     last !== null && last.previousTerm > 0 && last.previousTerm !== last.message.prevLogTerm;
   if (isMismatch) return { sentence, steps, ...CAUSES.previousTerm };

@@ -3,7 +3,7 @@
  */
 import type { Violation } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
-import { capitalised, plainTerm, say } from "@raftarium/narration";
+import { capitalised, plainTerm, richText } from "@raftarium/narration";
 import type { FindingStep } from "../run.ts";
 import type { Timeline, GrantedVote } from "./timeline.ts";
 import { electionSteps, explainCommitted, explainMissing } from "./commits.ts";
@@ -34,26 +34,26 @@ export function explainViolation(
       return differentLogs(nodeId, facts, timeline, naming);
     case "own-log-cut": {
       const { term, fromIndex } = facts;
-      const sentence = say`${name} truncates its own log from index ${fromIndex} while it leads ${plainTerm(term)}.`;
+      const sentence = richText`${name} truncates its own log from index ${fromIndex} while it leads ${plainTerm(term)}.`;
       return { sentence, steps: lastMessage(nodeId, timeline, naming), ...CAUSES.ownLog };
     }
     case "term-back": {
-      const sentence = say`${name} goes back from ${plainTerm(facts.from)} to ${plainTerm(facts.to)}.`;
+      const sentence = richText`${name} goes back from ${plainTerm(facts.from)} to ${plainTerm(facts.to)}.`;
       return { sentence, steps: lastMessage(nodeId, timeline, naming), ...CAUSES.termOnlyRises };
     }
     case "commit-back": {
-      const sentence = say`${name} goes back from commit index ${facts.from} to ${facts.to}.`;
+      const sentence = richText`${name} goes back from commit index ${facts.from} to ${facts.to}.`;
       return { sentence, steps: lastMessage(nodeId, timeline, naming), ...CAUSES.commitOnlyRises };
     }
     case "forgot-term": {
       const [before, after] = [plainTerm(facts.term), plainTerm(facts.foundTerm)];
-      const sentence = say`${name} was in ${before}, but restarts in ${after}.`;
+      const sentence = richText`${name} was in ${before}, but restarts in ${after}.`;
       return { sentence, steps: [], ...CAUSES.stableStorage };
     }
     case "forgot-vote": {
       const { term, candidateId } = facts;
       const candidate = candidateId === nodeId ? "itself" : naming.node(candidateId);
-      const sentence = say`${name} voted for ${candidate} in ${plainTerm(term)}, but restarts without that vote, so it could vote twice.`;
+      const sentence = richText`${name} voted for ${candidate} in ${plainTerm(term)}, but restarts without that vote, so it could vote twice.`;
       const given = timeline.grants.filter(
         (grant) => grant.nodeId === nodeId && grant.ofTerm === term,
       );
@@ -63,11 +63,11 @@ export function explainViolation(
     }
     case "forgot-entries": {
       const { index, lastIndex } = facts;
-      const sentence = say`${name} acknowledged index ${index}, but restarts with a log that ends at index ${lastIndex}.`;
+      const sentence = richText`${name} acknowledged index ${index}, but restarts with a log that ends at index ${lastIndex}.`;
       return { sentence, steps: [], ...CAUSES.stableStorage };
     }
     case undefined:
-      return { sentence: say`${capitalised(explanation)}.`, steps: [], ...CAUSES.unknown };
+      return { sentence: richText`${capitalised(explanation)}.`, steps: [], ...CAUSES.unknown };
   }
 }
 
@@ -80,14 +80,14 @@ function lastMessage(
   if (last === undefined) return [];
   const { atUs, sourceId, message, messageId } = last;
   const from = naming.node(sourceId);
-  const words = say`${naming.Node(nodeId)} receives AppendEntries for ${plainTerm(message.term)} from ${from}.`;
+  const words = richText`${naming.Node(nodeId)} receives AppendEntries for ${plainTerm(message.term)} from ${from}.`;
   return [{ atUs, nodeId, words, messageId }];
 }
 
 function votesFor(grants: readonly GrantedVote[], naming: NodeFormatter): readonly FindingStep[] {
   return grants.map(({ atUs, nodeId, candidateId, ofTerm, messageId }) => {
     const [voter, candidate] = [naming.Node(nodeId), naming.node(candidateId)];
-    const words = say`${voter} votes for ${candidate} in ${plainTerm(ofTerm)}.`;
+    const words = richText`${voter} votes for ${candidate} in ${plainTerm(ofTerm)}.`;
     return { atUs, nodeId, words, messageId };
   });
 }
@@ -110,7 +110,7 @@ function twoLeaders(
   );
   const both = doubleVote === undefined ? "" : ` ${naming.Node(doubleVote.nodeId)} voted for both.`;
   return {
-    sentence: say`${capitalised(naming.nodes([otherId, nodeId]))} both lead ${plainTerm(electionTerm)}.${both}`,
+    sentence: richText`${capitalised(naming.nodes([otherId, nodeId]))} both lead ${plainTerm(electionTerm)}.${both}`,
     steps: elections.flatMap(({ steps }) => steps).toSorted((a, b) => a.atUs - b.atUs),
     ...(doubleVote === undefined ? CAUSES.voteCount : CAUSES.votedFor),
   };
@@ -132,7 +132,7 @@ function twoVotes(
     (grant) => grant.nodeId === nodeId && grant.ofTerm === electionTerm,
   );
   return {
-    sentence: say`${naming.Node(nodeId)} voted for ${candidate(firstId)} in ${plainTerm(electionTerm)}${then}`,
+    sentence: richText`${naming.Node(nodeId)} voted for ${candidate(firstId)} in ${plainTerm(electionTerm)}${then}`,
     steps: votesFor(given, naming),
     ...CAUSES.votedFor,
   };
@@ -152,7 +152,7 @@ function differentLogs(
     const { prevLogIndex, prevLogTerm } = last.message;
     if (last.previousTerm !== prevLogTerm) {
       const [sent, own] = [plainTerm(prevLogTerm), plainTerm(last.previousTerm)];
-      const words = say`The entries follow index ${prevLogIndex} of ${sent}, but ${naming.node(nodeId)} has an entry of ${own} there and still accepts them.`;
+      const words = richText`The entries follow index ${prevLogIndex} of ${sent}, but ${naming.node(nodeId)} has an entry of ${own} there and still accepts them.`;
       steps.push({ atUs: last.atUs, nodeId, words });
     }
   }
@@ -162,7 +162,7 @@ function differentLogs(
     hole: `${name} appends index ${index} without having the preceding entry.`,
   }[kind];
   return {
-    sentence: say`${description}`,
+    sentence: richText`${description}`,
     steps,
     ...(kind === "two-entries" ? CAUSES.ownLog : CAUSES.previousTerm),
   };

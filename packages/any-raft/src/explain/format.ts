@@ -1,7 +1,7 @@
 /** Formats node names and log positions for explanations. */
 import { formatList } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
-import { plainTerm, say, type TextSpan } from "@raftarium/narration";
+import { plainTerm, richText, type TextSpan } from "@raftarium/narration";
 import type { LogEnd } from "./timeline.ts";
 
 /** Formats nodes with the names that the program gave them. */
@@ -27,8 +27,8 @@ export function createNodeFormatter(nameOf: (nodeId: NodeId) => string): NodeFor
 
 /** Describes the end of a log: "ends at index 3, of term 2", or "is empty". */
 export function formatLogEnd({ index, term }: LogEnd): readonly TextSpan[] {
-  if (index === 0) return say`is empty`;
+  if (index === 0) return richText`is empty`;
   return term === 0
-    ? say`ends at index ${index}`
-    : say`ends at index ${index}, of ${plainTerm(term)}`;
+    ? richText`ends at index ${index}`
+    : richText`ends at index ${index}, of ${plainTerm(term)}`;
 }

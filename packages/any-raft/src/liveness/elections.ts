@@ -1,7 +1,7 @@
 /** Detects repeated failed elections while a majority of the nodes is responding. */
 import type { BodyOf, MessageSummary, Observation } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
-import { say } from "@raftarium/narration";
+import { richText } from "@raftarium/narration";
 import { isUpToDate } from "../explain/timeline.ts";
 import { LEADER_LIVENESS, formatDuration, formatTerms } from "./detector.ts";
 import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
@@ -160,7 +160,7 @@ export class FailedElections implements Detector {
     return {
       name: "split votes",
       nodeIds,
-      sentence: say`No candidate wins in ${formatTerms(first, final)}: several nodes start each election at once and split the votes. They time out within ${apart} of each other.`,
+      sentence: richText`No candidate wins in ${formatTerms(first, final)}: several nodes start each election at once and split the votes. They time out within ${apart} of each other.`,
       section: "5.2",
       cause:
         "Is the election timeout randomized again for each election, over a range much wider than the message latency?",
@@ -180,7 +180,7 @@ export class FailedElections implements Detector {
     const terms = formatTerms(last[0]!.term, last.at(-1)!.term);
     const { naming } = this.#context;
     const { because, ...cause } = REASONS[reason];
-    const sentence = say`${naming.Node(voterId)} rejects vote requests in ${terms}, ${because}. No leader is elected.`;
+    const sentence = richText`${naming.Node(voterId)} rejects vote requests in ${terms}, ${because}. No leader is elected.`;
     const nodeIds = [voterId, found.candidateId];
     return {
       name: "refused votes",

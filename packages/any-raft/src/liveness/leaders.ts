@@ -1,7 +1,7 @@
 /** Detects a leader that sends no heartbeats, and a follower that a leader never catches up. */
 import type { BodyOf, Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import { plainTerm, say } from "@raftarium/narration";
+import { plainTerm, richText } from "@raftarium/narration";
 import { LEADER_LIVENESS, formatDuration } from "./detector.ts";
 import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
 
@@ -97,7 +97,7 @@ export class SilentLeaders implements Detector {
     return {
       name: "silent leader",
       nodeIds: [nodeId, followerId],
-      sentence: say`${naming.Node(nodeId)} leads ${plainTerm(leads.term)}, but has sent ${naming.node(followerId)} nothing for ${formatDuration(silentUs)}, so that follower starts an election. This has happened repeatedly.`,
+      sentence: richText`${naming.Node(nodeId)} leads ${plainTerm(leads.term)}, but has sent ${naming.node(followerId)} nothing for ${formatDuration(silentUs)}, so that follower starts an election. This has happened repeatedly.`,
       section: "5.2",
       cause:
         "Does the leader send periodic AppendEntries to every follower, even without new entries, at an interval well below the minimum election timeout?",
@@ -159,7 +159,7 @@ export class LeftBehind implements Detector {
     return {
       name: "left behind",
       nodeIds: [target, leaderId],
-      sentence: say`${naming.Node(target)} has rejected AppendEntries ${count} times in a row, and ${naming.node(leaderId)} still sends the entries after index ${prevLogIndex}.`,
+      sentence: richText`${naming.Node(target)} has rejected AppendEntries ${count} times in a row, and ${naming.node(leaderId)} still sends the entries after index ${prevLogIndex}.`,
       section: "5.3",
       cause: "Does the leader decrement nextIndex and retry when AppendEntries is rejected?",
       lessonId: "log-repair",

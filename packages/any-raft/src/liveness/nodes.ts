@@ -1,7 +1,7 @@
 /** Detects a node whose term increases too fast, and a node that stops printing. */
 import type { Observation } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
-import { say } from "@raftarium/narration";
+import { richText } from "@raftarium/narration";
 import { LEADER_LIVENESS, formatDuration } from "./detector.ts";
 import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
 
@@ -46,7 +46,7 @@ export class RunawayTerm implements Detector {
     return {
       name: "runaway term",
       nodeIds: [nodeId],
-      sentence: say`${name} has started ${streak.count} elections in ${formatDuration(spentUs)}, faster than responses can arrive: a message takes ${formatDuration(this.#delayUs)}.`,
+      sentence: richText`${name} has started ${streak.count} elections in ${formatDuration(spentUs)}, faster than responses can arrive: a message takes ${formatDuration(this.#delayUs)}.`,
       section: "5.6",
       cause:
         "Is the election timer reset when an election starts? The timeout must be much longer than the message latency.",
@@ -109,7 +109,7 @@ export class SilentNodes implements Detector {
     return {
       name: "silent node",
       nodeIds: [nodeId],
-      sentence: say`${name} has printed nothing in the last ${formatDuration(this.#nowUs - atUs)}, while others sent it ${sentCount} messages.`,
+      sentence: richText`${name} has printed nothing in the last ${formatDuration(this.#nowUs - atUs)}, while others sent it ${sentCount} messages.`,
       section: null,
       cause:
         "Unless the test stopped the node: is it waiting for a lock that it already holds, or on a channel that has no reader?",

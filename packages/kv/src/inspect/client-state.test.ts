@@ -53,7 +53,7 @@ function setUp() {
     /** Advances cluster time, polls, and returns the new observations. */
     after: (ms: number): ObservationBody[] => {
       nowMs += ms;
-      lessor.look(nowMs, 1);
+      lessor.collectExpired(nowMs, 1);
       reporter.poll();
       return sent.splice(0);
     },

@@ -24,7 +24,7 @@ const NOTIFIED_MAX = 4;
 type Stream = Pick<WatchStream, "client" | "ranges" | "size" | "sent">;
 
 export interface ClientStateSources {
-  readonly machine: Pick<KvMachine, "leases" | "shownLeases">;
+  readonly machine: Pick<KvMachine, "leases" | "leaseViews">;
   readonly lessor: Lessor;
   readonly streams: Iterable<Stream>;
   readonly node: {
@@ -106,7 +106,7 @@ export class ClientStateReporter {
       this.#reportedLeases = [];
       return;
     }
-    const now = machine.shownLeases(lessor);
+    const now = machine.leaseViews(lessor);
     const text = JSON.stringify(now, (name, value: unknown) => (name === "leftMs" ? 0 : value));
     this.#pollsSinceReport += 1;
     const left = this.#remainingMs;

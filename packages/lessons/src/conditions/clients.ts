@@ -46,7 +46,7 @@ export function receivedEvent(client: string, key: string, value: string, as?: s
  */
 function queuePositionOf(client: string, lock: string, { view }: ConditionContext): number {
   const found = locksOf(view.leases?.leases ?? []).find(({ name }) => name === lock);
-  return found?.places.findIndex(({ lease }) => lease.client?.agent === client) ?? -1;
+  return found?.positions.findIndex(({ lease }) => lease.client?.agent === client) ?? -1;
 }
 
 export function hasLock(client: string, lock: string): Condition {

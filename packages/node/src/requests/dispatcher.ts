@@ -20,7 +20,7 @@ export interface Write<Failure> {
   /** True if the request may be forwarded again after an unknown outcome, as a lease renewal may. */
   readonly isIdempotent?: boolean;
   propose(done: (outcome: ProposalOutcome<unknown>) => void): void;
-  answer(outcome: Extract<ProposalOutcome<unknown>, { readonly kind: "applied" }>): void;
+  respondApplied(outcome: Extract<ProposalOutcome<unknown>, { readonly kind: "applied" }>): void;
   /** Returns the error to send if the core rejects the proposal as invalid. */
   invalid(): Failure;
 }
@@ -30,7 +30,7 @@ export interface ForwardFailure<Failure> {
   readonly outcome: Exclude<RequestEnd["outcome"], "ok">;
   readonly failure: Failure;
   /** True if a retry may succeed, on another node or on the same node later. */
-  readonly isPassing: boolean;
+  readonly isRetryable: boolean;
 }
 
 export interface DispatcherPorts<Sent, Failure> {
@@ -72,7 +72,7 @@ export class RequestDispatcher<Sent extends Write<Failure>, Failure> {
     if (isLeaderRemote && !ownCall && request.forwardedBy === null) {
       return this.#forward(write, leaderId);
     }
-    request.underWay = true;
+    request.inFlight = true;
     write.propose((outcome) => this.#handleOutcome(write, outcome));
   }
 
@@ -89,11 +89,11 @@ export class RequestDispatcher<Sent extends Write<Failure>, Failure> {
   }
 
   #handleOutcome(write: Sent, outcome: ProposalOutcome<unknown>): void {
-    if (outcome.kind === "applied") return write.answer(outcome);
+    if (outcome.kind === "applied") return write.respondApplied(outcome);
     const { request } = write;
     const { requests, forwardedBy } = request;
     if (outcome.kind === "unknown") return request.fail(requests.unknown("leader-failed"));
-    request.underWay = false;
+    request.inFlight = false;
     const { leaderId } = outcome;
     const refusal = outcome.kind === "refused" ? outcome.reason : null;
     if (refusal !== null && !RETRYABLE.has(refusal)) {
@@ -112,14 +112,10 @@ export class RequestDispatcher<Sent extends Write<Failure>, Failure> {
 
   #forward(write: Sent, leaderId: NodeId): void {
     const { request } = write;
-    const onFailure = ({
-      outcome,
-      failure,
-      isPassing: isRetryable,
-    }: ForwardFailure<Failure>): void => {
+    const onFailure = ({ outcome, failure, isRetryable }: ForwardFailure<Failure>): void => {
       // The write may be in the leader's log, so sending it again could apply it twice.
       if (outcome === "unknown") return request.fail(failure);
-      request.underWay = false;
+      request.inFlight = false;
       if (!isRetryable) return request.fail(failure);
       // A removed node still knows its last leader for a while, but that leader rejects its
       // requests.
@@ -146,7 +142,7 @@ export class RequestDispatcher<Sent extends Write<Failure>, Failure> {
       if (!isPending) return;
       isPending = false;
       onFailure(
-        result.outcome === "unknown" ? { ...result, outcome: "failed", isPassing: true } : result,
+        result.outcome === "unknown" ? { ...result, outcome: "failed", isRetryable: true } : result,
       );
     };
     const checkLeader = (): void => {
@@ -156,7 +152,7 @@ export class RequestDispatcher<Sent extends Write<Failure>, Failure> {
       end({
         outcome: "failed",
         failure: request.requests.failed("leader-changed"),
-        isPassing: true,
+        isRetryable: true,
       });
     };
     this.#ports.forward(write, leaderId, end);

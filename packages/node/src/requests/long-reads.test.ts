@@ -8,7 +8,7 @@ const request = {
   client: "one",
   over: false,
   deadlineMs: 0,
-  whenRoom: (task: () => void): void => task(),
+  whenWritable: (task: () => void): void => task(),
 };
 
 /**

@@ -13,7 +13,7 @@ interface ReadRequest {
   readonly over: boolean;
   deadlineMs: number;
   /** Calls back once the client has read enough of its earlier responses (backpressure). */
-  whenRoom(callback: () => void): void;
+  whenWritable(callback: () => void): void;
 }
 
 export class LongReads {
@@ -48,7 +48,7 @@ export class LongReads {
     request.deadlineMs = Infinity;
     if (!hasFreeSlot) {
       steps.return(undefined as never);
-      const resume = (): void => request.whenRoom(() => this.read(request, execute, respond));
+      const resume = (): void => request.whenWritable(() => this.read(request, execute, respond));
       this.#waiting.push({ client, resume });
       return;
     }

@@ -52,9 +52,9 @@ export interface RequestMetadata {
   /** The name that the client or the forwarding node gave the request, or null if it has none. */
   readonly name: string | null;
   /** The client's timeout in milliseconds, or Infinity if it set none. */
-  readonly patienceMs: number;
+  readonly clientTimeoutMs: number;
   /** True if the client stated its timeout explicitly and does not count frozen time against it. */
-  readonly hasPatience: boolean;
+  readonly hasClientTimeout: boolean;
 }
 
 /**
@@ -96,7 +96,7 @@ export abstract class OpenRequests<Failure> {
   add(request: OpenRequest<Failure>): void {
     // No sweeps run while the list is empty, so restart the sweep clock.
     if (this.#open.length === 0) this.#sweptMs = request.startedMs;
-    request.place = this.#open.length;
+    request.listIndex = this.#open.length;
     this.#open.push(request);
   }
 
@@ -104,8 +104,8 @@ export abstract class OpenRequests<Failure> {
     const last = this.#open.pop();
     if (last === undefined || last === request) return;
     // Move the last request into the freed slot.
-    last.place = request.place;
-    this.#open[last.place] = last;
+    last.listIndex = request.listIndex;
+    this.#open[last.listIndex] = last;
   }
 
   get openCount(): number {
@@ -133,7 +133,7 @@ export abstract class OpenRequests<Failure> {
     this.#sweptMs = nowMs;
     for (const request of this.#open.slice()) {
       request.deadlineMs += frozenMs;
-      if (request.hasPatience) request.refuseMs += frozenMs;
+      if (request.hasClientTimeout) request.rejectAtMs += frozenMs;
       if (nowMs >= request.dueMs) request.expire("timed-out");
       else nextMs = Math.min(nextMs, request.dueMs);
     }
@@ -149,8 +149,8 @@ export abstract class OpenRequest<Failure> {
    * The time shortly before the client's timeout at which the request is rejected unless it is in
    * flight.
    */
-  refuseMs: number;
-  readonly hasPatience: boolean;
+  rejectAtMs: number;
+  readonly hasClientTimeout: boolean;
   /** The node that forwarded the request, or null if it came directly from a client. */
   readonly forwardedBy: NodeId | null;
   readonly #name: string | null;
@@ -163,20 +163,20 @@ export abstract class OpenRequest<Failure> {
    * True if the request was proposed or forwarded, so that its outcome is unknown until a response
    * arrives.
    */
-  underWay = false;
+  inFlight = false;
   /** The error of the last attempt. It is sent if the request times out before the next attempt. */
   lastFailure: Failure | null = null;
   /** The request's index in the list of open requests, maintained by `OpenRequests`. */
-  place = -1;
+  listIndex = -1;
 
   constructor(requests: OpenRequests<Failure>, metadata: RequestMetadata) {
-    const { patienceMs: clientTimeoutMs } = metadata;
+    const { clientTimeoutMs } = metadata;
     this.requests = requests;
     this.startedMs = requests.nowMs();
     this.deadlineMs = this.startedMs + requests.host.requestTimeoutMs();
     const earlyMs = Math.min(REJECT_EARLY_MS_MAX, clientTimeoutMs * REJECT_EARLY_FRACTION);
-    this.refuseMs = this.startedMs + clientTimeoutMs - earlyMs;
-    this.hasPatience = metadata.hasPatience;
+    this.rejectAtMs = this.startedMs + clientTimeoutMs - earlyMs;
+    this.hasClientTimeout = metadata.hasClientTimeout;
     this.forwardedBy = metadata.forwardedBy;
     this.#name = metadata.name;
     requests.add(this);
@@ -190,11 +190,11 @@ export abstract class OpenRequest<Failure> {
   /** Sends an error to the client. */
   protected abstract refuse(failure: Failure): void;
   /** Returns the client that sent the request, if known. Used only for display. */
-  protected askedBy?(): ClientView | undefined;
+  protected describeClient?(): ClientView | undefined;
 
   /** The time at which the request expires in its current state. */
   get dueMs(): number {
-    return this.underWay ? this.deadlineMs : Math.min(this.deadlineMs, this.refuseMs);
+    return this.inFlight ? this.deadlineMs : Math.min(this.deadlineMs, this.rejectAtMs);
   }
 
   /**
@@ -210,14 +210,14 @@ export abstract class OpenRequest<Failure> {
     const requestId = this.#name ?? requests.nextId();
     this.observedId = requestId;
     if (this.forwardedBy !== null) return;
-    const client = this.askedBy?.();
+    const client = this.describeClient?.();
     const description = client === undefined ? describe() : { ...describe(), client };
     requests.observe({ kind: "request-started", requestId, ...description });
   }
 
   /** Records that the request was forwarded to the leader. */
   forwarded(leaderId: NodeId): void {
-    this.underWay = true;
+    this.inFlight = true;
     if (this.observedId === null) return;
     this.requests.observe({ kind: "request-forwarded", requestId: this.observedId, leaderId });
   }
@@ -230,7 +230,7 @@ export abstract class OpenRequest<Failure> {
   /** Fails the request because it timed out or the node is stopping. */
   expire(reason: "timed-out" | "stopped"): void {
     const { requests } = this;
-    if (this.underWay) this.fail(requests.unknown(reason));
+    if (this.inFlight) this.fail(requests.unknown(reason));
     else this.fail(this.lastFailure ?? requests.failed(reason));
   }
 

@@ -8,8 +8,8 @@ import { OpenRequest, OpenRequests, type RequestMetadata } from "./open-request.
 const FROM_CLIENT: RequestMetadata = {
   forwardedBy: null,
   name: null,
-  patienceMs: Infinity,
-  hasPatience: false,
+  clientTimeoutMs: Infinity,
+  hasClientTimeout: false,
 };
 
 class Requests extends OpenRequests<string> {
@@ -77,7 +77,7 @@ function dispatchWrite(
       const outcome = proposals.shift();
       if (outcome !== undefined) done(outcome);
     },
-    answer: ({ index }) => void request.responses.push(`applied at ${index}`),
+    respondApplied: ({ index }) => void request.responses.push(`applied at ${index}`),
     invalid: () => "invalid",
   });
   return { requests, request, tried };
@@ -95,7 +95,7 @@ describe("write dispatch", () => {
   });
 
   test("a write is not retried if it may be in the leader's log", () => {
-    const lost = { outcome: "unknown", failure: "lost", isPassing: true } as const;
+    const lost = { outcome: "unknown", failure: "lost", isRetryable: true } as const;
     const { tried, request } = dispatchWrite(2, [APPLIED], [lost]);
     expect([tried, request.responses]).toEqual([["forward to 2"], ["lost"]]);
     const unknown = dispatchWrite(1, [{ kind: "unknown", leaderId: 3 }, APPLIED]);
@@ -106,13 +106,13 @@ describe("write dispatch", () => {
   });
 
   test("a write is forwarded again after the leader has definitely rejected it", () => {
-    const refused = { outcome: "failed", failure: "not leader", isPassing: true } as const;
+    const refused = { outcome: "failed", failure: "not leader", isRetryable: true } as const;
     const { tried } = dispatchWrite(2, [], [refused]);
     expect(tried).toEqual(["forward to 2", "forward to 2"]);
   });
 
   test("a removed node rejects a write with its exclusion error, although it still knows a leader", () => {
-    const refused = { outcome: "failed", failure: "not leader", isPassing: true } as const;
+    const refused = { outcome: "failed", failure: "not leader", isRetryable: true } as const;
     const { tried, request } = dispatchWrite(2, [], [refused], {}, "was removed");
     expect([tried, request.responses]).toEqual([["forward to 2"], ["was removed"]]);
   });
@@ -136,7 +136,7 @@ describe("write dispatch", () => {
 
 test("a request that is not in flight is rejected shortly before its client's timeout", () => {
   const { requests } = dispatchWrite(1, [APPLIED]);
-  const request = new Request(requests, { ...FROM_CLIENT, patienceMs: 400 });
+  const request = new Request(requests, { ...FROM_CLIENT, clientTimeoutMs: 400 });
   requests.sweep(299);
   expect(request.responses).toEqual([]);
   requests.sweep(300);

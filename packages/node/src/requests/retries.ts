@@ -51,7 +51,7 @@ export class Retries {
   /**
    * The timeout of the current attempt. It is Infinity if the call cannot move to another endpoint.
    */
-  get patienceMs(): number {
+  get attemptTimeoutMs(): number {
     const { kind, endpointCount, readAttemptMs } = this.#rules;
     if (kind === "write" || endpointCount === 1) return Infinity;
     return readAttemptMs * 2 ** Math.floor((this.attempts - 1) / endpointCount);

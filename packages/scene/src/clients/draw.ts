@@ -152,11 +152,11 @@ function drawWatchEvent(pen: Pen, { route, back }: WatchEventMark, palette: Pale
 
 export function drawClientMotion(
   pen: Pen,
-  { requests: asked, watchEvents: news }: ClientMotion,
+  { requests, watchEvents }: ClientMotion,
   palette: Palette,
 ): void {
-  for (const mark of asked) drawRequest(pen, mark, palette);
-  for (const mark of news) drawWatchEvent(pen, mark, palette);
+  for (const mark of requests) drawRequest(pen, mark, palette);
+  for (const mark of watchEvents) drawWatchEvent(pen, mark, palette);
 }
 
 export function drawClients(pen: Pen, { title, rows }: ClientsMark, palette: Palette): void {

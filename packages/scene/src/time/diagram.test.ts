@@ -36,10 +36,10 @@ function segmentsOf(chunks: readonly Chunk[]): readonly Segment[] {
   });
 }
 
-function diagram(stretches: readonly Segment[], more: Partial<DiagramInput> = {}) {
-  const nowUs = stretches.at(-1)?.toUs ?? 0;
+function diagram(segments: readonly Segment[], more: Partial<DiagramInput> = {}) {
+  const nowUs = segments.at(-1)?.toUs ?? 0;
   return diagramOf({
-    segments: stretches,
+    segments,
     bands: [],
     window: { fromUs: 0, toUs: nowUs },
     nowUs,
@@ -102,13 +102,13 @@ test("a message waiting at a crashed node is drawn as lost, and an undelivered m
 });
 
 test("arrowAt finds the message under a point, and selecting a node hides other nodes' messages", () => {
-  const stretches = segmentsOf([{ keyframe: EMPTY_VIEW, observations: scenario() }]);
-  const all = diagram(stretches);
+  const segments = segmentsOf([{ keyframe: EMPTY_VIEW, observations: scenario() }]);
+  const all = diagram(segments);
   const [first] = all.arrows;
   if (first === undefined) throw new Error("expected arrows");
   const middle = { x: (first.from.x + first.to.x) / 2, y: (first.from.y + first.to.y) / 2 };
   expect(arrowAt(all, middle)?.flight.key).toBe(first.flight.key);
-  const third = diagram(stretches, { nodeId: 3 });
+  const third = diagram(segments, { nodeId: 3 });
   expect(third.arrows.length).toBe(21);
   expect(third.arrows.every(({ flight }) => [flight.source, flight.target].includes(3))).toBe(true);
 });
@@ -120,23 +120,23 @@ test("too many messages are aggregated into ticks, and become arrows again when 
     const flight = send(1, 2, atUs, { kind: "append", entryCount: 1 });
     emit(2, atUs + 400, { kind: "message-received", ...flight });
   }
-  const stretches = segmentsOf([{ keyframe: EMPTY_VIEW, observations }]);
-  const far = diagram(stretches);
+  const segments = segmentsOf([{ keyframe: EMPTY_VIEW, observations }]);
+  const far = diagram(segments);
   expect(far.arrows).toEqual([]);
   expect(far.ticks.length).toBeLessThanOrEqual(251);
   expect(far.ticks.reduce((sum, { count }) => sum + count, 0)).toBe(20_000);
-  const near = diagram(stretches, { window: { fromUs: 5_000_000, toUs: 5_100_000 } });
+  const near = diagram(segments, { window: { fromUs: 5_000_000, toUs: 5_100_000 } });
   expect(near.arrows.length).toBeGreaterThan(98);
   expect(near.arrows.length).toBeLessThan(103);
 });
 
 test("the diagram shows only leader terms for the time before the first segment", () => {
-  const stretches = segmentsOf([{ keyframe: EMPTY_VIEW, observations: scenario() }]);
+  const segments = segmentsOf([{ keyframe: EMPTY_VIEW, observations: scenario() }]);
   const bands = [
     { fromUs: -900_000, toUs: -500_000, term: 1, leaderId: 2 },
     { fromUs: -400_000, toUs: null, term: 2, leaderId: 3 },
   ];
-  const { bars } = diagram(stretches, { bands, window: { fromUs: -1_000_000, toUs: 0 } });
+  const { bars } = diagram(segments, { bands, window: { fromUs: -1_000_000, toUs: 0 } });
   const led = bars.map(({ span, x, width }) => [span.nodeId, span.term, x, Math.round(width)]);
   expect(led).toEqual([
     [2, 1, 100, 400],

@@ -59,10 +59,10 @@ export function lanesOf(
  * Returns a node's spans across all segments, merging a span that continues across a segment
  * boundary.
  */
-function spansOf({ segments: stretches }: DiagramInput, nodeId: NodeId): readonly NodeSpan[] {
+function spansOf({ segments }: DiagramInput, nodeId: NodeId): readonly NodeSpan[] {
   const joined: NodeSpan[] = [];
   let boundaryUs = -Infinity;
-  for (const { spans, fromUs, toUs } of stretches) {
+  for (const { spans, fromUs, toUs } of segments) {
     const last = joined.at(-1);
     const isGap = fromUs > boundaryUs;
     if (last?.toUs === null && isGap) joined[joined.length - 1] = { ...last, toUs: boundaryUs };
@@ -84,11 +84,8 @@ function spansOf({ segments: stretches }: DiagramInput, nodeId: NodeId): readonl
  * Returns a node's leadership spans before the first segment. No other details of that time are
  * loaded.
  */
-function ledBefore(
-  { segments: stretches, bands, nowUs }: DiagramInput,
-  nodeId: NodeId,
-): readonly NodeSpan[] {
-  const untilUs = stretches[0]?.fromUs ?? nowUs;
+function ledBefore({ segments, bands, nowUs }: DiagramInput, nodeId: NodeId): readonly NodeSpan[] {
+  const untilUs = segments[0]?.fromUs ?? nowUs;
   return bands
     .filter(({ leaderId, fromUs }) => leaderId === nodeId && fromUs < untilUs)
     .map(({ fromUs, toUs, term }) => {
@@ -184,16 +181,16 @@ const finishTimeOf = ({ finishedAtUs }: RequestView): number => finishedAtUs ?? 
  * Returns the requests that finished in the window or are in flight, or null if there are too many
  * to draw individually.
  */
-function visibleRequests({ segments: stretches, window }: Frame): readonly RequestView[] | null {
+function visibleRequests({ segments, window }: Frame): readonly RequestView[] | null {
   const found: RequestView[] = [];
-  for (const { requests } of stretches) {
+  for (const { requests } of segments) {
     const first = lowerBound(requests, window.fromUs, finishTimeOf);
     const after = lowerBound(requests, window.toUs, finishTimeOf, first);
     if (found.length + after - first > REQUESTS_MAX) return null;
     // Include some later requests, because they may have started within the window.
     found.push(...requests.slice(first, after + REQUESTS_MAX));
   }
-  const flying = stretches.at(-1)?.inFlight().requests.values() ?? [];
+  const flying = segments.at(-1)?.inFlight().requests.values() ?? [];
   return [...found, ...[...flying].filter(({ outcome }) => outcome === null)];
 }
 
@@ -210,7 +207,7 @@ function requestMarks(requests: readonly RequestView[], frame: Frame): readonly 
 }
 
 export function diagramOf(input: DiagramInput): Diagram {
-  const { size, window, nodeIds, families, segments: stretches } = input;
+  const { size, window, nodeIds, families, segments } = input;
   const lanes = lanesOf(nodeIds, size.height, input.hasClients);
   const ys = new Map(lanes.map(({ nodeId, y }) => [nodeId, y]));
   const frame: Frame = { ...input, lanes, ys, x: (us) => xOf(window, size.width, us) };
@@ -223,7 +220,7 @@ export function diagramOf(input: DiagramInput): Diagram {
   };
   let arrowBudget = ARROWS_MAX;
   for (const family of FAMILIES) {
-    const flown = stretches.map((segment) => segment.flown[family]);
+    const flown = segments.map((segment) => segment.flown[family]);
     const ranges = flown.map((each) => rangeOf(each, window));
     const count = ranges.reduce((sum, [first, after]) => sum + after - first, 0);
     if (families.has(family) && count <= arrowBudget) {
@@ -241,13 +238,13 @@ export function diagramOf(input: DiagramInput): Diagram {
     }
   }
   // Add the messages that are in flight at the end of the last visible segment.
-  for (const flight of stretches.at(-1)?.inFlight().messages.values() ?? []) {
+  for (const flight of segments.at(-1)?.inFlight().messages.values() ?? []) {
     const family = familyOf(flight);
     if (flight.end === null && drawn.has(family)) add(family)(flight);
   }
   const visible = visibleRequests(frame);
   if (visible === null) {
-    const finished = stretches.map((segment) => segment.requests);
+    const finished = segments.map((segment) => segment.requests);
     const position = { family: "requests", y: ys.get(0) ?? 0 } as const;
     ticks.push(...ticksOf(finished, finishTimeOf, position, frame));
   }

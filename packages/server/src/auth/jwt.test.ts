@@ -28,7 +28,10 @@ test("a JWT is verified with the public key, and expires when the auth store cha
 
   const kv = createKv();
   const change = (action: UsersRequest["action"], fields: Partial<UsersRequest>): void =>
-    void kv.apply(kv.from("cluster", encodeCommand({ kind: "users", action, ...fields })), 1);
+    void kv.apply(
+      kv.withPrincipal("cluster", encodeCommand({ kind: "users", action, ...fields })),
+      1,
+    );
   change("add-user", { user: "root", secret: "hash" });
   change("grant-role", { user: "root", role: "root" });
   change("enable", { secret: "signs" });

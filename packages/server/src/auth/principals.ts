@@ -38,14 +38,14 @@ const INVALID_TOKEN = failed(Status.UNAUTHENTICATED, "etcdserver: invalid auth t
 
 export class Authenticator {
   readonly tokens: Tokens;
-  readonly #machine: Pick<KvMachine, "users" | "refusal" | "from"> | null;
+  readonly #machine: Pick<KvMachine, "users" | "authorize" | "withPrincipal"> | null;
   readonly #options: AuthenticatorOptions;
   /** The principal of each open call. A call keeps its principal even if its token expires. */
   readonly #principals = new WeakMap<Caller, Principal>();
 
   /** @param machine the store that holds the users, or null to disable auth */
   constructor(
-    machine: Pick<KvMachine, "users" | "refusal" | "from"> | null,
+    machine: Pick<KvMachine, "users" | "authorize" | "withPrincipal"> | null,
     options: AuthenticatorOptions = {},
   ) {
     this.#machine = machine;
@@ -86,7 +86,7 @@ export class Authenticator {
 
   /** Returns null if the principal has the permission. */
   authorizePrincipal(principal: Principal, request: GuardedRequest): StatusError | null {
-    const failure = this.#machine?.refusal(principal, request) ?? null;
+    const failure = this.#machine?.authorize(principal, request) ?? null;
     return failure === null ? null : kvFailure(failure);
   }
 
@@ -94,7 +94,7 @@ export class Authenticator {
    * Attaches the principal to a command, for the permission check when the log entry is applied.
    */
   attachPrincipal(principal: Principal, command: Uint8Array): Uint8Array {
-    return this.#machine?.from(principal, command) ?? command;
+    return this.#machine?.withPrincipal(principal, command) ?? command;
   }
 
   /**

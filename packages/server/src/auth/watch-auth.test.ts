@@ -86,7 +86,7 @@ test("a new user does not inherit the watches of a deleted user with the same na
   // The changes are applied in one batch, so the watch service sees only the result.
   for (const change of changes) {
     const command = encodeCommand({ kind: "users", ...change });
-    node.machine.apply(node.machine.from("cluster", command), 1);
+    node.machine.apply(node.machine.withPrincipal("cluster", command), 1);
   }
   await put(node, "secret", asRoot);
   expect(await watch.next()).toBe("UNAVAILABLE");

@@ -210,7 +210,7 @@ function failureOfError(error: RemoteError): ForwardFailure<StatusError> {
   const reason = reasonOf(error);
   if (outcome === "failed") {
     const failure = failed(code, details, reason, adviceOf(error));
-    return { outcome, failure, isPassing: code === Status.UNAVAILABLE };
+    return { outcome, failure, isRetryable: code === Status.UNAVAILABLE };
   }
   if (code === Status.DEADLINE_EXCEEDED) return indeterminate(indeterminateErrorOf("timed-out"));
   return indeterminate(
@@ -219,9 +219,9 @@ function failureOfError(error: RemoteError): ForwardFailure<StatusError> {
 }
 
 function indeterminate(failure: StatusError): ForwardFailure<StatusError> {
-  return { outcome: "unknown", failure, isPassing: false };
+  return { outcome: "unknown", failure, isRetryable: false };
 }
 
 function notSent(): ForwardFailure<StatusError> {
-  return { outcome: "failed", failure: failureOf("no-leader"), isPassing: true };
+  return { outcome: "failed", failure: failureOf("no-leader"), isRetryable: true };
 }

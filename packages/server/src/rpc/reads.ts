@@ -52,7 +52,7 @@ export class Reads {
    */
   #execute<O>(read: Read<O>, request: Request): void {
     if (request.over) return;
-    request.whenRoom(() => {
+    request.whenWritable(() => {
       this.#requests.longReads.read(
         request,
         () =>

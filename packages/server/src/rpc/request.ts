@@ -128,8 +128,8 @@ function metadataOf(call: Call): RequestMetadata {
     // Any client can send this header, so ignore values that are not valid node ids.
     forwardedBy: Number.isSafeInteger(source) && source > 0 ? source : null,
     name: isRequestId(name) ? name : null,
-    patienceMs: hasTimeoutHeader ? headerMs : call.deadlineMs - Date.now(),
-    hasPatience: hasTimeoutHeader,
+    clientTimeoutMs: hasTimeoutHeader ? headerMs : call.deadlineMs - Date.now(),
+    hasClientTimeout: hasTimeoutHeader,
   };
 }
 
@@ -157,7 +157,7 @@ export class Request extends OpenRequest<StatusError> {
     return this.finished || this.#call.cancelled;
   }
 
-  protected override askedBy(): ClientView | undefined {
+  protected override describeClient(): ClientView | undefined {
     const client = clientOf(this.#call);
     return client.agent === PLAYGROUND_AGENT ? undefined : client;
   }
@@ -196,7 +196,7 @@ export class Request extends OpenRequest<StatusError> {
    * Calls `proceed` once backpressure allows it, which is immediately unless the client reads
    * slowly. Only the client's own deadline applies during the wait.
    */
-  whenRoom(proceed: () => void): void {
+  whenWritable(proceed: () => void): void {
     const { backpressure, host } = this.requests;
     const resume = (): void => {
       if (this.#isBackpressured) {
@@ -211,7 +211,7 @@ export class Request extends OpenRequest<StatusError> {
   }
 
   override expire(reason: "timed-out" | "stopped"): void {
-    if (this.underWay || !this.#isBackpressured || reason === "stopped")
+    if (this.inFlight || !this.#isBackpressured || reason === "stopped")
       return super.expire(reason);
     const text = this.requests.backpressure.reason(this.#call);
     this.fail(failed(Status.RESOURCE_EXHAUSTED, text));
@@ -250,7 +250,7 @@ export class Request extends OpenRequest<StatusError> {
           : encodeResponse(this.#method.output, response as Record<string, unknown>);
     } catch (error) {
       const text = `cannot send the response: ${toStatusError(error).details}`;
-      this.fail(this.underWay ? unknown(text, Status.INTERNAL) : failed(Status.INTERNAL, text));
+      this.fail(this.inFlight ? unknown(text, Status.INTERNAL) : failed(Status.INTERNAL, text));
       return;
     }
     if (bytes.length > RESPONSE_BYTES_MAX) {
@@ -258,7 +258,7 @@ export class Request extends OpenRequest<StatusError> {
         `cannot send the response: expected at most ${RESPONSE_BYTES_MAX} bytes, got ${bytes.length}; ` +
         "request less at a time";
       const code = Status.RESOURCE_EXHAUSTED;
-      this.fail(this.underWay ? unknown(text, code) : failed(code, text));
+      this.fail(this.inFlight ? unknown(text, code) : failed(code, text));
       return;
     }
     const { backpressure } = this.requests;
@@ -266,7 +266,7 @@ export class Request extends OpenRequest<StatusError> {
       const text = backpressure.reason(this.#call);
       const code = Status.RESOURCE_EXHAUSTED;
       this.fail(
-        this.underWay ? unknown(`${text}; the write took effect`, code) : failed(code, text),
+        this.inFlight ? unknown(`${text}; the write took effect`, code) : failed(code, text),
       );
       return;
     }

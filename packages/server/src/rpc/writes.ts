@@ -151,7 +151,7 @@ export class Writes {
     const owner = usesSession && typeof principal === "object" ? principal.name : "";
     const isLarge = kind.mayHaveLargeResponse?.(call.request) === true;
     const write = this.#writeOf(kind, ownedBy(owner, logged), call, request, isLarge, principal);
-    if (isLarge) request.whenRoom(() => this.dispatcher.write(write));
+    if (isLarge) request.whenWritable(() => this.dispatcher.write(write));
     else this.dispatcher.write(write);
   }
 
@@ -188,7 +188,7 @@ export class Writes {
         else if (kind.propose === undefined) this.#node.propose(command, done, onAccepted);
         else kind.propose(done, onAccepted, () => request.over);
       },
-      answer({ result, index, term }) {
+      respondApplied({ result, index, term }) {
         const required = kind.permission?.(message);
         const refused = belongsToOtherUser(result, principal)
           ? kvFailure(ERRORS.permissionDenied)

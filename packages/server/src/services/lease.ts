@@ -125,7 +125,7 @@ export class LeaseService {
     const { node, machine } = hosted;
     this.lessor.keepTime(host.clusterMs(), {
       basicStatus: () => node.basicStatus(),
-      propose: (command, done) => node.propose(machine.from("cluster", command), done),
+      propose: (command, done) => node.propose(machine.withPrincipal("cluster", command), done),
     });
   }
 

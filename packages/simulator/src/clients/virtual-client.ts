@@ -63,7 +63,7 @@ export class VirtualClient {
     const attempt = (): void => {
       const { attempts } = retries;
       const nodeId = call.nodeOf(attempts);
-      const timeoutMs = Math.min(deadlineMs - nowMs(), retries.patienceMs);
+      const timeoutMs = Math.min(deadlineMs - nowMs(), retries.attemptTimeoutMs);
       this.#sendAttempt(nodeId, { ...call.nodeRequest, timeoutMs }, (reply, isConnected) => {
         if (reply.outcome === "ok") return callback(reply, { nodeId, attempts });
         // A read has no side effects, so a read without a response has simply failed.
@@ -110,5 +110,5 @@ export class VirtualClient {
 }
 
 function retryableRejection(outcome: Rejection["outcome"], message: string): Rejection {
-  return { outcome, message, isPassing: true };
+  return { outcome, message, isRetryable: true };
 }

@@ -82,7 +82,7 @@ const IGNORE = (): void => undefined;
 const EXPIRED: Rejection = {
   outcome: "failed",
   message: "mutex: session is expired",
-  isPassing: false,
+  isRetryable: false,
   isFinal: true,
 };
 

@@ -148,13 +148,13 @@ export class RequestHandler extends OpenRequests<Rejection> {
     else if (reason === "disk-full") this.#ports.counts.add("refused: the disk is full");
     const text = FAILURE_MESSAGES[reason];
     const advice = ADVICE[text];
-    const isPassing = reason !== "overloaded" && reason !== "disk-full" && reason !== "invalid";
+    const isRetryable = reason !== "overloaded" && reason !== "disk-full" && reason !== "invalid";
     const message = advice === undefined ? text : `${text}: ${advice}`;
-    return { outcome: "failed", message, isPassing };
+    return { outcome: "failed", message, isRetryable };
   }
 
   unknown(reason: IndeterminateReason): Rejection {
-    return { outcome: "unknown", message: INDETERMINATE_MESSAGES[reason], isPassing: true };
+    return { outcome: "unknown", message: INDETERMINATE_MESSAGES[reason], isRetryable: true };
   }
 
   endOf({ outcome, message }: Rejection): RequestEnd {
@@ -170,11 +170,11 @@ export class RequestHandler extends OpenRequests<Rejection> {
     const { requestId: name, timeoutMs, command, range, renews } = nodeRequest;
     const request = new Request(
       this,
-      { forwardedBy, name, patienceMs: timeoutMs, hasPatience: true },
+      { forwardedBy, name, clientTimeoutMs: timeoutMs, hasClientTimeout: true },
       callback,
     );
     request.start(() => this.#factsOf(nodeRequest));
-    this.#sweepAt(Math.min(request.refuseMs, request.deadlineMs));
+    this.#sweepAt(Math.min(request.rejectAtMs, request.deadlineMs));
     const write = { nodeRequest, request, ownCall: false, invalid: () => this.failed("invalid") };
     const { node, kv } = this.#served;
     if (renews !== undefined) {
@@ -182,7 +182,7 @@ export class RequestHandler extends OpenRequests<Rejection> {
         ...write,
         isIdempotent: true,
         propose: (done) => confirmLeadership(node, done),
-        answer: ({ index }) => {
+        respondApplied: ({ index }) => {
           const ttl = this.services.renew(renews, nodeRequest.client);
           request.succeed(index, { kind: "renewed", revision: kv.stats().revision, ttl });
         },
@@ -193,7 +193,7 @@ export class RequestHandler extends OpenRequests<Rejection> {
         ...write,
         propose: (done) =>
           node.propose(command, done, (...position) => request.proposed(...position)),
-        answer: (outcome) => this.#respond(request, outcome),
+        respondApplied: (outcome) => this.#respond(request, outcome),
       });
     }
     const read = (readIndex: number): void =>
@@ -247,7 +247,7 @@ export class RequestHandler extends OpenRequests<Rejection> {
     if (session === "opened" || session === "closed") return request.succeed(index, null);
     const message = session === "forgotten" ? TEXT.answerForgotten : TEXT.sessionExpired;
     const notice = { index, session };
-    request.fail({ outcome: "unknown", message, isPassing: false, isFinal: true, notice });
+    request.fail({ outcome: "unknown", message, isRetryable: false, isFinal: true, notice });
   }
 
   #forward(
@@ -262,11 +262,12 @@ export class RequestHandler extends OpenRequests<Rejection> {
         if (request.finished) return;
         const outcome = reply ?? this.unknown("connection-lost");
         if (outcome.outcome === "ok") request.succeed(outcome.index, outcome.response);
-        else ended({ outcome: outcome.outcome, failure: outcome, isPassing: outcome.isPassing });
+        else
+          ended({ outcome: outcome.outcome, failure: outcome, isRetryable: outcome.isRetryable });
       }),
     );
     if (isSent) request.forwarded(leaderId);
-    else ended({ outcome: "failed", failure: this.failed("no-leader"), isPassing: true });
+    else ended({ outcome: "failed", failure: this.failed("no-leader"), isRetryable: true });
   }
 
   #factsOf(nodeRequest: NodeRequest): RequestDescription {
@@ -312,7 +313,7 @@ class Request extends OpenRequest<Rejection> {
   }
 
   /** Runs `go` immediately, because simulated responses have no backpressure. */
-  whenRoom(go: () => void): void {
+  whenWritable(go: () => void): void {
     go();
   }
 
@@ -323,7 +324,7 @@ class Request extends OpenRequest<Rejection> {
 
   respond(index: number, result: KvResult): void {
     if (result.ok) return this.succeed(index, result.response);
-    this.fail({ outcome: "failed", message: result.message, isPassing: false, isFinal: true });
+    this.fail({ outcome: "failed", message: result.message, isRetryable: false, isFinal: true });
   }
 
   succeed(index: number, response: NodeResponse | null): void {

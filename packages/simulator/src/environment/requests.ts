@@ -46,7 +46,7 @@ export interface Rejection {
   readonly outcome: "failed" | "unknown";
   readonly message: string;
   /** True if the forwarding node may retry the request with another leader. */
-  readonly isPassing: boolean;
+  readonly isRetryable: boolean;
   /** True if the store or the session layer rejected the request, so retrying is pointless. */
   readonly isFinal?: boolean;
   /** True if the node is no longer a member. */

@@ -358,6 +358,6 @@ test("a healthy cluster has no problem diagnosis, with or without load", () => {
   for (let ms = 0; ms < 1000; ms += 10) {
     sim.put(null, `put-${ms}`).run(0.01);
     const diagnoses = sim.ids.flatMap((nodeId) => diagnoseNode(sim.view, nodeId) ?? []);
-    expect(diagnoses.filter((diagnosis) => severityOf(diagnosis) === "trouble")).toEqual([]);
+    expect(diagnoses.filter((diagnosis) => severityOf(diagnosis) === "blocked")).toEqual([]);
   }
 });

@@ -235,7 +235,7 @@ export function Inspector() {
       {node.bug === undefined ? null : (
         <p className="excluded">It was started with a bug, to see it caught: {node.bug}.</p>
       )}
-      {diagnosis === null || severityOf(diagnosis) !== "trouble" ? null : (
+      {diagnosis === null || severityOf(diagnosis) !== "blocked" ? null : (
         <p className="why">{formatDiagnosis(diagnosis, view.timeUs)}.</p>
       )}
       <ul className="sentences">

@@ -6,7 +6,13 @@ import {
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
-import { formatEntryCount, formatNodes, plainTerm, say, type TextSpan } from "@raftarium/narration";
+import {
+  formatEntryCount,
+  formatNodes,
+  plainTerm,
+  richText,
+  type TextSpan,
+} from "@raftarium/narration";
 
 export type Sentence = readonly TextSpan[];
 
@@ -18,35 +24,35 @@ function formatPeers(nodeIds: readonly number[], others: number): string {
 function roleSentence(view: ClusterView, node: ClusterNode): Sentence {
   const { role, leaderId, nodeId, votesGranted } = node;
   const term = plainTerm(node.term);
-  if (!hasProcess(node)) return say`Was ${role} in ${term}.`;
+  if (!hasProcess(node)) return richText`Was ${role} in ${term}.`;
   switch (role) {
     case "leader": {
       const leader = leaderOf(view);
       if (leader !== undefined && leader.term > node.term) {
-        const other = say`node ${leader.nodeId} leads ${plainTerm(leader.term)}`;
-        return say`Still believes that it leads ${term}; ${other}.`;
+        const other = richText`node ${leader.nodeId} leads ${plainTerm(leader.term)}`;
+        return richText`Still believes that it leads ${term}; ${other}.`;
       }
       const voters = votesGranted.filter((id) => id !== nodeId).toSorted((a, b) => a - b);
       const votes = voters.length === 0 ? "" : `: ${formatNodes(voters)} voted for it`;
-      return say`Leads ${term}${votes}.`;
+      return richText`Leads ${term}${votes}.`;
     }
     case "pre-candidate":
-      return say`Hears no leader, and asks whether it would win. It is in ${term}.`;
+      return richText`Hears no leader, and asks whether it would win. It is in ${term}.`;
     case "candidate":
-      return say`Asks for votes, to lead ${term}.`;
+      return richText`Asks for votes, to lead ${term}.`;
     case "learner":
-      return say`Learns in ${term}: it gets the log, and has no vote.`;
+      return richText`Learns in ${term}: it gets the log, and has no vote.`;
     case "follower":
       return leaderId === null
-        ? say`Knows no leader in ${term}.`
-        : say`Follows node ${leaderId} in ${term}.`;
+        ? richText`Knows no leader in ${term}.`
+        : richText`Follows node ${leaderId} in ${term}.`;
   }
 }
 
 function logSentence({ lastIndex, commitIndex }: ClusterNode): Sentence {
-  if (lastIndex === 0) return say`Its log is empty.`;
+  if (lastIndex === 0) return richText`Its log is empty.`;
   const some = commitIndex === 0 ? "not committed yet" : `${commitIndex} of them committed`;
-  return say`Has ${formatEntryCount(lastIndex)}, ${commitIndex >= lastIndex ? "committed" : some}.`;
+  return richText`Has ${formatEntryCount(lastIndex)}, ${commitIndex >= lastIndex ? "committed" : some}.`;
 }
 
 /** Describes which nodes receive a leader's heartbeats, or how any other node voted. */
@@ -54,7 +60,7 @@ function othersSentence(view: ClusterView, node: ClusterNode): Sentence | null {
   const { nodeId, role, votedFor } = node;
   if (!hasProcess(node) || node.health === "silent") return null;
   if (role === "leader") {
-    if (node.health === "paused") return say`Says nothing while it is paused.`;
+    if (node.health === "paused") return richText`Says nothing while it is paused.`;
     const others = view.nodes.filter((other) => other !== node);
     const reachable = others
       .filter(({ health }) => health === "running")
@@ -65,15 +71,15 @@ function othersSentence(view: ClusterView, node: ClusterNode): Sentence | null {
       .filter((other) => canDeliver(view, nodeId, other, "heartbeat"));
     if (others.length === 0) return null;
     const peers = reachable.length === 0 ? "no other node" : formatPeers(reachable, others.length);
-    return say`Is heard by ${peers}.`;
+    return richText`Is heard by ${peers}.`;
   }
   if (votedFor === null) return null;
-  return say`Voted for ${votedFor === nodeId ? "itself" : `node ${votedFor}`}.`;
+  return richText`Voted for ${votedFor === nodeId ? "itself" : `node ${votedFor}`}.`;
 }
 
 export function nodeSentences(view: ClusterView, node: ClusterNode): readonly Sentence[] {
   const isSilent = node.health === "silent";
-  const staleNote = isSilent ? say`Gives no answer: this is what was last heard.` : null;
+  const staleNote = isSilent ? richText`Gives no answer: this is what was last heard.` : null;
   return [
     staleNote,
     roleSentence(view, node),

@@ -13,7 +13,7 @@ interface CacheEntry {
 }
 
 export interface VisibleData {
-  readonly stretches: readonly Segment[];
+  readonly segments: readonly Segment[];
   /** True while more data for the range is being decompressed or processed. */
   readonly isLoading: boolean;
   /** A counter that increases whenever data is added. */
@@ -21,7 +21,7 @@ export interface VisibleData {
 }
 
 /** Maximum number of chunks in one range, which is about 200,000 observations. */
-const STRETCHES_MAX = 100;
+const SEGMENTS_MAX = 100;
 const SLICE_MS = 4;
 /**
  * Maximum number of chunks decompressed at once. With more, the opener's cache would evict the
@@ -63,7 +63,7 @@ export function createDiagramCache() {
         [recording, open, cache] = [source, createOpener(), new Map()];
         version += 1;
       }
-      const chunks = source.between(fromUs, toUs).slice(-STRETCHES_MAX);
+      const chunks = source.between(fromUs, toUs).slice(-SEGMENTS_MAX);
       const untilMs = performance.now() + SLICE_MS;
       // Process the newest chunks first, because users look there first.
       let loadingCount = 0;
@@ -72,12 +72,12 @@ export function createDiagramCache() {
         if (loadingCount === LOADING_MAX) break;
       }
       const isLoading = loadingCount > 0;
-      const stretches = chunks.flatMap(({ fromCount }) => cache.get(fromCount)?.builder ?? []);
+      const segments = chunks.flatMap(({ fromCount }) => cache.get(fromCount)?.builder ?? []);
       for (const fromCount of cache.keys()) {
-        if (cache.size <= 2 * STRETCHES_MAX) break;
+        if (cache.size <= 2 * SEGMENTS_MAX) break;
         if (!chunks.some((stored) => stored.fromCount === fromCount)) cache.delete(fromCount);
       }
-      return { stretches, isLoading, version };
+      return { segments, isLoading, version };
     },
   };
 }

@@ -62,7 +62,7 @@ test("each chunk in a wide viewport is decompressed only once", async () => {
   const cache = createDiagramCache();
   const frame = () => cache.between(recording, 0, Infinity);
   await expect.poll(() => frame().isLoading, { interval: 1 }).toBe(false);
-  expect(frame().stretches).toHaveLength(31);
+  expect(frame().segments).toHaveLength(31);
   expect(decompressions).toHaveBeenCalledTimes(30);
   decompressions.mockRestore();
 });

@@ -68,13 +68,13 @@ export function* searchFor(
     // Prefetch the next chunk, so that it is decompressed while this one is searched.
     const next = inOrder[at + 1];
     if (next !== undefined) open(next);
-    const stretch = createSegment(chunk.keyframe);
+    const segment = createSegment(chunk.keyframe);
     for (const [taken, observation] of chunk.observations.entries()) {
       if (isLate(taken)) yield* pause(progress);
-      stretch.take(observation);
+      segment.take(observation);
     }
-    const inFlight = [...stretch.inFlight().messages.values()].filter(({ end }) => end === null);
-    const ended = FAMILIES.flatMap((family) => stretch.flown[family].flights);
+    const inFlight = [...segment.inFlight().messages.values()].filter(({ end }) => end === null);
+    const ended = FAMILIES.flatMap((family) => segment.flown[family].flights);
     // Include in-flight messages only for the last chunk. For other chunks, they end in a later
     // one.
     const all = stored === chunks.at(-1) ? [...ended, ...inFlight] : ended;
@@ -84,7 +84,7 @@ export function* searchFor(
     }
     if (flight === null) continue;
     const order = orderOf(flight);
-    const endsAt = stretch.toUs + (at < chunks.length - start ? 0 : wrapUs);
+    const endsAt = segment.toUs + (at < chunks.length - start ? 0 : wrapUs);
     // Keep searching if a message that was sent earlier is still in flight, because it may match in
     // the next chunk.
     if (order <= endsAt && !inFlight.some((each) => orderOf(each) < order)) break;

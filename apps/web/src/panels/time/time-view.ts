@@ -74,9 +74,9 @@ function createFollower(timeline: Timeline, viewport: Viewport) {
 }
 
 /** Returns the sorted ids of all nodes that exist now or appear in the visible range. */
-function nodeIdsOf({ stretches }: VisibleData, { view }: Frame): readonly number[] {
+function nodeIdsOf({ segments }: VisibleData, { view }: Frame): readonly number[] {
   const ids = new Set(view.nodes.map(({ nodeId }) => nodeId));
-  for (const { spans } of stretches) for (const nodeId of spans.keys()) ids.add(nodeId);
+  for (const { spans } of segments) for (const nodeId of spans.keys()) ids.add(nodeId);
   return [...ids].toSorted((a, b) => a - b);
 }
 
@@ -174,23 +174,11 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
       lastInputs = inputs;
       writeAxis(axis, window, size.width, recording.startUs());
       const nodeIds = nodeIdsOf(visible, frame);
-      const { stretches } = visible;
+      const { segments } = visible;
       const { bands } = recording.tape();
       const hasClients = options.annotations?.hasClients !== false;
-      paint(
-        {
-          segments: stretches,
-          bands,
-          window,
-          nowUs: untilUs,
-          size,
-          nodeIds,
-          ...options,
-          hasClients,
-        },
-        options,
-        palette,
-      );
+      const input = { segments, bands, window, nowUs: untilUs, size, nodeIds };
+      paint({ ...input, ...options, hasClients }, options, palette);
       return isWaiting || !live || !frame.view.frozen;
     },
     stop(): void {
