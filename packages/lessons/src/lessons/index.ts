@@ -1,21 +1,21 @@
 /** Lists all lessons in the order in which the web UI offers them. */
 import type { Lesson } from "../lesson.ts";
-import { aCrashedLeader } from "./a-crashed-leader.ts";
-import { aLeader } from "./a-leader.ts";
-import { aSnapshot } from "./a-snapshot.ts";
-import { aLockThatExpired } from "./a-lock-that-expired.ts";
-import { aStaleRead } from "./a-stale-read.ts";
-import { aWrite } from "./a-write.ts";
-import { askFirst } from "./ask-first.ts";
+import { aCrashedLeader } from "./leader-failure.ts";
+import { aLeader } from "./leader.ts";
+import { aSnapshot } from "./snapshots.ts";
+import { aLockThatExpired } from "./expired-lock.ts";
+import { aStaleRead } from "./stale-reads.ts";
+import { aWrite } from "./log-replication.ts";
+import { askFirst } from "./pre-vote.ts";
 import { figure8 } from "./figure-8.ts";
-import { howMany } from "./how-many.ts";
+import { howMany } from "./quorum.ts";
 import { logRepair } from "./log-repair.ts";
-import { missingNothing } from "./missing-nothing.ts";
-import { newMembers } from "./new-members.ts";
-import { noAnswer } from "./no-answer.ts";
+import { missingNothing } from "./watches.ts";
+import { newMembers } from "./membership.ts";
+import { noAnswer } from "./unknown-outcome.ts";
 import { splitVote } from "./split-vote.ts";
-import { twoLeaders } from "./two-leaders.ts";
-import { twoSides } from "./two-sides.ts";
+import { twoLeaders } from "./deposed-leader.ts";
+import { twoSides } from "./partition.ts";
 
 export const LESSONS: readonly Lesson[] = [
   aLeader,
