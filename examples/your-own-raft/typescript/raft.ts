@@ -232,7 +232,8 @@ export class Raft {
         if (this.role !== "leader" || this.term !== term) return;
         const matched = this.#matchIndex[peer] ?? 0;
         if (!reply.success) {
-          // A stale rejection must not move nextIndex below entries that have matched since.
+          // A delayed rejection must not move nextIndex back to entries that the follower has since
+          // acknowledged.
           this.#nextIndex[peer] = Math.max(
             matched + 1,
             Math.min(next - 1, this.#nextIndex[peer] ?? 1),

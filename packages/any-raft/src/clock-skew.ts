@@ -26,8 +26,8 @@ function minLatencyUs(from: readonly LinkTimestamp[], to: readonly LinkTimestamp
     if (isSent) continue;
     const at = taken.get(link) ?? 0;
     taken.set(link, at + 1);
-    // After a loss, a receipt is paired with an earlier send, which can only overestimate
-    // latency.
+    // If a message was lost, later receive events are paired with earlier send events. This can
+    // only overestimate the latency.
     const sentUs = sent.get(link)?.[at];
     if (sentUs !== undefined) least = Math.min(least ?? Infinity, us - sentUs);
   }

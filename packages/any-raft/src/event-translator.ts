@@ -27,7 +27,10 @@ export class EventTranslator {
   readonly #inFlight = new InFlightMessages();
   #messageCount = 0;
   #voters: readonly NodeId[] = [];
-  /** The program's first log index minus 1: -1 for zero-based indexes, otherwise 0. */
+  /**
+   * The offset of the program's log indexes from Raft's: -1 if the program counts from 0, otherwise
+   * 0.
+   */
   #base = 0;
   #nowUs = 0;
 
@@ -142,7 +145,8 @@ export class EventTranslator {
   }
 
   /**
-   * Handles `follows`: some libraries log a node's leader but not the message that announced it.
+   * Handles a `follows` event, which exists because some libraries log a node's leader but not the
+   * message that announced that leader.
    */
   #follow(node: NodeState, event: Fields): SkipReason {
     const leaderId = this.#names.idOf(nameOf(event["leader"]) ?? "");
@@ -156,7 +160,10 @@ export class EventTranslator {
     return null;
   }
 
-  /** Handles `voted`: some libraries log a vote only on the candidate, not on the voter. */
+  /**
+   * Handles a `voted` event, which exists because some libraries log a vote only on the candidate,
+   * not on the voter.
+   */
   #vote(node: NodeState, event: Fields): SkipReason {
     const votedFor = this.#names.idOf(nameOf(event["vote"]) ?? "");
     const term = integerOf(event["term"]) ?? 0;
@@ -220,7 +227,8 @@ export class EventTranslator {
   #changeLog(node: NodeState, { first, from, entries }: PrintedChange): void {
     const { log } = node;
     if (first !== null && first > log.firstIndex) this.#compact(node, first);
-    // Lines are missing, so treat the unknown entries in the gap as compacted.
+    // Some of the program's output is missing, so treat the log entries that were never seen as
+    // compacted.
     else if (from !== null && from > log.lastIndex + 1) this.#compact(node, from);
     if (from === null) return;
     const { truncatedFrom, appended } = log.replace(from, entries);
@@ -336,7 +344,10 @@ export class EventTranslator {
   }
 }
 
-/** Detects a node that logged its initial state just before its start, as some libraries do. */
+/**
+ * Returns true if the node has only just logged its initial state. Some libraries log that state
+ * before they log the node's start.
+ */
 function hasJustStarted({
   incarnation,
   incarnationId,

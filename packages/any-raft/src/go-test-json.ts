@@ -1,5 +1,6 @@
 /**
- * Unwraps `go test -json` output, which has a JSON object for each line or chunk of a long line.
+ * Extracts the original output from `go test -json`, which wraps each line, or each chunk of a long
+ * line, in a JSON object.
  */
 import { isFields } from "./events.ts";
 import { LineSplitter } from "./line-splitter.ts";

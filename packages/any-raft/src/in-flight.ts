@@ -40,8 +40,9 @@ export class InFlightMessages {
   }
 
   /**
-   * Removes and returns the oldest identical message that is not overdue, dropping older ones as
-   * lost. If all are overdue, returns the newest. Returns null if no such message was sent.
+   * Removes and returns the sent message that matches a received one. Picks the oldest identical
+   * message that is not overdue, and drops older ones as lost. If all are overdue, picks the
+   * newest. Returns null if no such message was sent.
    */
   take(link: Link, atUs: number): SentMessage | null {
     const key = keyOf(link);

@@ -111,8 +111,8 @@ export class Merger {
       const next = (unblocked.length > 0 ? unblocked : ready).reduce((first, other) =>
         atUs(other) < atUs(first) ? other : first,
       );
-      // Adjust the offset if the source's clock is behind, or if causality put its line first
-      // although its clock is ahead.
+      // Adjust the source's clock offset in two cases: its clock is behind the merged time, or its
+      // clock is ahead but causality requires its line to come first.
       const isForced = ready.some((other) => atUs(other) < atUs(next));
       if (this.#nowUs !== -Infinity && (isForced || atUs(next) < this.#nowUs)) {
         next.shiftUs = this.#nowUs - headOf(next).us;

@@ -34,7 +34,7 @@ test("go test -json: lines that were split into chunks are reassembled", () => {
   expect(runs([output("=== RUN   TestOne\n"), ...lines, end].join(""))).toEqual(["TestOne passed"]);
 });
 
-test("a 6.5840 test is named even though its nodes start before the name is printed", () => {
+test("an MIT 6.5840 test gets its name even though its nodes start before the name is printed", () => {
   const text = `${nodes()}Test (3A): initial election ...
   ... Passed --   3.0  3   60   16576    0
 ${nodes()}Test (3A): election after network failure ...

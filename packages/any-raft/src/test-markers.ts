@@ -7,7 +7,7 @@ import type { Run } from "./run.ts";
 type Outcome = Run["outcome"];
 
 export type TestMarker =
-  /** A test starts. */
+  /** The line announces the start of a test. */
   | { readonly does: "begin"; readonly name: string }
   /** The following output belongs to this test, which is running or is listed in the summary. */
   | { readonly does: "in"; readonly name: string }
@@ -25,12 +25,12 @@ interface Rule {
 }
 
 const RULES: readonly Rule[] = [
-  // go test -v
+  // Lines printed by `go test -v`.
   { substring: "=== RUN", does: "begin", pattern: /^=== RUN +(\S+)/ },
   { substring: "=== ", does: "in", pattern: /^=== (?:CONT|NAME) +(\S+)/ },
   { substring: "--- ", does: "end", pattern: /^\s*--- (PASS|FAIL|SKIP): (?<name>\S+)/ },
   { substring: "panic: test timed out", does: "end", pattern: /^(panic): test timed out/ },
-  // The test harness of MIT 6.5840
+  // Lines printed by the test harness of the MIT 6.5840 course.
   { substring: "Test (", does: "name", pattern: /^Test (\([^)]*\): .*?) ?\.\.\.$/ },
   { substring: "... Passed", does: "end", pattern: /^\s*\.\.\. (Passed)/ },
   // pytest -s prints the test name before the test's output, and the outcome after it
@@ -42,7 +42,7 @@ const RULES: readonly Rule[] = [
   },
   { substring: "ED", does: "end", pattern: /^(PASSED|FAILED)\s*(?:\[ *\d+%\])?$/ },
   { substring: "____", does: "in", pattern: /^_{3,} (?!ERROR)(\S+) _{3,}$/ },
-  // cargo test, with `-- --nocapture` or with the captured output at the end
+  // Lines printed by `cargo test`, with or without `-- --nocapture`.
   {
     substring: "test ",
     does: "end",
@@ -50,10 +50,10 @@ const RULES: readonly Rule[] = [
   },
   { substring: "test ", does: "begin", pattern: /^test (\S+)(?: - should panic)? \.\.\. / },
   { substring: "", does: "end", pattern: /^(ok|FAIL|ERROR)$/ },
-  // unittest -v
+  // Lines printed by Python's `unittest -v`.
   { substring: ") ... ", does: "begin", pattern: /^\w+ \((\S+)\) \.\.\. / },
   { substring: " stdout ----", does: "in", pattern: /^---- (\S+) stdout ----$/ },
-  // JUnit, as printed by its console launcher, Gradle and Maven
+  // JUnit results, as printed by the JUnit console launcher, Gradle and Maven.
   { substring: " STARTED", does: "begin", pattern: /^(\S.* > .+?)(?: ::)? STARTED$/ },
   { substring: " STANDARD_OUT", does: "in", pattern: /^(\S.* > .+) STANDARD_OUT$/ },
   {
@@ -63,10 +63,10 @@ const RULES: readonly Rule[] = [
   },
   { substring: "Running ", does: "begin", pattern: /^(?:\[INFO\] )?Running ([\w.$]+)$/ },
   { substring: "Tests run: ", does: "end", pattern: /^(?:\[\w+\] )?(Tests run: .*) -+ in / },
-  // googletest
+  // Lines printed by GoogleTest.
   { substring: "[ RUN ", does: "begin", pattern: /^\[ RUN +\] (\S+)/ },
   { substring: "] ", does: "end", pattern: /^\[ +(OK|FAILED) +\] (?<name>\S+) \(\d+ ms\)/ },
-  // Node.js and Vitest
+  // Lines printed by the Node.js test runner and by Vitest.
   { substring: "# Subtest: ", does: "begin", pattern: /^\s*# Subtest: (.+)$/ },
   { substring: "ok ", does: "end", pattern: /^\s*(ok|not ok) \d+ - (?<name>[^#]+?)(?: #.*)?$/ },
   { substring: "stdout | ", does: "in", pattern: /^stdout \| (.+)$/ },

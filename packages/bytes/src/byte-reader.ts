@@ -4,9 +4,9 @@ import { getU32, getU64 } from "./numbers.ts";
 import { decodedText, EMPTY } from "./text.ts";
 
 /**
- * Sequential reader that never throws: missing or invalid input reads as zero and sets `failed`.
- * Byte strings are views of the input, unless the caller keeps them or they are short enough for a
- * copy to be cheaper than a view.
+ * A sequential binary reader that never throws: missing or invalid input reads as zero and sets
+ * `failed`. Byte strings are returned as views of the input. They are copied only if the caller
+ * keeps them, or if they are so short that a copy is cheaper.
  */
 export class ByteReader {
   readonly #bytes: Uint8Array;

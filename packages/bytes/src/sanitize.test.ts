@@ -17,7 +17,7 @@ test("sanitizing leaves ordinary text and emoji unchanged", () => {
   }
 });
 
-test("each right-to-left run is isolated exactly once", () => {
+test("each span of right-to-left text is wrapped in bidi isolates exactly once", () => {
   expect(sanitizeForDisplay("put שלום = 123")).toBe("put \u2068שלום\u2069 = 123");
   expect(sanitizeForDisplay("שלום עולם=مرحبا")).toBe("\u2068שלום עולם\u2069=\u2068مرحبا\u2069");
   expect(sanitizeForDisplay("می‌خواهم")).toBe("\u2068می‌خواهم\u2069");
@@ -28,6 +28,6 @@ test("each right-to-left run is isolated exactly once", () => {
   expect(escapeControlCharacters(sanitizeForDisplay("put שלום = 123"))).toBe(
     sanitizeForDisplay("put שלום = 123"),
   );
-  // Isolates that the user supplied around left-to-right text are escaped.
+  // Bidi isolate characters that the user put around left-to-right text are escaped.
   expect(sanitizeForDisplay("\u2068x\u2069")).toBe("\\u{2068}x\\u{2069}");
 });

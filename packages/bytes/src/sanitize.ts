@@ -27,7 +27,8 @@ export const WHITESPACE_ESCAPES: Readonly<Record<number, string>> = {
 
 const controlPattern = new RegExp(CONTROL, "u");
 const needsSanitizing = new RegExp(`${CONTROL}|${RTL}`, "u");
-// Match runs that are already isolated, so that sanitizing is idempotent.
+// Match right-to-left text that is already wrapped in bidi isolates, so that sanitizing is
+// idempotent.
 const isolated = `\\u2068${RTL_RUN}\\u2069`;
 const escapePattern = new RegExp(`${isolated}|${CONTROL}`, "gu");
 const sanitizePattern = new RegExp(`${isolated}|${RTL_RUN}|${CONTROL}`, "gu");

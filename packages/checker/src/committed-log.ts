@@ -23,7 +23,9 @@ export class CommittedLog {
   readonly #nodes: NodeFactsTable;
   readonly #durability: boolean;
   readonly #reportViolation: ReportViolation;
-  /** The voter sets of the latest commit. A joint configuration has two. */
+  /**
+   * The sets of voters in effect at the latest commit: two during joint consensus, otherwise one.
+   */
   #voterSets: readonly (readonly number[])[];
   /** For each committed entry, its term and the term in which it was committed. */
   readonly #terms = new IndexWindow<{ readonly term: number; readonly committedIn: number }>();
@@ -91,7 +93,8 @@ export class CommittedLog {
     const from = facts.commitIndex + 1;
     facts.commitIndex = Math.max(facts.commitIndex, index);
     const knownThrough = Math.min(index, this.index);
-    // By Log Matching, comparing the highest common index also covers all earlier indexes.
+    // It is enough to compare the highest index known in both logs, because Log Matching then
+    // covers all earlier indexes.
     if (knownThrough >= from && this.isKnown(knownThrough)) {
       const term = this.termAt(knownThrough);
       if (!hasEntry(facts.log, knownThrough, term)) {

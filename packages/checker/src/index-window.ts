@@ -20,7 +20,8 @@ export class IndexWindow<Item> {
 
   set(index: number, item: Item): void {
     if (index < this.#firstIndex) return;
-    // After a large jump in the index, start afresh instead of allocating slots for the gap.
+    // After a large jump in the index, evict all items instead of allocating array elements for the
+    // gap.
     const isFar = index - this.#firstIndex > this.size + WINDOW_SIZE;
     if (isFar) this.#evict(this.size, index - EVICTION_BATCH);
     while (this.size < index - this.#firstIndex) this.#items.push(undefined);

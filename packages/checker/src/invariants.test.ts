@@ -164,7 +164,7 @@ describe("durability", () => {
     expect(violated()).toEqual(["persist before promise", "persist before promise"]);
   });
 
-  test("a restart that loses durable state violates recovery, but extra entries do not", () => {
+  test("a node that restarts without its durable state violates the recovery invariant, but one with extra entries does not", () => {
     start(1, [1, 1]);
     checker.hardStateDurable(1, 2, 3);
     start(1, [1, 1, 2], 2);

@@ -16,7 +16,10 @@ import { createObservationChecker } from "./observation-checks.ts";
 const role = (to: "leader" | "follower", term: number, votedFor: number | null = null) =>
   became(to, term, { votedFor });
 const truncated = (fromIndex: number): ObservationBody => ({ kind: "log-truncated", fromIndex });
-/** Creates an observation of entries of which only the terms are reported. */
+/**
+ * Creates an `entries-omitted` observation, which reports the terms of log entries without their
+ * content.
+ */
 const omitted = (
   ...runs: readonly (readonly [firstIndex: number, count: number, term: number])[]
 ): ObservationBody => ({

@@ -2,7 +2,7 @@
 
 /** A short statement of each invariant, keyed by its name, for display next to a violation. */
 export const INVARIANTS = {
-  // The first five are the properties in Figure 3 of the Raft paper.
+  // The first five invariants are the properties in Figure 3 of the Raft paper.
   "election safety":
     "Each term has at most one leader: a node votes once per term, so only one candidate can win.",
   "leader append-only": "A leader only appends to its log; it never overwrites or deletes entries.",
@@ -35,7 +35,7 @@ export const INVARIANTS = {
   "whole leases": "A lease lasts for its full TTL after each renewal and after each leader change.",
   "locks exclude":
     "No two clients hold the same lock at once, provided that both respect their leases.",
-  // Herlihy and Wing, 1990.
+  // Linearizability as defined by Herlihy and Wing (1990).
   linearizability:
     "All responses to clients are consistent with a single copy that executes one operation at a time.",
   "no crash of its own": "The code never throws, whatever faults the environment injects.",
@@ -51,7 +51,7 @@ export type ViolationFacts =
       readonly kind: "two-votes";
       readonly term: number;
       readonly firstId: number;
-      /** The second candidate voted for, or null if the node cleared its vote. */
+      /** The second candidate that the node voted for, or null if the node cleared its vote. */
       readonly secondId: number | null;
     }
   | { readonly kind: "own-log-cut"; readonly term: number; readonly fromIndex: number }
@@ -93,7 +93,7 @@ export interface Violation {
   readonly invariant: Invariant;
   /** Names the node, the term and index, what was expected and what was found. */
   readonly explanation: string;
-  /** The nodes involved. */
+  /** The ids of the nodes involved in the violation. */
   readonly nodeIds: readonly number[];
   /** Structured details, if this kind of violation has any. */
   readonly facts?: ViolationFacts;

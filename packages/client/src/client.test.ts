@@ -113,7 +113,7 @@ describe("writes", () => {
     expect(await client.put({ key: KEY })).toMatchObject({ outcome: "failed", attempts: 1 });
   });
 
-  test("a write is not retried if the retry delay overran and almost no time is left", async () => {
+  test("a write is not retried if the retry timer fires late and the deadline has almost passed", async () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
     onTestFinished(() => void vi.useRealTimers());
     const { endpoints } = scripted({ a: noLeader });
@@ -142,11 +142,12 @@ describe("writes", () => {
   });
 });
 
-test("a call fails early only if all its endpoints are removed members", async () => {
+test("a call fails before its timeout only if all its endpoints were removed from the cluster", async () => {
   const removed = rejectWith(Code.Unavailable, "unread", "failed", "removed");
   const { endpoints, calls } = scripted({ a: removed, b: noLeader, c: removed });
   const client = clientOf(endpoints);
-  // A removed member does not stop the retries at the other endpoints.
+  // The client keeps retrying at the other endpoints when one endpoint reports that it was removed
+  // from the cluster.
   expect(await client.put({ key: KEY }, { attemptsMax: 7 })).toMatchObject({ outcome: "failed" });
   expect(calls).toEqual(["a", "b", "c", "a", "b", "c", "a"]);
   expect(await client.range({ key: KEY }, { endpoint: "c" })).toMatchObject({
@@ -195,7 +196,7 @@ describe("reads", () => {
     expect(calls).toEqual(["a", "b"]);
   });
 
-  test("the timeout of a read attempt doubles with each round of the endpoints", async () => {
+  test("the timeout of a read attempt doubles each time all endpoints have been tried", async () => {
     const waits: number[] = [];
     const unary: Transport["unary"] = (_method, _signal, timeoutMs = 0) => {
       waits.push(timeoutMs);

@@ -35,7 +35,7 @@ export function credentialsOf(
     if (flags.password === undefined) return undefined;
     throw new CredentialsError("expected a user together with the password, got none");
   }
-  // As in etcdctl, a separate password allows a colon in the name.
+  // As in etcdctl, the user name may contain a colon if the password is given with `--password`.
   if (flags.password !== undefined) return { name: user, password: flags.password };
   const colon = user.indexOf(":");
   if (colon >= 0) return { name: user.slice(0, colon), password: user.slice(colon + 1) };
@@ -69,7 +69,7 @@ export async function readSecret(promptText: string): Promise<string | null> {
   const lines = createInterface({ input: stdin, output: discard, terminal: true });
   stderr.write(promptText);
   const line = await new Promise<string | null>((resolve) => {
-    // Ctrl-C and Ctrl-D close the interface.
+    // Ctrl-C and Ctrl-D close the readline interface, which yields null.
     lines.once("line", resolve).once("close", () => resolve(null));
   });
   lines.close();

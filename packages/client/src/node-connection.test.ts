@@ -33,7 +33,8 @@ function clientOf(addresses: readonly string[], options: ConnectOptions = {}) {
 test("a write skips paused nodes without sending anything to them", async () => {
   const paused = await pausedNode();
   const { address } = await servePuts((_call, done) => done(null, {}));
-  // The second endpoint stalls in the TLS handshake. Neither counts as a refused connection.
+  // The first endpoint stalls in the HTTP/2 handshake and the second in the TLS handshake. Neither
+  // counts as a refused connection.
   const endpoints = [paused.address, `https://${paused.address}`, address];
   const value = Buffer.from("the value of the write");
   const result = await clientOf(endpoints, { connectMs: 1 }).put({ key, value });
@@ -71,7 +72,8 @@ test("a request right after a ping timeout does not cause an unhandled error", a
   const first = client.put({ key });
   await once(server, "stream");
 
-  // Both timers fire before the event loop can deliver the ping's acknowledgement.
+  // Fire both silence timers (send a ping, then time out) before the event loop can deliver the
+  // ping's acknowledgement.
   vi.advanceTimersByTime(20_000);
   const aborting = new AbortController();
   const second = client.put({ key }, { signal: aborting.signal });

@@ -63,7 +63,7 @@ describe("writes of a session", () => {
     expect(server.headers).toEqual(["7:1/0", "7:2/1"]);
   });
 
-  test("a session write does not acknowledge a write that is still in flight", async () => {
+  test("a session write does not acknowledge the response of an earlier write that is still in flight", async () => {
     let release: ((response: "ok") => void) | undefined;
     const first = new Promise<"ok">((resolve) => {
       release = resolve;

@@ -11,8 +11,8 @@ const put = (revision: bigint) => ({ kv: { key, modRevision: revision } });
 type Responses = readonly (object | Error)[];
 
 /**
- * Creates one fake node per list. Each sends its responses and then ends the stream as if it were
- * shutting down.
+ * Creates one fake node per list of responses. Each node sends its responses and then ends the
+ * stream as if it were shutting down.
  */
 function scripted(...nodes: readonly Responses[]) {
   const starts: bigint[] = [];

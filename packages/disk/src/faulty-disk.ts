@@ -70,7 +70,7 @@ export class FaultyDisk implements Disk {
     } else this.#disk.freeBytes(done);
   }
 
-  /** Returns true once after `fail` was set, and clears it so that only one write fails. */
+  /** Returns true if the `fail` fault is set, and clears the fault so that only one write fails. */
   takeFailure(): boolean {
     const { fail } = this.#fault;
     if (fail) this.#fault = { ...this.#fault, fail: false };

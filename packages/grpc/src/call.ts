@@ -17,7 +17,7 @@ import { toStatusError, type StatusError } from "./status-error.ts";
 
 /** A client certificate that the TLS handshake has verified. */
 export interface ClientCertificate {
-  /** Undefined unless the subject has exactly one common name. */
+  /** The common name of the certificate's subject. Undefined unless the subject has exactly one. */
   readonly commonName: string | undefined;
   /** The server name (SNI) that the client asked for, which selects the trusted CA; "" if none. */
   readonly serverName: string;
@@ -48,8 +48,8 @@ export interface Call<Request = unknown> {
    */
   onClose(listener: () => void): () => void;
   /**
-   * Attaches the log index of a forwarded write to its response. Only the transports that followers
-   * forward on implement this method.
+   * Attaches the log index of a forwarded write to its response. This method exists only on the
+   * transports that followers use to forward requests.
    */
   setLogIndex?(index: number): void;
 }
@@ -79,7 +79,10 @@ export interface BidiStreamCall<Request = unknown, Response = never> extends Ser
   resume(): void;
 }
 
-/** Completes a unary call. */
+/**
+ * The callback with which a handler completes a unary call, passing either an error or the
+ * response.
+ */
 export type Respond<Response> = (error: StatusError | null, response?: Response) => void;
 
 export type UnaryHandler<Request, Response> = (

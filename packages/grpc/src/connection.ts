@@ -11,7 +11,10 @@ const CLOSED: Connection = { peer: "unknown", certificate: undefined };
 /** Parsing a certificate takes longer than serving a request, so it is done once per connection. */
 const connections = new WeakMap<Http2Session, Connection>();
 
-/** @param session undefined if the connection has closed */
+/**
+ * Returns the cached client address and certificate of an HTTP/2 session.
+ * @param session undefined if the connection has closed
+ */
 export function connectionOf(session: Http2Session | undefined): Connection {
   if (session === undefined) return CLOSED;
   let connection = connections.get(session);

@@ -14,7 +14,10 @@ import { SERVER_NAME_HEADER } from "./http2-streams.ts";
 import { addService, type ServiceImplementation } from "./service.ts";
 import type { StatusError } from "./status-error.ts";
 
-/** The widest of grpc-js's call types. A handler's type allows only what its kind of call has. */
+/**
+ * The most general grpc-js call type. Each handler's own type exposes only the members that its
+ * kind of call supports.
+ */
 type NativeCall = ServerDuplexStream<unknown, unknown> & { readonly request?: unknown };
 
 /** Serves the handlers through grpc-js. Calls carry a certificate if the server uses `takeStreams`. */
@@ -41,7 +44,8 @@ class GrpcJsCall implements Omit<BidiStreamCall<unknown, unknown>, "request">, C
   constructor(call: NativeCall) {
     this.#call = call;
     this.request = call.request;
-    // The certificate is read now because cleanup, such as leaving a lock's queue, outlives the connection.
+    // Read the certificate now, because cleanup, such as leaving a lock's wait queue, may run after
+    // the connection has closed.
     const serverName = this.header(SERVER_NAME_HEADER);
     this.certificate =
       serverName === undefined
@@ -66,14 +70,15 @@ class GrpcJsCall implements Omit<BidiStreamCall<unknown, unknown>, "request">, C
   }
 
   onClose(listener: () => void): () => void {
-    // grpc-js emits this event at the end of every call, not only on cancellation.
+    // grpc-js emits this event at the end of every call, not only when a call is cancelled.
     this.#call.once("cancelled", listener);
     return () => void this.#call.off("cancelled", listener);
   }
 
   write(response: unknown, onSent?: () => void): boolean {
     if (!this.#call.writableEnded) return this.#call.write(response, onSent);
-    // A write after the end would replace the status of the call.
+    // Drop a response that is written after the call has ended, because it would replace the call's
+    // status.
     if (onSent !== undefined) process.nextTick(onSent);
     return false;
   }

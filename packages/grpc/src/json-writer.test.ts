@@ -16,7 +16,8 @@ test("every etcd method has an HTTP path except RangeStream, which has none in e
   expect(without.map(({ name }) => name)).toEqual(["RangeStream"]);
 });
 
-// TxnResponse is recursive, so the generator cannot build it. test/e2e/parity covers it.
+// Skip TxnResponse, because the random message generator cannot build recursive types.
+// test/e2e/parity covers it.
 const outputs = new Map(methods.map(({ output }) => [output.typeName.replace(/.*\./, ""), output]));
 outputs.delete("TxnResponse");
 

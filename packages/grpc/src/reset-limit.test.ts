@@ -13,13 +13,19 @@ const EMPTY_MESSAGE = Buffer.alloc(5);
 const [PING, GOAWAY] = [6, 7];
 const ignore = (): void => undefined;
 
-/** Stops the clock, so that the bucket does not refill on a slow machine. */
+/**
+ * Stops the clock, so that the rate limiter's token bucket does not refill during the test on a
+ * slow machine.
+ */
 function freezeClock(): void {
   vi.useFakeTimers({ toFake: ["performance", "setInterval", "clearInterval"] });
   onTestFinished(() => void vi.useRealTimers());
 }
 
-/** `expect.poll` would advance the frozen clock. */
+/**
+ * Waits until the condition holds. Used instead of `expect.poll`, which would advance the fake
+ * clock.
+ */
 async function until(condition: () => boolean): Promise<void> {
   while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5));
 }
@@ -37,7 +43,7 @@ function openSession(address: string): ClientHttp2Session {
   return session;
 }
 
-test("the budget allows a burst, refills at a fixed rate, and never exceeds the burst", () => {
+test("the stream reset budget allows a burst, refills at a fixed rate, and never exceeds the burst size", () => {
   const budget = new ResetBudget();
   const drain = (nowMs: number): number => {
     let count = 0;
@@ -49,7 +55,7 @@ test("the budget allows a burst, refills at a fixed rate, and never exceeds the 
   expect(drain(3_600_000)).toBe(RESET_BURST);
 });
 
-test("a client over the budget gets a GOAWAY, keeps its open call, and can reconnect", async () => {
+test("a client that exceeds the stream reset limit gets a GOAWAY, keeps its open call, and can reconnect", async () => {
   freezeClock();
   const pending: (() => void)[] = [];
   const { server, address } = await servePuts((_call, done) => pending.push(() => done(null, {})));
@@ -93,7 +99,10 @@ function frame(type: number, flags: number, streamId: number, payload: Buffer): 
   return Buffer.concat([header, payload]);
 }
 
-/** Encodes a connection that opens and resets `count` streams and ignores all that the server says. */
+/**
+ * Returns the bytes sent by an HTTP/2 client that opens and resets `count` streams and ignores the
+ * server's responses.
+ */
 function floodOf(path: string, errorCode: number, count: number): Buffer {
   const [HEADERS, RST_STREAM, SETTINGS, END_HEADERS] = [1, 3, 4, 4];
   const fields = [":method", "POST", ":scheme", "http", ":authority", "a", ":path", path];
@@ -115,7 +124,10 @@ function floodOf(path: string, errorCode: number, count: number): Buffer {
   return Buffer.concat([...frames, frame(PING, 0, 0, Buffer.alloc(8))]);
 }
 
-/** Returns true if the server has answered the flood's final PING, or has given up with an error. */
+/**
+ * Returns true if the server has answered the PING that follows the test's stream resets, or has
+ * sent a GOAWAY with an error.
+ */
 function isFloodOver(received: Buffer): boolean {
   for (let at = 0; at + 17 <= received.length; at += 9 + received.readUIntBE(at, 3)) {
     const type = received[at + 3];
@@ -146,7 +158,8 @@ test.each([
     socket.write(floodOf(path, constants[`NGHTTP2_${code}`], 3 * RESET_BURST));
     await until(() => isFloodOver(Buffer.concat(received)));
     expect(streamCount).toBeGreaterThan(RESET_BURST);
-    // The server still parses the bytes that it has read when the budget runs out.
+    // The count exceeds the limit, because the server still parses the bytes that it had already
+    // read when it reached the limit.
     expect(streamCount).toBeLessThan(2 * RESET_BURST);
     vi.advanceTimersByTime(2 * DRAIN_PROBE_MS);
     expect(session?.destroyed).toBe(true);

@@ -23,9 +23,8 @@ import type { UnaryMethod } from "./service.ts";
 import { StatusError } from "./status-error.ts";
 
 /**
- * Serves uncompressed calls of the given unary methods on the fast path. The conditions of
- * `takeStreams` apply.
- *
+ * Serves uncompressed calls of the given unary methods directly on node:http2, bypassing grpc-js.
+ * The preconditions of `takeStreams` also apply here.
  * @returns a function that returns the number of calls in flight.
  */
 export function serveUnaryFastPath(

@@ -290,7 +290,8 @@ describe("result codec", () => {
         if (result.ok) expect(encodeResult(result)).toEqual(bytes);
       }),
     );
-    // An unknown kind, a flag that is neither 0 nor 1, and a put with two previous values.
+    // Three malformed results: an unknown kind, a flag that is neither 0 nor 1, and a put with two
+    // previous values.
     const twoValues = [1, 0, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
     for (const bytes of [[9], [5, 0, 2, 0, 0], twoValues]) {
       const failure = { ok: false, code: "invalid-argument" };

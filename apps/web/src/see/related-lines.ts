@@ -2,14 +2,14 @@
 import type { PrintedLine } from "@raftarium/any-raft";
 import { bisector } from "d3";
 
-/** Lines within this distance of an event are considered related to it. */
+/** An output line printed within this time of an event is considered related to the event. */
 const NEAR_US = 5000;
 const BEFORE_US = 100_000;
 const NEAR_MAX = 3;
 
 /**
- * Returns the lines printed closest to an event, preferring its node's lines over unattributed
- * ones.
+ * Returns the output lines printed closest in time to an event. Lines from the event's node are
+ * preferred to lines that name no node.
  */
 export function linesNear(
   lines: readonly PrintedLine[],

@@ -8,7 +8,10 @@ import { TextButton } from "../ui/button.tsx";
 import { useOutput } from "./context.ts";
 import { countsOf, formatRunTime } from "./format.ts";
 
-/** With more runs than this, those without a finding or failure are hidden until requested. */
+/**
+ * If there are more runs than this, runs without a finding or a failure are hidden until the user
+ * asks for them.
+ */
 const ALL_MAX = 40;
 const SHOWN_MAX = 1000;
 const OUTCOMES = { passed: "pass", failed: "fail" } as const;

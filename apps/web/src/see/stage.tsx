@@ -1,6 +1,6 @@
 /**
- * The read-only stage of `raftarium see`, which shows the nodes and the messages that the
- * explanation refers to.
+ * The read-only cluster drawing for the `see` command. It shows the nodes, and the messages that a
+ * finding's explanation refers to.
  */
 import { nodeById } from "@raftarium/observer";
 import { laneOf, pointAt, type Layout } from "@raftarium/scene";
@@ -19,8 +19,8 @@ import { useOutput } from "./context.ts";
 import { messageLabel } from "./format.ts";
 
 /**
- * Draws an arrow for each lettered message. Of several messages on one lane, only the last is
- * drawn.
+ * Draws an arrow for each message that is labelled with a letter. If several such messages have the
+ * same sender and receiver, only the last is drawn.
  */
 function LetteredArrows({ layout }: { readonly layout: Layout }) {
   const [{ opened }] = useOutput();
@@ -35,8 +35,8 @@ function LetteredArrows({ layout }: { readonly layout: Layout }) {
     const isFlat = Math.abs(to.y - from.y) < Math.abs(to.x - from.x) / 4;
     const at = pointAt(lane, isFlat ? 0.15 : 0.2);
     const isDown = to.y > from.y;
-    // Put the label beside a steep lane, or above or below a flat one, away from the opposite
-    // direction's lane.
+    // Put the label beside a steep arrow, or above or below a flat one, on the side away from the
+    // arrow in the opposite direction.
     const [x, y] = isFlat
       ? [0, to.x < from.x ? 15 : -8]
       : [isDown ? 9 : -9, to.x > from.x ? -6 : 14];

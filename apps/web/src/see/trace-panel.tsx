@@ -168,10 +168,15 @@ function spanOf(steps: readonly FindingStep[], atUs: number): number {
 }
 const SPAN_US_MIN = 2000;
 
-/** The time span for a run without a finding, which covers a few heartbeats. */
+/**
+ * The time span that the time diagram shows for a run without a finding. It covers a few
+ * heartbeats.
+ */
 const DEFAULT_SPAN_US = 300_000;
 
-/** Publishes the finding's message letters to the stage and the time diagram. */
+/**
+ * Passes the letters that label the finding's messages to the cluster drawing and the time diagram.
+ */
 function useLetters(finding: Finding | null, hasClients: boolean): void {
   useEffect(() => {
     const { steps, atUs } = finding ?? { steps: [], atUs: 0 };

@@ -22,8 +22,8 @@ export class RunTrace {
   /** The trace's lines, oldest first. */
   readonly lines: FeedLine[] = [];
   /**
-   * The time of the last election or commit. It is a better default view than the end of a test,
-   * when all nodes are stopped.
+   * The time of the last election or commit. The UI shows this moment by default, because at the
+   * end of a test all nodes are stopped.
    */
   lastProgressUs: number | null = null;
   /** True if the run contains client requests. */

@@ -17,7 +17,8 @@ import { reportResult } from "../ui/notices.tsx";
 export function halvesOf(view: ClusterView): readonly (readonly number[])[] {
   const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
   const first = Math.max(0, nodeIds.indexOf(leaderOf(view)?.nodeId ?? 0));
-  // Group nodes that are adjacent on the stage, so that a single line separates the groups.
+  // Group nodes that are drawn next to each other, so that one straight line separates the two
+  // groups.
   const fromLeader = [...nodeIds.slice(first), ...nodeIds.slice(0, first)];
   const half = Math.max(1, Math.floor((nodeIds.length - 1) / 2));
   return [fromLeader.slice(0, half), fromLeader.slice(half)];

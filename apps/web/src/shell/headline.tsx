@@ -22,7 +22,8 @@ export function Headline() {
   const spans = clusterSummaryOf(
     spansToText(headlineOf(view)) === headline ? view : timeline.getState().view,
   );
-  // The past is marked without a timestamp, which is on the tape and would truncate the headline.
+  // When a past moment is shown, the headline says so but omits the timestamp. The timeline already
+  // shows it, and it would truncate the headline.
   const isPast = useTimeline(
     ({ seekUs, connection }) => seekUs !== null && connection.state !== "recorded",
   );

@@ -1,4 +1,4 @@
-/** The help dialog, which explains the stage's symbols and the controls. */
+/** The help dialog, which explains the controls and the symbols in the cluster drawing. */
 import { useEffect, useRef } from "react";
 import { ui } from "../state/ui.ts";
 import { useSelector, useServices } from "../state/hooks.ts";

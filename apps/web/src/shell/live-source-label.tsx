@@ -6,7 +6,7 @@ import type { ClusterView } from "@raftarium/observer";
 import { useTimeline } from "../state/hooks.ts";
 
 /**
- * Returns the minimum time between events on different nodes at which their order is certain, or
+ * Returns how far apart two events on different nodes must be for their order to be certain, or
  * null if all nodes share one clock.
  */
 function orderErrorUs({ nodes }: ClusterView): number | null {

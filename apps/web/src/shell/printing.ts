@@ -15,8 +15,8 @@ export function installPrintHandlers(loop: Loop): void {
     });
     loop.draw();
   };
-  // Switch before the browser measures the page, because it scales everything to fit the widest
-  // element.
+  // Switch to the print layout before the browser measures the page, because the browser scales the
+  // whole page to fit its widest element.
   addEventListener("beforeprint", () => print(true));
   addEventListener("afterprint", () => print(false));
   matchMedia("print").addEventListener("change", ({ matches }) => print(matches));

@@ -1,6 +1,6 @@
 /**
- * The status line above the stage. It names the data source (real processes, a recording or a
- * simulation) and links to the others.
+ * The status line above the cluster drawing. It names the data source (real processes, a recording
+ * or a simulation) and links to the other sources.
  */
 import { NODES_MAX } from "@raftarium/faults";
 import { leaderOf, type ClusterView } from "@raftarium/observer";

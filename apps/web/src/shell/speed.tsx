@@ -11,7 +11,7 @@ export function Speed() {
   const speed = useTimeline((state) => state.view.speed);
   const [requested, setRequested] = useState<number | null>(null);
   const [lastSpeed, setLastSpeed] = useState(speed);
-  // Drop the optimistic value as soon as the cluster reports a new speed.
+  // Stop showing the speed that the user requested as soon as the cluster reports a new speed.
   if (lastSpeed !== speed) {
     setLastSpeed(speed);
     setRequested(null);

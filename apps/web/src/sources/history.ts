@@ -17,16 +17,28 @@ export interface StreamStart {
 const LOAD_DELAY_MS = 300;
 /** Length of one time slice, after which the loader yields to the event loop. */
 const SLICE_MS = 4;
-/** Minimum number of observations per slice, which guarantees progress on a busy host. */
+/**
+ * Minimum number of observations to load before yielding, so that loading makes progress on a busy
+ * host.
+ */
 const DEADLINE_CHECK_INTERVAL = 64;
-/** Slice length in a hidden tab, which draws no frames and has throttled timers. */
+/**
+ * How long history loading runs before it yields in a hidden tab, which draws no frames and has
+ * throttled timers.
+ */
 const SLICE_HIDDEN_MS = 250;
 /** Maximum number of chunks replayed into a recording, which takes about one second. */
 export const REPLAYED_CHUNKS = 25;
-/** A backlog of up to this many observations is joined synchronously. */
+/**
+ * If at most this many live observations are waiting, they are appended to the loaded history
+ * synchronously.
+ */
 const JOIN_BACKLOG_MAX = 200;
 
-/** Returns a function that appends observations to a recording in time slices. */
+/**
+ * Returns a function that appends observations to a recording, yielding to the event loop at
+ * intervals.
+ */
 export function createAppender(
   recording: UiRecording,
   signal: AbortSignal,
@@ -42,7 +54,8 @@ export function createAppender(
         await wait(0);
         signal.throwIfAborted();
         const nowMs = performance.now();
-        // If frames are slow anyway, lengthen the slice to a fifth of the total time.
+        // If rendering is slow anyway, let history loading run for up to a fifth of the elapsed
+        // time before it yields.
         const fairMs = Math.max(sliceMs, (nowMs - waitedFromMs) / 4);
         sliceEndMs = nowMs + (document.hidden ? SLICE_HIDDEN_MS : fairMs);
       }
@@ -52,8 +65,9 @@ export function createAppender(
 }
 
 /**
- * Returns how many of the last chunks to replay, which generates their feed lines. The start is
- * aligned, so that tabs opened at about the same time show the same feed.
+ * Returns how many of the most recent chunks to replay in order to generate event feed lines.
+ * Replay starts at a multiple of `REPLAYED_CHUNKS`, so that tabs opened at about the same time show
+ * the same feed.
  */
 function replayedCount(chunkCount: number): number {
   return chunkCount - Math.floor((chunkCount - 1) / REPLAYED_CHUNKS) * REPLAYED_CHUNKS;
@@ -73,8 +87,8 @@ async function fetchAndJoin(
   const past = createUiRecording(Number(begunUs), saved);
   const append = createAppender(past, signal);
   await append(saved.observations);
-  // Double the limit on each pass, because on a busy host the stream may grow as fast as this loop
-  // consumes it.
+  // Double the allowed backlog on each pass, because on a busy host new observations may arrive as
+  // fast as this loop consumes them.
   for (let count = 0, backlogMax = JOIN_BACKLOG_MAX; ; backlogMax *= 2) {
     signal.throwIfAborted();
     const since = timeline.since(count);
@@ -97,7 +111,8 @@ export async function loadHistory(
   try {
     if (from.recordedCount > 0n) await fetchAndJoin(timeline, from, signal);
   } catch {
-    // The stream or the playground has ended. The next stream loads the history again.
+    // The live stream or the playground has ended. The history is loaded again when the next stream
+    // starts.
   }
   if (!signal.aborted) timeline.skipHistory();
 }

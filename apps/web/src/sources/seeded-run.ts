@@ -1,6 +1,7 @@
 /**
- * The source for `?life=42&nodes=5&seconds=20`. It replays a seeded run of `pnpm simulate` and
- * shows its last moment, which is the invariant violation if there was one.
+ * The observation source for URLs such as `?life=42&nodes=5&seconds=20`. It replays a seeded run of
+ * `pnpm simulate` and displays the end of the run, which is the invariant violation if there was
+ * one.
  */
 import { NODES_MAX } from "@raftarium/faults";
 import type { Observation } from "@raftarium/observer";

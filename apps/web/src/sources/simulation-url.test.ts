@@ -13,7 +13,7 @@ test("a simulated run survives a round trip through its URL", async () => {
   expect(await read(new URL(url).search)).toEqual(shared);
 });
 
-test("a link that would take too much time or memory is rejected immediately", async () => {
+test("a simulation URL that would take too much time or memory to open is rejected immediately", async () => {
   const late = compress('[{"atUs":1e15,"action":{"kind":"heal"}}]');
   const many = compress(`[${" ".repeat(2 * 1024 * 1024)}]`);
   await expect(read("simulate&at=1000000000")).rejects.toThrow(

@@ -1,4 +1,7 @@
-/** The static SVG layer of the stage: links, partition walls, nodes and the cutting stroke. */
+/**
+ * The static SVG layer of the cluster drawing: links, partition walls, nodes, and the line that the
+ * user drags to cut links.
+ */
 import {
   drawLink,
   drawLinkLabels,
@@ -57,7 +60,10 @@ interface DrawingProps {
   readonly marks: Stage;
   readonly palette: Palette;
   readonly selectedNodeId: number | null;
-  /** The cutting stroke as an SVG path, or an empty string if there is none. */
+  /**
+   * The line that the user is dragging to cut links, as an SVG path, or an empty string if there is
+   * none.
+   */
   readonly stroke: string;
   readonly onOpenLink: LinkProps["onOpen"];
 }

@@ -9,7 +9,7 @@ interface GlyphProps {
   readonly entries?: number;
 }
 
-/** Icons are drawn slightly larger than the shapes on the stage. */
+/** Icons are slightly larger than the message shapes in the cluster drawing. */
 const PLACEMENT = { x: 0, y: 0, scale: 1.13 };
 
 function Glyph({ kind, reply = false, entries = 0 }: GlyphProps) {

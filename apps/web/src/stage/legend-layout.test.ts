@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { clusterOf, entries } from "@raftarium/observer/testing";
 import { legendVariant } from "./legend-layout.ts";
 
-/** Stage sizes at common window sizes. */
+/** Sizes of the cluster drawing at common window sizes. */
 const SIZES: readonly Size[] = [
   { width: 946, height: 430 },
   { width: 1066, height: 570 },

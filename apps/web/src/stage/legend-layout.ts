@@ -1,4 +1,4 @@
-/** Determines how much of the legend fits on the stage without covering anything. */
+/** Determines how much of the legend fits in the cluster drawing without covering anything. */
 import { STRIP_CELLS, type Layout, type NodePosition, type Size } from "@raftarium/scene";
 
 export type LegendVariant = "all" | "shapes" | "none";
@@ -6,7 +6,7 @@ export type LegendVariant = "all" | "shapes" | "none";
 /** The sizes of the full and the compact legend, including margins, in pixels. */
 const ALL: Size = { width: 238, height: 232 };
 const SHAPES: Size = { width: 196, height: 150 };
-/** The legend is hidden on stages narrower than this. */
+/** The legend is hidden if the cluster drawing is narrower than this. */
 const STAGE_WIDTH_MIN = 700;
 /**
  * The extent of a node's label (name, status and log strip) when placed below or beside the node.

@@ -1,4 +1,4 @@
-/** The legend of colours and message shapes, shown on the stage when it fits. */
+/** The legend of colours and message shapes, shown in the cluster drawing if there is room. */
 import { formatLatency, type Layout } from "@raftarium/scene";
 import { Glyphs, type GlyphMeaning } from "./glyphs.tsx";
 import { useCommands, useTimeline } from "../state/hooks.ts";
@@ -27,7 +27,7 @@ export function Legend({ layout }: { readonly layout: Layout }) {
     <div className="legend">
       {variant === "all" ? <p>Colour is the term, shape the message.</p> : null}
       <Glyphs of={SHAPES} />
-      {/* These gestures are not discoverable, so the legend mentions them. */}
+      {/* The legend mentions the click and drag gestures, because users would not discover them otherwise. */}
       {variant === "all" && unavailable === null ? (
         <p>Click a node to break it, drag across links to cut them.</p>
       ) : null}

@@ -29,7 +29,7 @@ function Direction({ source, target, fault, onChange }: DirectionProps) {
   const name = `${source} to ${target}`;
   return (
     <fieldset aria-label={name}>
-      {/* This is not a `legend`, because WebKit puts that element on its own line regardless of styles. */}
+      {/* Do not use a `<legend>` element here, because WebKit puts it on its own line regardless of styles. */}
       <strong>
         {source} → {target}
       </strong>

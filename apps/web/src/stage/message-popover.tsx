@@ -52,7 +52,9 @@ function fieldsOf(message: MessageSummary): readonly (readonly [string, string |
   return fields;
 }
 
-/** Returns the step actions available for a held message. */
+/**
+ * Returns the manual actions available for an in-flight message: deliver, drop, duplicate and hold.
+ */
 export function stepsFor({ id: messageId, leftUs }: MessageFlight) {
   // A message that is already on hold has no arrival time and cannot be held again.
   const hold = leftUs === undefined ? [] : (["hold"] as const);

@@ -1,4 +1,4 @@
-/** The context menu of a node on the stage. */
+/** The context menu of a node in the cluster drawing. */
 import { nodeById } from "@raftarium/observer";
 import { reportResult } from "../ui/notices.tsx";
 import { showNotice } from "../state/ui.ts";

@@ -1,6 +1,6 @@
 /**
- * The note next to a node that explains why it makes no progress. Only persistent problems are
- * shown.
+ * The text next to a node that explains why the node makes no progress. Only persistent problems
+ * are shown.
  */
 import { severityOf, diagnoseNode, type Diagnosis } from "@raftarium/observer";
 import { formatDiagnosisNote, formatDiagnosis, type DiagnosisNote } from "@raftarium/narration";
@@ -32,7 +32,10 @@ function reasonOf(diagnosis: Diagnosis | null, timeUs: number): Reason {
   };
 }
 
-/** Returns the reason once it has persisted for `DEBOUNCE_MS`, or immediately for a past moment. */
+/**
+ * Returns the reason why a node makes no progress, once that reason has persisted for
+ * `DEBOUNCE_MS`. For a past moment there is no delay.
+ */
 function useDebouncedReason(reason: Reason): Reason {
   const { key } = reason;
   const isPast = useTimeline((state) => state.seekUs !== null);
@@ -56,13 +59,19 @@ function useReason(nodeId: number): Reason {
   return useDebouncedReason(reason);
 }
 
-/** A note may extend this many pixels above the top of the stage. */
+/**
+ * The text that explains a node's problem may extend this many pixels above the top of the cluster
+ * drawing.
+ */
 const TOP_OVERHANG = 5;
 
-/** Positions the note next to the node's name, on the side away from the node. */
+/**
+ * Positions the text that explains a node's problem next to the node's name, on the side facing
+ * away from the node.
+ */
 function notePosition({ wordAt, nameAt, textAnchor, y }: NodeMark, layout: Layout): CSSProperties {
   const { size, hasColumn, clients } = layout;
-  // Use percentages, because the stage has a different size when printed.
+  // Use percentages, because the cluster drawing has a different size when printed.
   const along = (x: number) => `${(100 * x) / size.width}%`;
   const down = (pixels: number) => `${(100 * pixels) / size.height}%`;
   if (textAnchor === "start") return { left: along(wordAt.x), top: down(wordAt.y + 20) };
@@ -70,9 +79,9 @@ function notePosition({ wordAt, nameAt, textAnchor, y }: NodeMark, layout: Layou
     return { right: along(size.width - wordAt.x), top: down(wordAt.y + 20) };
   }
   const top = nameAt.y < y ? Math.max(-TOP_OVERHANG, nameAt.y - 28) : wordAt.y + 13;
-  // Keep the note inside the stage.
+  // Keep the text inside the cluster drawing.
   const half = noteHalfWidth(size);
-  // Keep the note out of the client column.
+  // Keep the text from overlapping the column in which the clients are drawn.
   const left = hasColumn ? clients.x + 10 : 0;
   const middle = Math.max(left + half, Math.min(size.width - half, wordAt.x));
   return { left: along(middle), top: down(top) };

@@ -1,9 +1,11 @@
-/** Notes on the stage about the active tool and about events that were not drawn. */
+/** Notices in the cluster drawing about the active tool and about events that were not drawn. */
 import { useEffect, useState, type ReactNode } from "react";
 import { ui } from "../state/ui.ts";
 import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
 
-/** How long a note stays after its counter stops growing, in milliseconds. */
+/**
+ * How long a notice about a counter stays visible after the counter stops growing, in milliseconds.
+ */
 const RECENT_MS = 5000;
 
 /**

@@ -25,17 +25,22 @@ import type { StageFor } from "./use-stage.ts";
 
 export type Painter = ReturnType<typeof createPainter>;
 
-/** Canvas margin around the ring, in pixels. It fits half a log strip and a message's tail. */
+/**
+ * Canvas margin around the ring of nodes, in pixels. It leaves room for half of the log drawn
+ * beside a node, and for the trail behind a moving message.
+ */
 const RING_MARGIN = 90;
 /**
- * Above this number of in-flight messages, they are drawn as lights on their lanes instead of as
- * individual marks.
+ * If more messages than this are in flight, the links that carry them light up, and individual
+ * messages are not drawn.
  */
 export const MARKS_MAX = 240;
 const HIT_RADIUS = 15;
 const NO_CLIENTS: ClientMotion = { requests: [], watchEvents: [] };
 
-/** Returns true if any mark has moved or faded since the previous frame. */
+/**
+ * Returns true if any animated message, timer or pulse has moved or faded since the previous frame.
+ */
 function hasMoved(before: Motion, { messages, timers, pulses }: Motion): boolean {
   if (pulses.length > 0 || before.pulses.length > 0) return true;
   if (messages.length !== before.messages.length || timers.length !== before.timers.length) {
@@ -62,20 +67,23 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageFor) {
   let lastInputs: readonly unknown[] = [];
 
   /**
-   * Sizes the canvas to the stage's height, but only to the width of the ring, its margin and the
-   * clients. The cost of a frame is proportional to the pixel count.
+   * Sizes the canvas to the full height of the cluster drawing, but only as wide as the ring of
+   * nodes, its margin and the clients. A smaller canvas is faster, because a frame's cost is
+   * proportional to the pixel count.
    */
   function fitTo(layout: Layout): void {
     const half = layout.ringX + layout.timerRadius + RING_MARGIN;
     const { hasColumn, clients, centre } = layout;
     const beside = Math.min(hasColumn ? clients.x - 10 : Infinity, centre.x - half);
     const left = Math.max(0, Math.floor(beside));
-    // Without a client column, the clients are shown as a count in the corner.
+    // If the layout has no column for the clients, their count is drawn in the corner, so the
+    // canvas needs the full width.
     const right = hasColumn ? Math.ceil(centre.x + half) : Infinity;
     const width = Math.min(size.width, right) - left;
     resizeCanvas(canvas, width, size.height, ratio);
     canvas.style.left = `${left}px`;
-    // print.css uses these percentages, because the stage has a different size when printed.
+    // print.css uses these percentages, because the cluster drawing has a different size when
+    // printed.
     canvas.style.setProperty("--left", `${(100 * left) / size.width}%`);
     canvas.style.setProperty("--width", `${(100 * width) / size.width}%`);
     pen.fit(ratio, left);
@@ -90,7 +98,7 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageFor) {
     /**
      * Draws one frame.
      * @param reducedMotion true if the user prefers reduced motion.
-     * @param marked the message highlighted on the stage or in the time diagram.
+     * @param marked the message highlighted in the cluster drawing or in the time diagram.
      * @returns true if anything moved.
      */
     draw(

@@ -1,4 +1,6 @@
-/** Renders scene marks as SVG elements, so that stage.css can animate their style changes. */
+/**
+ * Renders the scene's visual elements as SVG, so that stage.css can animate their style changes.
+ */
 import { DARK, LIGHT, createElementPen, type Palette, type Pen } from "@raftarium/scene";
 import { createElement, memo, type ReactElement, type ReactNode } from "react";
 import { contrastQuery, ui } from "../state/ui.ts";
@@ -42,7 +44,10 @@ function UnmemoizedSceneMark<Mark>({ mark, palette, draw }: SceneMarkProps<Mark>
   return drawToElements((pen) => draw(pen, mark, palette));
 }
 
-/** Renders a scene mark, and re-renders only when its content or the palette changes. */
+/**
+ * Renders one visual element of the scene, and re-renders only when its content or the palette
+ * changes.
+ */
 export const SceneMark = memo(
   UnmemoizedSceneMark,
   (before, after) => before.palette === after.palette && isSame(before.mark, after.mark),

@@ -1,6 +1,6 @@
 /**
- * The stage, which shows the ring of nodes. React renders the nodes, links and partition walls. The
- * painter draws the animation on a canvas between the SVG and the buttons.
+ * The cluster drawing (`Stage`), which shows the ring of nodes. React renders the nodes, links and
+ * partition walls. Animations are painted on a canvas that lies between the SVG and the buttons.
  */
 import { nodeById } from "@raftarium/observer";
 import { nodeLabel } from "@raftarium/narration";
@@ -171,8 +171,8 @@ export function Stage() {
   };
 
   /**
-   * Ignores the click that ends a cutting stroke, and gives a message priority over the elements
-   * beneath it.
+   * Ignores the click that ends a link-cutting drag. A click on a message goes to the message, not
+   * to the elements beneath it.
    */
   const onClickCapture = (event: MouseEvent) => {
     if (event.target instanceof HTMLButtonElement) return;

@@ -4,7 +4,7 @@ import { pairs, sum } from "d3";
 import { pointIn } from "./measure.ts";
 import { useRef, useState, type PointerEvent, type RefObject } from "react";
 
-/** Minimum stroke length in pixels. A shorter stroke counts as a click. */
+/** Minimum length in pixels of a drag that cuts links. A shorter drag counts as a click. */
 const STROKE_MIN = 8;
 
 function side(a: Point, b: Point, point: Point): number {
@@ -31,14 +31,20 @@ export function useCutting(
     setStroke("");
   };
   return {
-    /** The stroke in progress as an SVG path, or an empty string if there is none. */
+    /**
+     * The line that the user is dragging to cut links, as an SVG path, or an empty string if there
+     * is none.
+     */
     stroke,
-    /** Returns true if the next click event ends a stroke and should be ignored. */
+    /**
+     * Returns true if the next click event is the end of a link-cutting drag and should be ignored.
+     */
     wasStroke: () => finished.current,
     handlers: {
       onPointerDown(event: PointerEvent) {
         finished.current = false;
-        // Touch drags scroll the page. Touch users cut a link through its popover.
+        // Ignore touch input, because dragging a finger scrolls the page. Touch users cut a link
+        // through the link's popover.
         if (event.button !== 0 || event.pointerType === "touch") return;
         if (event.target instanceof HTMLButtonElement) return;
         points.current = [pointOf(event)];

@@ -1,16 +1,23 @@
-/** Computes the static part of the scene once per view, for both React and the canvas. */
+/**
+ * Computes the static part of the cluster drawing once per cluster view, and shares it between
+ * React and the canvas.
+ */
 import type { ClusterView } from "@raftarium/observer";
 import { stageOf, type Size, type Stage } from "@raftarium/scene";
 import { isSame, useTimeline } from "../state/hooks.ts";
 
 export type StageFor = (view: ClusterView, size: Size) => Stage;
 
-/** Returns a function that memoizes the last stage, so that all callers in a frame share it. */
+/**
+ * Returns a function that computes the cluster drawing and caches the last result, so that all
+ * callers in a frame share it.
+ */
 export function createStageFor(): StageFor {
   let last: { readonly view: ClusterView; readonly size: Size; readonly stage: Stage } | null =
     null;
   return (view, size) => {
-    // The stage does not depend on the messages in flight.
+    // The static part of the drawing does not depend on the messages in flight, so compare only
+    // size, nodes and links.
     const same =
       last !== null &&
       last.size === size &&
@@ -21,7 +28,10 @@ export function createStageFor(): StageFor {
   };
 }
 
-/** Returns the current stage. The object's identity is stable while its content is unchanged. */
+/**
+ * Returns the static part of the current cluster drawing. The same object is returned as long as
+ * its content is unchanged.
+ */
 export function useStage(stageFor: StageFor, size: Size): Stage {
   return useTimeline(
     ({ view }) => stageFor(view, size),

@@ -1,8 +1,8 @@
 /** Estimates the cluster's clock from the timestamps of observations. */
 
 /**
- * Offset estimates expire after two windows of this length, because the clocks diverge when a
- * laptop sleeps.
+ * An estimate of the offset between the browser's and the cluster's clocks expires after twice this
+ * time, because the clocks diverge when a laptop sleeps.
  */
 const WINDOW_MS = 5000;
 

@@ -6,7 +6,9 @@ import type { CompressionMessage } from "./compression.ts";
 let keyframe: ClusterView = EMPTY_VIEW;
 let observations: Observation[] = [];
 
-/** Returns the cluster view at the end of the current chunk. */
+/**
+ * Returns the cluster view after all observations of the current recording chunk have been applied.
+ */
 function viewAfter(): ClusterView {
   const folding = createFold(keyframe);
   for (const observation of observations) folding.apply(observation);

@@ -7,9 +7,9 @@ import { compressChunk, type CompressedChunk } from "@raftarium/recording";
 import { wait } from "./wait.ts";
 
 /**
- * Messages to the worker, in this order: the keyframe, batches of observations, then "all". A null
- * keyframe means the view at the end of the previous chunk, which avoids a copy that would delay a
- * frame.
+ * Messages to the compression worker, in this order: the chunk's keyframe (its initial cluster
+ * view), batches of observations, then "all". A null keyframe tells the worker to reuse the view at
+ * the end of the previous chunk, because copying a view would delay a frame.
  */
 export type CompressionMessage =
   | { readonly keyframe: ClusterView | null }
@@ -65,8 +65,8 @@ async function compress(chunk: Chunk, owner: object): Promise<CompressedChunk> {
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
   const post = (message: CompressionMessage): void => compressor.postMessage(message);
   const { keyframe, observations } = chunk;
-  // If this chunk had to wait for the previous one, chunks arrive faster than one batch per frame
-  // can handle.
+  // If this chunk had to wait for the previous one, there is a backlog: sending one batch per frame
+  // is too slow.
   const hasBacklog = performance.now() - endedMs < PAUSE_MS;
   const continuesLastChunk = lastChunk?.owner === owner && lastChunk.version === keyframe.version;
   lastChunk = null;

@@ -8,7 +8,10 @@ export interface LessonNavigation {
   readonly shown: "nothing" | "list" | "lesson";
   /** The lesson named in the URL, as in `?lesson=a-write`, or null if there is none. */
   readonly name: string | null;
-  /** True in lecture mode, which shows only the stage, the headline, the lesson and the log. */
+  /**
+   * True in lecture mode, which shows only the cluster drawing, the headline, the lesson and the
+   * log.
+   */
   readonly isLecture: boolean;
   /** True if the current step sends a client request and therefore needs the client panel. */
   readonly needsClientPanel: boolean;

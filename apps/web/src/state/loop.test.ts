@@ -76,7 +76,7 @@ test("user input wakes the animation loop immediately", () => {
   expect(page.framesIn(100)).toBeGreaterThan(3);
 });
 
-test("the idle loop draws one frame when a past view finishes decompressing", () => {
+test("an idle animation loop draws one frame when the cluster view for a past time has been decompressed", () => {
   const page = startLoop();
   page.move(false);
   page.framesIn(5000);

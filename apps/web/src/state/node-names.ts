@@ -7,7 +7,7 @@ export function nodeName(nodeId: number): string {
   return names?.get(nodeId) ?? String(nodeId);
 }
 
-/** Returns the stage with custom node names applied, if there are any. */
+/** Returns the cluster drawing with custom node names applied, if there are any. */
 export function withNames(stage: Stage): Stage {
   if (names === null) return stage;
   const nodes = stage.nodes.map((mark) => ({ ...mark, name: `Node ${nodeName(mark.nodeId)}` }));

@@ -74,8 +74,8 @@ export function createNotifier(sample: () => TimelineSample) {
   let counted = { committed: 0, fromMs: -Infinity, before: 0 };
 
   /**
-   * Detects load. Busy nodes report commits only a few times per second, so the flag is held until
-   * the window ends.
+   * Returns true if the cluster is under load. Busy nodes report commits only a few times per
+   * second, so the result stays true until the measurement window ends.
    */
   function isBusy({ view, live }: TimelineSample): boolean {
     const committed = committedIndex(view);

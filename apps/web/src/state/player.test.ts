@@ -3,7 +3,10 @@ import { EMPTY_VIEW, type ClusterView } from "@raftarium/observer";
 import { beforeEach, expect, test } from "vitest";
 import { createPlayer, type Player } from "./player.ts";
 
-/** Simulates decompression: the stub playback returns null for this many polls of a moment. */
+/**
+ * The stub playback returns null this many times before it returns a cluster view, to simulate a
+ * decompression delay.
+ */
 let pollsUntilReady = 0;
 let player: Player;
 beforeEach(() => {

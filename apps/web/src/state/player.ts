@@ -1,6 +1,6 @@
 /**
- * Plays back the past, either paused at one moment or running. Old chunks must be decompressed
- * first, and the previous view stays on screen until then.
+ * Plays back a recording, either paused at one moment or running. While an old chunk is being
+ * decompressed, the previous cluster view stays on screen.
  */
 import { EMPTY_VIEW, type ClusterView } from "@raftarium/observer";
 import type { Playback } from "@raftarium/recording";
@@ -25,8 +25,8 @@ export function createPlayer(first: Playback) {
     if (shown === null || pendingUs === null) return;
     const view = playback.at(pendingUs);
     if (view === null) return;
-    // Finish each pending seek before starting the latest one, so that scrubbing shows intermediate
-    // views.
+    // Finish the pending seek before starting the most recently requested one, so that dragging
+    // along the timeline shows intermediate cluster views.
     pendingUs = pendingUs === shown.timeUs ? null : shown.timeUs;
     shown = { ...shown, view };
   }

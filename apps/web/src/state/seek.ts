@@ -38,7 +38,8 @@ export function nextEvent(
 /** Returns the cluster view at a given time, after waiting for the history to load. */
 export async function viewAt(timeline: Timeline, timeUs: number): Promise<ClusterView> {
   while (timeline.getState().isLoadingHistory) await wait(POLL_MS);
-  // Poll a single playback object, because only that object receives the decompressed chunk.
+  // Reuse one playback object for all polls, because a decompressed chunk is delivered only to the
+  // object that requested it.
   const playback = timeline.recording().playback();
   for (;;) {
     const view = playback.at(timeUs);

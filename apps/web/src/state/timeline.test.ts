@@ -131,7 +131,8 @@ describe("timeline", () => {
       notifications += 1;
     });
     for (let atMs = 1116; atMs <= 8100; atMs += 16) timeline.frame(atMs);
-    // The time lags slightly and is published twice per second.
+    // The timeline's time lags slightly behind the cluster's, and listeners are notified of it
+    // twice per second.
     expect(nowMs()).toBeGreaterThan(11_400);
     expect(nowMs()).toBeLessThanOrEqual(12_100);
     expect(notifications).toBeLessThan(15);
@@ -159,7 +160,10 @@ describe("timeline", () => {
     expect(timeline.since(0)).toBeNull();
   });
 
-  /** Returns a timeline that displays 3.5 s of a run that started at 1 s, and then reconnects. */
+  /**
+   * Returns a timeline that was displaying time 3.5 s, in a run that started at 1 s, when its
+   * stream reconnected.
+   */
   function reconnected(begunUs: number) {
     const timeline = createTimeline();
     timeline.begin([commit(1, 3000)], 1000, 1_000_000);
@@ -194,9 +198,10 @@ describe("timeline", () => {
     }
   });
 
-  test("the history is joined to the stream without gaps or duplicates and can be displayed", () => {
+  test("the loaded history is joined to the live stream without gaps or duplicates and can be displayed", () => {
     const timeline = createTimeline();
-    // The stream delivers the current state, where the history ends, and then later observations.
+    // The live stream starts with the current state, which is where the history ends, and then
+    // delivers later observations.
     timeline.begin([commit(3, 5000)], 1000, 1_000_000);
     timeline.push([commit(4, 5100), commit(5, 5200)], 1200);
     timeline.frame(2000);

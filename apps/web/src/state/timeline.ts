@@ -24,8 +24,8 @@ export interface Frame {
 export type Timeline = ReturnType<typeof createTimeline>;
 
 /**
- * Observations arrive in batches at this interval. The animation lags by as much, so that a message
- * is drawn from its origin.
+ * Observations arrive in batches at this interval. The animation lags by the same amount, so that
+ * each message is first drawn at its sender.
  */
 const BATCH_US = 20_000;
 /** The message latency assumed until one has been measured. */
@@ -42,8 +42,8 @@ const BUFFERED_OBSERVATIONS_MAX = 50_000;
 class IncomingStream {
   recording = createUiRecording();
   /**
-   * Observations received after the initial state, buffered until the history is joined. Null if no
-   * history is expected.
+   * Observations received after the initial state, buffered until the earlier history has loaded.
+   * Null if no history is expected.
    */
   since: Observation[] | null = null;
   ended = false;
@@ -117,7 +117,10 @@ function sampleState(
 export function createTimeline() {
   const incoming = new IncomingStream();
   const player = createPlayer(incoming.recording.playback());
-  /** True while a past moment from before a reconnect is shown, until the history reloads. */
+  /**
+   * True while the UI keeps showing a past moment from before a reconnect and waits for the history
+   * to reload.
+   */
   let isHeld = false;
   /** Memoized `alignWithLeader`, which aligns all nodes of a view to the same moment. */
   const alignView = memoizeLast(alignWithLeader);
@@ -163,17 +166,23 @@ export function createTimeline() {
     }),
     /**
      * Returns the observations received after the initial state, starting at index `from`. Returns
-     * null if no history can be joined.
+     * null if the timeline is not waiting for earlier history to be loaded.
      */
     since: (from: number): readonly Observation[] | null => incoming.since?.slice(from) ?? null,
-    /** Installs `joined`, which holds the history and the first `count` items of `since`. */
+    /**
+     * Replaces the recording with `joined`, which holds the loaded history followed by the first
+     * `count` observations returned by `since`.
+     */
     join: notifying((joined: UiRecording, count: number) => {
       for (const observation of incoming.since?.slice(count) ?? []) joined.append(observation);
       incoming.replace(joined);
       isHeld = false;
       player.load(joined.playback());
     }),
-    /** Stops waiting for the history, so that the recording starts with the stream. */
+    /**
+     * Stops waiting for the earlier history to load, so that the recording begins where the live
+     * stream began.
+     */
     skipHistory(): void {
       if (incoming.since === null && !isHeld) return;
       incoming.since = null;

@@ -51,8 +51,8 @@ function groupOf({ reason = null, rare = false, final = false }: MenuItem) {
 export function Menu<Item extends MenuItem>(props: MenuProps<Item>) {
   const { anchor, label, title = null, items, onChoose, onClose } = props;
   const list = useRef<HTMLDivElement>(null);
-  // Fix the grouping when the menu opens, so that items do not move under the pointer when they
-  // become enabled.
+  // Group the items only once, when the menu opens, so that they do not move under the pointer when
+  // they become enabled.
   const [groups] = useState(() => new Map(items.map((item) => [item.name, groupOf(item)])));
   useEffect(() => list.current?.querySelector("button")?.focus(), []);
   return (

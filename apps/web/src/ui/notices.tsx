@@ -4,7 +4,8 @@ import { dismissNotice, showNotice, ui } from "../state/ui.ts";
 import { useSelector } from "../state/hooks.ts";
 
 /**
- * Shows a notice if a command fails. Success is normally visible on the stage and needs none.
+ * Shows a notice if a command fails. Success normally needs no notice, because it is visible in the
+ * cluster drawing.
  * @param successNotice an optional notice to show on success.
  */
 export function reportResult(pending: Promise<CommandResult>, successNotice = ""): void {

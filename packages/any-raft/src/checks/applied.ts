@@ -10,7 +10,9 @@ interface AppliedCommand {
   readonly command: string;
 }
 
-/** Number of indexes kept for comparison. The oldest are evicted. */
+/**
+ * Number of applied log indexes that are kept for comparison between nodes. The oldest are evicted.
+ */
 const REMEMBERED_MAX = 100_000;
 
 const CAUSE = {

@@ -7,7 +7,10 @@ import { nameOf, textOf } from "../fields.ts";
 
 /** Limit on the history's length. Checking a longer history could take minutes. */
 export const OPERATIONS_MAX = 20_000;
-/** Number of configurations that the search may visit, which takes one or two seconds. */
+/**
+ * Number of states that the linearizability search may visit. Visiting this many takes one or two
+ * seconds.
+ */
 const BUDGET = 200_000;
 
 interface PendingCall {

@@ -47,7 +47,8 @@ function grantStep(grant: GrantedVote, isInvalid: boolean, naming: NodeFormatter
 }
 
 /**
- * Returns the steps by which the leader of a term was elected, and the invalid votes among them.
+ * Returns the events that led to the election of a term's leader, and any invalid votes that the
+ * leader received.
  */
 export function electionSteps(
   leaderId: NodeId,
@@ -64,7 +65,8 @@ export function electionSteps(
   if (candidacy === undefined) return { steps, invalidVotes };
   const name = naming.Node(leaderId);
   const words = richText`${name} requests votes in ${plainTerm(ofTerm)}. Its log ${formatLogEnd(candidacy)}.`;
-  // Link the step to a request that was granted, preferring one that should have been rejected.
+  // Attach a granted RequestVote to this step of the explanation, preferring a request that should
+  // have been rejected.
   const [messageId] = [...invalidVotes, ...grants].flatMap(
     ({ nodeId }) => candidacy.messageIds.get(nodeId) ?? [],
   );

@@ -48,7 +48,7 @@ test("committing an entry of an earlier term by counting replicas points to Figu
   });
 });
 
-test("committing an entry on a minority points to the lesson on majorities", () => {
+test("committing an entry that only a minority stores is explained with a link to the lesson on majorities", () => {
   const cluster = new PrintedCluster();
   cluster.elect(0, 1, [1]);
   cluster.replicate(0, [[1, "x=1"]], []);

@@ -36,7 +36,7 @@ export interface Commit extends NodeEvent {
   readonly entryTerm: Term;
   /** The nodes known to have stored the entry when it was committed. */
   readonly holders: readonly NodeId[];
-  /** The message that delivered the entry to one of the holders, or null if unknown. */
+  /** The message that delivered the entry to one of the nodes in `holders`, or null if unknown. */
   readonly messageId: MessageId | null;
 }
 
@@ -55,7 +55,7 @@ export interface Truncation extends NodeEvent {
   readonly by: Append | null;
 }
 
-/** Maximum number of records kept of each kind. */
+/** Maximum length of each list of records in the run's history. */
 const RECORDS_MAX = 400;
 
 function remember<Item>(list: Item[], item: Item): void {

@@ -22,7 +22,8 @@ export class LibraryLogParser {
   #linesInSecond = 0;
 
   /**
-   * @param traced shared by all sources, because a follower's entries are inferred from its peers.
+   * @param traced the etcd trace parser. All sources share it, because a follower's entries are
+   *   inferred from the output of its peers.
    */
   constructor(traced: EtcdTraceParser) {
     this.#traced = traced;
@@ -41,7 +42,10 @@ export class LibraryLogParser {
     };
   }
 
-  /** Returns a line's timestamp. With a clock of whole seconds, each line adds a millisecond. */
+  /**
+   * Returns a line's timestamp. If timestamps have only whole seconds, each further line in the
+   * same second gets one more millisecond.
+   */
   #timeOf(line: string): number | null {
     const us = parseTimestamp(line);
     if (us === null || us % SECOND_US !== 0) return us;

@@ -6,7 +6,10 @@ import { isUpToDate } from "../explain/timeline.ts";
 import { LEADER_LIVENESS, formatDuration, formatTerms } from "./detector.ts";
 import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
 
-/** If one election in three is split, this many fail in a row less than once in 100,000 times. */
+/**
+ * The number of consecutive failed elections that counts as a problem. If one election in three
+ * ends in a split vote, the chance of this many in a row is below 1 in 100,000.
+ */
 const CONSECUTIVE_FAILURES = 11;
 
 /** Candidacies count as simultaneous within this multiple of the average message latency. */
@@ -146,7 +149,8 @@ export class FailedElections implements Detector {
     );
     if (!hasMajority) return null;
     const gaps = last.map(gapOf);
-    // A node that receives a RequestVote in time grants it instead of becoming a candidate.
+    // Candidacies count as a split vote only if they are nearly simultaneous, because a node that
+    // receives a RequestVote in time grants it instead of becoming a candidate.
     const isSplit = gaps.every(
       (gapUs) => gapUs < 1000 + SIMULTANEOUS_LATENCY_FACTOR * this.#delayUs,
     );

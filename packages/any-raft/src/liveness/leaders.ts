@@ -5,10 +5,16 @@ import { plainTerm, richText } from "@raftarium/narration";
 import { LEADER_LIVENESS, formatDuration } from "./detector.ts";
 import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
 
-/** Occurrences needed for a report. One or two may be caused by an overloaded host. */
+/**
+ * A problem is reported only after this many occurrences, because an overloaded host may cause one
+ * or two.
+ */
 const OCCURRENCES_MIN = 3;
 
-/** Number of requests to one follower in one term that shows that heartbeats are implemented. */
+/**
+ * If a leader sends this many requests to one follower in one term, the program is assumed to
+ * implement heartbeats.
+ */
 const HEARTBEATS_MIN = 5;
 
 interface SentRequests {
@@ -30,7 +36,10 @@ export class SilentLeaders implements Detector {
   readonly #sent = new Map<string, SentRequests>();
   #hasHeartbeats = false;
   readonly #lastRequestUs = new Map<NodeId, number>();
-  /** Suspected leaders that have printed nothing since, and so may simply have stopped. */
+  /**
+   * Leaders that are suspected of sending no heartbeats but have printed nothing since, and so may
+   * simply have stopped.
+   */
   readonly #suspicions = new Map<NodeId, Suspicion>();
   readonly #counts = new Map<NodeId, number>();
 
@@ -58,7 +67,8 @@ export class SilentLeaders implements Detector {
   }
 
   #suspect(followerId: NodeId, atUs: number): void {
-    // If the program does send heartbeats, a silent leader was only delayed.
+    // If the program is known to send heartbeats, assume that a silent leader was merely delayed,
+    // and report nothing.
     if (this.#hasHeartbeats) return;
     for (const [leaderId, { sinceUs }] of this.#leaders) {
       const sent = this.#sent.get(`${leaderId}>${followerId}`);
@@ -82,7 +92,10 @@ export class SilentLeaders implements Detector {
     this.#hasHeartbeats ||= count >= HEARTBEATS_MIN;
   }
 
-  /** Confirms a suspicion when the leader prints again, which shows that it could have sent. */
+  /**
+   * Confirms a suspected problem when the leader prints another event, which shows that the leader
+   * was running and could have sent messages.
+   */
   #confirmSuspicion(nodeId: NodeId, kind: Observation["body"]["kind"]): DetectedProblem | null {
     const suspicion = this.#suspicions.get(nodeId);
     const leads = this.#leaders.get(nodeId);
@@ -138,7 +151,8 @@ export class LeftBehind implements Detector {
     if (!reply || (kind !== "append" && kind !== "heartbeat")) return;
     const link = `${leaderId}>${id.source}`;
     const before = this.#streaks.get(link);
-    // Ignore rejections of a stale leader, which do not depend on what it sends.
+    // Do not count a rejection from a follower in another term: a stale leader is rejected whatever
+    // entries it sends.
     const isRejected = !success && responseTerm === this.#terms.get(leaderId);
     if (!isRejected) this.#streaks.delete(link);
     else if (before !== undefined) this.#streaks.set(link, { ...before, isRejected });
@@ -149,7 +163,8 @@ export class LeftBehind implements Detector {
     if (reply || (kind !== "append" && kind !== "heartbeat")) return null;
     const link = `${leaderId}>${target}`;
     const before = this.#streaks.get(link) ?? { prevLogIndex, isRejected: false, count: 0 };
-    // Earlier entries are in the leader's snapshot, whose transfer may take a while.
+    // Do not count rejections at the start of a compacted log: the earlier entries are in the
+    // leader's snapshot, whose transfer may take a while.
     const first = this.#context.firstIndexOf(leaderId);
     const isLower = prevLogIndex < before.prevLogIndex || (first > 1 && prevLogIndex <= first);
     const count = isLower ? 0 : before.count + (before.isRejected ? 1 : 0);

@@ -78,7 +78,7 @@ test("a follower that keeps rejecting the same AppendEntries is reported as left
   ]);
 });
 
-test("elections that start faster than a round trip are reported as a runaway term", () => {
+test("elections that start less than one round trip apart are reported as a runaway term", () => {
   const cluster = new PrintedCluster();
   cluster.print("send", 0, { to: 1, message: { Term: 0, Success: true } });
   cluster.wait(500_000);

@@ -58,7 +58,8 @@ export class RunawayTerm implements Detector {
 
 const MESSAGES_MAX = 30;
 /**
- * Shortest silence that is reported. Load delays a node briefly, but a deadlock lasts to the end.
+ * The shortest silence of a node that is reported. Load delays a node only briefly, whereas a
+ * deadlock lasts until the run ends.
  */
 const SILENT_US_MIN = 2_000_000;
 const SILENT_SHARE_MIN = 0.5;

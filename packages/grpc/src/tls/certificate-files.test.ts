@@ -81,7 +81,7 @@ test("rotated TLS files apply from the next connection, and a half-finished rota
 test("a certificate that is about to expire is logged once a day", () => {
   const messages: string[] = [];
   const files = new CertificateFiles(first, (text) => messages.push(text));
-  // Test certificates are valid for 30 days.
+  // Advance 20 days. Test certificates are valid for 30 days, so this one is then about to expire.
   vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 20 * 86_400_000 });
   onTestFinished(() => void vi.useRealTimers());
   expect(files.context).toBe(files.context);

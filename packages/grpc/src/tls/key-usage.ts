@@ -5,11 +5,12 @@ export const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
 export const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
 
 export function hasExtendedKeyUsage({ keyUsage }: X509Certificate): boolean {
-  // Node.js returns undefined without the extension, although its types say otherwise.
+  // Node.js returns undefined if the certificate lacks the extendedKeyUsage extension, although its
+  // type declarations say otherwise.
   return (keyUsage as string[] | undefined) !== undefined;
 }
 
-/** A certificate without the extension is valid for every usage. */
+/** A certificate without an extendedKeyUsage extension is valid for every usage. */
 export function allowsUsage(certificate: X509Certificate, usage: string): boolean {
   return !hasExtendedKeyUsage(certificate) || certificate.keyUsage.includes(usage);
 }

@@ -26,9 +26,13 @@ export function withIntermediatesTrusted(pem: string): string {
   });
 }
 
-/** Returns null if the CA's extendedKeyUsage excludes TLS. */
+/**
+ * Returns the CA certificate as a TRUSTED CERTIFICATE PEM block, or null if its extendedKeyUsage
+ * excludes TLS.
+ */
 function asTrusted(certificate: X509Certificate): string | null {
-  // Explicit trust overrides the CA's own extendedKeyUsage, so it must not list more purposes than that.
+  // The trust settings override the CA's extendedKeyUsage, so list only the purposes that
+  // extendedKeyUsage allows.
   const purposes = DER_OIDS.filter(([usage]) => allowsUsage(certificate, usage));
   if (purposes.length === 0) return null;
   const trust = derSequence(derSequence(Buffer.concat(purposes.map(([, oid]) => oid))));
@@ -37,7 +41,7 @@ function asTrusted(certificate: X509Certificate): string | null {
   return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----`;
 }
 
-/** The content must be shorter than 128 bytes. */
+/** Encodes a DER SEQUENCE. The content must be shorter than 128 bytes. */
 function derSequence(content: Buffer): Buffer {
   return Buffer.concat([Buffer.of(0x30, content.length), content]);
 }

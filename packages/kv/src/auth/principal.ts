@@ -38,7 +38,10 @@ export function principalOf(bytes: Uint8Array, fallback: Principal = "nobody"): 
   return { name: reader.text(), since: reader.varint() };
 }
 
-/** Returns the offset of the command after its principal prefix. */
+/**
+ * Returns the offset at which an encoded command starts, after the prefix that identifies its
+ * principal.
+ */
 export function commandOffset(bytes: Uint8Array): number {
   if (bytes[0] === CLUSTER) return 1;
   if (bytes[0] !== USER) return 0;

@@ -130,7 +130,7 @@ function hasLeases(kvs: KeyValueIterable): boolean {
 function readResponse(reader: ByteReader, kindByte: number): KvResponse {
   const isLeased = (kindByte & WITH_LEASES) !== 0;
   const response = readKind(reader, KINDS[(kindByte & ~WITH_LEASES) - 1], isLeased);
-  // The encoding is canonical, so the lease flag is invalid if no key has a lease.
+  // Each result has only one valid encoding, so reject the lease flag if no key has a lease.
   if (isLeased && !hasLeases(listOf(response))) reader.fail();
   return response;
 }

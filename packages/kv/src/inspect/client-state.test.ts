@@ -1,4 +1,4 @@
-/** Tests of the reports about watches and leases that observers receive. */
+/** Tests how watches and leases are reported to observers. */
 import type { ObservationBody } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import {

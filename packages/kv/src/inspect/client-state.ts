@@ -33,8 +33,8 @@ export interface ClientStateSources {
   };
   readonly observing: () => boolean;
   /**
-   * Returns how many full views were sent. A new view means that an observer has missed the earlier
-   * reports.
+   * Returns how many full node views have been sent to observers. An increase means that an
+   * observer has missed the earlier reports.
    */
   readonly viewsSent: () => number;
 }

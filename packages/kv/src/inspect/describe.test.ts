@@ -45,7 +45,8 @@ describe("display", () => {
     expect(textOf(bytesOf("a\u001B[31m"))).toBe("0x611b5b33316d");
     expect(textOf(bytesOf("a\u0085"))).toMatch(/^0x/);
     expect(textOf(Uint8Array.of(0xc3))).toBe("0xc3");
-    // An overlong zero, a surrogate, and a value above the last code point.
+    // Three invalid UTF-8 sequences: an overlong zero, a surrogate, and a value above the last code
+    // point.
     expect(textOf(Uint8Array.of(0xc0, 0x80))).toBe("0xc080");
     expect(textOf(Uint8Array.of(0xed, 0xa0, 0x80))).toBe("0xeda080");
     expect(textOf(Uint8Array.of(0xf4, 0x90, 0x80, 0x80))).toBe("0xf4908080");
@@ -60,7 +61,7 @@ describe("display", () => {
     expect(bytesOf("\uD800")).toEqual(bytesOf("\uFFFD"));
   });
 
-  test("rows returns the first live keys in order", () => {
+  test("rows() returns the first non-deleted keys in sorted order", () => {
     const kv = createKv();
     for (const key of ["c", "a", "b"]) apply(kv, put(key, key.toUpperCase()));
     apply(kv, del("b"));

@@ -1,4 +1,4 @@
-/** Tests of the intents that are extracted from commands. */
+/** Tests `intentOf` and `intentOfCommand`, which summarize what a command is meant to do. */
 import { expect, test } from "vitest";
 import { bytesOf, encodeCommand, prefixEnd } from "../index.ts";
 import type { Command, Compare, Operation } from "../index.ts";
@@ -25,7 +25,7 @@ const exists: Compare = { key: bytesOf("a"), result: "greater", target: "version
 const txn = (compare: readonly Compare[], success: Operation[], failure: Operation[] = []) =>
   intentOf({ kind: "txn", compare, success, failure });
 
-test("the intent of a put or a delete names the key and its new value", () => {
+test("intentOf reports the key and the new value of a put or a delete", () => {
   expect(intentOf(put("a=b", "c"))).toEqual({
     writes: [one("a=b", "c")],
     conditional: false,
@@ -34,7 +34,7 @@ test("the intent of a put or a delete names the key and its new value", () => {
   expect(intentOf(del("a"))?.writes).toEqual([one("a", null, true)]);
 });
 
-test("the intent of a range delete distinguishes a prefix from other ranges", () => {
+test("intentOf distinguishes a prefix delete from other range deletes", () => {
   const scopes = [
     del("ab", prefixEnd(bytesOf("ab"))),
     del("\0", new Uint8Array(1)),
@@ -49,7 +49,7 @@ test("the intent of a range delete distinguishes a prefix from other ranges", ()
   ]);
 });
 
-test("the intent of a txn lists the writes of both branches and whether they are conditional", () => {
+test("intentOf lists the writes of both branches of a txn and whether they are conditional", () => {
   const [x, y] = [one("x", "1"), one("y", "2")];
   expect(txn([], [put("x", "1"), put("y", "2")])).toEqual({ writes: [x, y], conditional: false });
   expect(txn([exists], [put("x", "1")], [put("y", "2")])).toEqual({
@@ -67,7 +67,7 @@ test("the intent of a txn lists the writes of both branches and whether they are
   expect(txn([], many)).toBe(undefined);
 });
 
-test("a malformed command has no intent, and a compaction has an intent without writes", () => {
+test("intentOfCommand returns undefined for a malformed command, and no writes for a compaction", () => {
   expect(intentOfCommand(Uint8Array.of(255))).toBe(undefined);
   const compact: Command = { kind: "compact", revision: 7 };
   expect(intentOfCommand(encodeCommand(compact))).toEqual({ writes: [], conditional: false });

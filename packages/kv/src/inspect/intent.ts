@@ -8,18 +8,22 @@ import { decodeCommand } from "../codec/command.ts";
 import { isPrefixRange, isWholeStore } from "../key-range.ts";
 import type { Command, KeyRange, Operation } from "../types.ts";
 
-/** No intent is reported for a txn with more writes than this. */
+/** A txn with more writes than this gets no intent (a summary of its writes). */
 const WRITES_MAX = 16;
 
 /**
- * Returns the intent of an encoded command, or undefined if it is malformed or has too many writes.
+ * Returns a summary of the writes that an encoded command would make, or undefined if the command
+ * is malformed or has too many writes.
  */
 export function intentOfCommand(bytes: Uint8Array): CommandIntent | undefined {
   const command = decodeCommand(bytes);
   return "ok" in command ? undefined : intentOf(command);
 }
 
-/** Returns the intent of a decoded request, or undefined if it has too many writes. */
+/**
+ * Returns a summary of the writes that a decoded request would make, or undefined if it has too
+ * many writes.
+ */
 export function intentOf(request: Command | Operation): CommandIntent | undefined {
   if (writeCount(request) > WRITES_MAX) return undefined;
   const intent = { writes: writesOf(request), conditional: isConditional(request) };
@@ -65,7 +69,8 @@ function writesOf(request: Command | Operation): readonly KeyWrite[] {
     case "compact":
     case "users":
     case "lease-grant":
-    // The keys of a lease are known only when the revocation is applied.
+    // Report no writes for a revocation, because the lease's keys are known only when the command
+    // is applied.
     case "lease-revoke":
       return [];
   }
