@@ -55,7 +55,7 @@ test("[23] §7 a snapshot is reported to the core only after storage has written
   expect(written).toEqual([]);
   apply(3);
   expect(written).toEqual([{ offset: 0, length: 400 * KIB, done: false }]);
-  // Entries applied during a snapshot belong to the next snapshot.
+  // Entries applied while a snapshot is being written belong to the next snapshot.
   apply(4);
   completions.shift()!();
   expect(written[1]).toEqual({ offset: 400 * KIB, length: 5, done: true });
@@ -81,7 +81,7 @@ test.each([
   },
 );
 
-test("an empty snapshot chunk ends the current turn", () => {
+test("an empty chunk from the state machine pauses the snapshot until the next write completes", () => {
   const { written, completions, saved, apply } = setUp([10, 0, 0, 5]);
   for (const index of [1, 2, 3]) apply(index);
   while (completions.length > 0) completions.shift()!();

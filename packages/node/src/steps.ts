@@ -1,4 +1,4 @@
-/** The type of incremental tasks. */
+/** Defines `Steps`, the type of a long task that runs in short steps. */
 
 /**
  * An incremental task: a generator that yields between steps so that other work can run. A step

@@ -24,7 +24,8 @@ function alignFollower(node: ClusterNode, leader: ClusterNode): ClusterNode {
   const progress = leader.progress.find(({ peerId }) => peerId === node.nodeId);
   const matchIndex = progress?.state === "replicate" ? progress.matchIndex : 0;
   const isInLeaderTerm = (index: number): boolean => entryAt(node, index)?.term === leader.term;
-  // The follower has acknowledged entries to the leader but has not reported them yet.
+  // The follower has acknowledged entries to the leader, but has not reported them to the observer
+  // yet.
   if (lastIndex < matchIndex) {
     const commit = Math.max(commitIndex, Math.min(matchIndex, leader.commitIndex));
     return withLogOf(leader, node, matchIndex, commit);

@@ -12,7 +12,7 @@ export interface Chunk {
   readonly observations: readonly Observation[];
 }
 
-/** Returns a chunk's start time in microseconds, or 0 if the chunk has none. */
+/** Returns the start time of a chunk of observations in microseconds, or 0 if it is unknown. */
 export function startTimeOf({ keyframe, observations }: Chunk): number {
   return keyframe.timeUs || (observations[0]?.timeUs ?? 0);
 }
@@ -22,19 +22,22 @@ export interface ChunkerOptions {
   readonly chunkSize?: number;
   /** The initial view. Defaults to the empty view; set it to continue an earlier recording. */
   readonly start?: ClusterView;
-  /** Called with each chunk when it is complete. */
+  /** Called with each chunk of observations once the chunk is complete. */
   readonly onChunk?: (chunk: Chunk) => void;
 }
 
 export interface Chunker {
   append(observation: Observation): void;
-  /** Returns the newest chunk, which is still receiving observations. */
+  /**
+   * Returns the newest chunk of the observation stream, to which observations are still being
+   * appended.
+   */
   readonly current: () => Chunk;
-  /** Returns the view after all appended observations. */
+  /** Returns the cluster view that results from all observations appended so far. */
   view(): ClusterView;
   /**
-   * Like `view`, but cheaper: the result may omit messages and is valid only until the next
-   * observation.
+   * Returns the cluster view more cheaply than `view`. The result may omit messages and is valid
+   * only until the next observation.
    */
   readonly glance: () => ClusterView;
 }

@@ -40,7 +40,10 @@ function swapped(difference: Difference): Difference {
   return { ...difference, here: difference.there, there: difference.here } as Difference;
 }
 
-/** Asserts that logs are equal before each reported index and differ at that index. */
+/**
+ * Asserts, for each reported log difference, that the two views' logs are equal before its index
+ * and differ at its index.
+ */
 function expectLogDifferences(
   here: ClusterView,
   there: ClusterView,

@@ -62,12 +62,12 @@ interface TooFewReplicas {
 
 export type Diagnosis =
   | NodeDiagnosis
-  // The cluster cannot elect a leader.
+  // Reasons why the cluster cannot elect a leader.
   | { readonly kind: "few-running"; readonly count: QuorumCount }
-  /** Enough nodes are running, but no partition contains a majority. */
+  /** Enough nodes are running, but no side of the network partition contains a majority. */
   | { readonly kind: "no-side"; readonly needed: number; readonly of: number }
   | VotesSplit
-  // An entry is not committed.
+  // Reasons why a log entry is not committed yet.
   | TooFewReplicas
   /** An entry from an earlier term cannot be committed by counting replicas (section 5.4.2). */
   | { readonly kind: "older-term-waits"; readonly index: LogIndex; readonly term: Term }

@@ -16,7 +16,7 @@ function frozen(...more: readonly fixtures.ObservationSpec[]) {
   return fixtures.clusterOf(3, [leads(1, 2), [0, time], ...more]);
 }
 
-/** Creates an observation of a message that is waiting at node 3's gate. */
+/** Creates an observation of a message that has reached node 3 but has not been delivered yet. */
 function pendingMessage(
   sequence: number,
   leftUs: number | undefined,
@@ -60,7 +60,7 @@ describe("dueOf", () => {
     expect(dueOf(view)).toEqual([]);
   });
 
-  test("a duplicate of a delivered message is listed as due again", () => {
+  test("a duplicate of a delivered message is listed as pending again", () => {
     const [target, arriving] = pendingMessage(1, 0, vote);
     if (arriving.kind !== "message-arriving") throw new Error("expected a message");
     const { dueAtUs: _, leftUs: __, ...flight } = arriving;
@@ -72,13 +72,13 @@ describe("dueOf", () => {
 });
 
 describe("run conditions", () => {
-  test("the leader condition is met only by a different leader or a different term", () => {
+  test("the leader stop condition is met only by a different leader or a different term", () => {
     expect(isRunConditionMet("leader", frozen(), frozen())).toBe(false);
     expect(isRunConditionMet("leader", frozen(), frozen(leads(2, 3)))).toBe(true);
     expect(isRunConditionMet("leader", frozen(), frozen(leads(1, 4)))).toBe(true);
   });
 
-  test("the commit condition is met by a new commit, and the log condition by an appended or replaced entry", () => {
+  test("the commit stop condition is met by a new commit, and the log stop condition by an appended or replaced entry", () => {
     const appended = [2, fixtures.appended(fixtures.entry(1, 1))] as const;
     const start = frozen(appended);
     expect(isRunConditionMet("log", frozen(), start)).toBe(true);
@@ -90,7 +90,7 @@ describe("run conditions", () => {
     expect(isRunConditionMet("commit", frozen(), committed)).toBe(true);
   });
 
-  test("the violation condition is met when an invariant is violated", () => {
+  test("the violation stop condition is met when an invariant is violated", () => {
     const violation = { kind: "invariant-violated", invariant: "i", explanation: "e" } as const;
     expect(isRunConditionMet("violation", frozen(), frozen([0, violation]))).toBe(true);
     expect(isRunConditionMet("violation", frozen(), frozen())).toBe(false);

@@ -6,14 +6,15 @@ import { nodeById, type ClusterNode, type ClusterView, type MessageFlight } from
 
 export type Due =
   /**
-   * A pending message. `leftUs` is the cluster time until delivery, or null if the message is held
-   * until it is stepped.
+   * A message that awaits delivery. `leftUs` is the cluster time until delivery, or null if the
+   * message is held until the user steps it through.
    */
   | { readonly kind: "message"; readonly flight: MessageFlight; readonly leftUs: number | null }
   | { readonly kind: "timer"; readonly node: ClusterNode; readonly leftUs: number };
 
 /**
- * Returns the pending events of running nodes, earliest first, with manually held messages last.
+ * Returns the pending messages and timers of running nodes, earliest first. Messages that the user
+ * must step through come last.
  */
 export function dueOf(view: ClusterView): readonly Due[] {
   const due: Due[] = [];
@@ -25,7 +26,7 @@ export function dueOf(view: ClusterView): readonly Due[] {
     const { health, timerLeftUs: leftUs = null } = node;
     if (health === "running" && leftUs !== null) due.push({ kind: "timer", node, leftUs });
   }
-  // Break ties by putting messages before timers, in the order in which they were sent.
+  // Among simultaneous events, messages come before timers and are ordered by their send time.
   return due.toSorted(
     (a, b) => (a.leftUs ?? Infinity) - (b.leftUs ?? Infinity) || compareSimultaneous(a, b),
   );

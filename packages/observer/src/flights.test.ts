@@ -31,7 +31,7 @@ describe("messages in flight", () => {
     expect(view.droppedCount).toBe(1);
   });
 
-  test("killing a receiver loses the messages in its gate but not those still in transit", () => {
+  test("killing a receiver loses the messages that await delivery in its process but not those still in transit", () => {
     const emit = observer();
     const view = viewOf([
       emit(1, { kind: "message-sent", ...message(1, 2, 8) }),
@@ -42,7 +42,7 @@ describe("messages in flight", () => {
     expect(view.messages.get("1.1.8")).toMatchObject({ end: null });
   });
 
-  test("an unreported message expires early when its receiver reports only a sample", () => {
+  test("a message with no delivery report expires early if its receiver reports only a sample of messages", () => {
     const emit = observer();
     const omitted = { kind: "messages-omitted", count: 3, bytes: 300 } as const;
     const isInView = (nodeId: number, atUs: number) =>

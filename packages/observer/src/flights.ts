@@ -1,7 +1,7 @@
 /**
- * Tracks messages in flight. Two nodes report a message up to three times (sent, arriving, ended).
- * Any report may be missing, because the sender or the receiver may be killed first, so whichever
- * report comes first creates the flight.
+ * Tracks messages in flight. The sender and the receiver together report a message up to three
+ * times (sent, arriving, ended). Any report may be missing, because either node may be killed
+ * first, so tracking starts with whichever report comes first.
  */
 import type { NodeId } from "@raftarium/raft";
 import { dropOldest } from "./drop-oldest.ts";
@@ -21,10 +21,15 @@ const UNOBSERVED_US_MAX = 10_000_000;
 
 type SentMessage = Pick<MessageFlight, "id" | "target" | "message" | "sentAtUs">;
 
-/** The shorter limit that applies when the receiver reports only a sample of its messages. */
+/**
+ * The shorter time after which an in-flight message is discarded from the view if its receiver
+ * reports only a sample of its messages.
+ */
 const OMITTED_US_MAX = 100_000;
 
-/** Creates the flight of a message that is only known to have been sent. */
+/**
+ * Creates the tracking record (`MessageFlight`) for a message that is only known to have been sent.
+ */
 export function newFlight({ id, target, message, sentAtUs }: SentMessage): MessageFlight {
   return {
     key: messageKey(id),
@@ -42,8 +47,8 @@ export function newFlight({ id, target, message, sentAtUs }: SentMessage): Messa
 }
 
 /**
- * Returns the next whole second. Sweeps run on whole seconds, so the result does not depend on
- * where a fold started.
+ * Returns the next whole second, in microseconds. Expired messages are removed at whole seconds, so
+ * that the view does not depend on the observation at which folding started.
  */
 function nextSecond(us: number): number {
   return (Math.floor(us / 1_000_000) + 1) * 1_000_000;
@@ -52,7 +57,10 @@ function nextSecond(us: number): number {
 export class Flights {
   #flights: Map<string, MessageFlight>;
   #shared = true;
-  /** The keys of ended flights, sorted by end time. */
+  /**
+   * The keys of the messages that are no longer in flight, sorted by the time at which their flight
+   * ended.
+   */
   #ended: { key: string; atUs: number }[] = [];
   #endedFrom = 0;
   #sweepAtUs: number;
@@ -113,8 +121,8 @@ export class Flights {
   }
 
   /**
-   * Removes matching flights that have not been observed since `sinceUs`. Ended and held messages
-   * are kept.
+   * Stops tracking the in-flight messages that satisfy `matches` and have not been observed since
+   * `sinceUs`. Held messages are kept.
    */
   #expire(sinceUs: number, matches: (flight: MessageFlight) => boolean): void {
     for (const flight of this.#flights.values()) {
@@ -125,10 +133,14 @@ export class Flights {
     }
   }
 
-  /** Marks the messages that were waiting in the gate of an exited process as lost. */
+  /**
+   * Called when a receiver's process exits. Marks the messages that its fault-injection gate was
+   * holding or delaying as lost.
+   */
   receiverEnded(target: NodeId, atUs: number): void {
     for (const flight of this.#flights.values()) {
-      // A message that has not reached the gate may still be delivered to the next incarnation.
+      // A message that has not reached the receiver's process may still be delivered after the
+      // receiver restarts.
       const inGate = flight.held || flight.dueAtUs !== null;
       if (flight.target === target && inGate) this.#finish(flight, "lost", atUs, null);
     }
@@ -165,14 +177,15 @@ export class Flights {
   }
 
   /**
-   * Removes flights that ended long enough ago, then those that timed out, then the oldest ones
-   * above the size limit.
+   * Stops tracking messages in this order: those that ended before the retention period, those that
+   * timed out, and the oldest ones above the size limit.
    */
   #prune(nowUs: number, isPaused: (nodeId: NodeId) => boolean): void {
     for (; this.#endedFrom < this.#ended.length; this.#endedFrom += 1) {
       const next = this.#ended[this.#endedFrom];
       if (next === undefined || next.atUs + ENDED_MESSAGE_RETENTION_US > nowUs) break;
-      // The flight may already be removed, or replaced by a duplicate that is still in flight.
+      // The message may already have been removed, or replaced by a duplicate that is still in
+      // flight.
       if (this.#flights.get(next.key)?.endedAtUs === next.atUs)
         this.#writableFlights().delete(next.key);
     }

@@ -85,7 +85,7 @@ describe("folding a node's observations", () => {
     expect(node?.entries.at(-1)?.index).toBe(500);
   });
 
-  test("the view keeps a node's rows sorted and removes deleted keys", () => {
+  test("the view keeps a node's key-value rows sorted and removes deleted keys", () => {
     const emit = observer();
     const node = nodeById(
       viewOf([
@@ -127,7 +127,8 @@ describe("folding a node's observations", () => {
       health: "crashed",
       cause: "SIGKILL",
     });
-    // The supervisor learns the new incarnation only after the process has reported it.
+    // The supervisor learns a restarted node's incarnation number only after the new process has
+    // reported it.
     folding.apply(emit(1, health("starting", { pid: 43 })));
     expect(nodeById(folding.snapshot(), 1)).toMatchObject({ role: "follower", leaderId: null });
     folding.apply(emit(1, health("running", { pid: 43 }), 2));
@@ -142,7 +143,7 @@ describe("folding a node's observations", () => {
     expect(committedIndex(folding.snapshot())).toBe(0);
   });
 
-  test("a full node view replaces earlier state, and missing sequence numbers and gaps count as lost", () => {
+  test("a full node view replaces earlier state, and skipped or dropped observations count as lost", () => {
     const emit = observer();
     const folding = createFold();
     folding.apply(emit(2, nodeView(2)));
@@ -214,7 +215,7 @@ test("a learner has no election timer in the view, because it cannot campaign", 
   expect(shown()).toEqual(timer);
 });
 
-test("a leader's progress drops a removed member once the removal is committed", () => {
+test("the view drops a leader's replication progress for a member once the member's removal is committed", () => {
   const emit = observer();
   const folding = createFold();
   for (const peerId of [2, 3]) {
@@ -248,7 +249,7 @@ test("a view snapshot is immutable and shares unchanged parts with later snapsho
 });
 
 describe("omitted entries", () => {
-  test("omitted entries extend the log, and the view lists the entries that are reported after them", () => {
+  test("an entries-omitted observation extends the log, and the view lists the entries reported after it", () => {
     const emit = observer();
     const observations = [
       emit(1, appended(...entries(1, 10, 1))),
@@ -270,7 +271,7 @@ describe("omitted entries", () => {
     expect(node?.entries).toEqual(entries(501, 700, 2));
   });
 
-  test("omitted entries that overwrite the log lower the durable index", () => {
+  test("an entries-omitted observation that overwrites part of the log lowers the durable index", () => {
     const emit = observer();
     const view = viewOf([
       emit(1, appended(...entries(1, 10, 1))),

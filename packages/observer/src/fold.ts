@@ -42,8 +42,8 @@ export const EMPTY_VIEW: ClusterView = {
 };
 
 /**
- * Observation kinds that others report about a node. They are not part of the node's own sequence
- * numbering.
+ * The kinds of observations that are about a node but are not emitted by it, and so do not use its
+ * sequence numbers.
  */
 const REPORTED_BY_OTHERS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
   "health-changed",
@@ -62,7 +62,8 @@ export class Fold {
   readonly #view: Mutable<ClusterView>;
   readonly #drafts: Map<NodeId, NodeDraft>;
   /**
-   * The ids of node drafts that no snapshot shares yet, and that can therefore be mutated in place.
+   * The ids of the nodes whose mutable state (draft) is not shared with any returned view yet, and
+   * can therefore be modified in place.
    */
   readonly #owned = new Set<NodeId>();
   readonly #flights: Flights;
@@ -97,7 +98,8 @@ export class Fold {
    */
   snapshot(): ClusterView {
     if (this.#latest !== null) return this.#latest;
-    // The snapshot now shares all drafts, so they must be copied before the next write.
+    // The returned view shares all mutable node states (drafts), so each must be copied before it
+    // is next modified.
     this.#owned.clear();
     this.#latest = this.#buildView(this.#flights.snapshot(), this.#requests.snapshot());
     return this.#latest;

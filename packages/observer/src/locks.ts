@@ -19,7 +19,10 @@ export interface LockView {
   readonly positions: readonly LockContender[];
 }
 
-/** Returns the locks that the leases' keys represent, in the order in which they were acquired. */
+/**
+ * Returns the distributed locks represented by the keys attached to `leases`, in the order in which
+ * the locks were acquired.
+ */
 export function locksOf(leases: readonly LeaseView[]): readonly LockView[] {
   const positions = leases
     .flatMap((lease) => lease.keys.map((key) => ({ lease, key })))
@@ -38,8 +41,8 @@ export function locksOf(leases: readonly LeaseView[]): readonly LockView[] {
 }
 
 /**
- * Builds the view of all leases. Owners carry over from the previous view, because a new leader
- * does not know them yet.
+ * Builds the view of all leases. Each lease's owning client is carried over from the previous view,
+ * because a new leader does not know the owners yet.
  */
 export function leasesFrom(
   { nodeId, timeUs }: Stamp,

@@ -92,8 +92,8 @@ export function canRoundTrip(
 ): boolean {
   if (source === target) return true;
   const other = nodeById(view, target);
-  // A node that does not respond to the observer may still respond to a peer, which then reports a
-  // ready connection.
+  // A node that does not respond to the observer may still respond to its peers, so it counts as
+  // available if the source node reports a ready connection to it.
   const isConnected =
     other?.health === "silent" && nodeById(view, source)?.connections.get(target) === "ready";
   const isAvailable = isConnected || isParticipating(other);

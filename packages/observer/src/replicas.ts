@@ -7,13 +7,13 @@ import { mostUpToDateNode, voterSetsOf } from "./reachability.ts";
 import { entryAt, type ClusterNode, type ClusterView } from "./view.ts";
 
 /**
- * Returns the voter sets that decide on the entry at `index`: one set, or two in joint consensus
- * (section 6).
+ * Returns the voter sets whose majorities are needed to commit the entry at `index`: one set, or
+ * two in joint consensus (section 6).
  */
 export function voterSetsAt(view: ClusterView, index: LogIndex): readonly (readonly NodeId[])[] {
   const node = mostUpToDateNode(view);
   const before = node?.earlierConfigurations?.find(({ throughIndex }) => index <= throughIndex);
-  // An uncommitted entry is decided by the current configuration.
+  // An uncommitted entry needs a quorum of the current configuration.
   const isUncommitted = node !== undefined && index > node.commitIndex;
   const configuration = isUncommitted
     ? node.configuration

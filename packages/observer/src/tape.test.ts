@@ -1,4 +1,4 @@
-/** Tests the tape, the timeline of leaders, writes and crashes. */
+/** Tests `Tape`, which builds the timeline of a run's leaders, writes and crashes. */
 import { expect, describe, test } from "vitest";
 import { createTape, joinTapes, type TapeModel } from "./tape.ts";
 import { createFold, type Observation } from "./index.ts";
@@ -23,8 +23,7 @@ const health = (
 ): fixtures.ObservationSpec => [nodeId, fixtures.health(state)];
 
 /**
- * Creates observations that start with three running followers and continue with `more`, one per
- * second.
+ * Creates one observation per second: first those of three running followers, then those in `more`.
  */
 function observed(more: readonly fixtures.ObservationSpec[]): readonly Observation[] {
   return fixtures.observed([...fixtures.running(3), ...more], 1_000_000);
@@ -45,7 +44,7 @@ const bandsOf = ({ bands }: TapeModel) =>
   ]);
 
 describe("the tape", () => {
-  test("the tape has a band for each leader, a gap while there is no leader, and a mark for each crash", () => {
+  test("the timeline has a period for each leader, a gap while there is no leader, and a marker for each crash", () => {
     const model = tapeOf(leads(1, 1), killed(1), follows(2, 2), leads(2, 2));
     expect(bandsOf(model)).toEqual([
       [1, 2, 1, 1],
@@ -54,44 +53,44 @@ describe("the tape", () => {
     expect(model.kills).toEqual([{ atUs: 2_000_000, nodeId: 1 }]);
   });
 
-  test("a leader's band ends when it is paused, and a new band starts when it resumes", () => {
+  test("a leader's period on the timeline ends when it is paused, and a new one starts when it resumes", () => {
     expect(bandsOf(tapeOf(leads(1, 1), health(1, "paused"), health(1, "running")))).toEqual([
       [1, 2, 1, 1],
       [3, null, 1, 1],
     ]);
   });
 
-  test("if two nodes claim leadership, the tape shows the one with the higher term", () => {
+  test("if two nodes claim leadership, the timeline shows the one with the higher term", () => {
     expect(bandsOf(tapeOf(leads(1, 1), leads(2, 2), follows(1, 2)))).toEqual([
       [1, 2, 1, 1],
       [2, null, 2, 2],
     ]);
   });
 
-  test("a crashed leader gets no new band when it restarts", () => {
+  test("a crashed leader gets no new leadership period on the timeline when it restarts", () => {
     expect(
       bandsOf(tapeOf(leads(1, 1), killed(1), health(1, "starting"), health(1, "running"))),
     ).toEqual([[1, 2, 1, 1]]);
   });
 
-  test("the tape records a leader's commits as writes and ignores followers' commits", () => {
+  test("the timeline records a leader's commits as writes and ignores followers' commits", () => {
     const { writes } = tapeOf(leads(1, 1), commits(1, 1), commits(2, 1), commits(1, 2));
     expect(writes).toEqual([2_000_000, 4_000_000]);
   });
 
-  test("the tape records no crash for a node that was already down when first observed", () => {
+  test("the timeline records no crash for a node that was already down when first observed", () => {
     const tape = createTape();
     const [nodeId, body] = killed(1);
     tape.take({ nodeId, incarnation: 1, sequence: 0, timeUs: 1, body });
     expect(tape.model().kills).toEqual([]);
   });
 
-  test("the tape's model is the same object until the tape changes", () => {
+  test("the timeline returns the same model object until the timeline changes", () => {
     const tape = createTape();
     expect(tape.model()).toBe(tape.model());
   });
 
-  test("a tape that is built in two parts equals the whole tape, for every split point", () => {
+  test("a timeline that is built in two parts equals one built in a single pass, for every split point", () => {
     const events = [leads(1, 1), commits(1, 1), killed(1), follows(2, 2), leads(2, 2), killed(3)];
     const observations = observed(events);
     const whole = tapeOf(...events);

@@ -28,23 +28,26 @@ export interface TapeModel {
 
 export interface Tape {
   take(observation: Observation): void;
-  /** Returns the current model, which is the same object until the tape changes. */
+  /**
+   * Returns the current model of the timeline. The same object is returned until the timeline
+   * changes.
+   */
   model(): TapeModel;
 }
 
 export const EMPTY_TAPE: TapeModel = { bands: [], writes: [], kills: [] };
 
 /**
- * The maximum number of marks of one kind. Above it, marks that are too close to distinguish on
- * screen are merged.
+ * The maximum number of timeline markers of one kind. Above this limit, markers that are too close
+ * to distinguish on screen are merged.
  */
 const MARKS_MAX = 4000;
-/** Writes that are closer together than this are shown as one mark. */
+/** Writes that are closer together than this are shown as a single marker on the timeline. */
 const WRITE_GAP_US_MIN = 20_000;
 
 /**
- * Downsamples marks that exceed MARKS_MAX. Of marks that are close together, keeps the first one
- * with the highest weight.
+ * Downsamples the timeline's event markers if there are more than MARKS_MAX. From each group of
+ * nearby markers, keeps the first one that has the highest weight.
  */
 function downsample<Mark>(
   marks: readonly Mark[],
@@ -54,7 +57,7 @@ function downsample<Mark>(
   const [first] = marks;
   const last = marks.at(-1);
   if (first === undefined || last === undefined || marks.length <= MARKS_MAX) return [...marks];
-  // Choose the gap so that at most about half of MARKS_MAX marks remain.
+  // Choose the minimum time between markers so that at most about MARKS_MAX / 2 of them remain.
   const gapUs = (atUs(last) - atUs(first)) / (MARKS_MAX / 2);
   const kept: Mark[] = [];
   let fromUs = -Infinity;
@@ -71,7 +74,7 @@ function downsample<Mark>(
 const identity = (us: number): number => us;
 const killedUs = (kill: Kill): number => kill.atUs;
 
-/** Downsamples bands, preferring the longest ones. */
+/** Downsamples the timeline's leadership periods, preferring the longest ones. */
 function downsampleBands(bands: readonly Band[]): Band[] {
   return downsample(
     bands,
@@ -81,8 +84,8 @@ function downsampleBands(bands: readonly Band[]): Band[] {
 }
 
 /**
- * Concatenates the tapes of consecutive time ranges, merging a band that continues across a
- * boundary.
+ * Concatenates the timelines of consecutive time ranges, merging a leadership period that continues
+ * across a boundary.
  */
 export function joinTapes(parts: readonly TapeModel[]): TapeModel {
   const bands: Band[] = [];
@@ -109,9 +112,9 @@ type NodeState = Pick<ClusterNode, "nodeId" | "role" | "term" | "health">;
 const UNKNOWN = { role: "follower", term: 0, health: "running" } as const;
 
 /**
- * Creates a tape.
+ * Creates a `Tape`, which builds the timeline of a run from its observations.
  * @param start the view of the cluster at the start.
- * @param before the tape of the time before `start`.
+ * @param before the timeline of the period before `start`.
  */
 export function createTape(start: ClusterView = EMPTY_VIEW, before: TapeModel = EMPTY_TAPE): Tape {
   const nodes = new Map<number, NodeState>(start.nodes.map((node) => [node.nodeId, node]));
@@ -121,7 +124,10 @@ export function createTape(start: ClusterView = EMPTY_VIEW, before: TapeModel = 
   let open = bands.at(-1)?.toUs === null ? (bands.at(-1) ?? null) : null;
   let model: TapeModel | null = null;
 
-  /** Ends the open band and starts a new one if the leader or its term has changed. */
+  /**
+   * If the leader or its term has changed, ends the timeline's current leadership period and starts
+   * one for the new leader, if there is one.
+   */
   function updateBands(atUs: number): void {
     const now = leaderOf({ nodes: nodes.values() });
     if (open?.leaderId === now?.nodeId && open?.term === now?.term) return;

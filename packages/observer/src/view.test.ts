@@ -27,7 +27,7 @@ test("endedTermOf returns a term only when no process can be the leader of that 
   expect(endedTermOf(nodes({ health: "crashed" }, elected))).toBeNull();
 });
 
-test("endedTermOf returns null if a follower reports a leader that has not reported itself yet", () => {
+test("endedTermOf returns null if a follower names a leader that has not yet reported its own leadership", () => {
   const candidate = { role: "candidate", term: 4, leaderId: null } as const;
   const [first, , third] = nodes({ health: "crashed" });
   const known = nodes({ health: "crashed" }, candidate);

@@ -31,7 +31,7 @@ export type SnapshotTransferView = Omit<BodyOf<"snapshot-transfer">, "kind"> & {
 
 /** The responses that a node has received in an election or pre-vote. */
 export type ElectionView = Omit<BodyOf<"votes-changed">, "kind" | "refusal"> & {
-  /** The rejections for which the voter gave a reason. */
+  /** The rejected votes for which the voter gave a reason. */
   readonly refusals: readonly RefusedVote[];
 };
 
@@ -128,7 +128,7 @@ export interface LeasesView extends Pick<BodyOf<"leases-changed">, "leases" | "o
 
 /** A batch of watch events that was sent to a client. */
 export interface NotifiedView extends Omit<BodyOf<"watcher-notified">, "kind"> {
-  /** The node that sent the events. */
+  /** The node that sent the watch events. */
   readonly nodeId: NodeId;
   readonly atUs: number;
 }
@@ -145,11 +145,13 @@ export interface MessageFlight extends Omit<BodyOf<"message-received">, "kind"> 
   readonly key: string;
   readonly source: NodeId;
   /**
-   * The time at which the receiver's gate will deliver the message, or null if the gate holds it or
-   * has not reported it.
+   * The time at which the receiver's fault-injection gate will deliver the message, or null if the
+   * message is held or its arrival has not been reported.
    */
   readonly dueAtUs: number | null;
-  /** True if the receiver's gate holds the message until a step or a thaw. */
+  /**
+   * True if the receiver holds the message back until the user steps it through or unfreezes time.
+   */
   readonly held: boolean;
   /**
    * If the message is held because time is frozen, the microseconds of cluster time until its
@@ -238,8 +240,9 @@ export interface ClusterView {
 }
 
 /**
- * Returns true for the gap that the stream merger emits when a message arrives without an observed
- * send. The message is still displayed, so this gap does not count as a loss.
+ * Returns true for the `gap` observation that the stream merger emits when a message's arrival was
+ * observed but its sending was not. The message is still displayed, so this gap does not count as
+ * lost observations.
  */
 export function isUnseenSend({ nodeId, sequence, body }: Observation): boolean {
   return body.kind === "gap" && nodeId !== 0 && sequence === 0;
@@ -318,8 +321,8 @@ export function leaderOf<Node extends Pick<ClusterNode, "role" | "health" | "ter
 }
 
 /**
- * Returns the last term that had a leader if no live process is a leader any more, in which case no
- * leader lease can be held. Returns null if some node may still be a leader.
+ * Returns the last term that had a leader, provided that no live process is a leader any more and
+ * so none can hold a leader lease. Returns null if some node may still be a leader.
  */
 export function endedTermOf(
   nodes: readonly Pick<ClusterNode, "nodeId" | "health" | "role" | "term" | "leaderId">[],
@@ -350,8 +353,8 @@ export function entryAt({ entries }: ClusterNode, index: LogIndex): EntryView | 
 }
 
 /**
- * Returns true if the view already has this violation. Violations are repeated when a state is
- * resent.
+ * Returns true if the view already has this invariant violation. A violation is reported again
+ * whenever the state is resent.
  */
 export function isKnownViolation(view: ClusterView, explanation: string, atUs: number): boolean {
   return view.violations.some((known) => known.atUs === atUs && known.explanation === explanation);

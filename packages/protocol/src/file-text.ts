@@ -44,7 +44,8 @@ export function textOfFile(bytes: Uint8Array): string {
       throw new EncodingError(1, `expected ${encoding}, got invalid or truncated text`);
     const { line, content } = firstBadLine(bytes);
     const guess = new TextDecoder("windows-1252").decode(content).trim().slice(0, SHOWN_MAX);
-    // The line of a configuration file that holds the token must not be quoted.
+    // Do not quote the line in the error message if it may contain a configuration file's secret
+    // token.
     const hint = /\btoken\b/.test(guess) ? "" : ` (in Windows-1252 it says ${guess})`;
     throw new EncodingError(line, `expected UTF-8, got other bytes; save the file as UTF-8${hint}`);
   }

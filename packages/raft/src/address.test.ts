@@ -86,13 +86,13 @@ describe("messages from an unexpected address", () => {
     expect(node.raft.status().commitIndex).toBe(2);
   });
 
-  test("a follower ignores a leader at an unexpected address, which copies of members may have elected", () => {
+  test("a follower ignores a leader at an unexpected address, because copied data directories may have elected it", () => {
     const node = member(3);
     receive(node, 2, append(9, [3, 1], []), at(2, "trial:1"));
     expect(node.raft.status()).toMatchObject({ term: 1, leaderId: null });
   });
 
-  test("a node's status reports the address at which peers expect it until it has a leader", () => {
+  test("until a node has a leader, its status reports the address at which its peers expect it", () => {
     const node = member(2, { address: "trial:1" });
     const refusal = { ...at(3), targetAddress: "two:1", misplaced: true };
     receive(node, 3, vote(1, false), refusal);
@@ -131,7 +131,7 @@ describe("moving a member to a new address", () => {
     expect(node.raft.status().configuration.addresses).toEqual(addresses);
   });
 
-  test("the leader does not move a member back to an old address if the member reports no move", () => {
+  test("the leader does not restore a member's old address unless the member reports that it has moved", () => {
     const node = leaderWithout2();
     receive(node, 2, preVoteRequest, at(2, "old:1"));
     expect(node.raft.status().configuration.addresses).toEqual(addresses);
@@ -158,7 +158,7 @@ describe("moving a member to a new address", () => {
     expect(node.raft.status().leaderId).toBe(2);
   });
 
-  test("a node that is catching up keeps following a leader whose old address it replays from the log", () => {
+  test("a node that is catching up keeps following its leader even after replaying the leader's old address from the log", () => {
     const joining = { ...voters(), addresses: {} };
     const node = new Driver(
       optionsFor(4, { directoryId: 104, address: "four:1", initialConfiguration: joining }),
@@ -170,7 +170,7 @@ describe("moving a member to a new address", () => {
     expect(node.raft.status()).toMatchObject({ leaderId: 1, lastIndex: 2 });
   });
 
-  test("a move request is accepted unless it moves the leader or uses another member's address", () => {
+  test("a request to change a member's address is accepted unless it targets the leader or the address is in use", () => {
     const node = leaderWithout2();
     const move = (nodeId: NodeId, address: string) =>
       node.step({ kind: "change-configuration", id: 1, change: { kind: "move", nodeId, address } });
@@ -209,14 +209,14 @@ describe("address overrides from the operator", () => {
     });
   });
 
-  test("an address override is suspended when the member sends from its address in the log", () => {
+  test("an address override is suspended when the member sends a message from the address recorded in the log", () => {
     const node = member(1, { namedAddresses: { 2: "b:1" } });
     expect(node.raft.addressOf(2)).toBe("b:1");
     receive(node, 2, preVoteRequest, at(2));
     expect(node.raft.addressOf(2)).toBe("two:1");
   });
 
-  test("an address in the file stops overriding the log once the log has confirmed it", () => {
+  test("an address in the configuration file stops overriding the log once the log has confirmed that address", () => {
     const overridesOf = (file: Configuration["addresses"], settled: NodeId[] = []) => {
       const entries = [configurationEntry(1, 1, known)];
       return addressOverridesOf(file, recovered(1, entries, { commitIndex: 1 }), settled);

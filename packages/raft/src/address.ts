@@ -88,7 +88,7 @@ export function checkSenderAddress(
     // Fast path: the sender is at its configured address, and there are no overrides or mismatches.
     (address === logged && core.named.size + core.misplaced.size === 0) ||
     // A node that is catching up replays outdated addresses from the log, so it must keep accepting
-    // the leader that sends them.
+    // its current leader even if the leader's address differs from those.
     !isMember(core.configuration, core.id) ||
     (leads && core.followed?.nodeId === from && core.followed.address === address);
   if (isExpected || logged === undefined || logged === "") {
@@ -119,8 +119,8 @@ export function checkSenderAddress(
 }
 
 /**
- * Adopts the leader's address from a vote response, if it confirms the unexpected address from
- * which this node received that leader's messages.
+ * Adopts the leader's new address once a vote response confirms it, that is, once a voter reports
+ * the same unexpected address from which this node has received the leader's messages.
  */
 export function learnLeaderAddress(core: Core, message: Message): void {
   if (message.type !== "request-vote-response") return;
@@ -170,12 +170,12 @@ export function configurationAfterMove(
     learners,
     addresses: { ...addresses, [nodeId]: address },
   };
-  // No joint configuration is needed if the operator set this address, the member keeps its old
-  // endpoints, or it is not a voter.
+  // An address change needs no joint configuration if the operator set the new address, if the
+  // member keeps its old endpoints, or if the member is not a voter.
   const isNamed = core.named.get(nodeId) === address;
   if (isNamed || keepsEndpoints(before, address) || !isVoter(configuration, nodeId)) return next;
-  // A leader cannot move itself: it would keep leading from an address at which it is no longer
-  // expected.
+  // A leader cannot change its own address, because it would keep leading from an address at which
+  // its peers no longer expect it.
   if (nodeId === core.id) return null;
   return { ...next, votersOutgoing: voters.filter((voter) => voter !== nodeId) };
 }
@@ -197,7 +197,8 @@ export function addressOverridesOf(
   const { commitIndex } = recovered.hardState;
   const entries = recovered.entries.filter(({ index }) => index <= commitIndex);
   const logged = loggedConfiguration(recovered)?.addresses;
-  // On the first start the log has no configuration, so the file is authoritative.
+  // On the first start the log has no cluster configuration, so the node's configuration file is
+  // authoritative.
   const first = logged === undefined ? file : {};
   const committed = loggedConfiguration({ ...recovered, entries })?.addresses ?? first;
   const ids = Object.keys(file).map(Number);
@@ -230,8 +231,8 @@ function recordArrival(core: Core, nodeId: NodeId, address: string): void {
 }
 
 /**
- * Returns true if this node is the leader, the member has a registered data directory and is
- * inactive, and a majority of the other voters is active.
+ * Returns true if this node, as the leader, may change a member's address. The member must be
+ * inactive and have a registered data directory, and a majority of the other voters must be active.
  */
 function isEligibleForMove(core: Core, nodeId: NodeId): boolean {
   const { configuration, peers, now } = core;

@@ -29,13 +29,13 @@ describe("quorum", () => {
     });
   }
 
-  test("the quorum value of a joint configuration is the lower of its two halves", () => {
+  test("the quorum value of a joint configuration is the lower of the values of its two voter sets", () => {
     const joint = { ...voters(1, 2, 3), votersOutgoing: [3, 4, 5] };
     const values = [0, 9, 9, 1, 6, 2];
     expect(quorumValue(joint, (id) => values[id]!)).toBe(2);
   });
 
-  test("an election is lost as soon as either half can no longer reach a majority", () => {
+  test("an election in a joint configuration is lost as soon as either voter set cannot reach a majority", () => {
     const joint = { ...voters(1, 2, 3), votersOutgoing: [4, 5, 6] };
     const votes = (...pairs: [number, boolean][]) => tally(joint, new Map(pairs));
     expect(votes([1, true], [2, true])).toBe("pending");
@@ -193,7 +193,7 @@ describe("configuration codec", () => {
   });
 
   test("decoding rejects an address with a value that is not a UTF-16 code unit", () => {
-    const unit = [0x80, 0x80, 0x04]; // 65536
+    const unit = [0x80, 0x80, 0x04]; // The varint encoding of 65536.
     expect(decodeConfiguration(Uint8Array.of(1, 0, 0, 0, 1, 1, 1, ...unit))).toBeNull();
   });
 });

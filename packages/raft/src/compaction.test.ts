@@ -90,8 +90,8 @@ describe("§7 compaction", () => {
     expect(only(node.step({ kind: "snapshot-saved", index: 5 }), "compact")).toEqual([
       { kind: "compact", throughIndex: 5 },
     ]);
-    // With a snapshot from the leader, the last chunk replaces the log on disk, and the response
-    // waits for that write.
+    // When the snapshot comes from the leader, writing its last chunk replaces the log on disk, so
+    // the follower responds only after that write.
     const snapshot = metadata(9, 4);
     node.receive(2, chunk(snapshot, 0, 5));
     node.persist();

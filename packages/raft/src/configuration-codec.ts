@@ -62,8 +62,8 @@ function numbersOfIdentities({ clusterId, directories }: Identities): number[] {
  */
 const decoded = new WeakMap<Uint8Array, Configuration | null>();
 /**
- * The most recently decoded encodings, compared by content: nodes that start in the same process
- * each read their own copy of the same bytes.
+ * The most recently decoded byte arrays. They are compared by content, because nodes that start in
+ * the same process each read their own copy of the same bytes.
  */
 const recent: Uint8Array[] = [];
 const recentMax = 16;

@@ -152,7 +152,7 @@ describe("membership (section 6)", () => {
     }
   });
 
-  test("decoding rejects an address that appears twice but is counted once", () => {
+  test("decoding rejects a configuration that has a duplicate address beyond its address count", () => {
     const bytes = encodeConfiguration({ ...voters(1), addresses: { 1: "a" } });
     const address = [1, 1, "a".charCodeAt(0)];
     expect(Array.from(bytes.slice(-4))).toEqual([1, ...address]);
@@ -237,7 +237,7 @@ describe("the in-flight window of a peer", () => {
       progress.sent(3, 10);
       change(progress);
       expect([progress.inflightCount, progress.inflightBytesTotal]).toEqual([0, 0]);
-      // A state change also clears the snapshot transfer.
+      // Changing the replication state also clears the snapshot transfer.
       progress.becomeSnapshot(transferOf(5));
       progress.becomeReplicate();
       expect(progress.snapshot).toBeNull();
@@ -286,7 +286,7 @@ describe("persisting before responding (Figure 2)", () => {
     expect(next?.hardState).toBeNull();
   });
 
-  test("the core throws if a ticket is reported twice or was never issued", () => {
+  test("the core throws if a write ticket is reported as persisted twice or was never issued", () => {
     const node = new Driver(optionsFor(1), false);
     node.step({ kind: "campaign" });
     expect(() => node.step({ kind: "persisted", ticket: 2 })).toThrow(

@@ -72,7 +72,7 @@ describe("incoming messages", () => {
 });
 
 describe("granting votes", () => {
-  test("a voter in a leader lease rejects a pre-vote with a pre-vote response in its own term", () => {
+  test("during a leader lease, a voter rejects a pre-vote, and its response carries the voter's own term", () => {
     const node = nodeWith(3, { checkQuorum: true });
     node.receive(1, append(1, [0, 0]));
     const refused = node.receive(2, requestVote(2, [0, 0], { preVote: true }));

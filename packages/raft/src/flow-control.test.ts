@@ -26,7 +26,7 @@ function progressOf(node: Driver, nodeId: number) {
 }
 
 describe("probe and replicate", () => {
-  test("the leader resends nothing when a slow disk acknowledges less than was probed", () => {
+  test("the leader resends nothing when a follower with a slow disk acknowledges only part of the probed log", () => {
     const start = recovered(1, logOf(1, 1, 1));
     const node = new Driver(optionsFor(1, { recovered: start })).lead(2);
     node.sent();
@@ -79,7 +79,7 @@ describe("probe and replicate", () => {
       node.acknowledge(2, 1);
       return node.sentOf("append-entries", 2).length;
     };
-    // One probe, then all four entries again.
+    // The leader sends one probe and then resends all four entries.
     expect(rejectLate(4)).toBe(5);
     expect(rejectLate(3)).toBe(0);
     expect(rejectLate(2)).toBe(0);
@@ -104,7 +104,7 @@ describe("probe and replicate", () => {
       node.receive(2, { ...rejection(rejectedIndex, hintIndex), term: 2 });
     reject(5, 3);
     node.sent();
-    reject(5, 3); // This rejects a heartbeat that was sent with the first probe.
+    reject(5, 3); // A rejection of a heartbeat that was sent along with the first probe.
     reject(4, 0);
     expect(node.sentOf("append-entries", 2)).toEqual([]);
     expect(progressOf(node, 2)).toMatchObject({ state: "probe", nextIndex: 4 });
@@ -219,7 +219,7 @@ describe("limits", () => {
     expect(progressOf(node, 2)).toMatchObject({ matchIndex: 4, inflightCount: 0 });
   });
 
-  test("the leader sends a snapshot if a lost window of appends has been compacted", () => {
+  test("the leader sends a snapshot if the entries of lost in-flight appends have since been compacted", () => {
     const node = leader({ inflightAppendsMax: 2 });
     for (const text of ["a", "b", "c"]) {
       node.propose(text);

@@ -29,7 +29,7 @@ test("loggedDirectory uses the last configuration in the log, or else the snapsh
   expect(loggedDirectory(recovered(1, unnamed), 2)).toBeUndefined();
 });
 
-test("the status lists a peer as a stranger only while it sends a mismatched directory id", () => {
+test("the status lists a peer in `strangers` only while the peer sends a mismatched directory id", () => {
   const node = member(1);
   const request = requestVote(2, [1, 1]);
   receive(node, 2, request, {});
@@ -58,7 +58,7 @@ test("a leader handles a vote request from a peer that has not acknowledged anyt
   expect(node.raft.basicStatus()).toMatchObject({ role: "follower", term: 7 });
 });
 
-test("before registration, the leader trusts the first directory that acknowledges an append", () => {
+test("until a peer's directory id is registered, the leader trusts the first id that acknowledges an append", () => {
   const node = new Driver(optionsFor(1, { directoryId: 101 })).lead(2);
   acknowledge(node, 2, 0);
   acknowledge(node, 2, 1, { directoryId: 999 });
@@ -70,7 +70,8 @@ test("before registration, the leader trusts the first directory that acknowledg
 test("a voter added without a directory id is registered after its first acknowledgement", () => {
   const node = new Driver(optionsFor(1, { directoryId: 101 })).lead(2);
   for (const index of [1, 2]) for (const from of [2, 3]) acknowledge(node, from, index);
-  // The learner's directory id is unknown, and registration does not wait for it.
+  // The learner's directory id is unknown, but the leader registers the other ids without waiting
+  // for it.
   const addresses = { 4: "four:1", 5: "five:1" };
   const change = { kind: "replace", voters: [1, 2, 3, 4], learners: [5], addresses } as const;
   node.step({ kind: "change-configuration", id: 1, change });
@@ -112,7 +113,7 @@ test("a restarted node knows its cluster id while a membership change is uncommi
   expect(node.raft.basicStatus().term).toBe(1);
 });
 
-test("a node uses its directory id as cluster id only if it is the sole member with a non-empty log", () => {
+test("a node uses its directory id as the cluster id only if it is the sole member and its log is not empty", () => {
   const clusterIdIn = (configuration: Configuration, entries = [command(1, 1)]): number => {
     const options = { directoryId: 101, initialConfiguration: configuration };
     const node = new Driver(optionsFor(1, { ...options, recovered: recovered(1, entries) }));

@@ -105,7 +105,7 @@ describe("a node that founded its own cluster", () => {
   }
   const heartbeat = append(9, [7, 8]);
 
-  test("a single-node leader steps down when another cluster has it as a member", () => {
+  test("a single-node leader steps down when another cluster lists it as a member", () => {
     const node = founder();
     expect(node.raft.status().configuration.identities).toMatchObject({ clusterId: 104 });
     receive(node, 1, heartbeat, { clusterId: 101 });

@@ -81,7 +81,7 @@ test("a restarted node does not count its own vote while a lease from before the
 describe("with accurate clocks, a lease ends before a new leader is elected", () => {
   test("a delayed vote rejection with a later term does not cause a stale lease read", () => {
     const nodes = new Cluster({ seed: 1, voterCount: 3, overrides: { ...lease, preVote: false } });
-    nodes.step(2, { kind: "campaign" }); // This election fails, and its request to node 3 is delayed.
+    nodes.step(2, { kind: "campaign" }); // This election fails, and its vote request to node 3 is delayed.
     runRounds(nodes, 60);
     nodes.step(nodes.leader!.id, { kind: "transfer-leadership", to: 1 });
     runRounds(nodes, 30);
@@ -93,7 +93,7 @@ describe("with accurate clocks, a lease ends before a new leader is elected", ()
       raft.status().electionTimeoutTicks - raft.status().electionElapsedTicks;
     while (ticksLeft() > 2) nodes.runRound();
     nodes.connectOnly([2, 3]);
-    nodes.step(3, { kind: "message", from: 2, message: requestVote(1, [0, 0]) }); // The delayed request arrives.
+    nodes.step(3, { kind: "message", from: 2, message: requestVote(1, [0, 0]) }); // The delayed vote request from node 2's failed election arrives.
     runRounds(nodes, 3);
     nodes.propose("new");
     runRounds(nodes, 2);

@@ -149,7 +149,7 @@ describe("network partitions", () => {
     expectProgress(nodes);
   });
 
-  test("two groups connected by one bridge node elect a leader that commits", () => {
+  test("two groups of nodes that share only one node elect a leader that commits entries", () => {
     const nodes = cluster(5);
     leaderAfter(nodes, 60);
     nodes.connectOnly([1, 2], [1, 3], [2, 3], [3, 4], [3, 5], [4, 5]);

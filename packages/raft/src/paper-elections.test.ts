@@ -211,8 +211,8 @@ describe("§5.2 leader election", () => {
   test("[17] stale appends, rejected vote requests and unsolicited votes do not reset the election timer", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(3, logOf(1, 2, 3)) }));
     node.tick(5);
-    node.receive(2, append(2, [0, 0])); // A leader of an earlier term.
-    node.receive(2, requestVote(4, [1, 1])); // A candidate that cannot win.
+    node.receive(2, append(2, [0, 0])); // An append from a leader of an earlier term.
+    node.receive(2, requestVote(4, [1, 1])); // A vote request from a candidate that cannot win.
     node.receive(2, requestVote(9, [1, 1]));
     node.receive(3, vote(9, true));
     expect(node.raft.status()).toMatchObject({ term: 9, electionElapsedTicks: 5 });

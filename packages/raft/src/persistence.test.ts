@@ -29,7 +29,7 @@ describe("persisting before responding", () => {
     ]);
   });
 
-  test("[2] a vote in an already persisted term triggers its own write", () => {
+  test("[2] a vote is persisted in a new write even if its term is already persisted", () => {
     const node = new Driver(optionsFor(1, { recovered: recovered(4, logOf(4)) }), false);
     const effects = node.receive(2, requestVote(4, [1, 4]));
     expect(only(effects, "persist")).toMatchObject([{ hardState: { term: 4, votedFor: 2 } }]);
@@ -156,7 +156,7 @@ describe("persisting before responding", () => {
     expect(node.raft.status()).toMatchObject({ commitIndex: 2, durableIndex: 1 });
   });
 
-  test("one persisted input can complete several writes, but tickets must be in order", () => {
+  test("one `persisted` input can complete several writes, but write tickets must be reported in order", () => {
     const node = new Driver(optionsFor(2), false);
     node.receive(1, append(1, [0, 0], logOf(1)));
     node.receive(1, append(1, [1, 1], [command(2, 1)]));
@@ -179,9 +179,9 @@ describe("steps", () => {
 describe("state changes while a write is pending", () => {
   test("an entry overwritten in an A-B-A pattern is durable only after the last write", () => {
     const node = new Driver(optionsFor(2, { observing: true }), false);
-    node.receive(1, append(1, [0, 0], logOf(1, 1, 1))); // A: ticket 1
-    node.receive(3, append(2, [1, 1], [command(2, 2)])); // B: ticket 2 replaces entries 2 and 3
-    // A again: ticket 3 restores the original entries, from a leader that has them.
+    node.receive(1, append(1, [0, 0], logOf(1, 1, 1))); // Ticket 1 writes the original entries (A).
+    node.receive(3, append(2, [1, 1], [command(2, 2)])); // Ticket 2 replaces entries 2 and 3 (B).
+    // Ticket 3 restores the original entries (A again), sent by a leader that has them.
     node.receive(1, append(3, [1, 1], [command(2, 1), command(3, 1)]));
     expect(node.terms).toEqual([1, 1, 1]);
     node.persistOne();
@@ -237,7 +237,7 @@ describe("state changes while a write is pending", () => {
     }
   });
 
-  test("a pre-candidate wins its earlier election with a late vote from the same term", () => {
+  test("a pre-candidate becomes the leader when a late vote completes its earlier election in the same term", () => {
     const node = new Driver(optionsFor(1, { preVote: true }));
     node.timeOut();
     node.receive(2, vote(1, true, true));

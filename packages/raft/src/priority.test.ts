@@ -9,7 +9,8 @@ import type { RaftOptions } from "./types.ts";
 import { append } from "./testing/messages.ts";
 
 /**
- * The period of stability before a transfer: ten times the maximum election timeout of these tests.
+ * How long a leader must be stable before it transfers leadership: ten times the maximum election
+ * timeout of these tests.
  */
 const stableTicks = 190;
 
@@ -21,8 +22,8 @@ function leader(overrides: Partial<RaftOptions> = {}): Driver {
 }
 
 /**
- * Runs `ticks` ticks, at each of which the peers acknowledge the whole log with the given
- * priorities.
+ * Runs `ticks` ticks. Before each tick, every peer acknowledges the whole log and reports its
+ * priority from `priorities`.
  */
 function runTicks(node: Driver, ticks: number, priorities: Record<number, number>): void {
   for (let tick = 0; tick < ticks; tick++) {

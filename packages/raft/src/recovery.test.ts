@@ -21,7 +21,7 @@ function after(before: RecoveredState, members: Configuration): RecoveredState {
 
 describe("recovery from a single survivor", () => {
   const members = { ...registeredConfiguration, addresses: { 1: "one:1", 5: "" } };
-  // As far as the survivor knows, its last two entries were never committed.
+  // The surviving node does not know its last two entries to be committed.
   const log = [configurationEntry(1, 1, members), command(2, 1), command(3, 4), command(4, 4)];
   const before = recovered(6, log, { commitIndex: 2 });
 
@@ -56,7 +56,7 @@ describe("recovery from a single survivor", () => {
     expect(loggedState(next).configuration).toEqual(alone);
   });
 
-  test("recovery starts a term above the survivor's persisted term", () => {
+  test("disaster recovery starts a new term above the surviving node's persisted term", () => {
     const found = recovered(6, logOf(1, 2));
     expect(loggedState(found).configuration).toBeNull();
     expect(recoverAlone(found, registeredConfiguration, survivor).hardState).toMatchObject({
@@ -96,7 +96,8 @@ describe("old members whose disks reappear after a recovery", () => {
       for (let seed = 1; seed <= 20; seed += 1) {
         const random = createRandom(seed);
         const found = [1, 2].map((id) => member(id, { ...overrides, random }));
-        // The survivor is not running yet, and the other two nodes are a majority of the old cluster.
+        // The recovered node (the survivor) is not running yet, and the other two nodes form a
+        // majority of the old cluster.
         runNodes(found, seed % 2 === 0 ? 100 : 0, seed);
         const before = recovered(1, [
           command(1, 1),

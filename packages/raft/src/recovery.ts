@@ -10,7 +10,7 @@ import { membersOf } from "./quorum.ts";
 import type { Configuration, DirectoryId, Entry, HardState, NodeId } from "./types.ts";
 import type { LogIndex, RecoveredState, Term } from "./types.ts";
 
-/** The last position and the membership of a recovered log. */
+/** The last index, last term and membership of a log recovered from storage. */
 export interface LoggedState {
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
@@ -37,10 +37,9 @@ export interface Survivor {
 }
 
 /**
- * Returns the hard state and entry to write atomically to the survivor's log. The entry is a
- * configuration with the survivor as its only member, in a new term. The hard state commits it and
- * all earlier entries.
- *
+ * Returns the hard state and entry that turn the surviving node into a single-node cluster. They
+ * must be written atomically. The entry is a configuration in a new term with this node as its only
+ * member. The hard state commits that entry and all earlier ones.
  * @param members the previous configuration, whose node ids must not be reused
  */
 export function recoverAlone(

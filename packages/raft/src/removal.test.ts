@@ -46,7 +46,7 @@ describe("a vote request from a removed node", () => {
     },
   );
 
-  test("a removed candidate without a cluster id gets the notice if it knows the voter's directory id", () => {
+  test("a removed candidate without a cluster id gets a removal notice if it knows the voter's directory id", () => {
     const request = requestVote(9, [9, 9]);
     const sender = { ...senderThree, clusterId: 0 };
     expect(responsesOf(nodeWithConfiguration(without3), 3, request, sender)).toMatchObject([
@@ -99,7 +99,7 @@ describe("receiving a removal notice", () => {
     expect(node.sent()).toEqual([]);
   });
 
-  test("a removal notice with a different cluster id excludes the node as superseded", () => {
+  test("a removal notice with a different cluster id excludes the node with the reason superseded", () => {
     const node = candidate();
     receive(node, 1, notice, { clusterId: 555 });
     expect(node.raft.status().exclusion).toBe("superseded");
@@ -113,7 +113,7 @@ describe("receiving a removal notice", () => {
     expect(node.raft.status().exclusion).toBe("removed");
   });
 
-  test("a removal notice without a cluster id excludes the node as removed", () => {
+  test("a removal notice without a cluster id excludes the node with the reason removed", () => {
     const node = candidate();
     receive(node, 1, notice, { clusterId: 0 });
     expect(node.raft.status().exclusion).toBe("removed");
@@ -148,13 +148,13 @@ describe("a cluster that was recovered from one node", () => {
   };
   const heartbeat = append(9, [7, 8]);
 
-  test("a recovered node responds to a leader of its old cluster with a removal notice", () => {
+  test("after disaster recovery, a node responds to a leader of its old cluster with a removal notice", () => {
     const node = nodeWithConfiguration(alone).lead();
     expect(responsesOf(node, 3, heartbeat, senderThree)).toMatchObject([removalNotice]);
     expect(node.raft.status()).toMatchObject({ role: "leader", term: 2 });
   });
 
-  test("a recovered node ignores an old leader that has no cluster id or a different one", () => {
+  test("after disaster recovery, a node ignores an old leader that has no cluster id or a different one", () => {
     const grown = { ...alone, voters: [1, 4], addresses: { 4: "" } };
     const node = nodeWithConfiguration(grown);
     expect(responsesOf(node, 3, heartbeat, { clusterId: 0 })).toEqual([]);

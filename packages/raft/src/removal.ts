@@ -1,7 +1,7 @@
 /**
- * Tells a node that it was removed while it was unreachable. No leader sends to such a node any
- * more, so the nodes from which it requests votes report the removal. The same applies to the old
- * members of a recovered cluster when their disks reappear.
+ * Tells a node that it was removed while it was unreachable. No leader contacts such a node any
+ * more, so the other nodes report the removal in response to its vote requests. The same applies to
+ * old members that reappear with their disks after a disaster recovery.
  */
 import { configurationAt } from "./configurations.ts";
 import type { Core } from "./core.ts";
@@ -29,12 +29,12 @@ export function handleRemoval(
   const { clusterId } = senderTo(core, from);
   const { clusterId: senderClusterId, targetDirectoryId } = sender ?? { clusterId: 0 };
   const isSameCluster = clusterId !== 0 && senderClusterId === clusterId;
-  // A leader that removes itself keeps leading until the removal is committed, so its last entries
-  // may still count. Before directory ids are registered, the sender is assumed to be in this
-  // cluster.
+  // Accept messages from a leader that has removed itself: it keeps leading until the removal is
+  // committed, so its last entries may still count. Before directory ids are registered, the sender
+  // is assumed to be in this cluster.
   if (leads && (isSameCluster || clusterId === 0)) return false;
-  // A node id is meaningful only within its cluster. The sender belonged to this cluster if it has
-  // the same cluster id, or if it lists this node's directory as a member's.
+  // A node id is meaningful only within its cluster, so check that the sender belonged to this one:
+  // it must have the same cluster id or know this node's directory id.
   const knowsOwnDirectory =
     Boolean(targetDirectoryId) && targetDirectoryId === core.options.directoryId;
   if (isSameCluster || knowsOwnDirectory) {
@@ -44,8 +44,8 @@ export function handleRemoval(
     core.sendWhenDurable(from, { type, term, preVote, voteGranted: false, removed: true });
     return true;
   }
-  // Ignore a leader of the cluster from which this one was recovered, if that cluster had not
-  // registered its directory ids yet.
+  // After disaster recovery, ignore a leader of the old cluster if that cluster had not registered
+  // its directory ids yet.
   return leads && clusterId !== 0 && senderClusterId === 0;
 }
 
@@ -64,7 +64,7 @@ function wasRemoved(core: Core, nodeId: NodeId): boolean {
 function handleRemovalNotice(core: Core, from: NodeId, { directoryId, clusterId }: Sender): void {
   const expected = core.configuration.identities?.directories[from];
   if (expected !== undefined && expected !== directoryId) return;
-  // The cluster counts as a different one only if both cluster ids are known.
+  // The sender counts as belonging to a different cluster only if both cluster ids are known.
   const ownClusterId = clusterIdOf(core);
   const isOther = ownClusterId !== 0 && clusterId !== 0 && clusterId !== ownClusterId;
   exclude(core, isOther ? "superseded" : "removed");

@@ -28,7 +28,7 @@ describe("reasons for campaigning", () => {
     [false, "candidate"],
     [true, "pre-candidate"],
   ])(
-    "election timeouts report heard-no-leader first and then undecided (pre-vote: %s)",
+    "the first election timeout reports the reason heard-no-leader, and the next one undecided (pre-vote: %s)",
     (preVote, role) => {
       const node = observedNode(1, { preVote });
       const { electionTimeoutTicks } = node.raft.status();
@@ -39,12 +39,12 @@ describe("reasons for campaigning", () => {
     },
   );
 
-  test("a campaign input reports told-to-campaign", () => {
+  test("a node that campaigns on a campaign input reports the reason told-to-campaign", () => {
     const effects = observedNode(1).step({ kind: "campaign" });
     expect(reasons(effects)).toEqual([["candidate", { kind: "told-to-campaign" }]]);
   });
 
-  test("TimeoutNow reports leader-handed-over", () => {
+  test("a node that campaigns after TimeoutNow reports the reason leader-handed-over", () => {
     const effects = observedNode(2).receive(1, { type: "timeout-now", term: 1 });
     expect(reasons(effects)).toEqual([
       ["follower", { kind: "heard-term", from: 1 }],
@@ -52,14 +52,14 @@ describe("reasons for campaigning", () => {
     ]);
   });
 
-  test("a successful pre-vote reports would-win", () => {
+  test("a successful pre-vote is reported with the reason would-win", () => {
     const node = observedNode(1, { preVote: true });
     node.step({ kind: "campaign" });
     const effects = node.receive(2, vote(1, true, true));
     expect(reasons(effects)).toEqual([["candidate", { kind: "would-win" }]]);
   });
 
-  test("the pre-vote of a single voter reports votes-alone", () => {
+  test("a single voter that wins its own pre-vote reports the reason votes-alone", () => {
     const node = observedNode(1, { preVote: true, initialConfiguration: voters(1) });
     expect(reasons(node.step({ kind: "campaign" }))).toEqual([
       ["pre-candidate", { kind: "told-to-campaign" }],
@@ -81,14 +81,14 @@ describe("reasons for becoming leader", () => {
 });
 
 describe("reasons for becoming a follower", () => {
-  test("granting a vote reports voted", () => {
+  test("a node that grants a vote reports the reason voted", () => {
     expect(reasons(observedNode(2).receive(1, requestVote(1, [0, 0])))).toEqual([
       ["follower", { kind: "heard-term", from: 1 }],
       ["follower", { kind: "voted", candidateId: 1 }],
     ]);
   });
 
-  test("the first append from a leader of the current or a later term reports heard-leader", () => {
+  test("the first append from a leader of the current or a later term is reported with the reason heard-leader", () => {
     const node = observedNode(2);
     expect(reasons(node.receive(1, append(1, [0, 0])))).toEqual([
       ["follower", { kind: "heard-leader", leaderId: 1 }],
@@ -100,7 +100,7 @@ describe("reasons for becoming a follower", () => {
     ]);
   });
 
-  test("a snapshot chunk from a new leader reports heard-leader", () => {
+  test("a snapshot chunk from a new leader is reported with the reason heard-leader", () => {
     const configuration = voters(1, 2, 3);
     const effects = observedNode(2).receive(1, {
       type: "install-snapshot",
@@ -113,21 +113,21 @@ describe("reasons for becoming a follower", () => {
     expect(reasons(effects)).toEqual([["follower", { kind: "heard-leader", leaderId: 1 }]]);
   });
 
-  test("a candidate rejected by a majority reports refused", () => {
+  test("a candidate rejected by a majority steps down with the reason refused", () => {
     const node = observedNode(1);
     node.step({ kind: "campaign" });
     node.receive(2, vote(1, false));
     expect(reasons(node.receive(3, vote(1, false)))).toEqual([["follower", { kind: "refused" }]]);
   });
 
-  test("a leader that loses its quorum reports heard-no-majority", () => {
+  test("a leader that loses its quorum steps down with the reason heard-no-majority", () => {
     const node = observedNode(1, { checkQuorum: true }).lead(2);
     expect(reasons(node.tick(19))).toEqual([
       ["follower", { kind: "heard-no-majority", ticks: 19 }],
     ]);
   });
 
-  test("a leader whose own removal is committed reports removed", () => {
+  test("a leader whose own removal is committed steps down with the reason removed", () => {
     const node = observedNode(1).lead(2, 3);
     node.acknowledge(2, 1);
     node.step({ kind: "change-configuration", id: 1, change: { kind: "remove", nodeId: 1 } });
@@ -188,7 +188,7 @@ describe("reasons for rejecting a vote", () => {
 });
 
 describe("reasons reported by learners", () => {
-  test("a demoted voter reports lost-vote, and a promoted learner reports became-voter", () => {
+  test("a demoted voter reports the reason lost-vote, and a promoted learner the reason became-voter", () => {
     const node = observedNode(3);
     node.receive(1, append(1, [0, 0]));
     const removed = node.receive(1, append(1, [0, 0], [configuration(1, 1, 2)]));
@@ -197,7 +197,7 @@ describe("reasons reported by learners", () => {
     expect(reasons(added)).toEqual([["follower", { kind: "became-voter" }]]);
   });
 
-  test("a learner reports heard-no-leader once when its leader times out, and keeps waiting", () => {
+  test("a learner reports the reason heard-no-leader once when its leader times out, and keeps waiting", () => {
     const node = observedNode(4);
     node.receive(1, append(1, [0, 0]));
     const { electionTimeoutTicks } = node.raft.status();

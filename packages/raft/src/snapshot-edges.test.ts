@@ -40,7 +40,7 @@ const response = (nextOffset: number, done = false, snapshotIndex = 5): Message 
 });
 
 describe("the leader's side", () => {
-  test("the leader reads no snapshot for a peer that never responded until it responds", () => {
+  test("the leader does not read a snapshot from storage for a peer until the peer's first response", () => {
     const node = leader({ electionTicksMin: 4, electionTicksMax: 1000 });
     // Node 3's rejection was lost, so its nextIndex is still at the start of the leader's log.
     for (let tick = 0; tick < 20; tick++) {
@@ -56,7 +56,7 @@ describe("the leader's side", () => {
     ]);
   });
 
-  test("the leader reads no snapshot for a disconnected, inactive peer until it responds", () => {
+  test("the leader does not read a snapshot from storage for a disconnected, inactive peer until the peer responds", () => {
     const node = leader();
     node.acknowledge(3, 6);
     for (let tick = 0; tick < 10; tick++) {
@@ -97,7 +97,7 @@ describe("the leader's side", () => {
     expect(reads(node.receive(9, response(4)))).toEqual([]);
     expect(reads(node.receive(2, response(4)))).toEqual([]);
     expect(reads(node.receive(3, response(4)))).toMatchObject([{ offset: 4 }]);
-    // While storage is reading, a duplicate or reordered response triggers no further read.
+    // While storage is reading a chunk, a duplicate or reordered response triggers no further read.
     expect(reads(node.receive(3, response(4)))).toEqual([]);
     expect(reads(node.receive(3, response(0)))).toEqual([]);
   });
@@ -111,7 +111,7 @@ describe("the leader's side", () => {
     expect(reads(node.receive(3, rejection()))).toEqual([]);
     expect(reads(node.acknowledge(3, 0))).toEqual([]);
     expect(state()).toBe("snapshot");
-    // An acknowledgement that reaches the snapshot's index does end the transfer.
+    // An acknowledgement that reaches the snapshot's index ends the snapshot transfer.
     node.acknowledge(3, 5);
     expect(state()).toBe("replicate");
   });

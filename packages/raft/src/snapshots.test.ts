@@ -230,7 +230,7 @@ describe("§7 InstallSnapshot: the follower", () => {
     node.receive(1, chunk(metadata(10, 4), 0, 10));
     const early = node.receive(1, append(5, [10, 4], [command(11, 5)], { leaderCommit: 11 }));
     expect(only(early, "apply")).toEqual([]);
-    // The first write to complete is the term's, not the snapshot's.
+    // The first write to complete persists the term, so the snapshot is not durable yet.
     expect(only(node.persistOne(), "restore")).toEqual([]);
     const kinds = node
       .persist()

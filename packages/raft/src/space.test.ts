@@ -51,7 +51,7 @@ describe("full disks", () => {
     expect(node.sentOf("timeout-now", 3).length).toBeGreaterThan(0);
   });
 
-  test("proposals are rejected as transferring if only the leader's disk is full", () => {
+  test("proposals are rejected with the reason transferring if only the leader's disk is full", () => {
     const node = leader([]);
     node.step({ kind: "disk-space", full: true });
     expect(rejections(node)).toEqual(["transferring"]);
@@ -198,7 +198,7 @@ describe("incoming snapshots", () => {
     node.step({ kind: "snapshot-dropped" });
     expect(messages(node.persist(), "install-snapshot-response")).toEqual([]);
     expect(kinds(chunk(node, 0))).not.toContain("persist-snapshot-chunk");
-    // A single-chunk snapshot may still fit.
+    // A snapshot that consists of a single chunk may still fit on the disk, so it is accepted.
     expect(kinds(chunk(node, 0, true))).toContain("persist-snapshot-chunk");
     const other = follower();
     other.step({ kind: "snapshot-dropped" });

@@ -1,7 +1,7 @@
 /**
- * Tests of elections started by the `campaign` input. If no leader can hold a lease, they skip the
- * pre-vote, so simultaneous candidates split the vote (section 5.2). Otherwise they behave like an
- * election timeout.
+ * Tests of elections started by the `campaign` input. If no leader can hold a lease, these
+ * elections skip the pre-vote, so simultaneous candidates split the vote (section 5.2). If a leader
+ * may hold a lease, the input behaves like an election timeout.
  */
 import { describe, expect, test } from "vitest";
 import { Cluster } from "../test/cluster.ts";

@@ -40,7 +40,7 @@ describe("changing timeouts at run time", () => {
     expect(leader.raft.waitsFor().timerTicks).toBeLessThanOrEqual(2);
   });
 
-  test("the times input can also disable PreVote", () => {
+  test("the `times` input, which changes the timeouts, can also disable PreVote", () => {
     const node = new Driver(optionsFor(1, { preVote: true }));
     const withRule = { ...times, preVote: false };
     node.raft.step({ kind: "times", times: withRule });

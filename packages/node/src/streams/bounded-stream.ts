@@ -48,7 +48,10 @@ export class BoundedStream {
     this.#pump();
   }
 
-  /** Starts queueing messages, up to the limits, until `attach` is called. */
+  /**
+   * Starts queueing outgoing messages, within the queue's limits, until `attach` provides a sink to
+   * write to.
+   */
   wait(): void {
     this.#waiting = true;
   }

@@ -68,7 +68,7 @@ test("snapshot chunks yield to other messages but are not starved", () => {
   expect(order.indexOf(chunk)).toBe(8);
 });
 
-test("the queue withholds a snapshot chunk while the previous one is being written", () => {
+test("the outbound queue withholds a snapshot chunk while the previous chunk is being written", () => {
   const queue = queueOf(100);
   queue.push(envelope(snapshotChunk(0, 10)));
   expect(queue.shift(false)).toBeUndefined();

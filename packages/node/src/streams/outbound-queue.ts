@@ -88,8 +88,8 @@ export class OutboundQueue {
 }
 
 /**
- * Removes the first message. The queue usually holds at most one, and `pop` then spares V8 from
- * reallocating the array.
+ * Removes the first message. The queue usually holds at most one message, in which case `pop` is
+ * used so that V8 need not reallocate the array.
  */
 function takeFirst(queue: Envelope[]): Envelope | undefined {
   return queue.length > 1 ? queue.shift() : queue.pop();

@@ -16,8 +16,8 @@ import {
 } from "../index.ts";
 
 /**
- * An observation without its stamp. If `atUs` is omitted, it occurs one time step after the
- * previous observation.
+ * A test's shorthand for an observation: its node, body and optional time. If `atUs` is omitted,
+ * the observation occurs one time step after the previous one.
  */
 export type ObservationSpec = readonly [
   nodeId: NodeId,
@@ -71,8 +71,8 @@ export function running(nodes: NodeSpecs): readonly ObservationSpec[] {
 }
 
 /**
- * Returns the view of a running cluster after further observations, which are one second apart by
- * default.
+ * Returns the view of a running cluster after the observations in `more`, which are one second
+ * apart by default.
  */
 export function clusterOf(nodes: NodeSpecs, more: readonly ObservationSpec[] = []): ClusterView {
   return viewOf(observed([...running(nodes), ...more], 1_000_000));
@@ -121,7 +121,7 @@ export function entries(from: number, to: number, term = 1): readonly EntryView[
   return Array.from({ length: Math.max(0, to - from + 1) }, (_, at) => entry(from + at, term));
 }
 
-/** Returns the intent of a put, or of a delete if `value` is null. */
+/** Returns the `CommandIntent` that describes a put of `key`, or a delete if `value` is null. */
 export function intentTo(key: string, value: string | null): CommandIntent {
   return { writes: [{ key, scope: "one", deletes: value === null, value }], conditional: false };
 }

@@ -47,5 +47,5 @@ type PathsOf<All, Category> = All extends [Category, infer Path] ? Path : never;
  * there are none.
  */
 export type MissingFields<Plain, Wire> = PathsOf<Findings<Plain, Wire>, "missing">;
-/** The protobuf paths of the fields of `Plain` that can be null. */
+/** The protobuf field paths whose corresponding property in `Plain` can be null. */
 export type NullableFields<Plain, Wire> = PathsOf<Findings<Plain, Wire>, "nullable">;

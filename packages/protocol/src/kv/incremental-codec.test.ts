@@ -17,7 +17,8 @@ import { integer } from "../testing/arbitraries.ts";
 
 const RESPONDER = { clusterId: 2n ** 62n + 5n, memberId: 3n, raftTerm: 7n };
 
-// Generates both short values, which are copied, and long ones, which become chunks of their own.
+// Generates both short values, which the encoder copies, and long ones, which it emits as separate
+// chunks.
 const bytes = fc.oneof(
   fc.uint8Array({ maxLength: 200 }),
   fc.integer({ min: 0, max: 20_000 }).map((length) => new Uint8Array(length).fill(7)),

@@ -99,8 +99,8 @@ describe("RangeRequest", () => {
 });
 
 /**
- * Defines tests that `write` encodes every `common` message, and never produces bytes that differ
- * from the generated code's.
+ * Defines tests which check that `write` can encode every `common` message, and that its bytes
+ * never differ from those of the generated code.
  */
 function testEncoder<D extends DescMessage>(
   desc: D,

@@ -19,8 +19,8 @@ const EMPTY = new Uint8Array(0);
 const BYTES_MAX = 120;
 
 /**
- * Reads a request that has only two bytes fields and one flag, as most do. Returns null if it has
- * any other field or is malformed.
+ * Reads a request that consists of at most two `bytes` fields and one flag, as most requests do.
+ * Returns null if the request has any other field or is malformed.
  */
 function readCommonFields(bytes: Uint8Array<ArrayBuffer>, flagTag: number) {
   const reader = new WireReader(bytes);

@@ -102,8 +102,8 @@ function compareFromWire(wire: Etcd.Compare): Kv.Compare | Kv.KvFailure {
         `${COMPARE_TARGETS.length - 1}, got ${wire.result} and ${wire.target}`,
     };
   }
-  // The operand must be set in the field that matches the compare target. Otherwise it counts as
-  // zero.
+  // A comparison's operand must be set in the field that matches its target. Otherwise the operand
+  // counts as zero.
   if (target === "value") {
     const operand = targetUnion.case === "value" ? targetUnion.value : new Uint8Array(0);
     return { key, rangeEnd, result, target, operand };

@@ -8,12 +8,15 @@
  * `unknown`.
  */
 export const OUTCOME_HEADER = "raftarium-outcome";
-/** Carries a `RefusalReason` if the rejection is one that a program may want to handle. */
+/**
+ * The trailer that carries a `RefusalReason`, for rejections that a client program may want to
+ * handle.
+ */
 export const REASON_HEADER = "raftarium-reason";
 
 /**
- * Carries human-readable advice. The advice is not appended to etcd's error messages because etcd
- * clients compare those exactly.
+ * The trailer that carries human-readable advice about an error. The advice is not appended to
+ * etcd's error messages because etcd clients compare those exactly.
  */
 export const ADVICE_HEADER = "raftarium-advice";
 

@@ -74,7 +74,8 @@ export function decodeAppendFrame(bytes: Uint8Array): Envelope | null {
   const tag = reader.numbers(end, ENVELOPE_NUMBERS, values);
   if (tag !== APPEND && tag !== RESPONSE) return null;
   const message = tag === APPEND ? readAppend(reader, end) : readResponse(reader, end);
-  // Fall back if another message follows, because in protobuf the last member of a oneof wins.
+  // Fall back to the generated decoder if another message follows, because in protobuf the last
+  // member of a oneof wins.
   if (reader.numbers(end, ENVELOPE_NUMBERS, values) !== 0 || !reader.ok) return null;
   return {
     source: values[1]!,

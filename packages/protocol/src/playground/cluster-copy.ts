@@ -7,7 +7,10 @@ import { parse, stringify } from "devalue";
 import type { CopyClusterResponse } from "../gen/raftarium/playground/v1/playground_pb.ts";
 import { linkFromWire, timingFromWire } from "./observation.ts";
 
-/** The in-memory state of a node's process, and the messages that are waiting at its gate. */
+/**
+ * The in-memory state of a node's process, and the incoming messages that its fault-injection gate
+ * has not delivered yet.
+ */
 export interface CopiedMemory<Process, Message> {
   readonly running: Process;
   readonly messages: readonly Message[];
