@@ -40,8 +40,8 @@ function runActions(actions: readonly Action[], seed: number): readonly Observat
 }
 
 /**
- * A random run that loses every `lostEvery`-th observation, so the recording has gaps and messages
- * whose delivery is never observed.
+ * Generates a random simulation run that loses every `lostEvery`-th observation. Its recording
+ * therefore has gaps, and the delivery of some messages is never observed.
  */
 const runArbitrary = fc.record({
   actions: fc.array(actionArbitrary, { minLength: 4, maxLength: 16 }),
@@ -163,7 +163,8 @@ describe("recording files", () => {
       chunker.append(observation);
       written.push(parts.length);
     }
-    // The header line is written immediately. Each chunk is written when the next chunk starts.
+    // The recording's header line is written immediately. Each chunk of observations is written
+    // when the next chunk starts.
     expect(written).toEqual(observations.map((_, at) => 1 + Math.floor(at / 64)));
     writer.take(chunker.current());
     writer.end();
@@ -243,7 +244,8 @@ test("a recording over its size limit shrinks but keeps its start and the role c
   const recording = createRecordingFrom(observations, { chunkSize: 200, bytesMax });
   const packedCount = () => recording.summaries().reduce((sum, { count }) => sum + count, 0);
   await expect.poll(packedCount, POLL_OPTIONS).toBeGreaterThan(observations.length - 201);
-  // The newest chunk does not count towards the limit, hence the 20 % margin.
+  // Allow a 20 % margin, because the recording's newest chunk does not count towards the size
+  // limit.
   await expect
     .poll(async () => bytesOf(await recording.packed()), POLL_OPTIONS)
     .toBeLessThan(bytesMax * 1.2);

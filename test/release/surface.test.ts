@@ -39,7 +39,8 @@ async function raftClient(args: readonly string[]): Promise<unknown> {
   const options = ["--endpoints", endpoints, "--playground", playground.url, "--output", "json"];
   const { exitCode, output, stderr } = await client([...options, "--timeout", "60s", ...args]);
   expect(exitCode, `${args.join(" ")}: ${output}${stderr}`).toBe(0);
-  // Setting a link in both directions prints two lines.
+  // Parse only the last line, because the command that configures a link in both directions prints
+  // two lines.
   return JSON.parse(output.trim().split("\n").at(-1) ?? "");
 }
 

@@ -1,4 +1,7 @@
-/** One status line for all running test groups: redrawn in a terminal, printed periodically in a log. */
+/**
+ * Displays one status line for all running test groups. The line is redrawn in a terminal, and
+ * printed periodically when the output goes to a log.
+ */
 import type { Progress } from "./progress-reporter.ts";
 
 const TERMINAL_INTERVAL_MS = 1000;
@@ -17,7 +20,7 @@ export class ProgressDisplay {
     this.#groups.set(group, progress);
   }
 
-  /** Removes a group from the status line and prints its result on a line of its own. */
+  /** Removes a test group from the status line and prints the group's result on a separate line. */
   finish(group: string, result: string): void {
     this.#groups.delete(group);
     this.#clear();

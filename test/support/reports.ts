@@ -5,7 +5,10 @@ import { stripVTControlCharacters } from "node:util";
 
 /** The directory in which tests leave logs and artifacts, relative to the repository root. */
 export const REPORTS = ".test-reports";
-/** The file with the failures and counts, which are also the last lines of `pnpm test`. */
+/**
+ * The path of the summary file, which holds the failures and test counts that `pnpm test` prints
+ * last.
+ */
 export const SUMMARY = `${REPORTS}/summary.txt`;
 
 const REASON_LENGTH_MAX = 300;
@@ -46,7 +49,8 @@ export function readReport(
   const failures = parsed.testResults.flatMap(({ name, status, message, assertionResults }) => {
     const path = relative("", name);
     const failedTests = assertionResults.filter((result) => result.status === "failed");
-    // A file that fails to load or to set up has no failed test, so it counts as one failure.
+    // A test file that fails during loading or setup reports no failed tests, so count the file
+    // itself as one failure.
     if (status === "failed" && failedTests.length === 0)
       return [`${path}${suffix}${formatReason(message, name)}`];
     return failedTests.map(

@@ -18,10 +18,16 @@ import { REPORTS, SUMMARY, readReport } from "./reports.ts";
 /** The CPU-bound groups and their vitest projects, in the order in which they run. */
 const CPU_BOUND = { unit: "unit:*", sim: "sim:*", integration: "e2e:packages" };
 
-/** The nice value of CPU-bound groups. They get a third of a core that the e2e tests also want. */
+/**
+ * The nice value of the CPU-bound test groups. When they compete with the e2e tests for a core,
+ * they get a third of it.
+ */
 const LOW_PRIORITY = 5;
 
-/** Vitest's default reporter begins each section of failure details with a rule of these. */
+/**
+ * Vitest's default reporter begins each section of failure details with a horizontal line of these
+ * characters.
+ */
 const FAILURE_RULE = "⎯⎯⎯";
 
 let passed = 0;
@@ -49,7 +55,8 @@ for (const result of runChecks(print)) {
 
 const webUi = buildWebUi();
 const env = {
-  // Most test files start a process of their own and load the same modules.
+  // Share a compile cache, because most test files start their own process and load the same
+  // modules.
   NODE_COMPILE_CACHE: resolve("node_modules/.cache/raftarium"),
   ...process.env,
   ...(browser === null ? {} : { CHROMIUM: browser }),
@@ -57,7 +64,8 @@ const env = {
 };
 const display = new ProgressDisplay();
 
-// The e2e tests mostly wait, so the CPU-bound groups use half of the cores until those are done.
+// The e2e tests mostly wait, so they run alongside the CPU-bound test groups. Those groups use half
+// of the cores until the e2e tests finish.
 let workers = "50%";
 const e2e = runGroup("e2e", ["--project=e2e:system"], env).then(() => (workers = "100%"));
 for (const [name, projects] of Object.entries(CPU_BOUND)) {
@@ -65,7 +73,7 @@ for (const [name, projects] of Object.entries(CPU_BOUND)) {
 }
 const versions = await nodeVersions;
 for (const { version, path } of versions) {
-  // The groups above have already run on this version.
+  // Skip the current Node.js version, because the test groups above have already run on it.
   if (version === process.version) continue;
   const versionEnv = { ...env, PATH: `${path}:${process.env["PATH"]}` };
   await runGroup(`node-${version}`, [...VERSION_TESTS, `--maxWorkers=${workers}`], versionEnv);
@@ -108,7 +116,8 @@ async function runGroup(
   failed.push(...report.failed);
   skipped += report.skipped;
   if (status !== 0) {
-    // An unhandled error or a crash fails the run without failing any test.
+    // An unhandled error or a crash makes vitest fail without any failed test, so report the whole
+    // test group as failed.
     if (report.failed.length === 0) failed.push(`the test group '${name}' (see ${logFile})`);
     const output = readFileSync(logFile, "utf8");
     failureDetails.push(
@@ -121,8 +130,9 @@ async function runGroup(
 }
 
 /**
- * Builds the web UI once for all tests, where the checkout's playground also looks for it. Returns
- * null if the build fails; the tests that need it then try again and report the cause.
+ * Builds the web UI once for all tests, in the directory that the checkout's playground also uses.
+ * Returns null if the build fails; the tests that need the web UI then retry the build and report
+ * the cause.
  */
 function buildWebUi(): string | null {
   const { status } = spawnSync("apps/web/node_modules/.bin/vite", ["build", "apps/web"]);

@@ -7,8 +7,8 @@ import { FRAME_BYTES_MAX } from "./exchange.ts";
 import type { Sink } from "./outbound-backpressure.ts";
 
 /**
- * Messages up to this size are copied into one buffer with their prefix, which is cheaper than two
- * writes.
+ * Messages up to this size are copied into one buffer together with their length prefix, because
+ * the copy is cheaper than a second write.
  */
 const COPIED_BYTES_MAX = 16 * 1024;
 
@@ -21,8 +21,8 @@ export class MessageWriter implements Sink {
   }
 
   /**
-   * Writes a message, batched with others from the same tick. Returns false if the caller should
-   * wait for `drain`.
+   * Writes a message, batched with others from the same event loop tick. Returns false if the
+   * caller should wait for the `drain` event.
    */
   write(bytes: Uint8Array, written?: () => void): boolean {
     const stream = this.#stream;

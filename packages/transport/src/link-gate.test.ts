@@ -73,7 +73,7 @@ describe("without a fault", () => {
     expect(observed).toEqual([]);
   });
 
-  test("the gate delivers nothing before the first configure", () => {
+  test("the link gate delivers nothing before the first configure() call", () => {
     arrive(vote());
     advanceTime(1000);
     expect(delivered).toEqual([]);
@@ -82,7 +82,7 @@ describe("without a fault", () => {
     expect(delivered).toHaveLength(1);
   });
 
-  test("slow motion delays every link in cluster time, measured from the send time", () => {
+  test("slow motion adds a delay to every link, measured in cluster time from when the message was sent", () => {
     configure(null, { speed: 0.05 });
     const sentAtUs = nowMs * 1000;
     advanceTime(40);
@@ -198,7 +198,7 @@ describe("faults", () => {
     expect(kinds().at(-1)).toBe("message-dropped");
   });
 
-  test("a message cut in flight is lost even if the link heals before it is due", () => {
+  test("a message in flight is lost when its link is cut, even if the link heals before the message is due", () => {
     configure({ delayMs: 50 });
     arrive(vote());
     advanceTime(10);
@@ -257,7 +257,7 @@ describe("freeze", () => {
   const freeze = (fault: Partial<LinkFault> | null = null): void =>
     configure(fault, { frozen: true });
 
-  test("a frozen gate holds messages, and unfreezing resumes their remaining delays", () => {
+  test("a frozen link gate holds messages, and their remaining delays resume when it is unfrozen", () => {
     configure({ delayMs: 50 });
     const before = arrive(vote());
     advanceTime(20);
@@ -282,7 +282,7 @@ describe("freeze", () => {
     expect(delivered).toEqual([before, during]);
   });
 
-  test("messages held by a freeze without a link delay are delivered in arrival order", () => {
+  test("on a link without delay, messages held while the link gate is frozen are delivered in arrival order", () => {
     freeze();
     const sent = [arrive(vote()), arrive(append([1])), arrive(heartbeat())];
     configure(null);
@@ -291,7 +291,7 @@ describe("freeze", () => {
     expect(delivered).toEqual([...sent, later]);
   });
 
-  test("a frozen gate reports each remaining delay, which shrinks when cluster time is advanced", () => {
+  test("a frozen link gate reports each message's remaining delay, which shrinks when cluster time is advanced", () => {
     freeze({ delayMs: 50 });
     arrive(vote());
     advanceTime(10_000);
@@ -305,7 +305,7 @@ describe("freeze", () => {
     expect(delivered).toEqual([]);
   });
 
-  test("a message put on hold waits for the next step without blocking later messages", () => {
+  test("a message put on hold waits for the next step() call without blocking later messages", () => {
     freeze();
     const [first, second] = [arrive(vote()), arrive(vote())];
     const { source, incarnation, sequence } = first;
@@ -319,7 +319,7 @@ describe("freeze", () => {
     expect(delivered).toEqual([second, first]);
   });
 
-  test("step delivers, drops or duplicates a single held message", () => {
+  test("step() delivers, drops or duplicates a single message held by the link gate", () => {
     freeze();
     const [first, second, third] = [arrive(vote()), arrive(vote()), arrive(vote())];
     const id = ({ source, incarnation, sequence }: Envelope) => ({ source, incarnation, sequence });
@@ -356,7 +356,7 @@ test("repeating the same gate configuration has no effect", () => {
   expect(delivered).toHaveLength(1);
 });
 
-test("without an observer, the gate applies faults but emits no observations", () => {
+test("without an observer, the link gate applies faults but emits no observations", () => {
   observing = false;
   configure({ delayMs: 5 });
   arrive(vote());

@@ -21,7 +21,10 @@ export const SLOW_MOTION_DELAY_MS = 15;
  * enough to wait for them.
  */
 const SLACK_US = 500;
-/** The longest timer that is set. Node.js fires a timer of 2^31 ms or more immediately. */
+/**
+ * The maximum timer duration. A cap is needed because Node.js fires a timer of 2^31 ms or more
+ * immediately.
+ */
 const TIMER_MS_MAX = 1_000_000_000;
 
 export interface GateSettings {
@@ -49,7 +52,7 @@ export interface GateOptions {
   readonly beforeReceive?: () => void;
 }
 
-/** Receives the messages and observations that leave the gate. */
+/** Receives the messages that the link gate delivers and the observations that it emits. */
 export interface GateOutput {
   deliver(envelope: Envelope): void;
   /** Returns the current observer, or null if none is attached. */
@@ -60,7 +63,8 @@ interface HeldMessage {
   readonly envelope: Envelope;
   readonly kind: MessageKind;
   /**
-   * Messages in the same lane are delivered in order. If null, the message may be reordered freely.
+   * The key of the message's ordering group: messages with the same key are delivered in order. If
+   * null, the message may be reordered freely.
    */
   readonly lane: string | null;
   /** The delivery time, in cluster microseconds. */
@@ -124,15 +128,16 @@ export class LinkGate {
   }
 
   /**
-   * Applies an action to one held message: deliver it, drop it, deliver it and keep a copy, or hold
-   * it until the next `step` regardless of time. Returns false if the message is not held.
+   * Applies an action to one message that the link gate is holding: deliver it, drop it, deliver it
+   * and keep a copy, or hold it until the next `step` call regardless of time. Returns false if the
+   * gate does not hold the message.
    */
   step(id: MessageId, action: StepAction): boolean {
     const held = this.#held.find(({ envelope }) => sameId(envelope, id));
     if (held === undefined) return false;
     this.#held.splice(this.#held.indexOf(held), 1);
     if (action === "drop") this.#drop(held.envelope, "stepped");
-    // Remove the message from its lane, so that later messages do not wait for it.
+    // Take the message out of its link's delivery order, so that later messages do not wait for it.
     else if (action === "hold") this.#hold({ ...held, lane: null, due: Infinity });
     else {
       this.#output?.deliver(held.envelope);
@@ -143,8 +148,8 @@ export class LinkGate {
   }
 
   /**
-   * Returns the held messages with their remaining delay in cluster time, which is null for a
-   * message held until `step`.
+   * Returns the messages that the link gate is holding, each with its remaining delay in cluster
+   * time. The delay is null for a message that is held until `step` is called.
    */
   waiting(): { readonly envelope: Envelope; readonly leftUs: number | null }[] {
     const nowUs = this.#clock.nowUs();
@@ -154,13 +159,13 @@ export class LinkGate {
     }));
   }
 
-  /** Advances cluster time while the gate is frozen, without delivering any message. */
+  /** Advances cluster time while the link gate is frozen, without delivering any message. */
   pass(us: number): void {
     this.#clock.advance(us);
     for (const held of this.#held) this.#emitArriving(held);
   }
 
-  /** Discards all held messages. */
+  /** Discards all messages that the link gate is holding back. */
   close(): void {
     this.#held = [];
     this.#arm();
@@ -266,8 +271,9 @@ export class LinkGate {
 }
 
 /**
- * Returns the message's ordering lane. With jitter there is none. A fault limited to certain
- * message kinds uses a lane per kind, so that other kinds can overtake.
+ * Returns the key of the message's ordering group, within which messages are delivered in order.
+ * Returns null if the link has jitter. A fault limited to certain message kinds uses one group per
+ * kind, so that other kinds can overtake.
  */
 function laneOf(envelope: Envelope, kind: MessageKind, fault: LinkFault): string | null {
   if (fault.jitterMs > 0) return null;

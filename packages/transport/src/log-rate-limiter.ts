@@ -1,7 +1,10 @@
 /** A rate limiter for logs that allows each distinct message once per minute. */
 
 const REPEAT_INTERVAL_MS = 60_000;
-/** Bounds the number of keys, and of messages per key, because remote peers control both. */
+/**
+ * The maximum number of keys, and of messages per key, that the rate limiter remembers. A limit is
+ * needed because remote peers control both.
+ */
 const REMEMBERED_MAX = 100;
 
 export class LogRateLimiter<Key> {
@@ -18,7 +21,7 @@ export class LogRateLimiter<Key> {
     return true;
   }
 
-  /** Resets the key, so that its next message is logged immediately. */
+  /** Forgets the messages logged for this key, so that the next one is logged immediately. */
   forget(key: Key): void {
     this.#loggedAtMs.delete(key);
   }

@@ -91,7 +91,7 @@ test("writing pauses while too many bytes are unflushed, even if the stream acce
   expect(sink.written).toEqual(sequences.slice(0, 4));
 });
 
-test("only one snapshot chunk is in flight at a time, and other messages overtake the rest", () => {
+test("only one snapshot chunk is in flight at a time, and other messages overtake the queued chunks", () => {
   outbound.attach(sink);
   const [first = 0, second = 0, ballot = 0] = send(
     envelope(snapshotChunk(0, 1000)),
@@ -103,7 +103,7 @@ test("only one snapshot chunk is in flight at a time, and other messages overtak
   expect(sink.written).toEqual([first, ballot, second]);
 });
 
-test("a commit notice is held until it is flushed, and is dropped if the stream closes", () => {
+test("a message that only announces a new commit index is held until flushed, and is dropped if the stream closes", () => {
   outbound.attach(sink);
   const notice = (leaderCommit: number) => envelope({ ...heartbeat(), leaderCommit } as Message);
   const [first = 0, second = 0] = send(notice(0), notice(1));

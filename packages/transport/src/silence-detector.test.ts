@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { CHECKS_MIN, SilenceLimit, SilenceDetector } from "./silence-detector.ts";
 
-test("any received byte resets the silence count, and a busy or just-pinged stream is not pinged", () => {
+test("any received byte resets the count of silent liveness checks, and a stream that is busy or was just pinged is not pinged", () => {
   const stream = { receivedBytes: 0, pings: 0, ping: () => void (stream.pings += 1) };
   const silence = new SilenceDetector(stream);
   const check = (receivedBytes: number): string => {
@@ -12,7 +12,8 @@ test("any received byte resets the silence count, and a busy or just-pinged stre
     return `${silence.silentChecks}${stream.pings > 0 ? " pinged" : ""}`;
   };
   expect([0, 0, 17, 17, 17, 17, 17, 17].map(check)).toEqual(
-    // After the acknowledgement, the stream idles for three checks, is pinged, and stays silent.
+    // After the ping is acknowledged, the stream idles for three liveness checks, is pinged again,
+    // and does not respond.
     ["1 pinged", "2 pinged", "0", "0", "0", "0 pinged", "1 pinged", "2 pinged"],
   );
   expect([1000, 2000, 3000, 3000].map(check)).toEqual(["0", "0", "0", "1 pinged"]);

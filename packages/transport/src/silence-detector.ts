@@ -4,7 +4,10 @@
  * peers look dead.
  */
 
-/** A stream is suspected dead after at least this many consecutive silent checks. */
+/**
+ * The minimum number of consecutive liveness checks without new data before a stream is suspected
+ * dead.
+ */
 export const CHECKS_MIN = 4;
 
 /**
@@ -18,7 +21,7 @@ export interface PingableStream {
 /** An upper bound on the size of a ping acknowledgement, including framing. */
 const PING_ACK_BYTES_MAX = 32;
 /**
- * An idle stream is pinged again only after this many checks, because each ping wakes both
+ * An idle stream is pinged again only after this many liveness checks, because each ping wakes both
  * processes.
  */
 const IDLE_CHECKS = CHECKS_MIN - 1;
@@ -26,7 +29,10 @@ const IDLE_CHECKS = CHECKS_MIN - 1;
 export class SilenceDetector {
   readonly #stream: PingableStream;
   #receivedBytes = 0;
-  /** The number of checks to skip after a ping acknowledgement before data is expected again. */
+  /**
+   * After a ping is acknowledged, the number of liveness checks to skip before data is expected
+   * again.
+   */
   #idleChecks = 0;
   /** The number of consecutive checks at which data was expected but none had arrived. */
   silentChecks = 0;
@@ -51,18 +57,21 @@ export class SilenceDetector {
   }
 }
 
-/** The highest silence limit, about ten seconds with the default timeouts. */
+/**
+ * The maximum number of liveness checks without new data before a stream counts as dead. This is
+ * about ten seconds with the default timeouts.
+ */
 const CHECKS_MAX = 16 * CHECKS_MIN;
 /**
- * Each successful check multiplies a raised limit by this factor, which halves it in about 20
- * seconds.
+ * After the silence limit has been raised, each successful liveness check multiplies the limit by
+ * this factor. The limit then halves in about 20 seconds.
  */
 const DECAY_FACTOR = 0.995;
 
 /**
- * An adaptive limit on the number of silent checks before a stream counts as dead. On a slow link a
- * ping may queue behind a snapshot chunk, so a peer that proved to be merely slow is allowed twice
- * the time that it took.
+ * An adaptive limit on how many liveness checks may find no new data before a stream counts as
+ * dead. On a slow link, a ping may queue behind a snapshot chunk. So if a peer turns out to be slow
+ * rather than dead, the limit rises to twice the observed delay.
  */
 export class SilenceLimit {
   checks = CHECKS_MIN;
@@ -75,15 +84,16 @@ export class SilenceLimit {
   }
 
   /**
-   * Raises the limit after a stream that was presumed dead responded after `silentChecks` checks.
+   * Raises the silence limit when a stream that was presumed dead responds after all.
+   * `silentChecks` is the number of liveness checks for which the stream was silent.
    */
   onSlowResponse(silentChecks: number): void {
     this.checks = Math.min(Math.max(this.checks, 2 * silentChecks), CHECKS_MAX);
   }
 
   /**
-   * Resets the limit after a failed connection attempt, which shows that the link is down and not
-   * merely slow.
+   * Resets the silence limit after a failed connection attempt, because the failure shows that the
+   * link is down and not merely slow.
    */
   onConnectFailed(): void {
     this.isPathUp = false;

@@ -48,7 +48,7 @@ test("a silent stream is replaced by a new one that carries both requests and re
   expect(one.transport.stats().lostMessages).toBe(0);
 });
 
-test("data on a replaced stream is still delivered if the stream was only slow", async () => {
+test("data on a stream that was presumed dead and replaced is still delivered if the stream was only slow", async () => {
   const { one, two, proxy } = await startPair();
   proxy.silence();
   const chunk = envelope(snapshotChunk(0, 100_000));
@@ -64,7 +64,8 @@ test("a paused peer keeps its stream and loses no messages", async () => {
   proxy.pause();
   const sent = envelope(vote());
   one.transport.send(sent);
-  // Wait until the dialer suspects the stream and opens a second connection, which is also silent.
+  // Wait until the dialer suspects that the stream is dead and opens a second connection, which
+  // also gets no response.
   await expect.poll(() => proxy.connectionCount).toBeGreaterThan(made);
   proxy.resume();
   await expect.poll(() => two.received).toEqual([sent]);
@@ -84,7 +85,8 @@ test("requests forwarded to a silent peer either fail or keep waiting, as config
     proxy.pause();
     const onResponse = vi.fn();
     expect(one.transport.forward(2, request, onResponse)).toBe(true);
-    // A second connection shows that the silence limit has been reached.
+    // Wait for a second connection, which shows that the transport has given up on the silent
+    // stream.
     await expect.poll(() => proxy.connectionCount).toBeGreaterThan(made);
     if (failsRequestsOnSilence) {
       await expect.poll(() => onResponse).toHaveBeenCalledExactlyOnceWith(null);
@@ -118,8 +120,8 @@ test("a connection reset at any point causes no uncaught error", async () => {
     proxy.reset();
     stream.ping();
     two.transport.send(envelope(voteResponse(), { source: 2, target: 1 }));
-    // Close half of the streams immediately. The others see the reset first, if they were
-    // connected.
+    // Close half of the streams immediately. The other half stay open, so those that have connected
+    // see the connection reset before they are closed.
     if (round % 2 === 0) stream.close();
     else streams.push(stream);
   }

@@ -18,7 +18,7 @@ function hello(term: number, index: number, directoryId = 102): Hello {
   return { ...whole, instance, sender: { ...sender, directoryId }, started: { term, index } };
 }
 
-test("a peer that starts with less than it acknowledged is rejected as a stale copy", () => {
+test("a peer that restarts with a shorter log or older term than it acknowledged is rejected for having a stale data directory", () => {
   const detector = new StaleDirectoryDetector();
   expect(detector.checkHello(hello(0, 0))).toBeNull();
   detector.observe(from2(acknowledgement(7, 120)));
@@ -26,11 +26,12 @@ test("a peer that starts with less than it acknowledged is rejected as a stale c
   expect(detector.checkHello(hello(7, 120))).toBeNull();
   expect(detector.checkHello(hello(7, 119))).toContain("expected entry 120 of term 7");
   expect(detector.checkHello(hello(6, 500))).toContain("found entry 500 of term 6");
-  // A leader of a later term may have truncated uncommitted entries.
+  // A shorter log is accepted in a later term, because that term's leader may have truncated
+  // uncommitted entries.
   expect(detector.checkHello(hello(8, 3))).toBeNull();
 });
 
-test("a verified process may reconnect after acknowledging more than it started with", () => {
+test("a peer process that passed the stale directory check may reconnect after acknowledging newer entries", () => {
   const detector = new StaleDirectoryDetector();
   const first = hello(0, 0);
   expect(detector.checkHello(first)).toBeNull();

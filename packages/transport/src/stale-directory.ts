@@ -1,8 +1,8 @@
 /**
- * Detects peers that restart from an older copy of their data directory. For each peer it records
- * the latest term in which the peer responded and the highest index acknowledged in that term. A
- * peer that starts with less has lost data, and could vote twice or deny entries that it
- * acknowledged.
+ * Detects peers that restart from an older copy of their data directory. For each peer, the
+ * detector records the latest term in which the peer responded and the highest index acknowledged
+ * in that term. A peer that restarts behind that point has lost data, so it could vote twice or
+ * deny having entries that it acknowledged.
  */
 import type { DirectoryId, Envelope, LogIndex, NodeId, Term } from "@raftarium/node";
 import type { Hello } from "@raftarium/protocol";
@@ -16,8 +16,8 @@ interface Acknowledged {
 export class StaleDirectoryDetector {
   readonly #acknowledged = new Map<NodeId, Acknowledged>();
   /**
-   * For each peer, the instance id of the process that passed the check. That process is not
-   * checked again when it reconnects.
+   * For each peer, the instance id of the process that passed the check for a stale data directory.
+   * That process is not checked again when it reconnects.
    */
   readonly #verified = new Map<NodeId, number>();
 
@@ -42,8 +42,8 @@ export class StaleDirectoryDetector {
   }
 
   /**
-   * Returns the reason for rejecting the peer if it started with less than it acknowledged, and
-   * null otherwise.
+   * Returns the reason for rejecting the peer if it restarted with an older term or a shorter log
+   * than it had acknowledged. Returns null otherwise.
    */
   checkHello(hello: Hello): string | null {
     if (this.#verified.get(hello.source) === hello.instance) return null;
@@ -55,7 +55,8 @@ export class StaleDirectoryDetector {
   #compare({ source, sender, started }: Hello): string | null {
     const acknowledged = this.#acknowledged.get(source);
     if (started === undefined || acknowledged === undefined) return null;
-    // A different directory id is handled by the Raft core, which knows the member's directory.
+    // Leave a changed directory id to the Raft core, which knows each member's registered data
+    // directory.
     if (acknowledged.directoryId !== sender?.directoryId) return null;
     const { term, index } = acknowledged;
     if (started.term > term || (started.term === term && started.index >= index)) return null;

@@ -220,7 +220,7 @@ describe("handshake", () => {
     expect(first.frames).toHaveLength(1);
   });
 
-  test("a newer incarnation replaces the older one, which is rejected from then on", async () => {
+  test("a restarted peer with a newer incarnation replaces its old process, which is rejected from then on", async () => {
     const one = await startPeer(1);
     const first = greet(one);
     await expect.poll(() => first.frames).toHaveLength(1);

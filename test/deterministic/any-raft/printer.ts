@@ -1,4 +1,7 @@
-/** Converts Raftarium's observations into the events that any Raft implementation would print. */
+/**
+ * Converts Raftarium's observations into the implementation-independent event format that
+ * third-party Raft programs print.
+ */
 import type { MessageSummary, NodeView, Observation } from "@raftarium/observer";
 
 type Entry = readonly [term: number, command: string];
@@ -17,7 +20,7 @@ interface PrintedNode {
   isChanged: boolean;
 }
 
-/** Converts a message summary to the field names of Figure 2. */
+/** Converts a message summary to an object with the field names from Figure 2 of the Raft paper. */
 function fieldsOf(message: MessageSummary, source: number): object {
   const { kind, reply, term, success, prevLogIndex, prevLogTerm, matchIndex } = message;
   switch (kind) {
@@ -42,12 +45,18 @@ function fieldsOf(message: MessageSummary, source: number): object {
   }
 }
 
-/** Prints observations as events, coalescing consecutive changes of a node into one `state`. */
+/**
+ * Prints observations in the any-raft event format. Consecutive changes to one node are merged into
+ * a single `state` event.
+ */
 export class Printer {
   readonly #nodes = new Map<number, PrintedNode>();
   readonly #nodeIds: readonly number[];
   readonly #print: (line: string) => void;
-  /** Commands by index and term, to fill in the entries that a long append's observation omits. */
+  /**
+   * The commands seen so far, keyed by index and term. They supply the entries that are omitted
+   * from the observation of a long append.
+   */
   readonly #commands = new Map<string, string>();
   #currentNodeId: number | null = null;
   #nowUs = 0;
@@ -134,7 +143,7 @@ export class Printer {
     this.end();
   }
 
-  /** Applies an observation to a node's log, and returns whether it concerned the log. */
+  /** Applies an observation to a node's log. Returns true if the observation was about the log. */
   #changeLog(node: PrintedNode, { body }: Observation): boolean {
     switch (body.kind) {
       case "entries-omitted":

@@ -1,5 +1,6 @@
 /**
- * Prints simulated Raftarium runs in the any-raft event format, and checks what the reader finds.
+ * Prints simulated Raftarium runs in the any-raft event format, parses the output again, and checks
+ * the resulting states and violations.
  */
 import { createReader, type Run } from "@raftarium/any-raft";
 import { createObservationChecker } from "@raftarium/checker";
@@ -17,7 +18,10 @@ interface ReadBack {
   readonly run: Run | undefined;
   readonly original: ClusterView;
   readonly read: ClusterView;
-  /** The invariants that the checker finds violated in the original observations. */
+  /**
+   * The invariants that the checker reports as violated in the simulator's observations, before
+   * they are printed and parsed again.
+   */
   readonly violated: readonly string[];
 }
 
@@ -47,8 +51,8 @@ function readBack(seed: number, overrides: Preset = {}, sabotage: Sabotage = {})
 }
 
 /**
- * Extracts the node state that events convey. Entries that a snapshot covers are ignored, because
- * they may or may not have been compacted.
+ * Extracts the part of each node's state that the any-raft event format can express. Entries that a
+ * snapshot covers are ignored, because they may or may not have been compacted.
  */
 function reported({ nodes }: ClusterView, original: ClusterView) {
   const begins = new Map(original.nodes.map((node) => [node.nodeId, node.snapshotIndex]));
@@ -84,17 +88,20 @@ describe("mutated implementation", () => {
     ["a node votes for two candidates in one term", "election safety"],
     ["a follower keeps its own entry when it conflicts with the leader's", "log matching"],
     ["a vote is not on disk before it is granted", "persist before promise"],
-  ])("the reader detects the mutant '%s' as a violation of %s", async (bug, expectedInvariant) => {
-    const mutant = MUTANTS.find((other) => other.bug === bug);
-    if (mutant === undefined) throw new Error(`expected a mutant '${bug}', found none`);
-    using loaded = await loadMutant(mutant);
-    const found = new Map<string, number>();
-    for (let seed = 1; seed <= 40 && !found.has(expectedInvariant); seed += 1) {
-      const { run, violated } = readBack(seed, mutant.preset ?? {}, loaded.sabotage);
-      const first = run?.findings.find(({ kind }) => kind === "promise")?.name;
-      expect(first, `seed ${seed}`).toBe(violated[0]);
-      if (first !== undefined) found.set(first, seed);
-    }
-    expect([...found.keys()]).toContain(expectedInvariant);
-  });
+  ])(
+    "the any-raft event reader detects the mutant '%s' as a violation of %s",
+    async (bug, expectedInvariant) => {
+      const mutant = MUTANTS.find((other) => other.bug === bug);
+      if (mutant === undefined) throw new Error(`expected a mutant '${bug}', found none`);
+      using loaded = await loadMutant(mutant);
+      const found = new Map<string, number>();
+      for (let seed = 1; seed <= 40 && !found.has(expectedInvariant); seed += 1) {
+        const { run, violated } = readBack(seed, mutant.preset ?? {}, loaded.sabotage);
+        const first = run?.findings.find(({ kind }) => kind === "promise")?.name;
+        expect(first, `seed ${seed}`).toBe(violated[0]);
+        if (first !== undefined) found.set(first, seed);
+      }
+      expect([...found.keys()]).toContain(expectedInvariant);
+    },
+  );
 });

@@ -40,7 +40,10 @@ export interface Bounds {
   readonly slowDisks: boolean;
 }
 
-/** The kinds of event whose number is bounded, in the order of their counters in a state. */
+/**
+ * The kinds of event that the search bounds limit, in the order in which a state stores their
+ * counters.
+ */
 export const COUNTED_EVENTS = [
   "requests",
   "reads",

@@ -14,18 +14,18 @@ type Fields = Readonly<Record<string, unknown>>;
  */
 const NODE_FIELDS = new Set(["votedFor", "leaderId", "to", "from", "targetId", "nodeId"]);
 /**
- * Fields that hold a ticket. They are encoded relative to the last persisted ticket, because only
- * that distance matters.
+ * Fields that hold a ticket, the sequence number of a disk write. Each is encoded as its distance
+ * from the last persisted ticket, because only that distance matters.
  */
 const TICKET_FIELDS = new Set(["ticket", "lastTicket", "hardStateTicket"]);
 
-/** Fields that are supplied by the caller or derived from other fields. */
+/** Fields of the Raft core that the caller supplies or that are derived from other fields. */
 const DERIVED = ["options", "observing", "observed", "uncommittedBytes"];
-/** Fields that belong to the step that has just finished. */
+/** Fields of the core that hold only the output of its most recent step. */
 const PER_STEP = ["effects"];
 /**
- * Time fields that matter with lease reads. They are encoded relative to now, and capped at the
- * lease duration.
+ * The core's time fields that affect lease reads. Each is encoded relative to the current tick and
+ * capped at the lease duration.
  */
 const LEASE_TIME = [
   "now",
@@ -64,16 +64,21 @@ const MEMBERSHIP = [
   "configurationIndex",
   "configurationIndexReported",
 ];
-/** Priority fields, which are ignored because all nodes have the same priority. */
+/**
+ * The core's election priority fields. The model checker ignores them because all nodes have the
+ * same priority.
+ */
 const PREFERENCES = ["priority"];
-/** Byte counters, which are ignored because the byte limits are never reached. */
+/**
+ * Fields that count bytes. The model checker ignores them because it never reaches the byte limits.
+ */
 const BYTES = ["inflightBytesTotal"];
 /** Fields that exist only for diagnostics. */
 const DIAGNOSTICS = ["refusal"];
 
 /**
- * The fields that do not affect behaviour, at any depth of the core, provided that membership
- * changes and lease reads are disabled.
+ * The fields that the state encoding ignores, at any nesting depth in the Raft core. They do not
+ * affect behaviour as long as membership changes and lease reads are disabled.
  */
 export const IGNORED_FIELDS: ReadonlySet<string> = new Set([
   ...DERIVED,
@@ -167,7 +172,8 @@ class Encoder {
     if (value instanceof Uint8Array) return `#${value.join(".")}`;
     if (Array.isArray(value)) {
       const items = value.map((item) => this.value(name, item));
-      // Messages that wait for the same write are sent together, so their order is irrelevant.
+      // Sort the messages that wait for the same disk write: they are sent together, so their order
+      // is irrelevant.
       return `[${(name === "withheld" ? items.toSorted() : items).join()}]`;
     }
     if (value instanceof Map) {

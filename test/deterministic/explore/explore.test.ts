@@ -23,7 +23,10 @@ const TIMEOUT_MS = 300_000;
 
 const create = await loadInspectableCore();
 
-/** The smallest bounds that reach Figure 8: it needs seven dropped messages. */
+/**
+ * The smallest search bounds that reach the scenario in Figure 8 of the Raft paper, which needs
+ * seven dropped messages.
+ */
 const FIGURE_8: Bounds = { ...ELECTIONS.bounds, drops: 7 };
 
 describe("model checking of the correct core", () => {
@@ -41,15 +44,23 @@ describe("model checking of the correct core", () => {
     },
   );
 
-  test("the first 100,000 states with reads have no violation", { timeout: TIMEOUT_MS }, () => {
-    const bounds: Bounds = { ...ELECTIONS_ONLY, terms: 2, requests: 1, reads: 1, heartbeats: 1 };
-    expect(explore(create, bounds, { statesMax: 100_000 }).trace).toEqual([]);
-  });
+  test(
+    "the model checker finds no violation in the first 100,000 states with reads enabled",
+    { timeout: TIMEOUT_MS },
+    () => {
+      const bounds: Bounds = { ...ELECTIONS_ONLY, terms: 2, requests: 1, reads: 1, heartbeats: 1 };
+      expect(explore(create, bounds, { statesMax: 100_000 }).trace).toEqual([]);
+    },
+  );
 
-  test("the first 100,000 states with PreVote have no violation", { timeout: TIMEOUT_MS }, () => {
-    const bounds: Bounds = { ...ELECTIONS_ONLY, terms: 3, requests: 1, drops: ALL, inFlight: 3 };
-    expect(explore(create, bounds, { statesMax: 100_000, preVote: true }).trace).toEqual([]);
-  });
+  test(
+    "the model checker finds no violation in the first 100,000 states with PreVote enabled",
+    { timeout: TIMEOUT_MS },
+    () => {
+      const bounds: Bounds = { ...ELECTIONS_ONLY, terms: 3, requests: 1, drops: ALL, inFlight: 3 };
+      expect(explore(create, bounds, { statesMax: 100_000, preVote: true }).trace).toEqual([]);
+    },
+  );
 });
 
 /** Pairs of a mutant, given by part of its description, and the invariant that it violates. */
@@ -94,7 +105,10 @@ describe("model checking of a core with an injected bug", () => {
   });
 });
 
-/** Reduced bounds that take a second or two. `pnpm explore` uses the full bounds of each preset. */
+/**
+ * Reduced search bounds, with which each search takes a second or two. `pnpm explore` uses the full
+ * bounds of each preset.
+ */
 const SMALLER: readonly (readonly [preset: Preset, bounds: Partial<Bounds>, states: number])[] = [
   [MEMBERS, { changes: 1, drops: 1 }, 30_000],
   [REMOVALS, { terms: 2 }, 8_000],
@@ -226,7 +240,7 @@ describe("the search algorithm", () => {
 });
 
 describe("options", () => {
-  test("bound flags without --world define a custom preset", () => {
+  test("flags that set search bounds define a custom preset if --world is not given", () => {
     const { presets } = readOptions(["--terms", "2", "--drops", "any", "--slow-disks"]);
     expect(presets.map(({ bounds }) => bounds)).toEqual([
       { ...ELECTIONS_ONLY, terms: 2, drops: ALL, slowDisks: true },
@@ -238,7 +252,7 @@ describe("options", () => {
     expect(readOptions(["--world", "reads"]).presets.map(({ name }) => name)).toEqual(["reads"]);
   });
 
-  test("bound flags with --world override the bounds of that preset", () => {
+  test("flags that set search bounds override the bounds of the preset that --world selects", () => {
     const { presets } = readOptions(["--world", "leases", "--ticks", "9"]);
     expect(presets).toEqual([{ ...LEASES, bounds: { ...LEASES.bounds, ticks: 9 } }]);
   });

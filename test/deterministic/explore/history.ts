@@ -41,8 +41,8 @@ export class Histories {
   }
 
   /**
-   * Returns the history after a node has entered the state `node`, and any violation that this
-   * reveals.
+   * Records that a node has entered the state `node`. Returns the updated execution history and any
+   * invariant violation that the new state reveals.
    */
   record(number: number, node: NodeState): HistoryUpdate {
     const key = number * 16_777_216 + node.number;
@@ -69,7 +69,10 @@ export class Histories {
     return violation;
   }
 
-  /** Returns the length of the prefix of committed entries that the node has on disk. */
+  /**
+   * Returns how many of the committed entries, counted from the start of the log, the node has on
+   * disk.
+   */
   durableCount(number: number, node: NodeState): number {
     const key = number * 16_777_216 + node.diskLogNumber;
     let count = this.#durable.get(key);

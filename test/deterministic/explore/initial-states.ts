@@ -26,7 +26,7 @@ export interface InitialState {
   readonly permutations: readonly (readonly number[])[];
 }
 
-/** Three new nodes with empty disks. */
+/** An initial state with three new nodes whose disks are empty. */
 export const THREE_NEW_NODES: InitialState = {
   nodeIds: [1, 2, 3],
   configuration: configurationOf([1, 2, 3]),
@@ -39,7 +39,10 @@ export const THREE_NEW_NODES: InitialState = {
 
 const ALL = [1, 2, 3, 4];
 
-/** Three voters and a learner. The learner may be promoted, and voters 2 and 3 may be removed. */
+/**
+ * An initial state with three voters and a learner. The learner may be promoted, and voters 2 and 3
+ * may be removed.
+ */
 export const THREE_AND_A_LEARNER: InitialState = {
   ...THREE_NEW_NODES,
   nodeIds: ALL,
@@ -54,7 +57,10 @@ export const THREE_AND_A_LEARNER: InitialState = {
   permutations: [IDENTITY],
 };
 
-/** Four voters. The first leader has appended the removal of node 4, but has not replicated it. */
+/**
+ * An initial state with four voters, in which the first leader has appended the removal of node 4
+ * but has not replicated it.
+ */
 export const HALF_REMOVED: InitialState = {
   ...THREE_AND_A_LEARNER,
   configuration: configurationOf(ALL),
@@ -66,7 +72,10 @@ export const HALF_REMOVED: InitialState = {
   ],
 };
 
-/** Like `HALF_REMOVED`, after node 2 became the leader and its no-op overwrote the removal. */
+/**
+ * The state that follows `HALF_REMOVED` when node 2 becomes the leader and its no-op entry
+ * overwrites the removal entry.
+ */
 export const REMOVAL_REPLACED: InitialState = {
   ...HALF_REMOVED,
   setupSteps: [
@@ -84,8 +93,8 @@ const TWO_FOR_TWO: ConfigurationChange = {
 };
 
 /**
- * Two of three voters are being replaced by joint consensus, and only the new voters have received
- * the change.
+ * An initial state in which joint consensus is replacing two of three voters, and only the new
+ * voters have received the change.
  */
 export const TWO_REPLACED: InitialState = {
   ...THREE_AND_A_LEARNER,
@@ -105,7 +114,7 @@ const TICKS: readonly SetupStep[] = [1, 2, 3].map((nodeId) => {
   return { nodeId, step: { kind: "tick" }, among: [1, 2] };
 });
 
-/** Node 1 is the leader and holds a lease granted by node 2. */
+/** An initial state in which node 1 is the leader and holds a leader lease granted by node 2. */
 export const LEASED: InitialState = {
   ...THREE_NEW_NODES,
   leaseTicks: LEASE_TICKS,

@@ -30,8 +30,8 @@ export class Invariants {
         if (mismatch !== null) return mismatch;
       }
     }
-    // Skip the durability check if membership can change, because the quorum changes too. Leader
-    // completeness suffices there.
+    // Skip the durability check if membership can change, because the quorum changes too. In that
+    // case, checking leader completeness suffices.
     return this.#nodes.start.changes.length > 0 ? null : this.#notDurable(states, history);
   }
 

@@ -72,7 +72,7 @@ function printResult(preset: Preset, result: ExploreResult, seconds: number): vo
 function printJson(preset: Preset, result: ExploreResult, seconds: number): void {
   const { found, trace, ...figures } = result;
   const violation = found?.violation ?? null;
-  // JSON cannot represent Infinity.
+  // Write an unlimited bound as "any", because JSON cannot represent Infinity.
   const bounds = Object.fromEntries(
     Object.entries(preset.bounds).map(([name, bound]) => [
       name,

@@ -1,8 +1,8 @@
 /**
- * Interns the states of individual nodes, and memoizes the transitions between them. A core is a
- * pure function of its initial disk and its inputs, so a state is rebuilt by replaying those
- * inputs, and each pair of state and input is computed only once. The cluster search then only
- * combines state numbers.
+ * Interns the states of individual nodes, and memoizes the transitions between them. A Raft core is
+ * a pure function of its initial disk and its inputs, so a state can be rebuilt by replaying those
+ * inputs. Each pair of state and input is computed only once, and the cluster search only combines
+ * the ids of the interned states.
  */
 import type { NodeState, Step } from "./steps.ts";
 import type { Violation } from "@raftarium/checker";
@@ -45,7 +45,10 @@ export interface NodeOptions extends CoreSettings {
   readonly start: InitialState;
 }
 
-/** How a node state was reached: by inputs from an earlier state, or by starting from a disk. */
+/**
+ * How a node state was reached: either by applying inputs to an earlier state, or by starting the
+ * node from its disk contents.
+ */
 interface Origin {
   readonly before: number | null;
   readonly inputs: readonly Input[];
@@ -68,7 +71,7 @@ export class NodeStates {
   readonly states: NodeState[] = [];
   readonly start: InitialState;
   readonly stateFingerprints: Fingerprints;
-  /** The distinct logs, indexed by log number. */
+  /** The distinct Raft logs seen so far. A log's position in this array is its id. */
   readonly logs: (readonly string[])[] = [];
   readonly messages: SentMessage[] = [];
   readonly messageFingerprints: Fingerprints;
@@ -153,8 +156,8 @@ export class NodeStates {
   }
 
   /**
-   * Feeds one input to the core. Applies complete immediately, and so do writes unless `slowDisks`
-   * is set.
+   * Feeds one input to the Raft core. Committed entries are applied immediately. Disk writes also
+   * complete immediately unless `slowDisks` is set.
    */
   #feed(raft: InspectableRaft, input: Input, outcome: Outcome): void {
     outcome.inputs.push(input);
@@ -285,8 +288,8 @@ export class NodeStates {
   }
 
   /**
-   * Numbers membership changes by content, because the setup may use changes that the search does
-   * not.
+   * Returns an id for a membership change based on its content, because the setup steps may use
+   * changes that the search itself never requests.
    */
   #changeNumber(change: ConfigurationChange): number {
     const text = JSON.stringify(change);

@@ -134,7 +134,7 @@ function presetsOf(values: Values): readonly Preset[] {
 
 const UNBOUNDABLE: readonly CountedEvent[] = ["drops", "duplicates", "heartbeats"];
 
-/** Returns `rest` with the bounds that were given on the command line replaced. */
+/** Returns a copy of the bounds in `rest`, overridden by any bounds given on the command line. */
 function customBounds(values: Values, rest: Bounds): Bounds {
   const number = (name: string, otherwise: number, min: number, max: number): number => {
     const text = values[name] as string | undefined;

@@ -1,7 +1,7 @@
 /**
- * A breadth-first search over all states that a few real cores can reach within the bounds. Each
- * state is visited once. A state is a short array of integers: the numbers of the node states and
- * of the history, the event counters, and the messages in flight.
+ * A breadth-first search that visits, exactly once, every state that a few real Raft cores can
+ * reach within the bounds. A state is a short array of integers: the ids of the node states and of
+ * the history, the event counters, and the messages in flight.
  */
 import type { Violation } from "@raftarium/checker";
 import type { Bounds, CountedEvent } from "./bounds.ts";
@@ -29,7 +29,10 @@ export interface SearchOptions {
 export interface Progress {
   /** The number of distinct states after symmetry reduction. */
   readonly states: number;
-  /** The number of distinct states that `states` represents without symmetry reduction. */
+  /**
+   * The number of distinct states that the count in `states` would amount to without symmetry
+   * reduction.
+   */
   readonly namedStates: number;
   /** The number of steps from the initial state to the states being expanded. */
   readonly depth: number;
@@ -78,8 +81,8 @@ export class Search {
   readonly #current: Int32Array;
   readonly #next: Int32Array;
   /**
-   * The sums of the fingerprints of the parts of `#current` and `#next`, for each permutation of
-   * node ids.
+   * For each permutation of node ids, the sum of the fingerprints of a state's components. One set
+   * of sums is for `#current` and the other for `#next`.
    */
   readonly #currentSums: Sums;
   readonly #nextSums: Sums;
@@ -270,8 +273,8 @@ export class Search {
   }
 
   /**
-   * Increments an event's counter. Unbounded events are not counted, so they do not distinguish
-   * states.
+   * Increments an event's counter. Events without a bound are not counted, so that their counts do
+   * not make otherwise equal states differ.
    */
   #count(name: CountedEvent): void {
     if (this.#bounds[name] === Number.POSITIVE_INFINITY) return;

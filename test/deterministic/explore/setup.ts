@@ -10,10 +10,7 @@ export interface SetupResult {
   readonly visited: readonly number[];
   /** The final state of each node. */
   readonly states: readonly number[];
-  /**
-   * The invariant that a node violated during the setup, which stopped there. Null if there is
-   * none.
-   */
+  /** The invariant violation that stopped the setup steps early, or null if there was none. */
   readonly violation: Violation | null;
 }
 

@@ -13,7 +13,9 @@ export interface NodeState {
   readonly log: readonly string[];
   /** The log on disk, without pending writes. */
   readonly diskLog: readonly string[];
-  /** The interned numbers of the two logs. Equal logs have equal numbers. */
+  /**
+   * The ids of the in-memory log and the on-disk log. Logs with equal contents have the same id.
+   */
   readonly logNumber: number;
   readonly diskLogNumber: number;
   readonly pendingCount: number;
@@ -36,8 +38,8 @@ export type Step =
   | { readonly kind: "persisted" }
   | { readonly kind: "request"; readonly command: number }
   /**
-   * A linearizable read. `floor` is the highest index that any node knew to be committed when it
-   * arrived.
+   * A linearizable read. `floor` is the highest index that any node knew to be committed when the
+   * read arrived.
    */
   | { readonly kind: "read"; readonly floor: number }
   /**
@@ -60,7 +62,10 @@ export type ClusterEvent =
     }
   | { readonly kind: "drop"; readonly message: number };
 
-/** A scripted step of one node, which runs together with all the steps that it causes. */
+/**
+ * A scripted step that one node takes before the search begins. All steps that it triggers run as
+ * well.
+ */
 export interface SetupStep {
   readonly nodeId: number;
   readonly step: Step;

@@ -21,9 +21,9 @@ export const PERMUTATIONS: readonly (readonly number[])[] = [
 ];
 
 /**
- * The fingerprints of numbered items, such as node states or messages, under every permutation. A
- * cluster state's fingerprint is the sum of those of its parts, so a step can update it
- * incrementally.
+ * The fingerprints of numbered items, such as node states or messages, under every permutation of
+ * node ids. A cluster state's fingerprint is the sum of its parts' fingerprints, so a step can
+ * update it incrementally.
  */
 export class Fingerprints {
   readonly #permutations: readonly (readonly number[])[];
@@ -36,8 +36,8 @@ export class Fingerprints {
   }
 
   /**
-   * Adds an item, which gets the next number, starting at 0. `textOf` encodes the item under a
-   * permutation.
+   * Adds an item's fingerprints to the table. Items are numbered from 0 in insertion order.
+   * `textOf` encodes the item under a given permutation of node ids.
    */
   push(textOf: (permutation: readonly number[]) => string): void {
     const start = this.#count * this.#permutations.length;

@@ -8,7 +8,7 @@ function textOf({ words }: FeedLine): string {
   return words.map(({ text }) => text).join("");
 }
 
-/** Returns true if the claim that a feed line makes about one node holds. */
+/** Returns true if what a line of the event feed says about one node matches the cluster view. */
 type Check = (view: ClusterView, nodeId: number, found: readonly number[]) => boolean;
 
 const nodeOf = (view: ClusterView, nodeId: number) =>
@@ -65,7 +65,8 @@ function problemsOf(view: ClusterView, line: FeedLine): string[] {
 }
 
 /**
- * Returns the text and term of the last entry that a line mentions, or null if it mentions none.
+ * Returns the text and term of the last log entry that a line of the event feed mentions, or null
+ * if the line mentions none.
  */
 function entryOf(view: ClusterView, line: FeedLine): { words: string; term: number } | null {
   const [words, index] = / stored index(?:es \d+ to)? (\d+).*$/.exec(textOf(line)) ?? [];
@@ -82,7 +83,10 @@ function checkSeed(seed: number): { readonly problems: readonly string[]; readon
   const termOf = new Map<string, number>();
   const problems: string[] = [];
   let nowUs = 0;
-  /** Checks the feed after all observations with the same timestamp have been processed. */
+  /**
+   * Checks the event feed. Call this after all observations with the same timestamp have been
+   * processed.
+   */
   const checkFeed = (): void => {
     for (const line of feed.lines()) {
       const moment = `${line.id} at ${line.atUs}`;
@@ -115,7 +119,10 @@ function checkSeed(seed: number): { readonly problems: readonly string[]; readon
   return { problems, count: described.size };
 }
 
-/** In seed 20, a node has moved to another term by the time a second node casts the same vote. */
+/**
+ * Seed 20 covers two nodes that cast the same vote, where the first has moved to another term
+ * before the second votes.
+ */
 const SEEDS = [1, 2, 3, 4, 5, 6, 20];
 
 test("each feed line is true at its timestamp and does not change afterwards", () => {

@@ -16,8 +16,8 @@ const SEEDS_MAX = 1000;
 const CLEAN_SEEDS = 3;
 
 /**
- * Seeds to try first for bugs that the lowest seeds miss. Runs change with the code, so if a listed
- * seed stops exposing its bug, the test falls back to a search.
+ * Seeds to try first for bugs that the lowest seeds do not expose. A code change can alter a seed's
+ * run, so the test searches other seeds if a listed one stops exposing its bug.
  */
 const SHOWN_BY: readonly (readonly [bug: string, seed: number])[] = [
   ["has stopped acknowledging entries", 136],
@@ -100,7 +100,7 @@ test(
   },
 );
 
-test("the patches of mutants without a preset also apply to the source", async () => {
+test("the patches of mutants that have no simulator preset still match the source", async () => {
   const withoutPreset = MUTANTS.filter(({ preset }) => preset === null);
   expect(withoutPreset.length).toBeGreaterThan(0);
   for (const mutant of withoutPreset) (await loadMutant(mutant))[Symbol.dispose]();

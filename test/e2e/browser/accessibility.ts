@@ -35,8 +35,8 @@ export async function findAxeViolationsInThemes(
 /** @param rules the ids of the axe rules to run. Defaults to all rules. */
 async function runAxe(page: Page, rules?: readonly string[]): Promise<AxeViolations> {
   await page.emulateMedia({ reducedMotion: "reduce" });
-  // For speed, collect details only for violations. Legacy mode avoids opening a second page, which
-  // axe needs only for iframes.
+  // For speed, collect details only for violations. axe's legacy mode avoids opening a second page,
+  // which is needed only for iframes.
   const axe = new AxeBuilder({ page }).setLegacyMode().options({ resultTypes: ["violations"] });
   if (rules !== undefined) axe.withRules([...rules]);
   const { violations } = await axe.analyze();

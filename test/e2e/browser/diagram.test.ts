@@ -31,7 +31,8 @@ test("the space-time diagram navigates between events and messages by keyboard a
       .getByText(/^From node \d to node \d$/)
       .waitFor();
     expect(await findAxeViolations(page)).toEqual([]);
-    // The diagram must not add buttons whose names start with "Node".
+    // Only the five node buttons may have names that start with "Node"; the space-time diagram must
+    // not add more.
     expect(await page.getByRole("button", { name: /^Node / }).count()).toBe(5);
 
     const searchBox = page.getByRole("searchbox", { name: "Find messages" });

@@ -58,7 +58,7 @@ test("a reloaded page and a new visitor both see the complete history", async ()
   const browser = page.context().browser()!;
   const { page: newVisitor, consoleErrors } = await openPage(browser, "about:blank", SIZE);
   await Promise.all([page.reload(), newVisitor.goto(playground.url)]);
-  // The clock must be correct from the first rendered frame.
+  // The displayed clock must be correct as soon as the page first renders.
   await newVisitor
     .getByRole("button", { name: /^Node \d/ })
     .first()

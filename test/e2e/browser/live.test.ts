@@ -92,7 +92,7 @@ test("a node is shown as paused after Pause and as running after Resume", async 
   await node(victim, "running").waitFor();
 });
 
-test("the leader's menu disables leadership transfer and gives the reason", async () => {
+test("the leader's own menu disables 'Transfer leadership here' and gives the reason", async () => {
   await node(await displayedLeaderId()).click();
   const item = page.getByRole("menuitem", { name: "Transfer leadership here" });
   expect(await item.getAttribute("aria-disabled")).toBe("true");
@@ -103,7 +103,7 @@ test("the leader's menu disables leadership transfer and gives the reason", asyn
 test("seven tabs of one browser all show the new leader after a failover", async () => {
   const context = page.context();
   const tabs: Page[] = [];
-  // Together with the first tab, this exceeds the browser's limit of six connections per host.
+  // Open six more tabs. Seven tabs exceed the browser's limit of six connections per host.
   while (tabs.length < 6) {
     const tab = await context.newPage();
     await tab.setViewportSize({ width: 390, height: 600 });

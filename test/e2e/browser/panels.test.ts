@@ -208,8 +208,8 @@ describe("panels on recordings", () => {
       expect(await newest.count()).toBe(0);
       const last = () => grid.getByRole("columnheader").last().textContent().then(Number);
       const before = await last();
-      // The first column must not be clipped. Empty columns on the right provide the space for
-      // that.
+      // The first column of the log grid must not be clipped. Empty columns on the right provide
+      // the space needed to show it in full.
       const name = await grid.getByRole("rowheader").first().boundingBox();
       const cellBoxes = await Promise.all((await cells.all()).map((cell) => cell.boundingBox()));
       const first = Math.min(...cellBoxes.map((box) => box?.x ?? Infinity));
@@ -243,7 +243,7 @@ describe("panels on recordings", () => {
     });
   });
 
-  test("the timeline draws term bands and a crash marker for the evening scenario", async () => {
+  test("the timeline draws a coloured band for each term and a marker for the crash in the 'evening' scenario", async () => {
     await withRecording(evening(), DESKTOP, async (page) => {
       const countMarks = (selector: string) => page.locator(`.tape-paint ${selector}`).count();
       await expect.poll(() => countMarks(".band")).toBeGreaterThanOrEqual(3);

@@ -49,7 +49,7 @@ async function startDemoClients(
   await page.getByText("pg1 has the lock", { exact: true }).waitFor();
   await startClient("pg2", "LOCK", "db/leader", leaderId);
   await page.getByText("pg2 waits", { exact: true }).waitFor();
-  // Wait until the label of the clients' last request has disappeared.
+  // Wait until the web UI no longer shows the label for the clients' last request.
   await page
     .getByText(/^get .*: answered$/)
     .first()

@@ -71,7 +71,8 @@ test("the web UI works behind a proxy at an allowed origin when opened from a cr
   await page.getByRole("button", { name: "Put" }).click();
   await page.getByRole("region", { name: "Result" }).getByText("revision").waitFor();
 
-  // A user who is viewing the past must stay at the same time when the proxy drops the connection.
+  // If the user is viewing a past time, the web UI must keep showing that time when the proxy drops
+  // the connection.
   const timeline = page.getByRole("slider", { name: "Moment shown" });
   await timeline.press("Home");
   const shown = await timeline.getAttribute("aria-valuetext");

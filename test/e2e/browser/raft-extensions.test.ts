@@ -38,8 +38,8 @@ test("an exactly-once write is retried across a leader crash and applied only on
   await page.getByLabel("Key", { exact: true }).fill("once");
   await page.getByRole("button", { name: "Put", exact: true }).click();
   await expect.poll(() => result().innerText()).toMatch(/revision \d+, .*session \d+, [\d.]+ m?s/);
-  // Make the first attempt fail: the leader loses its majority and crashes before the followers
-  // resume.
+  // Make the write's first attempt fail: pause the followers, then crash the leader before resuming
+  // them.
   const others = (await playground.nodes()).filter(({ id }) => id !== leader.id);
   for (const { id } of others) await playground.call("PauseNode", { nodeId: id });
   await page.getByRole("button", { name: "Put", exact: true }).click();

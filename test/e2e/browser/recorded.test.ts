@@ -121,8 +121,7 @@ describe("layout", () => {
         () => programs(isolated()),
         { viewport },
         async (page) => {
-          // On a phone, the log and the timeline are sheets, which are allowed to cover other
-          // regions.
+          // On a phone, the log and timeline panels are overlays, so they may cover other regions.
           const sheets = viewport.width < 500 ? "" : ", .log-area, .tape-area";
           const regions = `.top, .stage-area, .side${sheets}`;
           expect(findOverlaps(await boxesOf(page, regions))).toEqual([]);
@@ -315,7 +314,7 @@ test("the buttons whose names start with Node are exactly the five nodes", async
   });
 });
 
-test("a lost data directory is reported on the stage, in the inspector and in the node's accessible name", async () => {
+test("a lost data directory is reported in the cluster diagram, in the inspector and in the node's accessible name", async () => {
   await withScenario(lostDirectory, DESKTOP, async (page) => {
     const reason = "is excluded: its data directory was lost";
     await page.getByRole("button", { name: new RegExp(`^Node \\d, ${reason}, term`) }).click();

@@ -86,7 +86,7 @@ test("the static site loads under 300 kB of gzipped code, simulator included, be
   expect(gzippedSizes.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(300_000);
 });
 
-test("the simulated cluster serves a write, survives a leader crash and can branch from a past state", async () => {
+test("the simulated cluster serves a write, survives a leader crash and can start an alternative run from a past state", async () => {
   await visit(async (page) => {
     await leader(page).first().waitFor();
     const first = await leaderName(page);
@@ -99,8 +99,8 @@ test("the simulated cluster serves a write, survives a leader crash and can bran
     await page.getByRole("button", { name: new RegExp(`^${first}, .*crashed`) }).waitFor();
     await expect.poll(() => leaderName(page)).toMatch(new RegExp(`^(?!${first}$)Node`));
 
-    // Before the crash, the first node is still the leader. Crashing another node there starts a
-    // branch in which the first crash never happens.
+    // Seek to a time before the crash, when the original leader still leads. Crashing another node
+    // at that time starts a branch of the simulation in which the first crash never happens.
     await goBackTo(page, "fruit");
     await expect.poll(() => leaderName(page)).toBe(first);
     const other = first === "Node 1" ? "Node 2" : "Node 1";
@@ -159,8 +159,8 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
     await goBackTo(page, `${dead} was killed`);
     await expect.poll(() => leaderName(page)).toBe("");
     const requests = due.getByRole("button", { name: `${winner}'s request for a pre-vote` });
-    // Even two steps in quick succession must create only one branch: the first step creates it and
-    // the second continues in it.
+    // Two quick clicks on Step must create only one branch of the simulation: the first click
+    // creates the branch and the second continues it.
     const branches = page.getByRole("list", { name: "Futures" }).getByRole("listitem");
     await due.getByRole("button", { name: "Step" }).dblclick();
     await expect.poll(() => branches.count()).toBeGreaterThan(1);

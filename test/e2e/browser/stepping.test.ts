@@ -37,7 +37,8 @@ async function stepUpTo(text: RegExp): Promise<string> {
   for (let steps = 0; steps < STEPS_MAX; steps += 1) {
     const [first = ""] = await pendingEvents();
     if (text.test(first)) return first;
-    // The list changes several times during a step, so wait for the Step response.
+    // Wait for the response to the Step RPC, because the list of pending events changes several
+    // times during a step.
     const stepResponse = page.waitForResponse(/PlaygroundService\/Step$/);
     await page.keyboard.press("n");
     await (await stepResponse).finished();
@@ -66,8 +67,8 @@ test("dropping the winning vote while stepping through an election lets another 
   await pendingPanel().getByText(vote).waitFor({ state: "detached" });
   await button(new RegExp(`^Node ${candidate}, candidate`)).waitFor();
 
-  // If both nodes campaigned, a vote rejection may still be in flight and would count against the
-  // next attempt.
+  // If both nodes campaigned, a vote rejection may still be in flight. Let it arrive first, or it
+  // would count against the next election attempt.
   await stepUpTo(/^Node \d's timer ends$/);
   await actOnPendingEvent(`Node ${voter}'s timer ends`, "now");
   // Once the voter has started to campaign, the remaining events can run in their scheduled order.
@@ -76,12 +77,12 @@ test("dropping the winning vote while stepping through an election lets another 
   await node(voter, "leader, .*running").waitFor();
 });
 
-test("What if continues in a simulated copy of the cluster and leaves the real nodes unchanged", async () => {
+test("the 'What if' button continues in a simulated copy of the cluster and leaves the real nodes unchanged", async () => {
   const leaderButton = button(/^Node \d, leader, .*running/);
   const leader = (await leaderButton.getAttribute("aria-label")) ?? "";
   const before = await playground.nodes();
-  // Delay the copy request to verify that actions taken in the meantime do not reach the real
-  // nodes.
+  // Delay the CopyCluster request, to verify that actions taken while it is pending do not reach
+  // the real nodes.
   const held: Route[] = [];
   await page.route(/CopyCluster$/, (route) => void held.push(route), { times: 1 });
   await button("What if…").click();

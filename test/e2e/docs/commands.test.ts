@@ -13,7 +13,10 @@ import { Terminals } from "./terminal.ts";
 
 /** Matches the output with which a server announces that it is ready. */
 const READY = /"event":"listening"|Raftarium is ready at/;
-/** Reduces a simulation to two seeds; the docs run thousands. */
+/**
+ * Rewrites a simulation command to run only two seeds, because the commands in the docs run
+ * thousands.
+ */
 const withFewerSeeds = (command: string): string => command.replace(/--seeds \d+/, "--seeds 2");
 
 /** Returns a skip reason that names the first program of a block that is not installed, if any. */
@@ -53,8 +56,8 @@ async function runBlock(terminals: Terminals, block: Block): Promise<void> {
 }
 
 /**
- * The `starts=` names of all background setups. The empty string stands for commands that need
- * none.
+ * The names of all background setups, taken from the `starts=` annotations of the docs' code
+ * blocks. The empty string stands for commands that need no setup.
  */
 const setups = new Set(shellBlocks.map(({ annotations }) => annotations.get("starts") ?? ""));
 

@@ -14,7 +14,9 @@ const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
   readonly scripts: Readonly<Record<string, string>>;
 };
 
-/** The `pnpm` commands in skipped blocks and in inline code. */
+/**
+ * The `pnpm` commands that the docs mention in inline code or in code blocks that the tests skip.
+ */
 const mentionedCommands = [
   ...shellBlocks.filter(({ annotations }) => annotations.has("skip")).flatMap(commandsOf),
   ...documents.flatMap(({ text }) =>

@@ -31,7 +31,8 @@ export class Terminals {
   static async open(): Promise<Terminals> {
     const folder = mkdtempSync(join(tmpdir(), "raftarium-docs-"));
     for (const name of readdirSync(root)) {
-      // Do not link the data directory, so that the nodes write into the temporary folder.
+      // Do not symlink the checkout's data directory, so that the nodes write their data into the
+      // temporary folder.
       if (name !== ".raftarium") symlinkSync(join(root, name), join(folder, name));
     }
     mkdirSync(join(folder, ".bin"));

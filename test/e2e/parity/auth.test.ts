@@ -195,7 +195,8 @@ test.skipIf(!isEtcdInstalled)(title, async () => {
   ) => Promise.all(steps.map((step) => compare(step, ...as)));
   await compareAll(READS, "ann", ann);
   await compareAll(READS, "root", root);
-  // Without a valid token even the writes change nothing, so they can run concurrently.
+  // Writes without a valid token are rejected and change nothing, so they can run concurrently with
+  // the reads.
   await compareAll([...READS, ...WRITES], "anonymous", NO_TOKENS, "json");
   await compareAll([...READS, ...WRITES], "invalid token", invalidTokens);
   for (const step of WRITES) {

@@ -32,7 +32,7 @@ const PROTOCOL_PAIRS: readonly (readonly [Protocol, Protocol])[] = [
   ["json", "json"],
 ];
 
-/** Errors that depend on the stored data. */
+/** The etcd errors that depend on the contents of the store and not just on the request. */
 const STATE_DEPENDENT_ERRORS = new Set([
   "etcdserver: key not found",
   "etcdserver: mvcc: required revision has been compacted",
@@ -41,10 +41,12 @@ const STATE_DEPENDENT_ERRORS = new Set([
 ]);
 
 /**
- * Returns true if both servers rejected a txn because of the stored data. If a txn has two such
- * errors, the one reported depends on the version. Raftarium and etcd up to 3.5 check all puts
- * before the ranges, whereas 3.6 and later check operations in order. For a put, etcd 3.4 checks
- * the key before the lease, whereas Raftarium and later versions check the lease first.
+ * Returns true if both servers rejected a txn with an error that depends on the stored data. If a
+ * txn has two such errors, servers differ in which one they report:
+ * - Raftarium and etcd up to 3.5 check all puts before the ranges. etcd 3.6 and later check
+ *   operations in order.
+ * - For a put, etcd 3.4 checks the key before the lease. Raftarium and later etcd versions check
+ *   the lease first.
  */
 function isAmbiguousTxnError(
   request: KeyCommand | RangeRequest,

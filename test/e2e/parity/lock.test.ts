@@ -36,8 +36,8 @@ test.skipIf(!isEtcdInstalled)(
           // Compare only the message, because etcd uses the code UNKNOWN for every error of these
           // services.
           if (response.details !== undefined) return response.details;
-          // Ignore the headers of calls that issue several KV requests internally, because the
-          // servers take them at different points.
+          // Ignore the response headers of calls that issue several KV requests internally, because
+          // etcd and Raftarium fill in the header at different points of the call.
           return method.parent === KV ? response : { ...response, header: null };
         }),
       );
@@ -77,8 +77,8 @@ test.skipIf(!isEtcdInstalled)(
     await expectSameResponse(resign, { leader: { name, key, rev: rev + 1n, lease: two } });
     await expectSameResponse(resign, { leader: { name, key, rev, lease: two } });
     await expectSameResponse(leader, { name });
-    // A repeated Lock call keeps its position in the wait queue. Raftarium writes the key again, so
-    // the revisions differ from here on.
+    // A repeated Lock call keeps its position in the wait queue. Raftarium writes the lock's key
+    // again, so its revisions differ from etcd's from here on.
     await expectSameResponse(Lock.method.lock, { name, lease: one });
     await expectSameResponse(Lock.method.lock, { name, lease: one });
     expect(responses).toHaveLength(20);

@@ -72,8 +72,8 @@ function requestOf(step: Step, members: readonly MemberJson[]): [DescMethodUnary
     case "update": {
       // Skip updates of the learner, because etcd clears its learner flag on update.
       if (step.target === "other" && other !== undefined) return null;
-      // Keep the running node's URLs. Raftarium treats dropping one as an address change, which
-      // requires other members.
+      // Keep the running node's existing peer URLs. Raftarium treats removing a URL as an address
+      // change, which is possible only if the cluster has other members.
       const kept = step.target === "self" ? self.peerURLs : [];
       const peerURLs = [...new Set([...kept, ...step.urls])];
       return [memberUpdate, { ID: idOf(step.target), peerURLs }];

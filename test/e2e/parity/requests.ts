@@ -138,8 +138,8 @@ const TARGETS = {
 function rangeToWire(request: RangeRequest): MessageInitShape<typeof KV.method.range.input> {
   const { key, rangeEnd = new Uint8Array(0), keysOnly = false, countOnly = false } = request;
   const { sortTarget = "key", sortOrder = "none" } = request;
-  // Given a sort target but no order, etcd applies the limit before sorting. With an explicit
-  // order, both servers agree.
+  // If a request has a sort target but no sort order, etcd applies the limit before sorting. Set an
+  // explicit order, so that etcd and Raftarium return the same keys.
   const order = sortTarget !== "key" && sortOrder === "none" ? "ascend" : sortOrder;
   return {
     key,
@@ -202,9 +202,10 @@ function operationToWire(operation: Operation): MessageInitShape<typeof RequestO
 }
 
 /**
- * Returns true if the request could crash etcd. One case is a put that keeps the value or lease of
- * a key that the same txn has deleted. The other, since etcd 3.6, is a txn that deletes and
- * recreates a key, which crashes a later compaction at that revision.
+ * Returns true if the request could crash etcd, which happens in two cases:
+ * - A put keeps the value or lease of a key that the same txn has deleted.
+ * - Since etcd 3.6, a txn deletes and recreates a key. A later compaction at that revision then
+ *   crashes.
  */
 export function crashesEtcd(request: KeyCommand | RangeRequest, minor: number): boolean {
   if (request.kind !== "txn") return false;

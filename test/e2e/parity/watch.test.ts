@@ -169,8 +169,9 @@ test.skipIf(!isEtcdInstalled)(title, async () => {
     for (const step of sequence) {
       if (step.do === "write") {
         if (crashesEtcd(step.command, both.theirMinor)) continue;
-        // etcd syncs all lagging watches together every 100 ms. Before compacting, create one more
-        // watch on a past revision: when it has its event, all watches have caught up.
+        // etcd syncs all lagging watches together every 100 ms. So before compacting, create one
+        // more watch on a past revision: once that watch receives its event, all watches have
+        // caught up.
         if (step.command.kind === "compact") {
           await Promise.all(
             [both.theirs, both.ours].map((client) => sendKvRequest(client, MARKER_PUT)),
@@ -227,7 +228,8 @@ test.skipIf(!isEtcdInstalled)(title, async () => {
     "created",
     "created, canceled, mvcc: duplicate watch ID provided on the WatchStream",
     "created, canceled, mvcc: watcher range is empty",
-    // `crashesEtcd` filters out these transactions for etcd 3.6 and later.
+    // Deleting and recreating a key in one txn is not expected with etcd 3.6 and later, because
+    // `crashesEtcd` filters out such txns.
     ...(both.theirMinor < 6 ? ["deleted and recreated"] : []),
     "event",
   ]);

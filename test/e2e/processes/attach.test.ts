@@ -108,7 +108,7 @@ test("an attached web UI discovers all nodes from one address and reports the sa
   await webUi.put("fruit", "pear");
 
   const observations = await eventually("the web UI has recorded every leader", async () => {
-    // Read the logs on every attempt, because a loaded host can cause another election.
+    // Reread the nodes' logs on every attempt, because another election may happen on a busy host.
     const expected = leadersByLogs(Number(term));
     expect(expected.length).toBeGreaterThan(1);
     const all = await webUi.recorded();

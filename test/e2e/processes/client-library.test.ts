@@ -32,8 +32,8 @@ test("a watch misses no event and a lock keeps a single holder while each node i
     if (at % 20 === 15) cluster.start((at - 15) / 20 + 1);
     const key = bytesOf(`n${at}`);
     const value = { key, value: bytesOf(String(at)) };
-    // A write with an unknown outcome is retried. The comparison makes it idempotent; otherwise the
-    // watch could see it twice.
+    // Retry a write whose outcome is unknown. The txn's comparison makes the retry idempotent, so
+    // the watch cannot see the write twice.
     await eventually(`${at} is written`, async () => {
       const { outcome } = await client.txn({
         compare: [{ key, target: 1, targetUnion: { case: "createRevision", value: 0n } }],

@@ -107,7 +107,7 @@ test("the cluster rejects writes while all disks are full and accepts them once 
   expect(await playground.get("big")).toBe("small");
 });
 
-test("doubling a node's clock rate halves the tick of its election timer, even after a restart", async () => {
+test("doubling a node's clock rate halves the tick duration of its election timer, even after a restart", async () => {
   const { id } = await follower();
   const tickUs = async () => (await observedNode(id)).timer?.tickUs;
   const normalTickUs = await eventually("the election timer runs", tickUs);

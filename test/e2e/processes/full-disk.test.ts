@@ -182,7 +182,8 @@ mountTest(
     const { count, error } = await fill(leader);
     expect(error).toMatchObject({ code: Status.RESOURCE_EXHAUSTED });
     await freeSpace(leader, 0, count);
-    // Two full disks of three are enough to reject puts; the third may have had a little space left.
+    // Puts are rejected once two of the three disks are full, so the third disk may still have had
+    // a little space left.
     const full = cluster!.members.filter(({ process }) =>
       process?.output().includes("disk is full"),
     );
@@ -199,7 +200,8 @@ mountTest("a node starts on a full disk and recovers through deletes and compact
   await cluster!.kill(only.id);
   cluster!.start(only.id);
   await cluster!.leader();
-  // A snapshot that was in progress at the crash may have left some free space.
+  // Fill the disk again, because a snapshot that was in progress at the crash may have left some
+  // free space.
   const more = await fill(only);
   expect(more.error).toMatchObject({ code: Status.RESOURCE_EXHAUSTED });
   await freeSpace(only, 0, Math.max(count, more.count));

@@ -82,7 +82,7 @@ test("a node that lost its data directory neither votes nor acknowledges writes"
   await putWithRetry(second.client, "d");
 });
 
-test("peers that saw a node's later state reject it when it restarts from an older copy of its data directory", async () => {
+test("a node that restarts from an older copy of its data directory is rejected by peers that saw its later state", async () => {
   const cluster = await startThree();
   const leader = await cluster.leader();
   const other = cluster.members.find((member) => member !== leader)!;
@@ -91,7 +91,8 @@ test("peers that saw a node's later state reject it when it restarts from an old
   await cluster.kill(other.id);
   cpSync(dataDir, `${dataDir}.copy`, { recursive: true });
   cluster.start(other.id);
-  // The node has acknowledged every write that it has applied, except possibly the last one.
+  // Write several keys, because the node may not yet have acknowledged the last write that it
+  // applied. It has acknowledged all earlier ones.
   for (const key of ["after", "later", "last"]) {
     await putWithRetry(other.client, key);
     await eventually(`${key} to be applied`, async () => {

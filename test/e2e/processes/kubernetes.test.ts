@@ -133,8 +133,8 @@ mountTest(
     await set.stop(3);
     await set.voters("1 2 3 4");
 
-    // One pod is down. It must be removed first, or the last pod to leave has no quorum for its own
-    // removal.
+    // One pod is down and must be removed first. Otherwise the last pod to leave would have no
+    // quorum to commit its own removal.
     await set.lead(2n);
     set.scale(1);
     await set.stop(2);

@@ -21,7 +21,7 @@ test("a leaderless interval lasts from the leader's step-down, or its last messa
     became(104, 2, "candidate"),
     became(109, 2, "leader"),
     [2, { kind: "message-sent", ...message(2, 9) }, 250_000],
-    // The observation that node 2 stepped down is missing.
+    // The test deliberately omits the observation that node 2 stepped down.
     became(300, 3, "pre-candidate"),
     became(310, 3, "candidate"),
     became(330, 3, "leader"),

@@ -280,8 +280,8 @@ function loseDirectory(directory: string, id: string): void {
 }
 
 /**
- * Writes a key and waits until all nodes have applied it and the directory ids. Returns the status
- * of node 2.
+ * Writes a key and waits until all nodes have applied both the write and the entry that registers
+ * their data directory ids. Returns the status of node 2.
  */
 async function writeAndReplicate(playground: Playground): Promise<NodeStatus> {
   await playground.put("kept", "yes");
@@ -319,8 +319,8 @@ test("the playground automatically replaces a node whose data directory was dele
   const directory = emptyDirectory();
   const playground = await start("--nodes", "3", "--data-dir", directory);
   const before = await writeAndReplicate(playground);
-  // Restart node 2 first, so that its incarnation is above 1: later observations must not be
-  // treated as stale.
+  // Restart node 2 first to raise its incarnation above 1. This checks that the observations after
+  // its replacement are not treated as stale.
   await playground.call("CrashNode", { nodeId: "2" });
   await playground.call("RestartNode", { nodeId: "2" });
   await playground.call("CrashNode", { nodeId: "2" });

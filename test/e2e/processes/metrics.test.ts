@@ -17,7 +17,7 @@ beforeAll(async () => {
     timing: { requestTimeoutMs: 2000 },
   });
   await cluster.leader();
-  // The first scrape starts the measurements.
+  // Scrape each node once, because a node starts collecting metrics only at its first scrape.
   await Promise.all(cluster.members.map((member) => read(member, LEADER_CHANGES)));
   return () => cluster.close();
 });
@@ -43,7 +43,7 @@ test("a forwarded write is counted once, and a write that the store rejects is n
   const error = await put(follower, 7n).catch((reason: unknown) => String(reason));
   expect(await read(follower, `grpc_server_handling_seconds_count{${PUT}}`)).toBe(1);
   expect(await read(leader, `grpc_server_handling_seconds_count{${PUT}}`)).toBeNaN();
-  // An election on a loaded host can fail the write before the store sees it.
+  // On a busy host, an election can make the write fail before it reaches the store.
   const wasRejected = String(error).includes("lease not found");
   expect(await read(follower, FAILED_PROPOSALS)).toBe(wasRejected ? 0 : 1);
 });

@@ -75,6 +75,7 @@ test("the playground reports an invariant violation when a majority loses acknow
     const violations = await playground.violations();
     return violations.length > 0 ? violations : undefined;
   });
-  // Which invariant is violated depends on the term in which one of the wiped nodes is elected.
+  // Either of two invariants can be violated, depending on the term in which one of the wiped nodes
+  // is elected.
   expect(reported.join("\n")).toMatch(/^(election safety|leader completeness): /);
 });

@@ -10,14 +10,15 @@ const BLOCK_COUNT = 60;
 const BLOCK_PORTS = 200;
 
 /**
- * The first port of this process's block. The process listens on that port until it exits, as a
- * lock on the block.
+ * The first port of the block of ports that this process has claimed. The process listens on that
+ * port until it exits, which stops other processes from claiming the block.
  */
 let claimed: Promise<number> | undefined;
 let used = 1;
 
 /**
- * Returns the first of `count` consecutive free ports. Successive calls cycle through the block.
+ * Returns the first of `count` consecutive free ports. Successive calls cycle through this
+ * process's block of reserved ports.
  */
 export async function freePortsInARow(count: number): Promise<number> {
   const block = await (claimed ??= claimBlock());

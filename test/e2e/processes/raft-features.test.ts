@@ -61,7 +61,8 @@ test("a leader without a quorum rejects writes above uncommittedBytesMax, and wr
   cluster = await startCluster(3, { limits });
   const value = new Uint8Array(1000);
   // The first few writes enter the log and have an unknown outcome; the rest are rejected with no
-  // effect. Retry if the leader noticed the loss of its quorum first.
+  // effect. Retry the whole attempt if the leader notices the loss of its quorum before it handles
+  // the writes.
   const rejections = await eventually("at least 15 of 20 writes are rejected", async () => {
     const leader = await cluster.leader();
     const others = cluster.members.filter((member) => member !== leader);

@@ -88,7 +88,7 @@ function niceness({ process: running }: Member): Set<number> {
   );
 }
 
-test("the node bundle is pure ASCII, because any other character doubles the memory that its source takes", async () => {
+test("the node bundle is pure ASCII, because one non-ASCII character would double the memory used by its source text", async () => {
   const text = readFileSync(await nodeProgram(), "utf8");
   // oxlint-disable-next-line no-control-regex
   expect(text.match(/.{0,40}[^\x00-\x7f].{0,40}/)?.[0]).toBeUndefined();
@@ -282,7 +282,8 @@ test("a node rejects a transaction that is nested too deeply and states the limi
   const nested = (depth: number): Promise<ServiceError | Buffer> => {
     let txn: Buffer = Buffer.alloc(0);
     for (let level = 0; level < depth; level += 1) {
-      // RequestOp { request_txn = 4 } in TxnRequest { success = 2 }.
+      // Add one level of nesting: a TxnRequest whose `success` (field 2) is a RequestOp with a
+      // `request_txn` (field 4).
       txn = encodeField(2, encodeField(4, txn));
     }
     return callRaw(client, "/etcdserverpb.KV/Txn", txn);

@@ -23,7 +23,7 @@ import { end, eventually, run } from "./spawn.ts";
 
 let authority: TestAuthority;
 let cluster: TestCluster;
-/** The TLS files of the nodes. `ann` holds those of the client user "ann". */
+/** The nodes' TLS files. The variable `ann` holds the TLS files of the client user "ann". */
 let tls: { certFile: string; keyFile: string; trustedCaFile: string };
 let ann: typeof tls;
 
@@ -82,7 +82,7 @@ function startWriter(options: ConnectOptions): { stop(): Promise<Outcome<unknown
   };
 }
 
-test("a rolling migration from plaintext to TLS fails no write", async () => {
+test("no write fails during a rolling migration from plaintext to TLS", async () => {
   const plain = startWriter({});
   for (const id of [1, 2, 3]) await restart(id, { tls: { ...tls, allowPlain: true } });
   const secure = startWriter({ tls: ann });

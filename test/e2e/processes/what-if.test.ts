@@ -22,8 +22,8 @@ beforeAll(async () => {
 afterAll(() => playground.close());
 
 /**
- * Returns the fields to compare. Omits the state that startup writes to disk, and the send times,
- * which use a different clock.
+ * Returns the fields of a cluster copy that the test compares. Omits the state that startup writes
+ * to disk, and the messages' send times, which use a different clock.
  */
 function comparable({ nodes, messages }: ClusterCopy) {
   return {

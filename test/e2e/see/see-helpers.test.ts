@@ -1,6 +1,6 @@
 /**
- * Tests that the helper that `raftarium see --helper LANGUAGE` prints compiles, runs and produces
- * equivalent events in every language.
+ * Tests the helper code that `raftarium see --helper LANGUAGE` prints. In every language, the
+ * helper must compile, run and produce equivalent events.
  */
 import { spawnSync } from "node:child_process";
 import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
@@ -17,8 +17,8 @@ interface Language {
   /** The file name of the test program that uses the helper. */
   readonly file: string;
   /**
-   * The source of the test program. A term 1 leader with two entries sends the second one, then
-   * becomes a follower in term 2 and has that entry overwritten.
+   * The source of the test program. In it, the leader of term 1 has two entries and sends the
+   * second. The node then becomes a follower in term 2, and its second entry is overwritten.
    */
   readonly program: string;
   readonly commands: readonly (readonly [string, ...string[]])[];
@@ -178,12 +178,12 @@ describe.each(Object.entries(LANGUAGES))("%s", (name, language) => {
   const [[compiler] = [""]] = language.commands;
   const isMissing = spawnSync(compiler, ["--help"]).error !== undefined;
 
-  test("the helper has fewer than 50 lines", () => {
+  test("the helper that `see --helper` prints has fewer than 50 lines", () => {
     const lines = readFileSync(join(HELPERS, language.helper), "utf8").trimEnd().split("\n");
     expect(lines.length).toBeLessThan(50);
   });
 
-  test("the reader parses the helper's output into the expected node state and messages", ({
+  test("the any-raft event reader parses the helper's output into the expected node state and messages", ({
     skip,
   }) => {
     skip(isMissing, `${compiler} is not installed, so the helper for ${name} was not tested`);

@@ -49,7 +49,7 @@ interface Workload {
 }
 
 export interface ComparisonRow extends Workload {
-  /** The median round of each cluster, by cluster name. */
+  /** Each cluster's measurement from its median benchmark round, keyed by cluster name. */
   readonly results: Readonly<Record<string, Measurement>>;
   /**
    * The ratios of the first cluster to the second, each the median of the per-round ratios. Null if

@@ -12,8 +12,9 @@ export async function openDiagram(page: Page): Promise<void> {
 }
 
 /**
- * Dispatches wheel events in every frame from now on. They pan back and forth, and every few
- * seconds zoom from the whole recording to a hundredth of it and back.
+ * Dispatches mouse wheel events to the space-time diagram in every frame from now on. The events
+ * pan back and forth, and every few seconds zoom from the whole recording to a hundredth of it and
+ * back.
  */
 export async function moveDiagram(page: Page): Promise<void> {
   await page.evaluate(`(() => {

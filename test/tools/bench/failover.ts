@@ -12,8 +12,8 @@ export interface Failover {
 
 const TRIALS = 10;
 /**
- * The interval between write attempts. They overlap, because a single write could block until its
- * deadline and inflate the result.
+ * The interval between write attempts. Attempts overlap, because waiting for one write could block
+ * until its deadline and inflate the measured failover time.
  */
 const WRITE_INTERVAL_MS = 10;
 const TIMEOUT_MS = 20_000;
@@ -62,7 +62,8 @@ function nextWrite(clients: readonly Client[], trial: number): Promise<number> {
         clearTimeout(timeoutTimer);
         resolve(performance.now());
       } catch {
-        // No leader has been elected yet, or the write was forwarded to the leader that was killed.
+        // Ignore the error: either no leader has been elected yet, or the write was forwarded to
+        // the killed leader.
       }
     };
     const writeTimer = setInterval(() => {

@@ -25,7 +25,7 @@ export async function fill(
         const key = new TextEncoder().encode(keyOf(from + index));
         return { request: { case: "requestPut" as const, value: { key, value } } };
       });
-      // The leader may change on a busy host. The retry may then write some keys twice.
+      // Retry, because the leader may change on a busy host. A retry may write some keys twice.
       await eventually("a batch of puts to be accepted", () =>
         callUnary(client, KV.method.txn, { success }),
       );

@@ -16,13 +16,13 @@ import { appliedIndex, residentMb } from "./node-stats.ts";
 const ENTRIES = 100_000;
 const CLIENTS = 256;
 /**
- * How often the catch-up is repeated. A catch-up is so short that other activity on the host
- * distorts a single measurement.
+ * The number of times that a follower's catch-up is measured. A catch-up is so short that other
+ * activity on the host would distort a single measurement.
  */
 const CATCH_UP_TRIALS = 3;
 const INTERVAL_SECONDS = 5;
 const PAUSE_SECONDS = 60;
-/** How long the CPU-bound control process runs. */
+/** How long to run the CPU-bound process that serves as the control measurement. */
 const BUSY_MS = 2000;
 /** How long the baseline is measured after the catch-up, with all nodes running. */
 const BASELINE_MS = 10_000;
@@ -118,8 +118,8 @@ async function measureCatchUp(cluster: TestCluster, log: Log) {
      */
     kept: perSecond(started, caughtUp) / afterwards,
     /**
-     * The relative throughput next to a CPU-bound process, which shows how much of the loss is due
-     * to sharing a host.
+     * The relative throughput while an unrelated CPU-bound process runs. This control shows how
+     * much of the throughput loss is due to sharing a host.
      */
     beside: perSecond(missing, started) / down,
   };

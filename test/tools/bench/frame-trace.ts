@@ -53,7 +53,7 @@ const ACTIVITIES: Readonly<Record<string, Activity>> = {
   PrePaint: "paint",
   Paint: "paint",
   Layerize: "layers",
-  // Canvas drawing is rasterized during Commit.
+  // Chromium rasterizes canvas drawing during its `Commit` trace event.
   Commit: "layers",
 };
 
@@ -63,7 +63,8 @@ function activityOf({ name }: TraceEvent): Activity | null {
 }
 
 /**
- * Returns the slices of the main thread, which is the thread that runs the most animation frames.
+ * Returns the trace slices (timed events) of the main thread, identified as the thread that runs
+ * the most animation frames.
  */
 function mainThread(events: readonly TraceEvent[]): readonly Slice[] {
   const counts = new Map<string, number>();
@@ -90,8 +91,8 @@ const ZERO_TIMES: Readonly<Record<Activity, number>> = {
 };
 
 /**
- * Sums the slices of one task by activity. `within` is ordered outermost first, and the time of a
- * nested slice is not counted for its parent.
+ * Sums the durations of one task's trace slices (timed events) by activity. `within` is ordered
+ * outermost first, and the time of a nested slice is not counted for its parent.
  */
 function timeByActivity(task: Slice, within: readonly Slice[]): Record<Activity, number> {
   const activities = { ...ZERO_TIMES };

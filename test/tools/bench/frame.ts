@@ -52,7 +52,8 @@ const { values } = parseArgs({
     trace: { type: "string" },
     diagram: { type: "boolean", default: false },
     /**
-     * Gives each frame the same work even on a busy host. Compare CPU times when using this option.
+     * Makes each frame do the same amount of work, even on a busy host. With this option, compare
+     * CPU times instead of wall-clock times.
      */
     steady: { type: "boolean", default: false },
     json: { type: "boolean", default: false },

@@ -51,7 +51,10 @@ const someCas = { puts: 25, cas: 30 };
 const fewPuts = { puts: 5, cas: 70 };
 const tied = { keys: 20, puts: 25, cas: 10, txns: 20 };
 
-/** Histories from a second generator, in which clients never pause between operations. */
+/**
+ * Benchmark cases from the high-contention history generator, whose clients never pause between
+ * operations.
+ */
 const crowds: readonly [string, ContentionShape, number][] = [
   ["50 at once, two values", { ...FIFTY_CLIENTS_ONE_KEY, values: 2 }, 10],
   ["50 at once, twenty values", FIFTY_CLIENTS_ONE_KEY, 10],
@@ -102,7 +105,9 @@ const crowds: readonly [string, ContentionShape, number][] = [
   ["50 clients, 20 tied keys", { ...FIFTY_CLIENTS_ONE_KEY, ...tied, values: null }, 10],
 ];
 
-/** One combination of history parameters and corruption. */
+/**
+ * One benchmark case: the parameters for generating a history, and the corruption to apply to it.
+ */
 interface HistoryCase {
   readonly shape: string;
   readonly history: string;
@@ -133,7 +138,10 @@ export interface HistoryRow {
   readonly history: string;
   readonly verdicts: Partial<Record<Verdict, number>>;
   readonly windowMax: number;
-  /** The number of counterexample windows that are not known to be minimal. */
+  /**
+   * The number of counterexamples (excerpts of a history that show a violation) that are not known
+   * to be minimal.
+   */
   readonly notSmallest: number;
   /** The longest run time over all seeds. */
   readonly processSecondsMax: number;
@@ -207,7 +215,10 @@ function formatRow({ shape, history, verdicts, windowMax, ...row }: HistoryRow):
 export interface HistoryBenchOptions {
   /** The number of histories per case. */
   readonly seeds: number;
-  /** Selects the cases whose shape or corruption has this text in its name. */
+  /**
+   * Runs only the benchmark cases whose workload shape or history corruption has this text in its
+   * name.
+   */
   readonly only: string;
 }
 

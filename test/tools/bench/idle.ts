@@ -14,7 +14,10 @@ export interface IdleFigures {
   readonly residentMb: readonly number[];
 }
 
-/** Measures all clusters at the same time, because the host's speed varies. */
+/**
+ * Measures the idle resource usage of all clusters at the same time, so that variations in the
+ * host's speed affect them equally.
+ */
 export async function measureIdle(
   clusters: readonly RestartableCluster[],
   log: (line: string) => void,

@@ -10,7 +10,10 @@ import { appliedIndex, cpuTimeUs, residentMb } from "./node-stats.ts";
 
 const KEYS = 1_000_000;
 const KEYS_PER_LINE = 100_000;
-/** Coprime with the number of keys, so that each key is written once, in scattered order. */
+/**
+ * The step between consecutively written keys. It is coprime with the number of keys, so each key
+ * is written once, in scattered order.
+ */
 const STRIDE = 7919;
 
 export interface LargeFigures {

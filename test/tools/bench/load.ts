@@ -20,7 +20,9 @@ export interface LoadOptions {
   readonly trust?: ChannelCredentials | undefined;
   /** Stops the load early. */
   readonly signal?: AbortSignal;
-  /** Called for each successful response, to measure rates within a run. */
+  /**
+   * Called for each successful response, so that the caller can measure throughput during a run.
+   */
   readonly onResponse?: () => void;
 }
 

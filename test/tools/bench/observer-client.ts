@@ -13,7 +13,8 @@ export interface ObservationCounts {
   /** The number of observations received. */
   readonly received: number;
   /**
-   * The number of messages and requests omitted by sampling, plus the observations lost in gaps.
+   * The number of observations that the client missed: messages and requests omitted by sampling,
+   * plus observations lost in gaps in the stream.
    */
   readonly omitted: number;
   readonly gaps: number;

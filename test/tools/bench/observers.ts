@@ -1,6 +1,6 @@
 /**
- * Measures the overhead of observation. It compares a real-time playground, whose merged
- * observation stream a headless client reads, with three unobserved nodes.
+ * Measures the overhead of observation by comparing three unobserved nodes with a playground that
+ * runs in real time while a headless client reads its observations.
  */
 import { join } from "node:path";
 import { startCluster } from "../../e2e/processes/cluster.ts";

@@ -184,11 +184,12 @@ class StallBenchmark {
   }
 
   /**
-   * Returns the longest stall since the previous call. Subtracts the hypervisor's steal time, which
-   * a node counts as its own time.
+   * Returns the longest event loop stall since the previous call. The hypervisor's steal time is
+   * subtracted, because a node would otherwise count it as its own time.
    */
   async #stall(): Promise<Stall> {
-    // The timeout is long because a follower may be down while all keys are written.
+    // The timeout is long because a follower may stay down for as long as it takes to write all
+    // keys.
     const stalls = await Promise.all(
       this.#ports.map((port) => eventually("metrics", () => stallAt(port), CALL_TIMEOUT_MS)),
     );

@@ -17,8 +17,8 @@ export async function measureTls(
   const plain = await startCluster(3, { log: logConfig }, directory);
   const authority = createAuthority(directory);
   const files = { ...authority.node("node"), trustedCaFile: authority.file };
-  // Allow plaintext so that the test cluster's own client can find the leader. The load and the
-  // peers use TLS.
+  // Allow plaintext so that the test cluster's own client can find the leader. The benchmark's
+  // clients and the peers use TLS.
   const tls = { ...files, allowPlain: true };
   const secure = await startCluster(3, { log: logConfig, tls }, join(directory, "tls"));
   const [ca, key, certificate] = [files.trustedCaFile, files.keyFile, files.certFile].map((file) =>

@@ -15,7 +15,7 @@ describe("isQuorumConnected", () => {
     expect(isQuorumConnected(5, [1, 3], everywhere)).toBe(false);
   });
 
-  test("a quorum is connected on the majority side of a partition or bridge, but not along a chain", () => {
+  test("a quorum is connected on the majority side of a partition, even an overlapping one, but not if each host reaches only its neighbours", () => {
     expect(isQuorumConnected(5, all, among([1, 2], [3, 4, 5]))).toBe(true);
     expect(isQuorumConnected(5, [1, 2, 3, 4], among([1, 2], [3, 4, 5]))).toBe(false);
     expect(isQuorumConnected(5, [1, 2, 3], among([1, 2, 3], [3, 4, 5]))).toBe(true);
@@ -51,7 +51,7 @@ describe("Availability", () => {
     expect(connectedShare).toBe(0.55);
   });
 
-  test("an outage continues across changes that keep the quorum, until the end of the run", () => {
+  test("an outage lasts until the end of the run if no write succeeds, even across fault changes that keep the quorum", () => {
     const { longest, recoveryP99Ms } = summarize(
       [100],
       [

@@ -43,8 +43,8 @@ export class Availability {
   }
 
   /**
-   * Returns the longest time without a write while a quorum was connected, and the share of the
-   * time during which one was.
+   * Returns the longest time without a write while a quorum was connected, and the fraction of the
+   * run during which a quorum was connected.
    */
   summary(endMs: number): {
     longest: Outage;

@@ -22,8 +22,8 @@ async function main(options: Options): Promise<number> {
     process.stderr.write(`cannot start: ${missing}\n`);
     return EXIT_INCONCLUSIVE;
   }
-  // The run gets its own network namespace, to be a host of the virtual network, and its own mount
-  // namespace, to keep its mounts private.
+  // The chaos run gets its own network namespace so that it can be a host on the virtual network,
+  // and its own mount namespace so that its mounts stay private.
   const [first, ...rest] = DIE_WITH_PARENT;
   const inside = [process.execPath, join(import.meta.dirname, "run.ts"), JSON.stringify(options)];
   const run = spawn(first, [...rest, "unshare", "--net", "--mount", ...inside], {

@@ -64,8 +64,8 @@ export async function injectFault(
 }
 
 /**
- * The isolated hosts must miss this many acknowledged writes. `LAG_MS_MAX` bounds the wait in case
- * no write succeeds.
+ * The number of acknowledged writes that the isolated hosts must miss. `LAG_MS_MAX` limits the wait
+ * in case no write succeeds.
  */
 const LAG_WRITES = 20;
 const LAG_MS_MAX = 4000;
@@ -107,9 +107,9 @@ async function wipeAndCut(
 }
 
 /**
- * Reserves the given host, or the next one that no other fault has reserved. Returns null if there
- * is none. A majority of the members must keep their disks, because Raft guarantees nothing
- * otherwise.
+ * Reserves a host for a fault: the given host, or the next one that no other fault has reserved.
+ * Returns null if there is none. A majority of the members must keep their disks, because Raft
+ * guarantees nothing otherwise.
  */
 function reserveHost(
   hostId: number,

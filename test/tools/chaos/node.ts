@@ -21,7 +21,10 @@ import type { Host } from "../../e2e/network/network.ts";
 const PORT = 7101;
 /** The disk size, which fits the WAL, two snapshots and the node's reserved space. */
 const DISK_MIB = 64;
-/** Low limits, so that snapshots are taken and sent to lagging followers within minutes. */
+/**
+ * The nodes' log size limits. They are low so that snapshots are taken and sent to lagging
+ * followers within minutes.
+ */
 const LIMITS = { snapshotEntries: 4000, trailingEntries: 1000, segmentBytes: 1024 * 1024 };
 /** The same Node.js flags that `pnpm raft-node` uses. */
 const NODE_FLAGS = ["--max-semi-space-size=16"];
@@ -56,8 +59,8 @@ export class ChaosNode {
   /** The member id, which changes each time the member is replaced. */
   nodeId: number;
   /**
-   * The resource that an active fault has reserved. While it is set, no other fault may touch the
-   * process.
+   * The node's resource that an active fault has reserved. While this field is set, no other fault
+   * may affect the node's process.
    */
   reserved: "process" | "disk" | null = null;
   readonly #options: ChaosNodeOptions;
@@ -67,7 +70,7 @@ export class ChaosNode {
   #serving = false;
   #paused = false;
   #full = false;
-  /** True if the node has served since its data directory was created. */
+  /** True if the node has started serving at least once since its data directory was created. */
   #initialized = false;
   /** True if the node is a voting member and has not lost its data directory. */
   #isVoter = true;

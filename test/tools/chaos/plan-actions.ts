@@ -4,7 +4,7 @@ import { linkKey, partitionGroups } from "@raftarium/observer";
 import { planOptionsOf, type Options } from "./options.ts";
 import { planFaults, type ChaosFault, type PlannedFault } from "./plan.ts";
 
-/** A fault that no action undoes ends this long after the last action. */
+/** If no later action undoes a fault, the fault ends this long after the last action. */
 const FINAL_FAULT_MS = 5000;
 
 export interface ActionPlan {
@@ -92,7 +92,8 @@ export function planActions(actions: readonly TimedAction[]): ActionPlan {
     const track = tracks.get(change.track) ?? [];
     tracks.set(change.track, track);
     const last = track.at(-1);
-    // A track has one fault at a time, so each change ends the previous fault.
+    // A track holds the faults of one resource, which never overlap, so each change ends the
+    // track's previous fault.
     if (last !== undefined)
       track[track.length - 1] = { ...last, untilMs: Math.min(last.untilMs, atMs) };
     if (change.fault !== null) {

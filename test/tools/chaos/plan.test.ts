@@ -27,7 +27,7 @@ test("a ten-minute schedule contains every kind of fault, with no overlap within
 });
 
 test.each([3, 4, 9])(
-  "a partition of %i hosts has hosts on each side, and only a bridge shares a host between sides",
+  "a partition of %i hosts has hosts on each side, and only a 'bridge' fault puts one host on both sides",
   (count) => {
     const kinds = ["partition", "bridge", "one-way"] as const;
     const all = Array.from({ length: count }, (_, index) => index + 1);

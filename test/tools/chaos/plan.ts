@@ -6,9 +6,9 @@ import type { Random } from "@raftarium/raft";
 export type Target = number | "leader";
 
 export type ChaosFault =
-  /** Hosts on different sides cannot reach each other. */
+  /** A network partition: hosts on different sides cannot reach each other. */
   | { readonly kind: "partition"; readonly sides: readonly (readonly number[])[] }
-  /** A partition in which one host is on both sides. */
+  /** A network partition in which one host can still reach both sides. */
   | { readonly kind: "bridge"; readonly sides: readonly (readonly number[])[] }
   /** Packets from `sources` to `targets` are dropped. The opposite direction is unaffected. */
   | {
@@ -26,14 +26,15 @@ export type ChaosFault =
   /** The node loses its data directory. The member is then removed and added again. */
   | { readonly kind: "replace"; readonly target: Target }
   /**
-   * The node loses its data directory and restarts under its old id. It is replaced when the fault
-   * ends.
+   * The node loses its data directory and restarts under its old id. When the fault ends, the node
+   * is replaced with a new member.
    */
   | { readonly kind: "wipe"; readonly target: Target }
   /**
-   * The worst case of a lost data directory. The `lagging` hosts are partitioned while a bare
-   * majority acknowledges writes. One node of that majority is then wiped and connected only to the
-   * lagging hosts. If it votes, acknowledged writes are lost. It is replaced when the fault ends.
+   * The worst case of a lost data directory. The `lagging` hosts are cut off while a bare majority
+   * acknowledges writes. One node of that majority is then wiped and connected only to the lagging
+   * hosts. If the wiped node votes, acknowledged writes are lost. The node is replaced when the
+   * fault ends.
    */
   | { readonly kind: "wipe-and-cut"; readonly lagging: readonly number[]; readonly target: number };
 
@@ -49,14 +50,17 @@ export interface PlannedFault {
 interface Track {
   readonly kinds: readonly FaultKind[];
   /**
-   * The range of the gap before each fault. A negative sample means no gap, so that one partition
-   * can directly follow another.
+   * The range from which the pause before each fault is sampled. A negative sample means no pause,
+   * so that one partition can directly follow another.
    */
   readonly gapMs: readonly [number, number];
   readonly durationMs: readonly [number, number];
 }
 
-/** Faults on the same track run one after another. Faults on different tracks may overlap. */
+/**
+ * The tracks of a fault schedule. Faults on the same track run one after another, and faults on
+ * different tracks may overlap.
+ */
 const TRACKS: readonly Track[] = [
   {
     kinds: ["partition", "one-way", "bridge", "isolate", "wipe-and-cut"],
@@ -101,7 +105,7 @@ export function planFaults({
       const fromMs = atMs + Math.max(0, random.integer(...track.gapMs));
       const factor = random.integer(1, LONG_ONE_IN) === 1 ? LONG_FACTOR : 1;
       atMs = fromMs + random.integer(...track.durationMs) * factor;
-      // Use every kind once before repeating any.
+      // Use every kind of fault once before repeating any.
       if (deck.length === 0) deck = shuffled(possible, random);
       const fault = randomFault(deck.pop() as FaultKind, hostCount, random);
       if (fromMs >= totalMs) return planned;

@@ -15,7 +15,10 @@ const KEYS = 4;
  * The clients switch to new keys at this interval, so that no key has too many operations to check.
  */
 const EPOCH_MS = 20_000;
-/** One operation in this many picks a random epoch, to read keys that are no longer written. */
+/**
+ * On average, one in this many operations picks its key from a random earlier period of the run, so
+ * that keys that are no longer written are still read.
+ */
 const OLD_KEY_ONE_IN = 10;
 const THINK_TIME_MS = 40;
 const FAILURE_BACKOFF_MS = 200;

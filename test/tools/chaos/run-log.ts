@@ -44,8 +44,8 @@ export class RunLog {
   }
 
   /**
-   * Records an unexpected exit, and returns true if its reason is new. Reasons that differ only in
-   * numbers count as the same.
+   * Records a node's unexpected exit. Returns true if no earlier exit had the same reason, ignoring
+   * any numbers in the reason.
    */
   recordUnexpectedExit(reason: string): boolean {
     const kind = reason.replaceAll(/\d+/g, "N");

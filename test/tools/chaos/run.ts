@@ -98,7 +98,7 @@ async function runFaultSchedule(
   const followTrack = async (track: readonly PlannedFault[]): Promise<void> => {
     for (const { fromMs, untilMs, fault } of track) {
       await until(fromMs);
-      // The previous fault may have taken longer than planned.
+      // Use the actual start time, because the previous fault may have taken longer than planned.
       const beginMs = runLog.nowMs();
       if (stopping.aborted || beginMs >= totalMs) return;
       const active = await injectFault(fault, context);
@@ -123,8 +123,8 @@ async function runFaultSchedule(
 }
 
 /**
- * Returns a signal that aborts on the first SIGINT or SIGTERM, so that the run heals and checks.
- * The second one exits the process.
+ * Returns an AbortSignal that aborts on the first SIGINT or SIGTERM, so that the run heals its
+ * faults and checks the results. A second SIGINT or SIGTERM exits the process.
  */
 function stopOnSignals(): AbortSignal {
   const controller = new AbortController();

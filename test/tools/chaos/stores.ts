@@ -34,8 +34,8 @@ export async function untilAllServe(
 }
 
 /**
- * Waits until the log has stopped growing. After its first start, the cluster commits the id of
- * each member's data directory. Only then can it tell a lost directory from a new one.
+ * Waits until the Raft log has stopped growing. A new cluster first commits the id of each member's
+ * data directory, and only then can the cluster distinguish a lost directory from a new one.
  */
 export async function untilQuiet(client: RaftClient, isOver: () => boolean): Promise<void> {
   let last = "";

@@ -14,8 +14,8 @@ import { bytesOf, textOf } from "./text.ts";
 const WRITE_INTERVAL_MS = 100;
 const TIMEOUT_MS = 1000;
 /**
- * The timeout of a write in a session, which is deduplicated and can be retried until its outcome
- * is known.
+ * The timeout of a write in a client session. Such a write is deduplicated, so it can be retried
+ * until its outcome is known.
  */
 const SESSION_TIMEOUT_MS = 30_000;
 const SESSION_THINK_TIME_MS = 50;

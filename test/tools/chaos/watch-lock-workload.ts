@@ -15,7 +15,7 @@ const LOCKS = 10;
 const TTL_SECONDS = 3;
 const LOCK_TIMEOUT_MS = 20_000;
 const WORK_MS = 300;
-/** The starts of the clients are spread over this time. */
+/** The clients start at staggered times within this period. */
 const RAMP_UP_MS = 5000;
 /** After the last write, every watch must receive its events within this time. */
 const WATCH_TIMEOUT_MS = 20_000;
@@ -35,7 +35,8 @@ export class WatchAndLockWorkload {
   readonly #stopWatches = new AbortController();
   #isStopping = false;
   /**
-   * The client that believes it holds each lock. `#fences` has each lock's latest fencing token.
+   * Maps each lock to the client that believes it is the holder. `#fences` maps each lock to its
+   * latest fencing token.
    */
   readonly #holders = new Map<string, number>();
   readonly #fences = new Map<string, bigint>();

@@ -1,4 +1,7 @@
-/** Mutants for a leader's other duties: reads, snapshots, membership changes and timers. */
+/**
+ * Mutants for a leader's duties other than log replication: reads, snapshots, membership changes
+ * and timers.
+ */
 import type { Mutant } from "./mutant.ts";
 import * as presets from "./presets.ts";
 

@@ -89,7 +89,7 @@ export async function loadMutant(mutant: Mutant): Promise<LoadedMutant> {
   }
 }
 
-/** The exports of a patched package, which is one of these four. */
+/** The exports of a patched package, which is the Raft, node, storage or key-value package. */
 type PatchedExports = Partial<typeof Raft & typeof Node & typeof Storage & typeof Kv>;
 
 function selectComponents({ packageName }: Mutant, loaded: PatchedExports): Sabotage {

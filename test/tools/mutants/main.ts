@@ -88,7 +88,10 @@ function progressOf(total: number): { reportEnd: (mutant: Mutant, isFound: boole
 
 interface Simulated {
   readonly isFound: boolean;
-  /** The first seed at which any oracle detects the bug, followed by one cell per oracle. */
+  /**
+   * The cells of the mutant's row in the report table: the first seed at which any oracle detects
+   * the bug, then one cell per oracle.
+   */
   readonly cells: readonly string[];
 }
 

@@ -11,8 +11,8 @@ import type { Preset } from "./presets.ts";
 export const SIMULATED_SECONDS = 6;
 
 /**
- * The oracles, named as in the report's columns. "invariants" covers every violation that no other
- * oracle does.
+ * The test oracles, named as in the report's columns. "invariants" covers every violation that
+ * belongs to no other oracle.
  */
 export const ORACLES = [
   "assertions",
@@ -33,8 +33,8 @@ export interface Verdicts {
   /** The first detection by each oracle. Oracles that detected nothing are absent. */
   readonly first: ReadonlyMap<Oracle, Detection>;
   /**
-   * The number of seeds, starting at 1, whose runs continued past violations so that every oracle
-   * was evaluated.
+   * The number of seeds, starting at seed 1, that were simulated to the end despite violations so
+   * that every oracle could be evaluated.
    */
   readonly seedsToTheEnd: number;
   /** The total number of runs. */
@@ -42,19 +42,26 @@ export interface Verdicts {
 }
 
 export interface Limits {
-  /** Maximum number of seeds spent waiting for every oracle to detect the bug. */
+  /**
+   * The maximum number of seeds to simulate while waiting for every test oracle to detect the bug.
+   */
   readonly oracleSeeds: number;
-  /** Maximum number of seeds spent waiting for any oracle to detect the bug. */
+  /**
+   * The maximum number of seeds to simulate while waiting for any test oracle to detect the bug.
+   */
   readonly seedsMax: number;
-  /** Time limits for the two phases. Without them, an undetectable bug would take an hour. */
+  /**
+   * The time limits for waiting until every oracle, or any oracle, detects the bug. Without these
+   * limits, testing an undetectable bug would take an hour.
+   */
   readonly oraclesMsMax: number;
   readonly anyMsMax: number;
 }
 
 /**
- * Runs seeds until every oracle has detected the bug. These runs continue past violations, so that
- * each oracle is evaluated independently. If no oracle detects it, further seeds run until the
- * first violation.
+ * Simulates one seed after another until every test oracle has detected the bug. These runs
+ * continue past violations, so that each oracle is evaluated independently. If no oracle detects
+ * the bug, more seeds are simulated until the first violation.
  */
 export function runOracles(preset: Preset, sabotage: Sabotage, limits: Limits): Verdicts {
   const first = new Map<Oracle, Detection>();

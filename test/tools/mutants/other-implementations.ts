@@ -1,6 +1,6 @@
 /**
- * Mutants for bugs that other Raft implementations had, and that this one also had until it was
- * tested for them.
+ * Mutants for known bugs of other Raft implementations. Raftarium had the same bugs until tests for
+ * them were added.
  */
 import type { Mutant } from "./mutant.ts";
 import * as presets from "./presets.ts";
@@ -8,8 +8,9 @@ import * as presets from "./presets.ts";
 export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   {
     bug: "entries are applied although the snapshot before them was never restored",
-    // The package's unit tests catch this bug. It needs three snapshots in a row, which is too rare
-    // in simulation because leaders retain the entries that a follower needs after a snapshot.
+    // The package's unit tests catch this bug. Triggering it takes three snapshots in a row, which
+    // is too rare in simulation because leaders retain the entries that a follower needs after a
+    // snapshot.
     preset: null,
     packageName: "node",
     patches: [

@@ -14,7 +14,7 @@ export function faults(
   return kinds.map((kind) => ({ kind, intervalUs, durationUs }));
 }
 
-/** Overrides nothing, so every setting is sampled from the seed. */
+/** A preset that overrides nothing, so every setting is sampled from the seed. */
 export const DEFAULTS: Preset = {};
 
 export const BUSY: Preset = {
@@ -36,8 +36,8 @@ export const BUSY: Preset = {
 };
 
 /**
- * Elections and everything they depend on take a fifth of the usual time, so a bug that needs four
- * consecutive leaders appears within seconds.
+ * Shortens elections and the delays that they depend on to a fifth of the usual time, so that a bug
+ * that needs four consecutive leaders appears within seconds.
  */
 export const QUICK_ELECTIONS: Preset = {
   tickUs: 5 * MS,
@@ -48,7 +48,10 @@ export const QUICK_ELECTIONS: Preset = {
   syncJitterUs: 0,
 };
 
-/** A light client load, so logs grow by little more than each leader's no-op entry. */
+/**
+ * A preset with so little client load that the logs grow by little more than each leader's no-op
+ * entry.
+ */
 export const QUIET: Preset = {
   ...QUICK_ELECTIONS,
   clientCount: 1,
@@ -79,7 +82,7 @@ export const LATE_NETWORK: Swarm["network"] = {
   cutsStopFlying: false,
 };
 
-/** A network on which each message takes a significant part of a term. */
+/** A network so slow that delivering a message takes a significant fraction of a Raft term. */
 export const SLOW_NETWORK: Swarm["network"] = {
   delayUsMin: 2 * MS,
   jitterUs: 12 * MS,

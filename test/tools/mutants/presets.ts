@@ -18,7 +18,7 @@ export { BUSY, DEFAULTS } from "./preset-parts.ts";
 export type { Preset } from "./preset-parts.ts";
 export * from "./storage-presets.ts";
 
-/** Leaders change frequently and leave unreplicated entries behind. */
+/** A preset in which leaders change frequently and leave unreplicated entries behind. */
 export const ELECTIONS: Preset = {
   ...BUSY,
   requestTimeoutUs: 400 * MS,
@@ -27,8 +27,8 @@ export const ELECTIONS: Preset = {
 };
 
 /**
- * Each leader lasts only one or two round trips and sends one entry per append, as in Figure 8 of
- * the paper.
+ * A preset in which each leader lasts only one or two round trips and sends one entry per append,
+ * as in Figure 8 of the Raft paper.
  */
 export const SHORT_TERMS: Preset = {
   ...QUIET,
@@ -38,7 +38,10 @@ export const SHORT_TERMS: Preset = {
   faults: faults(30, 100, "isolate leader"),
 };
 
-/** Elections follow each other so quickly that votes arrive after their election has ended. */
+/**
+ * A preset in which elections follow each other so quickly that votes arrive after their election
+ * has ended.
+ */
 export const CAMPAIGNS: Preset = {
   ...QUIET,
   network: { ...LATE_NETWORK, delayUsMin: MS, jitterUs: 12 * MS, duplicateRate: 0 },
@@ -52,8 +55,8 @@ export const DUPLICATE_VOTES: Preset = {
 };
 
 /**
- * Nodes start from copies of data directories, with or without the original running, and all nodes
- * campaign often.
+ * A preset in which nodes start from copies of data directories, whether or not the original node
+ * is still running, and all nodes campaign often.
  */
 export const COPIES: Preset = {
   ...CAMPAIGNS,
@@ -66,8 +69,8 @@ export const COPIES: Preset = {
 };
 
 /**
- * All nodes restart at once and messages are slow, so only randomized timeouts can break a split
- * vote.
+ * A preset in which all nodes restart at once and messages are slow, so only randomized timeouts
+ * can break a split vote.
  */
 export const SIMULTANEOUS_RESTARTS: Preset = {
   ...QUIET,
@@ -79,15 +82,15 @@ export const SIMULTANEOUS_RESTARTS: Preset = {
   faults: faults(240, 400, "crash all"),
 };
 
-/** Some clocks run twice as fast as others. */
+/** A preset in which some clocks run twice as fast as others. */
 export const CLOCKS: Preset = {
   ...QUIET,
   faults: [...faults(60, 800, "clock rate"), ...faults(100, 120, "isolate leader", "crash leader")],
 };
 
 /**
- * There is usually no leader when a majority recovers, and a reachable node requests votes
- * frequently.
+ * A preset in which there is usually no leader at the moment a majority recovers, and a reachable
+ * node requests votes frequently.
  */
 export const CRASHED_LEADERS: Preset = {
   ...CLOCKS,
@@ -96,7 +99,10 @@ export const CRASHED_LEADERS: Preset = {
   faults: faults(200, 800, "crash leader"),
 };
 
-/** A deposed leader keeps serving requests, unaware that another leader was elected. */
+/**
+ * A preset in which a deposed leader keeps serving requests, unaware that another leader was
+ * elected.
+ */
 export const READS: Preset = {
   ...BUSY,
   keyCount: 1,
@@ -106,8 +112,8 @@ export const READS: Preset = {
 };
 
 /**
- * The leader receives responses late and transfers leadership in the meantime, while it still
- * serves reads.
+ * A preset in which responses reach the leader late. While they are in flight, the leader transfers
+ * leadership but still serves reads.
  */
 export const LATE_RESPONSES: Preset = {
   ...QUIET,
@@ -123,8 +129,8 @@ export const LATE_RESPONSES: Preset = {
 };
 
 /**
- * Message delays are as long as elections, so responses arrive after the leader that sent them was
- * replaced.
+ * A preset in which a message takes as long as an election, so responses arrive after the leader
+ * has been replaced.
  */
 export const LONG_ROUNDS: Preset = {
   ...LATE_RESPONSES,
@@ -134,7 +140,8 @@ export const LONG_ROUNDS: Preset = {
 };
 
 /**
- * Leaders serve lease reads while nodes that were just cut off from them are forced to campaign.
+ * A preset in which leaders serve lease reads while nodes that were just cut off from them are
+ * forced to campaign.
  */
 export const LEASES: Preset = {
   ...QUIET,
@@ -149,7 +156,7 @@ export const LEASES: Preset = {
   faults: [...faults(100, 150, "isolate leader", "partial cut"), ...faults(20, 20, "campaign")],
 };
 
-/** The preferred leader has a hung disk but still responds to messages. */
+/** A preset in which the highest-priority node has a hung disk but still responds to messages. */
 export const PRIORITIES: Preset = {
   ...BUSY,
   ...QUICK_ELECTIONS,
@@ -159,7 +166,10 @@ export const PRIORITIES: Preset = {
   faults: faults(600, 1500, "hung disk"),
 };
 
-/** Writes often have an unknown outcome and are retried with the same sequence number. */
+/**
+ * A preset in which writes often have an unknown outcome and are retried with the same sequence
+ * number.
+ */
 export const RETRIES: Preset = {
   ...BUSY,
   keyCount: 1,
@@ -184,7 +194,7 @@ export const CROWDED_SESSIONS: Preset = {
   faults: faults(600, 300, "crash", "crash leader"),
 };
 
-/** Responses arrive out of order, and connections break. */
+/** A preset in which responses arrive out of order and connections break. */
 export const BROKEN_CONNECTIONS: Preset = {
   ...BUSY,
   network: { ...LATE_NETWORK, delayUsMin: MS },
@@ -192,8 +202,8 @@ export const BROKEN_CONNECTIONS: Preset = {
 };
 
 /**
- * Voters restart so quickly that a leader lease based on their earlier responses is still valid,
- * and the leader learns of its successor late.
+ * A preset in which voters restart so quickly that the leader's lease, based on their earlier
+ * responses, is still valid. The leader learns of its successor late.
  */
 export const SHORT_RESTARTS: Preset = {
   ...LEASES,
@@ -208,16 +218,19 @@ export const SHORT_RESTARTS: Preset = {
   ],
 };
 
-/** Leaders use lease reads, transfer leadership frequently, and learn the outcome late. */
+/**
+ * A preset in which leaders use lease reads, transfer leadership frequently, and learn the outcome
+ * of a transfer late.
+ */
 export const LEASES_WITH_TRANSFERS: Preset = { ...LATE_RESPONSES, leaseReads: true };
 
-/** A leader aborts a leadership transfer that then succeeds anyway. */
+/** A preset in which a leader aborts a leadership transfer, but the transfer succeeds anyway. */
 export const LATE_TRANSFERS: Preset = {
   ...LEASES_WITH_TRANSFERS,
   faults: faults(1500, 10, "late handover"),
 };
 
-/** Clients read past revisions while the history is being compacted. */
+/** A preset in which clients read past revisions while the history is being compacted. */
 export const OLD_REVISIONS: Preset = {
   ...BUSY,
   pastReadUs: 10 * MS,
@@ -237,7 +250,8 @@ export const OLD_SNAPSHOTS: Preset = {
 };
 
 /**
- * Members are added and removed continually, while messages are delayed and leaders are isolated.
+ * A preset in which members are added and removed continually, while messages are delayed and
+ * leaders are isolated.
  */
 export const MEMBERS: Preset = {
   ...BUSY,
@@ -254,7 +268,9 @@ export const MEMBERS: Preset = {
   ),
 };
 
-/** Several operators change the membership concurrently, using stale member lists. */
+/**
+ * A preset in which several operators change the membership concurrently, using stale member lists.
+ */
 export const MEMBER_LISTS: Preset = {
   ...BUSY,
   thinkUs: 40 * MS,
@@ -284,7 +300,8 @@ export const REMOVALS: Preset = {
 };
 
 /**
- * Disks are so slow that a new leader's entries arrive before the entries they replace are written.
+ * A preset in which disks are so slow that a new leader's entries arrive before the entries they
+ * replace have been written.
  */
 export const OVERTAKEN_WRITES: Preset = {
   ...ELECTIONS,
@@ -293,7 +310,7 @@ export const OVERTAKEN_WRITES: Preset = {
   faults: faults(300, 500, "isolate leader", "partition", "campaign", "slow disk"),
 };
 
-/** Nodes change their addresses while other nodes join. */
+/** A preset in which nodes change their addresses while other nodes join. */
 export const MOVES: Preset = {
   ...BUSY,
   faults: [
@@ -303,15 +320,19 @@ export const MOVES: Preset = {
   ],
 };
 
-/** Settings sampled from the seed, plus clients that watch keys. */
+/** A preset that adds clients that watch keys. All other settings are sampled from the seed. */
 export const WATCHES: Preset = { watcherCount: 3 };
 
 /**
- * Settings sampled from the seed, plus clients that compete for a lock, each with its own lease.
+ * A preset that adds clients that compete for a lock, each with its own lease. All other settings
+ * are sampled from the seed.
  */
 export const LEASE_HOLDERS: Preset = { lockUserCount: 3 };
 
-/** Clients compete for a lock, and slow fsyncs delay the revocation of their leases. */
+/**
+ * A preset in which clients compete for a lock, and slow fsyncs delay the revocation of their
+ * leases.
+ */
 export const SLOW_REVOCATIONS: Preset = {
   ...BUSY,
   clientCount: 1,

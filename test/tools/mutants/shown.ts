@@ -1,13 +1,13 @@
 /**
- * The bugs that `pnpm start --bug NAME` injects into node 1, so that users can see them caught in
- * the web UI.
+ * The bugs that `pnpm start --bug NAME` can inject into node 1, so that users can see the web UI
+ * detect them.
  */
 import type { Patch } from "./mutant.ts";
 import { MUTANTS } from "./mutants.ts";
 
 /**
- * The bugs by flag value. `bug` is the mutant's description, and `see` gives the steps that trigger
- * the bug.
+ * The injectable bugs, keyed by the value of `--bug`. The `bug` field is the mutant's description,
+ * and the `see` field lists the steps that trigger the bug.
  */
 const SHOWN: Readonly<Record<string, { readonly bug: string; readonly see: string }>> = {
   "votes-blindly": {

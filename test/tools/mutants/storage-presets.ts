@@ -2,7 +2,9 @@
 import { MS, faults, BUSY, QUICK_ELECTIONS, LATE_NETWORK, FAST_NETWORK } from "./preset-parts.ts";
 import type { Preset } from "./preset-parts.ts";
 
-/** The log is compacted quickly, so a node that was unreachable needs a snapshot. */
+/**
+ * A preset in which the log is compacted quickly, so a node that was unreachable needs a snapshot.
+ */
 export const SNAPSHOTS: Preset = {
   ...BUSY,
   network: LATE_NETWORK,
@@ -15,7 +17,8 @@ export const SNAPSHOTS: Preset = {
 };
 
 /**
- * Snapshots have many chunks, so the leader changes or takes a newer snapshot during a transfer.
+ * A preset in which snapshots have so many chunks that, during one snapshot transfer, leadership
+ * changes or the leader takes a newer snapshot.
  */
 export const CHUNKS: Preset = {
   ...SNAPSHOTS,
@@ -25,7 +28,10 @@ export const CHUNKS: Preset = {
   faults: faults(200, 200, "isolate leader", "transfer", "one-way cut"),
 };
 
-/** Restores are so slow that the next snapshot arrives before one finishes. */
+/**
+ * A preset in which restoring a snapshot is so slow that the next snapshot arrives before the
+ * restore finishes.
+ */
 export const SLOW_RESTORES: Preset = {
   ...SNAPSHOTS,
   network: FAST_NETWORK,
@@ -33,7 +39,10 @@ export const SLOW_RESTORES: Preset = {
   faults: faults(200, 150, "partial cut"),
 };
 
-/** A leader's snapshot arrives while the node is still writing its own snapshot to a slow disk. */
+/**
+ * A preset in which a leader's snapshot arrives while the follower is still writing its own
+ * snapshot to a slow disk.
+ */
 export const OVERTAKEN_SNAPSHOTS: Preset = {
   ...SNAPSHOTS,
   snapshotChunkBytes: 64,
@@ -44,8 +53,8 @@ export const OVERTAKEN_SNAPSHOTS: Preset = {
 };
 
 /**
- * Nodes crash and the leader receives responses late, so snapshots cover entries that a follower
- * has not yet acknowledged.
+ * A preset in which nodes crash and the leader receives responses late, so snapshots cover entries
+ * that a follower has not yet acknowledged.
  */
 export const BROKEN_SNAPSHOTS: Preset = {
   ...SNAPSHOTS,
@@ -54,7 +63,10 @@ export const BROKEN_SNAPSHOTS: Preset = {
   faults: [...faults(100, 50, "crash"), ...faults(100, 100, "leader hears late")],
 };
 
-/** Writing a snapshot takes as long as several commands, and nodes soon restart from it. */
+/**
+ * A preset in which writing a snapshot takes as long as several commands, and nodes restart from
+ * the snapshot soon afterwards.
+ */
 export const LONG_SNAPSHOTS: Preset = {
   ...BUSY,
   keyCount: 4,
@@ -66,7 +78,7 @@ export const LONG_SNAPSHOTS: Preset = {
   faults: faults(400, 100, "crash", "crash leader"),
 };
 
-/** Nodes crash and lose power frequently, and fsyncs are slow. */
+/** A preset with frequent crashes and power losses, and with slow fsyncs. */
 export const DISKS: Preset = {
   ...BUSY,
   syncUsMin: 5 * MS,
@@ -79,7 +91,8 @@ export const DISKS: Preset = {
 };
 
 /**
- * One or all nodes occasionally lose power, with enough time in between for disks to make progress.
+ * A preset in which one node or all nodes occasionally lose power. The outages are far enough apart
+ * for disks to make progress.
  */
 export const POWER_LOSS: Preset = {
   ...BUSY,
@@ -92,7 +105,8 @@ export const POWER_LOSS: Preset = {
 };
 
 /**
- * Members are added and removed, and nodes restart from snapshots that are taken every few entries.
+ * A preset in which members are added and removed, and nodes restart from snapshots that are taken
+ * every few entries.
  */
 export const CHANGING_SNAPSHOTS: Preset = {
   ...BUSY,
@@ -102,13 +116,13 @@ export const CHANGING_SNAPSHOTS: Preset = {
   faults: faults(300, 200, "add member", "remove member", "swap members", "crash", "crash leader"),
 };
 
-/** A disk failure is followed by a power loss. */
+/** A preset in which a disk failure is followed by a power loss. */
 export const FAILED_SYNCS: Preset = {
   ...POWER_LOSS,
   faults: [...faults(300, 60, "failing disk"), ...faults(500, 60, "crash all")],
 };
 
-/** WAL segments are small, snapshots are frequent, and nodes lose power. */
+/** A preset with small WAL segments, frequent snapshots and power losses. */
 export const SEGMENTS: Preset = {
   ...BUSY,
   syncUsMin: MS,
@@ -121,7 +135,7 @@ export const SEGMENTS: Preset = {
   faults: [...faults(100, 40, "segment interrupted"), ...faults(600, 40, "crash all")],
 };
 
-/** Nodes lose their data directories while other nodes lag behind. */
+/** A preset in which nodes lose their data directories while other nodes lag behind. */
 export const LOST_DIRECTORIES: Preset = {
   ...BUSY,
   faults: [
@@ -130,7 +144,7 @@ export const LOST_DIRECTORIES: Preset = {
   ],
 };
 
-/** New members have already bootstrapped a cluster of their own. */
+/** A preset in which each newly added member has already bootstrapped a cluster of its own. */
 export const SECOND_FOUNDERS: Preset = {
   ...BUSY,
   faults: faults(400, 1000, "second founder", "isolate leader", "crash leader"),

@@ -23,7 +23,8 @@ export const strykerPlugins = [
       shouldIgnore(path: Path): string | undefined {
         if (!/^(String|Template)Literal$/.test(path.node.type)) return undefined;
         let parent = path.parentPath;
-        // A long message is concatenated from several literals.
+        // Skip enclosing `+` expressions, because a long message may be concatenated from several
+        // literals.
         while (parent?.node.operator === "+") parent = parent.parentPath;
         const isMessage = WITH_MESSAGE.has(parent?.node.callee?.name ?? "");
         return isMessage ? "the message of an assertion or error" : undefined;

@@ -27,11 +27,11 @@ export interface Summary {
    * are omitted because they change.
    */
   readonly survivors: readonly string[];
-  /** The survivors that the document does not list. */
+  /** The surviving mutants that are missing from the document that explains survivors. */
   readonly unexplained: readonly string[];
   /**
-   * The lines of the document whose mutant is now killed or no longer exists. Only files in the
-   * report are considered.
+   * The documented survivors that are now killed or no longer exist. Only source files in the
+   * Stryker report are considered.
    */
   readonly outdated: readonly string[];
   /** The percentage of killed mutants among those that were not ignored. */
@@ -84,7 +84,7 @@ export function summarize(report: string, document: string): Summary {
   };
 }
 
-/** Returns the file name at the start of a survivor's line. */
+/** Returns the file name at the start of a line that describes a surviving mutant. */
 function fileOf(line: string): string {
   return line.split(" ")[0] ?? "";
 }

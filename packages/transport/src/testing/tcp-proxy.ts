@@ -12,8 +12,8 @@ export interface TcpProxy {
   /** Stalls all existing connections. New connections work normally. */
   silence(): void;
   /**
-   * Stalls existing and new connections. New ones are still accepted, as by the kernel of a paused
-   * process.
+   * Stalls existing and new connections. New connections are still accepted, just as the kernel
+   * accepts them for a paused process.
    */
   pause(): void;
   /** Resumes all stalled connections. */
