@@ -326,7 +326,7 @@ describe("txn", () => {
     apply(kv, txn({ success: [fromA, put("b", "4"), range("b"), fromA] }));
     expect(all(kv)).toEqual([]);
     expect(all(kv, { revision: 4 })).toEqual(["b=3"]);
-    // This txn crashes etcd.
+    // The following txn crashes etcd itself, but must only return an error here.
     apply(kv, put("b", "5"));
     const kept = txn({ success: [fromA, put("b", "", { ignoreValue: true })] });
     expect(apply(kv, kept)).toEqual(ERRORS.keyNotFound);

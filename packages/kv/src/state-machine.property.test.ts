@@ -141,7 +141,8 @@ test("a snapshot captures the state at the time of the call, despite later write
 test("commands and range queries round-trip through their encoding", () => {
   fc.assert(
     fc.property(commandArbitrary, (command) => {
-      // An omitted flag decodes as false, so compare after the first round trip.
+      // An omitted flag decodes as false, so exact equality holds only from the second
+      // encode-decode round trip on.
       const once = decodeCommand(encodeCommand(command));
       if ("ok" in once) throw new Error(once.message);
       expect(decodeCommand(encodeCommand(once))).toEqual(once);

@@ -92,7 +92,8 @@ test("a range whose response would exceed the size limit fails before the respon
 
 test("a descending range with a small limit returns the last keys and counts all of them", () => {
   const machine = createKv();
-  // With this count, the last key fills the sort buffer and triggers a trim.
+  // This number of keys is chosen so that the last key fills the sort buffer, which is then
+  // trimmed.
   const many = 4096 + 4093;
   for (let at = 0; at < many; at += 1) put(machine, at, "1");
   const { kvs, count, more } = readRange(machine, { ...RANGE, sortOrder: "descend", limit: 3 });

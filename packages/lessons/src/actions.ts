@@ -43,8 +43,8 @@ function act(action: ActionBuilder): Extract<LessonAction, { kind: "act" }> {
 }
 
 /**
- * For each node action, a predicate that is true once the action has taken effect. `node` is
- * undefined if it was removed.
+ * For each lesson action on a node, a predicate that is true once the action has taken effect.
+ * `node` is undefined if the node was removed.
  */
 const NODE_ACTION_DONE = {
   crash: (node) => node !== undefined && !hasProcess(node),
@@ -158,7 +158,8 @@ function requestAction(
       nodeId: to === undefined ? null : idOf(to, context),
       serializable,
       once,
-      // The view's version counts observations, so it makes the request id unique.
+      // The view's version increases with every observation, so using it makes the request id
+      // unique.
       requestId: `lesson-${context.view.version}`,
       timeoutMs: REQUEST_TIMEOUT_MS,
     };

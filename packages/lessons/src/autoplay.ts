@@ -1,6 +1,6 @@
 /**
- * Implements lesson setup and 'Do it for me' by translating lesson actions into moves on the
- * current cluster.
+ * Implements lesson setup and 'Do it for me' by translating lesson actions into concrete operations
+ * on the current cluster.
  */
 import type { ClusterAction } from "@raftarium/faults";
 import type { ClusterView } from "@raftarium/observer";
@@ -22,19 +22,17 @@ export type Move =
   | { readonly kind: "back" };
 
 /**
- * Limits on waiting for a step to complete after the last action: in cluster time, or in single
- * steps if time is frozen.
+ * How long to wait for a lesson step to complete after the last action. The limit is in cluster
+ * time, or in simulation steps if time is frozen.
  */
 const WAIT_US_MAX = 4_000_000;
 const WAIT_STEPS_MAX = 600;
 const NEXT: ClusterAction = { kind: "step", step: { what: "next" } };
 
 /**
- * Yields the moves for a list of actions. The caller must pass in the view after each move. Returns
- * the final view and the bound names.
- *
- * @param start the view at the start of the step. Conditions consider everything that happened
- *   after it.
+ * Yields the autoplay moves that carry out a list of lesson actions. The caller must pass in the
+ * cluster view after each move. Returns the final view and the bound names.
+ * @param start the view at the start of the lesson step. Conditions consider all later events.
  */
 function* movesOf(
   actions: readonly LessonAction[],
@@ -43,8 +41,8 @@ function* movesOf(
 ): Generator<Move, LessonContext, ClusterView> {
   let { view, names } = first;
   /**
-   * Positions in `view.requests` of the latest write, and of the write that the next write must
-   * follow.
+   * Positions in `view.requests`: `writtenAt` is that of the latest write, and `afterAt` that of
+   * the write after which the next one must be sent.
    */
   let [writtenAt, afterAt] = [-1, -1];
   for (const next of actions) {
@@ -85,13 +83,16 @@ function* arrange(lesson: Lesson, first: ClusterView): Generator<Move, LessonCon
 
 /** Starts a lesson on a cluster that `arrangeFrozen` has prepared. */
 export function* begin(lesson: Lesson, now: LessonContext): Generator<Move, Progress, ClusterView> {
-  // Thaw before recording the initial view, so that rewinding to it freezes time only in lessons
-  // that start frozen.
+  // Unfreeze time before recording the initial view, so that a rewind to that view freezes time
+  // only if the lesson starts frozen.
   const begun = lesson.frozen === true ? now.view : yield { kind: "thaw" };
   return beginLesson(lesson, begun, { ...now.names, ...initialNames(begun) });
 }
 
-/** Runs the first part of `setUp` as plain actions on a frozen cluster. Returns the bound names. */
+/**
+ * Runs the first part of the lesson's `setUp` as plain cluster actions while time is frozen.
+ * Returns the names that the setup bound, such as `leader`.
+ */
 export function* arrangeFrozen(
   lesson: Lesson,
   first: ClusterView,
@@ -106,8 +107,8 @@ export function* arrangeFrozen(
 }
 
 /**
- * Yields moves until the current step is complete, skipping actions that the user has already
- * performed.
+ * Implements 'Do it for me': yields autoplay moves until the current lesson step is complete,
+ * skipping actions that the user has already performed.
  */
 export function* doItForMe(
   progress: Progress,

@@ -5,9 +5,9 @@
 import type { ClusterView } from "@raftarium/observer";
 import type { Names, LessonContext } from "./names.ts";
 
-/** The input of a condition. */
+/** The data on which a lesson step's condition is evaluated. */
 export interface ConditionContext extends LessonContext {
-  /** The view at the start of the step. */
+  /** The cluster view at the start of the lesson step. */
   readonly start: ClusterView;
 }
 
@@ -28,7 +28,7 @@ export function bindName(match: Names[string] | undefined, as: string | undefine
   return as === undefined ? {} : { [as]: match };
 }
 
-/** Holds if the name is bound. */
+/** Holds if the lesson name `name` has been bound to a node, entry or request. */
 export function isBound(name: string): Condition {
   return holds(({ names }) => names[name] !== undefined);
 }

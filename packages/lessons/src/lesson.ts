@@ -25,8 +25,8 @@ export interface Step {
   readonly text: string;
   readonly until: Condition;
   /**
-   * A transient condition that may hold before `until` does. The names that it binds remain
-   * available to `seen`.
+   * A condition that may hold briefly before the step's `until` condition does. The names that it
+   * binds can still be used in the result text, `seen`.
    */
   readonly meanwhile?: Condition;
   /**

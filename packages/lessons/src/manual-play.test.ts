@@ -102,7 +102,7 @@ describe.each(Object.entries(STRATEGIES))("actions performed %s", (_, strategy) 
 });
 
 describe.each(Object.entries(HASTY_STRATEGIES))(
-  "actions performed (%s), followed by 'Next'",
+  "the user performs the step's actions (%s) and then clicks 'Next'",
   (_, strategy) => {
     test.each(LESSONS)(
       "lesson $name: 'Next' completes a step without repeating the user's writes",
@@ -124,7 +124,7 @@ describe.each(Object.entries(HASTY_STRATEGIES))(
 );
 
 test(
-  "missing-nothing names the node that really sent the event if the watched node is crashed early",
+  "the missing-nothing lesson names the node that really sent the watch event if the user crashes the watched node early",
   SLOW,
   () => {
     const student = new Student(LESSONS.find(({ name }) => name === "missing-nothing")!);

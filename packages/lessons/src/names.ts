@@ -19,7 +19,7 @@ export type Binding =
 
 export type Names = Readonly<Record<string, Binding>>;
 
-/** A cluster view together with the names that are bound in it. */
+/** A cluster view, together with the lesson's names (such as `leader`) and what they refer to. */
 export interface LessonContext {
   readonly view: ClusterView;
   readonly names: Names;

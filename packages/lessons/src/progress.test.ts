@@ -58,7 +58,7 @@ test("a lesson advances only after the step is complete, and going back undoes n
   expect(nextStep(previousStep(question))).toEqual(question);
 });
 
-test("a question starts from the step that it names and can be retried", () => {
+test("a lesson's question starts from the cluster state after the step that it names, and can be retried", () => {
   const atQuestion = nextStep(updateProgress(beginLesson(LESSON, HEALTHY_VIEW, {}), CUT_VIEW));
   expect(questionFrom(atQuestion)).toBe(CUT_VIEW);
   const answered = updateProgress(tryQuestion(atQuestion, CUT_VIEW), HEALTHY_VIEW);

@@ -97,7 +97,7 @@ export function questionFrom({ lesson, begun, seen }: Progress): ClusterView | n
   return from === 0 ? begun : (seen[from - 1]?.view ?? null);
 }
 
-/** Starts or restarts the question from the given view. */
+/** Starts or restarts the lesson's final question from the given cluster view. */
 export function tryQuestion(progress: Progress, view: ClusterView): Progress {
   const { steps } = progress.lesson;
   return { ...progress, at: steps.length, start: view, seen: progress.seen.slice(0, steps.length) };

@@ -16,7 +16,10 @@ for (const bar of barsByCall) barsByClient[bar.c]!.push(bar);
 export const inWindow = barsByCall.filter(({ window }) => window);
 export const impossible = bars.find((bar) => bar.impossible);
 
-/** The client index of each lane, with the lanes of all clients numbered from top to bottom. */
+/**
+ * For each lane of operation bars, numbered from top to bottom across all clients, the index of its
+ * client.
+ */
 export const clientOfLane = data.lanes.flatMap((count, c) => Array<number>(count).fill(c));
 export const firstLanes = clients.map((_, c) => clientOfLane.indexOf(c));
 export const laneOf = ({ c, lane = 0 }: Bar): number => firstLanes[c]! + lane;

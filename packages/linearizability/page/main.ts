@@ -88,14 +88,19 @@ function showWindow(): void {
   select(impossible ?? first);
 }
 
-/** Returns the bar `by` positions away from the selected one, within the same client. */
+/**
+ * Returns the operation bar `by` positions away from the selected one, in the same client's row.
+ */
 function nextInClient(by: number): Bar | undefined {
   if (selected === undefined) return barsByCall[0];
   const row = barsByClient[selected.c]!;
   return row[row.indexOf(selected) + by];
 }
 
-/** Returns the bar closest in call time to the selected one, `by` clients away. */
+/**
+ * Returns the operation bar whose call time is closest to the selected bar's, in the client row
+ * `by` rows away.
+ */
 function nearestInClient(by: number): Bar | undefined {
   if (selected === undefined) return barsByCall[0];
   const { c, from } = selected;

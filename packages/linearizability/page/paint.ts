@@ -138,7 +138,10 @@ class Painter {
     this.#write(text, x, y, colour);
   }
 
-  /** Draws the fault bands. Returns their labels, which the caller draws on top of the bars. */
+  /**
+   * Draws a shaded interval for each injected fault. Returns the faults' labels, which the caller
+   * draws on top of the operation bars.
+   */
   #paintFaults(): readonly { label: string; x: number; y: number }[] {
     const { width, height } = this.#view;
     const ends: number[] = [];

@@ -218,7 +218,7 @@ test("the checker agrees with brute force on small random histories", { timeout:
       if (expected === "ok") legal += 1;
       expect(result.verdict).toBe(expected);
       if (expected === "ok") return;
-      // The window must be non-linearizable on its own.
+      // The reported counterexample must be non-linearizable on its own.
       expect(isLinearizableByBruteForce(result.window)).toBe(false);
     }),
     { numRuns: 5000, seed: 7 },

@@ -10,7 +10,7 @@ export interface Contradiction {
   /** The explanation, without the list of operations. */
   readonly sentence: string;
   readonly steps: readonly Step[];
-  /** The step whose result is impossible. */
+  /** The operation whose result is impossible. */
   readonly impossible: Step;
 }
 
@@ -29,7 +29,10 @@ interface Reader {
   readonly cell: Cell;
 }
 
-/** Writes keyed by the cell they wrote, or by their step if no operation observed the value. */
+/**
+ * Maps each written key-value pair to its write. If no operation observed the written value, the
+ * writing operation is the map key instead.
+ */
 type Writers = ReadonlyMap<Cell | Step, WriteRecord | "many">;
 
 export function findDirectContradiction(group: Group): Contradiction | null {
@@ -98,9 +101,9 @@ function findLostWrite(key: string, slot: number, steps: readonly Step[]): Contr
 }
 
 /**
- * Finds a stale read: another write was called after the value had certainly taken effect, and had
- * itself certainly taken effect before the read was called.
- *
+ * Finds a stale read, that is, a read of a value that had certainly been overwritten. The
+ * overwriting write was called after the value took effect, and took effect before the read was
+ * called.
  * @param readers sorted by call time.
  */
 function findStaleRead(
@@ -112,7 +115,10 @@ function findStaleRead(
     .filter((written) => written !== "many")
     .toSorted((left, right) => left.effectiveBy - right.effectiveBy);
   let count = 0;
-  /** The most recently called of the writes that took effect before the read was called. */
+  /**
+   * Among the writes that took effect before the read was called, the one with the latest call
+   * time.
+   */
   let newer: WriteRecord | undefined;
   for (const { step, cell } of readers) {
     for (; count < certain.length && certain[count]!.effectiveBy < step.call; count += 1) {
@@ -123,7 +129,8 @@ function findStaleRead(
     if (written === undefined || written === "many" || newer === undefined) continue;
     if (newer === written || newer.step.call <= written.effectiveBy) continue;
     const sentence = `${key} = ${formatValue(cell.text)} was read after it had been overwritten`;
-    // The steps that observed the two values are part of the proof.
+    // Include the operations that observed the old and the new value, because the proof depends on
+    // them.
     return contradiction(sentence, step, written.step, written.witness, newer.step, newer.witness);
   }
   return null;

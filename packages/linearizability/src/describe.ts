@@ -32,7 +32,7 @@ export function describeAction(action: Action): string {
   }
 }
 
-/** Returns a heading for the window of an illegal history, without a final period. */
+/** Returns a heading for the counterexample of an illegal history, without a final period. */
 export function describeWindow(window: readonly Operation[]): string {
   return window.length === 1
     ? "This operation alone is not linearizable"

@@ -57,7 +57,7 @@ describe("valid history files", () => {
     expect(parseHistory(`${open}\n${put}`).history).toHaveLength(2);
   });
 
-  test("fault lines between operations become fault bands", () => {
+  test("fault lines between the operations of a history file become fault intervals", () => {
     const { history, lines, faults } = parseHistory(
       [
         '{"fault":"cut off","nodes":[1,2],"from":5,"until":15}',
@@ -212,7 +212,7 @@ test("overlapping operations of one client are accepted", () => {
   expect(parseHistory(`${put}\n${early}\n`).history).toHaveLength(2);
 });
 
-// Round trip
+// Round trip through formatHistory and parseHistory
 
 const text = fc.string({ unit: "binary", maxLength: 5 });
 test("parseHistory restores the operations and faults that formatHistory wrote", () => {

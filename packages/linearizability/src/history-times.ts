@@ -2,15 +2,14 @@
 
 export interface TimeMapping {
   of(time: bigint): number;
-  /** Describes the conversion for the user. Empty if the timestamps are unchanged. */
+  /** Describes to the user how the timestamps were converted. Empty if they are unchanged. */
   readonly note: string;
 }
 
 /**
- * Chooses the conversion. Doubles are exact up to 2^53, which is 104 days in nanoseconds. Larger
- * timestamps, such as Unix times, are made relative to the earliest. If their span is still too
- * large, each is replaced by its rank.
- *
+ * Chooses how to convert a history's timestamps to doubles. Doubles are exact up to 2^53, which is
+ * 104 days in nanoseconds. Larger timestamps, such as Unix times, are made relative to the
+ * earliest. If their span is still too large, each is replaced by its rank.
  * @param all every timestamp that will be converted.
  */
 export function createTimeMapping(all: readonly bigint[]): TimeMapping {

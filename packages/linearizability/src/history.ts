@@ -54,7 +54,10 @@ export interface Operation {
   readonly outcome: Outcome;
 }
 
-/** A period during which a fault was active, drawn as a band behind the operations. */
+/**
+ * A period during which a fault was active. The HTML report shades this period behind the
+ * operations.
+ */
 export interface FaultBand {
   readonly label: string;
   /** Start time, on the clock of the history. */

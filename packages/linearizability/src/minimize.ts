@@ -5,7 +5,10 @@ import type { Cell, Group, Step } from "./steps.ts";
 
 export interface Minimized {
   readonly group: Group;
-  /** True if removing any removable operation is known to make the group linearizable. */
+  /**
+   * True if the group is known to be minimal: without any one of its removable operations, it would
+   * be linearizable.
+   */
   readonly isSmallest: boolean;
 }
 
@@ -51,7 +54,7 @@ export function minimize(group: Group, limits: SearchLimits, lastCall: number): 
   }
 }
 
-/** Returns false for a step whose only information is that its compares failed. */
+/** Returns false for an operation that reveals nothing except that its compares failed. */
 function isInformative({ succeeds, requires }: Step): boolean {
   return succeeds !== false || requires.length > 0;
 }
@@ -63,15 +66,18 @@ function withoutUnneeded(steps: readonly Step[], start: number, end: number): re
   return withDependencies(steps, kept);
 }
 
-/** Returns `some` plus every step that wrote a value they depend on, transitively. */
+/**
+ * Returns the operations in `some`, plus every operation that wrote a value they depend on,
+ * transitively.
+ */
 export function withDependencies(steps: readonly Step[], some: Iterable<Step>): readonly Step[] {
   const kept = new Set(some);
-  // Iterate to a fixed point, because a restored write may depend on other writes.
+  // Iterate to a fixed point, because a write that is added back may itself depend on other writes.
   for (let changed = true; changed;) {
     changed = false;
     const needs = dependenciesOf(kept);
     for (const step of steps) {
-      // A step whose compares failed wrote nothing.
+      // An operation whose compares failed wrote nothing.
       if (kept.has(step) || step.succeeds === false) continue;
       if (!step.writes.some((cell) => needs.has(cell) || needs.has(cell.slot))) continue;
       kept.add(step);
@@ -82,7 +88,8 @@ export function withDependencies(steps: readonly Step[], some: Iterable<Step>): 
 }
 
 /**
- * Returns the cells whose writers these steps depend on. A slot number stands for all its cells.
+ * Returns the cells (key-value pairs) whose writers these steps depend on. A key's slot number in
+ * the result stands for all values of that key.
  */
 function dependenciesOf(steps: ReadonlySet<Step>): ReadonlySet<Cell | number> {
   const needs = new Set<Cell | number>();

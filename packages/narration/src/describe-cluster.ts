@@ -90,7 +90,8 @@ export const clusterDescribers: Describers = {
   "links-changed"({ body: { links }, view }) {
     const ids = view.nodes.map((node) => node.nodeId);
     const changes = describeLinkChanges(ids, view.links, linksByKey(links));
-    // The shared key merges consecutive changes to the two directions of a link into one line.
+    // Both directions of a link have the same merge key, so consecutive changes to them share one
+    // feed line.
     return changes === null
       ? null
       : event(null, [strong(changes.text)], { key: `links ${changes.key}` });
@@ -113,8 +114,8 @@ export const clusterDescribers: Describers = {
     return event(null, richText`${strong("Raft's times are now ")}${times}${asks}${one}`);
   },
   /**
-   * Describes only changes of the target rate. The achieved rate is observed every second and would
-   * flood the feed.
+   * Describes a load change only if the target request rate changed. The achieved rate is reported
+   * every second and would flood the event feed.
    */
   "load-changed"({ body: { load }, view }) {
     const { requestsPerSecond } = load;

@@ -66,8 +66,8 @@ export const logDescribers: Describers = {
     const term = entryAt(node, durableIndex)?.term;
     // Nodes that store the entry after it was committed get a separate line.
     const since = durableIndex <= committedIndex(view) ? "late" : "";
-    // Equal terms at an index imply identical logs up to it (Log Matching, section 5.3), so such
-    // nodes share a line.
+    // Logs with the same term at an index are identical up to that index (Log Matching, section
+    // 5.3), so the nodes that have such logs share one feed line.
     const key = `stored ${from}-${durableIndex} ${term ?? `of ${nodeId}`} ${since}`;
     const suffix = termSuffix(view, node, from, durableIndex);
     const words = richText`stored ${formatIndexRange(from, durableIndex)}${suffix}`;

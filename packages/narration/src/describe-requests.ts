@@ -27,8 +27,8 @@ function textOf({ description, intent }: RequestSummary): string {
 }
 
 /**
- * Formats a suffix such as " to put fruit = pear". A write without an intent gets a colon, because
- * its description may not start with a verb.
+ * Formats a request as a suffix, such as " to put fruit = pear". For a write without an `intent`
+ * field, a colon replaces "to", because the description may not start with a verb.
  */
 function formatRequestSuffix(
   request: RequestSummary & { readonly write: boolean },
@@ -98,8 +98,8 @@ function describeResponse({
 }
 
 /**
- * Returns true for a program's lease or lock maintenance, which is described with the lease. The
- * web UI sends no such requests.
+ * Returns true for a client program's request that only maintains a lease or lock. The feed
+ * describes such requests as part of the lease's events. The web UI sends no such requests.
  */
 function isDescribedWithLease(request: Pick<RequestView, "intent" | "client">): boolean {
   return request.client !== undefined && isLeaseMaintenance(request);
@@ -125,7 +125,8 @@ export const requestDescribers: Describers = {
   },
   "request-forwarded"({ body: { requestId, leaderId }, view }) {
     const request = view.requests.get(requestId);
-    // A repeated proposal is reported by the node that makes it, so skip the forwarding.
+    // Do not report the forwarding of a request that was already proposed, because the node that
+    // proposes it again reports the retry.
     if (request === undefined || isAlreadyProposed(request) || isDescribedWithLease(request))
       return null;
     const { nodeId } = request;
@@ -135,8 +136,8 @@ export const requestDescribers: Describers = {
     return event(nodeId, words, { key, isBarrier: false, more, underLoad: null });
   },
   /**
-   * Describes only repeated proposals, which happen when another leader overwrote the first entry
-   * while the client was still waiting.
+   * Describes a proposal only if it is a retry. A request is proposed again if another leader
+   * overwrote its first entry while the client was still waiting.
    */
   "request-proposed"({ nodeId, body: { requestId, index }, view }) {
     const request = view.requests.get(requestId);

@@ -30,7 +30,7 @@ function formatTicks({ view, node }: Change, ticks: number): string {
   return tickUs > 0 ? formatDuration(ticks * tickUs) : `${ticks} ticks`;
 }
 
-/** The reasons whose text has the node itself as its implied subject. */
+/** The role-change reasons whose text has the node itself as its implied subject. */
 const REASONS_WITHOUT_SUBJECT: ReadonlySet<RoleReason["kind"]> = new Set([
   "heard-no-leader",
   "heard-no-majority",
@@ -109,8 +109,8 @@ function describeFollower(change: Change): FeedEvent | null {
 }
 
 /**
- * Describes a minor follower change, such as a new term or voting status, for traces only. The feed
- * reports its consequences.
+ * Describes a minor change of a follower, such as a new term or voting status. The description
+ * appears only in traces; the event feed reports the change's consequences instead.
  */
 function describeMinorChange(change: Change): FeedEvent {
   const { nodeId, body } = change;

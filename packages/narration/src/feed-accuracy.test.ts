@@ -84,7 +84,7 @@ test("feed lines distinguish a truncated entry from its replacement, even after 
   ]);
 });
 
-test("a feed line for entries of several terms attributes the term only to the last entry", () => {
+test("a feed line about entries of several terms names only the term of the last entry", () => {
   const { emit, texts } = createFeedFixture({ lastIndex: 3, durableIndex: 3 });
   emit(1, write(4, 1));
   emit(1, write(5, 1));
@@ -145,7 +145,7 @@ test("the feed marks a stale read and shows the committed value", () => {
   );
 });
 
-test("nodes share an 'is up' line only if no restart is reported between them", () => {
+test("nodes share one 'is up' feed line only if no restart is reported between their startups", () => {
   const { emit, texts } = createFeedFixture();
   for (const nodeId of [3, 4]) emit(nodeId, killed);
   emit(3, health("starting", { pid: 903 }));

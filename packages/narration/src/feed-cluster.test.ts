@@ -104,7 +104,7 @@ describe("links", () => {
 });
 
 describe("other cluster events", () => {
-  test("the feed describes speed changes, freezing, gaps, snapshots and reads", () => {
+  test("the feed describes speed changes, frozen time, dropped observations, snapshots and reads", () => {
     const { emit, texts } = createFeedFixture({ role: "leader", leaderId: 1 });
     emit(0, { kind: "speed-changed", speed: 0.1, frozen: false });
     emit(0, { kind: "speed-changed", speed: 0.1, frozen: true });
@@ -203,7 +203,7 @@ describe("other cluster events", () => {
     expect(lines()[0]?.tone).toBe("broken");
   });
 
-  test("heartbeats are counted in one line with the tone 'heartbeat'", () => {
+  test("heartbeats are counted in one feed line with the display style 'heartbeat'", () => {
     const { emit, lines, texts } = createFeedFixture();
     for (let target = 2; target <= 5; target += 1) {
       emit(1, { kind: "message-sent", ...message(1, target, target) });

@@ -32,8 +32,8 @@ export interface FeedEvent {
   /** If true, the event is a barrier: later events are not merged into lines that precede it. */
   readonly isBarrier: boolean;
   /**
-   * The amount that the event adds to the number in the sentence. If 0, repetitions are counted on
-   * the line instead.
+   * The amount that the event adds to the number in its sentence, as in "sent 4 heartbeats". If 0,
+   * the feed line counts repetitions of the event instead.
    */
   readonly count: number;
   /** Text to append if the event is merged into an existing line. */
@@ -45,7 +45,10 @@ export interface FeedEvent {
   readonly underLoad?: FeedEvent | null;
 }
 
-/** An observation together with the node and the view just before it. */
+/**
+ * An observation, together with the state of its node and the cluster view just before the
+ * observation.
+ */
 export interface DescribedEvent<Kind extends ObservationKind> {
   readonly nodeId: NodeId;
   readonly timeUs: number;
@@ -74,8 +77,8 @@ export function formatIndexRange(from: number, to: number): string {
 }
 
 /**
- * Creates an event about one node, or about the cluster if `nodeId` is null. Repetitions by the
- * same node share a line.
+ * Creates a feed event about one node, or about the cluster if `nodeId` is null. If the same node
+ * repeats the event, the repetitions share one feed line.
  */
 export function event(
   nodeId: NodeId | null,
@@ -87,7 +90,7 @@ export function event(
   return { nodeIds, words: () => words, tone: "plain", key, isBarrier: true, count: 0, ...more };
 }
 
-/** Creates an event whose line is shared by all nodes that do the same thing. */
+/** Creates a feed event whose line is shared by all nodes that do the same thing. */
 export function shared(
   nodeId: NodeId,
   one: readonly TextSpan[],
@@ -96,7 +99,10 @@ export function shared(
   return event(nodeId, one, { key: spansToText(one), isBarrier: false, ...more });
 }
 
-/** Creates a recurring event whose occurrences are summed into a number in one line. */
+/**
+ * Creates a recurring feed event whose occurrences are counted in a single line, as in "sent 4
+ * heartbeats".
+ */
 export function counted(
   nodeId: NodeId | null,
   key: string,

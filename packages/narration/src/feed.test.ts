@@ -53,7 +53,7 @@ describe("elections", () => {
     expect(lines()[1]?.words.find((words) => words.text === "term 4")?.term).toBe(4);
   });
 
-  test("a node that accepts a leader after restarting is not merged into the earlier line", () => {
+  test("a node that accepts a leader after restarting gets a new feed line instead of joining the other nodes' earlier one", () => {
     const { emit, texts, lines } = createFeedFixture();
     const accept = (nodeId: number) =>
       emit(nodeId, became("follower", 4, { kind: "heard-leader", leaderId: 3 }, { leaderId: 3 }));
@@ -226,7 +226,7 @@ describe("writes", () => {
     ]);
   });
 
-  test("the feed aggregates requests and commits under load", () => {
+  test("under load, the event feed summarizes requests and commits instead of listing each one", () => {
     const { emit, texts, feed } = createFeedFixture({ role: "leader", leaderId: 1 });
     for (let at = 1; at <= 300; at += 1) {
       emit(1, writing(`r${at}`, "k", `${at}`), 1, 1000);

@@ -44,12 +44,12 @@ const JOIN_WITHIN_LINES = 10;
  */
 const ROUTINE_PER_SECOND = 12;
 /**
- * An aggregate line accepts events for SUM_WITHIN_US after its last one, and for at most SUM_US_MAX
- * in total.
+ * A feed line that aggregates events accepts more of them for SUM_WITHIN_US after its latest event,
+ * and for at most SUM_US_MAX in total.
  */
 const SUM_WITHIN_US = 2_000_000;
 const SUM_US_MAX = 5_000_000;
-/** The minimum cluster size at which the subject "All nodes" is used. */
+/** The minimum cluster size at which a feed line says "All nodes" instead of listing them. */
 const ALL_MIN = 3;
 
 interface Line {
@@ -62,8 +62,8 @@ interface Line {
   nodeCount: number;
   readonly routine: boolean;
   /**
-   * True if the line accepts no more merges, because it would no longer be accurate at a later
-   * time.
+   * True if no more events may be merged into this feed line. A merge would move the line to a
+   * later time, at which its text is no longer accurate.
    */
   closed: boolean;
   shown: FeedLine | null;
@@ -84,7 +84,7 @@ function textOf({ words }: FeedEvent): string {
   return spansToText(words({ many: false, count: 0 }));
 }
 
-/** Merges two events that have the same key. */
+/** Merges two feed events that have the same merge key. */
 function mergeEvents(first: FeedEvent, second: FeedEvent): FeedEvent {
   const { more } = second;
   const words: FeedEvent["words"] =
@@ -114,31 +114,34 @@ export class Feed {
   }
 
   /**
-   * Adds an observation to the feed.
-   * @param viewBefore returns the view before the observation. If omitted, the feed maintains its
-   *   own fold.
+   * Adds an observation to the event feed.
+   * @param viewBefore returns the cluster view before the observation. If omitted, the feed builds
+   *   its own view from the observations.
    */
   take(observation: Observation, viewBefore?: () => ClusterView): void {
     const { nodeId, body } = observation;
     const view = viewBefore ?? (() => this.#folding.snapshot());
-    // A node's first full view closes no lines, because earlier lines are only about its process.
+    // A node's first full view does not close its earlier feed lines to merging, because those
+    // lines only describe its process.
     if (body.kind === "node-view" && nodeById(view(), nodeId)?.known === true) {
       this.#close(nodeId, undefined);
     }
     if (this.#mayProduceLine(observation)) {
       const before = view();
       const event = describeObservation(observation, before);
-      // A resent view may carry old timestamps, so never go back in time. Only violations keep
-      // their original time.
+      // A resent view may carry old timestamps, so do not let a feed line's time go backward. Only
+      // invariant violations keep their original time.
       const isPast = body.kind === "invariant-violated";
       const atUs = isPast ? observation.timeUs : Math.max(observation.timeUs, before.timeUs);
       if (body.kind === "role-changed") this.#close(nodeId, event?.key);
-      // While processes are reported for the first time, the size of the cluster is not known yet.
+      // When a node's health is reported for the first time, the size of the cluster is not known
+      // yet.
       const isFirst = body.kind === "health-changed" && nodeById(before, nodeId)?.healthAtUs === 0;
       const nodeCount = isFirst ? 0 : before.nodes.length;
       if (event !== null && event.tone !== "detail") this.#write(event, atUs, nodeCount);
     }
-    // The feed's own fold skips message observations, which are numerous and not needed here.
+    // When the feed builds its own cluster view, it skips message observations, which are numerous
+    // and not needed here.
     const usesOwnFold = viewBefore === undefined && !body.kind.startsWith("message-");
     if (usesOwnFold) this.#folding.apply(observation);
   }
@@ -153,8 +156,8 @@ export class Feed {
   }
 
   /**
-   * Returns true if the observation may produce a line. A request's first proposal never does,
-   * which avoids building a view for it.
+   * Returns true if the observation may produce a feed line. A request's first proposal never does,
+   * so no cluster view has to be built for it.
    */
   #mayProduceLine(observation: Observation): boolean {
     const { body } = observation;
@@ -162,7 +165,8 @@ export class Feed {
     if (body.kind !== "request-proposed") return !isSilent(observation);
     if (this.#proposed.has(body.requestId)) return true;
     this.#proposed.add(body.requestId);
-    // Bound the set, because the outcome of some requests is never reported.
+    // Limit the size of the set of proposed requests, because some requests never report an outcome
+    // and so are never removed.
     if (this.#proposed.size > REQUESTS_IN_VIEW_MAX) this.#proposed.clear();
     return false;
   }
@@ -191,8 +195,8 @@ export class Feed {
   }
 
   /**
-   * Closes the recent lines about a node, except those with `key`, after its role, term, leader or
-   * vote has changed.
+   * Stops further merging into the recent feed lines about a node, except lines whose merge key is
+   * `key`. Called when the node's role, term, leader or vote has changed.
    */
   #close(nodeId: NodeId, key: string | undefined): void {
     for (const line of this.#lines.slice(-JOIN_WITHIN_LINES)) {

@@ -17,7 +17,10 @@ function lease(leaseId: string, key: string, revision: number, client = GO) {
   return { leaseId, ttlMs: 10_000, leftMs: 9000, client, keys, keyCount: 1 };
 }
 
-/** Folds the observations and returns their descriptions together with the final view. */
+/**
+ * Applies the observations to a cluster view, and returns their descriptions together with the
+ * final view.
+ */
 function describeAll(bodies: readonly ObservationBody[]) {
   const folding = createFold();
   const emit = observer();

@@ -59,7 +59,7 @@ export function programName({ agent }: ClientView): ProgramName {
 
 export interface Program extends ProgramName {
   readonly key: string;
-  /** A lower bound on the number of running instances. */
+  /** A lower bound on the number of running instances of the client program. */
   readonly count: number;
   /** The program's recent requests, oldest first. */
   readonly requests: readonly RequestView[];
@@ -153,8 +153,8 @@ export function programsOf(view: ClusterView): readonly Program[] {
   for (const request of view.requests.values()) {
     if (request.client === undefined || isFromWebUi(request) || isLeaseMaintenance(request))
       continue;
-    // Skip a contender's reads of its own lock key. Its row in the lock's wait queue already
-    // represents it.
+    // Skip a lock contender's reads of its own lock key, because the contender is already shown in
+    // the lock's wait queue.
     if (isLockKey(request.description, view)) continue;
     const draft = draftOf(request.client, request.nodeId, false);
     draft.requests.push(request);
@@ -167,8 +167,8 @@ export function programsOf(view: ClusterView): readonly Program[] {
 }
 
 /**
- * The maximum length of a value that is treated as a name. Longer values are assumed to be
- * generated ids.
+ * The maximum length of an election value that is displayed as a contender's name. Longer values
+ * are assumed to be generated ids.
  */
 const NAME_LENGTH_MAX = 24;
 

@@ -27,7 +27,7 @@ export function strongTerm(term: Term): TextSpan {
 type Part = string | number | TextSpan | readonly TextSpan[];
 
 /**
- * A template tag that builds a sentence from text and spans: say`${strong("Node 2")} leads
+ * A template tag that builds a sentence from text and spans: richText`${strong("Node 2")} leads
  * ${strongTerm(3)}`.
  */
 export function richText(

@@ -1,8 +1,9 @@
 /** The identity of a state machine, which data directories, backups and peers are checked against. */
 
 /**
- * `kv` is the built-in store, `custom:NAME` a module that exports a name, and `custom` a module that
- * does not. The module's path and source are not part of it, so a module can be moved and edited.
+ * Identifies a state machine: `kv` for the built-in store, `custom:NAME` for a module that exports
+ * a name, and `custom` for an unnamed module. The identity excludes the module's path and source,
+ * so a module can be moved and edited.
  */
 export type MachineIdentity = string;
 

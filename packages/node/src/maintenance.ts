@@ -33,7 +33,8 @@ export function createMaintenance(
     const command = machine.maintenance?.() ?? null;
     if (command === null) return;
     proposed = true;
-    // The outcome is ignored. If maintenance is still needed, the next check proposes it again.
+    // Ignore the proposal's outcome: if maintenance is still needed, the next check proposes the
+    // command again.
     node.propose(command, () => {
       proposed = false;
     });

@@ -90,7 +90,7 @@ describe("§8 a client receives the outcome of its own command", () => {
     expect(harness.outcomes.get("second")).toMatchObject({ result: "of the second", term: 4 });
   });
 
-  test("proposals covered by a restored snapshot end as unknown, and later ones are still applied", () => {
+  test("proposals at indexes that a restored snapshot covers get the outcome unknown, and later ones are still applied", () => {
     const harness = new Harness();
     for (const index of [5, 6, 7]) harness.pending.accepted(harness.propose(`${index}`), index, 2);
     harness.pending.restored(6, 2);
@@ -102,7 +102,7 @@ describe("§8 a client receives the outcome of its own command", () => {
     ]);
   });
 
-  test("a rejection carries its reason and the leader, and stop ends the remaining proposals", () => {
+  test("a rejected proposal reports the reason and the leader, and stop() ends the remaining proposals", () => {
     const harness = new Harness();
     const [refused, taken] = [harness.propose("refused"), harness.propose("taken")];
     harness.propose("asked");

@@ -1,7 +1,8 @@
 /** An array-backed map for mostly ascending integer keys. */
 
 /**
- * The array is compacted once at least this many leading slots, and half of all slots, are empty.
+ * The array is compacted once the empty elements at its start number at least this many and make up
+ * half of the array.
  */
 const EMPTY_MAX = 64;
 
@@ -15,12 +16,12 @@ const EMPTY_MAX = 64;
  * load, that retained every request with its call, stream and buffers.
  */
 export class SequenceMap<Value> {
-  /** Slot `i` holds the value of key `#base + i`, or undefined if that key is absent. */
+  /** Element `i` holds the value of key `#base + i`, or undefined if that key is absent. */
   #values: (Value | undefined)[] = [];
   #base = 0;
   /**
-   * The first occupied slot. Invariant: all earlier slots are empty, and this one is occupied
-   * unless the map is empty.
+   * The index of the first occupied array element. Invariant: all earlier elements are empty, and
+   * this one is occupied unless the map is empty.
    */
   #start = 0;
   #size = 0;

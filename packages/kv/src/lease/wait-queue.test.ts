@@ -48,7 +48,7 @@ function cluster() {
   return { write, run, join };
 }
 
-test("cleanup on the node that a client left does not release a lock acquired through another node", () => {
+test("after a client retries a lock request on another node, the first node's cleanup does not release the lock", () => {
   const { write, run, join } = cluster();
   const before = join(1n);
   // The client gets no response from the first node and retries on another.

@@ -62,9 +62,9 @@ export function queueRange(name: Uint8Array): Required<KeyRange> {
 }
 
 /**
- * Adds a client to the queue. An existing key keeps its position, so the client may retry on any
- * node. The key is put again in that case, so that the node that served the earlier attempt does
- * not delete it.
+ * Adds a client to the wait queue. If the client's key already exists, it keeps its position, so
+ * the client may retry on any node. The key is then put again, which changes its mod revision and
+ * so stops the node that served the earlier attempt from deleting it.
  */
 export function* enqueue(
   name: Uint8Array,
@@ -100,8 +100,8 @@ export function abandonEntry(entry: WrittenQueueEntry, wasConnected: boolean): Q
 }
 
 /**
- * Waits until the entry is at the head of the queue. Returns false if the entry was deleted, as
- * when its lease ends.
+ * Waits until the entry is at the head of the wait queue. Returns false if the entry was deleted
+ * first, for example because its lease ended.
  */
 export function* waitUntilFirst(
   name: Uint8Array,

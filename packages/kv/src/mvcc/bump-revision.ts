@@ -21,11 +21,12 @@ export function restoreWithBumpedRevision(
           `${REVISION_MAX - store.revision}, got ${amount}`,
       );
     }
-    // A store indexes its history by consecutive revisions, so the bumped store is only used to
-    // write a new snapshot.
+    // A store indexes its history by consecutive revisions. Raising the revision leaves a gap, so
+    // from here on this store is only used to write a new snapshot.
     store.revision = revision;
-    // A restored store serves watches from the revision after the compacted one. As in etcd, the first
-    // such revision has to be the new revision itself.
+    // A restored store serves watches only from the revision after the compacted one. As in etcd,
+    // watches must start no earlier than the bumped revision, so compact at the revision just
+    // before it.
     store.compact(revision - 1);
     const restoring = machine.restore();
     for (const chunk of writeSnapshot(store)) restoring.write(chunk);

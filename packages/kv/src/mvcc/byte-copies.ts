@@ -7,7 +7,8 @@ import { SMALL_BYTES } from "@raftarium/bytes";
  */
 export function retainBytes(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;
-  // Test the length first, because reading `buffer` of a short array allocates one.
+  // Test the length first, because reading the `buffer` property of a short array allocates an
+  // ArrayBuffer.
   return length <= SMALL_BYTES || bytes.buffer.byteLength - length <= SMALL_BYTES + length / 4
     ? bytes
     : bytes.slice();

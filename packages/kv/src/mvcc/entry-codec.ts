@@ -183,7 +183,7 @@ export interface VersionRun {
   readonly start: number;
   readonly end: number;
   readonly count: number;
-  /** The total size of the values in the run. */
+  /** The total size of the values in this run of versions. */
   readonly valueBytes: number;
   /**
    * The lowest compaction revision that would free one of these versions, or Infinity if none
@@ -207,7 +207,8 @@ export function readableRun(entry: Uint8Array, compacted: number, revision = Inf
       if (versions.isDeletion) continue;
     }
     if (count === 0) start = versions.start;
-    // Compacting at the second version frees the first. Compacting at a tombstone frees the key.
+    // A compaction at the second version's revision frees the first version. A compaction at a
+    // tombstone's revision frees the whole key.
     if (count > 0 || versions.isDeletion) dueRevision = Math.min(dueRevision, versions.modRevision);
     end = versions.end;
     count += 1;
@@ -228,7 +229,10 @@ export function writeRun(
   else writer.raw(entry.subarray(0, first)).raw(entry.subarray(start, end)).byte(END);
 }
 
-/** Skips one entry. Returns false if the entry is incomplete or one of its versions has a lease. */
+/**
+ * Skips one encoded key and its versions. Returns false if the encoding is incomplete or a version
+ * has a lease.
+ */
 export function skipEntry(reader: ByteReader): boolean {
   if (reader.byte() !== KEY) return false;
   reader.skipBytes();

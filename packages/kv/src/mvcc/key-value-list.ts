@@ -98,7 +98,9 @@ export class KeyValueList implements Iterable<KeyValue> {
     return (yield* sortIndexes(this.length, compare, budget)).subarray(0, limit);
   }
 
-  /** Returns a new list with the first `limit` pairs of the sorted order, arranged in key order. */
+  /**
+   * Sorts the pairs, keeps the first `limit` of them, and returns those as a new list in key order.
+   */
   *first(
     limit: number,
     target: SortTarget,

@@ -25,7 +25,7 @@ function allFrom(keys: PackedKeys, start: string, end: string | null): string[] 
 }
 
 const step = fc.record({
-  // Use few prefixes, including one that makes the key's length prefix two bytes long.
+  // Use only a few key prefixes. The long one makes the key's encoded length take two bytes.
   name: fc
     .tuple(fc.constantFrom("a", "b", "x".repeat(200)), fc.nat(400))
     .map(([prefix, number]) => `${prefix}${number}`),

@@ -19,8 +19,8 @@ const BLOCK_BYTES_MAX = 1024 * 1024;
 interface SizeClass {
   free: Allocation[];
   /**
-   * The number of allocations in the next block. It doubles with each block, up to
-   * `BLOCK_BYTES_MAX`.
+   * The number of allocations that the next memory block will hold. The number doubles with each
+   * block, until the block size reaches `BLOCK_BYTES_MAX`.
    */
   allocationsPerBlock: number;
 }

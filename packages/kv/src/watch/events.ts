@@ -129,8 +129,8 @@ export function eventsAt(store: Store, revision: number): readonly KvEvent[] {
 const ORDER_BYTES = 4;
 
 /**
- * Incrementally passes `take` each event of a revision whose key matches `wants`. Other revisions
- * may be written between steps, so the caller must hold the store.
+ * Incrementally calls `take` for each event in `revision` whose key matches `wants`. Other
+ * revisions may be written between steps, so the caller must prevent pruning with `Store.hold`.
  */
 export function* visitEvents(
   history: HistoryReader,

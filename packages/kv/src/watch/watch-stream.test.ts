@@ -33,7 +33,7 @@ function openStream() {
   return { machine, stream, notices, order, write, progress };
 }
 
-test("a progress request is answered once the store reaches the start of every watch", () => {
+test("a progress request is answered once the store reaches the start revision of every watch", () => {
   const { stream, write, progress } = openStream();
   stream.create({ key });
   stream.create({ key, startRevision: 3 });
@@ -55,7 +55,7 @@ test("a progress request is answered when the watch that delays it is canceled",
   expect(progress()).toEqual([1]);
 });
 
-test("a delayed progress response follows the events of every watch after a long jump", () => {
+test("after the store jumps many revisions, a delayed progress response follows the events of every watch", () => {
   const { machine, stream, order, write } = openStream();
   stream.create({ key, startRevision: 2 });
   stream.create({ key, startRevision: 2 });

@@ -89,8 +89,9 @@ export function settled(name: string): Condition {
 }
 
 /**
- * Holds if the same request was sent during the step and has not failed, and binds it to `asked`. A
- * read counts only while it is in flight, because a later read may return a different value.
+ * Holds if a request with this operation, key and value was sent during the lesson step and has not
+ * failed. Binds the request to the name `asked`. A read counts only while it is in flight, because
+ * a later read may return a different value.
  */
 export function alreadySent(operation: Operation, key: string, value: string): Condition {
   const filter = { as: "asked", ...(operation === "put" && { value }) };

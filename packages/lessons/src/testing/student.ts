@@ -1,6 +1,7 @@
 /**
- * A simulated user who takes a lesson in tests. It drives the same session as the web UI's form,
- * menus, Step, Freeze and tape, and it can click 'Next' to complete a step automatically.
+ * A simulated user who takes a lesson in tests. The user drives the same simulation session as the
+ * web UI's controls (the request form, the menus, Step, Freeze and rewinding), and can click 'Next'
+ * to complete a step automatically.
  */
 import { DEFAULT_TIMING, type ClientRequest, type ClusterAction } from "@raftarium/faults";
 import type { ClusterView } from "@raftarium/observer";
@@ -44,12 +45,17 @@ export class Student {
   readonly #person = new SessionDriver();
   /** The progress through the lesson, or null during setup. */
   #currentProgress: Progress | null = null;
-  /** The names that the student's own `run` actions bound during this step. */
+  /**
+   * The lesson names that the simulated student's `run` actions have bound during this lesson step.
+   */
   #boundNames: Names = {};
   #calls = 0;
   /** The puts that were sent during this step, manually or by 'Next'. */
   #writes: (readonly [id: number, description: string])[] = [];
-  /** The past view that is being shown, or null if the present is shown. */
+  /**
+   * The cluster view at the past time that the student is looking at, or null if the present is
+   * shown.
+   */
   #past: ClusterView | null = null;
 
   constructor(lesson: Lesson, seed = lesson.seed) {
@@ -112,8 +118,8 @@ export class Student {
   }
 
   /**
-   * Branches the simulation at the past view that is being shown, as acting in the past does in the
-   * web UI.
+   * If a past time is being shown, branches the simulation from that time, as the web UI does when
+   * the user acts in the past.
    */
   #leavePast(): void {
     if (this.#past === null) return;
@@ -127,7 +133,7 @@ export class Student {
     if (this.view.frozen && NEEDS_TIME.includes(action.kind)) return;
     if (action.kind === "heal") this.#undoTiming();
     this.#leavePast();
-    // A real user cannot perform two actions in the same frame.
+    // Wait one UI frame, because a real user cannot perform two actions in the same frame.
     this.#person.wait(FRAME_S);
     this.#calls += 1;
     const id = this.#calls;

@@ -69,8 +69,8 @@ export function callsOf(events: Iterable<JepsenEvent>): Calls {
 }
 
 /**
- * Opens or closes a fault band for `start-partition` and `stop-partition`, or `start` and `stop`.
- * Jepsen records each of these events twice.
+ * Records the start or end of a fault interval, given an event such as `start-partition`,
+ * `stop-partition`, `start` or `stop`. Jepsen records each of these events twice.
  */
 function noteFault(
   bands: { readonly label: string; readonly from: number; to: number | null }[],

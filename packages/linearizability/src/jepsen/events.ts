@@ -18,7 +18,10 @@ export interface JepsenEvent {
   /** The name of the operation, such as read, write, cas or txn. */
   readonly f: string;
   readonly value: Datum;
-  /** The register, in histories whose events have a `key` field. */
+  /**
+   * The key of the register that the operation acts on. Present only if the history's events have a
+   * `key` field.
+   */
   readonly key?: Datum;
   readonly time: bigint | null;
 }

@@ -1,6 +1,7 @@
 /**
  * Imports Jepsen histories. Supported operations are read, write and cas on one or many registers,
- * and transactions that read, write and append to lists. Other operations are listed in a note.
+ * and transactions that read, write and append to lists. Other operations are skipped and reported
+ * to the user.
  */
 import type { Operation } from "../history.ts";
 import { HistoryError, type ParsedHistory } from "../history-file.ts";

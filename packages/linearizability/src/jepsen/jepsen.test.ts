@@ -141,7 +141,7 @@ test("unsupported operations are listed and mark the history as possibly incompl
   expect(doubts).toEqual(["unchecked operations may have written: 1 enqueue"]);
 });
 
-test("nemesis start and stop events become a fault band", () => {
+test("Jepsen's nemesis start and stop events become a fault interval", () => {
   const rows = [":nemesis info start-partition nil", "0 invoke read nil", "0 ok read nil"];
   const { faults } = parsed(rowsOf(...rows, ":nemesis info stop-partition nil"));
   expect(faults).toEqual([{ label: "partition", from: 0, to: 3 }]);

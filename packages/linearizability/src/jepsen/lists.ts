@@ -14,7 +14,7 @@ export class AppendLists {
   readonly #longest = new Map<string, readonly string[]>();
   readonly #positions = new Map<string, ReadonlyMap<string, number>>();
 
-  /** @param completed the steps of all operations that completed successfully. */
+  /** @param completed the micro-operations of each operation that completed successfully. */
   constructor(completed: Iterable<readonly MicroOp[]>) {
     const appended = new Set<string>();
     const seen: { readonly key: string; readonly value: Datum }[] = [];
@@ -41,7 +41,8 @@ export class AppendLists {
   }
 
   /**
-   * Returns the elements before this one, or null if it was never read and so follows all others.
+   * Returns the list elements that precede `element`. Returns null if no read returned `element`,
+   * in which case it follows all others.
    */
   before(key: string, element: string): readonly string[] | null {
     const position = this.#positions.get(key)?.get(element);
@@ -53,8 +54,9 @@ export class AppendLists {
   }
 
   /**
-   * Formats a list as a value. Only prefixes of the longest list are abbreviated, and their length
-   * identifies them, so different lists get different values.
+   * Formats a list as a value for the checker. A list is abbreviated only if it is a prefix of the
+   * longest list. Such a prefix is identified by its length, so different lists always get
+   * different values.
    */
   textOf(key: string, list: readonly string[]): Value {
     if (list.length === 0) return null;

@@ -31,7 +31,7 @@ function page(history: readonly Operation[], faults = [{ label: "cut", from: 1, 
   return { html, data: JSON.parse(data) as ReportData };
 }
 
-test("the report marks the window and the first impossible operation, and gives the reason", () => {
+test("the report marks the counterexample and its first impossible operation, and gives the reason", () => {
   const { html, data } = page(stale);
   expect(data.bars.map(({ window = false }) => window)).toEqual([true, true, true, false]);
   expect(data.bars.map(({ impossible = false }) => impossible)).toEqual([
@@ -46,7 +46,7 @@ test("the report marks the window and the first impossible operation, and gives 
   expect(data.faults).toEqual([{ label: "cut", from: 1, to: null }]);
 });
 
-test("the report states whether the window is minimal", () => {
+test("the report states whether the counterexample is minimal", () => {
   expect(page(stale).html).toContain("This set is minimal: no operation can be removed.");
   const result = { ...checkLinearizable(stale), isSmallest: false };
   const html = historyPage({ title: "", history: stale, result });

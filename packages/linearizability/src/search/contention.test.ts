@@ -82,7 +82,7 @@ test("10,000 operations on one key, with cas and unknown outcomes, are decided w
   expect(checkLinearizable(lossy, { budget: 50_000 }).verdict).toBe("ok");
   const corrupted = checkLinearizable(reorderReads(history, rng), { budget: 50_000 });
   expect(corrupted.verdict).toBe("illegal");
-  // The violation must have needed the search, rather than being a direct contradiction.
+  // Check that the search found the violation, and not the earlier check for direct contradictions.
   expect(corrupted.visitedCount).toBeGreaterThan(0);
 });
 

@@ -1,24 +1,30 @@
 /**
- * Compiles a group's steps into moves, the form that the search uses. A move lists the cells
+ * Compiles a group's operations into moves, the form that the search uses. A move lists the cells
  * (numbered key-value pairs) that it requires, excludes and writes.
  */
 import { ABSENT } from "../steps.ts";
 import type { Cell, Group, Step } from "../steps.ts";
 
 export interface Move {
-  /** Index of the move's step in the group. */
+  /** Index of the operation in its group's `steps`. */
   readonly stepIndex: number;
-  /** Cells that must hold when the move takes effect, at most one per slot. */
+  /**
+   * The cells (key-value pairs) that must hold when the operation takes effect, at most one per
+   * key.
+   */
   readonly requires: readonly number[];
   /**
-   * The cells of a failed compare, of which at least one must not hold. Their slots are not in
-   * `requires`.
+   * The cells (key-value pairs) that a failed compare expected, of which at least one must not
+   * hold. Their keys do not occur in `requires`.
    */
   readonly excludes: readonly number[];
-  /** Cells that the move writes, at most one per slot. */
+  /** The cells (key-value pairs) that the operation writes, at most one per key. */
   readonly writes: readonly number[];
   readonly call: number;
-  /** The return time. For an optional move, the last time at which its write can be observed. */
+  /**
+   * The return time. For an operation of unknown outcome, the last time at which its write can be
+   * observed.
+   */
   readonly return: number;
   readonly optional: boolean;
 }
@@ -26,14 +32,20 @@ export interface Move {
 export interface Moves {
   readonly moves: readonly Move[];
   readonly slotCount: number;
-  /** The slot of each cell. Cell i, for i below `slotCount`, is the absence of key i. */
+  /**
+   * The key index (slot) of each cell (key-value pair). For i below `slotCount`, cell i means that
+   * key i is absent.
+   */
   readonly slotOf: readonly number[];
 }
 
-/** Marks a step that is impossible in every state. */
+/** The result of compiling an operation that is impossible in every state. */
 const IMPOSSIBLE = "impossible";
 
-/** Compiles a group, or returns null if one of its steps is impossible in every state. */
+/**
+ * Compiles a group of operations for the search, or returns null if one of them is impossible in
+ * every state.
+ */
 export function toMoves({ keys, steps }: Group): Moves | null {
   const slotOf: number[] = [];
   const cells = new Map<number, number>();
@@ -58,7 +70,10 @@ export function toMoves({ keys, steps }: Group): Moves | null {
 
 type InternCell = (slot: number, value: number) => number;
 
-/** Compiles a step, or returns null if the step cannot affect the verdict. */
+/**
+ * Compiles an operation into the search's `Move` form, or returns null if the operation cannot
+ * affect the verdict.
+ */
 function moveOf(step: Step, at: number, internCell: InternCell): Move | null | typeof IMPOSSIBLE {
   const { succeeds, optional } = step;
   const found = new Map<number, number>();
@@ -97,15 +112,18 @@ function moveOf(step: Step, at: number, internCell: InternCell): Move | null | t
   };
 }
 
-/** Records that a slot held a value. Returns false if a different value is already recorded. */
+/**
+ * Records in `found` that a key held a value. Returns false if a different value is already
+ * recorded for that key.
+ */
 function recordValue(found: Map<number, number>, { slot, value }: Cell): boolean {
   if (!found.has(slot)) found.set(slot, value);
   return found.get(slot) === value;
 }
 
 /**
- * Returns the conditions of a failed compare that `found` does not already satisfy. Returns null if
- * they can never all hold, in which case the failure needs no further explanation.
+ * Returns the conditions of a failed compare that the values in `found` do not already satisfy.
+ * Returns null if the conditions can never all hold, because the compare is then certain to fail.
  */
 function excludedValues(
   compare: readonly Cell[],

@@ -1,22 +1,26 @@
 /**
- * Tracks the pending moves, which have been called but have not returned. Each pending move owns
- * one bit position in the bitsets that record which moves require or write a cell.
+ * Tracks the pending operations (moves), which have been called but have not returned. Each owns
+ * one bit position in the bitsets that record which operations require or write each key-value pair
+ * (cell).
  */
 import type { Move, Moves } from "./moves.ts";
 
 /** A write of unknown outcome is overdue after this many events per client since its call. */
 const OVERDUE_EVENTS_PER_CLIENT = 6;
 
-/** Precomputed data that every search over the same moves shares. */
+/** Precomputed data that is shared by all searches over the same operations. */
 export interface Plan extends Moves {
   /** Calls and returns in time order, encoded as twice the move's index, plus one for a return. */
   readonly events: Int32Array;
-  /** For each move, the index of its call and of its return in `events`. */
+  /** For each operation in `moves`, the index of its call and of its return in `events`. */
   readonly callEvents: Int32Array;
   readonly returnEvents: Int32Array;
-  /** The maximum number of non-optional moves that are pending at the same time. */
+  /** The maximum number of non-optional operations that are pending at the same time. */
   readonly clientCount: number;
-  /** The bit position of each move in the bitsets. It is reused after the move returns. */
+  /**
+   * The bit position of each operation in the bitsets. A position is reused after its operation
+   * returns.
+   */
   readonly bitIndexes: Int32Array;
   /** The length of one bitset in 32-bit words. */
   readonly words: number;
@@ -26,8 +30,9 @@ export function planOf(prepared: Moves): Plan {
   const { moves } = prepared;
   const times = (event: number): number =>
     (event & 1) === 0 ? moves[event >> 1]!.call : moves[event >> 1]!.return;
-  // Intervals are closed, so calls sort first at equal times. Optional moves return last, so that
-  // other moves that return at the same time can still observe their writes.
+  // Intervals are closed, so calls sort before returns at equal times. Operations of unknown
+  // outcome return last, so that other operations that return at the same time can still observe
+  // their writes.
   const rank = (event: number): number =>
     (event & 1) === 0 ? 0 : moves[event >> 1]!.optional ? 2 : 1;
   const events = Int32Array.from({ length: moves.length * 2 }, (_, event) => event);
@@ -57,33 +62,55 @@ export function isBlind({ requires, excludes, writes }: Move): boolean {
 }
 
 export class PendingMoves {
-  /** For each cell, the bitset of pending non-optional moves that require it. */
+  /**
+   * For each cell (key-value pair), the bitset of pending non-optional operations that require the
+   * key to hold that value.
+   */
   readonly needs: Int32Array;
-  /** For each cell, the bitset of read-only moves whose only condition is that it holds. */
+  /**
+   * For each cell (key-value pair), the bitset of read-only operations whose only condition is that
+   * the key holds that value.
+   */
   readonly readers: Int32Array;
-  /** For each cell, the bitset of read-only moves whose only condition is that it does not hold. */
+  /**
+   * For each cell (key-value pair), the bitset of read-only operations whose only condition is that
+   * the key does not hold that value.
+   */
   readonly excluders: Int32Array;
   readonly writers: Int32Array;
   readonly blindWriters: Int32Array;
-  /** For each cell, the bitset of moves that require it and also write. */
+  /**
+   * For each cell (key-value pair), the bitset of operations that require the key to hold that
+   * value and that also write.
+   */
   readonly conditionalWriters: Int32Array;
-  /** For each slot, the bitset of pending blind writes. */
+  /** For each key, the bitset of pending blind writes. */
   readonly blindOfSlot: Int32Array;
   readonly excludersOfSlot: Int32Array;
   /**
-   * Pending blind writes. This list and the following are sorted by return, optional moves last.
+   * Pending blind writes. This list and the following ones are sorted by return time, with
+   * operations of unknown outcome last.
    */
   readonly blind: number[] = [];
-  /** Pending writes that are not blind, indexed by the first cell that they require. */
+  /**
+   * Pending writes that are not blind, indexed by the first cell (key-value pair) that they
+   * require.
+   */
   readonly swapsFrom: readonly number[][];
   readonly swapsFromAny: number[] = [];
-  /** Pending non-optional moves that require at least one cell. */
+  /** Pending non-optional operations that require at least one key to hold a specific value. */
   readonly requiring: number[] = [];
-  /** Pending read-only moves with more than one condition. */
+  /** Pending read-only operations with more than one condition. */
   readonly multiConditionReads: number[] = [];
-  /** The pending move at each bit position, or -1 if the position is free. */
+  /**
+   * The pending operation that owns each bit position in the bitsets, or -1 if the position is
+   * free.
+   */
   readonly moveByBit: Int32Array;
-  /** For each cell, the number of moves that require or exclude it and have not returned yet. */
+  /**
+   * For each cell (key-value pair), the number of operations that require or exclude it and have
+   * not returned yet.
+   */
   readonly observersLeft: Int32Array;
   readonly #plan: Plan;
   readonly #isMultiKey: Uint8Array;
@@ -110,7 +137,7 @@ export class PendingMoves {
     for (const at of moves.keys()) this.#countObservers(at, 1);
   }
 
-  /** Returns true if a move touches more than one key. */
+  /** Returns true if operation `at` touches more than one key. */
   isMultiKey(at: number): boolean {
     return this.#isMultiKey[at] === 1;
   }
@@ -157,7 +184,7 @@ export class PendingMoves {
     for (const cell of excludes) this.observersLeft[cell]! += change;
   }
 
-  /** Orders moves by return time, with optional moves last. */
+  /** Orders operations by return time, with those of unknown outcome last. */
   #isBefore(left: Move, right: Move): boolean {
     if (left.optional !== right.optional) return right.optional;
     return left.return < right.return;

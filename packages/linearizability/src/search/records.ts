@@ -36,7 +36,8 @@ export class RecordSet {
   }
 
   clear(): void {
-    // Replace a large table instead of clearing it, since the next set is usually small.
+    // Replace a large hash table instead of clearing it, because the next set of records is usually
+    // small.
     if (this.#table.length > TABLE_MIN * 16) this.#table = new Int32Array(TABLE_MIN);
     this.#table.fill(-1);
     this.records.count = 0;

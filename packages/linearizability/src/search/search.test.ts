@@ -22,7 +22,10 @@ const tiny: HistoryShape = {
   values: 2,
   mix: { put: 3, get: 4, delete: 1, cas: 3 },
 };
-/** A shape in which compares fail long after the write that may have caused the failure. */
+/**
+ * Generator settings for histories in which a compare fails long after the write that may have
+ * caused the failure.
+ */
 const swaps: HistoryShape = {
   ...tiny,
   operations: 8,
@@ -91,7 +94,7 @@ function expectOrder({ steps }: Group, order: readonly Step[], seed: number): vo
   });
   expect(isValidSequence(sequential), `seed ${seed}`).toBe(true);
   const taken = new Set(order);
-  // The order may omit failed compares that fit anywhere.
+  // The order may omit failed compares that are consistent with every order.
   const missing = steps.filter(
     (step) => !step.optional && step.succeeds === true && !taken.has(step),
   );
@@ -138,7 +141,7 @@ test.each([
   [300, "ok"],
   [301, "illegal"],
 ])(
-  "300 unknown writes of one value, observed %i separate times much later, give the verdict %s",
+  "300 writes of one value with unknown outcomes, observed %i separate times much later, give the verdict %s",
   (count, verdict) => {
     const unknown = Array.from({ length: 300 }, (_, at) => open(2 + at, at, put("late")));
     const seen = Array.from({ length: count }, (_, at) => [
@@ -149,7 +152,7 @@ test.each([
   },
 );
 
-test("an overdue write of unknown outcome can be ordered before a write that does not need it", () => {
+test("a write of unknown outcome can take effect long after its call, just before an unconditional write", () => {
   const meanwhile = Array.from({ length: 20 }, (_, at) => ok(1, 2 * at, 2 * at + 1, get(null)));
   const history = [
     open(3, 0, put("late")),
@@ -161,7 +164,7 @@ test("an overdue write of unknown outcome can be ordered before a write that doe
   expect(verdictOf(history, 0)).toBe("ok");
 });
 
-test("dropping configurations yields the verdict unknown, never illegal", () => {
+test("a search that had to drop configurations returns the verdict unknown, never illegal", () => {
   const shape = { ...DEFAULT_SHAPE, operations: 500, keys: 1, clients: 50, values: 20 };
   let unknown = 0;
   for (let seed = 1; seed <= 4; seed += 1) {

@@ -1,7 +1,8 @@
 /**
  * Searches for a linearization with the beam search of `frontier.ts`. When the search gets stuck,
- * it retries the most recent events with a wider beam, and if that fails, the whole history. The
- * verdict `ok` is always exact, and `illegal` is returned only if nothing was dropped.
+ * it retries the most recent events with a wider beam. If that fails, it retries the whole history.
+ * The verdict `ok` is always exact, and `illegal` is returned only if the beam dropped no
+ * configuration.
  */
 import type { Verdict, SearchLimits } from "./verdict.ts";
 import type { Group, Step } from "../steps.ts";
@@ -12,9 +13,15 @@ import { limitEquivalentWrites, boundUnknownWrites } from "./unknown-writes.ts";
 
 /** The beam width of the first attempt. */
 const WIDTH_MIN = 8;
-/** A retry rewinds by this many events times the factor by which it widens the beam. */
+/**
+ * A retry rewinds the search by this many events, multiplied by the factor by which the beam is
+ * widened.
+ */
 const REWIND_EVENTS = 32;
-/** After a difficult region, the beam width is halved once per this many events. */
+/**
+ * Once the search is past the events that needed a wider beam, the beam width is halved every this
+ * many events.
+ */
 const NARROWING_EVENTS = 64;
 
 export interface SearchResult {
@@ -23,7 +30,10 @@ export interface SearchResult {
   readonly visitedCount: number;
   /** The longest order that was found. */
   readonly order: readonly Step[];
-  /** For an illegal group, the time at which the search failed. Later calls are not the cause. */
+  /**
+   * For an illegal group of operations, the time at which the search got stuck. Operations called
+   * later are not the cause.
+   */
   readonly stuckAt: number;
 }
 
@@ -36,8 +46,9 @@ export const TRIVIALLY_ILLEGAL: SearchResult = {
 };
 
 /**
- * Searches for a linearization of one group.
- * @param useLookahead false to extend an order as far as possible, even if it cannot be completed.
+ * Searches for a linearization of one group of operations.
+ * @param useLookahead pass false to extend a partial order as far as possible, even if it cannot be
+ *   completed.
  */
 export function search(group: Group, limits: SearchLimits, useLookahead = true): SearchResult {
   const moves = toMoves(group);
@@ -60,7 +71,10 @@ export function search(group: Group, limits: SearchLimits, useLookahead = true):
   }
 }
 
-/** Runs the search with local retries. Returns `stuck` when a restart would cost about the same. */
+/**
+ * Runs the search, retrying with a wider beam where it gets stuck. Returns `stuck` once a retry
+ * would cost about as much as restarting the search.
+ */
 function attempt(frontier: Frontier, width: number): Exclude<RunOutcome, "arrived"> {
   let factor = 1;
   let endEvent = NARROWING_EVENTS;

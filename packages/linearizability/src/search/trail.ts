@@ -1,8 +1,11 @@
-/** Records the effects that led to each configuration, as a tree of nodes with parent pointers. */
+/**
+ * Records the order in which operations took effect on the way to each search configuration. The
+ * orders are stored as a tree with parent pointers.
+ */
 
 export interface AppliedEffect {
   readonly move: number;
-  /** Index of the event at which the move took effect. */
+  /** Index of the history event at which the operation took effect. */
   readonly event: number;
 }
 
@@ -13,7 +16,10 @@ export class Trail {
   #nodes = new Int32Array(WORDS * 1024);
   #count = 0;
 
-  /** Adds an effect after the node `before`, and returns the index of the new node. */
+  /**
+   * Adds a tree node recording that operation `move` took effect at `event`, as a child of node
+   * `before`. Returns the new node's index.
+   */
   add(before: number, move: number, event: number): number {
     const start = this.#count * WORDS;
     if (start === this.#nodes.length) {
@@ -28,7 +34,7 @@ export class Trail {
     return this.#count - 1;
   }
 
-  /** Returns the effects on the path from the root to a node, oldest first. */
+  /** Returns the applied operations on the tree path from the root to `node`, oldest first. */
   pathTo(node: number): readonly AppliedEffect[] {
     const effects: AppliedEffect[] = [];
     for (let at = node; at !== Trail.START; at = this.#nodes[at * WORDS]!) {

@@ -26,7 +26,10 @@ const PRODUCES = 0;
 const READS = 1;
 const CONSUMES = 2;
 
-/** The events of the moves that write or require a cell, in time order. */
+/**
+ * The call and return events of the operations that write or require one key-value pair, in time
+ * order.
+ */
 interface CellTimeline {
   readonly events: readonly number[];
   readonly roles: readonly number[];
@@ -38,23 +41,27 @@ export class ValueFeasibility {
   readonly #plan: Plan;
   readonly #pending: PendingMoves;
   readonly #timelines: readonly CellTimeline[];
-  /** For each slot, the moves that require or write any of its values, sorted by call time. */
+  /** For each key, the operations that require or write any of its values, sorted by call time. */
   readonly #bySlot: readonly (readonly number[])[];
-  /** Memoized results for the current event. The payload of each record is the result. */
+  /**
+   * Memoized feasibility results for the current event. Each record stores its result in its last
+   * word.
+   */
   readonly #memo: RecordSet;
   readonly #memoKey: Int32Array;
   #event = NOTHING;
   #horizon = 0;
   /**
-   * Scratch lists for one cell: its unused writes and the moves that must still overwrite it, both
-   * sorted by return time, and the reads that were waiting for it when the lookahead began.
+   * Scratch lists for the value being checked. `#producers` holds its unused writes, and
+   * `#consumers` the operations that must still overwrite it, both sorted by return time.
+   * `#waiting` holds the reads that were waiting for the value when the lookahead began.
    */
   readonly #producers: number[] = [];
   readonly #consumers: number[] = [];
   readonly #waiting: number[] = [];
   /**
-   * Whether the key holds the value, the event by which it must hold another, and the last event at
-   * which it held the value.
+   * Simulation state: whether the key holds the value being checked, the event by which the key
+   * must hold a different value, and the last event at which the key held the checked value.
    */
   #holdsValue = false;
   #leaveAt = NEVER;
@@ -92,7 +99,10 @@ export class ValueFeasibility {
     this.#bySlot = bySlot;
   }
 
-  /** Sets the event after which the lookahead starts, and how many events per cell it examines. */
+  /**
+   * Sets the event after which the lookahead starts, and how many events it examines for each
+   * key-value pair.
+   */
   moveTo(event: number, horizon: number): void {
     this.#horizon = Math.min(horizon, HORIZON_MAX);
     this.#event = event;
@@ -100,8 +110,8 @@ export class ValueFeasibility {
   }
 
   /**
-   * Returns true if every move that requires one of these cells can still observe it, starting from
-   * the record at `start`.
+   * Returns true if every operation that requires one of these cells (key-value pairs) can still
+   * observe it, starting from the configuration at offset `start`.
    */
   isFeasible(cells: readonly number[], data: Int32Array, start: number): boolean {
     const { observersLeft } = this.#pending;
@@ -125,7 +135,8 @@ export class ValueFeasibility {
       memoKey[words + word] = needs[row]! & data[used + words + word]!;
       supply += bitCount(memoKey[word]!);
     }
-    // Skip the simulation if there is a write for every operation within the horizon.
+    // Skip the simulation if the lookahead range has at least as many available writes as
+    // operations.
     if (supply * 2 >= this.#horizon) return true;
     const leave = isThere ? this.#nextOther(cell, this.#event) : OUTSIDE;
     memoKey[words * 2] = cell;
@@ -154,7 +165,10 @@ export class ValueFeasibility {
     return touches;
   }
 
-  /** Returns the earliest return of a move that is called after `event` and needs another value. */
+  /**
+   * Returns the earliest return of an operation that is called after `event` and needs the key to
+   * hold a value other than `cell`'s.
+   */
   #nextOther(cell: number, event: number): number {
     const slot = this.#plan.slotOf[cell]!;
     const list = this.#bySlot[slot]!;
@@ -174,7 +188,10 @@ export class ValueFeasibility {
     return first;
   }
 
-  /** Simulates the cell's next events with the greedy rule. Returns false if a move misses it. */
+  /**
+   * Greedily simulates the next events that involve one key-value pair. Returns false if an
+   * operation that requires the value cannot observe it.
+   */
   #simulate(
     data: Int32Array,
     start: number,
@@ -200,7 +217,8 @@ export class ValueFeasibility {
   }
 
   /**
-   * Collects the pending writes of a cell, and the pending moves that require it, from a record.
+   * Collects the pending operations that write or require one key-value pair, in the configuration
+   * at offset `start`.
    */
   #collectPending(data: Int32Array, start: number, cell: number): void {
     const { words, slotCount, moves, slotOf } = this.#plan;
@@ -222,7 +240,10 @@ export class ValueFeasibility {
     }
   }
 
-  /** Simulates one event. Returns false if a move cannot observe the value. */
+  /**
+   * Simulates one call or return event. Returns false if an operation that requires the value
+   * cannot observe it.
+   */
   #simulateEvent(event: number, role: number, cell: number): boolean {
     const entry = this.#plan.events[event]!;
     const at = entry >> 1;
@@ -234,7 +255,8 @@ export class ValueFeasibility {
     switch (role) {
       case PRODUCES:
         if (!removeFrom(this.#producers, at)) return true;
-        // The write must take effect by now, so use it to keep the value for longer.
+        // The write returns here, so it must take effect now. Use it to make the key hold the value
+        // for longer.
         if (this.#holdsValue) this.#leave(event);
         this.#enter(event, cell);
         return true;
@@ -258,7 +280,10 @@ export class ValueFeasibility {
     this.#leaveAt = this.#nextOther(cell, event);
   }
 
-  /** Replaces the value, using a pending move that requires and overwrites it if there is one. */
+  /**
+   * Simulates overwriting the value being checked. If a pending operation both requires and
+   * overwrites the value, that operation is used.
+   */
   #leave(event: number): void {
     this.#holdsValue = false;
     this.#lastHeldAt = event;

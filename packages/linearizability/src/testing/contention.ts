@@ -20,8 +20,10 @@ export interface ContentionShape {
   /** Percentage of writes whose outcome is unknown. */
   readonly unknown: number;
   /**
-   * Where an operation takes effect within its interval. `wide`: anywhere in an interval of fixed
-   * length. `ends`: at the call or the return. `heavy`: anywhere, with a few very long intervals.
+   * When an operation takes effect between its call and its return:
+   * - `wide`: at any time, and all operations have the same duration.
+   * - `ends`: at the call or at the return.
+   * - `heavy`: at any time, and a few operations take very long.
    */
   readonly pace: "wide" | "ends" | "heavy";
 }
@@ -229,7 +231,7 @@ function valuesOf(history: readonly Operation[], key: string): readonly Value[] 
 
 /** Corruptions by name, which need no knowledge of the generator. Some leave a history valid. */
 export const GENERIC_CORRUPTIONS: Readonly<Record<string, GenericCorruption>> = {
-  /** A read returns a different value of its key. */
+  /** Changes a read's result to a different value of the same key. */
   "another value read": (history, rng) =>
     mutateOne(history, rng, (operation) => {
       const { action } = operation;
@@ -248,14 +250,14 @@ export const GENERIC_CORRUPTIONS: Readonly<Record<string, GenericCorruption>> = 
       if (old.kind !== "get" || old.key !== action.key || old.value === action.value) return null;
       return { ...operation, action: old };
     }),
-  /** An operation is shifted to a later time and keeps its duration. */
+  /** Shifts an operation to a later time, keeping its duration. */
   "an operation moved": (history, rng) =>
     mutateOne(history, rng, (operation) => {
       if (operation.outcome !== "ok") return null;
       const by = rng.integer(LENGTH, LENGTH * 3);
       return { ...operation, call: operation.call + by, return: operation.return! + by };
     }),
-  /** A put whose value was read is removed, as if an unrecorded client had made it. */
+  /** Removes a put whose value was read, as if an unrecorded client had made the put. */
   "a write left out": (history, rng) => {
     const read = new Set(
       history.map(({ action }) => (action.kind === "get" ? `${action.key} ${action.value}` : "")),
@@ -267,7 +269,7 @@ export const GENERIC_CORRUPTIONS: Readonly<Record<string, GenericCorruption>> = 
     const victim = writes[rng.integer(0, writes.length - 1)]!;
     return history.filter((operation) => operation !== victim);
   },
-  /** A write returns at the instant of its call. */
+  /** Shortens a write to zero duration. */
   "a short write": (history, rng) =>
     mutateOne(history, rng, (operation) => {
       if (operation.outcome !== "ok" || operation.action.kind === "get") return null;

@@ -132,7 +132,8 @@ export const HISTORY_GENERATORS: Readonly<Record<string, HistoryGenerator>> = {
 };
 
 /**
- * Replaces the result of one read: the first, from a random position, that `replacement` accepts.
+ * Replaces the result of one read. Starting at a random position, picks the first read for which
+ * `replacement` returns a value.
  */
 function replaceRead(
   history: readonly Operation[],

@@ -16,8 +16,11 @@ export interface HistoryShape {
   /** The maximum duration of an operation, in nanoseconds. */
   readonly lengthMax: number;
   /**
-   * The distribution of durations. `any`: uniform. `alike`: similar for all. `stragglers`: one in
-   * ten is much longer. `in step`: all clients call at the same time.
+   * The distribution of operation durations:
+   * - `any`: uniform.
+   * - `alike`: similar for all operations.
+   * - `stragglers`: one operation in ten takes much longer.
+   * - `in step`: all clients call at the same time.
    */
   readonly lengths?: "any" | "alike" | "stragglers" | "in step";
   /** The number of distinct values, or null to give every write a unique value. */
@@ -113,7 +116,8 @@ function plan(shape: HistoryShape, rng: Rng): PlannedOperation[] {
 }
 
 /**
- * Returns the call and return times for the next operation of a client that is idle from `free`.
+ * Returns the call and return times for the next operation of a client that becomes idle at time
+ * `free`.
  */
 function times(
   free: number,

@@ -2,7 +2,10 @@
 import type { CoreObservation, Entry, LogIndex, NodeId } from "@raftarium/raft";
 import { ENTRIES_IN_VIEW_MAX, type EntryRun, type ProgressView } from "@raftarium/observer";
 
-/** Above this many buffered entries, those too old to appear in a view are reduced to runs. */
+/**
+ * Once more entries than this are buffered, those too old to appear in a view are summarized as one
+ * index range per term.
+ */
 const COMPACT_AT_ENTRIES = 4 * ENTRIES_IN_VIEW_MAX;
 
 export class ObservationBatch {
@@ -49,7 +52,8 @@ export class ObservationBatch {
   }
 
   /**
-   * Returns the newest appended entries that fit in a view, and runs that summarize the older ones.
+   * Returns the newest appended entries that fit in a view, and a summary of the older ones as one
+   * index range per term.
    */
   appended(): { readonly runs: readonly EntryRun[]; readonly entries: readonly Entry[] } {
     this.#compact();
@@ -64,7 +68,10 @@ export class ObservationBatch {
   }
 }
 
-/** Summarizes consecutive entries as one run per term, continuing the runs in `before`. */
+/**
+ * Summarizes consecutive entries as one index range (run) per term, continuing the runs in
+ * `before`.
+ */
 export function runsOf(entries: readonly Entry[], before: readonly EntryRun[] = []): EntryRun[] {
   const runs = [...before];
   for (let from = 0; from < entries.length;) {

@@ -50,7 +50,10 @@ function observedNode() {
     status: status as { expectedAt?: string },
     cluster: () => fold.snapshot(),
     kinds: () => emitted.map(({ body }) => body.kind),
-    /** Returns the folded view without the fields that depend on timing or batching. */
+    /**
+     * Returns the node view built from the observations, without the fields that depend on timing
+     * or batching.
+     */
     view: () => {
       const node = fold.snapshot().nodes[0] as ClusterNode;
       const { commitAtUs: _, ...known } = node;
@@ -91,7 +94,7 @@ test("the emitter flushes batched observations in dependency order", () => {
   expect(node.flush()).toBe(0);
 });
 
-test("the emitter summarizes entries that do not fit in a view as runs by term", () => {
+test("the observation emitter summarizes entries that do not fit in a view as index ranges, one per term", () => {
   const { emitter: node, emitted } = observedNode();
   node.setBatching(true);
   node.emitFromCore(appended(1, 900, 2));
@@ -130,7 +133,7 @@ test("turning batching off flushes the batch and emits later observations immedi
   expect(kinds()).toEqual(["commit-advanced", "commit-advanced"]);
 });
 
-test("random observations fold to the same view with and without batching", () => {
+test("random observations produce the same view with and without batching", () => {
   const random = createRandom(11);
   const upTo = (bound: number): number => random.integer(0, Math.max(bound, 1) - 1);
   const single = observedNode();

@@ -1,4 +1,4 @@
-/** Tests that compare the rows reported by the row window with the actual first rows of a state. */
+/** Tests that compare the rows reported by `RowWindow` with the actual first rows of a state. */
 import { ROWS_IN_VIEW_MAX, createFold, type RowView } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import type { StateRow } from "../ports.ts";
@@ -7,7 +7,10 @@ import { RowWindow } from "./row-window.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** Creates a state, its row window, and a fold that sees only what the window reports. */
+/**
+ * Creates a key-value state, a `RowWindow` over it, and an observer's view that is built only from
+ * the rows that the window reports.
+ */
 function setUp(keyCount: number) {
   const state = new Map<string, string>();
   const window = new RowWindow();
@@ -48,14 +51,14 @@ function setUp(keyCount: number) {
 
 const keyOf = (at: number): string => `key-${String(at).padStart(4, "0")}`;
 
-test("the row window reports only the last of several changes to a key", () => {
+test("RowWindow reports only the last of several changes to a key", () => {
   const { set, take } = setUp(3);
   set(keyOf(1), "one");
   set(keyOf(1), "two");
   expect(take()).toEqual([{ key: keyOf(1), value: "two" }]);
 });
 
-test("the row window does not report changes to rows outside the window", () => {
+test("RowWindow does not report changes to rows that are not visible", () => {
   const { set, take, reloadCount } = setUp(500);
   for (let at = 200; at < 400; at += 1) set(keyOf(at), "new");
   set(keyOf(450), null);
@@ -63,7 +66,7 @@ test("the row window does not report changes to rows outside the window", () => 
   expect(reloadCount()).toBe(0);
 });
 
-test("the row window reports the next row when a visible row is deleted", () => {
+test("when a visible row is deleted, RowWindow reports the row that takes its place", () => {
   const { set, take } = setUp(500);
   set(keyOf(7), null);
   expect(take()).toEqual([
@@ -72,13 +75,13 @@ test("the row window reports the next row when a visible row is deleted", () => 
   ]);
 });
 
-test("the folded rows match the first rows of the state after random changes", () => {
+test("after random changes, the rows that an observer sees match the first rows of the state", () => {
   const random = createRandom(7);
   const upTo = (bound: number): number => random.integer(0, Math.max(bound, 1) - 1);
   const { set, take, first, shown } = setUp(150);
   for (let round = 0; round < 300; round += 1) {
     const changes = upTo(30);
-    // Vary the share of deletes, so that the window repeatedly fills and empties.
+    // Vary the share of deletes, so that the `RowWindow` repeatedly fills and empties.
     const bias = upTo(3);
     for (let change = 0; change < changes; change += 1) {
       set(keyOf(upTo(220)), upTo(3) < bias ? null : `v${round}`);

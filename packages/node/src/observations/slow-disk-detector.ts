@@ -4,12 +4,15 @@
 const SLOW_TICKS = 10;
 
 export class SlowDiskDetector {
-  /** The scheduler time at which the current wait began, or null if no write is pending. */
+  /**
+   * The scheduler time at which the node began waiting for the disk, or null if no write is
+   * pending.
+   */
   #sinceUs: number | null = null;
   #ticks = 0;
   #lastTicket = 0;
 
-  /** The time at which the current wait began, or null if the disk is not slow. */
+  /** The time at which the node began waiting for the disk, or null if the disk is not slow. */
   get waitingSinceUs(): number | null {
     return this.#ticks >= SLOW_TICKS ? this.#sinceUs : null;
   }

@@ -2,8 +2,8 @@
 import type { NodeApi, ProposalOutcome } from "../api.ts";
 
 /**
- * Confirms through a read round that this node is still the leader, so that its leader-only state
- * is not stale. The outcome has the form of a proposal that changes nothing.
+ * Uses a linearizable read to confirm that this node is still the leader, and so that its
+ * leader-only state is not stale. The outcome is reported like that of a proposal with no effect.
  */
 export function confirmLeadership(
   node: Pick<NodeApi<unknown>, "basicStatus" | "read">,

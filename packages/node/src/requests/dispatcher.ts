@@ -128,8 +128,9 @@ export class RequestDispatcher<Sent extends Write<Failure>, Failure> {
   }
 
   /**
-   * Reports an unknown outcome as a retryable failure. It also abandons the attempt when another leader is
-   * elected, because the connection to a paused or unreachable leader may outlast the request.
+   * Forwards an idempotent write, reporting an unknown outcome as a retryable failure. The attempt
+   * is abandoned when another leader is elected, because the connection to a paused or unreachable
+   * leader may stay open until the request times out.
    */
   #forwardIdempotent(
     write: Sent,

@@ -41,7 +41,7 @@ function setUp() {
   };
 }
 
-test("a turn starts only the waiting reads that have a free slot", () => {
+test("an event loop turn starts only as many waiting reads as the concurrency limit allows", () => {
   const { reads, steps, run } = setUp();
   const completed = new Set<string>();
   for (let reader = 0; reader < 100; reader += 1) {
@@ -80,7 +80,7 @@ test("waiting reads whose requests have ended are never started", () => {
 test("many short waiting reads are spread over several turns", () => {
   const { reads, steps, run } = setUp();
   let completed = 0;
-  // The first read makes the others wait.
+  // The first read takes several steps, so the other reads have to wait for it.
   for (let count = 0; count < 10_000; count += 1) {
     const execute = (): Steps<string> => steps(count === 0 ? 10 : 1);
     reads.read(request, execute, () => (completed += 1));

@@ -62,8 +62,9 @@ export class LongReads {
   }
 
   /**
-   * Starts waiting reads for which a slot is free, one per scheduler task. Each start runs a step,
-   * so starting them directly would nest short reads recursively within a single turn.
+   * Starts the waiting reads that the concurrency limit allows, one per scheduler task. Starting a
+   * read runs its first step, so starting them directly would nest short reads recursively within
+   * one event loop turn.
    */
   #startWaiting(): void {
     if (this.#isStartScheduled || this.#next() < 0) return;

@@ -53,7 +53,10 @@ export interface RequestMetadata {
   readonly name: string | null;
   /** The client's timeout in milliseconds, or Infinity if it set none. */
   readonly clientTimeoutMs: number;
-  /** True if the client stated its timeout explicitly and does not count frozen time against it. */
+  /**
+   * True if the client stated its timeout explicitly, and the timeout does not run while cluster
+   * time is frozen.
+   */
   readonly hasClientTimeout: boolean;
 }
 
@@ -94,7 +97,8 @@ export abstract class OpenRequests<Failure> {
   abstract endOf(failure: Failure): RequestEnd;
 
   add(request: OpenRequest<Failure>): void {
-    // No sweeps run while the list is empty, so restart the sweep clock.
+    // Expiry checks do not run while there are no open requests, so reset the time of the last
+    // check.
     if (this.#open.length === 0) this.#sweptMs = request.startedMs;
     request.listIndex = this.#open.length;
     this.#open.push(request);
@@ -103,7 +107,7 @@ export abstract class OpenRequests<Failure> {
   delete(request: OpenRequest<Failure>): void {
     const last = this.#open.pop();
     if (last === undefined || last === request) return;
-    // Move the last request into the freed slot.
+    // Fill the gap in the list with the last request.
     last.listIndex = request.listIndex;
     this.#open[last.listIndex] = last;
   }
@@ -198,8 +202,8 @@ export abstract class OpenRequest<Failure> {
   }
 
   /**
-   * Reports the request if an observer is attached. A forwarded request is not reported again:
-   * either the first node reported it, or it has no name.
+   * Reports the start of the request to the observer, if one is attached. A forwarded request is
+   * reported only if it has a name.
    */
   start(describe: () => RequestDescription): void {
     const { requests } = this;

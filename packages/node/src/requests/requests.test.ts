@@ -33,8 +33,8 @@ class Request extends OpenRequest<string> {
 }
 
 /**
- * Dispatches a write on node 1, whose proposals and forwarded attempts end with the given outcomes
- * in order.
+ * Dispatches a write on node 1. The write's proposals and forwarding attempts end with the given
+ * outcomes, in order.
  */
 function dispatchWrite(
   leaderId: number | null,

@@ -12,7 +12,7 @@ export interface RetryRules {
   readonly endpointCount: number;
   readonly startedMs: number;
   readonly deadlineMs: number;
-  /** The pause after each round over all endpoints. */
+  /** The pause in milliseconds after each pass through all endpoints. */
   readonly retryMs: number;
   /**
    * A read moves to the next endpoint after this long without a response. The timeout doubles with
