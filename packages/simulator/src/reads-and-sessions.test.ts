@@ -38,8 +38,8 @@ function faults(...kinds: readonly FaultKind[]): readonly FaultPlan[] {
 }
 
 /**
- * A broken session layer that applies every duplicate. The prefix `0 1` opens a session, and a
- * command with a sequence number has a 26-byte header.
+ * A broken session layer that applies every duplicate. It parses commands itself: the bytes `0 1`
+ * open a session, and a command with a sequence number has a 26-byte header.
  */
 const withoutDeduplication: typeof withSessions = (machine) => ({
   apply(command, index) {

@@ -13,7 +13,10 @@ import {
   segmentNames,
 } from "./testing/directories.ts";
 
-/** Returns the offset of each frame in a segment. The last frame is the marker. */
+/**
+ * Returns the offset of each frame in a WAL segment. The last one is the marker frame, which
+ * records that the earlier frames are durable.
+ */
 function frameOffsets(bytes: Uint8Array): number[] {
   const offsets: number[] = [];
   for (let at = 0; ;) {
@@ -25,8 +28,8 @@ function frameOffsets(bytes: Uint8Array): number[] {
 }
 
 /**
- * Returns the directory of `withThreeEntries` as the first release wrote it, without the `durable`
- * file.
+ * Returns the data directory of `withThreeEntries` without the `durable` file, which the first
+ * release did not write.
  */
 function withoutDurableFile(): Rig {
   const rig = withThreeEntries();
@@ -83,9 +86,9 @@ describe("torn tail", () => {
     expect(storage.torn).toEqual({ file: FIRST_SEGMENT, offset: last, bytes: bytes.length - last });
   });
 
-  test("a truncated frame does not reappear when its predecessor is rewritten with identical bytes", () => {
-    // The second entry's frame is lost. The third survives, but its watermark does not cover the
-    // second.
+  test("a WAL frame discarded by recovery does not reappear when the frame before it is rewritten identically", () => {
+    // The second entry's frame is lost. The third entry's frame survives, but its durability
+    // watermark does not cover the second.
     const source = new Rig();
     const first = source.open();
     source.persist(first, { entries: [entry(1, 1)] });
@@ -110,8 +113,8 @@ describe("loss of a segment's durable tail", () => {
   const bytes = rig.disk.content(FIRST_SEGMENT);
   const end = frameOffsets(bytes).at(-1)!;
   /**
-   * The same directory without the preallocated next segment, as on a disk that had no space for
-   * it.
+   * The same directory without the preallocated next segment, as if the disk had no space for that
+   * segment.
    */
   const withoutNextSegment = new Rig(rig);
   withoutNextSegment.disk.unplace(segmentName(2));
@@ -119,23 +122,26 @@ describe("loss of a segment's durable tail", () => {
   test.each([
     ["truncated", (at: number) => bytes.slice(0, at)],
     ["zeroed", (at: number) => bytes.slice().fill(0, at)],
-  ])("a segment %s from any durable byte fails with CORRUPT_LOG", (_, damagedFrom) => {
-    for (const before of [rig, withoutNextSegment]) {
-      for (let at = 0; at < end; at += 1) {
-        // Skip offsets where only the last frame's padding is zeroed, which changes nothing.
-        if (
-          damagedFrom(at).length === bytes.length &&
-          bytes.subarray(at, end).every((b) => b === 0)
-        )
-          continue;
-        const error = withContent(before, FIRST_SEGMENT, damagedFrom(at)).openError();
-        expect(error, `byte ${at}`).toMatchObject({ code: "CORRUPT_LOG", file: FIRST_SEGMENT });
+  ])(
+    "a segment %s starting at any durable byte fails to open with CORRUPT_LOG",
+    (_, damagedFrom) => {
+      for (const before of [rig, withoutNextSegment]) {
+        for (let at = 0; at < end; at += 1) {
+          // Skip offsets where only the last frame's padding is zeroed, which changes nothing.
+          if (
+            damagedFrom(at).length === bytes.length &&
+            bytes.subarray(at, end).every((b) => b === 0)
+          )
+            continue;
+          const error = withContent(before, FIRST_SEGMENT, damagedFrom(at)).openError();
+          expect(error, `byte ${at}`).toMatchObject({ code: "CORRUPT_LOG", file: FIRST_SEGMENT });
+        }
+        // Damage that starts after the last frame loses no data.
+        const whole = withContent(before, FIRST_SEGMENT, damagedFrom(end)).open();
+        expect(whole.recovered.entries).toEqual(entries(1, 3, 5));
       }
-      // Damage that starts after the last frame loses no data.
-      const whole = withContent(before, FIRST_SEGMENT, damagedFrom(end)).open();
-      expect(whole.recovered.entries).toEqual(entries(1, 3, 5));
-    }
-  });
+    },
+  );
 
   test("a segment truncated under load, before any marker was written, fails with CORRUPT_LOG", () => {
     const busy = new Rig();
@@ -169,7 +175,7 @@ describe("loss of a segment's durable tail", () => {
     );
   });
 
-  test("the durable file tolerates the loss of either slot, but not of both", () => {
+  test("storage opens if either slot of the `durable` file is lost, but not if both are", () => {
     const content = rig.disk.content(DURABLE_FILE);
     const half = content.length / 2;
     for (const from of [0, half]) {

@@ -44,7 +44,7 @@ function* crashOutcomes(choices: number, randomCount: number, seed: number) {
 interface Plan {
   readonly name: string;
   readonly steps: readonly Step[];
-  /** The number of steps that are issued before any disk operation completes. */
+  /** The number of steps of the plan that are issued before any disk operation completes. */
   readonly inFlight: number;
 }
 

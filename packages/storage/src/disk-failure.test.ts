@@ -93,7 +93,7 @@ describe("disk failure", () => {
 });
 
 describe("full disk", () => {
-  test("on a full disk, writes use the reserve and storage is not writable until space is freed", () => {
+  test("on a full disk, writes use the reserve file's space, and storage is not writable until space is freed", () => {
     const rig = new Rig();
     const storage = rig.open();
     let index = 0;
@@ -115,7 +115,8 @@ describe("full disk", () => {
     while (write()) written += 1;
     expect(storage.stats().writable).toBe(false);
     expect(rig.fatal).toEqual([]);
-    // The writes fill two segments of 4096 bytes and most of the reserve.
+    // The writes fill two segments of 4096 bytes and most of the space that deleting the reserve
+    // file freed.
     expect(written).toBeGreaterThan(28);
     expect(rig.disk.files().map((file) => file.path)).not.toContain(RESERVE_FILE);
 

@@ -27,8 +27,8 @@ export interface DiskFile {
   /** Writes all of `buffers` consecutively, starting at byte `position`. */
   write(buffers: readonly Uint8Array[], position: number, done: DiskCallback): void;
   /**
-   * Writes and flushes these bytes in one operation. Earlier unsynced writes are not flushed. This
-   * takes half as long as `write` followed by `sync` on the same thread pool.
+   * Writes and flushes these bytes in one operation, which takes half as long as `write` followed
+   * by `sync` on the same thread pool. Earlier unsynced writes are not flushed.
    */
   writeThrough(buffers: readonly Uint8Array[], position: number, done: DiskCallback): void;
   /** Flushes all writes to this file (fdatasync). */

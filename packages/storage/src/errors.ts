@@ -4,7 +4,10 @@ import { DURABLE_FILE } from "./file-names.ts";
 
 /** Classifies a storage error. The package's README lists the remedy for each code. */
 export type StorageErrorCode =
-  /** Data that was durable has been corrupted, in the WAL or (next code) in a snapshot. */
+  /**
+   * Data that was durable has been corrupted, in the WAL (CORRUPT_LOG) or in a snapshot
+   * (CORRUPT_SNAPSHOT).
+   */
   | "CORRUPT_LOG"
   | "CORRUPT_SNAPSHOT"
   /** The files were written by another cluster or another node. */

@@ -20,7 +20,7 @@ const SEEDS = 150;
 const INCARNATIONS = 5;
 const STEPS_MAX = 25;
 
-/** The state of the log that the next random step must be consistent with. */
+/** The current state of the log, which constrains the next randomly generated write. */
 interface Position {
   term: number;
   last: number;

@@ -121,13 +121,13 @@ describe("group commit", () => {
     rig.run();
     expect(done).toEqual(entries(1, 20, 1).map((one) => one.index));
     const kinds = rig.trace.slice(before).map((operation) => operation.kind);
-    // Two write-throughs (the first entry, then the other 19), followed by the marker frame and the
-    // `durable` file.
+    // Expect two `writeThrough` calls (for the first entry, then for the other 19), followed by
+    // writes of the marker frame and the `durable` file.
     expect(kinds).toEqual(["sync", "sync", "write", "write"]);
     expect(storage.stats().syncCount).toBe(3);
   });
 
-  test("a marker frame is written only after a tick without writes", () => {
+  test("the WAL writes a marker frame only after a tick without writes", () => {
     const rig = new Rig();
     const storage = rig.open();
     const before = rig.trace.length;
@@ -140,7 +140,7 @@ describe("group commit", () => {
       write(index);
       rig.tick();
     }
-    // Each write-through appears in the trace as one sync.
+    // Each `writeThrough` call appears in the disk's trace as one sync operation.
     const writes = Array.from({ length: 5 }, () => "sync");
     expect(rig.trace.slice(before).map(({ kind }) => kind)).toEqual(writes);
     for (const _tick of [1, 2, 3]) {

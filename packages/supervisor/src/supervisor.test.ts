@@ -214,7 +214,7 @@ test("start rejects with ENOENT if the program does not exist", async () => {
   await expect(supervisor.start(1)).rejects.toThrow("it ended (ENOENT)");
 });
 
-test("an operation that the node's state does not allow is rejected with that state", async () => {
+test("an operation that the node's state does not allow is rejected with an error that names the state", async () => {
   add(1);
   await expect(supervisor.crash(1)).rejects.toThrow(
     "cannot crash node 1: expected it to be starting or running or paused, but it is stopped",

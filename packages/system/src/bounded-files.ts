@@ -8,7 +8,7 @@ import { encodingOf } from "@raftarium/protocol/file-text";
 const CHUNK_BYTES = 64 * 1024;
 /**
  * The size limit for configuration, key and token files. A configuration with 100 peers and a page
- * of comments takes a tenth of it.
+ * of comments uses a tenth of this limit.
  */
 const SMALL_BYTES_MAX = 256 * 1024;
 /**

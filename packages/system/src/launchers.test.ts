@@ -10,8 +10,8 @@ import { fromPs, readProcess } from "./process-table.ts";
 
 const program = fileURLToPath(import.meta.resolve("./testing/ended-with-launchers.ts"));
 /**
- * A fake launcher that runs its arguments as a command and, like npx with SIGTERM, forwards no
- * signals.
+ * A fake launcher that runs its arguments as a command. It forwards no signals, just as npx does
+ * not forward SIGTERM.
  */
 const RUNNER = `
 require("node:child_process").spawn(process.argv[2], process.argv.slice(3), { stdio: "inherit" });
@@ -28,7 +28,7 @@ beforeAll(() => {
 interface Started {
   /** The outermost process of the chain. */
   readonly top: ChildProcess;
-  /** Returns the next line that any process in the chain prints. */
+  /** Returns the next line printed by the test program or by any of its launchers. */
   readonly line: () => Promise<string>;
 }
 
@@ -83,8 +83,8 @@ test("a program keeps running when a shell or another ancestor that is not a lau
   top.kill("SIGKILL");
   process.kill(shell, "SIGKILL");
   await expect.poll(() => parentOf(pnpm)).not.toBe(shell);
-  // Wait for two polls. Had the program reacted to the exits, it would print "ends" before it
-  // responds to the signal.
+  // Wait for two polling intervals. If the program had reacted to the exits, it would print "ends"
+  // before responding to the signal.
   await new Promise((resolve) => {
     setTimeout(resolve, 2 * POLL_INTERVAL_MS);
   });
@@ -112,7 +112,7 @@ test.each([
   expect(isLauncher(commandLine.split(" "))).toBe(expected);
 });
 
-test("an npx that exited before startup is detected if pnpm runs from the npx cache", () => {
+test("if pnpm runs from the npx cache, an npx that exited before the program started is detected", () => {
   const pnpm = { argv: ["pnpm", "start"] };
   const npx = { argv: ["npm", "exec", "pnpm@12", "start"] };
   const fetched = "/home-of/someone/.npm/_npx/9c70/node_modules/pnpm/pnpm";

@@ -1,15 +1,15 @@
 /**
- * Detects the exit of the package runners (launchers) that started this process. `npx pnpm start`
- * puts three processes above ours, and a signal sent to the first reaches neither pnpm nor this
- * process.
+ * Detects the exit of the package runners (launchers) that started this process. This is needed
+ * because signals are not forwarded: `npx pnpm start` creates three ancestor processes, and a
+ * signal sent to the outermost one reaches neither pnpm nor this process.
  */
 import { basename } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { readProcess, type ProcessInfo } from "./process-table.ts";
 
 /**
- * Matches launcher program names. `raftarium` is one too, because on an old Node.js it re-executes
- * itself with a newer one.
+ * Matches the names of launchers (package runners such as npx). `raftarium` also counts as a
+ * launcher, because on an old Node.js it re-executes itself with a newer one.
  */
 const LAUNCHER = /^(npm|npx|pnpm|pnpx|pn|pnx|yarn|yarnpkg|corepack|raftarium)(-cli)?(\.[cm]?js)?$/;
 const NODE = /^node(js)?$/;
@@ -41,8 +41,8 @@ async function waitForLauncherExit(onReady: () => void): Promise<void> {
 }
 
 /**
- * Returns the current ancestors, parent first. The chain changes later, because orphaned processes
- * are reparented.
+ * Returns the current ancestors of this process, parent first. The list may change later, because
+ * orphaned processes are reparented.
  */
 async function ancestors(): Promise<ProcessInfo[]> {
   const found: ProcessInfo[] = [];

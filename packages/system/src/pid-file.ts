@@ -26,7 +26,7 @@ export async function readPidFileOwner(file: string): Promise<number | null> {
     const info = await readProcess(pid);
     return info === null || startedMs(info) > writtenMs + TOLERANCE_MS ? null : pid;
   } catch {
-    // The process cannot be inspected, so assume that it is the owner.
+    // The process cannot be inspected, so assume that it owns the PID file.
     return pid;
   }
 }

@@ -47,7 +47,8 @@ function fromProc(pid: number): ProcessInfo | null {
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     const [state = "", parentPid = ""] = fields;
     if (hasExited(state)) return null;
-    // A process title replaces the whole command line with a single argument that contains spaces.
+    // If a process has set its title, its whole command line is a single argument that contains
+    // spaces.
     const [program = "", ...rest] = commandLine.split("\0");
     const leadingArgs = program.startsWith("/") ? [program] : program.split(" ");
     return {

@@ -1,4 +1,7 @@
-/** Cluster time, as the link gate sees it. */
+/**
+ * Cluster time for the link gate. It follows the cluster's speed and stops while the cluster is
+ * frozen.
+ */
 
 /** A clock for cluster time, which runs at `speed` times wall-clock time and stops while frozen. */
 export class ClusterClock {
@@ -6,8 +9,8 @@ export class ClusterClock {
   #speed = 1;
   #frozen = true;
   /**
-   * The wall-clock time of the last change of speed or freeze. `#clusterUs` is the cluster time at
-   * that moment.
+   * The wall-clock time at which the speed or the frozen state last changed. `#clusterUs` is the
+   * cluster time at that moment.
    */
   #wallUs: number;
   #clusterUs = 0;

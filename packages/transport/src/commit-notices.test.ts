@@ -22,7 +22,10 @@ function sentThisTurn(): Envelope[] {
   return sent.splice(0);
 }
 
-/** Starts each test under frequent writes: index 1 is committed and index 2 follows immediately. */
+/**
+ * Simulates frequent writes before each test: index 1 is committed, and index 2 is sent immediately
+ * afterwards.
+ */
 beforeEach(() => {
   vi.useFakeTimers();
   sent = [];
@@ -36,7 +39,7 @@ beforeEach(() => {
 });
 afterEach(() => void vi.useRealTimers());
 
-test("under frequent writes, the next append replaces a held commit notice", () => {
+test("under frequent writes, a delayed commit notice is dropped in favor of the next append", () => {
   send(0, 2);
   expect(sentThisTurn()).toEqual([]);
   const next = send(1, 2);
@@ -52,7 +55,7 @@ test("if no append follows, the latest commit notice is sent at the first notice
   expect(sent).toEqual([latest]);
 });
 
-test("after an isolated write, a commit notice waits only one event loop turn", () => {
+test("after a single, infrequent write, a commit notice waits only one event loop turn", () => {
   vi.advanceTimersByTime(HELD_MS_MAX);
   const entries = send(1, 1);
   const notice = send(0, 2);

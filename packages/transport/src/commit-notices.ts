@@ -15,8 +15,8 @@ export const HELD_MS_MAX = 2;
 export interface CommitNoticePorts {
   send(envelope: Envelope): void;
   /**
-   * Returns true while an observer is attached. No notice is dropped then, because the observer has
-   * seen it being sent.
+   * Returns true while an observer is attached. No commit notice may be dropped then, because the
+   * observer has already seen it as sent.
    */
   isObserved(): boolean;
 }
@@ -26,12 +26,15 @@ export class CommitNotices {
   #held: Envelope | null = null;
   #timer: NodeJS.Timeout | undefined;
   #immediate: NodeJS.Immediate | undefined;
-  /** The term, commit index and read round of the last append. */
+  /** The term, commit index and read round of the last AppendEntries request. */
   #term = 0;
   #leaderCommit = 0;
   #readRound = 0;
   #noticedAtUs = -Infinity;
-  /** True if the last entries followed a notice soon enough to have replaced it. */
+  /**
+   * True if the last append with entries came soon enough after a commit notice that it could have
+   * replaced the notice.
+   */
   #entriesFollow = false;
 
   constructor(ports: CommitNoticePorts) {
@@ -49,8 +52,8 @@ export class CommitNotices {
     const isSameTerm = term === this.#term;
     const mayOmit = !this.#ports.isObserved();
     if (mayOmit && isSameTerm && leaderCommit >= this.#leaderCommit) this.#held = null;
-    // Never hold a heartbeat, whose reply shows that the peer is alive even if its disk is slow, or
-    // a new read round, which reads are waiting for.
+    // Never delay a heartbeat, because its reply shows that the peer is alive even if its disk is
+    // slow. Never delay a new read round either, because reads are waiting for it.
     const advancesCommit =
       isSameTerm && leaderCommit > this.#leaderCommit && readRound === this.#readRound;
     this.#term = term;
@@ -61,13 +64,13 @@ export class CommitNotices {
     if (this.#held !== null) this.release();
     this.#held = envelope;
     this.#noticedAtUs = sentAtUs;
-    // A notice that replaces another keeps the earlier deadline.
+    // A commit notice that replaces a held one keeps the held notice's deadline.
     if (this.#timer !== undefined || this.#immediate !== undefined) return;
     if (mayOmit && this.#entriesFollow) this.#timer = setTimeout(this.release, HELD_MS_MAX);
     else this.#immediate = setImmediate(this.release);
   }
 
-  /** Sends the held notice immediately, if there is one. */
+  /** Immediately sends the commit notice that is being held back, if there is one. */
   readonly release = (): void => {
     clearTimeout(this.#timer);
     clearImmediate(this.#immediate);

@@ -135,7 +135,7 @@ describe("backpressure", () => {
     const beat = send(one, heartbeat());
     await expect.poll(() => stalled.read()).toHaveLength(9);
     const order = stalled.read().map(({ sequence }) => sequence);
-    // The heartbeat waits only for the chunk that was already being written.
+    // The heartbeat is queued behind only the snapshot chunk that was already being written.
     expect(order.indexOf(beat.sequence)).toBe(1);
     expect(order.filter((sequence) => sequence !== beat.sequence)).toEqual(
       chunks.map(({ sequence }) => sequence),

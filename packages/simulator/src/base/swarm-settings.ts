@@ -36,7 +36,8 @@ export const FAULT_KINDS = [
 ] as const;
 
 /**
- * A kind of fault. "late handover" is used only with lease reads; otherwise it equals "transfer".
+ * A kind of fault. "late handover" is used only when lease reads are enabled, because without them
+ * it is the same as "transfer".
  */
 export type FaultKind = (typeof FAULT_KINDS)[number] | "late handover";
 
@@ -106,7 +107,10 @@ export interface NodeSettings {
   readonly segmentBytes: number;
   /** Delay before a request that found no leader is retried. */
   readonly retryUs: number;
-  /** Number of 10 ms steps that a request for all keys takes. With 0, it completes instantly. */
+  /**
+   * Number of 10 ms steps of CPU time that a request for all keys takes. With 0, the request
+   * completes instantly.
+   */
   readonly wideSteps: number;
 }
 
@@ -137,7 +141,10 @@ export interface Swarm extends NodeSettings {
    * If true, clients give writes sequence numbers, and a retried write must be applied only once.
    */
   readonly sessions: boolean;
-  /** Number of responses that a client may receive before it acknowledges them to its session. */
+  /**
+   * Number of responses that a client may receive before it acknowledges them to the server's
+   * session layer.
+   */
   readonly answersUnconfirmed: number;
   /** Mean pause of the client that reads historical revisions. With 0, that client is disabled. */
   readonly pastReadUs: number;

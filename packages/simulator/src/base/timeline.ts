@@ -26,8 +26,8 @@ export class Timeline {
   readonly #tasks: Task[] = [];
 
   /**
-   * Queue of tasks that are due now, starting at `#dueHead`. Heap tasks with the same time run
-   * first.
+   * Queue of tasks that are due now, starting at `#dueHead`. Tasks in the heap that are due at the
+   * same time run before these.
    */
   readonly #due: Task[] = [];
   #dueHead = 0;
@@ -75,7 +75,8 @@ export class Timeline {
     const task = this.#due[this.#dueHead]!;
     this.#due[this.#dueHead] = DONE;
     this.#dueHead += 1;
-    // Reuse the array, because truncating it costs more than running a task.
+    // Reset the indexes and reuse the array, because truncating it would cost more than running a
+    // task.
     if (this.#dueHead === this.#dueEnd) this.#dueHead = this.#dueEnd = 0;
     return task;
   }
@@ -88,7 +89,8 @@ export class Timeline {
     const times = this.#times;
     while (hole > 0) {
       const parent = (hole - 1) >> 2;
-      // The new task has the highest sequence number, so it moves up only past later times.
+      // The new task has the highest sequence number, so it moves up the heap only past tasks with
+      // a later due time.
       if (times[parent]! <= timeUs) break;
       this.#move(parent, hole);
       hole = parent;

@@ -15,7 +15,7 @@ export class TraceHash {
     this.#add(c);
   }
 
-  /** Mixes the low 32 bits of `value` into both lanes. */
+  /** Mixes the low 32 bits of `value` into both halves of the hash. */
   #add(value: number): void {
     const left = Math.imul(this.#left ^ (value | 0), 0x01000193);
     this.#left = left ^ (left >>> 15);

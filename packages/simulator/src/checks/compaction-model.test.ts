@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { encodeCompaction, CompactionModel } from "./compaction-model.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
 
-test("a compaction takes effect at its index unless its revision is compacted or in the future", () => {
+test("an MVCC compaction takes effect at its log index, unless its revision is already compacted or in the future", () => {
   const compactions = new CompactionModel();
   const take = (index: number, revision: number, newest: number): void =>
     compactions.apply(index, fingerprintOf(encodeCompaction(revision)), newest);

@@ -14,7 +14,8 @@ export class CompactionModel {
   readonly #done = [{ index: 0, revision: -1 }];
 
   /**
-   * Applies a committed command that is not part of the workload. `newest` is the current revision.
+   * Applies a committed command that is not part of the workload, such as a compaction. `newest` is
+   * the store's current revision.
    */
   apply(index: number, fingerprint: number, newest: number): void {
     for (; this.#known < newest; this.#known += 1) {

@@ -23,13 +23,13 @@ function violationsFor(...configurations: readonly Configuration[]): readonly st
   return checker.violations.map(({ explanation }) => explanation.replace(/^.*: /, ""));
 }
 
-test("the configuration chain accepts single-voter changes and joint consensus", () => {
+test("the check of committed configurations accepts single-voter changes and joint consensus", () => {
   const joint = configuration([4, 5, 6], [1, 2, 3]);
   expect(violationsFor(configuration([1, 2, 3, 4]), configuration([1, 2, 4]))).toEqual([]);
   expect(violationsFor(joint, configuration([4, 5, 6]))).toEqual([]);
 });
 
-test("the configuration chain reports multi-voter changes and invalid joint transitions", () => {
+test("the check of committed configurations reports multi-voter changes and invalid joint transitions", () => {
   expect(violationsFor(configuration([1, 2, 3, 4, 5]))).toEqual([
     "more than one voter changes at once",
   ]);

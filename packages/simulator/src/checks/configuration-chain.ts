@@ -39,7 +39,10 @@ export class LoggedConfigurations {
     this.#all.push(index);
   }
 
-  /** Records that a snapshot with the configuration at `index` replaced the log. */
+  /**
+   * Records that a snapshot replaced the log. `index` is the log index of the snapshot's
+   * configuration.
+   */
   installed(index: LogIndex): void {
     this.#all = [index];
   }
@@ -87,7 +90,10 @@ export class ConfigurationChain {
     this.#pending.sort((left, right) => left.index - right.index);
   }
 
-  /** Checks that a leader starts a change only after the one at `previousIndex` is committed. */
+  /**
+   * Checks that a leader starts a configuration change only after the previous change, at
+   * `previousIndex`, is committed.
+   */
   checkChangeStarted(
     nodeId: number,
     index: LogIndex,
@@ -102,7 +108,10 @@ export class ConfigurationChain {
     );
   }
 
-  /** Checks that the configuration a node uses (`index`) is the last one in its log. */
+  /**
+   * Checks that a node's active configuration, at log index `index`, is the last configuration in
+   * its log.
+   */
   checkActive(nodeId: number, index: LogIndex, lastIndex: LogIndex, verb = "uses"): void {
     if (index === lastIndex) return;
     createReporter(this.#checker, nodeId)(
@@ -197,7 +206,8 @@ function validateTransition(before: Configuration, after: Configuration): string
       : "a joint configuration must be followed by its incoming voters";
   }
   if (after.votersOutgoing.length > 0) {
-    // A member that changed its address is omitted from the outgoing voters of that change.
+    // When a configuration change moves a member to a new address, that member is omitted from the
+    // outgoing voters.
     const isMove = sameIds(after.voters, before.voters);
     const mover = before.voters.find((nodeId) => !after.votersOutgoing.includes(nodeId));
     if (isMove && mover !== undefined) {

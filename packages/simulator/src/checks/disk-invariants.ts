@@ -1,6 +1,6 @@
 /**
- * Checks the WAL's durability invariants at the time they could be violated. Waiting for a failed
- * restart would hide the cause.
+ * Checks the WAL's durability invariants at each moment when they could be violated. Otherwise a
+ * violation would only show up later as a failed restart, which would hide its cause.
  */
 import { isBegun, provenRanges } from "@raftarium/storage";
 import type { MemoryDisk } from "@raftarium/storage/testing";

@@ -61,7 +61,10 @@ test("the agreement check reports two state machines that return different resul
   );
 });
 
-/** A broken store that compacts its history on restore, which no command result reveals. */
+/**
+ * Creates a broken store that compacts its history when it restores a snapshot. No command result
+ * reveals this bug.
+ */
 function createCompactingKv(...options: Parameters<typeof createKv>): KvMachine {
   const kv = createKv(...options);
   const restore = kv.restore.bind(kv);

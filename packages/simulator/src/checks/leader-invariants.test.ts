@@ -52,7 +52,7 @@ function wait(ticks: number): void {
   for (let count = 0; count < ticks; count += 1) rules.tick();
 }
 
-test("a leader that rejects proposals for a transfer to a stalled follower is reported", () => {
+test("a leader that keeps rejecting proposals during a transfer to a stalled follower is reported", () => {
   step(TICK, [appended(1)]);
   step(acknowledged(1), []);
   wait(100);
@@ -77,7 +77,10 @@ test("a leader may reject proposals during an explicitly requested transfer to a
   expect(explanations()).toEqual([]);
 });
 
-/** Sends node 2 a snapshot, saves `savedCount` more on the leader, and then sends the latest. */
+/**
+ * Sends a snapshot to node 2, saves `savedCount` more snapshots on the leader, and then sends node
+ * 2 the latest one.
+ */
 function sendTwoSnapshots(savedCount: number): void {
   const read = (snapshotIndex: number): Extract<Effect, { kind: "read-snapshot-chunk" }> => ({
     kind: "read-snapshot-chunk",

@@ -1,7 +1,8 @@
 /**
- * Checks two performance invariants of a leader. It must not keep rejecting proposals for a
- * transfer to a stalled follower, and a follower that installed a snapshot must not need another
- * one immediately. Violations cause delays but do not affect safety.
+ * Checks two performance invariants of a leader. First, the leader must not keep rejecting
+ * proposals during a leadership transfer to a stalled follower. Second, a follower that has
+ * installed a snapshot must not need another one immediately. Violations cause delays but do not
+ * affect safety.
  */
 import type { Effect, Input, LogIndex, Message, NodeId, Raft, Term } from "@raftarium/raft";
 import type { ViolationReporter } from "../base/violation-reporter.ts";
@@ -16,7 +17,10 @@ type LeaderEffect = Extract<
 
 interface Peer {
   matchIndex: LogIndex;
-  /** Tick since which the follower has lagged without progress, or null if it is up to date. */
+  /**
+   * The tick since which the follower has been behind and made no progress, or null if it is up to
+   * date.
+   */
   stuckSinceTick: number | null;
   /** The last snapshot sent to the follower in this term. */
   snapshot: { readonly index: LogIndex; isDone: boolean; savedSince: number; wasSilent: boolean };
@@ -31,7 +35,10 @@ export class LeaderInvariants {
   #lastIndex: LogIndex = 0;
   readonly #peers = new Map<NodeId, Peer>();
   #diskFull = false;
-  /** Target of the last explicitly requested transfer, which is exempt from the stall check. */
+  /**
+   * The target of the last explicitly requested leadership transfer. Such a transfer is not
+   * reported even if its target is stalled.
+   */
   #requestedTargetId: NodeId | null = null;
 
   constructor(raft: Raft, report: ViolationReporter, electionTicksMax: number) {
@@ -63,7 +70,7 @@ export class LeaderInvariants {
     }
   }
 
-  /** Records an effect of the step. Call it after `onInput`. */
+  /** Records an effect of the Raft core's current step. Must be called after `onInput`. */
   onEffect(effect: LeaderEffect): void {
     switch (effect.kind) {
       case "persist":

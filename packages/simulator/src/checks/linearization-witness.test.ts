@@ -30,7 +30,7 @@ test("isWitness accepts an order that explains all results and respects real tim
 
 test("isWitness rejects an order that yields a wrong value or violates real time", () => {
   expect(isWitness([ordered(1, put("a"), [1, 4]), ordered(1.5, get("b"), [2, 6])])).toBe(false);
-  // The read returned before the write that precedes it in the order was invoked.
+  // The proposed order puts the write first, but the read returned before the write was invoked.
   expect(isWitness([ordered(1, put("a"), [5, 6]), ordered(1.5, get("a"), [2, 4])])).toBe(false);
 });
 

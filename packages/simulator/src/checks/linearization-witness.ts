@@ -19,7 +19,8 @@ export interface OrderedOperation {
 /** Returns true if the proposed order respects real time and explains every response. */
 export function isWitness(ordered: readonly OrderedOperation[]): boolean {
   const happened = ordered.filter(({ order }) => order !== null);
-  // Every successful operation must have a position, and no failed operation may have one.
+  // Every successful operation must have a position in the proposed order, and no failed operation
+  // may have one.
   const isComplete = ordered.every(
     ({ operation: { outcome }, order }) =>
       outcome === "unknown" || (outcome === "ok") === (order !== null),

@@ -67,7 +67,7 @@ describe("following the current leader", () => {
     ]);
   });
 
-  test("a node that followed the leader may later become a pre-candidate in the same term", () => {
+  test("a node that has followed a leader may become a pre-candidate later in the same term", () => {
     step(append(3));
     core.role = "pre-candidate";
     step(null);

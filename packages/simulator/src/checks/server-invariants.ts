@@ -9,7 +9,7 @@ export function createServerInvariants(
   raft: Pick<Raft, "basicStatus" | "status">,
   report: ViolationReporter,
 ) {
-  /** The latest term seen in a message that this node has also reached. */
+  /** The latest term that this node has both seen in a message and reached itself. */
   let termEntered: Term = 0;
   /** The latest term in which this node received a message from the leader and followed it. */
   let termFollowed: Term = 0;
@@ -43,8 +43,8 @@ export function createServerInvariants(
         if (message.success) recordMatch(from, message.term, message.matchIndex);
         return;
       default:
-      // Other messages are exempt: a pre-vote carries a term that has not started, and a node with
-      // an active leader ignores vote requests.
+      // Other messages need not raise the node's term: a pre-vote carries a term that has not
+      // started, and a node with an active leader ignores vote requests.
     }
   }
 
@@ -92,8 +92,8 @@ export function createServerInvariants(
   }
 
   /**
-   * Resets the match index of a peer that sent from an unexpected address. If the peer has moved,
-   * it may have lost entries that it acknowledged.
+   * Resets the match index of a peer whose message came from an unexpected address. If the peer has
+   * moved, it may have lost entries that it acknowledged.
    */
   function ignored(from: NodeId): void {
     acknowledged.delete(from);

@@ -7,7 +7,10 @@ import type { RunContext } from "./run-context.ts";
 const COMPACTION_SHARE = 0.1;
 /** Fraction of compactions at the current revision, which also discard the latest tombstones. */
 const FULL_COMPACTION_SHARE = 0.5;
-/** Maximum ages of the revision to read. Most are small, since old revisions may be compacted. */
+/**
+ * Choices for how many revisions into the past a read may go. Most are small, because old revisions
+ * may be compacted.
+ */
 const REVISIONS_BACK = [1, 3, 10, 50];
 
 /** Starts the client and returns a function that stops it. */

@@ -88,7 +88,7 @@ export class LeaseChecker {
     );
   }
 
-  /** Returns true if the holder can be sure that no node has expired the lease yet. */
+  /** Returns true if the lease's holder can be sure that no node has expired the lease yet. */
   isHeld(id: bigint): boolean {
     const { ttlTicks, sent, isGivenUp } = this.#leases.get(id)!;
     const { all } = this.#fleet();

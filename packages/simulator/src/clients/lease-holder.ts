@@ -84,7 +84,7 @@ export class LeaseHolder {
   }
 
   /**
-   * Renews the lease, and calls `alive` if the client still believes afterwards that it holds it.
+   * Renews the lease, and then calls `alive` if the client still believes that it holds the lease.
    */
   renew(alive: () => void): void {
     this.#requestLease({ ...EMPTY_REQUEST, renews: this.id }, (isRenewed) => {

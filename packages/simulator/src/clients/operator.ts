@@ -11,8 +11,8 @@ import type { RunContext } from "./run-context.ts";
 interface Task {
   readonly request: MembershipRequest;
   /**
-   * The full member list, computed on the first attempt. It is retried unchanged until it is
-   * applied or permanently rejected, even if other changes make it stale.
+   * The change to the full member list, computed on the first attempt. The same change is retried
+   * until it is applied or permanently rejected, even if other changes make it stale.
    */
   pinnedChange: ConfigurationChange | null;
 }
@@ -57,7 +57,10 @@ export function createOperator(run: Omit<RunContext, "rng">) {
     return false;
   }
 
-  /** Returns false until a second founder has bootstrapped; before that it would join normally. */
+  /**
+   * Returns false for a node that is meant to bootstrap a second cluster but has not done so yet.
+   * Adding that node earlier would let it join normally.
+   */
   function isReady(nodeId: number): boolean {
     const joiner = fleet.find(nodeId);
     return joiner === undefined || !joiner.isImpostor || joiner.appliedIndex() > 0;
@@ -90,7 +93,8 @@ export function createOperator(run: Omit<RunContext, "rng">) {
       ...joining.filter((nodeId) => !voters.includes(nodeId)),
     ];
     if (joiner === undefined && leaver === undefined) return null;
-    // A change that leaves no usable majority could never be committed.
+    // A membership change could never be committed unless a majority of the resulting voters is
+    // usable.
     const alive = next.filter((nodeId) => fleet.isUsable(nodeId)).length;
     if (alive * 2 <= next.length) return "impossible";
     // An ID cannot be reused after a concurrent request has removed it.
@@ -107,7 +111,7 @@ export function createOperator(run: Omit<RunContext, "rng">) {
   }
 
   return {
-    /** True if the maximum number of concurrent requests is pending. */
+    /** True if the number of pending membership change requests is at its maximum. */
     get busy(): boolean {
       return tasks.length >= swarm.operators;
     },

@@ -13,6 +13,9 @@ export interface RunContext extends Environment {
   readonly responseChecker: ResponseChecker;
   readonly network: Network;
   readonly fleet: Fleet;
-  /** Logs an event for the trace. It is null without a listener, so callers can skip formatting. */
+  /**
+   * Logs an event for the trace. The function is null if there is no listener, so that callers can
+   * skip formatting the text.
+   */
   readonly log: ((text: string) => void) | null;
 }

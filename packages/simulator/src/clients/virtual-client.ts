@@ -32,7 +32,7 @@ export interface Call {
   readonly attemptsMax: number;
 }
 
-/** The node of a call's last attempt, and the number of attempts. */
+/** The node that received a call's last attempt, and the total number of attempts. */
 export interface CallSummary {
   readonly nodeId: number | null;
   readonly attempts: number;

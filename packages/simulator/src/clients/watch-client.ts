@@ -136,8 +136,10 @@ export class WatchClient {
   }
 
   /**
-   * Follows the Go client, which trusts the server: a progress response sets the resume revision even if that
-   * moves it backwards. A watch without a start revision resumes at the revision of its creation, not after it.
+   * Updates the revision at which the watch resumes, in the same way as etcd's Go client. That
+   * client trusts the server, so a progress response sets the resume revision even if it moves
+   * backwards. A watch without a start revision resumes at the revision of its creation, not after
+   * it.
    */
   #updateResumeRevision({ created, canceled, compactRevision = 0n, revision }: WatchNotice): void {
     if (canceled === true) this.next = Number(compactRevision);

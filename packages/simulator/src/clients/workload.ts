@@ -38,7 +38,10 @@ export function sampleAction(
   return sampleTxn(rng, workload, key, value, lastSeen);
 }
 
-/** Samples a transaction that reads all keys, or deletes all keys and optionally puts one. */
+/**
+ * Samples a transaction that either reads all keys or deletes all keys. A deleting transaction may
+ * also put one key.
+ */
 function sampleAllKeysTxn(rng: Rng, { keyCount }: Workload, put: KeyValue | null): Action {
   const all = Array.from({ length: keyCount }, (_, at) => ({ key: keyOf(at + 1), value: null }));
   const isRead = rng.happens(0.7);

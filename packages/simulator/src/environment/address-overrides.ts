@@ -1,11 +1,17 @@
-/** Tracks, across restarts, which addresses in a node's configuration file override its log. */
+/**
+ * Tracks, across restarts, which addresses in a node's configuration file override the addresses in
+ * its Raft log.
+ */
 import { addressOverridesOf } from "@raftarium/raft";
 import type { Addresses, RaftStatus, RecoveredState } from "@raftarium/raft";
 
 export class AddressOverrides {
   /** The addresses in the configuration file when it was last read. */
   #file: Addresses = {};
-  /** Members whose address in the file has since been confirmed by the log. */
+  /**
+   * Members whose address in the configuration file has been confirmed by the Raft log since the
+   * file was read.
+   */
   #settled: readonly number[] = [];
 
   read(file: Addresses, recovered: RecoveredState): Addresses {
@@ -16,7 +22,10 @@ export class AddressOverrides {
     return namedAddresses;
   }
 
-  /** Records, when the process exits, which addresses the log has confirmed. */
+  /**
+   * Called when the process exits. Records which addresses in the configuration file have been
+   * confirmed by the Raft log.
+   */
   onExit({ namedAddresses = {} }: Pick<RaftStatus, "namedAddresses">): void {
     const ids = Object.keys(this.#file).map(Number);
     this.#settled = ids.filter((id) => namedAddresses[id] !== this.#file[id]);

@@ -6,7 +6,9 @@ import type { KvMachine, RangeRequest } from "@raftarium/kv";
 import type { Steps } from "@raftarium/node";
 import { encodeDeleteAll } from "../base/commands.ts";
 
-/** CPU time of one simulated step, about ten times that of a real step. */
+/**
+ * CPU time of one step of a simulated incremental computation, about ten times that of a real step.
+ */
 const STEP_US = 10_000;
 
 /** Blocks the process for `us` microseconds, during which it handles no events. */

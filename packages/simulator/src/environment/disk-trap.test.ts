@@ -4,7 +4,10 @@ import { expect, test } from "vitest";
 import { DiskTrap } from "./disk-trap.ts";
 import type { TrapTarget } from "./disk-trap.ts";
 
-/** Returns the step at which the trap fired, or null if it did not fire. */
+/**
+ * Runs the disk operations past an armed trap. Returns the name of the step at which the trap
+ * fired, or null if it did not fire.
+ */
 function triggeredStep(
   target: TrapTarget,
   count: number,
@@ -24,7 +27,7 @@ function triggeredStep(
 
 const SEGMENT = ["open log-2", "allocate log-2", "sync log-2", "write log-2", "sync log-2"];
 
-test("a segment trap fires on segment creation and removal, but not on appends", () => {
+test("a disk trap for WAL segments fires on segment creation and removal, but not on appends", () => {
   const operations = [
     ...SEGMENT,
     "write log-2",
@@ -40,7 +43,7 @@ test("a segment trap fires on segment creation and removal, but not on appends",
   ]);
 });
 
-test("a snapshot trap fires on each step up to the directory fsync after the rename", () => {
+test("a disk trap for snapshots can fire on each step, up to the directory fsync after the rename", () => {
   const operations = ["sync-directory", "write snapshot-local.tmp", "rename snapshot-local.tmp"];
   const all = [...operations, "sync-directory", "sync-directory", "write log-1"];
   const steps = all.map((_, count) => triggeredStep("snapshot", count, all));
@@ -51,7 +54,7 @@ test("a snapshot trap fires on each step up to the directory fsync after the ren
   ]);
 });
 
-test("a trap fires only once, and not after it is disarmed", () => {
+test("a disk trap fires only once, and never after it is disarmed", () => {
   const trap = new DiskTrap();
   let count = 0;
   const onTriggered = (): void => void (count += 1);

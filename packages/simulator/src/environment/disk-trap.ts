@@ -10,7 +10,8 @@ export type TrapTarget = "snapshot" | "segment";
 export type OnTriggered = (operation: string) => void;
 
 /**
- * A new segment is fsynced after preallocation and after its header. Later fsyncs are for appends.
+ * The number of fsyncs that set up a new WAL segment: one after preallocation and one after the
+ * header. Later fsyncs are for appends.
  */
 const SEGMENT_SETUP_SYNCS = 2;
 
@@ -21,15 +22,18 @@ export class DiskTrap {
   };
   readonly #armed = new Map<TrapTarget, { count: number; onTriggered: OnTriggered }>();
 
-  /** Arms the trap to fire after skipping `count` steps. A null callback disarms it. */
+  /**
+   * Arms the trap to fire after skipping `count` relevant disk operations. A null callback disarms
+   * it.
+   */
   set(target: TrapTarget, count: number, onTriggered: OnTriggered | null): void {
     if (onTriggered === null) this.#armed.delete(target);
     else this.#armed.set(target, { count, onTriggered });
   }
 
   /**
-   * Inspects a disk operation. If the trap fires, returns the function that crashes the process.
-   * Must be called for every operation.
+   * Checks whether a disk operation fires an armed trap, and if so returns the function that
+   * crashes the process. Must be called for every disk operation.
    */
   inspect(operation: MemoryDiskOperation): (() => void) | null {
     if (this.#armed.size === 0) return null;
@@ -48,7 +52,8 @@ export class DiskTrap {
 }
 
 /**
- * Returns the name of the step that an operation performs, or null if it is not a relevant step.
+ * Returns the name of the snapshot or WAL segment step that a disk operation performs, or null if
+ * the operation is irrelevant to the trap.
  */
 type StepClassifier = (operation: MemoryDiskOperation) => string | null;
 

@@ -125,7 +125,10 @@ export class KvServices {
     };
   }
 
-  /** Advances the services. Must be called after each tick of the node. */
+  /**
+   * Advances the node's watch and lease services by one tick. Must be called after each tick of the
+   * node.
+   */
   tick(): void {
     this.#ticks += 1;
     this.#ports.ticks.count += 1;
@@ -243,8 +246,8 @@ export class KvServices {
       this.#send(nodeRequest, waiting.client, (reply) => {
         if (reply.outcome === "ok") return resume(reply.response as KvResponse);
         const { timeline, enter } = this.#ports;
-        // Retry reads: they have no side effects, and the client may already have waited a long
-        // time.
+        // Retry failed reads, because they have no side effects and the client may already have
+        // waited a long time for the lock.
         if (nodeRequest.kind === "range") {
           return timeline.after(RETRY_US, () => enter(() => waiting.isOver || ask(nodeRequest)));
         }

@@ -78,7 +78,7 @@ test("a link delivers messages in order unless reordering is enabled", () => {
   expect(reordering.arrived.toSorted((left, right) => left - right)).toEqual(SEQUENCES);
 });
 
-test("a cut blocks one direction and drops the messages in flight", () => {
+test("cutting a link blocks one direction and drops the messages in flight", () => {
   const { network, send, run, arrived } = createNetwork(RELIABLE);
   send(1);
   network.addFaults([CUT_LINK]);
@@ -101,7 +101,7 @@ test("a cut lets in-flight messages arrive if cutsStopFlying is false", () => {
   expect(arrived).toEqual([1]);
 });
 
-test("overlapping cuts must each be ended, while heal() removes all faults and loss", () => {
+test("overlapping link cuts must each be ended separately, but heal() removes all faults and message loss", () => {
   const { network, send, run, arrived } = createNetwork({ ...RELIABLE, dropRate: 1 });
   const other = { ...CUT_LINK };
   network.addFaults([CUT_LINK]);

@@ -64,7 +64,10 @@ export interface RequestHandlerPorts extends Pick<
 > {
   readonly timeline: Timeline;
   readonly counts: FaultCounts;
-  /** Guards every call into the process. */
+  /**
+   * Runs a call into the process. The call is dropped after a crash, and queued while the process
+   * is paused or busy.
+   */
   readonly enter: (task: () => void) => void;
   readonly observing: boolean;
   /**
@@ -78,7 +81,7 @@ export interface RequestHandlerPorts extends Pick<
   ) => boolean;
   /** Delay before a request that found no leader is retried. */
   readonly retryUs: number;
-  /** Number of steps that a read of all keys takes. */
+  /** Number of steps of simulated CPU time that a read of all keys takes. */
   readonly wideSteps: number;
   readonly occupy: (us: number) => void;
   readonly clockUs: () => number;
@@ -213,7 +216,8 @@ export class RequestHandler extends OpenRequests<Rejection> {
   #executeRead(range: RangeRequest, readIndex: number): ReadResult | Steps<ReadResult> {
     const { kv, machine } = this.#served;
     const { wideSteps, occupy } = this.#ports;
-    // The state machine's index counts only commands. No-ops up to the read index change no state.
+    // The state machine's applied index counts only commands, so it may be below the read index.
+    // The no-ops in between change no state.
     const execute = (): ReadResult => ({
       index: Math.max(readIndex, machine.appliedIndex),
       result: kv.range(range),
@@ -222,7 +226,8 @@ export class RequestHandler extends OpenRequests<Rejection> {
   }
 
   /**
-   * Schedules a sweep at `dueMs` unless an earlier one is pending. All requests share one timer.
+   * Schedules a check for timed-out requests at `dueMs`, unless an earlier check is pending. All
+   * requests share one timer.
    */
   #sweepAt(dueMs: number): void {
     if (dueMs >= this.#sweepMs) return;
@@ -306,7 +311,8 @@ class Request extends OpenRequest<Rejection> {
   }
 
   /**
-   * Identifies the client by the request's start time, so that requests count as separate clients.
+   * Uses the request's start time as the client ID, so that each request counts as a separate
+   * client.
    */
   get client(): string {
     return String(this.startedMs);

@@ -36,7 +36,8 @@ export interface LeaseRenewal {
 export type NodeResponse = KvResponse | LeaseRenewal;
 
 /**
- * A node's reply. `response` is null for a session command; `index` is then the new session's ID.
+ * A node's reply to a request. For a command that opens a session, `response` is null and `index`
+ * is the new session's ID.
  */
 export type Reply =
   | { readonly outcome: "ok"; readonly index: number; readonly response: NodeResponse | null }

@@ -195,7 +195,8 @@ function ring(nodeIds: readonly number[], rng: Rng): readonly Pair[] {
 }
 
 /**
- * Splits the nodes into two halves that only the middle node connects, if the node count is odd.
+ * Splits the nodes into two halves that cannot reach each other. If the node count is odd, the
+ * remaining node stays connected to both halves.
  */
 function bridge(nodeIds: readonly number[], rng: Rng): readonly Pair[] {
   const order = rng.shuffled(nodeIds);
@@ -258,11 +259,11 @@ function chooseMembers(kind: MembersKind, targets: FaultTargets, rng: Rng): Faul
     }
     case "lost directory": {
       if (voters.length < VOTERS_MIN || nextId === null) return null;
-      // Peers can detect a lost directory only if they know its ID.
+      // Peers can detect that a node lost its data directory only if they know that directory's ID.
       const isGuarded = voters.every((nodeId) => fleet.find(nodeId)?.knowsDirectories(voters));
       if (!isGuarded) return null;
       const [one = 0, other = 0] = rng.shuffled(voters);
-      // Only a minority may lose their data at the same time.
+      // Only a minority of the voters may lose their data at the same time.
       if (voters.length < 5 || !rng.happens(0.3)) return { kind, nodeId: one, newId: nextId };
       const newIds = [nextId, nextId + 1] as const;
       return { kind: "swapped directories", nodeIds: [one, other], newIds };
@@ -288,8 +289,9 @@ function chooseMembers(kind: MembersKind, targets: FaultTargets, rng: Rng): Faul
 }
 
 /**
- * Chooses a copy or move fault. Returns null until the voters know each other's directory IDs,
- * because a copy would otherwise look like a new member.
+ * Chooses a fault that starts a copy of a node or moves nodes to new addresses. Returns null until
+ * the voters know each other's directory IDs, because a copy would otherwise look like a new
+ * member.
  */
 function chooseMove(kind: "copy" | "move", { fleet }: FaultTargets, rng: Rng): FaultAction | null {
   const { voters } = fleet.all[0]!.configuration.configuration;

@@ -41,7 +41,8 @@ test("an election in a joint configuration needs a majority of both voter sets",
 });
 
 test("a learner with the newest log that is unaware of its promotion can block an election", () => {
-  // Node 1 needs three of four votes. Node 4 has a newer log from a leader that lacked the change.
+  // Node 1 needs three of four votes. Node 4 has a newer log, which came from a leader that did not
+  // have the configuration change that promotes node 4.
   const [one, two, learner] = [node(1, 3, 10, NEW), node(2, 3, 9, OLD), node(4, 4, 10, OLD)];
   expect(canElect([one, two, learner])).toBe(false);
   // Node 4 could win if it knew of its promotion. So could node 3, whose log is equally new.

@@ -123,7 +123,8 @@ function sampleBase(rng: Rng, nodeCount: number): Swarm {
     uncommittedBytesMax: rng.pick([200, 2000, 1 << 22, 1 << 22]),
     watcherCount: 0,
     lockUserCount: 0,
-    // These intervals are short enough for compaction to overlap with other events in a short run.
+    // These compaction check intervals are short, so that compaction overlaps with other events
+    // even in a short run.
     maintenanceEntries: rng.pick([8, 50, 200]),
     preVote: rng.happens(0.9),
   };
@@ -224,8 +225,8 @@ function withLateResponses(swarm: Swarm, rng: Rng): Swarm {
 
 /**
  * Preset in which each leader lasts only a few round trips and sends one entry per message.
- * Successive leaders leave entries partially replicated, as in Figure 8 of the paper, which needs
- * four of them.
+ * Successive leaders therefore leave entries partially replicated, as in Figure 8 of the paper.
+ * That scenario needs four leaders in a row.
  */
 function withShortTerms(swarm: Swarm, rng: Rng): Swarm {
   const kinds = ["isolate leader", "campaign"] as const;
@@ -253,10 +254,11 @@ export function withOverrides(swarm: Swarm, overrides: Partial<Swarm>): Swarm {
   const changed = { ...swarm, ...overrides };
   const leaseReads =
     overrides.leaseReads ?? (changed.leaseReads && changed.faults.every(keepsLeases));
-  // Sessions deduplicate retries, so overriding `retryRate` disables them unless `sessions` is also
-  // given.
+  // Client sessions deduplicate retries, so overriding `retryRate` disables sessions unless
+  // `sessions` is also given.
   const sessions = overrides.sessions ?? (overrides.retryRate === undefined && changed.sessions);
-  // Each snapshot chunk needs a read, so small chunks with slow reads would never finish in time.
+  // Each snapshot chunk needs a disk read, so a transfer with small chunks and slow reads would
+  // never finish in time.
   const snapshotReadUsMax =
     overrides.snapshotReadUsMax ??
     (overrides.snapshotChunkBytes === undefined ? changed.snapshotReadUsMax : 0);
@@ -286,8 +288,8 @@ function sampleNetwork(rng: Rng, isFaultFree: boolean): NetworkSettings {
 }
 
 /**
- * Samples the fault plans. One run in five is a storm of leader faults, with overlapping elections
- * and late messages.
+ * Samples the fault plans. One run in five has frequent leader faults, which cause overlapping
+ * elections and late messages.
  */
 function sampleFaults(rng: Rng): readonly FaultPlan[] {
   if (!rng.happens(0.2)) {
@@ -309,8 +311,8 @@ function sampleFault(rng: Rng, kind: FaultKind): FaultPlan[] {
 }
 
 /**
- * Samples limits that a short run would never reach with production values. Small limits force
- * constant eviction.
+ * Samples small values for limits whose production values a short run would never reach. Small
+ * limits force constant eviction.
  */
 function sampleLimits(rng: Rng) {
   const isSlow = rng.happens(0.3);
@@ -323,7 +325,8 @@ function sampleLimits(rng: Rng) {
     snapshotWriteUs: isSlow ? rng.pick([2 * MS, 20 * MS]) : 0,
     unreadMax: rng.pick([8, 100, 10_000]),
     queuedMax: rng.pick([8, 4096]),
-    // About half an election timeout. With faster retries, they would dominate the run's events.
+    // The retry delay is about half an election timeout, because faster retries would dominate the
+    // run's events.
     retryUs: 300 * MS,
     wideSteps: rng.pick([0, 0, 3, 10]),
   };
@@ -332,7 +335,10 @@ function sampleLimits(rng: Rng) {
 /** Network settings that reorder messages without dropping or duplicating them. */
 const UNORDERED = { dropRate: 0, duplicateRate: 0, reorder: true };
 
-/** Fraction of the runs without short terms that use one of the rare combinations. */
+/**
+ * Fraction of runs that use a preset for a rare combination of faults, among those that do not use
+ * the short-terms preset.
+ */
 const RARE_COMBINATION_SHARE = 0.06;
 
 /** Applies a random preset for a combination of faults that sampling rarely produces. */
@@ -342,9 +348,9 @@ function withRareCombinations(swarm: Swarm, rng: Rng): Swarm {
 }
 
 /**
- * Preset in which a leadership transfer completes after the leader has aborted it. Clients never
- * pause, because only requests right after the transfer reveal whether the old leader still trusts
- * its lease.
+ * Preset in which a leadership transfer completes after the leader has aborted it. Clients send
+ * requests without pauses, because only a request right after the transfer can reveal that the old
+ * leader still trusts its lease.
  */
 function withLateHandovers(swarm: Swarm): Swarm {
   return {
@@ -370,8 +376,9 @@ function withLateHandovers(swarm: Swarm): Swarm {
 }
 
 /**
- * Preset in which leaders serve lease reads, transfer leadership and learn of their successors
- * late. Voters restart within a heartbeat and campaign early, mostly without pre-vote.
+ * Preset in which leaders serve lease reads, transfer leadership, and are slow to learn that they
+ * were replaced. Voters restart within one heartbeat interval and campaign early. Most runs disable
+ * pre-vote.
  */
 function withLeases(swarm: Swarm, rng: Rng): Swarm {
   return {
@@ -388,7 +395,7 @@ function withLeases(swarm: Swarm, rng: Rng): Swarm {
     faults: [
       { kind: "leader hears late", intervalUs: 300 * MS, durationUs: 400 * MS },
       { kind: "campaign", intervalUs: 150 * MS, durationUs: 5 * MS },
-      // After a transfer, a leader has no lease for the rest of its term.
+      // Once a leader has started a leadership transfer, it has no lease for the rest of its term.
       ...(rng.happens(0.5)
         ? samplePlans(rng, 300, 5, "transfer", "isolate leader")
         : samplePlans(rng, 300, 5, "crash", "crash followers")),
@@ -415,7 +422,8 @@ function withRestarts(swarm: Swarm, rng: Rng): Swarm {
     sessionsMax: rng.integer(2, 4),
     snapshotPieceBytes: 16,
     snapshotWriteUs: rng.pick([0, 20 * MS]),
-    // With many deletes, the last change is often a tombstone, which compaction removes entirely.
+    // With many deletes, a key's last change is often a tombstone, which compaction removes
+    // entirely.
     deleteShare: rng.pick([0, 0.5]),
     pastReadUs: rng.pick([0, 20 * MS]),
     faults: [
@@ -431,7 +439,7 @@ function withRestarts(swarm: Swarm, rng: Rng): Swarm {
   };
 }
 
-/** Samples a fault plan for each kind, including each with a probability of 0.8. */
+/** Samples fault plans for the given kinds. Each kind is included with a probability of 0.8. */
 function samplePlans(
   rng: Rng,
   intervalMs: number,

@@ -21,7 +21,10 @@ function createCluster(copy?: ClusterCopy) {
   return { cluster, violations };
 }
 
-/** Strips the fields that legitimately differ: files, which a start modifies, and send times. */
+/**
+ * Strips the fields that may legitimately differ between a cluster and its copy: the files, which a
+ * node modifies at startup, and the send times of messages.
+ */
 function comparable({ nodes, messages }: ClusterCopy) {
   return {
     nodes: nodes.map(({ files: _files, ...rest }) => rest),
@@ -42,27 +45,31 @@ function copyOf(cluster: SimulatedCluster): ClusterCopy {
 }
 
 describe("a copied cluster", () => {
-  test("a copy equals its original under load, crashes and elections", { timeout: 60_000 }, () => {
-    const rng = createRng(1);
-    const { cluster, violations } = createCluster();
-    cluster.act({ kind: "load", requestsPerSecond: 60 });
-    for (let round = 0; round < 6; round += 1) {
-      const nodeId = rng.integer(1, 5);
-      const kind = rng.happens(0.5) ? "crash" : "campaign";
-      cluster.act({ kind, nodeId });
-      cluster.run(cluster.nowUs + rng.integer(1000, 1_500_000));
-      const copy = copyOf(cluster);
-      const other = createCluster(copy);
-      other.cluster.run(COPY_BEGINS_US);
-      expect(comparable(copyOf(other.cluster))).toEqual(comparable(copy));
-      other.cluster.run(1_500_000);
-      expect(other.violations).toEqual([]);
-      if (kind === "crash") cluster.act({ kind: "restart", nodeId });
-    }
-    expect(violations).toEqual([]);
-  });
+  test(
+    "a copied cluster has the same state as the original under load, crashes and elections",
+    { timeout: 60_000 },
+    () => {
+      const rng = createRng(1);
+      const { cluster, violations } = createCluster();
+      cluster.act({ kind: "load", requestsPerSecond: 60 });
+      for (let round = 0; round < 6; round += 1) {
+        const nodeId = rng.integer(1, 5);
+        const kind = rng.happens(0.5) ? "crash" : "campaign";
+        cluster.act({ kind, nodeId });
+        cluster.run(cluster.nowUs + rng.integer(1000, 1_500_000));
+        const copy = copyOf(cluster);
+        const other = createCluster(copy);
+        other.cluster.run(COPY_BEGINS_US);
+        expect(comparable(copyOf(other.cluster))).toEqual(comparable(copy));
+        other.cluster.run(1_500_000);
+        expect(other.violations).toEqual([]);
+        if (kind === "crash") cluster.act({ kind: "restart", nodeId });
+      }
+      expect(violations).toEqual([]);
+    },
+  );
 
-  test("a session can continue from a copy, and cannot branch before the time of the copy", () => {
+  test("a session can start from a copied cluster, but cannot branch before the time of the copy", () => {
     const { cluster } = createCluster();
     cluster.run(2_000_000);
     const leaderId = cluster.leaderId!;

@@ -62,7 +62,10 @@ export interface ClusterCopy {
 export const COPY_BEGINS_US = 100_000;
 /** Virtual time at which the processes are started. */
 export const START_US = 1000;
-/** Assumed total latency of a copied message. Slow motion gives each message 15 ms. */
+/**
+ * Assumed total latency of an in-flight message copied from another cluster. It matches the 15 ms
+ * that each message takes in slow motion.
+ */
 const FLIGHT_US = 15_000;
 
 function anyRunning({ nodes }: ClusterCopy): CopiedProcess {
@@ -135,8 +138,8 @@ export function takeCopy({ fleet, timeline, network }: CopyPorts): ClusterCopy |
 }
 
 /**
- * Loads a copy into the fleet and network. At `COPY_BEGINS_US`, calls `onStarted` and starts the
- * clocks.
+ * Loads a copied cluster state into the simulated processes and network. At `COPY_BEGINS_US`, calls
+ * `onStarted` and starts the nodes' clocks.
  */
 export function restoreCopy(
   { cluster, nodes, messages }: ClusterCopy,

@@ -268,7 +268,10 @@ describe("logs", () => {
     expect(sim.cut(b, a).run(0.1).diagnoseNode(b)).toBe(`Node ${a} does not hear node ${b}`);
   });
 
-  /** Crashes a leader whose uncommitted entry is on `copies` followers, and elects one of them. */
+  /**
+   * Crashes a leader that has replicated an uncommitted entry to `copies` followers, and elects one
+   * of those followers.
+   */
   const leftBehind = (copies: number) => {
     const sim = new DiagnosedCluster();
     const [a = 0, b = 0, ...others] = sim.ids;
@@ -289,7 +292,7 @@ describe("logs", () => {
     );
   });
 
-  test("a new leader's first entry is diagnosed as committing the preceding entry", () => {
+  test("the diagnosis of a new leader says that its first entry commits the preceding entry", () => {
     const { sim, b, index } = leftBehind(1);
     expect(sim.diagnoseNode(b)).toBe(
       `Index ${index + 1}, of the leader's own term, commits ${index} with it`,

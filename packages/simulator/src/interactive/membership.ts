@@ -119,7 +119,8 @@ export class Members {
       if (timeline.nowUs() > untilUs) return reject(operation, "it was not done in time", done);
       const leading = leaderOf(fleet);
       if (leading === null) return timeline.after(RETRY_US, attempt);
-      // An earlier attempt may have succeeded without its leader being able to respond.
+      // An earlier attempt may have succeeded even though the leader at that time could not
+      // respond.
       if (isDone(change, leading.configuration.configuration)) return done(DONE);
       leading.changeMembers(change, (result) => {
         if (result === "done") done(DONE);
@@ -147,8 +148,8 @@ export class Members {
         status.lastIndex - progress.matchIndex <= BEHIND_MAX;
       if (isClose && timeline.nowUs() - proposedUs >= RETRY_US) {
         proposedUs = timeline.nowUs();
-        // Ignore a rejection: the learner fell behind or the leader changed, and a later poll
-        // retries.
+        // Ignore a rejection, because a later poll retries. It only means that the learner fell
+        // behind or the leader changed.
         leading?.changeMembers({ kind: "promote", nodeId }, () => undefined);
       }
       timeline.after(POLL_US, poll);

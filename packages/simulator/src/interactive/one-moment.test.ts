@@ -1,4 +1,7 @@
-/** Tests that reports which loaded nodes send at different times are aligned to one moment. */
+/**
+ * Nodes under load report their state at different times. Tests that their reports are aligned to a
+ * single moment.
+ */
 import { alignWithLeader, leaderOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { ObservedCluster } from "../testing/observed-cluster.ts";
@@ -15,7 +18,7 @@ function impossible(view: ClusterView): readonly ClusterNode[] {
   );
 }
 
-test("alignWithLeader gives a consistent view of nine loaded nodes that report at different times", () => {
+test("alignWithLeader gives a consistent view of nine nodes under load that report at different times", () => {
   const sim = new ObservedCluster(3, 9).run(2);
   const { cluster } = sim;
   cluster.act({ kind: "load", requestsPerSecond: 2000 });

@@ -6,7 +6,7 @@ import type { Observation, ObservationBody } from "@raftarium/observer";
 
 /** Number of observations per window above which sampling starts. */
 const SAMPLING_THRESHOLD = 250;
-/** Approximate number of message observations to keep per window while sampling. */
+/** Approximate number of message observations to keep per time window while sampling is active. */
 const KEPT_PER_WINDOW = 120;
 /** While fast-forwarding, one in this many messages is kept. */
 const SKIM_STRIDE = 64;
@@ -20,13 +20,16 @@ interface OmittedMessages {
 export class ObservationSampler {
   /** Number of observations in the current window, including omitted ones. */
   #seen = 0;
-  /** Only messages whose sequence number is a multiple of the stride are kept. */
+  /** The sampling stride. Only messages whose sequence number is a multiple of it are kept. */
   #stride = 1;
   /** Totals of omitted messages, by node ID. */
   readonly #omitted = new Map<number, OmittedMessages>();
   readonly #sequences = new Map<string, number>();
 
-  /** True while sampling is active, in which case monotonic counters may be batched too. */
+  /**
+   * True while observations are being sampled. Updates of monotonic counters may then be batched as
+   * well.
+   */
   get isSampling(): boolean {
     return this.#stride > 1;
   }
@@ -36,7 +39,7 @@ export class ObservationSampler {
     this.#stride = on ? SKIM_STRIDE : 1;
   }
 
-  /** Returns the renumbered observation, or null if it is omitted. */
+  /** Returns the observation with a new sequence number, or null if sampling omits it. */
   sample(observation: Observation): Observation | null {
     this.#seen += 1;
     const { body } = observation;
@@ -53,17 +56,19 @@ export class ObservationSampler {
   }
 
   /**
-   * Resets the count when normal playback starts, so that fast-forwarding does not trigger
-   * sampling.
+   * Resets the observation count when normal playback starts, so that the observations from
+   * fast-forwarding do not trigger sampling.
    */
   begin(): void {
     this.#seen = 0;
   }
 
   /**
-   * Ends a window, updates the stride, and returns summaries of the omitted messages.
+   * Ends a sampling window, updates the sampling rate, and returns summaries of the omitted
+   * messages.
    *
-   * @param windows the elapsed time in windows, so that a late call does not overestimate the rate.
+   * @param windows the elapsed time as a multiple of the window length, so that a late call does
+   *   not overestimate the message rate.
    */
   endWindow(windows: number): Observation[] {
     const seen = this.#seen / windows;
@@ -82,7 +87,10 @@ export class ObservationSampler {
     return kept;
   }
 
-  /** Renumbers an observation, so that omitted observations do not look like lost ones. */
+  /**
+   * Gives an observation the next consecutive sequence number, so that observations omitted by
+   * sampling do not look like lost ones.
+   */
   #renumber(observation: Observation): Observation {
     const { nodeId, incarnation, sequence } = observation;
     if (sequence === 0) return observation;
@@ -93,7 +101,10 @@ export class ObservationSampler {
   }
 }
 
-/** Returns a power-of-two stride, so that a message is kept or omitted consistently everywhere. */
+/**
+ * Returns the sampling stride (one in this many messages is kept). It is a power of two, so that
+ * all observations of a message are consistently kept or omitted.
+ */
 function strideFor(seen: number): number {
   let stride = 2;
   while (seen > KEPT_PER_WINDOW * stride) stride *= 2;

@@ -34,7 +34,7 @@ test("replaying a session's recorded actions reproduces its trace hash", () => {
   expect(driver.response(1)).toMatchObject({ answer: { outcome: "ok" } });
   const { run: done, atUs, traceHash } = driver.moment();
   expect(done.actions.map(({ action }) => action.kind)).toEqual(["request", "crash"]);
-  // Parse the actions as a shared link does, which changes the order of their fields.
+  // Parse the actions in the same way as for a shared URL, which changes the order of their fields.
   const run = { ...done, actions: readActions(JSON.parse(JSON.stringify(done.actions))) };
   const again = new SessionDriver().begin(run, atUs);
   expect(again.ready.traceHash).toBe(traceHash);
@@ -87,7 +87,7 @@ test("a frozen session delivers no messages until it is stepped, one event at a 
   expect(driver.wait(1).view.receivedCount).toBeGreaterThan(received + 1);
 });
 
-test("in a frozen session, a write is durable on the leader immediately", () => {
+test("while a session's time is frozen, a write becomes durable on the leader immediately", () => {
   const driver = new SessionDriver().begin(RUN, "leader", FROZEN);
   for (let id = 1; id <= 40; id += 1) {
     driver.send({ kind: "ask", id, request: { ...PUT, requestId: `put-${id}` } });
@@ -101,7 +101,7 @@ test("in a frozen session, a write is durable on the leader immediately", () => 
   expect(new SessionDriver().begin(run, atUs).ready.traceHash).toBe(traceHash);
 });
 
-test("in a frozen session, an earlier display time excludes actions performed after it", () => {
+test("while time is frozen, going back to an earlier display time excludes the actions performed since", () => {
   const driver = new SessionDriver().begin(RUN, "leader", FROZEN).wait(1);
   const leader = leaderOf(driver.view)!;
   const beforeUs = driver.view.timeUs;
@@ -144,7 +144,7 @@ test("run-until advances a session until its condition holds", () => {
   expect(leaderOf(driver.view)?.term).toBeGreaterThan(leader!.term);
 });
 
-test("follow() steps through events and passes the cluster view to the guide after each", () => {
+test("follow() steps through events and passes the cluster view to its generator after each step", () => {
   const driver = new SessionDriver().begin(RUN, "leader", FROZEN);
   const index = leaderOf(driver.view)!.commitIndex + 1;
   const steps = driver.session.follow(function* (first) {
@@ -156,7 +156,7 @@ test("follow() steps through events and passes the cluster view to the guide aft
     }
   });
   expect(steps).toBeGreaterThan(3);
-  // The observer has received the same state.
+  // The cluster view built from observations shows the same commit index.
   expect(leaderOf(driver.view)!.commitIndex).toBe(index);
 });
 

@@ -5,11 +5,12 @@ import { PUT, ObservedCluster } from "../testing/observed-cluster.ts";
 
 const ELECTION_SECONDS = 0.6;
 /**
- * Sequential fsyncs per failover: the candidate's vote, the other votes, the no-op and the write.
+ * Number of sequential fsyncs in a failover: the candidate's vote, the other nodes' votes, the new
+ * leader's no-op entry and the client's write.
  */
 const SYNCS = 4;
 
-describe.each([100, 360, 1000])("fsync latency of %i ms", (delayMs) => {
+describe.each([100, 360, 1000])("with an fsync latency of %i ms", (delayMs) => {
   const slow = [
     ["all nodes", [1, 2, 3, 4, 5]],
     ["a majority", [1, 2, 3]],

@@ -1,13 +1,13 @@
 /**
- * Maps virtual time to display time, for slow motion, freezing and fast-forwarding. Observations
- * are stamped with the viewer's time, like those of real nodes in slow motion, because the viewer's
- * clock keeps running while the cluster is frozen.
+ * Maps virtual time to display time (the viewer's clock), for slow motion, freezing and
+ * fast-forwarding. Observations are stamped with display time, because that clock keeps running
+ * while the cluster is frozen. Real nodes in slow motion stamp their observations in the same way.
  */
 import type { Observation, ObservationBody, TimerView } from "@raftarium/observer";
 
 /**
- * A time range with a constant scale. It starts at virtual time `fromUs` and display time
- * `shownUs`.
+ * A time range in which the ratio of display time to virtual time is constant. It starts at virtual
+ * time `fromUs` and display time `shownUs`.
  */
 export interface TimeSegment {
   readonly fromUs: number;
@@ -25,12 +25,12 @@ export class TimeScale {
     this.#segments = [...stretches];
   }
 
-  /** All segments, for serialization. */
+  /** All segments of the time scale, for serialization. */
   get stretches(): readonly TimeSegment[] {
     return this.#segments;
   }
 
-  /** Returns a copy with only the segments that start before `virtualUs`. */
+  /** Returns a copy of the time scale with only the segments that start before `virtualUs`. */
   upTo(virtualUs: number): TimeScale {
     return new TimeScale(this.#segments.filter(({ fromUs }) => fromUs === 0 || fromUs < virtualUs));
   }
@@ -39,7 +39,7 @@ export class TimeScale {
     return this.#segments.at(-1)!;
   }
 
-  /** Starts a new segment at virtual time `nowUs` and display time `shownUs`. */
+  /** Starts a new segment of the time scale at virtual time `nowUs` and display time `shownUs`. */
   set(nowUs: number, shownUs: number, stretch: number): void {
     const { fromUs } = this.#last;
     const next = { fromUs: nowUs, shownUs, stretch };

@@ -40,11 +40,12 @@ export class EventTrace {
     }
     const before = this.#fold.snapshot();
     this.#fold.apply(observation);
-    // Identical health changes of several nodes at the same time share one line.
+    // If several nodes have the same health change at the same time, the trace shows them on one
+    // line.
     if (body.kind === "health-changed") return this.#add(timeUs, SIMULATOR, body.health, [nodeId]);
     const node = before.nodes.find((other) => other.nodeId === nodeId);
-    // Skip the apply line if the entries were committed at the same time, which is nearly always
-    // so.
+    // Omit the trace line for applying entries if they were committed at the same time, as they
+    // nearly always are.
     const isCommitted = node?.commitAtUs === timeUs;
     if (body.kind === "applied" && isCommitted && body.appliedIndex === node.commitIndex) return;
     if (body.kind === "role-changed" && body.role === "leader") {
@@ -63,7 +64,7 @@ export class EventTrace {
         this.#lines[this.#lines.length - 1] = { ...last, nodeIds: [...last.nodeIds, ...nodeIds] };
         return;
       }
-      // Repeated lines of a node are merged; each fault has a line of its own.
+      // Merge repeated trace lines of a node into one, but keep a separate line for each fault.
       const isSame = nodeIds.join() === last.nodeIds.join();
       if (isSame && (source !== SIMULATOR || isNow)) {
         this.#lines[this.#lines.length - 1] = { ...last, times: last.times + 1 };

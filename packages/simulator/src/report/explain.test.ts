@@ -25,7 +25,7 @@ test(
     const trace = explain(options);
     expect(trace).toMatch(new RegExp(`^Seed ${options.seed}, 4 s, with a fixed fault schedule`));
     expect(trace).toContain(`\n${options.nodeCount} nodes whose clocks tick every `);
-    // Each fault appears in the initial list and again in the trace.
+    // Each fault appears twice: in the list that precedes the event trace, and in the trace itself.
     expect(options.schedule!.length).toBeGreaterThan(0);
     for (const fault of options.schedule!) {
       const moment = (fault.atUs / 1_000_000).toFixed(6);

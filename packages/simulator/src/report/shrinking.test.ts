@@ -28,7 +28,8 @@ test(
 );
 
 test("shrinking reduces a failure to a minimal set of faults", { timeout: 120_000 }, () => {
-  // Most failing seeds shrink to one or two faults. Start at 2, because seed 1 needs six.
+  // Most failing seeds shrink to one or two faults. Start at seed 2, because seed 1 needs six
+  // faults.
   const options: SimulationOptions = {
     seed: 2,
     nodeCount: 5,

@@ -1,5 +1,6 @@
 /**
- * An injected storage bug that gives tests of the checkers, shrinking and traces a failure to find.
+ * A deliberately injected storage bug. Tests of the checkers, of shrinking and of traces use it to
+ * make a run fail.
  */
 import type { Storage } from "@raftarium/node";
 

@@ -6,7 +6,10 @@ import { Session } from "../interactive/session.ts";
 
 const SLOW = { speed: 1 / 20, frozen: false };
 
-/** A session with a fake clock and a view built from its observations. */
+/**
+ * Wraps a simulation session for tests, with a fake clock and a cluster view built from the
+ * session's observations.
+ */
 export class SessionDriver {
   readonly received: FromSession[] = [];
   nowMs = 1000;
@@ -31,7 +34,10 @@ export class SessionDriver {
     return ready;
   }
 
-  /** Returns the shareable moment for a display time, or for the present by default. */
+  /**
+   * Returns a shareable `Moment` of the run at the display time `shownUs`, which defaults to the
+   * present.
+   */
   moment(shownUs: number | null = null): Moment {
     this.send({ kind: "moment", id: -1, shownUs });
     const response = this.received.findLast(

@@ -39,7 +39,7 @@ export class SnapshotFile {
   /** The size of the file, including header, block prefixes and footer. */
   readonly fileBytes: number;
   path: string;
-  /** True while a reader has started the snapshot but not yet reached its end. */
+  /** True while a reader has started reading the snapshot but has not yet reached its end. */
   streaming = false;
   readonly #io: StorageIo;
   readonly #file: DiskFile;

@@ -46,7 +46,8 @@ export function encodeSnapshotHeader(header: SnapshotHeader): Uint8Array {
     .u64(metadata.configurationIndex);
   putConfiguration(body, metadata.configuration);
   body.text(header.cluster);
-  // Identities come last, so that versions that predate them can still read the header.
+  // The members' identities come last, so that older versions that do not know this field can still
+  // read the header.
   const { identities } = metadata.configuration;
   if (identities !== undefined) putIdentities(body, identities);
   const encoded = body.take();

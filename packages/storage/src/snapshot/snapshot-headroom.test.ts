@@ -92,7 +92,7 @@ describe("headroom for the next snapshot", () => {
     expect(count).toBeGreaterThan(70);
     expect(count).toBeLessThan(110);
     expect(storage.stats()).toMatchObject({ writable: false, short: true, spare: true });
-    // Without the headroom, this snapshot would wait for space forever.
+    // Without the space reserved for it, this snapshot would wait for disk space forever.
     rig.snapshot(storage, count, 1, { data: new Uint8Array(70 * KIB) });
     storage.compact(count);
     runTicks(rig, storage);
@@ -111,7 +111,7 @@ describe("headroom for the next snapshot", () => {
     expect(storage.reservedBytes()).toBeGreaterThan(freeBytes());
   });
 
-  test("headroom is preserved while a new snapshot replaces the previous one", () => {
+  test("the space reserved for snapshots is preserved while a new snapshot replaces the previous one", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.disk.capacityBytes = 400 * KIB;
@@ -137,7 +137,7 @@ describe("headroom for the next snapshot", () => {
     expect(kept).toEqual([true, true]);
   });
 
-  test("the headroom follows the snapshot size that the state machine reports if that is smaller", () => {
+  test("the space reserved for the next snapshot is the state machine's reported size if that is smaller", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.disk.capacityBytes = 200 * KIB;
@@ -147,7 +147,7 @@ describe("headroom for the next snapshot", () => {
     expect(storage.stats().writable).toBe(false);
   });
 
-  test("storage reports low space before the disk is full, and stops after a snapshot", () => {
+  test("storage reports low space before the disk is full, and stops reporting it after a snapshot", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.disk.capacityBytes = 208 * KIB;
@@ -161,7 +161,7 @@ describe("headroom for the next snapshot", () => {
     expect(storage.stats().short).toBe(false);
   });
 
-  test("on a full disk, `spare` turns false while small writes still fit", () => {
+  test("on a full disk, stats().spare becomes false while small writes still fit", () => {
     const rig = new Rig();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 1, 1) });
@@ -172,7 +172,7 @@ describe("headroom for the next snapshot", () => {
       rig.persist(storage, { entries: [entry(index, 1, 100)] });
     }
     expect(storage.stats().writable).toBe(false);
-    // A vote, a term and a no-op still fit.
+    // Small writes, such as a vote, a term change and a no-op entry, still fit on the disk.
     for (let more = 1; more <= 3; more += 1) {
       rig.persist(storage, { entries: [entry(index + more, 1, 100)] });
     }

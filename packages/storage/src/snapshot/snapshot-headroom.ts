@@ -7,13 +7,13 @@ import type { StorageIo } from "../storage-io.ts";
 /** After a write, free space is checked again within this many ticks. */
 const TICKS_PER_CHECK = 50;
 /**
- * The number of ticks allowed, after a received snapshot is installed, for deleting the log that it
- * replaces.
+ * The number of ticks that storage is given to delete the old log after it installs a received
+ * snapshot.
  */
 const TICKS_TO_SETTLE = 20;
 /**
- * An early snapshot is worthwhile only if the log written since the last one is at least 1/8 of its
- * size.
+ * An early snapshot is worthwhile only if the log written since the last snapshot is at least 1/8
+ * of the next snapshot's size.
  */
 const SNAPSHOT_TO_LOG_RATIO_MAX = 8;
 
@@ -21,8 +21,8 @@ const SNAPSHOT_TO_LOG_RATIO_MAX = 8;
  * Keeps enough disk space free for the next snapshot. A log that filled the disk could never be
  * compacted again, so the disk is reported as full before that happens.
  *
- * The next snapshot's size is estimated as the size that the state machine reports, capped at the
- * size of the current snapshot plus the entries written since.
+ * The next snapshot's size is estimated as the smaller of two values: the size that the state
+ * machine reports, and the size of the current snapshot plus the entries written since.
  */
 export class SnapshotHeadroom {
   readonly #io: StorageIo;
@@ -36,17 +36,20 @@ export class SnapshotHeadroom {
   readonly #bytesPerCheck: number;
   /** The size of the log entries written since the current snapshot. */
   #bytesSinceSnapshot: number;
-  /** The part of `#bytesSinceSnapshot` that was written before the snapshot in progress started. */
+  /**
+   * The part of `#bytesSinceSnapshot` that was written before the current unfinished snapshot was
+   * started.
+   */
   #coveredBytes = 0;
   /**
-   * Bytes written since the last check. Starts at 1 so that the first tick detects a disk that is
-   * already full.
+   * Bytes written since free space was last checked. Starts at 1 so that the first tick detects a
+   * disk that is already full.
    */
   #uncheckedBytes = 1;
   #ticks = TICKS_PER_CHECK;
   /**
-   * Free space is not checked while this is positive, because the disk briefly holds both a
-   * received snapshot and the log that it replaces.
+   * Ticks remaining until free space checks resume. They are suspended because the disk briefly
+   * holds both a received snapshot and the log that it replaces.
    */
   #settlingTicks = 0;
   #reportedBytes = Number.MAX_SAFE_INTEGER;
@@ -68,7 +71,8 @@ export class SnapshotHeadroom {
     this.#reclaimableBytes = reclaimableBytes;
     this.#bytesPerCheck = Math.floor(segmentBytes / 8);
     this.#bytesSinceSnapshot = bytesSinceSnapshot;
-    // Require one extra segment of free space, or the disk would be full again after a few writes.
+    // Require one extra segment of free space before writes resume. Otherwise the disk would be
+    // full again after a few writes.
     io.requireForWritable((done) => {
       if (this.#settlingTicks > 0) done(false);
       else this.#measure((spareBytes) => done(spareBytes >= segmentBytes));
@@ -98,7 +102,10 @@ export class SnapshotHeadroom {
     this.#coveredBytes = this.#bytesSinceSnapshot;
   }
 
-  /** Suspends checks when the last chunk of a received snapshot is about to be written. */
+  /**
+   * Suspends free space checks. Called when the last chunk of a received snapshot is about to be
+   * written.
+   */
   onLastChunkReceived(): void {
     this.#settlingTicks = Number.MAX_SAFE_INTEGER;
   }

@@ -5,8 +5,8 @@ import { Rig, entry, hardStateOf } from "./rig.ts";
 export const FIRST_SEGMENT = segmentName(1);
 
 /**
- * Returns a directory with five synced frames (the segment record, a vote and three entries) and a
- * marker.
+ * Returns a data directory whose WAL has five synced frames (the segment record, a vote and three
+ * entries), followed by a marker frame.
  */
 export function withThreeEntries(): Rig {
   const rig = new Rig();

@@ -6,7 +6,10 @@
 const SECTOR_BYTES = 512;
 /** Up to this size, copying in a loop is faster than creating the view that `set` needs. */
 const LOOP_BYTES_MAX = 128;
-/** The maximum amount of a preallocated file that gets memory up front on its first write. */
+/**
+ * The maximum number of bytes of memory allocated up front on the first write to a preallocated
+ * file.
+ */
 const INITIAL_BYTES_MAX = 4096;
 
 /** Returns a random integer from `min` to `max`, inclusive. */
@@ -19,7 +22,10 @@ export interface PendingWrite {
   readonly kind: "write";
   readonly position: number;
   readonly length: number;
-  /** A copy of the written bytes, or null while the visible content still holds them. */
+  /**
+   * A copy of the written bytes, or null as long as they can still be read from the file's visible
+   * content.
+   */
   bytes: Uint8Array | null;
 }
 
@@ -171,8 +177,8 @@ export class Inode {
   }
 
   /**
-   * Gives pending writes that overlap the range their own copy of their bytes, before the visible
-   * content changes.
+   * Called before a range of the visible content is overwritten. Each pending write that overlaps
+   * the range gets a private copy of its bytes.
    */
   #detach(start: number, end: number): void {
     if (start >= this.#pendingEnd) return;
@@ -265,8 +271,8 @@ function partOf({ position, bytes }: PendingWrite, from: number, to: number): Pe
 }
 
 /**
- * Returns the changes that remain pending once `covered` is durable. Older writes are trimmed so
- * that they cannot later overwrite a newer write that was flushed.
+ * Returns the changes that remain pending once the changes in `covered` are durable. Older pending
+ * writes are trimmed so that they cannot later overwrite a newer, flushed write.
  */
 function withoutFlushed(
   pending: readonly PendingChange[],

@@ -14,7 +14,10 @@ export interface State {
 }
 
 export interface Script {
-  /** The expected state after 0, 1, 2, … writes on the main queue. */
+  /**
+   * The expected state after 0, 1, 2, … writes on storage's main queue, which excludes local
+   * snapshots.
+   */
   readonly states: State[];
   /** The index in `states` of the latest acknowledged write. */
   acknowledged: number;
@@ -26,7 +29,10 @@ export interface Script {
   readonly requestedSnapshots: Map<number, number>;
 }
 
-/** Returns an empty script that starts from the recovered state. */
+/**
+ * Returns a script (the model's record of writes) that has no writes yet and starts from the
+ * recovered state.
+ */
 export function beginScript(recovered: RecoveredState): Script {
   const { hardState, entries: log, snapshot: found } = recovered;
   return {

@@ -43,7 +43,9 @@ function encodeSlot(
   return bytes;
 }
 
-/** Decodes the given slot. Returns null if the slot is empty or corrupt. */
+/**
+ * Decodes one of the two slots of the `durable` file. Returns null if the slot is empty or corrupt.
+ */
 function decodeSlot(bytes: Uint8Array, slot: number): Omit<RecoveredDurableFile, "file"> | null {
   const at = slot * SLOT_BYTES;
   if (at + POSITION_BYTES > bytes.length || getU32(bytes, at) !== MAGIC) return null;
@@ -65,8 +67,8 @@ export function* readDurableFile(io: StorageIo): Coroutine<RecoveredDurableFile>
     .filter((one) => one !== null)
     .toSorted((a, b) => b.counter - a.counter);
   if (newest === undefined) return yield* io.abort(corruptDurable());
-  // If both slots are valid, only the older one is certain to be durable, so overwrite the newer
-  // one.
+  // If both slots of the `durable` file are valid, only the older one is certain to be on disk, so
+  // overwrite the newer one.
   return { ...newest, file, slot: older === undefined ? 1 - newest.slot : newest.slot };
 }
 
@@ -74,7 +76,7 @@ export interface RecoveredDurableFile {
   readonly file: DiskFile;
   readonly position: DurablePosition;
   readonly counter: number;
-  /** The slot to overwrite next. */
+  /** Which of the `durable` file's two slots to overwrite next. */
   readonly slot: number;
 }
 
@@ -86,10 +88,12 @@ export class DurableFile {
   readonly #io: StorageIo;
   #file: DiskFile | null;
   #counter: number;
-  /** The slot to overwrite next. The other slot is durable. */
+  /**
+   * Which of the `durable` file's two slots to overwrite next. The other slot is safely on disk.
+   */
   #slot: number;
   #busy = false;
-  /** Resumes a write that is waiting for the one in flight to complete. */
+  /** The callback that resumes a queued write once the write in flight completes. */
   #waiting: (() => void) | null = null;
 
   constructor(io: StorageIo, recovered: RecoveredDurableFile | null) {
@@ -144,8 +148,9 @@ export class DurableFile {
   }
 
   /**
-   * Writes the next slot durably. Returns false on a full disk, because some file systems need new
-   * space even to overwrite. The recorded position then lags behind.
+   * Durably writes the position to the next slot of the `durable` file. This can fail on a full
+   * disk, because some file systems need new space even to overwrite. It then returns false, and
+   * the recorded position lags behind.
    */
   *#writeThrough(file: DiskFile, position: DurablePosition): Coroutine<boolean> {
     const bytes = this.#encodeNext(position);

@@ -30,7 +30,7 @@ export interface FrameHeader {
   readonly offset: number;
   readonly watermark: number;
   readonly recordCount: number;
-  /** The header checksum, which the next frame stores as its `chain`. */
+  /** The checksum of the frame header. The next frame stores it in its `chain` field. */
   readonly checksum: number;
 }
 
@@ -91,8 +91,8 @@ export interface ByteRange {
 }
 
 /**
- * Returns the byte ranges of a WAL segment that a later watermark proves durable. Recovery must
- * detect a flipped bit in any of them. Used by tests that corrupt disks.
+ * Returns the byte ranges of a WAL segment that a later frame's watermark proves durable. Recovery
+ * must detect a flipped bit in any of them. Used by tests that corrupt disks.
  */
 export function provenRanges(segment: Uint8Array): readonly ByteRange[] {
   const frames: ByteRange[] = [];

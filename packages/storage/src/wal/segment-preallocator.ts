@@ -13,8 +13,8 @@ export interface SegmentInfo {
   /** The size of the file. */
   bytes: number;
   /**
-   * The index of the last entry written to the segment, or 0 if it has none. Any earlier entry with
-   * a higher index has been overwritten.
+   * The index of the last entry written to the segment, or 0 if it has none. Any entry with a
+   * higher index that was written before that one has been overwritten.
    */
   lastIndex: LogIndex;
 }
@@ -70,8 +70,8 @@ export class SegmentPreallocator {
   }
 
   /**
-   * Creates the next segment if necessary. `done` receives false if there is no space, or if its
-   * creation is still in progress.
+   * Creates the next WAL segment if necessary. `done` receives false if there is no space, or if
+   * the segment is still being created.
    */
   ensure(done: (present: boolean) => void): void {
     if (this.#prepared !== null || this.#preparing) {
@@ -81,7 +81,8 @@ export class SegmentPreallocator {
     this.#preparing = true;
     const sequence = this.#lastSequence() + 1;
     const path = segmentName(sequence);
-    // On a full disk, the space released from the reserve only fits a small segment.
+    // On a full disk, the space freed by deleting the reserve file is only enough for a small
+    // segment.
     const bytes = this.#io.writable
       ? this.#segmentBytes
       : Math.min(this.#segmentBytes, this.#io.smallSegmentBytes);

@@ -7,11 +7,13 @@ import { decodeRecords, type LogChange, type LogRecord, type SegmentRecord } fro
 /** The result of scanning one WAL segment. */
 export interface SegmentScan {
   /**
-   * The segment record, or null if the first frame is invalid because the segment is unused or
-   * corrupt.
+   * The record that starts the segment, or null if the first frame is invalid because the segment
+   * is unused or corrupt.
    */
   readonly segment: SegmentRecord | null;
-  /** The first frame's `chain`, which is the last checksum of the previous segment. */
+  /**
+   * The `chain` field of the first frame, which holds the last checksum of the previous segment.
+   */
   readonly previousChain: number;
   /** The records of all valid frames, excluding the segment record. */
   readonly records: readonly LogChange[];
@@ -22,8 +24,8 @@ export interface SegmentScan {
   /** The checksum of the frame that ends at `expectedEnd`, or null if no frame ends there. */
   readonly chainAtExpectedEnd: number | null;
   /**
-   * The bytes of valid frames that no watermark covers. Recovery must rewrite them before relying
-   * on them.
+   * The bytes of valid frames that no later frame's watermark proves durable. Recovery must rewrite
+   * them before relying on them.
    */
   readonly unproven: Uint8Array;
   /**
@@ -34,8 +36,8 @@ export interface SegmentScan {
   /** Explains why there is no valid frame at `end`. Meaningful only if `dirty` is true. */
   readonly reason: string;
   /**
-   * A frame whose watermark exceeds `end`, which proves that the invalid bytes were once durable.
-   * Null if there is none.
+   * A later frame whose durability watermark exceeds `end`, which proves that the invalid bytes at
+   * `end` were once durable. Null if there is no such frame.
    */
   readonly evidence: { readonly offset: number; readonly watermark: number } | null;
 }
@@ -154,8 +156,8 @@ function findWatermarkBeyond(
   offset: number,
 ): { offset: number; watermark: number } | null {
   for (let at = offset; at + FRAME_HEADER_BYTES <= bytes.length; at += 8) {
-    // Check the watermark before the checksum: nearly all positions fail here or on the magic
-    // number.
+    // Test the watermark before computing the checksum, because this cheap test or the magic number
+    // rules out nearly all positions.
     if (getU32(bytes, at + 20) <= offset) continue;
     const header = getFrameHeader(bytes, at);
     if (header !== null && header.watermark > offset) {
