@@ -8,7 +8,10 @@ import { EXIT } from "./exit-code.ts";
 import { run, type TestEnvironment } from "./testing/run.ts";
 import { unimplemented } from "./testing/serve.ts";
 
-/** Serves a node whose token is `name/password`, and records the token of each put. */
+/**
+ * Starts a test node that issues the auth token `name/password` on login, and records the token of
+ * each put.
+ */
 async function serve() {
   const tokens: string[] = [];
   const server = new Server();
@@ -64,7 +67,7 @@ test.each([
   expect(tokens).toEqual([]);
 });
 
-test("an unexpected error after a write exits as unknown", async () => {
+test("an unexpected error after a write exits with the code for an unknown outcome", async () => {
   const { tokens, endpoints } = await serve();
   const outputError = new Error("no space left on device");
   expect(

@@ -44,7 +44,7 @@ describe("verdicts", () => {
     expect(output).toMatch(/^Ok: some order explains all 2 operations\.\n2 operations /);
   });
 
-  test("a stale read prints Illegal with the minimal window and exits with 1", async () => {
+  test("for a stale read, check-history prints Illegal with a minimal counterexample and exits with 1", async () => {
     const { exitCode, output } = await check(stale);
     expect(exitCode).toBe(1);
     const [first = "", , , ...window] = output.split("\n");
@@ -60,7 +60,7 @@ describe("verdicts", () => {
     ]);
   });
 
-  test("--output json reports the reason and the window of an illegal history", async () => {
+  test("--output json reports the reason and the counterexample for a non-linearizable history", async () => {
     const { exitCode, output } = await check(stale, "--output", "json");
     expect(exitCode).toBe(1);
     expect(JSON.parse(output)).toMatchObject({
@@ -85,7 +85,7 @@ describe("verdicts", () => {
     const { exitCode, output } = await check(lines(...many), "--timeout", "1ms");
     expect(exitCode).toBe(2);
     expect(output).toMatch(/^Unknown: no order was found for 2000 operations on x/);
-    // A timeout without a unit is in seconds.
+    // For check-history, a timeout without a unit is in seconds.
     expect((await check(lines(...many), "--timeout", "60")).exitCode).toBe(0);
   });
 
@@ -134,7 +134,7 @@ describe("doubt and note records", () => {
     expect((await check(good + lines(doubt))).exitCode).toBe(0);
   });
 
-  test("notes in a history are printed and do not change the verdict", async () => {
+  test("note records in a history file are printed and do not change the verdict", async () => {
     const noted = stale + lines({ note: "keys left out: y" });
     const { exitCode, output } = await check(noted);
     expect(exitCode).toBe(1);
@@ -153,7 +153,7 @@ describe("--html", () => {
     expect(await readFile(htmlFile, "utf8")).toMatch(/^<!doctype html>[^]*Not linearizable/);
   });
 
-  test("--html draws fault records as bands, and they do not change the verdict", async () => {
+  test("--html shows the history's faults in the report, and they do not change the verdict", async () => {
     const htmlFile = join(directory, "faults.html");
     const fault = { fault: "cut off", nodes: [1, 2], from: 15, until: 25 };
     expect((await check(good + lines(fault), "--html", htmlFile)).exitCode).toBe(0);

@@ -13,8 +13,8 @@ export interface OnceOption {
 }
 
 /**
- * Closing the session has a short timeout, because the cluster eventually evicts an unclosed
- * session.
+ * The timeout for closing a session. It can be short, because the cluster eventually evicts a
+ * session that was not closed.
  */
 const CLOSE_TIMEOUT_MS = 1000;
 

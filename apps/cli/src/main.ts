@@ -8,6 +8,7 @@ const [{ processIo }, { main, reportUnexpected }] = await Promise.all([
 ]);
 
 const io = processIo();
-// Node.js would exit with 1, which tells scripts that nothing was written.
+// By default Node.js exits with 1 on an uncaught exception, which scripts would take to mean that
+// nothing was written.
 process.on("uncaughtException", (error) => process.exit(reportUnexpected(error, io)));
 process.exitCode = await main(process.argv.slice(2), io);

@@ -156,7 +156,7 @@ describe("requests and output", () => {
   test("--output json prints a failure as JSON", async () => {
     const argv = ["--endpoints", "127.0.0.1:1", "--timeout", "20ms", "--output", "json"];
     const { output, exitCode } = await run([...argv, "get", "a"]);
-    // The connection is refused, unless the timeout expires first.
+    // The error is a refused connection, or a timeout if that expires first.
     const code = expect.stringMatching(/^(unavailable|deadline exceeded)$/) as string;
     expect(JSON.parse(output)).toMatchObject({ outcome: "failed", code });
     expect(exitCode).toBe(EXIT.failed);

@@ -65,7 +65,7 @@ export function parseDuration(text: string): number {
 export interface Timeout {
   readonly callMs: number;
   readonly checkMs: number;
-  /** The original text, if it had no unit. */
+  /** The timeout as the user typed it. Set only if it had no unit. */
   readonly bare?: string;
 }
 

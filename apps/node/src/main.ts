@@ -36,7 +36,8 @@ SIGTERM and SIGINT transfer leadership and shut the node down gracefully.`;
 
 /**
  * The percentage by which V8's old generation may outgrow its live objects before it is collected.
- * With V8's default for a heap of this size, 300, most of a loaded leader's memory was garbage.
+ * V8's default for a heap of this size is 300, which left most of a busy leader's memory filled
+ * with garbage.
  */
 const HEAP_GROWING_PERCENT = 75;
 

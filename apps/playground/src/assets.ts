@@ -11,7 +11,10 @@ export interface Assets {
   readonly freshDir: string;
   /** Returns the path of the node program. */
   readonly nodeProgram: () => Promise<string>;
-  /** Builds a program with a known bug for one node to run. Omitted unless --bug is given. */
+  /**
+   * Builds a node program with a known bug, which one node then runs. Omitted unless --bug is
+   * given.
+   */
   readonly buggyNode?: () => Promise<BuggyNode>;
   /** Returns the web UI, given the port of the gateway that will serve it. */
   readonly page: (port: number) => Promise<WebUi>;

@@ -121,7 +121,7 @@ test("crash, restart, pause, resume and stop change the process and its health",
   expect(await health()).toBe(Health.STOPPED);
 });
 
-test("a node receives a partition made while it was down or paused when it comes back", async () => {
+test("a node that was down or paused during a partition command gets the partition when it comes back", async () => {
   await playground.crashNode({ nodeId: 2n });
   await playground.pauseNode({ nodeId: 3n });
   await playground.partition({ groups: [{ nodeIds: [1n] }, { nodeIds: [2n, 3n] }] });
@@ -246,7 +246,7 @@ test("the merged stream starts with the current state and continues with live ob
   } catch (error) {
     expect(ConnectError.from(error).code).toBe(Code.Canceled);
   }
-  // The fake nodes report inconsistent states, which causes invariant violations.
+  // Ignore invariant violations, because the fake nodes report inconsistent states.
   const others = kinds.filter((kind) => kind !== "0 invariantViolated");
   expect(others.slice(0, 6)).toEqual([
     "0 speedChanged",
@@ -263,7 +263,7 @@ test("an allowed origin is served, and any other is told to use --allow-origin",
   onTestFinished(() => gateway.close());
   const call = (origin: string) =>
     fetch(`http://localhost:${gateway.port}/`, { method: "POST", headers: { origin } });
-  // The gateway has not been opened yet.
+  // The origin is accepted, but the status is 503 because the gateway has not started serving yet.
   expect((await call("https://raft.example.com")).status).toBe(503);
   const refusal = await call("https://other.example.com");
   expect(refusal.status).toBe(403);

@@ -62,7 +62,7 @@ async function start(options: PlaygroundOptions, createAssets: AssetsFactory): P
     process.exit(0);
   };
   for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, () => void shutDown());
-  // SIGHUP means that the terminal was closed.
+  // Also handle SIGHUP, which is sent when the terminal is closed.
   process.on("SIGHUP", () => {
     if (!options.keepRunning) void shutDown();
   });

@@ -1,6 +1,6 @@
 /**
- * Builds the package inside the repository, for installations from a git URL, which pack the
- * repository root.
+ * Builds the package inside the repository. This is needed for installations from a git URL,
+ * because they pack the repository root.
  */
 import { join, resolve } from "node:path";
 import { buildPackage } from "./build.ts";

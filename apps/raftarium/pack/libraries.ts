@@ -20,7 +20,8 @@ export const BUNDLE_OPTIONS = {
 export async function buildLibraries(root: string, outDir: string): Promise<Metafile[]> {
   const shared = { ...BUNDLE_OPTIONS, absWorkingDir: root, outdir: outDir };
   const [pure, forNode] = await Promise.all([
-    // These libraries use neither Node.js nor browser APIs, so one build serves both.
+    // These libraries use neither Node.js nor browser APIs, so one build works in both
+    // environments.
     build({ ...shared, entryPoints: PURE.map(sourceOf), platform: "neutral", target: "es2023" }),
     build({ ...shared, entryPoints: FOR_NODE.map(sourceOf), platform: "node", target: "node22" }),
     buildTypes(root, [...PURE, ...FOR_NODE], outDir),

@@ -18,7 +18,8 @@ export const CACHE_DIR = cache;
 
 async function findDirectories(): Promise<{ readonly data: string; readonly cache: string }> {
   try {
-    // env-paths looks up the home directory on import, and throws if there is none.
+    // Import env-paths dynamically, because it looks up the home directory on import and throws if
+    // there is none.
     const { default: envPaths } = await import("env-paths");
     return envPaths("raftarium", { suffix: "" });
   } catch {

@@ -50,7 +50,7 @@ function write(
 function init(directory: string, port: number): string {
   const files = NODES.map((id) => [`node${id}.yaml`, localConfig(id, directory, port)] as const);
   const paths = write(directory, new Map(files));
-  // The client tries the default ports without `--endpoints`.
+  // The client tries the default ports by itself, so only other ports need `--endpoints`.
   const endpointsFlag = port === DEFAULT_PORT ? "" : `--endpoints 127.0.0.1:${port} `;
   return `Wrote ${paths.join(", ")}.
 

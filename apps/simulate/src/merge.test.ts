@@ -65,7 +65,10 @@ function resultOf(args: string, broken: readonly number[] = []): string {
   return JSON.stringify(toJsonReport(options, summary, failures, { shrunk: null, story: null }));
 }
 
-/** Runs `--merge` on the given file contents. `--whole` prevents failing seeds from being rerun. */
+/**
+ * Runs `simulate --merge` on files with the given contents. It passes `--whole`, so that failing
+ * seeds are not rerun.
+ */
 function merge(texts: readonly string[], ...options: string[]): Promise<number> {
   const paths = texts.map((text, index) => {
     const path = join(directory, `${index}.json`);

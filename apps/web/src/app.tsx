@@ -1,4 +1,4 @@
-/** The root component: a grid that holds the top bar, the stage and the panels. */
+/** The root component: a grid that holds the top bar, the cluster diagram and the panels. */
 import { NetworkButton } from "./panels/network/network-button.tsx";
 import { BottomPanels } from "./panels/bottom.tsx";
 import { SidePanels } from "./panels/side.tsx";

@@ -138,7 +138,7 @@ function status(
       else line([...statusTable(statuses), ...nodeErrors(statuses)].join("\n"));
       const anyResponded = statuses.some(({ outcome }) => outcome.outcome === "ok");
       if (!watch) return anyResponded ? EXIT.ok : EXIT.failed;
-      // The timer rejects on abort, which the next line handles.
+      // Ignore the timer's rejection on abort, because the next line checks the signal.
       await setTimeout(WATCH_INTERVAL_MS, null, { signal: io.signal }).catch(() => null);
       if (io.signal.aborted) return EXIT.ok;
     }
@@ -146,8 +146,8 @@ function status(
 }
 
 /**
- * Filters the default endpoints, which are only a guess: an unreachable one is kept only if a
- * member has its port.
+ * Drops the unreachable endpoints whose port no member uses, because the default endpoints are only
+ * a guess.
  */
 async function withoutUnusedPorts(
   client: RaftClient,

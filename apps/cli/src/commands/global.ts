@@ -10,7 +10,8 @@ import { parseChoice, parseTimeout, type Timeout } from "../text.ts";
 const DEFAULT_TIMEOUT: Timeout = { callMs: 30_000, checkMs: 30_000 };
 
 /**
- * Returns the environment variables for an option, in order of precedence. The flag overrides both.
+ * Returns the two environment variables for an option, in order of precedence. A command-line flag
+ * overrides both.
  */
 const variablesFor = (option: string): readonly string[] =>
   ["RAFTARIUM", "ETCDCTL"].map((program) => `${program}_${option.toUpperCase()}`);
@@ -109,8 +110,8 @@ export function globalOptionsOf(
   const files = Object.keys(TLS_OPTIONS).map((option) => {
     const isActionKey = option === "key" && program.getOptionValue("action") !== undefined;
     const file = isActionKey ? undefined : (program.getOptionValue(option) as string | undefined);
-    // TLS variables apply only to explicitly given endpoints, not to the default ones of a
-    // playground.
+    // The TLS environment variables apply only to endpoints that were given explicitly, and not to
+    // the default endpoints of a playground.
     const variable =
       usesDefaultEndpoints && endpointsVariable === undefined ? undefined : fromEnvironment(option);
     return [option, file ?? io.env[variable ?? ""]] as const;

@@ -34,7 +34,7 @@ describe("help and global options", () => {
     expect(stderr).toContain(hint);
   });
 
-  test("a --timeout without a unit prints a warning that names both interpretations", async () => {
+  test("a --timeout without a unit prints a warning that it means milliseconds for calls but seconds for check-history", async () => {
     const get = ["--endpoints", "127.0.0.1:1", "get", "a", "--timeout"];
     expect((await run([...get, "50"])).stderr).toContain(
       "warning: --timeout 50 is 50 ms for a call, but 50 s for check-history; write 50ms or 50s\n",

@@ -8,7 +8,7 @@ const ETCDCTL_ONLY_COMMANDS: readonly string[] = ["auth", "user", "role"];
 export function unknownCommand(program: Command, name: string): never {
   const commands = program.createHelp().visibleCommands(program);
   const names = commands.map((command) => command.name());
-  // Allow a distance of at least 2, which is the cost of two transposed letters.
+  // Allow an edit distance of at least 2, which is the cost of two transposed letters.
   const suggestion = closestMatch(name, names, {
     maxDistance: Math.max(2, Math.ceil(name.length / 3)),
   });

@@ -12,10 +12,10 @@ const LEASE = 7n;
 /** An in-memory store without history. Its leases expire only when a test calls `expire()`. */
 class FakeStore {
   readonly leases = new Set<bigint>();
-  /** The lease of each key. A key is a single byte. */
+  /** Maps each key, which is a single byte, to its lease id. */
   readonly keys = new Map<number, bigint>();
   renewalCount = 0;
-  /** Runs before each page after the first is read. */
+  /** A test hook that runs before each page is read, except for the first page. */
   beforeLaterPage = async (): Promise<void> => {};
   listLeases = (): bigint[] => [...this.leases];
 

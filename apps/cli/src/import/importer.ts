@@ -53,8 +53,8 @@ export class Importer {
   }
 
   /**
-   * Replicates until `stopSignal` is aborted and the target has all changes that the source had at
-   * that time.
+   * Replicates changes until `stopSignal` is aborted, then continues until the target has every
+   * change made up to that point.
    */
   async run(stopSignal: AbortSignal): Promise<ImportResult> {
     const stopRenewing = this.#leases.keepAlive();
@@ -75,7 +75,8 @@ export class Importer {
         this.#listener.onResync(LEASE_EXPIRED);
       } catch (error) {
         if (error instanceof ImportError && error.code === "not found") {
-          // A put named a lease that has expired at the target. Renewing all of them finds it.
+          // A put referred to a lease that has expired on the target. Renew all leases to find out
+          // which one.
           await this.#leases.renewAll();
           if (!this.#leases.hasExpired) throw error;
           this.#listener.onResync(LEASE_EXPIRED);
@@ -188,7 +189,8 @@ export class Importer {
     };
     // The batches can be written in any order, because each key occurs in only one of them.
     const writers = Array.from({ length: WRITERS }, writeNext);
-    // After a failure, no write may still be in flight when the next comparison begins.
+    // Wait for all writers even if one fails, so that no write is still in flight when the next
+    // comparison begins.
     await Promise.allSettled(writers);
     await Promise.all(writers);
   }

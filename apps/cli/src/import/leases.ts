@@ -17,8 +17,8 @@ const RENEW_INTERVAL_MS = 250;
 
 export class LeaseMirror {
   /**
-   * True if a lease has expired at the target but not at the source, which deleted its keys at the
-   * target. The importer resets this flag when it begins a comparison.
+   * True if a lease has expired on the target but not on the source, so the target has lost the
+   * keys of that lease. The importer resets this flag when it begins a comparison.
    */
   hasExpired = false;
   readonly #source: RemoteStore;
@@ -36,8 +36,8 @@ export class LeaseMirror {
   }
 
   /**
-   * Grants a lease at the target. Returns false if it has expired at the source, whose keys are
-   * then about to be deleted.
+   * Copies a lease to the target. Returns false if the lease has expired on the source, which means
+   * that its keys are about to be deleted.
    */
   async copy(id: bigint): Promise<boolean> {
     if (this.#copied.has(id)) return true;
@@ -49,8 +49,8 @@ export class LeaseMirror {
   }
 
   /**
-   * Grants the leases that the source has and revokes the others, at most once every
-   * `SYNC_INTERVAL_MS`.
+   * Grants the source's leases on the target, and revokes those that the source no longer has. Runs
+   * at most once every `SYNC_INTERVAL_MS`.
    */
   async sync(): Promise<void> {
     if (performance.now() - this.#lastSyncMs < SYNC_INTERVAL_MS) return;
@@ -58,7 +58,8 @@ export class LeaseMirror {
     const sourceIds = new Set(await this.#source.leases());
     for (const id of sourceIds) await this.copy(id);
     for (const id of this.#copied.keys()) {
-      // The list may come from a member that lags after a restart. The TTL comes from the leader.
+      // The list of leases may come from a member that lags after a restart, so confirm with the
+      // TTL, which comes from the leader.
       if (sourceIds.has(id) || (await this.#source.ttlOf(id)) !== null) continue;
       this.#copied.delete(id);
       await this.#target.revoke(id);
@@ -100,7 +101,10 @@ export class LeaseMirror {
     }
   }
 
-  /** Removes each lease for which the target responds from `pending`. */
+  /**
+   * Renews the leases in `pending` on the target, and removes a lease from `pending` once the
+   * target has responded for it.
+   */
   async #renew(pending: Map<bigint, CopiedLease>): Promise<void> {
     const nowMs = performance.now();
     for (const [id, ttl] of await this.#target.renew([...pending.keys()])) {

@@ -22,7 +22,7 @@ function read(text: string): readonly unknown[] {
 
 describe("conditions", () => {
   test.each([
-    // The syntax in etcd's manual.
+    // These cases use the syntax shown in etcd's manual.
     ['mod("key1") > "0"', ["key1", ">", "mod", 0n]],
     ['value("user1") = "bad"', ["user1", "=", "value", "bad"]],
     ['c("k") = "0"', ["k", "=", "create", 0n]],

@@ -70,7 +70,8 @@ function nodeSpecOf(file: string, program: string): NodeSpec {
     nodeId: config.id,
     address: config.listen,
     command: process.execPath,
-    // The agent monitors the parent terminal or runner, so the node must not.
+    // Pass --keep-running, because the agent already watches for the exit of its parent terminal or
+    // runner, and the node must not do so too.
     args: [...NODE_FLAGS, program, "--config", file, "--keep-running"],
     logFile: `${config.dataDir}.log`,
   };

@@ -38,6 +38,7 @@ test("attach sends the token to an agent on loopback that has no TLS", async () 
   const { port, close } = await serve(supervisor, options);
   onTestFinished(async () => void (await Promise.all([close(), supervisor.close()])));
   const client = createAgentClient(`http:${port}`, "127.0.0.1:7101", { agentToken: token });
-  // Only an authenticated request gets as far as looking for the node.
+  // An error about node 7 proves that the token was accepted, because the agent authenticates a
+  // request before it looks up the node.
   await expect(client.perform("pause", 7)).rejects.toThrow(/through the agent at \S+ .*\b7\b/);
 });

@@ -28,8 +28,8 @@ export function serve(
   });
   server.on("request", (request: IncomingMessage, response) => {
     const { headers } = request;
-    // A third-party web page cannot know the token. Without a token, the origin check keeps such
-    // pages out.
+    // If a token is configured, it keeps third-party web pages out, because they cannot know it.
+    // Otherwise the origin check does.
     const reason = accessToken === null ? checkOrigin(headers, port) : accessToken.check(headers);
     if (reason === null) return handle(request, response);
     response.writeHead(403, { "content-type": "text/plain; charset=utf-8" });

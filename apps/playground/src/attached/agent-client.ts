@@ -60,7 +60,7 @@ export function createAgentClient(
   const transport = createConnectTransport({
     baseUrl,
     httpVersion: "1.1",
-    // The token never crosses a network in plain text.
+    // Send the token only over HTTPS or loopback, so that it never crosses a network in plain text.
     interceptors: scheme === "https" || isLoopback(host) ? [addToken] : [],
     nodeOptions: { agent: false, ...(cacert !== undefined && { ca: readCertificates(cacert) }) },
   });

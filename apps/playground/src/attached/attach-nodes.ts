@@ -19,8 +19,8 @@ import { UserLogin } from "./user-login.ts";
 import { NodeMonitor } from "./node-monitor.ts";
 
 /**
- * Merge settings for remote nodes. The window is longer because TCP retransmits after 200 ms or
- * more.
+ * The settings for merging the observations of remote nodes. The reordering window is longer than
+ * for local nodes, because TCP retransmits only after 200 ms or more.
  */
 export const ATTACHED_MERGE: MergeOptions = { windowUs: 150_000, waitUsMax: 500_000 };
 

@@ -1,6 +1,7 @@
 /**
- * Derives client observations for an etcd cluster, which reports none itself. They cover the web
- * UI's own requests with their latency, and the events of a watch that is opened at each member.
+ * Creates observations of client activity for an etcd cluster, because etcd reports none itself.
+ * They cover the web UI's own requests with their latency, and the events of a watch that is opened
+ * on each member.
  */
 import { ConnectError, type Interceptor, type Transport } from "@connectrpc/connect";
 import { createRaftClient, outcomeOf, watch, type ClientUser } from "@raftarium/client";

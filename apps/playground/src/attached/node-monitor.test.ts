@@ -17,7 +17,8 @@ test("the reason for waiting on a node is printed once, not at each probe", asyn
   addService(server, ObserverService, { getProcess: refuse, observe: refuse });
   const address = await bind(server);
   const report = vi.fn();
-  // The other options are not used until a node has been found.
+  // The omitted options are not needed, because the monitor uses them only after it has found a
+  // node.
   const monitor = new NodeMonitor({ access: {}, report } as unknown as NodeMonitorOptions);
   onTestFinished(() => {
     monitor.close();

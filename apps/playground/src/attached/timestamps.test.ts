@@ -71,8 +71,8 @@ test("after conversion, no message arrives before it was sent and timestamps sta
           expect(received.body).toHaveProperty("sentAtUs", sent.timeUs);
           nowUs += outboundUs;
         }
-        // After a fast round trip and a short wait, a converted timestamp is within the reported
-        // error.
+        // After one fast round trip, the clock offset is known well enough that a converted
+        // timestamp is within the reported error bound.
         hosts.ping(1, nowUs, 100, 100);
         nowUs += 100_000;
         const [last] = hosts.send(1, nowUs, 100);

@@ -15,19 +15,26 @@ type Authenticate = (user: User) => Promise<{ readonly token: string }>;
 const PERMISSION_DENIED = "etcdserver: permission denied";
 
 /**
- * Unlike a client's login, this one keeps its token for new streams and never waits for another node. The
- * web UI must keep working while nodes are paused or there is no leader, when a login cannot succeed.
+ * The playground's login at attached nodes. Unlike a regular client's login, it reuses its token
+ * for new streams and never waits for another node. A login cannot succeed while nodes are paused
+ * or there is no leader, and the web UI must keep working then.
  */
 export class UserLogin {
   readonly user: User;
-  /** Undefined before the first login, and empty if auth was disabled at the last one. */
+  /**
+   * The auth token. It is undefined before the first login, and empty if auth was disabled at the
+   * last login.
+   */
   #token: string | undefined;
 
   constructor(user: User) {
     this.user = user;
   }
 
-  /** Sends a request with the current token, and once more after a login if the node asks for one. */
+  /**
+   * Sends a request with the current token. If the node asks for a login, logs in and sends the
+   * request once more.
+   */
   async send<Response>(
     request: (token: string) => Promise<Response>,
     authenticate: Authenticate,
@@ -37,7 +44,8 @@ export class UserLogin {
       return await request(token);
     } catch (error) {
       const message = messageOf(error);
-      // Without a token, a node takes the user from the client certificate.
+      // Without a token, a node takes the user from the client certificate, so a denied permission
+      // also calls for a login.
       const isOtherUser = token === "" && message === PERMISSION_DENIED;
       if (!isOtherUser && message !== NO_TOKEN && !OLD_TOKEN.includes(message)) throw error;
     }
@@ -55,12 +63,13 @@ export class UserLogin {
         if (token !== "") header.set(TOKEN_HEADER, token);
         return next({ ...request, header });
       };
-      // A rejected stream is opened again, and by then polling the node has renewed the token.
+      // Streams need no login here. A rejected stream is reopened later, and by then the periodic
+      // polling of the node has renewed the token.
       if (request.stream) return withToken(this.#token ?? "");
       const logIn: Authenticate = (user) =>
         authenticate(user, request.signal).catch((reason: unknown) => {
           const error = ConnectError.from(reason);
-          // The request itself was not applied.
+          // The login failed, so the original request was certainly not applied.
           error.metadata.set(OUTCOME_HEADER, "failed");
           throw error;
         });

@@ -11,7 +11,7 @@ export interface AttachOptions {
   readonly addresses: readonly string[];
   /** The nodes' `attach.token`. */
   readonly token?: string | undefined;
-  /** The user of all requests while auth is enabled. */
+  /** The user as whom all requests are made while auth is enabled. */
   readonly user?: { readonly name: string; readonly password: string } | undefined;
   /** The token that agents require for stopping and starting nodes. */
   readonly agentToken?: string | undefined;

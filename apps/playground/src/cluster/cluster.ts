@@ -27,7 +27,8 @@ export type Cluster = ReturnType<typeof createCluster>;
 export function createCluster(options: ClusterOptions) {
   const { nodes, stream, buggy, attached } = options;
   const supervisor = attached?.processes(onChange) ?? createSupervisor({ onChange });
-  // After a pause, a node sends a full view and waits for its settings.
+  // After a pause, a node reports its full state and waits for its settings, so send them on each
+  // such report.
   const connections = createConnections(supervisor, stream, sendSettings, attached?.linkOptionsOf);
   const settings = createSettings(supervisor, connections, options);
   for (const spec of nodes) supervisor.add(spec);
@@ -39,8 +40,8 @@ export function createCluster(options: ClusterOptions) {
   function onChange({ nodeId, incarnation, ...process }: ProcessView): void {
     const { health, pid } = process;
     if (health !== "running" && health !== "paused") connections.close(nodeId);
-    // The process may have been resumed externally. If `resume` did it, both share one Configure
-    // call.
+    // Send the settings, because the process may have been resumed externally. If `resume` resumed
+    // it instead, the two sends are coalesced into one Configure call.
     else if (health === "running") sendSettings(nodeId);
     stream.setSilent(nodeId, health !== "running");
     if (pid === 0) settings.ended(nodeId);

@@ -18,8 +18,8 @@ export interface ConfigSyncOptions<Link> {
 const RETRY_MS = 500;
 
 /**
- * Returns a function that resolves once a node has settings at least as recent as the call, or is
- * not running.
+ * Returns a function that sends the current settings to a node. Its promise resolves once the node
+ * has these or newer settings, or is not running.
  */
 export function createConfigSync<Link>(
   options: ConfigSyncOptions<Link>,

@@ -83,8 +83,8 @@ export function createConnections(
       throw failedPrecondition("cannot call any node: none is running; restart one");
     },
     /**
-     * Marks a node as draining while it is stopped or removed. It then gets only requests addressed
-     * to it.
+     * Marks a node as draining while it is being stopped or removed. A draining node gets only the
+     * requests that are explicitly addressed to it.
      */
     setDraining: (nodeId: number, isDraining: boolean): void => {
       if (isDraining) draining.add(nodeId);

@@ -29,7 +29,10 @@ export interface CopyOptions {
 const MB = 1_000_000;
 /** The size limit for a copy, because the browser must hold and simulate all of it. */
 const BYTES_MAX = 50 * MB;
-/** How long to retry. Requests sent before the freeze can still change state for a while. */
+/**
+ * How long to retry copying the cluster. Retries are needed because requests sent before the freeze
+ * can still change its state for a while.
+ */
 const RETRY_MS_MAX = 5000;
 const RETRY_MS = 20;
 /**

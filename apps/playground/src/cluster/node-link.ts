@@ -26,7 +26,7 @@ export type NodeLink = ReturnType<typeof openNodeLink>;
 export interface LinkOptions {
   /** The node's `attach.token`, if it requires one. */
   readonly token?: string | undefined;
-  /** The user of requests while auth is enabled. */
+  /** The login used for requests while auth is enabled. */
   readonly login?: UserLogin | undefined;
   /** The TLS certificates. If omitted, the connection is plaintext. */
   readonly certificates?: CertificateFiles | undefined;
@@ -73,7 +73,8 @@ export function openNodeLink(
           onObservations(observations.map(observationFromWire));
         }
       } catch {
-        // Either the process exited and the link is closed, or the stream is reopened below.
+        // Ignore the error. If the process exited, the connection is closed, and otherwise the
+        // stream is reopened below.
       }
       if (closed.signal.aborted) return;
       options?.onEnd?.();

@@ -65,9 +65,9 @@ export function createSettings(
     configureInOrder(groups, configure, connections);
 
   /**
-   * Time changes go to all nodes at once, so that none appears unresponsive to the others. With
-   * lease reads the order matters: if the leader's clock fell behind, its lease would outlast the
-   * period in which followers withhold their votes.
+   * Changes to the time settings go to all nodes at once, so that no node appears unresponsive to
+   * the others. With lease reads, they are ordered so that the leader's clock never falls behind.
+   * Otherwise its lease would outlast the period in which followers withhold their votes.
    */
   const { announce, ...time } = createTimeSettings(
     { ...options, requireControl },

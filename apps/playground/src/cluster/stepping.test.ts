@@ -13,7 +13,8 @@ test("stepping delivers a message before a later timer, even if the receiver rep
   for (const [nodeId, body] of running(2)) emit(nodeId, body);
   for (const nodeId of [1, 2]) emit(nodeId, { kind: "timer-held", leftUs: 300_000 });
 
-  // Node 1's vote request, which node 2 reports only at the third poll.
+  // Node 1 sends this vote request, and node 2 reports receiving it only when polled for the third
+  // time.
   const request = message(1, 2, 7, { kind: "vote" });
   const sentAtUs = 1;
   let polls = 0;

@@ -58,7 +58,7 @@ test("sequential operations are recorded under one client id", async () => {
   ]);
 });
 
-test("a rejection is recorded as failed, and another error as unknown, which retires the client id", async () => {
+test("a rejected request is recorded as failed; after any other error its outcome is unknown and its client id is not reused", async () => {
   const refused = new ConnectError("no", Code.Unavailable, { "raftarium-outcome": "failed" });
   await expect(put("x", "1", () => Promise.reject(refused))).rejects.toBe(refused);
   const lost = new ConnectError("gone", Code.Unavailable);
@@ -136,7 +136,7 @@ test("keys written before a range delete are excluded from the history", async (
   expect(history.excludedKeys()).toEqual(["x"]);
 });
 
-test("a crash yields a fault band that lasts until the restart, or is open-ended", () => {
+test("a crash appears in the history as a fault that ends at the restart, or has no end if there is no restart", () => {
   const events = observed([
     [1, killed, 111],
     [1, health("running"), 121],
@@ -148,7 +148,7 @@ test("a crash yields a fault band that lasts until the restart, or is open-ended
   ]);
 });
 
-test("a partition's fault band is labeled with its groups of nodes", () => {
+test("a partition appears in the history as a fault labeled with its groups of nodes", () => {
   const events = observed([
     ...[1, 2, 3].map((nodeId) => [nodeId, health("running"), 100] as const),
     [0, links(cut(1, 2), cut(2, 1), cut(3, 2), cut(2, 3)), 111],
@@ -156,7 +156,7 @@ test("a partition's fault band is labeled with its groups of nodes", () => {
   expect(history.faults(events).map(({ label }) => label)).toEqual(["cut: 1, 3 | 2"]);
 });
 
-test("cut links yield a fault band that lasts until the set of cut links changes", () => {
+test("cut links appear in the history as a fault that lasts until the set of cut links changes", () => {
   const slow = link(2, 3, { delayMs: 5 });
   const events = observed([
     [0, links(cut(1, 2), slow), 111],

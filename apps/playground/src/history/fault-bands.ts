@@ -36,8 +36,8 @@ function formatCuts(links: readonly LinkView[], nodeIds: readonly number[]): str
 }
 
 /**
- * Returns the fault label for an observation: "" if the fault has ended, or null if the observation
- * is unrelated.
+ * Returns the label of the fault that an observation reports. Returns "" if it reports the end of a
+ * fault, and null if it is not about a fault.
  */
 function labelOf(
   nodeId: number,

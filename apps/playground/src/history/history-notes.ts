@@ -1,4 +1,4 @@
-/** Formats the notes that say which operations the linearizability verdict does not cover. */
+/** Formats the remarks that say which operations the linearizability verdict does not cover. */
 import type { Value } from "@raftarium/checker";
 import type { ClientHistory, UncheckedKind } from "./client-history.ts";
 import type { StaleRead } from "./stale-reads.ts";
@@ -16,7 +16,10 @@ const UNCHECKED_LABELS: Readonly<Record<UncheckedKind, readonly [one: string, ma
   ],
 };
 
-/** Returns the notes on a history, each as a phrase without a final period. */
+/**
+ * Returns the remarks that accompany a client history, such as which operations were not checked.
+ * Each is a phrase without a final period.
+ */
 export function notesOf(clients: ClientHistory): readonly string[] {
   const excludedKeys = clients.excludedKeys();
   const unchecked = [...clients.unchecked()].map(([kind, count]) => {

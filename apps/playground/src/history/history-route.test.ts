@@ -30,7 +30,7 @@ beforeEach(() => {
   history = createClientHistory(() => (timeUs += 1));
 });
 
-/** Records an acknowledged put and the observations of its commit. */
+/** Records a successful put in the history, and emits the observations that report its commit. */
 async function put(key: string, value: string): Promise<void> {
   const request = create(PutRequestSchema, { key: bytes(key), value: bytes(value) });
   await history.record("put", request, () => Promise.resolve({}));
@@ -89,7 +89,7 @@ test("the history lists unchecked requests and explains why a stale serializable
   );
 });
 
-test("a key that an external client deleted is excluded from the history and named in a note", async () => {
+test("a key that an external client deleted is excluded from the history, and the history page says so", async () => {
   await put("x", "1");
   committed(intentOf({ kind: "delete-range", key: bytes("x") }));
   await getNothing("x");
@@ -104,7 +104,7 @@ test("a key that an external client deleted is excluded from the history and nam
   expect(doubts).toEqual([]);
 });
 
-test("the history check accounts for an external write that is reported after the request", async () => {
+test("the history check accounts for an external write that is reported after the check was requested", async () => {
   await put("x", "1");
   await getNothing("x");
   const page = get("/history.html");

@@ -13,7 +13,10 @@ import { notesOf, formatStaleReads } from "./history-notes.ts";
 import type { WebUi } from "../gateway.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 
-/** The time budget of a check, which blocks the event loop and so delays observations. */
+/**
+ * The time budget of one linearizability check. It is limited because a check blocks the event loop
+ * and so delays observations.
+ */
 const CHECK_MS_MAX = 1_500;
 /** The time allowed for healthy nodes to report the latest commits. */
 const SETTLE_MS = 500;
@@ -86,8 +89,9 @@ function incompletenessReasons(clients: ClientHistory): readonly string[] {
 }
 
 /**
- * Checks the history. A violation is rechecked after pending commits arrive, so that external
- * writes never cause an illegal verdict.
+ * Checks the history for linearizability. After a violation, waits for pending commits to be
+ * reported and checks again, so that writes that bypassed the gateway never cause a false
+ * violation.
  */
 export async function checkHistory(clients: ClientHistory) {
   const operations = clients.operations();

@@ -5,7 +5,10 @@ import { checkHistory } from "./history-route.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 
 const CHECK_INTERVAL_MS = 2000;
-/** The time budget of one check, which blocks the event loop and so delays observations. */
+/**
+ * The time budget of one linearizability check. It is limited because a check blocks the event loop
+ * and so delays observations.
+ */
 const CHECK_MS_MAX = 25;
 
 /**
@@ -30,8 +33,8 @@ export function monitorLinearizability(
     isChecking = false;
     if (result.verdict !== "illegal") return;
     clearInterval(timer);
-    // The prefix is needed because consumers capitalize the explanation, and the checker's sentence
-    // may start with a key.
+    // The explanation needs this prefix, because its first letter is later capitalized and the
+    // checker's sentence may start with a key.
     const explanation = `clients received responses that are not linearizable: ${result.sentence}`;
     stream.emit(0, 1, { kind: "invariant-violated", invariant: "linearizability", explanation });
   };

@@ -46,7 +46,7 @@ test.runIf(hasIpv6)(
       `cannot listen on [::1]:${port} for the web UI: expected a free port, but another program ` +
         "listens there; choose another with --port",
     );
-    // The IPv4 listener of the failed attempt was closed.
+    // The failed attempt to listen must not leave its IPv4 listener open.
     await expect(read("127.0.0.1", port)).rejects.toThrow("ECONNREFUSED");
   },
 );

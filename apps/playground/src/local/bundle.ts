@@ -11,7 +11,7 @@ import { isStale } from "../web-ui/stale.ts";
 /** The source directories of the node program. */
 const SOURCES = ["apps/node", "packages"];
 
-/** CommonJS dependencies expect these globals. */
+/** Code prepended to the bundle. It defines the globals that CommonJS dependencies expect. */
 export const BANNER = `
 import { createRequire as createRequireForBundle } from "node:module";
 import { fileURLToPath as fileURLToPathForBundle } from "node:url";

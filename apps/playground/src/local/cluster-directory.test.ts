@@ -47,7 +47,7 @@ async function storedCluster() {
   return { start, ports, dataDir, fileOf, first };
 }
 
-test("stored nodes whose ports are in use cause an error, and move to new ports if --port is given", async () => {
+test("startup fails if the nodes' saved ports are in use, unless --port is given, which moves the nodes to new ports", async () => {
   const { start, ports, fileOf, first } = await storedCluster();
   first.add(3, "127.0.0.1:20001");
   await occupyPorts(ports);
@@ -66,7 +66,7 @@ test("stored nodes whose ports are in use cause an error, and move to new ports 
   }
 });
 
-test("with a new --port, stored nodes keep their ports if free, and otherwise move above that port", async () => {
+test("with a new --port, existing nodes keep their ports if those are free, and otherwise move to ports above the new one", async () => {
   const { start, ports } = await storedCluster();
   const [page = 0] = await freePorts(1);
   const far = Math.max(...ports, page) + 200;

@@ -92,8 +92,8 @@ export function createMembership(options: MembershipOptions) {
       return successorId;
     },
     /**
-     * Removes a member that lost its data directory. If its current directory holds any data, that
-     * is set aside and its new path is returned.
+     * Removes a member that lost its data directory. If the member has stored any data since, moves
+     * that data aside and returns its new path.
      */
     removeLost(nodeId: number): Promise<string | null> {
       const isEmpty = (nodeById(stream.view(), nodeId)?.lastIndex ?? 0) === 0;
@@ -137,8 +137,8 @@ async function startLearner(
   try {
     await cluster.restart(nodeId);
   } catch (error) {
-    // If the node is running, only its settings timed out, and they will be resent. Otherwise
-    // undo the join.
+    // If the node is running, only the delivery of its settings timed out, and they will be resent.
+    // Otherwise remove the new member again.
     if (cluster.process(nodeId).health !== "running") {
       await removeMember(options, changes, operation, nodeId).catch(() => {});
       throw error;
@@ -148,8 +148,8 @@ async function startLearner(
 }
 
 /**
- * Removes a node from the configuration, stops its process and deletes its files. Returns the path
- * of the data that was set aside, or null.
+ * Removes a node from the configuration, stops its process and deletes its files. If the node's
+ * data is kept, returns the path that it was moved to, and otherwise null.
  */
 async function removeMember(
   { cluster, stream, directory }: MembershipOptions,

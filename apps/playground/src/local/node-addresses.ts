@@ -3,13 +3,13 @@ import { SupervisorError, freePorts, requireFreePort } from "@raftarium/supervis
 import type { NodeAddress, Members } from "./members-file.ts";
 
 export interface PortOptions {
-  /** The gateway's port. The nodes use the following ports. */
+  /** The gateway's port. The nodes use the ports directly above it. */
   readonly port: number;
   /** If true, the nodes use any free ports. */
   readonly anyPorts: boolean;
   /**
-   * True if --port was given explicitly, which allows stored nodes to move if their ports are in
-   * use.
+   * True if --port was given explicitly. Nodes from an earlier run may then move to other ports if
+   * theirs are in use.
    */
   readonly portGiven?: boolean;
 }
@@ -28,8 +28,8 @@ export async function newMembers(ports: PortOptions, count: number): Promise<Mem
 }
 
 /**
- * Returns the addresses for stored nodes. Each keeps its address if possible, because clients rely
- * on it. Rejects if a port is in use and --port was not given.
+ * Returns the addresses for the nodes from an earlier run. Each keeps its address if possible,
+ * because clients rely on it. Rejects if a port is in use and --port was not given.
  */
 export async function reassignAddresses(ports: PortOptions, members: Members): Promise<Members> {
   if (!ports.anyPorts && ports.portGiven !== true) {
@@ -41,7 +41,8 @@ export async function reassignAddresses(ports: PortOptions, members: Members): P
   let current = members;
   for (const node of members.nodes) {
     if (await isFree(portOf(node))) continue;
-    // Avoid the addresses of removed founders too, because other nodes' files still list them.
+    // Also avoid the addresses of initial members that were removed, because other nodes' files
+    // still list them.
     const address = await freeAddress(ports, [...current.nodes, ...current.founders]);
     const move = <Node extends NodeAddress>(each: Node): Node =>
       each.id === node.id ? { ...each, address } : each;

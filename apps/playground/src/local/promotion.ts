@@ -62,8 +62,8 @@ export function createPromotion({ cluster, stream, changes, onVoter, shutdown }:
         hasCaughtUp(nodeId) ?? elapsedMs > wallMs(UNKNOWN_PROGRESS_RETRY_MS, cluster.speed());
       if (!caughtUp || elapsedMs < RETRY_MS || cluster.frozen()) continue;
       requestedAtMs = performance.now();
-      // A rejection means that the learner is still too far behind or the leader changed. The loop
-      // retries.
+      // Ignore a rejected promotion, because the loop retries. It means that the learner is still
+      // too far behind or that the leader changed.
       await changes.promote(nodeId).catch(() => {});
     }
   }

@@ -60,7 +60,7 @@ function setUp() {
     apply,
     exclude: (nodeId: number, exclusion: Exclusion = "forgotten") =>
       apply(nodeId, { kind: "excluded", exclusion }),
-    /** Notifies the listeners of the current view and waits for the resulting work. */
+    /** Passes the current cluster view to the listeners, and waits for the work that they start. */
     notify: async () => {
       for (const listener of listeners) listener(folding.snapshot());
       await new Promise((resolve) => setImmediate(resolve));

@@ -8,9 +8,9 @@ import {
 import { nodeViewFromWire, nodeViewToWire } from "@raftarium/protocol";
 
 /**
- * Returns observations that rebuild `view` from an empty fold. They cover the speed, links,
- * invariant violations, watches and leases, and each node's health, state, connections and pending
- * messages.
+ * Returns observations that rebuild `view` when applied to an empty state. They cover the speed,
+ * links, invariant violations, watches and leases, and each node's health, state, connections and
+ * pending messages.
  */
 export function stateAsObservations(
   view: ClusterView,

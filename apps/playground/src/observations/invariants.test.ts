@@ -57,7 +57,7 @@ test("each distinct invariant violation is emitted once, with its explanation", 
   ]);
 });
 
-test("the checker sees receives without a send and gaps that nodes report", () => {
+test("the invariant checker gets receive events that have no send event, and gaps that nodes report", () => {
   const seen: string[] = [];
   monitorInvariants(stream, {
     observe({ body }) {

@@ -37,7 +37,7 @@ test("the merge releases observations in time order once the window has passed",
   expect(merge.size()).toBe(0);
 });
 
-test("a receive blocks its stream until its send is released", () => {
+test("a receive event blocks its stream until the matching send event is released", () => {
   const merge = new Merge(options);
   const sent = send(1, 1, 2, 1_000);
   merge.push(1, commit(1, 1, 900), 900);
@@ -54,7 +54,7 @@ test("a receive blocks its stream until its send is released", () => {
   ]);
 });
 
-test("when the wait for a send times out, the merge emits a gap and omits the late send", () => {
+test("when the wait for a send event times out, the merge emits a gap and omits the event if it arrives later", () => {
   const merge = new Merge(options);
   const first = send(1, 1, 2, 1_000);
   const second = send(1, 2, 2, 1_100);
@@ -63,8 +63,8 @@ test("when the wait for a send times out, the merge emits a gap and omits the la
   expect(kinds(merge.take(151_999))).toEqual(["1 commit-advanced"]);
   expect(kinds(merge.take(152_000))).toEqual(["1 gap", "2 message-received"]);
 
-  // The sender now counts as unresponsive, so the next receive does not wait and no second gap is
-  // emitted.
+  // The sender now counts as unresponsive, so the next receive event does not wait and no second
+  // gap is emitted.
   merge.push(2, receive(second, 160_000), 160_000);
   expect(kinds(merge.take(210_000))).toEqual(["2 message-received"]);
 
@@ -78,14 +78,14 @@ test("when the wait for a send times out, the merge emits a gap and omits the la
   ]);
 });
 
-test("a receive does not wait if its sender has already reported later events", () => {
+test("a receive event does not wait for its send event if the sender has already reported later events", () => {
   const merge = new Merge(options);
   merge.push(2, receive(send(1, 1, 2, 1_000), 2_000), 2_000);
   merge.push(1, commit(1, 1, 9_000), 9_000);
   expect(kinds(merge.take(60_000))).toEqual(["2 message-received", "1 commit-advanced"]);
 });
 
-test("a receive does not wait for a sender that is down or paused", () => {
+test("a receive event does not wait for its send event if the sender is down or paused", () => {
   const merge = new Merge(options);
   merge.push(1, commit(1, 1, 500), 500);
   merge.setSilent(1, true);
@@ -160,7 +160,7 @@ function run(arrivals: readonly Arrival[]): Observation[] {
   return released;
 }
 
-test("in the merged stream no receive precedes its send, nothing is lost, and each stream keeps its order", () => {
+test("the merged stream loses nothing, keeps each stream's order, and never has a message received before it is sent", () => {
   fc.assert(
     fc.property(histories, (arrivals) => {
       const released = run(arrivals);
@@ -172,7 +172,8 @@ test("in the merged stream no receive precedes its send, nothing is lost, and ea
           sends.add(messageKey(body.id));
         } else if (body.kind === "message-received") receivedKeys.add(messageKey(body.id));
       }
-      // Every input appears exactly once. A late send appears as `messages-omitted`.
+      // Every input observation appears exactly once. A late send event appears as
+      // `messages-omitted`.
       const complete = released.filter(({ body }) => body.kind !== "gap");
       expect(complete.length).toBe(arrivals.length);
       for (const streamId of [1, 2, 3, 4]) {
@@ -187,11 +188,12 @@ test("in the merged stream no receive precedes its send, nothing is lost, and ea
   );
 });
 
-test("every send is released before its receive if no stream lags by more than the wait limit", () => {
+test("every send event is released before its receive event if no stream lags by more than the wait limit", () => {
   fc.assert(
     fc.property(histories, (arrivals) => {
       const released = run([
-        // Each node reports once at the start, so that none counts as unresponsive.
+        // Each node emits one observation at the start, so that the merge treats no node as
+        // unresponsive.
         ...[1, 2, 3, 4].map((nodeId) => ({
           streamId: nodeId,
           arrivesUs: 1,

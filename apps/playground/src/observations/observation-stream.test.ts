@@ -70,7 +70,8 @@ test("a late subscriber receives the current state first and then live observati
       stream.receive(1, commits(11, 11));
     } else if (fold.snapshot().nodes[0]?.commitIndex === 11) abort.abort();
   }
-  // The synthesized state continued the node's sequence numbers, so nothing counts as lost.
+  // The observations that describe the initial state continue the node's sequence numbers, so none
+  // counts as lost.
   expect(fold.snapshot().lostCount).toBe(0);
 });
 
@@ -120,7 +121,7 @@ test("the uncompressed recording is bounded and still replays to the current sta
   expect(nodes[0]).toMatchObject({ health: "running", term: 7, commitIndex: 9_999 });
 });
 
-test("the recording before a subscription plus the subscriber's stream equals the whole recording", async () => {
+test("what was recorded before a subscription, followed by what the subscriber receives, equals the whole recording", async () => {
   stream = new ObservationStream({ nowUs, openChunksMax: 1 });
   const view = () => (stream as ObservationStream).view();
   const violation = { invariant: "election safety", explanation: "two lead term 2" };
@@ -145,8 +146,8 @@ test("the recording before a subscription plus the subscriber's stream equals th
   expect([...before, ...since]).toEqual(stream.recorded());
   const { nodes, violations } = viewOf([...before, ...since]);
   expect(nodes[0]).toMatchObject({ commitIndex: 6_010, lostCount: 0 });
-  // The violation's chunk is no longer in this part of the recording, but the initial state
-  // includes it.
+  // The chunk that contains the violation is no longer returned, but the violation is part of the
+  // initial state.
   expect(violations).toMatchObject([violation]);
   expect(stream.recorded(5)).toEqual([]);
 

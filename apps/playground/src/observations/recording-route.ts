@@ -1,6 +1,7 @@
 /**
  * Serves the playground's recording. `?until=N` limits it to the first N observations ever
- * recorded, which are those before a stream that began at position N (`Place` in observer.proto).
+ * recorded. A client whose stream began at position N (`Place` in observer.proto) uses this to
+ * fetch what came before.
  *
  * - GET /recording.jsonl.gz returns the whole recording, in the file format of the web UI.
  * - GET /recording.jsonl returns the recent part as JSON lines, preceded by the state at its start.

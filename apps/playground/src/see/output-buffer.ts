@@ -6,7 +6,7 @@ import { once } from "node:events";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { constants, createGunzip, createGzip } from "node:zlib";
 
-/** The limit on the compressed size, which corresponds to gigabytes of text. */
+/** The maximum size of the compressed output. This is enough for gigabytes of text. */
 const BYTES_MAX = 256 * 1024 * 1024;
 
 export interface OutputBuffer {

@@ -26,7 +26,7 @@ import { formatTable } from "./table.ts";
 export interface SeeAssets {
   /** Returns the built web UI. */
   readonly page: () => Promise<WebUi>;
-  /** The directory with the logging helpers, one file per language. */
+  /** The directory with the code that programs use to log Raft events, one file per language. */
   readonly helpers: string;
 }
 
@@ -196,8 +196,8 @@ class SeeCommand {
 }
 
 /**
- * Prints a line to the terminal without its Raft events. Files and pipes get the unfiltered input
- * instead.
+ * Prints a line of the program's output with its Raft events removed. This is only for terminals:
+ * files and pipes get the unfiltered output.
  */
 function printWithoutEvents(line: string): void {
   const terminalLines = withoutEvents(line);

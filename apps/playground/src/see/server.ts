@@ -6,7 +6,7 @@ import { listenOnLocalhost } from "../http/localhost.ts";
 import type { WebUi } from "../gateway.ts";
 import type { OutputBuffer } from "./output-buffer.ts";
 
-/** One input: a file path, or the buffered standard input. */
+/** One input of the `see` command: a file path, or the buffered standard input. */
 export type Output = string | OutputBuffer;
 
 export interface SeeServer {

@@ -69,7 +69,7 @@ export function formatTable(runs: readonly Run[], options: TableOptions): string
   const dimmed = (line: string): string => paint("dim", `  ${line}`);
   const shown = runs.length <= ROWS_MAX ? runs : runs.filter((run) => !isClean(run));
   const width = Math.max(3, ...shown.map((run) => nameOf(run).length));
-  /** The causes already printed, so that each appears only once. */
+  /** The causes of findings that were already printed, so that each is printed only once. */
   const causes = new Set<string>();
   const lines = [paint("dim", `${"run".padEnd(width)}  result  findings`)];
   for (const run of shown) {

@@ -3,8 +3,9 @@ import { existsSync, mkdtempSync, rmdirSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 
 /**
- * Returns `directory`, which is in the checkout. If that is not writable and `dataDir` is set,
- * returns a directory under `dataDir` instead, where the output is reused at the next start.
+ * Returns the directory for build output, normally `directory` in the checkout. If `directory` is
+ * not writable and `dataDir` is set, returns a directory under `dataDir`, so that the next start
+ * can reuse the output.
  */
 export function buildDirectory(directory: string, dataDir: string | null): string {
   if (dataDir === null || isWritable(directory)) return directory;

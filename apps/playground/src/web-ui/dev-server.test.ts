@@ -34,7 +34,7 @@ test("the development server rejects all cross-site requests, including navigati
   expect((await get("/", { "sec-fetch-site": "none" })).status).toBe(200);
 });
 
-test("a cross-site link to the web UI is rejected with a refresh to the same URL", async () => {
+test("a cross-site navigation to the web UI gets a 403 response that tells the browser to reload the URL", async () => {
   const visit = { "sec-fetch-site": "cross-site", "sec-fetch-mode": "navigate" };
   expect(await get("/?lesson=a-write", visit)).toEqual({
     status: 403,

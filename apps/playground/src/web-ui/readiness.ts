@@ -31,7 +31,7 @@ async function fetchText(
     accept: "text/html,*/*",
     ...(token !== null && { authorization: `Bearer ${token}` }),
   };
-  // Bypass the global agent, which might use a proxy.
+  // Bypass Node.js's global HTTP agent, which might use a proxy.
   const requestOptions = {
     host,
     port,

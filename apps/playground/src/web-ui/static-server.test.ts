@@ -63,7 +63,7 @@ test("index.html is revalidated on each request and has a same-origin Content Se
   expect(again).toMatchObject({ status: 304, body: "" });
 });
 
-test("other sites may frame a recording or a simulation, but never a real cluster", async () => {
+test("other sites may embed a recording or a simulation in an iframe, but never a real cluster", async () => {
   const framing = async (path: string) =>
     /frame-ancestors ([^;]+)/.exec(
       String((await send(path)).headers["content-security-policy"]),

@@ -51,7 +51,7 @@ export function staticWebUi(dist: string): WebUi {
     etag: true,
     gzip: true,
     single: true,
-    // Paths with a % never fall back to index.html, since they may not be decodable.
+    // Paths that contain `%` never fall back to index.html, because URL-decoding them may fail.
     ignores: /%/,
     setHeaders(response, path) {
       // Files in assets/ have a content hash in their name, so they never change.

@@ -5,7 +5,7 @@ import { createStore } from "../state/store.ts";
 
 type ActionRecorder = ReturnType<typeof createActionRecorder>;
 
-/** Older actions are dropped beyond this limit. */
+/** The maximum number of recorded actions. Beyond it, the oldest are dropped. */
 const ACTIONS_MAX = 5000;
 
 export function createActionRecorder() {

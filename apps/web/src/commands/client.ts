@@ -72,12 +72,13 @@ export function createRequestSender(transport: Transport): Commands["sendRequest
       const opened = await (opening ??= openSession(client, { signal }));
       if (opened.outcome !== "ok") {
         opening = null;
-        // The write was never sent, so it has definitely failed even if the outcome of opening the
-        // session is unknown.
+        // The write was never sent, so it has definitely failed, even if it is unknown whether the
+        // session was opened.
         return { ...opened, outcome: "failed" as const };
       }
       const result = await write(opened.value, options);
-      // The session was closed or evicted, so the next write opens a new one.
+      // A failed precondition means that the session was closed or evicted, so let the next write
+      // open a new one.
       if (result.outcome !== "ok" && result.code === "failed precondition") opening = null;
       return { ...result, session: Number(opened.value.id) };
     };

@@ -9,8 +9,8 @@ const BLOCKING_CALLS_MAX = 3;
 const NEVER = new AbortController().signal;
 
 /**
- * Runs `call` once one of the slots shared by all tabs is free. If `signal` aborts first, rejects
- * with an error stating that the request was not sent.
+ * Runs `call` once the concurrency limit, which all tabs share, allows it. If `signal` aborts
+ * first, rejects with an error stating that the request was not sent.
  */
 export function withConcurrencyLimit<T>(
   call: () => Promise<T>,
@@ -22,7 +22,7 @@ export function withConcurrencyLimit<T>(
   const waiting = AbortSignal.any([started.signal, signal]);
   return new Promise((resolve, reject) => {
     const begin = async () => {
-      // The call has already acquired another slot, or was aborted.
+      // Do nothing if the call was aborted, or has already started under another of the locks.
       if (waiting.aborted) return;
       started.abort();
       await call().then(resolve, reject);
@@ -39,8 +39,8 @@ export function withConcurrencyLimit<T>(
 }
 
 /**
- * Returns a signal that aborts when the browser freezes this tab, which would otherwise keep
- * holding its slot and its connection.
+ * Returns a signal that aborts when the browser freezes this tab. Otherwise a frozen tab would keep
+ * its connection and its share of the concurrency limit.
  */
 export function tabFrozenSignal(): AbortSignal {
   const controller = new AbortController();

@@ -7,7 +7,7 @@ import type { Commands } from "./types.ts";
 import { nextRequestId } from "./request-id.ts";
 import { withConcurrencyLimit } from "./concurrency-limit.ts";
 
-/** A timeout is required because a paused node never responds. */
+/** The call needs a timeout, because a paused node never responds. */
 const TIMEOUT_MS = 4000;
 
 export function createKeyReader(transport: Transport): Commands["readKeys"] {

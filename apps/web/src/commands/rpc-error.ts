@@ -15,8 +15,8 @@ export function formatRpcError(error: unknown, description?: string): string {
   if (code === Code.Unimplemented) return `${prefix}this is not built yet`;
   const message = rawMessage.trim();
   if (message === "") return `${prefix}${Code[code] ?? "it failed"}`;
-  // An error without a `grpc-message` header comes from the client library. etcd's errors have
-  // their own prefix. Neither kind names the operation, so add it.
+  // Add the name of the operation to the errors that lack it: those from the client library, which
+  // have no `grpc-message` header, and those with etcd's prefix.
   const reason = stripEtcdPrefix(message);
   return metadata.has("grpc-message") && reason === message ? message : `${prefix}${reason}`;
 }

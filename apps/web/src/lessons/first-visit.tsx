@@ -6,7 +6,10 @@ import { LessonLink } from "./lesson-link.tsx";
 
 const KEY = "raftarium.visited";
 
-/** Offer the lesson only once, only if that can be stored, and never inside an iframe. */
+/**
+ * Offer the lesson only on the first visit. Do not offer it inside an iframe, or if local storage
+ * cannot record the visit.
+ */
 const isFirstVisit =
   readLocalStorage(KEY) === null && writeLocalStorage(KEY, "yes") && window.parent === window;
 

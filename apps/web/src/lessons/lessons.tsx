@@ -9,8 +9,8 @@ import { LessonPage } from "./page.tsx";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 
 /**
- * The controller outlives the panel, so reopening a lesson resumes it. Switching to another cluster
- * restarts it.
+ * The lesson controller is kept when the panel closes, so that reopening the panel resumes the
+ * lesson. Switching to another cluster restarts the lesson.
  */
 let current: { readonly source: Services["source"]; readonly controller: LessonController } | null =
   null;
@@ -33,7 +33,8 @@ export default function Lessons() {
   const { shown, name } = useStore(lessonNavigation);
   const { unavailable } = useServices().source.commands;
   const lesson = LESSONS.find((each) => each.name === name);
-  // Commands are unavailable if the user has since opened a recording.
+  // Commands are unavailable if the user opened a recording after starting the lesson. Show the
+  // lesson list in that case.
   if (shown === "list" || lesson === undefined || unavailable !== null) return <LessonList />;
   return <ActiveLesson lesson={lesson} />;
 }

@@ -1,4 +1,7 @@
-/** Executes a lesson's moves on the displayed cluster, slowly enough for the user to follow. */
+/**
+ * Executes a lesson's scripted actions on the displayed cluster, slowly enough for the user to
+ * follow.
+ */
 import type { ClusterAction } from "@raftarium/faults";
 import type { Move } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
@@ -8,12 +11,13 @@ import type { Timeline } from "../state/timeline.ts";
 import { wait } from "../state/wait.ts";
 
 /**
- * How long to wait for an observation after a move before assuming that it had no visible effect.
+ * How long to wait for an observation after a lesson's scripted action, before assuming that the
+ * action had no visible effect.
  */
 const OBSERVATION_TIMEOUT_MS = 400;
 /**
- * The pause between steps at speed 1/20. It shrinks after `FULL_PAUSE_STEPS` steps, so that long
- * sequences finish sooner.
+ * The pause between single steps of the cluster at speed 1/20. It gets shorter after
+ * `FULL_PAUSE_STEPS` steps, so that long sequences finish sooner.
  */
 const STEP_MS = 130;
 const FULL_PAUSE_STEPS = 40;
@@ -21,7 +25,9 @@ const DEFAULT_SPEED = 1 / 20;
 /** Pauses shorter than this are imperceptible and are skipped. */
 const PAUSE_MS_MIN = 10;
 
-/** Long-running actions. The next move does not wait for them to finish. */
+/**
+ * Actions that take a long time. A lesson's script continues without waiting for them to finish.
+ */
 const LONG_RUNNING_ACTIONS: readonly ClusterAction["kind"][] = [
   "request",
   "add-node",
@@ -77,8 +83,9 @@ async function executeMove(cluster: LessonCluster, move: Move): Promise<void> {
 }
 
 /**
- * Executes all moves and returns the generator's result, or null if aborted.
- * @param isQuick skips the pauses between moves, for use during setup.
+ * Executes a lesson's scripted actions (`moves`) and returns the generator's result, or null if
+ * aborted.
+ * @param isQuick skips the pauses between the actions, for use during setup.
  */
 export async function executeMoves<Result>(
   cluster: LessonCluster,

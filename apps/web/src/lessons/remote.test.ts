@@ -16,7 +16,7 @@ const REMOTE_KEYS = [
 ];
 
 describe("presentation remote", () => {
-  test("every key of a remote either navigates the lesson or is ignored", () => {
+  test("every key of a presentation remote either navigates the lesson or is ignored", () => {
     expect(REMOTE_KEYS.map((key) => remoteActionOf(key, NO_FOCUS))).toEqual([
       "next",
       "back",

@@ -8,7 +8,8 @@ export type RemoteAction = "next" | "back" | "stay";
 const REMOTE_KEYS: Readonly<Record<string, RemoteAction>> = {
   PageDown: "next",
   PageUp: "back",
-  // Remotes send these keys to start or end a slide show and to blank the screen. Ignore them.
+  // Presentation remotes send these keys to start or end a slide show and to blank the screen, so
+  // ignore them.
   F5: "stay",
   Escape: "stay",
   ".": "stay",
@@ -29,7 +30,10 @@ export interface Focus {
   readonly isKeyboardFocus: boolean;
 }
 
-/** Returns a key's action in lecture mode, or null if the key keeps its normal behaviour. */
+/**
+ * Returns the action for a key press in lecture mode, or null if the key keeps its normal
+ * behaviour.
+ */
 export function remoteActionOf(
   key: string,
   { capturesKeys, isKeyboardFocus }: Focus,
@@ -54,7 +58,10 @@ function targetCapturesKeys({ target }: KeyboardEvent): boolean {
 export function useRemote(isLecture: boolean, controller: LessonController): void {
   useEffect(() => {
     if (!isLecture) return undefined;
-    /** True after Tab and false after a click, which moves the focus only as a side effect. */
+    /**
+     * True if the user moved the focus with Tab. A click resets it, because a click moves the focus
+     * only as a side effect.
+     */
     let isKeyboardFocus = false;
     const onKey = (event: KeyboardEvent): void => {
       if (hasModifier(event)) return;

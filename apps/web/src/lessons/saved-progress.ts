@@ -20,7 +20,10 @@ interface SavedProgress extends Pick<Progress, "at" | "names"> {
   })[];
 }
 
-/** Progress saved before the reload. Only the first lesson opened afterwards resumes from it. */
+/**
+ * The lesson progress that was saved before the page was reloaded. Only the first lesson opened
+ * after the reload resumes from it.
+ */
 let savedJson = isReload() ? readSessionStorage(KEY) : null;
 
 export function saveProgress({ at, names, begun, start, seen }: Progress): void {

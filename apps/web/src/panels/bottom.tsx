@@ -1,4 +1,7 @@
-/** The tabbed area below the stage, with the log table, the store table and the time diagram. */
+/**
+ * The tabbed area below the cluster diagram, with the log table, the store table and the time
+ * diagram.
+ */
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { Tabs } from "../ui/tabs.tsx";
 import { useStore } from "../state/hooks.ts";

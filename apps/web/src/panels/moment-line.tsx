@@ -7,7 +7,7 @@ import { formatClock } from "../ui/format.ts";
 interface MomentLineProps {
   readonly atUs: number;
   readonly className: string;
-  /** Set to -1 if the list moves the focus between items with the arrow keys. */
+  /** Pass -1 if the parent list moves the focus between its items with the arrow keys. */
   readonly tabIndex?: -1;
   readonly children: ReactNode;
 }

@@ -1,4 +1,4 @@
-/** The bar of buttons that open bottom sheets over the stage on narrow screens. */
+/** On narrow screens, this bar's buttons open panels as bottom sheets over the cluster diagram. */
 import { Button } from "../ui/button.tsx";
 import { useStore } from "../state/hooks.ts";
 import { LOG_TABS, sheets } from "./sheets.ts";

@@ -1,4 +1,7 @@
-/** Tracks which panels are open. On narrow screens, the log and the tape open as bottom sheets. */
+/**
+ * Tracks which panels are open. On narrow screens, the log table and the timeline bar open as
+ * bottom sheets.
+ */
 import { createStore } from "../state/store.ts";
 
 export const LOG_TABS = [
@@ -8,12 +11,14 @@ export const LOG_TABS = [
 ] as const;
 
 interface SheetState {
-  /** True if the sheet with the log, store and time tabs is open on a narrow screen. */
+  /** True if the bottom sheet with the Log, Store and Time tabs is open on a narrow screen. */
   readonly logOpen: boolean;
   readonly tapeOpen: boolean;
-  /** True if 'Network and time' replaces the client panel and the inspector. */
+  /**
+   * True if the 'Network and time' panel is shown in place of the client panel and the inspector.
+   */
   readonly networkOpen: boolean;
-  /** True if 'Connect your program' replaces the inspector. */
+  /** True if the 'Connect your program' panel is shown in place of the inspector. */
   readonly connectOpen: boolean;
   readonly tab: (typeof LOG_TABS)[number][0];
   /** True if the request list replaces the event feed. */

@@ -16,7 +16,7 @@ export function useOutput(): readonly [OutputState, OutputController] {
 }
 
 /**
- * Assigns the letters a, b, c and so on to the messages in the order in which the steps mention
+ * Labels the messages a, b, c and so on, in the order in which the steps of an explanation mention
  * them.
  */
 export function lettersOf(steps: readonly FindingStep[]): ReadonlyMap<string, string> {

@@ -1,6 +1,6 @@
 /**
- * The headline for the open run. A violation is shown in red, and its suspected cause in the normal
- * text colour.
+ * The headline of the displayed run. A violation is shown in red, and its suspected cause in the
+ * normal text colour.
  */
 import { mainFinding } from "@raftarium/any-raft";
 import { spansToText } from "@raftarium/narration";

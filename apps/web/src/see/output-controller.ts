@@ -1,7 +1,7 @@
 /**
- * Loads the runs in a program's output and tracks which one is open. To support long outputs, the
- * text is read once to summarize all runs, and again for the details of the open run. This module
- * does not depend on React.
+ * Loads the runs in a program's output and tracks which run is open. To support long outputs, the
+ * text is read twice: once to summarize all runs, and once for the details of the open run. This
+ * module does not depend on React.
  */
 import { createReader, mainFinding, type Reader, type Run } from "@raftarium/any-raft";
 import type { Observation } from "@raftarium/observer";
@@ -19,7 +19,7 @@ import type { RunTrace } from "./trace.ts";
 
 export interface OutputState {
   readonly runs: readonly Run[];
-  /** True while more output may arrive. */
+  /** True while more of the program's output may arrive. */
   readonly isReading: boolean;
   /** The id of the selected run, or null if none is selected yet. */
   readonly runId: number | null;
@@ -54,8 +54,8 @@ export function hasViolation(run: Run): boolean {
 }
 
 /**
- * Returns the most relevant run: one with a violation, then any finding, then a failed test, then
- * the first.
+ * Returns the most relevant run. In order of preference, that is a run with a violation, a run with
+ * any finding, a failed test, or the first run.
  */
 function mostRelevantRun(runs: readonly Run[]): Run | undefined {
   return (
@@ -67,8 +67,8 @@ function mostRelevantRun(runs: readonly Run[]): Run | undefined {
 }
 
 /**
- * Returns the moment to show first: the requested one, then the main finding, then the last
- * election or commit.
+ * Returns the time to show first: the requested time if there is one, otherwise that of the main
+ * finding, otherwise that of the last election or commit.
  */
 function initialMoment(run: Run, initial: number | null, trace: RunTrace): number {
   if (initial !== null) return run.firstUs + Math.round(initial * 1_000_000);
@@ -139,7 +139,7 @@ export class OutputController {
   async #readAll(): Promise<void> {
     const reader = createReader({ sources: this.#output.parts.length });
     const startedMs = performance.now();
-    // Only output from a URL can keep growing. A file is read to its end quickly.
+    // Only output that is read from a URL can keep growing, so a file is never treated as a stream.
     const isStreaming = this.#output.addresses.length > 0;
     const yieldIfDue = createYielder();
     let publishedMs = 0;
@@ -166,7 +166,7 @@ export class OutputController {
       this.#open(requested.id, this.#initial.atSeconds);
       return;
     }
-    // The linked run has not been read completely yet.
+    // The URL names a run that has not been read completely yet, so wait for it.
     if (this.#initial.runId !== null && isReading) return;
     const shown = runs[(runId ?? 0) - 1];
     const first = mostRelevantRun(runs);
@@ -211,7 +211,7 @@ export class OutputController {
     };
     const yieldIfDue = createYielder();
     let publishedMs = performance.now();
-    // The reader knows the run only once the text reaches it.
+    // The run is missing from `reader.runs()` until the reader has reached its start in the text.
     const isOver = (): boolean => reader.runs()[run.id - 1]?.isOver === true;
     await this.#untilOver(reader, signal, isOver, async () => {
       if (!isWhole) await take();
@@ -248,8 +248,8 @@ export class OutputController {
   }
 
   /**
-   * Follows a run in progress until an invariant is violated. If the user has moved to an earlier
-   * moment, it stays displayed.
+   * Keeps showing the latest state of a run in progress, until an invariant is violated. If the
+   * user has moved to an earlier time, the display stays at that time.
    */
   #follow(run: Run, opened: RunCollector, recording: UiRecording): void {
     const { seekUs, nowUs } = this.#timeline.getState();

@@ -98,7 +98,10 @@ const TABS = [
   ["log", "Log"],
 ] as const;
 
-/** Renders the tabs below the stage: the time diagram, and the logs if the output reports them. */
+/**
+ * Renders the tabs below the cluster diagram: the time diagram, and the Raft logs if the program's
+ * output reports them.
+ */
 function BottomTabs() {
   const [{ opened }] = useOutput();
   const [tab, setTab] = useState<(typeof TABS)[number][0]>("time");

@@ -18,7 +18,7 @@ export function PrintedPanel({ opened }: { readonly opened: RunDetails }) {
   const selected = useSelector(ui, ({ selectedNodeId }) => selectedNodeId);
   const shownUs = useTimeline(({ seekUs, nowUs }) => seekUs ?? nowUs);
   const [query, setQuery] = useState("");
-  /** The number of lines that the user has paged away from the default position. */
+  /** The offset, in lines, of the displayed page from its default position. */
   const [shift, setShift] = useState(0);
   const found = useMemo(() => {
     const needle = query.toLowerCase();

@@ -12,7 +12,8 @@ export interface ProgramOutput {
   /** The URLs of the output. Empty for a local file. */
   readonly addresses: readonly string[];
   /**
-   * One opener per stream, usually a single one or one per node. Each call reads from the start.
+   * One function per output stream, which opens that stream from its start. There is usually a
+   * single stream, or one per node.
    */
   readonly parts: readonly ((signal: AbortSignal) => Promise<ReadableStream<Uint8Array>>)[];
 }

@@ -1,4 +1,4 @@
-/** Tests for matching printed lines to events. */
+/** Tests for matching the lines that a program printed to Raft events. */
 import type { PrintedLine } from "@raftarium/any-raft";
 import { expect, test } from "vitest";
 import { linesBetween, linesNear } from "./related-lines.ts";

@@ -16,7 +16,8 @@ const tree = fc
   ]);
 
 /**
- * Returns a branch's history as segments of start time and the id of the branch that produced them.
+ * Returns a branch's history as a list of segments. Each is a pair of its start time and the id of
+ * the branch that produced it.
  */
 function segmentsOf(
   branches: readonly Branch[],

@@ -4,12 +4,12 @@ import type { Difference } from "@raftarium/observer";
 import { formatNodes } from "@raftarium/narration";
 import type { Branch } from "@raftarium/simulator/cluster";
 
-/** Returns the timeline time up to which two branches are identical. */
+/** Returns the time at which two simulation branches diverge. */
 export function divergedAtUs(branches: readonly Branch[], hereId: number, otherId: number): number {
   const here = ancestryOf(branches, hereId);
   const other = ancestryOf(branches, otherId);
-  // A branch may fork earlier than its parent did, so take the earliest fork among all unshared
-  // ancestors.
+  // A branch may have forked at an earlier time than its parent, so take the earliest fork time
+  // among the ancestors that the two branches do not share.
   const own = [...here, ...other].filter((one) => !(here.includes(one) && other.includes(one)));
   return Math.min(...own.map(({ partedUs }) => partedUs));
 }
@@ -20,7 +20,7 @@ function ancestryOf(branches: readonly Branch[], id: number | null): Branch[] {
   return found === undefined ? [] : [found, ...ancestryOf(branches, found.parentId)];
 }
 
-/** A table row: a label and the values in the two branches. */
+/** A row of the table that compares two branches: a label, and the value in each branch. */
 type Row = readonly [what: string, here: string, there: string];
 
 export function formatDifference(difference: Difference): Row {

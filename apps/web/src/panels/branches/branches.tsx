@@ -1,6 +1,7 @@
 /**
- * Shows the branches ("futures" in the UI) of a simulation below the tape. Each is a line from its
- * fork point, labelled with the action that started it and its last state.
+ * Shows the branches of a simulation ("futures" in the UI) below the timeline bar. Each branch is a
+ * line that starts at its fork point, labelled with the action that created it and with its last
+ * state.
  */
 import { formatAction } from "@raftarium/faults";
 import { clusterSummaryOf } from "@raftarium/narration";
@@ -23,7 +24,10 @@ function nameOf({ parentId, begunBy }: Branch): string {
   return parentId === null ? "left alone" : "left alone from here";
 }
 
-/** Positions a label after the fork point, or before it if there is too little space. */
+/**
+ * Positions a branch's label to the right of its fork point, or to the left if there is too little
+ * space.
+ */
 function labelPosition(at: number, width: number): CSSProperties {
   return at < width * 0.6
     ? { left: at + 8, maxWidth: width - at - 8 }

@@ -60,7 +60,7 @@ test("a request is hidden before the moment it was sent and in other simulation 
   expect(wasSentBy(tracked, { ...empty, seekUs: 5 })).toBe(true);
   expect(wasSentBy(tracked, { ...empty, seekUs: 4 })).toBe(false);
   expect(wasSentBy(tracked, { ...empty, branchId: 2 })).toBe(false);
-  // The other branch diverged after the request was sent, so it contains the request.
+  // The other branch diverged after the request was sent, so the request belongs to both branches.
   const view = clusterOf([{}], [[1, started]]);
   const past = { view, seekUs: 6, branchId: 2 };
   expect(wasSentBy(tracked, past)).toBe(true);
@@ -107,7 +107,7 @@ describe("request admission", () => {
   const get = (key: string): TrackedRequest => ({ ...tracked, operation: "get", key });
   const put = (key: string): TrackedRequest => ({ ...tracked, key });
 
-  test("a request is admitted below the limit, and completed requests do not count", () => {
+  test("a request is admitted below the limit of pending requests, and completed requests do not count", () => {
     expect(admitRequest(put("d"), [put("a"), get("b")])).toEqual({ kind: "free" });
     const answered = [put("a"), put("b"), put("c")].map((request) => ({ ...request, response }));
     expect(admitRequest(put("d"), answered)).toEqual({ kind: "free" });
@@ -121,7 +121,7 @@ describe("request admission", () => {
     expect(admitRequest(put("a"), [put("a")])).toEqual({ kind: "free" });
   });
 
-  test("at the limit, the oldest read is cancelled, and a request is rejected if only writes are pending", () => {
+  test("at the limit of pending requests, a new request cancels the oldest read, or is rejected if only writes are pending", () => {
     const [newer, older] = [get("a"), get("b")];
     expect(admitRequest(put("d"), [newer, put("c"), older])).toEqual({
       kind: "giveUp",

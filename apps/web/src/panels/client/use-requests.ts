@@ -20,8 +20,8 @@ export function useRequests() {
   const { timeline, simulation } = useServices();
   const view = () => timeline.getState().view;
   /**
-   * Returns the time and branch of a new request. A request sent in the past belongs to the new
-   * branch that it starts.
+   * Returns the time and simulation branch of a new request. Sending a request while a past time is
+   * displayed starts a new branch, and the request belongs to that branch.
    */
   const currentPosition = (): Pick<TrackedRequest, "sentAtUs" | "branchId"> => {
     const { seekUs, nowUs } = timeline.getState();

@@ -31,7 +31,7 @@ function formatTimeLeft(leftUs: number | null): string {
   return leftUs < 500 ? "" : `+${Math.round(leftUs / 1000)} ms`;
 }
 
-/** Returns the labelled step actions that apply to a pending event. */
+/** Returns the step actions that the user can apply to a pending event, each with its label. */
 function choicesOf(due: Due): readonly (readonly [name: string, step: Step])[] {
   if (due.kind === "timer") {
     return [["now", { what: "fire-timer", nodeId: due.node.nodeId }]];
@@ -52,7 +52,7 @@ function Row({ due, isNext, isOpen, onOpen, onStep }: RowProps) {
   return (
     <li className={isNext ? "next" : undefined}>
       <kbd aria-hidden="true">{isNext ? "N" : ""}</kbd>
-      {/* The label has a prefix, because button names that start with "Node " identify nodes on the stage. */}
+      {/* The label starts with "Due: ", because button names that start with "Node " identify the nodes in the cluster diagram. */}
       <button
         type="button"
         aria-label={`Due: ${text}`}
@@ -84,7 +84,8 @@ function PendingEvents() {
   const view = useTimeline((state) => state.view);
   const stepping = useStepping();
   const due = dueOf(view);
-  // The expanded row is the selected event if it is still pending, and otherwise the first.
+  // The selected event's row is expanded while that event is pending. Otherwise the first row is
+  // expanded.
   const [chosen, setChosen] = useState("");
   const isChosen = due.some((each) => keyOf(each) === chosen);
   const list = useRef<HTMLOListElement>(null);
@@ -174,7 +175,8 @@ function useStepping() {
     reportResult(stepped);
     void stepped.finally(() => (isBusy.current = false));
   };
-  // Holding N steps repeatedly, one step at a time, and stops when a lesson step completes.
+  // Holding down the N key steps the cluster repeatedly, one event at a time, until a lesson step
+  // is completed.
   useShortcuts(({ key, repeat }) => {
     if (key !== "n" && key !== "N") return false;
     if (!repeat) completedAtKeyDown.current = lessonNavigation.get().completedSteps;

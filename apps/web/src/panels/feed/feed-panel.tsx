@@ -19,13 +19,13 @@ const Line = memo(function Line({ line }: { readonly line: FeedLine }) {
   );
 });
 
-/** Number of lines shown until the user asks for the earlier ones. */
+/** The number of lines that the event feed shows until the user asks for earlier ones. */
 const INITIAL_LINES = 120;
 
 export function FeedPanel() {
   const { timeline } = useServices();
   const recording = timeline.recording();
-  // Each new view triggers a render, which rereads the lines.
+  // Each new cluster view triggers a render, so the feed's lines need no subscription of their own.
   const { view, live } = useThrottledView();
   const lines = recording.lines();
   const untilUs = live ? Infinity : view.timeUs;

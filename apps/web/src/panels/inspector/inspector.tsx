@@ -61,7 +61,8 @@ function formatProcessStatus(node: ClusterNode, nowUs: number): string {
     case "silent":
       return `no answer for ${formatAge(sinceUs)}`;
     case "running":
-      // An attached node may have been running long before it was first observed.
+      // Say "seen for" instead of "up" for an attached node, because it may have been running long
+      // before it was first observed.
       return `${pid}${node.clockErrorUs === undefined ? "up" : "seen for"} ${formatAge(sinceUs)}`;
   }
 }
@@ -170,7 +171,7 @@ function Details({ node }: { readonly node: ClusterNode }) {
   );
 }
 
-/** The actions shown in the inspector. The node's menu has the complete list. */
+/** The node actions shown in the inspector. The node's menu has the complete list. */
 const FREQUENT = new Set([
   "Crash",
   "Restart",
@@ -182,8 +183,8 @@ const FREQUENT = new Set([
 ]);
 
 /**
- * Renders the common actions that are enabled. An irreversible action appears only for a fenced
- * node, where it is the remedy.
+ * Renders buttons for the common node actions that are currently enabled. An irreversible action is
+ * offered only for a fenced node, because it is the way to repair such a node.
  */
 function FrequentActions({ view, node }: Readonly<{ view: ClusterView; node: ClusterNode }>) {
   const commands = useCommands();
@@ -217,9 +218,11 @@ export function Inspector() {
   const lastId = recording.tape().bands.at(-1)?.leaderId ?? 0;
   const node = chosen ?? leaderOf(view) ?? nodeById(view, lastId) ?? view.nodes[0];
   if (node === undefined) return null;
-  // Omit the stderr tail after SIGKILL, because it is unrelated to the exit.
+  // Omit the last lines of stderr after SIGKILL, because they are unrelated to why the process
+  // exited.
   const stderrTail = node.health === "crashed" && node.cause !== "SIGKILL" ? node.lastWords : "";
-  // Only liveness problems are shown. A kill or pause is already visible elsewhere in the UI.
+  // The diagnosis covers only liveness problems, because a kill or pause is already visible
+  // elsewhere in the UI.
   const diagnosis = diagnoseNode(view, node.nodeId);
   const excluded = formatExclusion(node);
   const title = (

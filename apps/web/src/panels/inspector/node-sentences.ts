@@ -64,8 +64,8 @@ function othersSentence(view: ClusterView, node: ClusterNode): Sentence | null {
     const others = view.nodes.filter((other) => other !== node);
     const reachable = others
       .filter(({ health }) => health === "running")
-      // Partitions between attached hosts are not visible to the playground, so use the leader that
-      // each node reports.
+      // The playground cannot see partitions between attached hosts, so an attached node counts as
+      // reachable only if it reports this node as its leader.
       .filter(({ clockErrorUs, leaderId }) => clockErrorUs === undefined || leaderId === nodeId)
       .map((other) => other.nodeId)
       .filter((other) => canDeliver(view, nodeId, other, "heartbeat"));

@@ -61,7 +61,7 @@ describe("log table", () => {
     expect(table.rows.map((row) => row.unseenTo)).toEqual([0, 0]);
   });
 
-  test("entries that are too old to be observed are not shown as a snapshot", () => {
+  test("entries that are too old to appear in observations are not shown as part of a snapshot", () => {
     const view = clusterOf([{ entries: entries(101, 300), firstIndex: 1, lastIndex: 300 }]);
     const [row] = logTableOf(view).rows;
     expect(row?.snapshotTo).toBe(0);
@@ -88,7 +88,7 @@ describe("log table", () => {
   });
 });
 
-test("a log cell shows key and value, and truncates both if they are too long", () => {
+test("a log entry's table cell shows its key and value, and truncates both if they are too long", () => {
   const text = (description: string) => cellText(entry(1, 1, description), 10);
   const put = (key: string, value: string) =>
     cellText({ ...entry(1, 1, `${key}=${value}`), intent: intentTo(key, value) }, 10);

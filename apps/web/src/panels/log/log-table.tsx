@@ -45,7 +45,7 @@ const MOVES: Record<string, readonly [rows: number, columns: number]> = {
   PageDown: [0, 10],
 };
 
-/** Returns the cell that a navigation key moves to, or null if the key has no effect. */
+/** Returns the log table cell that a navigation key selects, or null if the key has no effect. */
 function moveSelection(table: LogTable, cell: EntryRef, key: string): EntryRef | null {
   const rowAt = table.rows.findIndex(({ node }) => node.nodeId === cell.nodeId);
   const [rows = 0, columns = 0] = MOVES[key] ?? [];
@@ -71,7 +71,10 @@ interface EntryTipProps {
   readonly scroller: RefObject<HTMLElement | null>;
 }
 
-/** Shows an entry's details above its cell, or below it if there is no space. */
+/**
+ * Shows a log entry's tooltip above its cell in the log table, or below the cell if there is no
+ * space.
+ */
 function EntryTip({ view, entry: { nodeId, index }, scroller }: EntryTipProps) {
   const positionFor = ({ height }: DOMRect) => {
     const row = scroller.current?.querySelector(`[data-node="${nodeId}"]`);
@@ -131,7 +134,10 @@ function variables(
   } as CSSProperties;
 }
 
-/** The width available to the columns when printing, in pixels. print.css fits the rest. */
+/**
+ * The width available to the log table's columns when printing, in pixels. print.css lays out the
+ * rest of the page.
+ */
 const PRINT_WIDTH = 800;
 
 /** Limits the table to the latest ten entries, because a printout cannot scroll. */
@@ -145,7 +151,7 @@ function printLayout({ firstIndex, lastIndex }: LogTable) {
   return { visibleRange: { from: firstIndex, to: lastIndex }, columns, cellWidth };
 }
 
-/** Tracks the cell that is selected by keyboard and the cell whose tooltip is shown. */
+/** Tracks which cell of the log table is selected by keyboard, and which one shows its tooltip. */
 function useCellSelection(table: LogTable, reveal: (index: number) => void) {
   // Start with the entry that was selected in the time diagram, if any.
   const [active, setActive] = useState(() => ui.get().selectedEntry);

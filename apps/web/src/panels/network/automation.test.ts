@@ -25,7 +25,7 @@ function fakeCommands(done: string[], rejectedKind: ClusterAction["kind"] | null
   };
 }
 
-test("actions are recorded in cluster time relative to the first, and rejected ones are omitted", async () => {
+test("actions are recorded in cluster time relative to the first action, and rejected actions are omitted", async () => {
   const recorder = createActionRecorder();
   recorder.setSpeed(0.5, 1000);
   recorder.record(crash, 5000);

@@ -87,7 +87,7 @@ function RecordedActions() {
   const [isReplaying, setReplaying] = useState(false);
 
   const saveAll = async () => {
-    // A simulation has its own exact record of the actions and their times.
+    // A simulation records its actions with exact times, so prefer its record to the UI's.
     const actions = simulation === null ? recorded : (await simulation.moment(null)).run.actions;
     if (actions.length === 0) showNotice("Nothing was done yet.");
     else {

@@ -1,4 +1,7 @@
-/** The button that opens 'Network and time' and indicates whether any setting there is changed. */
+/**
+ * The button that opens the 'Network and time' panel and shows whether any of its settings has been
+ * changed.
+ */
 import { commonLinkFault } from "@raftarium/scene";
 import { useStore, useTimeline } from "../../state/hooks.ts";
 import { sheets } from "../sheets.ts";

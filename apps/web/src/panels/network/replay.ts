@@ -40,7 +40,7 @@ export async function replay(
       await commands.freeze();
       isStepping = true;
     }
-    // Client requests do not block the next action.
+    // Do not wait for a client request to finish before replaying the next action.
     const done = commands.act(action);
     if (action.kind === "request") continue;
     const { ok, message } = await done;

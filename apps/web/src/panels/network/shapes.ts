@@ -43,8 +43,8 @@ export function setOnAllLinks(
 }
 
 /**
- * Returns true if a shape lets messages pass between two nodes, given by their positions in the
- * node list.
+ * Returns true if the partition shape lets messages pass between two nodes, which are given by
+ * their positions in the node list.
  */
 function passes(shape: Shape, count: number, leaderAt: number, from: number, to: number): boolean {
   const half = Math.floor(count / 2);
@@ -55,14 +55,14 @@ function passes(shape: Shape, count: number, leaderAt: number, from: number, to:
     case "ring":
       return [1, count - 1].includes(Math.abs(from - to));
     case "bridge":
-      // The last node reaches both halves, which cannot reach each other.
+      // The last node can reach both halves of the cluster, but the halves cannot reach each other.
       return from === count - 1 || to === count - 1 || isFirst(from) === isFirst(to);
     case "one-way":
       return to !== leaderAt;
   }
 }
 
-/** Returns the action that cuts and reconnects links to form exactly the given shape. */
+/** Returns the action that cuts and reconnects links to form exactly the given partition shape. */
 export function partitionInto(shape: Shape, view: ClusterView): ClusterAction {
   const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
   const leaderAt = Math.max(0, nodeIds.indexOf(leaderOf(view)?.nodeId ?? 0));

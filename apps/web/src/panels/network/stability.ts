@@ -11,7 +11,10 @@ export function maxLatencyMs(view: ClusterView): number {
   return longest + (view.speed < 1 ? SLOW_MOTION_MS : 0);
 }
 
-/** Returns a one-sentence assessment, given the maximum one-way latency. */
+/**
+ * Returns a sentence that says whether leadership will be stable, given Raft's timeouts and the
+ * maximum one-way latency.
+ */
 export function describeStability(timing: RaftTiming, latencyMs: number): string {
   const { heartbeatMs, electionTimeoutMinMs: shortestMs, electionTimeoutMaxMs: longestMs } = timing;
   const roundTripMs = 2 * latencyMs;

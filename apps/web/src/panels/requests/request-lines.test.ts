@@ -49,7 +49,7 @@ test("a retried request is one line that lists the nodes of all attempts", () =>
   expect(line).toMatchObject({ path: "node 2 via node 3, then node 4", isPending: true });
 });
 
-test("a request whose node was killed is reported as unanswered until the log resolves it", () => {
+test("a request whose node was killed is reported as unanswered, and later as applied once its entry commits", () => {
   const before: readonly ObservationSpec[] = [...UNANSWERED.slice(0, 3), [2, killed]];
   expect(linesAfter(...before)[0]?.state).toBe("node 2 ended before it answered");
   expect(linesAfter(...before, ...committed(3, 1))[0]?.state).toBe(

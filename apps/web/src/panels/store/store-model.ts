@@ -20,8 +20,8 @@ export interface StoreCell {
   readonly value: string | null;
   readonly state: CellState;
   /**
-   * The value after the node applies the rest of its log: null for a deletion, undefined if
-   * unchanged.
+   * The key's value once the node has applied the rest of its log: null if the key will be deleted,
+   * or undefined if it will not change.
    */
   readonly pending: string | null | undefined;
 }
@@ -30,7 +30,7 @@ export interface StoreRow {
   readonly key: string;
   /** The value on the reference node, or null if it does not have the key. */
   readonly value: string | null;
-  /** The reference node's pending value, as in `StoreCell`. */
+  /** The value after the reference node applies the rest of its log. See `StoreCell.pending`. */
   readonly pending: string | null | undefined;
   readonly cells: readonly StoreCell[];
 }

@@ -41,7 +41,7 @@ test("key search returns all keys page by page, or only those with a prefix", as
   expect(some.table.rows[0]?.cells.map(({ state }) => state)).toEqual(["same", "same", "same"]);
 });
 
-test("a page ends at the shortest truncated response and lists the unresponsive nodes", () => {
+test("a page of keys ends where the earliest truncated response ends, and lists the unresponsive nodes", () => {
   const view = clusterOf([{ role: "leader" }, {}, {}]);
   const found = (keys: string, count: number, revision: number): KeyPage => ({
     rows: keys
@@ -52,7 +52,8 @@ test("a page ends at the shortest truncated response and lists the unresponsive 
   });
   const responses = new Map([
     [1, found("bcd", 9, 8)],
-    // Node 2 has not yet deleted `a`, so its response ends at an earlier key.
+    // Node 2 has not yet deleted `a`, so its three keys end at `c`, while those of node 1 end at
+    // `d`.
     [2, found("abc", 10, 7)],
   ]);
   const page = storePageOf(view, responses, FIRST_PAGE);

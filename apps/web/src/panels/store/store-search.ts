@@ -48,8 +48,8 @@ export function storePageOf(
     const found = responses.get(node.nodeId);
     if (found === undefined) return [];
     const rows = found.rows.filter(({ bytes }) => end === null || compareBytes(bytes, end) <= 0);
-    // Compare by the revision of the response, because the node may have applied more entries
-    // since.
+    // Use the response's revision to compare the nodes, because a node may have applied more
+    // entries since it responded.
     return [{ ...node, rows, entries: [], appliedIndex: found.revision }];
   });
   const table = storeTableOf({ ...view, nodes }, "", Infinity);

@@ -33,7 +33,10 @@ interface NodeCellProps {
   readonly faint: boolean;
 }
 
-/** Renders one node's cell, which is blank unless it differs from the reference node. */
+/**
+ * Renders one node's value for a key in the store table. The table cell is blank unless the value
+ * differs from the reference node's.
+ */
 function NodeCell({ cell: { value, state, pending }, row, faint }: NodeCellProps) {
   const showsPending = pending !== undefined && (state !== "same" || pending !== row.pending);
   return (

@@ -16,7 +16,10 @@ export interface ShownPage extends StorePage {
 
 export interface StoreSearch {
   readonly prefix: string;
-  /** The fetched page, or null while the observed keys are shown. */
+  /**
+   * The page of keys fetched from the nodes, or null while the table shows the keys from the
+   * observation stream.
+   */
   readonly page: ShownPage | null;
   readonly isLoading: boolean;
   /** False for a recording or a past moment, where the nodes cannot be queried. */
@@ -28,7 +31,7 @@ export interface StoreSearch {
 
 interface Query {
   readonly prefix: string;
-  /** The cursors of all pages up to and including the displayed one. */
+  /** The start cursor of each result page, from the first page to the displayed one. */
   readonly cursors: readonly PageCursor[];
 }
 

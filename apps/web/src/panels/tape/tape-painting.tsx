@@ -1,6 +1,6 @@
 /**
- * Draws the tape as SVG. Bands are terms, gaps are leaderless periods, ticks are writes and crosses
- * are kills.
+ * Draws the timeline bar as SVG. Colored bands show terms, gaps show periods without a leader, tick
+ * marks show writes, and crosses show killed nodes.
  */
 import type { Band, Kill, TapeModel } from "@raftarium/observer";
 import type { ScaleLinear } from "d3";
@@ -15,7 +15,10 @@ export interface TapeScale {
   readonly x: ScaleLinear<number, number>;
 }
 
-/** Drops each mark that is less than `pixels` from the previous retained mark. */
+/**
+ * Thins out the timeline bar's markers, by dropping each one that is less than `pixels` from the
+ * previous marker kept.
+ */
 function dropOverlapping<Mark>(
   marks: readonly Mark[],
   pixels: number,
@@ -58,7 +61,7 @@ function BandMark({ band, scale }: { readonly band: Band; readonly scale: TapeSc
 interface TapePaintingProps {
   readonly model: TapeModel;
   readonly scale: TapeScale;
-  /** The position of the displayed moment, in pixels. */
+  /** The position of the displayed time on the timeline bar, in pixels. */
   readonly cursor: number;
 }
 

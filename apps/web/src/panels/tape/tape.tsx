@@ -1,4 +1,7 @@
-/** The tape, a scrubber that summarizes the recording and seeks within it. */
+/**
+ * The timeline bar ("tape" in the code), a scrubber that summarizes the recording and seeks within
+ * it.
+ */
 import { scaleLinear } from "d3";
 import { useRef, type KeyboardEvent, type PointerEvent } from "react";
 import { Button } from "../../ui/button.tsx";
@@ -11,13 +14,16 @@ import { Branches } from "../branches/branches.tsx";
 import { SheetBar } from "../sheet-bar.tsx";
 import { TapePainting, type TapeScale } from "./tape-painting.tsx";
 
-/** The minimum time span of the tape, so that the first few seconds do not fill it. */
+/**
+ * The minimum time span of the timeline bar, so that the first few seconds of a run do not fill the
+ * whole bar.
+ */
 const SPAN_US_MIN = 30_000_000;
 const STEP_US = 1_000_000;
 const LEAP_US = 10_000_000;
 const REPAINT_US = 500_000;
 
-/** Returns the tape's scale, playback state and seek functions. */
+/** Returns the timeline bar's scale, playback state and seek functions. */
 function useTape(width: number) {
   const { timeline } = useServices();
   const live = useTimeline((state) => state.live);
@@ -26,7 +32,7 @@ function useTape(width: number) {
   const recorded = useTimeline((state) => state.connection.state === "recorded");
   // Re-render as soon as a stream starts. Until then the clock is 0 and seeking is impossible.
   const startUs = useTimeline(() => timeline.recording().startUs());
-  // Re-render periodically, because the tape also grows while the past is displayed.
+  // Re-render periodically, because the recording keeps growing while a past time is displayed.
   useTimeline((state) => Math.floor(state.nowUs / REPAINT_US));
   const recording = timeline.recording();
   const { nowUs, firstUs } = timeline.getState();
@@ -49,12 +55,14 @@ function useTape(width: number) {
 type Tape = ReturnType<typeof useTape>;
 
 /**
- * Returns the time that a key seeks to: Infinity for the end, or null if the key is not handled.
+ * Returns the time to seek to for a key press: Infinity for the end, or null if the key is not
+ * handled.
  */
 function seekTargetForKey(key: string, shift: boolean, { shownUs, scale }: Tape): number | null {
   if (key === "Home") return scale.fromUs;
   if (key === "End") return Infinity;
-  // Scale the step to the recording's length, because a third-party test run lasts only seconds.
+  // Scale the seek step to the recording's length, because a third-party test run may last only
+  // seconds.
   const unit = isThirdPartyCluster() ? (scale.toUs - scale.fromUs) / 100 / STEP_US : 1;
   const stepUs = unit * (shift || key.startsWith("Page") ? LEAP_US : STEP_US);
   if (["ArrowLeft", "ArrowDown", "PageDown"].includes(key)) return shownUs - stepUs;

@@ -1,11 +1,11 @@
 /**
- * Annotations for the messages that an explanation refers to. They carry the same letters in the
- * time diagram and on the stage.
+ * Labels for the messages that an explanation refers to. A message has the same letter in the time
+ * diagram and in the cluster diagram.
  */
 import { createStore } from "../../state/store.ts";
 
 export interface Annotations {
-  /** Maps a message's flight key to its letter. */
+  /** Maps the key of a message to the letter that labels the message. */
   readonly letters: ReadonlyMap<string, string>;
   /**
    * The initial time span of the viewport in microseconds, or null to derive it from the message

@@ -40,7 +40,9 @@ export function writeAxis(
   }
 }
 
-/** Positions each child of `within` at the time in its `data-us` attribute. */
+/**
+ * Positions each child element of `within` on the time axis, according to its `data-us` attribute.
+ */
 export function positionByTime(within: HTMLElement, xOf: (us: number) => number): void {
   for (const child of within.children) {
     const element = child as HTMLElement;

@@ -8,12 +8,17 @@ import { useServices } from "../../state/hooks.ts";
 import type { Extent } from "./time-view.ts";
 
 const RENDER_MS = 250;
-/** Minimum width for a marker's label, in pixels. Narrower markers have no label. */
+/**
+ * The minimum width for the label of an event marker, in pixels. Narrower markers have no label.
+ */
 const LABEL_WIDTH_MIN = 60;
-/** Markers closer than this many pixels are collapsed into one. */
+/** Event markers that are closer than this many pixels are collapsed into one. */
 const MARKER_SPACING_MIN = 7;
 
-/** Returns true if a feed line is notable enough to get a marker. */
+/**
+ * Returns true if a line of the event feed is notable enough to get a marker above the time
+ * diagram.
+ */
 export function isChapter({ tone, routine }: FeedLine): boolean {
   return (tone === "plain" || tone === "broken") && routine !== true;
 }
@@ -34,7 +39,8 @@ function layOutMarkers(
     .filter(({ atUs }) => atUs > fromUs - spanUs / 2 && atUs < toUs + spanUs / 2);
   const chapters: Marker[] = [];
   let nextUs = Infinity;
-  // The lines are ordered newest first, so the following marker's position is already known.
+  // The loop goes from the newest event to the oldest, so the position of the marker to the right
+  // is already known.
   for (const line of near) {
     const widthMax = ((nextUs - line.atUs) / spanUs) * width;
     if (widthMax < MARKER_SPACING_MIN) continue;
@@ -59,7 +65,8 @@ export function Chapters({ getExtent }: { readonly getExtent: () => Extent | nul
     <button
       key={line.id}
       type="button"
-      // Markers are not tab stops: the diagram's arrow keys and the event feed both reach them.
+      // Event markers are left out of the tab order, because keyboard users can reach the same
+      // events with the time diagram's arrow keys or in the event feed.
       tabIndex={-1}
       data-us={line.atUs}
       className={line.tone === "broken" ? "broken" : undefined}

@@ -8,27 +8,30 @@ import type { UiRecording } from "../../state/recording.ts";
 
 interface CacheEntry {
   readonly builder: SegmentBuilder;
-  /** The number of the chunk's observations processed so far. */
+  /** The number of observations in this chunk that have been processed so far. */
   processed: number;
 }
 
 export interface VisibleData {
   readonly segments: readonly Segment[];
-  /** True while more data for the range is being decompressed or processed. */
+  /** True while more data for the displayed time range is being decompressed or processed. */
   readonly isLoading: boolean;
   /** A counter that increases whenever data is added. */
   readonly version: number;
 }
 
-/** Maximum number of chunks in one range, which is about 200,000 observations. */
+/**
+ * The maximum number of recording chunks in one displayed range. They hold about 200,000
+ * observations.
+ */
 const SEGMENTS_MAX = 100;
 const SLICE_MS = 4;
 /**
- * Maximum number of chunks decompressed at once. With more, the opener's cache would evict the
- * first before it is processed.
+ * The maximum number of chunks decompressed at once. With more, the cache of decompressed chunks
+ * would evict the first one before it is processed.
  */
 const LOADING_MAX = 3;
-/** Number of observations processed between deadline checks. */
+/** The number of observations processed between checks of the time budget. */
 const DEADLINE_CHECK_INTERVAL = 100;
 
 export function createDiagramCache() {
@@ -37,7 +40,10 @@ export function createDiagramCache() {
   let cache = new Map<number, CacheEntry>();
   let version = 0;
 
-  /** Processes a chunk until `untilMs`, and returns true if it is complete. */
+  /**
+   * Processes a chunk of the recording until the deadline `untilMs`, and returns true if the chunk
+   * is finished.
+   */
   function collect(stored: ReturnType<UiRecording["between"]>[number], untilMs: number): boolean {
     const found = cache.get(stored.fromCount);
     const count = stored.chunk?.observations.length ?? stored.packed?.summary.count ?? 0;

@@ -9,7 +9,9 @@ import type { Timeline } from "../../state/timeline.ts";
 import { isChapter } from "./chapters.tsx";
 import type { TimeView } from "./time-view.ts";
 
-/** The result of a key press. It is empty if the key changed only the viewport. */
+/**
+ * The effect of a key press in the time diagram. It is empty if the key changed only the viewport.
+ */
 export interface KeyEffect {
   readonly line?: FeedLine;
   /** The message to highlight, or null to clear the highlight. */
@@ -42,7 +44,10 @@ function goToMessage(view: TimeView, from: MessageFlight | null, forward: boolea
   return { flight: arrow.flight, at: { x: (start.x + to.x) / 2, y: (start.y + to.y) / 2 } };
 }
 
-/** Handles a key press and returns its effect, or null if the key is not handled. */
+/**
+ * Handles a key press in the time diagram and returns its effect, or null if the key is not
+ * handled.
+ */
 export function handleKey(
   { key, shiftKey }: Pick<KeyboardEvent, "key" | "shiftKey">,
   view: TimeView,

@@ -44,7 +44,7 @@ export function lastCarriedEntry(flight: MessageFlight | null): EntryRef | null 
   return carries(flight, index) ? { nodeId: target, index } : null;
 }
 
-/** Returns the search query that matches the messages that carried an entry. */
+/** Returns a search query for the messages that carried the log entry at `index`. */
 export function entryQuery(index: number): string {
   return `index ${index}`;
 }

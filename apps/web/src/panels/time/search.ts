@@ -14,17 +14,19 @@ export interface SearchResult {
   /** The matching message, or null if there is none. */
   readonly flight: MessageFlight | null;
   /**
-   * The time from which messages are retained, in microseconds. Earlier ones could not be searched.
+   * The earliest time for which the recording still has messages, in microseconds. Earlier messages
+   * could not be searched.
    */
   readonly retainedFromUs: number;
 }
 
 const SLICE_MS = 8;
-/** Number of items processed between deadline checks. */
+/** The number of items processed between checks of the time budget. */
 const DEADLINE_CHECK_INTERVAL = 100;
 
 /**
- * Returns the time from which messages are retained. Older chunks are downsampled and contain none.
+ * Returns the earliest time for which the recording still has messages. Older chunks were
+ * downsampled and contain none.
  */
 function retentionStart(chunks: readonly StoredChunk[]): number {
   const lastSampled = chunks.findLastIndex(
@@ -75,8 +77,8 @@ export function* searchFor(
     }
     const inFlight = [...segment.inFlight().messages.values()].filter(({ end }) => end === null);
     const ended = FAMILIES.flatMap((family) => segment.flown[family].flights);
-    // Include in-flight messages only for the last chunk. For other chunks, they end in a later
-    // one.
+    // Include in-flight messages only for the last chunk of the recording. Those of earlier chunks
+    // are found in the chunk where they end.
     const all = stored === chunks.at(-1) ? [...ended, ...inFlight] : ended;
     for (const [checked, each] of all.entries()) {
       if (isLate(checked)) yield* pause(progress);
@@ -85,14 +87,17 @@ export function* searchFor(
     if (flight === null) continue;
     const order = orderOf(flight);
     const endsAt = segment.toUs + (at < chunks.length - start ? 0 : wrapUs);
-    // Keep searching if a message that was sent earlier is still in flight, because it may match in
-    // the next chunk.
+    // Keep searching if an earlier message is still in flight, because it ends in a later chunk and
+    // may also match.
     if (order <= endsAt && !inFlight.some((each) => orderOf(each) < order)) break;
   }
   return { flight, retainedFromUs };
 }
 
-/** Creates a runner that advances at most one search, a slice per frame. */
+/**
+ * Creates a runner that executes at most one message search at a time, for one time slice per
+ * frame.
+ */
 export function createSearchRunner(timeline: Timeline) {
   let advance: (() => boolean) | null = null;
   return {
@@ -109,7 +114,7 @@ export function createSearchRunner(timeline: Timeline) {
         return step.done !== true;
       };
     },
-    /** Runs one slice of the search and returns true if work remains. */
+    /** Runs the search for one time slice, and returns true if work remains. */
     advance(): boolean {
       if (advance?.() !== true) advance = null;
       return advance !== null;

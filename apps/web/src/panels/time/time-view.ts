@@ -22,7 +22,7 @@ import type { Annotations } from "./annotations.ts";
 import { createSearchRunner, type MessageMatcher } from "./search.ts";
 import { createViewport, type Viewport } from "./viewport.ts";
 
-/** The user's filter and highlight settings for the diagram. */
+/** The user's filter and highlight settings for the time diagram. */
 export interface DiagramOptions {
   readonly families: ReadonlySet<Family>;
   /** The node whose messages are shown, or null for all nodes. */
@@ -47,8 +47,8 @@ const INITIAL_FLIGHTS = 30;
 const SPAN_US_MIN = 2_000_000;
 const SPAN_US_MAX = 15_000_000;
 /**
- * During playback, the viewport starts following once the playhead passes this fraction of the
- * width.
+ * During playback, the viewport starts to scroll once the displayed time passes this fraction of
+ * its width.
  */
 const FOLLOW_EDGE = 0.94;
 
@@ -92,7 +92,7 @@ type Parts = [
 ];
 
 /**
- * Creates the diagram's renderer.
+ * Creates the time diagram's renderer.
  * @param field the element that receives gestures and whose children are the `Parts`.
  * @param spanUs the initial time span, or null to derive it from the message latency.
  */
@@ -142,14 +142,14 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
     viewport,
     canvas,
     searchRunner,
-    /** Returns the diagram drawn last, or null before the first frame. */
+    /** Returns the most recently drawn diagram, or null before the first frame. */
     diagram: () => diagram,
     extent: (): Extent | null => (diagram === null ? null : { window, width: size.width }),
     /** Returns the time at a horizontal pixel position. */
     momentAt: (x: number) => window.fromUs + (x / size.width) * (window.toUs - window.fromUs),
     /**
-     * Draws one frame and returns true if the next will differ. Nothing moves while the cluster is
-     * frozen.
+     * Draws one frame and returns true if the next frame will differ. Nothing moves while the
+     * cluster is frozen.
      */
     draw(frame: Frame, options: DiagramOptions, palette: Palette): boolean {
       if (size.width === 0 || size.height === 0) return false;
@@ -165,7 +165,8 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
       const xAt = (us: number): number => xOf(window, size.width, us);
       positionByTime(chapters, xAt);
       playhead.style.transform = `translateX(${xAt(frame.timeUs)}px)`;
-      // Clamp to the viewport, so that time passing beyond it causes no redraw.
+      // Clamp the time to the end of the viewport, so that the diagram is not redrawn as time
+      // advances off screen.
       const untilUs = Math.min(live ? frame.timeUs : nowUs, toUs);
       const fonts = document.fonts.status;
       const inputs = [fromUs, toUs, untilUs, visible.version, options, palette, fonts];

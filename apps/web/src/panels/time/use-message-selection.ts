@@ -18,7 +18,7 @@ export interface HoveredMessage {
   readonly y: number;
 }
 
-/** Returns the diagram's event handlers and selection state for the given search query. */
+/** Returns the time diagram's event handlers and selection state for the given search query. */
 export function useMessageSelection(view: RefObject<TimeView | null>, query: string) {
   const { timeline } = useServices();
   const [announcement, setAnnouncement] = useState("");
@@ -84,7 +84,7 @@ export function useMessageSelection(view: RefObject<TimeView | null>, query: str
 
   return {
     hovered,
-    /** The result of the last key press, announced to screen readers. */
+    /** A description of the last key press's effect, which is announced to screen readers. */
     announcement,
     /** The search progress in percent, or null if no search is running. */
     searchPercent,
