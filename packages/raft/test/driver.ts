@@ -103,8 +103,8 @@ export class Driver {
   }
 
   /**
-   * Runs one step and returns its effects. With `auto`, this includes the effects of completing its
-   * writes and applies.
+   * Runs one step of the core and returns its effects. With `auto`, the result includes the effects
+   * of completing the step's writes and applying its entries.
    */
   step(input: Input): Effect[] {
     const before = this.effects.length;

@@ -42,7 +42,7 @@ export interface TestNode {
   up: boolean;
   /** The pending writes, which complete in FIFO order. */
   writes: Write[];
-  /** The pending inputs from the state machine and the snapshot reader. */
+  /** The pending inputs to the Raft core from the state machine and the snapshot reader. */
   tasks: Input[];
   /** The state of the state machine: a running hash of the applied entries. */
   stateHash: number;

@@ -47,8 +47,8 @@ const HIGH_VOLUME_KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind>
 const LINES_MAX = 100;
 
 /**
- * Removes messages and timers from a view. The observations that update them are dropped, so they
- * would appear stuck.
+ * Removes messages and timers from a cluster view. Downsampling drops the observations that update
+ * them, so they would otherwise appear stuck.
  */
 function withoutTransientState(view: ClusterView): ClusterView {
   const nodes = view.nodes.map((node) => {
@@ -61,7 +61,7 @@ function withoutTransientState(view: ClusterView): ClusterView {
 function mergedChunk(first: Chunk, second: Chunk): Chunk {
   const observations = [...first.observations, ...second.observations]
     .filter(({ body }) => !HIGH_VOLUME_KINDS.has(body.kind))
-    // Reset sequence numbers, so that the fold does not count the dropped observations as lost.
+    // Reset the sequence numbers, so that replay does not count the dropped observations as lost.
     .map((observation): Observation => ({ ...observation, sequence: 0 }));
   return { keyframe: withoutTransientState(first.keyframe), observations };
 }
@@ -94,8 +94,8 @@ export interface DownsampleResult {
 }
 
 /**
- * Merges the least downsampled pair of adjacent chunks in the older half. Returns null if there is
- * no such pair.
+ * Merges two adjacent chunks in the older half of the recording, choosing the pair that has been
+ * downsampled least often. Returns null if there is no such pair.
  */
 export async function downsampleOnce(
   chunks: readonly CompressedChunk[],

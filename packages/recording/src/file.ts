@@ -49,7 +49,7 @@ export interface SavedRecording {
    * observation's time applies.
    */
   readonly begunUs: number | null;
-  /** The compressed chunks before `start`. */
+  /** The compressed chunks that precede the cluster view `start`. */
   readonly chunks: readonly CompressedChunk[];
   readonly start: ClusterView;
   /** The observations after `start`. */

@@ -9,8 +9,8 @@ const HEADER_BYTES = 10;
 const FLAGS_AT = 3;
 const HAS_EXTRA = 4;
 /**
- * The two-byte subfield id. It is followed by the subfield's length and the length of the whole
- * member.
+ * The two-byte id of our subfield in the gzip header's extra field. The id is followed by the
+ * subfield's length and the length of the whole gzip member.
  */
 const SUBFIELD_ID = [0x52, 0x66] as const;
 const FIELD_BYTES = 8;
@@ -99,8 +99,8 @@ export async function decompressedStream(
 }
 
 /**
- * Returns the stored length of the member at offset `at`, or null if no member with a length field
- * starts there.
+ * Returns the stored length of the gzip member at offset `at`, or null if no member with a length
+ * field starts there.
  */
 function lengthAt(bytes: Uint8Array, at: number): number | null {
   const header = bytes.subarray(at, at + BODY_AT);
@@ -116,13 +116,13 @@ function lengthAt(bytes: Uint8Array, at: number): number | null {
 
 export interface Members {
   readonly members: readonly Uint8Array<ArrayBuffer>[];
-  /** The bytes after the last complete member. */
+  /** The bytes after the last complete gzip member. */
   readonly rest: Uint8Array;
 }
 
 /**
- * Splits a file into its members. Returns null if the file does not start with a member that has a
- * length field.
+ * Splits a gzip file into its members. Returns null if the file does not start with a member that
+ * has a length field.
  */
 export function membersOf(bytes: Uint8Array<ArrayBuffer>): Members | null {
   const members: Uint8Array<ArrayBuffer>[] = [];

@@ -44,8 +44,8 @@ export function createPlayback(chunks: () => readonly StoredChunk[], open: OpenC
     chunks().find(({ fromCount }) => fromCount > keyframe.version);
 
   /**
-   * Returns the position from which to fold towards `timeUs`, or null if its chunk is still being
-   * decompressed.
+   * Returns the position from which to replay observations up to `timeUs`, or null if the chunk is
+   * still being decompressed.
    */
   function positionFor(timeUs: number): Position | null {
     const target = chunks().findLast(({ fromUs }) => fromUs <= timeUs) ?? chunks()[0]!;

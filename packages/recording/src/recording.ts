@@ -21,7 +21,7 @@ import { createPlayback, type Playback } from "./playback.ts";
 import { downsampleOnce } from "./downsample.ts";
 
 export interface RecordingOptions extends Pick<ChunkerOptions, "start" | "chunkSize"> {
-  /** The chunks that precede `start`. */
+  /** The chunks that were recorded before the cluster view `start`. */
   readonly before?: readonly CompressedChunk[];
   /**
    * The number of chunks before the current one that also stay uncompressed, for immediate access.

@@ -1,6 +1,6 @@
 /**
- * Draws messages at their current position or, in reduced-motion mode, as a highlighted lane with
- * an age label.
+ * Draws each message at its current position or, in reduced-motion mode, as a highlighted link
+ * labelled with the message's age.
  */
 import type { MessageFlight } from "@raftarium/observer";
 import { drawCross } from "./draw-nodes.ts";
@@ -60,7 +60,8 @@ export function drawMessage(pen: Pen, mark: MessageMark, layout: Layout, palette
   const scale = Math.max(layout.scale, SCALE_MIN);
   drawShape(pen, mark.shape, colour, palette.ground, { x, y, angle, scale }, opacity);
   if (mark.sign !== "") {
-    // Put the sign to the left of the direction of travel, away from the opposite lane.
+    // Put the message's sign to the left of the direction of travel, away from the messages that
+    // travel the other way.
     const at = { x: x + Math.sin(angle) * 13, y: y - Math.cos(angle) * 13 + 4.5 };
     pen.text("sign", at, mark.sign, SIGN, { fill: colour, opacity });
   }
@@ -69,8 +70,8 @@ export function drawMessage(pen: Pen, mark: MessageMark, layout: Layout, palette
 }
 
 /**
- * Draws a message in reduced-motion mode: a highlighted lane, with the message's shape and age at
- * its midpoint.
+ * Draws a message in reduced-motion mode: its link is highlighted, with the message's shape and age
+ * at the midpoint.
  */
 export function drawStillMessage(
   pen: Pen,
@@ -101,7 +102,7 @@ export function drawStillMessage(
 }
 
 /**
- * Highlights the lane of the message that the user points at, and the message itself if it is
+ * Highlights the link of the message that the user points at, and the message itself if it is
  * visible.
  */
 export function drawMarkedMessage(

@@ -8,7 +8,9 @@ import type { Pen } from "./pen.ts";
 import type { Scene } from "./scene.ts";
 import type { Stage } from "./types.ts";
 
-/** Draws the static layer: links, walls and nodes. */
+/**
+ * Draws the static layer of the cluster drawing: links, the walls that show partitions, and nodes.
+ */
 export function drawStage(pen: Pen, stage: Stage, palette: Palette): void {
   for (const mark of stage.links) drawLink(pen, mark, palette);
   for (const mark of stage.walls) drawWall(pen, mark, palette);
@@ -17,8 +19,7 @@ export function drawStage(pen: Pen, stage: Stage, palette: Palette): void {
 }
 
 /**
- * Draws the animated layer: log strips, timers, pulses and messages.
- *
+ * Draws the animated layer: each node's recent log entries, timers, link flashes and messages.
  * @param still true in reduced-motion mode, in which messages are drawn as lines with their age.
  */
 export function drawMotion(
@@ -30,7 +31,7 @@ export function drawMotion(
   const { stage, motion, timeUs } = scene;
   for (const cell of stage.strips) drawStripCell(pen, cell, palette, timeUs, still);
   for (const timer of motion.timers) drawTimer(pen, timer, palette, still);
-  // In reduced-motion mode, skip the pulse on a lane that already shows a message's age.
+  // In reduced-motion mode, do not flash a link direction that already shows a message's age.
   const taken = new Set(
     still ? motion.messages.map(({ flight }) => linkKey(flight.source, flight.target)) : [],
   );

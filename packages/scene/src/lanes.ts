@@ -6,9 +6,12 @@
 import { translate, vectorBetween, interpolate } from "./geometry.ts";
 import type { Lane, Layout, NodeId, Point } from "./types.ts";
 
-/** Half the distance between the two lanes of a link, in pixels at scale 1. */
+/**
+ * Half the distance between the two parallel paths that show a link's directions, in pixels at
+ * scale 1.
+ */
 const LANE_OFFSET = 7;
-/** The gap between a node's timer arc and the end of a lane, in pixels. */
+/** The gap between a node's timer arc and the end of a link, in pixels. */
 const RIM = 13;
 
 export function laneOf(layout: Layout, source: NodeId, target: NodeId, bend = 0): Lane | null {
@@ -27,7 +30,7 @@ export function laneOf(layout: Layout, source: NodeId, target: NodeId, bend = 0)
   };
 }
 
-/** Returns the point at a fraction (0 to 1) of a lane. */
+/** Returns the point at a fraction (0 to 1) of a message's path. */
 export function pointAt(lane: Lane, fraction: number): Point {
   const { from, to, bend } = lane;
   const rest = 1 - fraction;
@@ -41,7 +44,9 @@ export function pointAt(lane: Lane, fraction: number): Point {
   };
 }
 
-/** Returns the direction of travel at a fraction of a lane, in radians. */
+/**
+ * Returns the direction of travel, in radians, at a given fraction of the path between two nodes.
+ */
 export function angleAt(lane: Lane, fraction: number): number {
   const { from, to, bend } = lane;
   if (bend === null) return Math.atan2(to.y - from.y, to.x - from.x);
@@ -61,8 +66,8 @@ export function laneLength(lane: Lane): number {
 }
 
 /**
- * Returns the fraction at which a lane first comes within `radius` of a point, or null if it never
- * does.
+ * Returns the fraction of a path at which it first comes within `radius` of a point, or null if it
+ * never does.
  */
 export function approach(lane: Lane, centre: Point, radius: number): number | null {
   for (let step = 0; step <= 60; step += 1) {
@@ -73,8 +78,8 @@ export function approach(lane: Lane, centre: Point, radius: number): number | nu
 }
 
 /**
- * Returns the fraction at which a lane crosses the line through `a` and `b`, or null if it does
- * not.
+ * Returns the fraction of a path at which it crosses the line through `a` and `b`, or null if it
+ * does not.
  */
 export function crossing(lane: Lane, a: Point, b: Point): number | null {
   const side = (point: Point) => (b.x - a.x) * (point.y - a.y) - (b.y - a.y) * (point.x - a.x);

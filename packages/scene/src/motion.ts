@@ -1,6 +1,6 @@
 /**
- * Computes the animated part of a scene: message positions, timers, and pulses for messages that
- * are too fast to show individually. It runs on every frame, so it allocates little.
+ * Computes the animated part of a scene: message positions, timers, and link flashes for messages
+ * that are too fast to show individually. This runs on every frame, so it allocates little.
  */
 import {
   ENDED_MESSAGE_RETENTION_US,
@@ -19,26 +19,29 @@ export interface MotionOptions {
   /** The flight time to assume until the receiver reports a message's due time, in microseconds. */
   readonly expectedFlightUs: number;
   /**
-   * The maximum number of messages that are drawn individually. Further messages are drawn as
-   * pulses.
+   * The maximum number of messages that are drawn individually. Further messages are drawn as a
+   * flash of their link.
    */
   readonly marksMax: number;
 }
 
-/** A shorter flight is too fast for the eye to follow, so it is drawn as a pulse. */
+/**
+ * A message with a shorter flight time is too fast for the eye to follow, so it is drawn as a flash
+ * of its link.
+ */
 const VISIBLE_FLIGHT_US_MIN = 60_000;
 const PULSE_US = 320_000;
 /** The time that a delivered message takes to fade out at its receiver. */
 const ARRIVAL_US = 140_000;
 const TAIL = 26;
 /**
- * The minimum lane length for a latency label, in pixels. On shorter lanes the label would overlap
- * a node's name.
+ * The minimum length of a link that gets a latency label, in pixels. On shorter links the label
+ * would overlap a node's name.
  */
 const LABELLED_LANE_LENGTH_MIN = 100;
 /**
- * A latency is labelled only if it exceeds both this and twice the expected latency, so that labels
- * mark outliers.
+ * A message's latency is labelled only if it exceeds both this value and twice the expected
+ * latency, so that only outliers get labels.
  */
 const SLOW_US_MIN = 5000;
 /**
@@ -80,7 +83,8 @@ function timersOf(view: ClusterView, timeUs: number, stage: Stage): readonly Tim
 }
 
 /**
- * Returns a message's position on its lane (0 to 1) and its opacity, or null if it is not visible.
+ * Returns a message's position along its link (0 to 1) and its opacity, or null if the message is
+ * not visible.
  */
 function progressOf(
   flight: MessageFlight,
@@ -95,7 +99,7 @@ function progressOf(
   const end = received && flight.endedAtUs !== null ? flight.endedAtUs : flight.dueAtUs;
   const due = end ?? flight.sentAtUs + expectedFlightUs;
   const at = ended && !received ? (flight.endedAtUs ?? timeUs) : timeUs;
-  // A message that is held in the gate stops just short of its receiver.
+  // A message that the link gate is holding back is drawn just short of its receiver.
   const limit = flight.held ? 0.86 : 1;
   const travelled = (at - flight.sentAtUs) / Math.max(due - flight.sentAtUs, 1);
   const fraction = Math.max(0, Math.min(limit, travelled));
@@ -129,14 +133,17 @@ interface LaneState {
   readonly length: number;
   readonly stop: number;
   /**
-   * The number of messages that are merged into the lane's pulse. `newest` is the one that ended
-   * last.
+   * The number of messages that are merged into one flash of this link direction. `newest` is the
+   * message that ended last.
    */
   count: number;
   newest: MessageFlight | null;
 }
 
-/** Returns the time at which a message ended, or its send time if it is still in flight. */
+/**
+ * Returns the time at which a message was received or dropped, or its send time if it is still in
+ * flight.
+ */
 function lastUs({ endedAtUs, sentAtUs }: MessageFlight): number {
   return endedAtUs ?? sentAtUs;
 }

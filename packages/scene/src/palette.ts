@@ -12,7 +12,7 @@ export interface Palette {
   readonly ground: string;
   readonly raised: string;
   readonly hairline: string;
-  /** The colour of delayed or lossy lanes. Defaults to `muted`. */
+  /** The colour of links that delay or lose messages. Defaults to `muted`. */
   readonly lane?: string;
   readonly text: string;
   readonly muted: string;

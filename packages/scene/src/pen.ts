@@ -1,6 +1,6 @@
 /**
- * Defines `Pen`, the drawing interface. Each mark has one drawing function in this package, and the
- * caller supplies a pen that targets a canvas, DOM elements or SVG text.
+ * Defines `Pen`, the drawing interface. Each graphical element has one drawing function in this
+ * package, and the caller supplies a pen that targets a canvas, DOM elements or SVG text.
  */
 import type { Point } from "./types.ts";
 

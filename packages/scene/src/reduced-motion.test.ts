@@ -1,4 +1,7 @@
-/** Tests reduced-motion mode, in which a message is drawn as a highlighted lane with its age. */
+/**
+ * Tests reduced-motion mode, in which a message is drawn as a highlighted link labelled with the
+ * message's age.
+ */
 import { createFold } from "@raftarium/observer";
 import { health, message, observer } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
@@ -9,7 +12,7 @@ import { DARK, sceneOf } from "./index.ts";
 const folding = createFold();
 const emit = observer();
 
-/** Returns the lane labels that are drawn at the given time. */
+/** Returns the labels that are drawn on links at the given time. */
 function labelsAt(timeUs: number): readonly string[] {
   const labels: string[] = [];
   const pen = createElementPen((_name, _attributes, text) => {
@@ -21,7 +24,7 @@ function labelsAt(timeUs: number): readonly string[] {
   return labels;
 }
 
-test("in reduced-motion mode, a lane shows at most one age, in steps of 50 ms and never zero", () => {
+test("in reduced-motion mode, a link direction shows at most one message age, in steps of 50 ms and never zero", () => {
   const [first, second] = [message(1, 2, 1), message(1, 2, 2)];
   for (const nodeId of [1, 2]) folding.apply(emit(nodeId, health("running"), 1, 0));
   folding.apply(emit(1, { kind: "message-sent", ...first }, 1, 0));

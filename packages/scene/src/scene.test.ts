@@ -71,13 +71,13 @@ describe("ring layout", () => {
     }
   }
 
-  // The lowest stages, as in an iframe or on a projector.
+  // The smallest drawing heights, as in an iframe or on a projector.
   const low = [
     { width: 984, height: 314 },
     { width: 640, height: FRAME_HEIGHT },
   ];
-  // On a phone, the web UI makes the stage taller for more than five nodes. Iframes with more than
-  // six nodes are at least 314 pixels high.
+  // On a phone, the web UI makes the cluster drawing taller for more than five nodes. Iframes with
+  // more than six nodes are at least 314 pixels high.
   for (const size of [
     { width: 947, height: 434 },
     SIZE,
@@ -105,13 +105,13 @@ describe("ring layout", () => {
     });
   }
 
-  test("the ring spans more than half the width of a low stage", () => {
+  test("the ring of nodes spans more than half the width of a drawing of small height", () => {
     const { positions } = layoutOf([1, 2, 3, 4, 5], { width: 984, height: 314 });
     const along = [...positions.values()].map(({ x }) => x);
     expect(Math.max(...along) - Math.min(...along)).toBeGreaterThan(984 / 2);
   });
 
-  test("the longest node status, 'asking for pre-votes', fits within the stage", () => {
+  test("the longest node status, 'asking for pre-votes', fits within the cluster drawing", () => {
     for (const width of [640, 768, 947]) {
       for (const count of [5, 9]) {
         const ids = Array.from({ length: count }, (_, at) => at + 1);
@@ -139,7 +139,7 @@ describe("ring layout", () => {
 describe("lanes", () => {
   const layout = layoutOf([1, 2, 3], SIZE);
 
-  test("the two directions of a link have separate lanes", () => {
+  test("the two directions of a link are drawn as separate lines", () => {
     const forth = laneOf(layout, 1, 2);
     const back = laneOf(layout, 2, 1);
     if (forth === null || back === null) throw new Error("expected both lanes");
@@ -148,7 +148,7 @@ describe("lanes", () => {
     expect(Math.cos(angleAt(forth, 0) - angleAt(back, 0))).toBeCloseTo(-1);
   });
 
-  test("a bent lane has the same endpoints as a straight one", () => {
+  test("a link that is drawn bent has the same endpoints as a straight one", () => {
     const straight = laneOf(layout, 1, 2);
     const bent = laneOf(layout, 1, 2, 30);
     expect(bent?.from).toEqual(straight?.from);
@@ -187,7 +187,7 @@ describe("message animation", () => {
     expect(fractionAt(view, -1)).toBeNull();
   });
 
-  test("a message on a cut link stops at the wall", () => {
+  test("a message on a cut link stops at the barrier that marks the cut", () => {
     const view = clusterOf(3, [sent, arriving, [0, links(cut(1, 2), cut(2, 1)), 20]]);
     expect(fractionAt(view, 190_000)).toBeCloseTo(0.5);
   });
@@ -200,7 +200,7 @@ describe("message animation", () => {
     expect(motionOf(view, 2_000_000, stage, OPTIONS).messages).toEqual([]);
   });
 
-  test("a very fast message is drawn as a pulse, with a latency label only if it is slower than expected", () => {
+  test("a very fast message is drawn as a flash of its link, with a latency label only if it is slower than expected", () => {
     const view = clusterOf(3, [sent, [2, { kind: "message-received", ...flying }, 12_000]]);
     const motionWith = (expectedFlightUs: number) =>
       motionOf(view, 50_000, stageOf(view, SIZE), { ...OPTIONS, expectedFlightUs });
@@ -209,7 +209,7 @@ describe("message animation", () => {
     expect(motionWith(9000).pulses).toMatchObject([{ key: "1>2", label: { text: "" } }]);
   });
 
-  test("messages beyond marksMax are merged into a pulse", () => {
+  test("messages beyond the marksMax limit are drawn as one flash of their link", () => {
     const many = Array.from({ length: 300 }, (_, at) => {
       return [1, { kind: "message-sent", ...message(1, 2, at + 1) }, at] as const;
     });
@@ -242,19 +242,19 @@ describe("walls", () => {
   const fiveWith = (...faults: readonly LinkView[]) => clusterOf(5, [[0, links(...faults)]]);
   const both = (a: number, b: number) => [cut(a, b), cut(b, a)];
 
-  test("a one-way cut draws a short wall and does not stop messages in the other direction", () => {
+  test("a link that is cut in one direction gets a short barrier, which does not stop messages in the other direction", () => {
     const stage = stageOf(fiveWith(cut(1, 2)), SIZE);
     expect(stage.walls.map((wall) => wall.key)).toEqual(["cut-1-2"]);
     expect(stage.stops.has(linkKey(1, 2))).toBe(true);
     expect(stage.stops.has(linkKey(2, 1))).toBe(false);
   });
 
-  test("an isolated node has a single arc-shaped wall", () => {
+  test("an isolated node is drawn behind a single arc-shaped barrier", () => {
     const view = fiveWith(...[1, 2, 3, 5].flatMap((other) => both(4, other)));
     expect(stageOf(view, SIZE).walls.map((wall) => wall.key)).toEqual(["alone-4"]);
   });
 
-  test("a partition into two groups has one wall, which stops every lane between them", () => {
+  test("a partition into two groups is drawn as one barrier, which stops all messages between the groups", () => {
     const view = fiveWith(...[1, 2].flatMap((a) => [3, 4, 5].flatMap((b) => both(a, b))));
     const stage = stageOf(view, SIZE);
     expect(stage.walls.map((wall) => wall.key)).toEqual(["groups"]);
@@ -265,7 +265,7 @@ describe("walls", () => {
     }
   });
 
-  test("a wall's label overlaps none of its dots, whichever nodes are partitioned", () => {
+  test("a partition's label does not overlap the dotted barrier, whichever nodes are partitioned", () => {
     const groups = [[1], [2], [3], [4], [5], [1, 2], [2, 3], [3, 4], [4, 5], [5, 1]];
     for (const size of [SIZE, { width: 390, height: 470 }]) {
       for (const group of groups) {
@@ -282,7 +282,7 @@ describe("walls", () => {
     }
   });
 
-  test("on a low stage, a wall's label does not overlap the nodes' notes", () => {
+  test("in a drawing of small height, a partition's label does not overlap the explanatory text of any node", () => {
     const view = fiveWith(...[2, 3].flatMap((a) => [1, 4, 5].flatMap((b) => both(a, b))));
     const { walls, nodes } = stageOf(view, { width: 930, height: 400 });
     const label = walls[0]!.label!;
@@ -293,7 +293,7 @@ describe("walls", () => {
     expect(noted).toEqual([]);
   });
 
-  test("a partition's wall crosses no node label, even on a phone", () => {
+  test("the barrier that shows a partition crosses no node label, even on a phone", () => {
     for (const half of [1, 2, 3, 4, 5].map((first) => [first, (first % 5) + 1])) {
       const others = [1, 2, 3, 4, 5].filter((id) => !half.includes(id));
       const view = fiveWith(...half.flatMap((a) => others.flatMap((b) => both(a, b))));
@@ -310,7 +310,7 @@ describe("walls", () => {
     }
   });
 
-  test("on a low stage, a wall's label does not overlap a node label", () => {
+  test("in a drawing of small height, a partition's label does not overlap a node label", () => {
     const view = fiveWith(...[1, 2, 4, 5].flatMap((other) => both(3, other)));
     const { walls, layout } = stageOf(view, { width: 888, height: 322 });
     const { x, y, labelSide } = layout.positions.get(3)!;
@@ -320,7 +320,7 @@ describe("walls", () => {
     expect(isBeside && Math.abs(wordY - y) < 25).toBe(false);
   });
 
-  test("a delayed link is bent and labelled but has no wall", () => {
+  test("a delayed link is drawn bent and labelled, but without a barrier", () => {
     const slow = { ...cut(1, 2), cut: false, delayMs: 120 };
     const stage = stageOf(fiveWith(slow), SIZE);
     expect(stage.walls).toEqual([]);
@@ -358,7 +358,7 @@ describe("election timer", () => {
   });
 });
 
-test("terms cycle through the hues, and term 0 has none", () => {
+test("terms cycle through the palette's colours, and term 0 has no colour", () => {
   expect([0, 1, 7, 8, 15].map(termHue)).toEqual([-1, 0, 6, 0, 0]);
 });
 

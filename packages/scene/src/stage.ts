@@ -1,6 +1,6 @@
 /**
- * Computes the stage, the static part of a scene: nodes, links and walls. It does not depend on the
- * current time.
+ * Computes the stage, which is the static part of the cluster drawing: nodes, links and the walls
+ * that show partitions. The stage does not depend on the current time.
  */
 import { path } from "d3-path";
 import {
@@ -29,12 +29,12 @@ import type {
   VoteDot,
 } from "./types.ts";
 
-/** The number of newest entries in the log strip next to a node. */
+/** The number of most recent log entries that are drawn beside a node. */
 export const STRIP_CELLS = 9;
 
 /**
- * Returns how far a link's delay bends its lane, in pixels. The bend grows logarithmically with the
- * delay.
+ * Returns how far the line of a delayed link is bent, in pixels. The bend grows logarithmically
+ * with the delay.
  */
 function bendOf(delayMs: number, scale: number): number {
   if (delayMs <= 0) return 0;
@@ -62,10 +62,13 @@ function votesOf(node: ClusterNode, layout: Layout, position: NodePosition): rea
   });
 }
 
-/** The fraction of a log strip that lies to the left of the text anchor, for each alignment. */
+/**
+ * For each text alignment, the fraction of a node's row of log entries that lies to the left of the
+ * text anchor.
+ */
 const STRIP_LEFT = { start: 0, middle: 0.5, end: 1 };
 
-/** Returns the anchor points of a node's name, status and log strip. */
+/** Returns the anchor points of a node's name, status and row of log entries. */
 function labelsOf(layout: Layout, { x, y, labelSide }: NodePosition) {
   const edge = layout.timerRadius;
   const side = labelSide === "left" ? -1 : labelSide === "right" ? 1 : 0;

@@ -1,6 +1,6 @@
 /**
- * Types of the marks in a scene. Lengths are in pixels, angles are in radians, and the y axis
- * points down.
+ * Types of the graphical elements of the cluster drawing. Lengths are in pixels, angles are in
+ * radians, and the y axis points down.
  */
 import type { ClusterNode, MessageFlight } from "@raftarium/observer";
 
@@ -8,7 +8,10 @@ import type { ClusterNode, MessageFlight } from "@raftarium/observer";
 export interface Lane {
   readonly from: Point;
   readonly to: Point;
-  /** The control point of a quadratic curve, or null for a straight lane. */
+  /**
+   * The control point of the quadratic curve along which messages travel, or null if they travel in
+   * a straight line.
+   */
   readonly bend: Point | null;
 }
 
@@ -44,14 +47,17 @@ export interface Layout {
   /** The radius of a node's disc. The timer arc is drawn outside it, at `timerRadius`. */
   readonly nodeRadius: number;
   readonly timerRadius: number;
-  /** The scale factor for message marks. */
+  /** The scale factor for the shapes of messages. */
   readonly scale: number;
   /**
-   * The top right corner of the client column or, without a column, the common origin of all client
-   * requests.
+   * The top right corner of the client list or, if the list is not shown, the point from which all
+   * client requests are drawn.
    */
   readonly clients: Point;
-  /** True if the stage is large enough for a column with one row per client. */
+  /**
+   * True if the drawing is large enough for a list of clients beside the nodes, with one row per
+   * client.
+   */
   readonly hasColumn: boolean;
   readonly positions: ReadonlyMap<NodeId, NodePosition>;
 }
@@ -62,7 +68,7 @@ export interface VoteDot extends Point {
   readonly state: VoteState;
 }
 
-/** One cell of the strip that shows a node's newest log entries. */
+/** One log entry in the row of most recent entries that is drawn beside a node. */
 export interface StripCell extends Point {
   readonly term: Term;
   readonly committed: boolean;
@@ -98,14 +104,14 @@ export interface NodeMark extends Point {
   readonly textAnchor: "start" | "middle" | "end";
 }
 
-/** The line between two nodes. It has one lane for each direction. */
+/** The line between two nodes. Each direction is drawn as its own parallel path, called a lane. */
 export interface LinkMark {
   /** The lower of the two node ids. */
   readonly a: NodeId;
   readonly b: NodeId;
   readonly from: Point;
   readonly to: Point;
-  /** The SVG paths of the lanes that are delayed (drawn bent) or lossy (drawn dashed). */
+  /** The SVG paths of the link directions that are delayed (drawn bent) or lossy (drawn dashed). */
   readonly lanes: readonly { readonly path: string; readonly lossy: boolean }[];
   readonly cutAb: boolean;
   readonly cutBa: boolean;
@@ -151,15 +157,15 @@ export interface MessageMark extends Point {
 
 export interface MessageShape {
   readonly outline: string;
-  /** The strokes inside the outline: one notch per entry, or the lines on a snapshot. */
+  /** The strokes inside a message's outline: one notch per entry, or the lines on a snapshot. */
   readonly inner: string;
   readonly filled: boolean;
   readonly dashed: boolean;
 }
 
 /**
- * A brief flash of a lane that represents messages that were too fast or too many to draw
- * individually. It is labelled with the measured latency if that is unusually high.
+ * A brief flash of a link, which stands for messages that were too fast or too many to draw
+ * individually. The flash is labelled with the measured latency if the latency is unusually high.
  */
 export interface PulseMark {
   readonly key: string;
@@ -180,11 +186,11 @@ export interface Stage {
   readonly links: readonly LinkMark[];
   readonly walls: readonly WallMark[];
   /**
-   * The fraction of each cut lane at which messages stop, keyed by `linkKey`. Other lanes have no
-   * entry.
+   * For each cut link direction, the fraction of its path at which messages stop, keyed by
+   * `linkKey`. Other directions have no entry.
    */
   readonly stops: ReadonlyMap<string, number>;
-  /** The bend of each delayed lane in pixels, keyed by `linkKey`. */
+  /** How far each delayed link direction is drawn bent, in pixels, keyed by `linkKey`. */
   readonly bends: ReadonlyMap<string, number>;
 }
 

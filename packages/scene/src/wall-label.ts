@@ -1,4 +1,7 @@
-/** Positions a wall's label near one of its ends, avoiding dots, nodes, node labels and notes. */
+/**
+ * Positions the label of a partition's dotted barrier near one of its ends, avoiding the dots, the
+ * nodes, their labels and their explanatory texts.
+ */
 import { vectorBetween } from "./geometry.ts";
 import { LABEL_HEIGHT, WIDE_STAGE_WIDTH } from "./layout.ts";
 import type { Layout, NodePosition, Point } from "./types.ts";
@@ -15,9 +18,12 @@ const LABEL = { halfWidth: 25, halfHeight: 9 };
 const NAME_HALF_WIDTH = 50;
 const NOTE_HALF_HEIGHT = 9;
 const NOTE_BESIDE = { halfWidth: 68, halfHeight: 23 };
-/** The weight of an overlap with a note's area. It is low because most nodes have no note. */
+/**
+ * The penalty for overlapping the area reserved for a node's explanatory text. It is low because
+ * most nodes show no such text.
+ */
 const NOTE_WEIGHT = 0.01;
-/** The gap between the end of the wall and the edge of the label. */
+/** The gap between the end of a partition's barrier and the edge of its label. */
 const LABEL_GAP = 5;
 const DIRECTIONS: readonly Point[] = [0, -1, 1, -2, 2, -3, 3, 4].map((eighth) => ({
   x: Math.cos((eighth * Math.PI) / 4),
@@ -47,8 +53,8 @@ function boxesOf(layout: Layout, { x, y, labelSide }: NodePosition): readonly Bo
 }
 
 /**
- * Returns the half width of the longest note above or below a node's name, in pixels. Notes are
- * shorter on a narrow stage.
+ * Returns half the width of the longest explanatory text above or below a node's name, in pixels.
+ * These texts are shorter in a narrow drawing.
  */
 export function noteHalfWidth({ width }: Layout["size"]): number {
   return width < WIDE_STAGE_WIDTH ? 50 : 106;

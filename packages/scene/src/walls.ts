@@ -9,7 +9,7 @@ import { LABEL_HEIGHT } from "./layout.ts";
 import type { Layout, NodeId, NodePosition, Point, Stage, WallMark } from "./types.ts";
 import { wallLabelPosition } from "./wall-label.ts";
 
-/** The distance between a wall's dots, in pixels. */
+/** The distance between the dots of the line that marks a cut link, in pixels. */
 const DOT_GAP = 6.5;
 
 function dotsAlong(from: Point, to: Point): readonly Point[] {
@@ -26,7 +26,7 @@ function onLabel(layout: Layout, position: NodePosition, point: Point): boolean 
 }
 
 /**
- * Returns the arc-shaped wall in front of an isolated node, spanning the directions to all other
+ * Returns the arc-shaped barrier in front of an isolated node. It spans the directions to all other
  * nodes.
  */
 function isolationWall(layout: Layout, nodeId: NodeId, radius: number): WallMark | null {
@@ -65,7 +65,7 @@ function gapsOf(layout: Layout, groups: readonly (readonly NodeId[])[]): readonl
   return gaps;
 }
 
-/** Returns a short wall across one lane, or across both lanes of a link. */
+/** Returns a short barrier across one or both directions of a link. */
 function laneWall(layout: Layout, source: NodeId, target: NodeId, both: boolean): WallMark | null {
   const lane = laneOf(layout, source, target);
   if (lane === null) return null;
@@ -126,7 +126,8 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
       }
       const isolatedId = apart ? isolated.find((id) => id === target || id === source) : undefined;
       if (isolatedId !== undefined) {
-        // An outgoing message stops at the same distance from the isolated node as an incoming one.
+        // A message from the isolated node is drawn stopping at the same distance from that node as
+        // a message to it.
         const inwards = isolatedId === target ? lane : laneOf(layout, target, source);
         const near = inwards && approach(inwards, layout.positions.get(isolatedId)!, radius);
         stops.set(key, near === null ? 0.5 : isolatedId === target ? near : 1 - near);

@@ -22,8 +22,8 @@ const NOTE: Font = { ...STATE, anchor: "end" };
 const OUTLINE = "M8,0L3,5.5L-7,5.5L-7,-5.5L3,-5.5Z";
 const TICK = 10;
 /**
- * The left margin of the text, aligned with the status line above the stage. In lock rows, the text
- * follows an icon.
+ * The left margin of the client list's text, aligned with the status line above the cluster
+ * drawing. In the rows of locks, the text follows an icon.
  */
 const LEFT = 22;
 const SIGN_WIDTH = 26;
@@ -98,7 +98,10 @@ function endsOf(route: Lane, done: number): readonly number[] {
   return points.slice(1).flatMap(({ x, y }, at) => [points[at]!.x, points[at]!.y, x, y]);
 }
 
-/** Draws a route, solid along the part that was travelled and faint along the rest. */
+/**
+ * Draws the path of a client request: solid along the part that was travelled, and faint along the
+ * rest.
+ */
 function drawRoute(pen: Pen, route: Lane, done: number, { text }: Palette, opacity: number): void {
   pen.lines("asked", endsOf(route, 1), { stroke: text, opacity: 0.16 * opacity });
   if (done === 0) return;
@@ -134,7 +137,7 @@ function drawRequest(pen: Pen, mark: ClientRequestMark, palette: Palette): void 
   const isOnward = onward !== null && out === 1;
   if (isOnward) drawRoute(pen, onward, on, palette, opacity);
   if (back === null) {
-    // A pending request stays visible in front of the node at which it is waiting.
+    // A pending request is drawn in front of the node at which it is waiting.
     const [where, done] = isOnward ? [onward, on] : [route, out];
     const placement = { ...pointAt(where, done), angle: angleAt(where, done) };
     pen.path("request", OUTLINE, { fill: palette.text }, placement);

@@ -1,4 +1,6 @@
-/** The client column beside the ring, and the animation of traffic between clients and nodes. */
+/**
+ * The client list beside the ring of nodes, and the animation of traffic between clients and nodes.
+ */
 export type { ClientMark, ClientMotion, ClientsMark } from "./types.ts";
 export { clientsOf } from "./column.ts";
 export { clientMotionOf, isSameMotion } from "./motion.ts";

@@ -1,4 +1,4 @@
-/** Tests the client rows and the animation of client requests. */
+/** Tests the client list and the animation of client requests. */
 import type { ClusterView } from "@raftarium/observer";
 import { clusterOf, cut, links } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
@@ -79,7 +79,7 @@ test("a lock holder is not listed again among the idle clients", () => {
   expect(names).toEqual(["This page", "backup has the lock"]);
 });
 
-test("a client that reads its own lock key sends from its lock row and gets no second row", () => {
+test("a client that reads its own lock key is drawn in the lock's row of the client list and gets no second row", () => {
   const client = { agent: "backup grpc-go/1.79.1", address: "127.0.0.1:50001" };
   const key = { key: "db/1a", value: "", revision: 2 };
   const lease = { leaseId: "1a", ttlMs: 60_000, leftMs: 60_000, client, keys: [key], keyCount: 1 };

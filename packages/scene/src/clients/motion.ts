@@ -1,6 +1,6 @@
 /**
  * Animates requests, responses and watch events between clients and nodes. Real requests arrive too
- * fast to see, so each leg is drawn with a fixed duration. A pending request stays at the node
+ * fast to see, so each hop is drawn with a fixed duration. A pending request stays at the node
  * where it is waiting.
  */
 import { linkKey, type ClusterView, type RequestView } from "@raftarium/observer";
@@ -20,8 +20,8 @@ import type {
 import { routeFrom } from "./routes.ts";
 
 /**
- * The animated duration of one leg: from the client to a node, from that node to the leader, or
- * back.
+ * The animation time of one hop of a request: from the client to a node, from that node to the
+ * leader, or back.
  */
 const LEG_US = 340_000;
 const FADE_US = 500_000;
@@ -33,7 +33,7 @@ const REQUESTS_MAX = 8;
 
 type StageGeometry = Pick<Stage, "layout" | "stops">;
 
-/** Caches the newest requests for each immutable request map. */
+/** Caches the newest requests of each cluster view, keyed by the view's immutable request map. */
 const recent = new WeakMap<ClusterView["requests"], readonly RequestView[]>();
 
 function recentOf({ requests }: ClusterView): readonly RequestView[] {
@@ -86,7 +86,8 @@ function requestMarksOf(
     const arrivedUs = startedAtUs + LEG_US * (onward === null ? 1 : 2);
     const backUs = finishedAtUs === null ? Infinity : Math.max(finishedAtUs, arrivedUs);
     const goneUs = timeUs - backUs - LEG_US;
-    // A request that the leader has proposed was delivered, even if the link was cut afterwards.
+    // If the leader has proposed the forwarded request, it was delivered, even if the link was cut
+    // afterwards.
     const isDelivered = forwardedTo === null || index !== null;
     const stop = isDelivered ? 1 : (stops.get(linkKey(nodeId, forwardedTo)) ?? 1);
     if (goneUs > FADE_US || request.abandoned === true) continue;
@@ -105,7 +106,10 @@ function requestMarksOf(
   return marks;
 }
 
-/** Returns the watch events in transit. Events for a client without a row are not drawn. */
+/**
+ * Returns the watch events in transit. Events for a client without a row in the client list are not
+ * drawn.
+ */
 function watchEventMarksOf(
   { notified = [] }: ClusterView,
   timeUs: number,

@@ -1,21 +1,24 @@
-/** Types of the marks that represent clients on the stage. */
+/** Types of the shapes that represent clients in the cluster drawing. */
 import type { Lane, Point } from "../types.ts";
 
-/** A client's row. `y` is its vertical centre, and its routes start at `x`. */
+/**
+ * A row of the client list. `y` is the row's vertical centre, and the paths of the client's
+ * requests start at `x`.
+ */
 export interface ClientMark extends Point {
   readonly key: string;
-  /** The heading above the row, such as "Lock db/leader". May be empty. */
+  /** The heading above the client's row, such as "Lock db/leader". May be empty. */
   readonly title: string;
   readonly name: string;
   /** Secondary text after the name, such as the client's programming language. */
   readonly note: string;
-  /** The status text below the name. May be empty. */
+  /** The status text below the client's name. May be empty. */
   readonly state: string;
   /** True if the client has a request in flight or holds a lock. */
   readonly isActive: boolean;
   /** The client's position in a lock's wait queue, or null if the row is not for a lock. */
   readonly lockQueue: LockQueueMark | null;
-  /** The routes to the nodes on which the client has watches. */
+  /** The drawn paths from the client to the nodes on which it has watches. */
   readonly watches: readonly Lane[];
 }
 
@@ -28,9 +31,12 @@ export interface LockQueueMark {
   readonly isBehind: boolean;
 }
 
-/** The marks of all clients. */
+/** The graphical elements of all clients. */
 export interface ClientsMark {
-  /** The client count, shown above the rows or instead of them. Null if it is not shown. */
+  /**
+   * The number of clients, shown above the client list or instead of it. Null if the number is not
+   * shown.
+   */
   readonly title: (Point & { readonly text: string; readonly count: string }) | null;
   readonly rows: readonly ClientMark[];
 }
@@ -40,10 +46,13 @@ export interface ClientRequestMark {
   readonly key: string;
   /** The route from the client to the node that received the request. */
   readonly route: Lane;
-  /** The lane from that node to the leader, or null if the request was not forwarded. */
+  /**
+   * The drawn path from the contacted node to the leader, or null if the request was not forwarded.
+   */
   readonly onward: Lane | null;
   /**
-   * The progress from 0 to 1 towards the node (`out`), and from there towards the leader (`on`).
+   * The request's progress, from 0 to 1, from the client to the contacted node (`out`) and from
+   * that node to the leader (`on`).
    */
   readonly out: number;
   readonly on: number;

@@ -113,7 +113,7 @@ test("arrowAt finds the message under a point, and selecting a node hides other 
   expect(third.arrows.every(({ flight }) => [flight.source, flight.target].includes(3))).toBe(true);
 });
 
-test("too many messages are aggregated into ticks, and become arrows again when zoomed in", () => {
+test("when there are too many messages, they are drawn as tick marks, and as arrows again after zooming in", () => {
   const { observations, emit, send } = createEmitter();
   for (const id of [1, 2]) emit(id, 1, health("running"));
   for (let atUs = 1000; atUs <= 20_000_000; atUs += 1000) {
@@ -130,7 +130,7 @@ test("too many messages are aggregated into ticks, and become arrows again when 
   expect(near.arrows.length).toBeLessThan(103);
 });
 
-test("the diagram shows only leader terms for the time before the first segment", () => {
+test("before its first loaded segment, the time diagram shows only the leaders' terms", () => {
   const segments = segmentsOf([{ keyframe: EMPTY_VIEW, observations: scenario() }]);
   const bands = [
     { fromUs: -900_000, toUs: -500_000, term: 1, leaderId: 2 },

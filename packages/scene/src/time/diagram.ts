@@ -27,9 +27,9 @@ import type {
 /** The maximum number of arrows. More would be unreadable. */
 const ARROWS_MAX = 1200;
 const REQUESTS_MAX = 80;
-/** The distance between tick marks, in pixels. */
+/** The distance between the time diagram's tick marks, in pixels. */
 const TICK_GAP = 4;
-/** The gap between the centre line of a lane and the ends of arrows. */
+/** The gap between a node's timeline and the ends of arrows in the time diagram. */
 const RIM = 5;
 /** The fraction of its path at which a lost message's arrow ends. */
 const LOST_AT = 0.84;
@@ -37,14 +37,17 @@ const LOST_AT = 0.84;
 const FLYING_AT_MAX = 0.9;
 /** The flight time to assume until the receiver reports a message's due time. */
 const FLIGHT_US = 300_000;
-/** The x coordinate at which bars that start to the left of the viewport are clipped. */
+/** The x coordinate at which the time diagram clips bars that start to the left of the viewport. */
 const OUTSIDE = -40;
 
 export function xOf({ fromUs, toUs }: TimeWindow, width: number, us: number): number {
   return ((us - fromUs) / (toUs - fromUs)) * width;
 }
 
-/** Returns the horizontal lanes: the nodes from top to bottom, followed by the clients (id 0). */
+/**
+ * Returns the time diagram's horizontal timelines: the nodes from top to bottom, followed by the
+ * clients (id 0).
+ */
 export function lanesOf(
   nodeIds: readonly NodeId[],
   height: number,
@@ -56,8 +59,8 @@ export function lanesOf(
 }
 
 /**
- * Returns a node's spans across all segments, merging a span that continues across a segment
- * boundary.
+ * Returns the periods in which a node's state was constant, across all segments of the time
+ * diagram. A period that continues across a segment boundary is merged into one.
  */
 function spansOf({ segments }: DiagramInput, nodeId: NodeId): readonly NodeSpan[] {
   const joined: NodeSpan[] = [];
@@ -81,8 +84,8 @@ function spansOf({ segments }: DiagramInput, nodeId: NodeId): readonly NodeSpan[
 }
 
 /**
- * Returns a node's leadership spans before the first segment. No other details of that time are
- * loaded.
+ * Returns the periods in which a node was the leader before the first loaded segment of the time
+ * diagram. No other details are loaded for that time.
  */
 function ledBefore({ segments, bands, nowUs }: DiagramInput, nodeId: NodeId): readonly NodeSpan[] {
   const untilUs = segments[0]?.fromUs ?? nowUs;
@@ -121,7 +124,8 @@ function barsOf(frame: Frame): readonly BarMark[] {
 const endOf = ({ endedAtUs }: MessageFlight): number => endedAtUs ?? 0;
 
 /**
- * Returns the index range of the flights that ended within the window or up to `laterUs` after it.
+ * Returns the index range of the messages that ended within the visible time window or up to
+ * `laterUs` after it.
  */
 function rangeOf({ flights }: EndedFlights, { fromUs, toUs }: TimeWindow, laterUs = 0) {
   const first = lowerBound(flights, fromUs, endOf);
@@ -147,8 +151,8 @@ function arrowOf(flight: MessageFlight, family: Family, frame: Frame): ArrowMark
 }
 
 /**
- * Counts items in buckets of TICK_GAP pixels, using binary search to skip from one bucket to the
- * next.
+ * Returns the time diagram's tick marks, each of which counts the items in a bucket of TICK_GAP
+ * pixels. A binary search skips from one bucket to the next.
  */
 function ticksOf<Item>(
   lists: readonly (readonly Item[])[],
@@ -187,7 +191,8 @@ function visibleRequests({ segments, window }: Frame): readonly RequestView[] | 
     const first = lowerBound(requests, window.fromUs, finishTimeOf);
     const after = lowerBound(requests, window.toUs, finishTimeOf, first);
     if (found.length + after - first > REQUESTS_MAX) return null;
-    // Include some later requests, because they may have started within the window.
+    // Include some requests that finished after the visible time window, because they may have
+    // started within it.
     found.push(...requests.slice(first, after + REQUESTS_MAX));
   }
   const flying = segments.at(-1)?.inFlight().requests.values() ?? [];
@@ -226,7 +231,7 @@ export function diagramOf(input: DiagramInput): Diagram {
     if (families.has(family) && count <= arrowBudget) {
       arrowBudget -= count;
       drawn.add(family);
-      // Include messages that were sent within the window but ended after it.
+      // Include messages that were sent within the visible time window but ended after it.
       for (const each of flown) {
         each.flights.slice(...rangeOf(each, window, each.longestUs)).forEach(add(family));
       }

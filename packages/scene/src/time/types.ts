@@ -1,6 +1,6 @@
 /**
- * Types of the marks in the space-time diagram. Lengths are in pixels, times are in microseconds,
- * and the y axis points down.
+ * Types of the graphical elements of the space-time diagram. Lengths are in pixels, times are in
+ * microseconds, and the y axis points down.
  */
 import type { Band, MessageFlight, RequestView } from "@raftarium/observer";
 import type { NodeId, Point, Size } from "../types.ts";
@@ -12,9 +12,9 @@ export interface TimeWindow {
 }
 
 export interface DiagramInput {
-  /** The visible segments of the run, in order. */
+  /** The visible segments of the run, in chronological order. */
   readonly segments: readonly Segment[];
-  /** The leader terms, which are all that is drawn for the time before the first segment. */
+  /** The leaders' terms. Nothing else is drawn for the time before the first segment. */
   readonly bands: readonly Band[];
   readonly window: TimeWindow;
   /** The current time, up to which ongoing spans and messages are drawn. */
@@ -22,19 +22,19 @@ export interface DiagramInput {
   readonly size: Size;
   readonly nodeIds: readonly NodeId[];
   /**
-   * The message families to draw as arrows if they are few enough. Other messages are drawn as
-   * ticks at their receiver.
+   * The message families to draw as arrows if there are few enough messages. Other messages are
+   * drawn as tick marks at their receiver.
    */
   readonly families: ReadonlySet<Family>;
   /** If not null, only messages to and from this node are shown. */
   readonly nodeId: NodeId | null;
   /** The search filter, or null if there is none. Messages that do not match are dimmed. */
   readonly isFound: ((flight: MessageFlight) => boolean) | null;
-  /** Whether clients get their own lane below the nodes. Defaults to true. */
+  /** Whether clients get their own timeline below the nodes' timelines. Defaults to true. */
   readonly hasClients?: boolean;
 }
 
-/** The vertical position of a node's lane, or of the clients' lane (id 0). */
+/** The vertical position of a node's timeline, or of the clients' timeline (id 0). */
 export interface Lane {
   readonly nodeId: NodeId;
   readonly y: number;
@@ -45,11 +45,11 @@ export interface BarMark {
   readonly x: number;
   readonly y: number;
   readonly width: number;
-  /** True if the start of the span is within the viewport. */
+  /** True if the start of this period of a node's state is within the viewport. */
   readonly begins: boolean;
   /**
-   * True if the role, term or health differs from the previous span, and false if only connectivity
-   * changed.
+   * True if the node's role, term or health differs from the previous period, and false if only its
+   * connectivity changed.
    */
   readonly isNew: boolean;
 }
@@ -70,18 +70,18 @@ export interface ArrowMark {
 export interface RequestMark {
   readonly request: RequestView;
   /**
-   * The start of the request on the clients' lane. `to` is at the time of the response, or at the
-   * current time.
+   * The point at which the request starts on the clients' timeline. `to` is at the time of the
+   * response or, if there is none yet, at the current time.
    */
   readonly from: Point;
   readonly to: Point;
-  /** The y coordinate of the lane of the node that received the request. */
+  /** The y coordinate of the timeline of the node that received the request. */
   readonly nodeY: number;
 }
 
 /**
- * The number of messages that reached a node within a few pixels of the time axis, for messages not
- * drawn as arrows.
+ * A tick mark that counts the messages that reached a node within a few pixels on the time axis. It
+ * covers only messages that are not drawn as arrows.
  */
 export interface TickMark extends Point {
   readonly family: Family | "requests";
@@ -91,7 +91,7 @@ export interface TickMark extends Point {
 export interface Diagram {
   readonly size: Size;
   readonly lanes: readonly Lane[];
-  /** The vertical distance between two lanes. */
+  /** The vertical distance between two timelines in the time diagram. */
   readonly gap: number;
   readonly bars: readonly BarMark[];
   readonly arrows: readonly ArrowMark[];

@@ -6,7 +6,10 @@ import { expect, test } from "vitest";
 import { controlService } from "./control-service.ts";
 import type { NodeSettings } from "./controls.ts";
 
-/** Calls Configure, and returns the settings that reach the controls, or the error message. */
+/**
+ * Calls the Configure RPC, and returns either the settings that it passes to the node's controls or
+ * its error message.
+ */
 function configure(timing: RaftTiming): Promise<NodeSettings | string> {
   return new Promise((resolve) => {
     const service = controlService({ configure: resolve } as never);

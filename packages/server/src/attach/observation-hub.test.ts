@@ -103,7 +103,7 @@ test("an idle hub runs no timer unless the poll callback asks to be called again
   expect(poll).toHaveBeenCalledTimes(11);
 });
 
-test("a subscriber receives a full view and the following observations in one batch", () => {
+test("a subscriber receives the node's full state and the subsequent observations in one batch", () => {
   const reader = new Reader();
   hub.subscribe(reader);
   node.observe(truncated(3));
@@ -112,7 +112,7 @@ test("a subscriber receives a full view and the following observations in one ba
   expect(reader.kinds).toEqual(["node-view", "log-truncated"]);
 });
 
-test("the full view for a late subscriber is not sent to existing subscribers", () => {
+test("the full state that a late subscriber receives is not sent to existing subscribers", () => {
   const [first, second] = [new Reader(), new Reader()];
   hub.subscribe(first);
   hub.subscribe(second);
@@ -145,7 +145,7 @@ test("a coalesced commit index is sent after the entries that it covers", () => 
   expect(reader.received.at(-1)?.body).toEqual(committed(2));
 });
 
-test("a slow subscriber receives the number of dropped observations, then a new full view", () => {
+test("a slow subscriber receives the number of dropped observations, followed by the node's full state", () => {
   const reader = new Reader();
   const subscription = hub.subscribe(reader);
   reader.accepting = false;
@@ -203,7 +203,8 @@ test("the hub enables batching on a busy node and disables it when the load drop
   node.batched = 1000;
   vi.advanceTimersByTime(250);
   expect(node.batching).toBe(true);
-  // The first window had 1,000 observations, and the next one has none.
+  // The first measurement window had 1,000 observations. The next one has none, so the node is no
+  // longer busy.
   vi.advanceTimersByTime(250);
   expect(node.batching).toBe(false);
 });
@@ -243,7 +244,7 @@ test("a busy node reports a sample of its requests and counts the rest", () => {
   expect(hub.showsRequest(true)).toBe(true);
 });
 
-test("a busy node reports its omitted messages with every batch", () => {
+test("every batch of observations from a busy node reports how many messages were omitted", () => {
   const reader = new Reader();
   hub.subscribe(reader);
   for (let sequence = 1; sequence <= 1000; sequence += 1) node.observe(sent(sequence));

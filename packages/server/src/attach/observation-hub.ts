@@ -29,8 +29,8 @@ const NAMED_REQUESTS_PER_BUSY_WINDOW = 50;
 /** Each request is observed when it starts, when it is proposed and when it finishes. */
 const OBSERVATIONS_PER_REQUEST = 3;
 /**
- * A subscriber with this many buffered observations is too slow. It gets a gap and a new full view
- * instead.
+ * A subscriber with this many buffered observations is too slow. The observations are dropped, and
+ * it is sent their count and the node's full state instead.
  */
 const BUFFERED_MAX = 4096;
 /** The interval at which state without events of its own is polled. */
@@ -51,7 +51,10 @@ interface Subscriber {
   readonly sink: ObservationSink;
   buffer: Observation[];
   droppedCount: number;
-  /** The most recently dropped observation. The gap is sent with its timestamp. */
+  /**
+   * The most recently dropped observation. Its timestamp is used when the subscriber is told about
+   * the dropped observations.
+   */
   lastDropped: Observation | null;
   blocked: boolean;
   /** The last sequence number sent to this subscriber, or 0 if none was sent. */
@@ -71,8 +74,8 @@ export class ObservationHub {
   readonly #requests = new Sampler(REQUESTS_PER_BUSY_WINDOW);
   readonly #namedRequests = new Sampler(NAMED_REQUESTS_PER_BUSY_WINDOW);
   /**
-   * The keys of messages that were observed as held. Their outcome is reported even if the node is
-   * busy.
+   * The keys of messages that were reported as held by the link gate. The outcome of these messages
+   * is reported even while the node is busy and samples other messages.
    */
   readonly #heldMessages = new Set<string>();
   /** While this is set, new observations go to this subscriber only. */
@@ -82,7 +85,7 @@ export class ObservationHub {
   #pollTimer: NodeJS.Timeout | null = null;
   #poll: (() => boolean) | null = null;
   #busy = false;
-  /** The number of full views sent, over all subscribers. */
+  /** The number of times that the node's full state was sent, summed over all subscribers. */
   viewsSent = 0;
   /** The number of observations in the current window, including omitted ones. */
   #countInWindow = 0;
@@ -118,8 +121,8 @@ export class ObservationHub {
   }
 
   /**
-   * Sends the sink a full view, followed by all new observations. Call `ready` when the sink has
-   * drained.
+   * Sends the sink the node's full state, followed by all new observations. Call `ready` when the
+   * sink has drained.
    */
   subscribe(sink: ObservationSink): { ready(): void; close(): void } {
     const subscriber: Subscriber = {
@@ -146,7 +149,7 @@ export class ObservationHub {
     };
   }
 
-  /** Sends every subscriber a new full view and the state of all peer connections. */
+  /** Sends every subscriber the node's full state again, and the state of all peer connections. */
   refresh(): void {
     if (!this.observed) return;
     this.viewsSent += 1;
@@ -155,7 +158,8 @@ export class ObservationHub {
   }
 
   /**
-   * Sends a full view to one new or slow subscriber. Views are large, so the others are skipped.
+   * Sends the node's full state to one new or slow subscriber only, because it is too large to
+   * resend to all of them.
    */
   #refreshOnly(subscriber: Subscriber): void {
     this.#exclusiveSubscriber = subscriber;
@@ -164,9 +168,8 @@ export class ObservationHub {
   }
 
   /**
-   * Decides whether a new request is observed from start to finish, or only counted.
-   *
-   * @param named true if the client supplied a request id, or the forwarding node observes the
+   * Decides whether a new request is reported to observers from start to finish, or only counted.
+   * @param named true if the client supplied a request id, or the forwarding node reports the
    *   request
    */
   showsRequest(named: boolean): boolean {
@@ -219,8 +222,8 @@ export class ObservationHub {
   }
 
   /**
-   * Starts a new window. If the node is not busy, the timer starts with the next observation, so an
-   * idle node sleeps.
+   * Starts a new measurement window. If the node is not busy, the window's timer starts only with
+   * the next observation, so that an idle node can sleep.
    */
   #setBusy(busy: boolean): void {
     this.#busy = busy;
@@ -319,7 +322,7 @@ export class ObservationHub {
     subscriber.blocked = !subscriber.sink.write(renumbered(subscriber, batch));
   }
 
-  /** Sends the number of dropped observations, followed by a new full view. */
+  /** Sends the number of dropped observations, followed by the node's full current state. */
   #emitGap(subscriber: Subscriber): void {
     const { droppedCount, lastDropped } = subscriber;
     if (lastDropped === null) return;
@@ -355,21 +358,21 @@ function isMessageObservation(body: ObservationBody): body is MessageObservation
     case "message-arriving":
     case "message-received":
       return true;
-    // Message losses are never sampled.
+    // Observations of lost messages are exempt from sampling.
     default:
       return false;
   }
 }
 
 /**
- * The number of buffered observations that are searched for one that a new observation supersedes.
+ * How many buffered observations to search when looking for one that a new observation supersedes.
  */
 const COALESCE_DEPTH = 12;
 
 /**
- * Removes the older observation of the same monotonic value from `buffer`, so that each batch
- * carries only the latest. The new observation is still appended at the end, after the entries that
- * it refers to.
+ * Removes from `buffer` the observation that a new one supersedes, such as an earlier commit index,
+ * so that each batch carries only the latest value. The new observation is still appended at the
+ * end, after the log entries that it refers to.
  */
 function removeSuperseded(buffer: Observation[], { body }: Observation): void {
   if (

@@ -24,7 +24,10 @@ export class Sampler {
     return this.#seen;
   }
 
-  /** Starts a window. The number of items in the previous window determines the stride. */
+  /**
+   * Starts a new sampling window. The sampling stride is derived from the number of items in the
+   * previous window.
+   */
   begin(isSampling: boolean): void {
     const excess = isSampling ? this.#seen / this.#perWindow : 1;
     this.#stride = 2 ** Math.max(0, Math.ceil(Math.log2(excess)));

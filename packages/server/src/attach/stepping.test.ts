@@ -50,7 +50,7 @@ function scripted(timeoutTicks: number, leaseReads = false) {
 }
 
 describe("frozen time", () => {
-  test("repeated freezing preserves the elapsed fraction of a tick", () => {
+  test("freezing the clock repeatedly preserves the elapsed fraction of a tick", () => {
     const { ticks, leftUs, ended } = scripted(3);
     for (let times = 0; times < 4; times += 1) {
       ticks.set(1, false);

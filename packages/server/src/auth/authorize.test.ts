@@ -117,7 +117,8 @@ test("every method rejects callers that lack its required permission", async () 
     const name = `${method.parent.name}.${method.name}`;
     const request = FORBIDDEN[name] ?? {};
     const requirement = requirementOf(method)(create(method.input, request as never));
-    // Without a forbidden request, the test would prove nothing about this method.
+    // A method that checks key permissions needs an entry in `FORBIDDEN`, or the test would prove
+    // nothing about it.
     if (requirement === "per-key") expect(Object.keys(FORBIDDEN)).toContain(name);
     const asAnonymous = await errorOf(method, request, "");
     const asAnn = await errorOf(method, request, "ann");
@@ -217,7 +218,7 @@ test("a user cannot use or close another user's session, and observations contai
   await expect(put("ann", "a")).rejects.toMatchObject({ code: Status.FAILED_PRECONDITION });
   expect(await put("root", "secret")).toMatchObject({ prevKv });
   expect(node.observed.length).toBeGreaterThan(10);
-  // The passwords set in `beforeAll` end in "'s".
+  // Observations must contain no password or hash. All passwords that `beforeAll` sets end in "'s".
   expect(JSON.stringify(node.observed)).not.toMatch(/'s|scrypt/);
 });
 

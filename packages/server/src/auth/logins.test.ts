@@ -55,7 +55,8 @@ test("time in the password queue does not count against the request timeout", as
   await using node = await serveWithAuth({ requestTimeoutMs: () => requestTimeoutMs });
   node.api.read = (done) => done({ kind: "ready", index: 0 });
   requestTimeoutMs = 1;
-  // Each wrong password costs a full hash, so the last login waits far beyond the timeout.
+  // Each wrong password takes a full hash computation, so the last login is queued for far longer
+  // than the request timeout.
   const logins = [...Array.from("abcdefghij"), ROOT_LOGIN.password].map((password) =>
     callUnary(node.client, authenticate, { name: "root", password }),
   );
@@ -77,7 +78,7 @@ test("a login with the hasleader header waits for an election", async () => {
   expect((await callUnary(node.client, authenticate, ROOT_LOGIN, { metadata })).token).not.toBe("");
 });
 
-test("a login outwaits the request timeout while there is no leader", async () => {
+test("a login keeps waiting beyond the request timeout while there is no leader", async () => {
   let requestTimeoutMs = 60_000;
   await using node = await serveWithAuth({ requestTimeoutMs: () => requestTimeoutMs });
   const asRoot = await withToken(node, ROOT_LOGIN);
@@ -90,7 +91,8 @@ test("a login outwaits the request timeout while there is no leader", async () =
   };
   const login = callUnary(node.client, authenticate, ROOT_LOGIN);
   await expect.poll(() => attempts).toBeGreaterThan(0);
-  // An ordinary request that starts later has timed out by the time that a leader appears.
+  // An ordinary request that starts after the login times out, while the login keeps waiting for a
+  // leader.
   expect(await rejectionOf(callUnary(node.client, authStatus, {}, asRoot))).toContain("no leader");
   node.onRead = null;
   node.leaderId = 1;

@@ -130,7 +130,7 @@ define(NodeControlService, {
   transferLeadership: "root",
   copy: "root",
 });
-// Load balancers do not authenticate.
+// Health checks are open to everyone, because load balancers do not authenticate.
 define(Health, { check: "none", watch: "none" });
 
 /**

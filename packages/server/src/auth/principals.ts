@@ -71,15 +71,16 @@ export class Authenticator {
   }
 
   /**
-   * Returns the principal whose permissions decide whether the call's open watches continue. They
-   * outlive a password change, as in etcd. Returns null if the client has to authenticate again.
+   * Returns the principal whose permissions decide whether the call's open watches continue. As in
+   * etcd, watches survive a password change. Returns null if the client has to authenticate again.
    */
   principalOfOpenWatches(call: CallWithCredentials): Principal | null {
     const users = this.#machine?.users();
     if (users?.isEnabled !== true) return "nobody";
     const principal = this.authenticate(call);
     if (principal instanceof StatusError || principal === "nobody") return null;
-    // A deleted user cannot log in again, so the permission check cancels the watches.
+    // A deleted user cannot log in again, so return the old principal and let the permission check
+    // cancel the watches.
     if (principal === "cluster" || users.get(principal.name) === undefined) return principal;
     return users.ownerOf(principal) ?? null;
   }
@@ -113,7 +114,7 @@ export class Authenticator {
    */
   forwardingToken(call: CallWithCredentials): string | undefined {
     const principal = this.authenticate(call);
-    // Forward the original token: this node may not yet know that auth is enabled.
+    // Forward the client's original token, because this node may not yet know that auth is enabled.
     if (principal instanceof StatusError || principal === "nobody") return tokenIn(call);
     return this.tokens.sign(principal);
   }

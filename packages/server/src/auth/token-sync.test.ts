@@ -1,4 +1,4 @@
-/** Tests that nodes share the use of tokens. */
+/** Tests that nodes tell each other which auth tokens are in use. */
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import type { Responder } from "@raftarium/transport";
@@ -8,7 +8,7 @@ import { rejectionOf, serveScriptedNode, type ServedNode } from "../testing/scri
 
 const MINUTE_MS = 60_000;
 
-test("a node that starts later accepts an old token in use at a peer, until it is idle", async () => {
+test("a newly started node accepts an old token that is in use at a peer, until the token goes unused", async () => {
   vi.useFakeTimers({ toFake: ["Date"] });
   onTestFinished(() => void vi.useRealTimers());
   const wait = (minutes: number) => vi.setSystemTime(Date.now() + minutes * MINUTE_MS);

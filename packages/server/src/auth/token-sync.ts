@@ -14,7 +14,10 @@ import type { HostedKv, ServiceHost } from "../rpc/host.ts";
 import type { Tokens } from "./tokens.ts";
 
 const POLL_INTERVAL_MS = 10_000;
-/** A node that has just started polls a peer within this time of reaching it. */
+/**
+ * The interval of the check for peers that are due for a poll. A newly started node therefore polls
+ * a peer within this time of connecting to it.
+ */
 const CHECK_INTERVAL_MS = 250;
 
 const { listTokenUses } = TokenService.method;
@@ -64,9 +67,10 @@ export class TokenSync {
     this.#nextPollMs.set(peerId, Infinity);
     const isSent = this.#host.sendToPeer?.(peerId, request, (response) => {
       this.#nextPollMs.set(peerId, performance.now() + POLL_INTERVAL_MS);
-      // Older versions respond with UNIMPLEMENTED.
+      // Ignore errors, such as UNIMPLEMENTED from an older version.
       if (response?.code !== Status.OK) return;
-      // Adding the round trip keeps nodes from extending a token's lifetime by echoing each other.
+      // Add the round-trip time to each idle time, so that nodes cannot extend a token's lifetime
+      // by reporting the same use back and forth.
       const roundTripMs = performance.now() - sentMs;
       for (const { digest, idleMs } of fromBinary(listTokenUses.output, response.message).uses) {
         this.#tokens.recordUse({ digest, idleMs: idleMs + roundTripMs });

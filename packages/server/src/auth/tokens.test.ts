@@ -24,7 +24,7 @@ function createFixture() {
   return { kv, change, clock, nodes: nodes as [Tokens, Tokens] };
 }
 
-test("without shared uses, a token expires at each node five minutes after its last use there", () => {
+test("if nodes do not share token usage, a token expires at each node five minutes after its last use there", () => {
   const { kv, clock, nodes } = createFixture();
   const [one, other] = nodes;
   const root = kv.users().get("root")!;
@@ -39,7 +39,7 @@ test("without shared uses, a token expires at each node five minutes after its l
   expect(one.read(token)).toBe(null);
 });
 
-test("a shared use keeps a token valid for five minutes, however often it is echoed", () => {
+test("a use reported by a peer keeps a token valid for five minutes, however often nodes report it back and forth", () => {
   const { kv, clock, nodes } = createFixture();
   const [one, other] = nodes;
   const exchangeUses = (): void => {

@@ -9,9 +9,15 @@ import type { Principal, AuthStore } from "@raftarium/kv";
 const IDLE_TTL_MS = 300_000;
 /** The resolution at which a token's last use is recorded. */
 const USE_RESOLUTION_MS = 1000;
-/** Uses this soon after the login are not shared. That excludes the tokens of forwarded requests. */
+/**
+ * A token use within this time after the login is not shared with peers. This leaves out the tokens
+ * that are issued for forwarded requests.
+ */
 const SHARED_AFTER_MS = 10_000;
-/** Keeps the list of uses near 1 MiB, because it shares a stream with Raft messages. */
+/**
+ * The maximum number of token uses sent to a peer. This keeps the list near 1 MiB, because it
+ * shares a stream with Raft messages.
+ */
 const SHARED_USES_MAX = 40_000;
 const DIGEST_BYTES = 16;
 

@@ -43,11 +43,17 @@ const OK = "OK";
 
 const name = bytesOf("secret");
 const lease = 7n;
-/** The key by which `lease` holds the lock, or leads the election, called `name`. */
+/**
+ * The key that `lease` owns as the holder of the lock `name`, or as the leader of the election
+ * `name`.
+ */
 const key = bytesOf("secret/7");
 const leader = { name, key, lease };
 
-/** Requests that can be repeated, and that touch keys or users that ann may not. The default is empty. */
+/**
+ * A repeatable request for each method, which touches keys or users that the user "ann" may not
+ * access. Methods that are not listed get an empty request.
+ */
 const REQUESTS: Readonly<Record<string, object>> = {
   "KV.Range": { key },
   "KV.RangeStream": { key },
@@ -78,7 +84,10 @@ const REQUESTS: Readonly<Record<string, object>> = {
 
 interface Credential {
   readonly label: string;
-  /** The user, or the error of every method that needs a user. */
+  /**
+   * The user that the credential identifies, or the error that every method that needs a user
+   * returns for it.
+   */
   readonly principal: "root" | "ann" | typeof NO_USER | typeof INVALID_TOKEN;
   readonly token?: string;
   readonly certificate?: string;
@@ -86,7 +95,8 @@ interface Credential {
 
 const directory = mkdtempSync(join(tmpdir(), "raftarium-transports-"));
 const authority = createAuthority(directory);
-// The nodes' certificate names root, which must not make an anonymous forwarded request root's.
+// The nodes' certificate has the common name "root". An anonymous request that a node forwards must
+// still not run as root.
 const peerAuthority = createAuthority(mkdtempSync(join(directory, "nodes-")));
 const cleanups: (() => unknown)[] = [() => rmSync(directory, { recursive: true })];
 const clientFiles = new Map(
@@ -287,14 +297,18 @@ function byJson({ tlsAddress }: SecureNode, credential: Credential): Send {
   };
 }
 
-/** Restores the lease and the key that the requests refer to, and returns the method's request. */
+/**
+ * Recreates the test's lease and key if an earlier call removed them, and returns the request to
+ * send to `method`.
+ */
 async function prepare(method: DescMethod): Promise<object> {
   const { client, machine } = primary;
   if (machine.leases().get(lease) === undefined) {
     await callUnary(client, Lease.method.leaseGrant, { ID: lease, TTL: 3600n }, asRoot);
     await callUnary(client, KV.method.put, { key, lease }, asRoot);
   }
-  // Auth has to stay on, so the leader rejects this command after the caller was admitted.
+  // Auth must stay enabled for the other calls, so make the leader reject AuthDisable after the
+  // caller has passed the permission check.
   primary.onPropose =
     method === Auth.method.authDisable
       ? (_command, done) => done({ kind: "refused", reason: "invalid", leaderId: 1 })
@@ -311,7 +325,7 @@ const TRANSPORTS: Readonly<Record<string, (credential: Credential) => Send>> = {
 };
 
 test.each(Object.keys(TRANSPORTS))(
-  "every method sees the same principal by %s",
+  "every method identifies the same principal over the transport %s",
   async (transport) => {
     const isJson = transport === "JSON";
     const senders = all.map(
@@ -334,7 +348,8 @@ test.each(Object.keys(TRANSPORTS))(
         expect(REQUESTS, "a method that checks key permissions needs a request").toHaveProperty([
           title,
         ]);
-        // Proclaim names no current leader, and learns that only after the permission check.
+        // The Proclaim request does not name the election's current leader, so it fails, but only
+        // after passing the permission check.
         expect(admitted, title).toBe(title === "Election.Proclaim" ? "election: not leader" : OK);
       }
       for (const [credential, send] of senders) {

@@ -41,7 +41,7 @@ async function annWatches(node: ServedNode) {
   return { asRoot, watch };
 }
 
-test("enabling auth makes an anonymous watcher reconnect, and it resumes only with a login", async () => {
+test("enabling auth makes an anonymous watcher reconnect, and the watch resumes only after a login", async () => {
   await using node = await serveScriptedNode(1);
   await addRoot(node);
   const watch = await openWatch(node);
@@ -53,7 +53,7 @@ test("enabling auth makes an anonymous watcher reconnect, and it resumes only wi
   expect(await (await openWatch(node, asRoot, 2n)).next()).toBe("after");
 });
 
-test("a watch outlives password changes, but the old login creates no new watch", async () => {
+test("an open watch survives password changes, but a token from before them cannot create a new watch", async () => {
   await using node = await serveWithAuth();
   const { asRoot, watch } = await annWatches(node);
   for (const password of ["second", "third"]) {

@@ -106,7 +106,8 @@ export function exclusionErrorOf(node: Pick<NodeApi<unknown>, "status">): Status
   if (misplaced !== null) return failed(Status.UNAVAILABLE, `raftarium: node ${id} ${misplaced}`);
   if (exclusion === undefined) return null;
   const text = `raftarium: node ${id} ${exclusionText(exclusion, id)}`;
-  // As after a removal, the client should look for the current members at other nodes.
+  // A superseded node is reported as removed, so that the client asks other nodes for the current
+  // members.
   return failed(Status.UNAVAILABLE, text, exclusion === "superseded" ? "removed" : undefined);
 }
 

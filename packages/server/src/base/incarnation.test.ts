@@ -22,7 +22,7 @@ test("each start gets a higher incarnation than all earlier starts", () => {
   expect(readdirSync(directory).toSorted()).toEqual(FILES);
 });
 
-test("a new directory continues from the known start count, and an existing directory ignores it", () => {
+test("the incarnation of a new directory continues from the launcher's start count, which an existing directory ignores", () => {
   expect(nextIncarnation(directory, true, 6)).toBe(7);
   expect(nextIncarnation(directory, false, 50)).toBe(8);
 });

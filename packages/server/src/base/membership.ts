@@ -25,8 +25,8 @@ export function membershipOf(status: Omit<MembershipStatus, "term" | "leaderId">
   const { voters, votersOutgoing, learners, addresses } = configuration;
   if (voters.includes(id) || votersOutgoing.includes(id)) return "voter";
   if (learners.includes(id)) return "learner";
-  // Ids only increase, and the configuration keeps the highest, so a higher id has not been added
-  // yet.
+  // Member ids only increase, and the configuration keeps the highest one, so a node with a higher
+  // id has not been added yet.
   if (!Object.keys(addresses).some((known) => Number(known) >= id)) return "awaited";
   // A leader that is being removed leads until the removal is committed. An uncommitted removal may
   // still be undone.

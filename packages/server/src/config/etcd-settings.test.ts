@@ -36,7 +36,7 @@ test.each(["ETCD", "ETCD_CLIENT"])(
   },
 );
 
-test("each etcd flag is explained, in any spelling, and other arguments are left alone", () => {
+test("each etcd flag is explained, in any spelling, and other arguments are ignored", () => {
   const own = ["config", "auto-compaction-mode"];
   const args = ["--data-dir", "name", "-cert-file=a.crt", "--discovery-password=secret"];
   expect(explainEtcdFlags(args, own)?.split("\n").slice(1)).toEqual([

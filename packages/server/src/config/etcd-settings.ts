@@ -114,15 +114,17 @@ export function warningsForEtcdVariables(variables: NodeJS.ProcessEnv): string[]
 }
 
 /**
- * Recognizes variables that tell clients where an etcd is. Kubernetes injects a set of them into every pod
- * for each Service in its namespace, such as `etcd` or `etcd-client`.
+ * Recognizes environment variables that give clients the address of an etcd server. Kubernetes
+ * injects such variables into every pod, for each Service in the pod's namespace, such as `etcd` or
+ * `etcd-client`.
  */
 function isForClients(name: string, value: string): boolean {
   return (
     name === "ETCD_ENDPOINTS" ||
     /_SERVICE_(HOST|PORT(_\w+)?)$/.test(name) ||
     /_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/.test(name) ||
-    // The value distinguishes ETCD_CLIENT_PORT from the setting ETCD_SOCKET_REUSE_PORT.
+    // Only the value distinguishes a variable from Kubernetes, such as ETCD_CLIENT_PORT, from the
+    // etcd setting ETCD_SOCKET_REUSE_PORT.
     (name.endsWith("_PORT") && /^(tcp|udp|sctp):\/\//.test(value))
   );
 }

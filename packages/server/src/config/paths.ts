@@ -47,7 +47,8 @@ export function expandPath(text: string, context: PathContext): ExpandedPath {
   const path = isAtHome && home !== null ? join(home, expanded.slice(1)) : expanded;
   const namesOtherUser = /^~[^/]/.test(text);
   if (path === text && !namesOtherUser && !isAtHome) return { path };
-  // Earlier releases took paths literally, so a node must keep using data that it stored there.
+  // Earlier releases did not expand paths, so a node must keep using any data that it stored under
+  // the literal path.
   if (exists(text)) {
     const alternative = namesOtherUser || unset.length > 0 || path === text ? "" : `, not ${path}`;
     return {

@@ -20,7 +20,10 @@ export function readYaml(source: string): ParsedYaml {
   return { value: null, errors: [`line ${line}: lists or mappings are nested too deeply`] };
 }
 
-/** The parser quotes a token that begins with a YAML indicator such as `*` or `|`. */
+/**
+ * Redacts `attach.token` from parser errors. The parser quotes the token if it begins with a YAML
+ * indicator such as `*` or `|`.
+ */
 function withoutToken({ value, errors }: ParsedYaml, source: string): ParsedYaml {
   const token = /\btoken:\s*[*|>!&]([^\s,}]{4,})/.exec(source)?.[1];
   const advice = "attach.token: expected text, got YAML syntax; put the token in single quotes";
@@ -37,7 +40,7 @@ function readDocument(source: string): ParsedYaml {
     try {
       return { value: document.toJS(), errors: [] };
     } catch (error) {
-      // For example, an alias has no anchor.
+      // The conversion fails if, for example, a YAML alias has no anchor.
       return { value: null, errors: [`not YAML: ${(error as Error).message}`] };
     }
   }

@@ -13,8 +13,8 @@ import { writeDurably } from "../base/durable-file.ts";
 type Addresses = Configuration["addresses"];
 
 /**
- * The content of the `addresses` file: the peer addresses as last configured, and the members for
- * which the log has since agreed with them.
+ * The content of the `addresses` file: the peer addresses from the last configuration file, and the
+ * members whose address in the log has since matched the configured one.
  */
 interface AddressRecord {
   readonly file: Addresses;
@@ -24,8 +24,9 @@ interface AddressRecord {
 const ANY_HOST: ReadonlySet<string> = new Set(["0.0.0.0", "::"]);
 
 /**
- * Returns the address at which peers reach this node: its entry in `peers` if that has the port it
- * listens on, or else `listen`. `:7101` means port 7101 of this host under any name.
+ * Returns the address at which peers reach this node: the node's entry in `peers` if that entry has
+ * the port of `listen`, and otherwise `listen` itself. `:7101` means port 7101 of this host under
+ * any name.
  */
 export function ownAddress({ id, listen, peers }: Pick<NodeConfig, "id" | "listen" | "peers">) {
   const own = peers.find((peer) => peer.id === id)?.address;
@@ -56,8 +57,8 @@ export function loadAddressOverrides(
 }
 
 /**
- * Returns a function to call with the node's status. It records each override that the log has
- * caught up with.
+ * Returns a function to call with the node's status. The function records each address override
+ * that is no longer needed because the log now has the same address.
  */
 export function createOverrideTracker(
   config: AddressConfig,

@@ -70,8 +70,8 @@ function fail(log: Log, message: string): never {
 }
 
 /**
- * Returns a function that gives the free space as of its previous call, and starts a new
- * measurement.
+ * Returns a function that does not wait for the disk: each call returns the last measured free
+ * space and starts a new measurement.
  */
 function lastKnownFreeBytes(disk: Disk): () => number {
   let lastFreeBytes = 0;

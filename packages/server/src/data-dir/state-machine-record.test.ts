@@ -56,7 +56,10 @@ const METADATA = {
   configurationIndex: 1,
 };
 
-/** Adds a snapshot or commands to a directory, without a record, as older versions do. */
+/**
+ * Adds a snapshot or commands to a data directory without recording the state machine, as older
+ * versions do.
+ */
 async function fill(content: Buffer | Uint8Array[], dataDir = temporary()): Promise<string> {
   const opened = await openDataDirectory(configOf("kv", dataDir), log, null);
   const { storage } = opened;
@@ -81,7 +84,10 @@ function recordIn(dataDir: string): string | null {
   return existsSync(file) ? readFileSync(file, "utf8").trim() : null;
 }
 
-/** Runs the check of a starting node, and returns the record afterwards. */
+/**
+ * Runs the state machine check that a node performs at startup, and returns the state machine that
+ * is then recorded in the directory.
+ */
 async function start(dataDir: string, stateMachine: string): Promise<string | null> {
   const config = configOf(stateMachine, dataDir);
   const machine = await load(stateMachine);
@@ -96,7 +102,7 @@ async function start(dataDir: string, stateMachine: string): Promise<string | nu
 }
 
 describe("a directory with a record", () => {
-  test("accepts any state machine until it has data, and then only the recorded one", async () => {
+  test("the directory accepts any state machine until it has data, and then only the recorded one", async () => {
     const dataDir = temporary();
     expect(await start(dataDir, "kv")).toBe("kv");
     expect(await start(dataDir, COUNTER)).toBe("custom:counter");
@@ -109,7 +115,7 @@ describe("a directory with a record", () => {
     expect(await start(dataDir, MOVED_COUNTER)).toBe("custom:counter");
   });
 
-  test("gains a module's name only if it has a snapshot to confirm the module", async () => {
+  test("a custom state machine's name is recorded only if restoring a snapshot has confirmed it", async () => {
     const dataDir = await fill([ADD]);
     expect(await start(dataDir, ORDERS)).toBe("custom");
     expect(await start(dataDir, UNNAMED)).toBe("custom");
@@ -117,7 +123,7 @@ describe("a directory with a record", () => {
     expect(await start(dataDir, COUNTER)).toBe("custom:counter");
   });
 
-  test("follows a record that the operator wrote, and ignores a damaged one", async () => {
+  test("a state-machine file that the operator wrote is honoured, and a damaged one is ignored", async () => {
     const dataDir = await fill([PUT]);
     writeFileSync(join(dataDir, "state-machine"), "custom:counter\n");
     expect(await start(dataDir, COUNTER)).toBe("custom:counter");
@@ -134,21 +140,24 @@ describe("a directory without a record", () => {
     ["the store's snapshot", () => snapshotOf("kv"), "kv", UNNAMED],
     ["a module's commands", () => [ADD, PUT, ADD], UNNAMED, "kv"],
     ["a module's snapshot", () => snapshotOf(UNNAMED), UNNAMED, "kv"],
-  ])("with %s refuses the wrong state machine and records the right one", async (...row) => {
-    const [, content, right, wrong] = row;
-    const dataDir = await fill(await content());
-    await expect(start(dataDir, wrong)).rejects.toThrow("found data in the format of");
-    expect(recordIn(dataDir)).toBeNull();
-    expect(await start(dataDir, right)).toBe(right === "kv" ? "kv" : "custom");
-  });
+  ])(
+    "a directory with %s refuses the wrong state machine and records the right one",
+    async (...row) => {
+      const [, content, right, wrong] = row;
+      const dataDir = await fill(await content());
+      await expect(start(dataDir, wrong)).rejects.toThrow("found data in the format of");
+      expect(recordIn(dataDir)).toBeNull();
+      expect(await start(dataDir, right)).toBe(right === "kv" ? "kv" : "custom");
+    },
+  );
 
-  test("opens and stays unrecorded if its log is inconclusive", async () => {
+  test("the directory opens without recording a state machine if its log does not show which one wrote it", async () => {
     const dataDir = await fill([PUT, ADD, ADD]);
     expect(await start(dataDir, UNNAMED)).toBeNull();
     expect(await start(dataDir, "kv")).toBeNull();
   });
 
-  test("opens under a module that wraps the store", async () => {
+  test("the directory opens with a custom state machine that wraps the key-value store", async () => {
     const { machine } = (await load("kv")).hosted;
     const formats = formatCheckFor({ hosted: { kind: "custom", machine } });
     const config = configOf(UNNAMED, await fill(await snapshotOf("kv")));
@@ -191,7 +200,10 @@ test.each([
   const machine = await load(own);
   const error = vi.fn<() => void>();
   const accepts = createSnapshotFilter(machine.identity, formatCheckFor(machine), { error });
-  /** Sends every chunk twice, as a leader may, and returns whether the last one was accepted. */
+  /**
+   * Sends every snapshot chunk twice, as a leader may, and returns whether the last chunk was
+   * accepted.
+   */
   const receive = (bytes: Buffer, chunkBytes: number): boolean => {
     let accepted = false;
     for (let offset = 0; offset < bytes.length; offset += chunkBytes) {

@@ -19,9 +19,9 @@ export function writeMachineRecord(dataDir: string, identity: MachineIdentity): 
 
 /**
  * Checks that the configured state machine may open the data directory.
- *
- * @returns a function that brings the record up to date. Call it after the state machine has
- *   restored the directory's snapshot, so that one that fails to do so is never recorded.
+ * @returns a function that records the state machine in the directory. Call it only after the
+ *   directory's snapshot has been restored, so that a state machine that cannot restore it is never
+ *   recorded.
  * @throws Error if the directory belongs to another state machine
  */
 export async function checkMachineRecord(
@@ -37,10 +37,12 @@ export async function checkMachineRecord(
     if (record !== recorded) writeMachineRecord(dataDir, record);
   };
   if (recorded === identity) return keep;
-  // Nothing can be lost yet. This lets a new member start again after its configuration is corrected.
+  // A directory without data has nothing to lose, so it accepts any state machine. This lets a new
+  // member start again after its configuration is corrected.
   if (!hasMachineData(storage)) return write(identity);
 
-  // Every module accepts every command, so only a restored snapshot confirms a module's name.
+  // Any custom state machine accepts any command, so only a restored snapshot confirms that the
+  // module's name is the right one.
   const kind = identity === "kv" ? "kv" : "custom";
   const confirmed = storage.recovered.snapshot === null ? kind : identity;
   const mismatch = (found: string, advice: string): Error =>
@@ -50,7 +52,8 @@ export async function checkMachineRecord(
         `If "${identity}" can read this data, write the line ${identity} to ${file}`,
     );
   if (recorded !== null) {
-    // The record may gain a name but never loses one: an unnamed module is probably another module.
+    // A recorded custom state machine may gain a name but never loses it, because an unnamed module
+    // is probably a different module.
     if (recorded === "custom" && canShareState(recorded, identity)) return write(confirmed);
     throw mismatch(`data of "${recorded}"`, adviceFor(recorded));
   }
@@ -74,7 +77,10 @@ function adviceFor(owner: MachineIdentity): string {
   return `set stateMachine to the module that exports stateMachineName = "${name}"`;
 }
 
-/** Returns null if the record is missing or damaged. The data itself decides then. */
+/**
+ * Reads the recorded state machine. Returns null if the file is missing or damaged, in which case
+ * the state machine is inferred from the data.
+ */
 function readRecord(file: string, log: Pick<Log, "warn">): MachineIdentity | null {
   let text: string;
   try {

@@ -1,9 +1,9 @@
 /**
- * Keeps web pages away from the node's HTTP API, and lets programs in under any host name.
- *
- * A browser sends `Origin` with every POST and with every cross-origin request whose response a page can
- * read. That leaves DNS rebinding: a page whose own name resolves to the node sends a same-origin GET
- * without `Origin`. A request for an unknown host name is therefore rejected if a browser sent it.
+ * Blocks web pages from the node's HTTP API, while admitting other programs under any host name. A
+ * browser sends `Origin` with every POST and with every cross-origin request whose response a page
+ * can read. The remaining attack is DNS rebinding: a page whose own name resolves to the node sends
+ * a same-origin GET without `Origin`. A request for an unknown host name is therefore rejected if a
+ * browser sent it.
  */
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { isIP } from "node:net";
@@ -32,7 +32,8 @@ export function rejectionReasonOf(
   }
   if (!isFromBrowser(method, headers)) return null;
   const name = hostNameOf(host);
-  // These hosts cannot be rebound: browsers always send a Host, and do not resolve IP addresses.
+  // DNS rebinding is impossible for these hosts: browsers always send a Host header, and do not
+  // resolve IP addresses.
   if (name === "" || name === "localhost" || isIP(name) !== 0 || isOwnName(name)) return null;
   return (
     `raftarium: expected a browser's Host header to be an IP address, localhost or the name of a member, got ${host}; ` +
@@ -45,7 +46,8 @@ function isFromBrowser(method: string | undefined, headers: IncomingHttpHeaders)
   if (headers["sec-fetch-site"] !== undefined) return true;
   if (headers["user-agent"]?.includes("Gecko") === true) return true;
   if (method === "POST") return false;
-  // A page can replace User-Agent, but it can neither remove Accept-Language nor add a Sec- header.
-  // Node.js's fetch() also sends Accept-Language; unlike browsers, it sends Sec-Fetch-Mode alone.
+  // A web page can replace User-Agent, but it can neither remove Accept-Language nor add a Sec-
+  // header. Node.js's fetch() also sends Accept-Language, but always with Sec-Fetch-Mode, which
+  // tells it apart from a browser here.
   return headers["accept-language"] !== undefined && headers["sec-fetch-mode"] === undefined;
 }

@@ -16,9 +16,9 @@ const REQUEST_TIMEOUT_MS = 5000;
 
 export interface MembershipClient {
   /**
-   * Returns true if the other nodes list this member, as the nodes of a bootstrapping cluster do.
-   *
-   * @param assumeIfUnreachable true to return true if no node responds; false to wait for a
+   * Returns true if the other nodes list this member, which they do while the cluster is
+   * bootstrapping.
+   * @param assumeIfUnreachable if true, returns true when no node responds; if false, waits for a
    *   response
    */
   hasMember(id: number, assumeIfUnreachable: boolean): Promise<boolean>;

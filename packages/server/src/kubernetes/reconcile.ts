@@ -67,8 +67,8 @@ export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<
   const members = connectToMembers(config, others, (text) =>
     log.info(`waiting to join the cluster: ${text}`),
   );
-  // The volume may be new while the cluster exists. Bootstrapping again would serve clients an
-  // empty store.
+  // A new volume does not mean a new cluster, so check first. Bootstrapping an existing cluster
+  // again would serve clients an empty store.
   if (founder && (await members.hasMember(founder.id, isLastToLeave(pod, peers)))) {
     members.close();
     return founder;
@@ -100,8 +100,8 @@ export function startReconciling(config: NodeConfig, node: Node, log: Log): () =
   );
   return async () => {
     stopReconciling();
-    // A leader keeps sweeping meanwhile, because unresponsive members can block every other
-    // removal.
+    // A leader keeps removing the members of scaled-down pods while it leaves, because unresponsive
+    // members can block every other removal.
     await leaveIfScaledDown(config, pod, server, withMembers, log);
     stopSweeping();
   };

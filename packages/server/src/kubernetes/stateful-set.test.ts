@@ -1,4 +1,7 @@
-/** Tests reading a StatefulSet from a fake API server, and which pods it keeps. */
+/**
+ * Tests reading a StatefulSet from a fake API server, and deciding which of its pods remain
+ * members.
+ */
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { tmpdir } from "node:os";

@@ -29,8 +29,8 @@ export function inClusterApiServer({
 }
 
 /**
- * Returns true if the pod with this ordinal should remain a member. That includes a StatefulSet
- * that was scaled to zero or deleted, because it keeps the volumes of all its pods.
+ * Returns true if the pod with this ordinal should remain a member. All pods remain members if the
+ * StatefulSet was scaled to zero or deleted, because their volumes are kept.
  */
 export function isWanted(ordinal: number, set: StatefulSet | null): boolean {
   if (set === null) return true;

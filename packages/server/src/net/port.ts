@@ -63,7 +63,8 @@ export function dispatchByFirstBytes<Connection extends Duplex>(
     connection.unshift(start);
     accept(connection);
   };
-  // An error closes the connection, and its handler sees the close event.
+  // Errors can be ignored here: an error closes the connection, and the protocol handler sees the
+  // close event.
   connection.on("error", ignore);
   connection.on("readable", peek);
 }

@@ -43,7 +43,8 @@ export function openCertificates(
   const clients = open("tls", tls);
   const peers = open(config.peerTls === undefined ? "tls" : "peerTls", peerFiles);
   const certificate = certificateOf(peers);
-  // A node presents its certificate as a client only when it dials a peer.
+  // A node presents its certificate as a TLS client only when it dials a peer, so a single node
+  // needs only serverAuth.
   const usages = startsAlone(config) ? [SERVER_AUTH] : [SERVER_AUTH, CLIENT_AUTH];
   if (!usages.every((usage) => allowsUsage(certificate, usage))) {
     throw new Error(
@@ -96,21 +97,29 @@ export function isNodeCertificate(
   if (hasExtendedKeyUsage(certificate)) {
     return allowsUsage(certificate, SERVER_AUTH) && allowsUsage(certificate, CLIENT_AUTH);
   }
-  // Clients' certificates often lack the extension too, but only a node needs a name to be dialled by.
+  // Client certificates often lack extendedKeyUsage too, but only a node's certificate needs a DNS
+  // name or an IP address.
   if (!/(^|, )(DNS|IP Address):/.test(certificate.subjectAltName ?? "")) return false;
   if (!hasExtendedKeyUsage(certificateOf(own))) return true;
-  // This CA marks its nodes' certificates, so an unmarked one must name a configured peer. That holds
-  // with a separate CA file for peers too, because the two files may contain the same CA.
+  // This CA sets extendedKeyUsage on node certificates, so a certificate without it must name a
+  // configured peer. This also applies if peers have a separate CA file, because both files may
+  // contain the same CA.
   const addresses = config.peers.flatMap(({ address }) => endpointsOf(address));
   return addresses.some((address) => coversAddress(certificate, address));
 }
 
-/** Without a CA for peers the node accepts none: Node.js would otherwise trust every public CA. */
+/**
+ * Returns true if a CA for peers is configured. Without one, the node accepts no peers, because
+ * Node.js would trust every public CA.
+ */
 export function acceptsPeers(config: NodeConfig): boolean {
   return peerFilesOf(config).trustedCaFile !== undefined;
 }
 
-/** Returns the files with which the node calls the client API. It presents no server-only certificate. */
+/**
+ * Returns the TLS files that the node uses as a client of the client API. The certificate is left
+ * out if it is valid only for servers.
+ */
 export function clientFilesOf({ tls }: Pick<NodeConfig, "tls">): TlsFiles | undefined {
   if (tls === undefined) return undefined;
   const isForClients = allowsUsage(certificateOf(new CertificateFiles(tls)), CLIENT_AUTH);

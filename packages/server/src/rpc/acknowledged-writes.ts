@@ -19,7 +19,10 @@ export class AcknowledgedWrites {
   readonly #node: FollowedNode;
   readonly #requestTimeoutMs: () => number;
   #highestIndex: LogIndex = 0;
-  /** The wait ends at this time, because a node that is cut off must still serve serializable reads. */
+  /**
+   * The time at which waiting for writes to be applied ends, so that a partitioned node still
+   * serves serializable reads.
+   */
   #giveUpMs = 0;
   #waiters: Waiter[] = [];
   /** Removes the apply listener and the timer, which exist only while there are waiters. */
@@ -38,9 +41,9 @@ export class AcknowledgedWrites {
   }
 
   /**
-   * Runs `task` once every write recorded so far is applied, or half a request timeout after the last one was
-   * recorded. Tasks without `latestMs` run in the order of the calls.
-   *
+   * Runs `task` once all writes recorded so far are applied, or at the latest half a request
+   * timeout after the last write was recorded. Tasks without `latestMs` run in the order in which
+   * they were added.
    * @param latestMs the `performance.now()` time at which `task` runs in any case
    */
   whenApplied(task: () => void, latestMs: number = Infinity): void {
@@ -60,7 +63,7 @@ export class AcknowledgedWrites {
     };
   }
 
-  /** Runs all waiting tasks. */
+  /** Runs all tasks that are waiting for writes to be applied. */
   close(): void {
     this.#release(Infinity);
   }
@@ -69,7 +72,10 @@ export class AcknowledgedWrites {
     return this.#node.basicStatus().appliedIndex;
   }
 
-  /** Runs the tasks that wait for at most `throughIndex`, and those that have waited long enough. */
+  /**
+   * Runs the waiting tasks whose log index is at most `throughIndex`, and those whose wait has
+   * timed out.
+   */
   #release(throughIndex: LogIndex): void {
     const waiters = this.#waiters;
     if (waiters.length === 0) return;

@@ -27,7 +27,10 @@ class FakeCall {
     return this.#closeListeners.add(listener);
   }
 
-  /** The response was sent, the client reset the stream, or the connection closed. */
+  /**
+   * Ends the call, as when the response was sent, the client reset the stream, or the connection
+   * closed.
+   */
   end(): void {
     this.cancelled = true;
     this.#closeListeners.notify();
@@ -100,7 +103,7 @@ test("when the total limit is used up, small responses are sent and large ones a
   expect(backpressure.reason(call)).toContain(`${SMALL_BYTES_MAX} bytes on this connection`);
 });
 
-test("a response of any size is sent while some of the total limit remains", () => {
+test("a response of any size is sent as long as the total buffer limit is not used up", () => {
   const backpressure = new Backpressure(LIMITS);
   expect(backpressure.add(new FakeCall("one"), 10 * LIMITS.unsentBytesMax)).toBe(true);
   expect(backpressure.add(new FakeCall("two"), RESPONSE_BYTES)).toBe(false);
@@ -143,7 +146,7 @@ test("cancelled calls leave no state behind, whether they were waiting, buffered
   expect([wasResumed, backpressure.bytes, backpressure.size]).toEqual([false, 0, 0]);
 });
 
-test("a client's account is deleted if it disconnects while its requests are waiting", async () => {
+test("a client's backpressure account is deleted if the client disconnects while its requests are waiting", async () => {
   const backpressure = new Backpressure({ ...LIMITS, unsentBytesPerClientMax: SMALL_BYTES_MAX });
   const [blocking] = sendRequests(backpressure, "gone", 1);
   const waiting = Array.from({ length: 50 }, () => new FakeCall("gone"));

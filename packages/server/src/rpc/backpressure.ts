@@ -13,7 +13,8 @@ export interface BackpressureLimits {
 }
 
 /**
- * Smaller responses, which are the majority, are not counted: the call itself takes more memory.
+ * The minimum size of a response that counts towards the limits. Most responses are smaller, and
+ * take less memory than the call itself.
  */
 export const COUNTED_BYTES_MIN = 1024;
 /**
@@ -25,8 +26,8 @@ export const SMALL_BYTES_MAX = 64 * 1024;
 /** The share of the remaining total limit that one connection may use. */
 const REMAINING_SHARE_MAX = 0.25;
 /**
- * The response bytes built per turn of the event loop, so that other work is not starved. Building
- * 1 MiB takes a few milliseconds.
+ * The maximum number of response bytes built per turn of the event loop, so that other work is not
+ * starved. Building 1 MiB takes a few milliseconds.
  */
 export const BYTES_PER_TURN_MAX = 2 * 1024 * 1024;
 
@@ -89,7 +90,8 @@ export class Backpressure {
    * the response exceeds the limits and must not be sent.
    */
   add(call: TrackedCall, bytes: number): boolean {
-    // A cancelled call holds no memory, and would never report its close.
+    // Do not count a cancelled call, because it holds no memory and would never report that it has
+    // closed.
     if (bytes < COUNTED_BYTES_MIN || call.cancelled) return true;
     const account = this.#accountOf(call);
     if (bytes > SMALL_BYTES_MAX && !this.#maySend(account)) return false;
@@ -118,7 +120,7 @@ export class Backpressure {
     );
   }
 
-  /** Drops the waiting requests that have ended. */
+  /** Drops the queued requests that were cancelled or have otherwise ended. */
   sweep(): void {
     for (const account of this.#accounts.values()) {
       if (account.waiting.length === 0) continue;
@@ -173,7 +175,8 @@ export class Backpressure {
     for (const account of this.#accounts.values()) {
       if (account.waiting.length === 0 || !this.#hasCapacity(account)) continue;
       const { hasEnded, resume } = account.waiting.shift() as WaitingRequest;
-      // Move the account to the end of the map, where this loop will reach it again.
+      // Move the client's account to the end of the map, so that this loop returns to it after the
+      // other clients.
       this.#accounts.delete(account.peer);
       this.#accounts.set(account.peer, account);
       if (!hasEnded()) resume();

@@ -75,9 +75,12 @@ function respondWithError(
 class ForwardedCall implements Call, Caller {
   readonly request: unknown;
   readonly caller: Caller = this;
-  /** The follower has replaced the client's credentials with a token. */
+  /**
+   * A forwarded request has no certificate, because the follower replaces the client's credentials
+   * with a token.
+   */
   readonly certificate = undefined;
-  /** The time limit comes in TIMEOUT_HEADER. */
+  /** A forwarded request has no gRPC deadline. Its time limit is sent in TIMEOUT_HEADER. */
   readonly deadlineMs = Infinity;
   logIndex = 0;
   readonly #source: NodeId;

@@ -44,7 +44,7 @@ test.each<[string, (stream: ServerHttp2Stream) => void]>([
 ])("a forwarded write is not sent again after %s", async (_, fail) => {
   await using follower = await serveScriptedNode(1);
   const leader = createServer().on("stream", (stream) => {
-    // A second attempt would now succeed at the follower itself.
+    // Make the follower the leader, so that a wrongful retry would succeed locally.
     follower.leaderId = 1;
     fail(stream.on("error", () => undefined));
   });
@@ -69,7 +69,8 @@ test("a request with an invalid forwarded-by header is treated as a direct clien
 test("a write waits for the next leader if the known leader was removed from the cluster", async () => {
   await using follower = await serveScriptedNode(1);
   follower.leaderId = 4;
-  // A removed member with the highest id remains in the configuration with an empty address.
+  // If the member with the highest id is removed, it remains in the configuration with an empty
+  // address.
   const left = vi.fn(() => {
     follower.leaderId = 1;
     return "";

@@ -24,8 +24,8 @@ import { PeerConnection, type PeerResult } from "./peer-connection.ts";
 import type { Request, ServedWrite } from "./request.ts";
 
 /**
- * The connect timeout, after which the request looks up the leader again. TCP retries with
- * exponential backoff, so the next attempt uses a new connection.
+ * The timeout for connecting to the leader, after which the request looks up the leader again. The
+ * next attempt opens a new connection, because TCP's own retries back off exponentially.
  */
 const CONNECT_MS_MAX = 1000;
 
@@ -38,8 +38,8 @@ function remainingMsOf({ deadlineMs }: Request): number {
 }
 
 /**
- * Caches each method's path, because a string that is built again would also have to be encoded
- * again.
+ * Caches each method's path, because a newly built string would have to be encoded again on every
+ * call.
  */
 const paths = new Map<DescMethodUnary, string>();
 
@@ -102,8 +102,8 @@ export class Forwarder {
   }
 
   /**
-   * Retires the connections to a node that became unreachable, so that the next request opens a new
-   * one.
+   * Gracefully closes the connections to a node that became unreachable, so that the next request
+   * opens a new connection.
    */
   unreachable(nodeId: NodeId): void {
     for (const endpoint of endpointsOf(this.#addressOf(nodeId) ?? "")) {
@@ -171,8 +171,8 @@ export class Forwarder {
       if (request.finished || this.#host.isCut?.(leaderId) === true) return;
       if (result.kind !== "response") return onFailure(failureOfCall(result));
       this.#onAcknowledged(Number(result.metadata.get(LOG_INDEX_HEADER)[0]) || 0);
-      // The leader has put this node's id in the response header, so the bytes are relayed without
-      // decoding.
+      // The leader has already put this node's id in the response header, so the response is
+      // relayed without being decoded.
       request.succeed(result.message);
     });
   }

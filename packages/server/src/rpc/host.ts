@@ -35,8 +35,8 @@ export interface ServiceHost extends RequestHost {
   readonly diskFreeBytes: () => number;
   readonly diskFull: () => boolean;
   /**
-   * The minimum age of MVCC history, in cluster time, before auto-compaction drops it (memory
-   * permitting).
+   * The minimum age, in cluster time, that MVCC history must reach before auto-compaction drops it,
+   * unless memory runs short.
    */
   readonly historyMsMin: number;
   /** Returns the cluster time since this node started, in milliseconds. */
@@ -62,7 +62,7 @@ export interface ServiceHost extends RequestHost {
   readonly membersWithoutLeases: () => readonly NodeId[];
   /** Returns the members that are not known to support negative lease ids. */
   readonly membersWithoutNegativeLeaseIds: () => readonly NodeId[];
-  /** Returns the number of full views sent to observers. Defaults to 0. */
+  /** Returns how many times the node's full state was sent to observers. Defaults to 0. */
   readonly viewsSent?: () => number;
   /** The observation hub's polling methods. They are omitted if the node cannot be observed. */
   readonly pollWhileObserved?: (poll: () => boolean) => void;
@@ -76,7 +76,7 @@ export interface ServiceHost extends RequestHost {
   readonly sendToPeer?: PeerTransport["forward"];
   /**
    * The connect and silence timeouts of forwarding connections. They are omitted under a
-   * playground, which pauses nodes and slows their time, so that a connection may stay silent until
+   * playground, which pauses nodes and slows their time. A connection may then stay silent until
    * the request times out.
    */
   readonly timeouts?: ConnectionTimeouts;

@@ -15,7 +15,7 @@ export type OuterCall = Pick<Call, "caller" | "cancelled">;
 export class InnerCall<Request> implements Call<Request> {
   readonly request: Request;
   readonly caller: Caller;
-  /** The client's deadline is not inherited, because its call may be open for days. */
+  /** The deadline of the client's call is not inherited, because that call may be open for days. */
   readonly deadlineMs = Infinity;
   readonly #outer: OuterCall;
   readonly #closeListeners = new CloseListeners();
@@ -40,7 +40,10 @@ export class InnerCall<Request> implements Call<Request> {
   }
 }
 
-/** Calls a handler as the client of `outer`. Rejects with the handler's StatusError. */
+/**
+ * Calls a service handler on behalf of the client that made the `outer` call. Rejects with the
+ * handler's StatusError.
+ */
 export function callInternally<I extends DescMessage, O extends DescMessage>(
   method: DescMethodUnary<I, O>,
   handle: UnaryHandler<MessageShape<I>, MessageInitShape<O>>,

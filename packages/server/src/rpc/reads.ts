@@ -14,12 +14,15 @@ export interface Read<Response> {
   readonly method: DescMethodUnary;
   /** The permission that the caller needs when the read executes, or null if it needs none. */
   readonly permission: GuardedRequest | null;
-  /** True if the read uses local state, and waits only for the writes that this node has acknowledged. */
+  /**
+   * True if the read is served from local state, and so waits only for the writes that this node
+   * has acknowledged.
+   */
   readonly serializable: boolean;
   describe(): string;
   /** Returns the key of a single-key read, formatted for display. Omitted for other reads. */
   key?(): string;
-  /** Executes the read, incrementally if it may take long. An incremental read may be restarted. */
+  /** Executes the read. A read that may take long runs incrementally, and may then be restarted. */
   execute(): ReadResult<Response> | Steps<ReadResult<Response>>;
 }
 
@@ -42,7 +45,8 @@ export class Reads {
     if (request.finished) return;
     const start = (): void => this.#execute(read, request);
     if (!read.serializable) return this.#writes.dispatcher.read(request, start);
-    // A serializable read may be stale, so it stops waiting well before it would time out.
+    // A serializable read is allowed to be stale, so it waits for acknowledged writes for only half
+    // of its timeout.
     this.#writes.acknowledged.whenApplied(start, (request.startedMs + request.dueMs) / 2);
   }
 

@@ -27,7 +27,7 @@ test("a unary request with the hasleader header fails immediately while there is
   await callUnary(node.client, KV.method.range, { key, serializable: true });
 });
 
-test("a stream with the hasleader header ends after a request timeout without a leader", async () => {
+test("a stream with the hasleader header ends once the node has had no leader for the length of the request timeout", async () => {
   await using node = await serveScriptedNode(1, { requestTimeoutMs: () => 700 });
   const ended: ServiceError[] = [];
   const open = (callOptions: object) =>

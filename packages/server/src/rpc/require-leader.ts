@@ -62,10 +62,10 @@ export class RequireLeader {
   }
 
   /**
-   * etcd's Go client logs in before it reopens a stream, with that stream's headers, and ends its
-   * watches if the login keeps failing. A login therefore waits through an election, as a stream
-   * does, and through a restart, during which etcd would not accept the connection yet.
-   *
+   * Lets a login wait for a leader, as a stream does. etcd's Go client logs in before it reopens a
+   * stream, using that stream's headers, and ends its watches if the login keeps failing. A login
+   * therefore waits during an election, and also after a restart, when etcd would not accept the
+   * connection yet.
    * @throws StatusError if this node lost its leader too long ago
    */
   #admitLogin(): void {

@@ -32,8 +32,8 @@ type OnAccepted = (index: LogIndex, term: Term) => void;
 export interface WriteKind<I extends DescMessage, O extends DescMessage, Result = unknown> {
   readonly method: DescMethodUnary<I, O>;
   /**
-   * Replaces the default, which proposes the command. `hasEnded` returns true once the request is
-   * abandoned.
+   * Overrides the default behaviour of proposing the command to Raft. `hasEnded` returns true once
+   * the request is abandoned.
    */
   propose?(done: OnOutcome<Result>, onAccepted: OnAccepted, hasEnded: () => boolean): void;
   /** True if the request appends nothing to the log and may be sent again after an unknown outcome. */
@@ -45,8 +45,8 @@ export interface WriteKind<I extends DescMessage, O extends DescMessage, Result 
   /** True if the write may be sent in a session, for deduplication. */
   readonly takesSession?: true;
   /**
-   * Returns the permission to check before responding. By default, only the applied command is
-   * checked.
+   * Returns the permission to check before responding. By default, permissions are checked only
+   * when the command is applied.
    */
   permission?(message: MessageShape<I>): GuardedRequest;
   /** Returns an error if the write must not be proposed at the moment, and null otherwise. */
@@ -132,7 +132,8 @@ export class Writes {
     });
     if (request.finished) return;
     const source = request.forwardedBy;
-    // Simulate the cut link: drop the request without responding.
+    // If an injected fault has cut the link from the forwarding node, drop the request without
+    // responding.
     if (source !== null && this.#requests.host.isCut?.(source) === true) return;
     const position = sessionPositionOf(call.caller);
     if (position instanceof StatusError) return request.fail(position);
@@ -180,7 +181,8 @@ export class Writes {
       method: kind.method,
       message,
       isIdempotent,
-      // A large response on the peer stream would delay Raft's messages.
+      // Forward the request as a separate gRPC call if its response may be large, because on the
+      // peer stream that response would delay Raft's messages.
       ownCall: kind.ownCall ?? isLarge,
       propose: (done) => {
         const error = kind.precheck?.(message) ?? null;

@@ -1,4 +1,7 @@
-/** Tests when a restarted node counts as caught up and regains its CPU priority. */
+/**
+ * Tests the conditions under which a restarted node counts as caught up and regains its CPU
+ * priority.
+ */
 import type { Message } from "@raftarium/node";
 import { getPriority } from "node:os";
 import { expect, onTestFinished, test, vi } from "vitest";

@@ -9,8 +9,8 @@ import { constants, getPriority, setPriority } from "node:os";
 import type { Envelope, Message, RaftStatus } from "@raftarium/node";
 
 /**
- * The priority is restored after this time in any case, because other processes may keep the CPU
- * busy forever.
+ * The CPU priority is restored after this time even if the node has not caught up, because other
+ * processes may keep the CPU busy forever.
  */
 const LOW_PRIORITY_MS_MAX = 10_000;
 const POLL_INTERVAL_MS = 50;
@@ -19,9 +19,7 @@ const POLL_INTERVAL_MS = 50;
  * flight.
  */
 const LAG_ENTRIES_MAX = 1000;
-/**
- * After this many polls without new entries or snapshot chunks, there is nothing to catch up on.
- */
+/** A node counts as caught up after this many polls without new entries or snapshot chunks. */
 const QUIET_POLLS = 10;
 /** The bit of CAP_SYS_NICE in the mask of effective capabilities. See capabilities(7). */
 const CAP_SYS_NICE = 1n << 23n;
@@ -49,7 +47,8 @@ export function lowerPriorityForCatchUp(): CatchUpPriority | null {
   const since = performance.now();
   const tracker = new CatchUpTracker();
   let statusNow: (() => CatchUpStatus) | null = null;
-  // Start the time limit now, because on a busy host even replaying the WAL may exceed it.
+  // Start the timer that limits the time at low priority now, because on a busy host even replaying
+  // the WAL may exceed that limit.
   const timer = setInterval(() => {
     const late = performance.now() - since > LOW_PRIORITY_MS_MAX;
     if (!late && (statusNow === null || !tracker.hasCaughtUp(statusNow()))) return;
@@ -66,8 +65,9 @@ export function lowerPriorityForCatchUp(): CatchUpPriority | null {
 /** Estimates from the leader's messages whether a node has caught up. */
 export class CatchUpTracker {
   /**
-   * The leader's commit index, or 0 if unknown. As in etcd, a leader caps the index at the last
-   * entry of each message, so it is exact only in a message that also carries uncommitted entries.
+   * The leader's commit index, or 0 if unknown. As in etcd, the leader caps the commit index in
+   * each message at that message's last entry, so the value is exact only if the message also
+   * carries uncommitted entries.
    */
   #leaderCommit = 0;
   /**
@@ -110,7 +110,7 @@ function setPriorities(priority: number): void {
     try {
       setPriority(Number(thread), priority);
     } catch {
-      // The thread has exited in the meantime.
+      // Ignore the error: the thread has exited in the meantime.
     }
   }
 }

@@ -1,4 +1,4 @@
-/** Tests when deferred tasks run. */
+/** Tests the timing of deferred tasks. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { createDefer } from "./defer.ts";
@@ -15,7 +15,7 @@ async function turn(defer: (task: () => void) => void, count: number): Promise<s
 test("a single deferred task runs right after its callback, and concurrent tasks are batched", async () => {
   const defer = createDefer();
   expect(await turn(defer, 1)).toEqual(["task 1", "callback ended"]);
-  // The first task runs early, because the previous turn had only one task.
+  // The first task runs without batching, because the previous event loop turn had only one task.
   expect(await turn(defer, 3)).toEqual(["task 1", "callback ended", "task 2", "task 3"]);
   expect(await turn(defer, 3)).toEqual(["callback ended", "task 1", "task 2", "task 3"]);
   expect(await turn(defer, 1)).toEqual(["callback ended", "task 1"]);

@@ -4,8 +4,8 @@
 import type { Log } from "../base/logger.ts";
 
 /**
- * The error codes of sockets and streams. EMFILE and ENFILE are recognized by their `accept` system
- * call.
+ * The error codes of sockets and streams. EMFILE and ENFILE are not listed, because they count as
+ * network errors only if the failed system call is `accept`.
  */
 const NETWORK_CODES: ReadonlySet<unknown> = new Set(
   [
@@ -17,9 +17,9 @@ const NETWORK_CODES: ReadonlySet<unknown> = new Set(
 const NETWORK_CALLS: ReadonlySet<unknown> = new Set(["accept", "connect", "getaddrinfo"]);
 
 /**
- * Returns true for an error of a socket, a stream or an HTTP/2 session. Node.js and grpc-js miss
- * some that arrive late. Such an error affects one connection, and does not indicate a problem with
- * this node.
+ * Returns true for an error of a socket, a stream or an HTTP/2 session. Node.js and grpc-js fail to
+ * catch some of these if they arrive late. Such an error affects one connection, and does not
+ * indicate a problem with this node.
  */
 export function isNetworkError(error: unknown): boolean {
   if (!(error instanceof Error)) return false;

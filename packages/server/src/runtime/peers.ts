@@ -11,8 +11,8 @@ export interface PeersOptions {
   /** The peers in the configuration file. They are dialled until the log contains a membership. */
   readonly configured: ReadonlyMap<NodeId, string>;
   /**
-   * Returns the node's effective address for a member, or undefined to use the one in the
-   * membership.
+   * Returns the address that this node uses for a member, or undefined to use the address in the
+   * cluster configuration.
    */
   readonly addressOf: (nodeId: NodeId) => string | undefined;
   readonly setPeers: (peers: ReadonlyMap<NodeId, string>) => void;
@@ -39,8 +39,8 @@ export function createPeers({
     if (removed.length > 0) timer = setTimeout(update, POLL_INTERVAL_MS).unref();
   };
   return ({ addresses }) => {
-    // The log's addresses take precedence over the configuration file's, unless those are newer. A
-    // removed member has an empty address.
+    // Addresses in the Raft log take precedence over those in the configuration file, unless the
+    // file's are newer. A removed member has an empty address.
     const members = Object.entries(addresses).filter(([, address]) => address !== "");
     const known = members.map(([id, at]) => [Number(id), addressOf(Number(id)) ?? at] as const);
     memberPeers = known.length > 0 ? new Map(known) : configured;

@@ -1,6 +1,7 @@
 /**
- * Drops snapshots of another state machine before they replace this node's log. The handshake keeps
- * such leaders out, except those of older versions, which do not announce their state machine.
+ * Drops snapshots that a different state machine wrote, before they replace this node's log. The
+ * peer handshake normally rejects a leader with a different state machine, but older versions do
+ * not announce theirs.
  */
 import type { Envelope, MachineIdentity, NodeId } from "@raftarium/node";
 import { LogRateLimiter } from "@raftarium/transport";
@@ -27,7 +28,8 @@ export function createSnapshotFilter(
       transfers.set(source, { index: snapshot.index, classifier: SnapshotClassifier.begin(data) });
     }
     const transfer = transfers.get(source);
-    // The core rejects a chunk whose predecessors it has not received.
+    // It is safe to pass this chunk on, because the core rejects a chunk if it has not received the
+    // preceding ones.
     if (transfer?.index !== snapshot.index) return true;
     const kind = transfer.classifier?.add(offset, data, done) ?? null;
     if (kind === null || mayHaveWritten(kind)) return true;

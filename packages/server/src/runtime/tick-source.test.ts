@@ -97,7 +97,7 @@ test("the tick source sleeps until a timer is due, and reports every tick exactl
   vi.advanceTimersByTime(25);
   ticks.catchUp();
   ticks.catchUp();
-  // An event sets an earlier timer.
+  // Simulate an event that sets an earlier timer.
   due = 4;
   ticks.reconsider();
   vi.advanceTimersByTime(36);

@@ -4,7 +4,8 @@
  */
 
 /**
- * The number of ticks that are made up for when a timer fires late. Any further delay is discarded.
+ * The maximum number of missed ticks that are reported when the timer fires late. Any further delay
+ * is discarded.
  */
 const CATCH_UP_TICKS_MAX = 2;
 /** The longest sleep, even if no timer is due. */
@@ -17,9 +18,11 @@ const ROUNDING = 1e-6;
 export interface TickSourceOptions {
   /** The length of a tick in cluster time. */
   readonly tickMs: number;
-  /** Reports elapsed ticks on waking, when a timer may be due. */
+  /**
+   * Called with the elapsed ticks when the tick source wakes up, at which point a timer may be due.
+   */
   readonly onTick: (count: number) => void;
-  /** Reports elapsed ticks on a call of `catchUp`. No timer is due in them. */
+  /** Called by `catchUp` with the elapsed ticks. No timer is due during these ticks. */
   readonly onElapsed: (count: number) => void;
   /** Returns the number of ticks until the next known timer. The source may sleep until then. */
   readonly ticksUntilDue: () => number;
@@ -33,12 +36,14 @@ export interface TickSourceOptions {
 /** The node's clock. It is frozen until the first call of `set`. */
 export class TickSource {
   readonly #options: TickSourceOptions;
-  /** Set while the source sleeps. */
+  /** The wake-up timer, which is set while the tick source sleeps. */
   #timer: NodeJS.Timeout | null = null;
-  /** Set between the timer and the tick, while pending I/O is processed. */
+  /**
+   * Set after the timer has fired and until the tick is reported, while pending I/O is processed.
+   */
   #pendingWake: NodeJS.Immediate | null = null;
   #intervalMs = 0;
-  /** The `performance.now()` time at which the first uncounted tick ends. */
+  /** The `performance.now()` time at which the first tick that has not been counted yet ends. */
   #dueAt = 0;
   /** The `performance.now()` time at which the source will wake. */
   #wakeAt = 0;
@@ -90,8 +95,8 @@ export class TickSource {
   /** Reports the ticks that have elapsed during the current sleep. */
   catchUp(): void {
     if (!this.#isRunning) return;
-    // Leave the tick with the due timer to `#wake`, because the event being handled may reset that
-    // timer.
+    // Do not report the tick at which a timer is due, because the event being handled may reset
+    // that timer. `#wake` reports that tick.
     const beforeDue = this.#wakeAt - this.#intervalMs / 2;
     const count = this.#countUntil(Math.min(performance.now(), beforeDue));
     if (count > 0) this.#options.onElapsed(count);

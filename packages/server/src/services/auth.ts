@@ -157,7 +157,10 @@ export class AuthService {
     return { header: headerToWire(hosted.machine.stats().revision, headers.now()), ...found };
   }
 
-  /** A login is a linearizable read. Its own token is not checked, because it may have expired. */
+  /**
+   * Returns the login handler. A login runs as a linearizable read. A token sent with the login is
+   * not checked, because it may have expired.
+   */
   #authenticate(): Implementation["authenticate"] {
     const { requests, writes } = this.#parts;
     return (call, done) => {
@@ -174,7 +177,7 @@ export class AuthService {
     };
   }
 
-  /** Verifies the password again if it was changed in the meantime. */
+  /** Performs a login. If the password is changed during verification, it is verified again. */
   async #logIn(
     { name, password }: RequestOf<"authenticate">,
     isAbandoned: () => boolean,
@@ -202,7 +205,8 @@ export class AuthService {
       const request = call.request as unknown as WithPassword;
       const { $typeName: _, password, hashedPassword, ...fields } = request;
       if (password === "" && hashedPassword !== "") {
-        // A follower forwards the hash that it has made.
+        // The request is already hashed, as when a follower has hashed the password and forwarded
+        // the request.
         return isHash(hashedPassword) ? handle(call, done) : done(UNSUPPORTED_HASH);
       }
       const proceed = (hash: string): void => {

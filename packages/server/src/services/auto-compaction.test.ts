@@ -23,7 +23,8 @@ test("auto-compaction keeps the last five minutes of history regardless of the r
     retention.update(minute * 60_000 + 59_000);
     compactedAt.push(maintain(kv));
   }
-  // At the end of each minute, the history covers the last five minutes and little more.
+  // At the end of each minute, the retained history covers slightly more than the last five
+  // minutes.
   expect(compactedAt.slice(0, 5)).toEqual([-1, -1, -1, -1, -1]);
   for (const [minute, revision] of compactedAt.entries()) {
     expect(revision).toBeLessThanOrEqual(Math.max(-1, (minute - 4) * 100 + 1));
@@ -31,7 +32,7 @@ test("auto-compaction keeps the last five minutes of history regardless of the r
   }
 });
 
-test("the older half of the history is compacted when it exceeds its memory limit", () => {
+test("the older half of the MVCC history is compacted when the history exceeds its memory limit", () => {
   const kv = createKv({ historyRevisionsMax: 10, historyBytesMax: 200_000 });
   new HistoryRetention(kv, 300_000).update(0);
   put(kv, 100, "x".repeat(1000));

@@ -5,7 +5,7 @@
  */
 import type { KvMachine } from "@raftarium/kv";
 
-/** The interval between two updates, in cluster time. */
+/** The interval at which the retained history is updated, in cluster time. */
 const UPDATE_INTERVAL_MS = 1000;
 /** The number of revision samples per retention period. */
 const SAMPLES_PER_PERIOD = 30;

@@ -66,7 +66,7 @@ export function clusterService(
         return planAddition(configuration, nodeId, call.request);
       },
       (change) => {
-        // A new voter is the last one in the list.
+        // If the change adds a voter, that voter is the last one in `change.voters`.
         const ID = BigInt(change.kind === "replace" ? change.voters.at(-1)! : change.nodeId);
         return { ...list(), member: members().find((member) => member.ID === ID) ?? { ID } };
       },
@@ -191,8 +191,8 @@ function assertAddressFree({ addresses }: Configuration, nodeId: NodeId, address
 }
 
 /**
- * Returns an id that has never been used. The configuration keeps the highest id, even after its
- * removal.
+ * Returns a member id that has never been used. The configuration keeps the highest id even after
+ * that member is removed.
  */
 function unusedId({ voters, learners, addresses }: Configuration): NodeId {
   return Math.max(...voters, ...learners, ...Object.keys(addresses).map(Number)) + 1;

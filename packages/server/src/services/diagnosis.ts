@@ -44,7 +44,7 @@ export function diagnoseLocally(
   emit(0, { kind: "links-changed", links });
   const diagnosis = diagnoseNode(fold.snapshot(), nodeId);
   if (diagnosis === null || diagnosis.kind === "few-copies") return null;
-  // The state of other nodes is unknown here, so a follower reports only its own problems.
+  // A follower does not know the state of other nodes, so it reports only its own problems.
   const follows = role !== "leader" && leaderId !== null;
   if (
     diagnosis.kind === "learns" ||

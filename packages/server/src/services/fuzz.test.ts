@@ -40,7 +40,7 @@ const SCALARS: Partial<Record<ScalarType, fc.Arbitrary<unknown>>> = {
 function messageOf(desc: DescMessage, depth = 4): fc.Arbitrary<object> {
   const one = ({ scalar, enum: enumType, message }: DescField): fc.Arbitrary<unknown> => {
     if (message !== undefined) return messageOf(message, depth - 1);
-    // 99 stands for an enum value from a later version.
+    // The value 99 stands for an enum value from a later version.
     if (enumType != null)
       return fc.constantFrom(...enumType.values.map((enumValue) => enumValue.number), 99);
     return SCALARS[scalar]!;

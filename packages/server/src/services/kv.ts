@@ -80,8 +80,8 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
   const compact = writeKind(parts, KV.method.compact, "compact", compactToWire);
 
   /**
-   * Validates a request. One that `apply` would reject in any state fails here, without a log
-   * entry.
+   * Validates a request. A request that `apply` would reject in every state fails here, without
+   * being appended to the log.
    */
   const accepted = <Parsed extends Operation | Exclude<Command, Operation>>(
     method: DescMethodUnary,

@@ -211,8 +211,8 @@ export class LeaseService {
 }
 
 /**
- * Returns an error if some member may not support leases, users, or transactions that put a key
- * they delete. That member's state would diverge after such a command.
+ * Returns an error if some member may not support leases, users, or transactions that both put and
+ * delete the same key. That member's state would diverge after such a command.
  */
 export function checkLeaseSupport(
   { machine }: HostedKv,

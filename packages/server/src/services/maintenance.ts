@@ -50,7 +50,8 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
         describe: () => "list the alarms",
         isIdempotent: true,
         propose: (outcome) => confirmLeadership(node, outcome),
-        // Older versions do not serve this method on the peer stream.
+        // Forward this as a separate gRPC call, because older versions do not serve this method on
+        // the peer stream.
         ownCall: true,
         toResponse,
       } satisfies WriteKind<typeof alarm.input, typeof alarm.output, null>;
@@ -58,7 +59,7 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
     },
     status: (_call, done) =>
       writes.acknowledged.whenApplied(() => done(null, statusOf(parts, node))),
-    // Space is reclaimed continuously, so there is nothing to defragment.
+    // Defragment is a no-op, because the store reclaims space continuously.
     defragment: (_call, done) => done(null, { header: header() }),
     hash: (call, done) => reads.read(hashRead(parts, hash, 0), call, done),
     hashKV(call, done) {
@@ -152,7 +153,7 @@ function statusOf(
       ...alarmTexts(fullDisks(host, status)),
       ...(diagnosis === null ? [] : [diagnosis]),
     ],
-    // This is false for a node that was removed or is waiting to be added.
+    // `isLearner` is false for a node that was removed or is waiting to be added.
     isLearner: configuration.learners.includes(id),
     downgradeInfo: { enabled: false },
   };
@@ -191,8 +192,8 @@ function* hashInSteps({ hosted, headers }: MaintenanceParts, revision: number) {
 const VERSION_PATTERN = /^v?\d+\.\d+(\.\d+.*)?$/;
 
 /**
- * Returns etcd's error for an unsupported downgrade. Older versions are installed one node at a
- * time instead.
+ * Returns etcd's error for an unsupported downgrade. To downgrade, the operator instead installs
+ * the older version one node at a time.
  */
 function downgradeError(version: string): StatusError {
   const text = VERSION_PATTERN.test(version)

@@ -15,8 +15,8 @@ const remove = (node: ServedNode, ID: bigint) =>
   callUnary(node.client, Cluster.method.memberRemove, { ID });
 
 /**
- * Serves the leader of voters 1 to 3, which rejects the first change during a transfer and records
- * later ones.
+ * Starts a test server whose node leads voters 1 to 3. It rejects the first membership change
+ * because of a leadership transfer, and records later changes.
  */
 async function transferringLeader(meanwhile: (node: ScriptedNode) => void) {
   const node = await serveScriptedNode(1);
@@ -96,7 +96,7 @@ test("a membership change that has timed out is not proposed later", async () =>
   await using node = await serveScriptedNode(1, { requestTimeoutMs: () => 50 });
   const changes: ConfigurationChange[] = [];
   node.onChange = (change) => changes.push(change);
-  node.hung = [2, 3]; // They stay active, so the change keeps waiting for them.
+  node.hung = [2, 3]; // The hung nodes still count as active, so the change keeps waiting for them.
   await rejectionOf(add(node));
   node.hung = [];
   await remove(node, 3n);

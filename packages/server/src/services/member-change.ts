@@ -33,19 +33,24 @@ export type MembershipApi = Pick<
 export const NOT_IN_SYNC =
   "etcdserver: can only promote a learner member which is in sync with leader";
 
-/** Each change must leave a running majority. Otherwise it could never be committed or undone. */
+/**
+ * The error for a membership change that would leave no running majority. Such a change could never
+ * be committed or undone.
+ */
 const NOT_ENOUGH_STARTED = "etcdserver: re-configuration failed due to not enough started members";
 
 const NO_COMMAND = new Uint8Array(0);
 
-/** The advice if too few voters would be running. */
+/** The advice for the operator if too few voters would be running after a membership change. */
 export const RESTART_ADVICE = "restart the unavailable members first";
 
 export interface PlannedChange {
   readonly change: ConfigurationChange;
-  /** The voters after the change, if a majority of them must be running. */
+  /**
+   * The voters after the change. Set only if the change requires a majority of them to be running.
+   */
   readonly voters?: readonly NodeId[];
-  /** The advice for the operator if no such majority is running. */
+  /** The advice for the operator if no majority of the new voters is running. */
   readonly advice?: string;
 }
 
@@ -81,7 +86,8 @@ class MemberChange {
   readonly #node: MembershipApi;
   readonly #plan: Plan;
   /**
-   * The change as last proposed or, before the first proposal, as planned when the request arrived.
+   * The membership change as it was last proposed. Before the first proposal, it is the change as
+   * planned when the request arrived.
    */
   latest: ConfigurationChange;
   /** The error if the change has become invalid since the request arrived. */
@@ -108,7 +114,8 @@ class MemberChange {
     try {
       const planned = this.#plan(this.#node.configuration());
       if (!this.#canCommit(planned)) {
-        // These voters will either respond to the next heartbeat or soon count as inactive.
+        // Retry later: the silent voters will either respond to the next heartbeat or soon count as
+        // inactive.
         setTimeout(() => this.propose(done, onAccepted, hasEnded), RETRY_MS);
         return;
       }
@@ -161,7 +168,8 @@ class MemberChange {
 }
 
 /**
- * Converts the core's rejection of a no-op change into a success. Returns null for other outcomes.
+ * Converts the Raft core's rejection of a no-op membership change into a success. Returns null for
+ * other outcomes.
  */
 function noOpOutcomeOf(
   outcome: ProposalOutcome<null>,
@@ -185,7 +193,10 @@ function isSameSet(left: readonly NodeId[], right: readonly NodeId[]): boolean {
   return left.length === right.length && left.every((nodeId) => right.includes(nodeId));
 }
 
-/** Returns the error for a change that the core rejected although it passed the checks here. */
+/**
+ * Returns the error for a membership change that passed the checks in this module but was rejected
+ * by the Raft core.
+ */
 function coreRejectionOf(change: ConfigurationChange): StatusError {
   switch (change.kind) {
     case "promote":

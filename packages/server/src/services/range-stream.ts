@@ -41,8 +41,8 @@ export function rangeStream(
 }
 
 /**
- * Each chunk starts after the last key of the previous one, so only key order gives a correct
- * result.
+ * Returns an error for options that RangeStream does not support. Each chunk starts after the last
+ * key of the previous one, so only key order gives a correct result.
  */
 function unsupportedOptionError(request: RangeRequest): StatusError | null {
   const { sortOrder, sortTarget, minModRevision, maxModRevision } = request;

@@ -1,7 +1,8 @@
 /**
  * Checks that no field of an etcd request is silently ignored. The fields come from the proto
- * descriptors, so a new field fails here until `testing/request-fields.ts` has a decision for it.
- * Each example is sent to a fresh node with and without the field, and the outcomes are compared.
+ * descriptors, so a new field fails this test until it is classified in
+ * `testing/request-fields.ts`. Each example is sent to a fresh node with and without the field, and
+ * the outcomes are compared.
  */
 import { fromJson, toJson } from "@bufbuild/protobuf";
 import type { DescField, DescMessage, DescMethod, JsonObject, JsonValue } from "@bufbuild/protobuf";
@@ -26,7 +27,7 @@ interface Example {
   readonly field: DescField;
   readonly key: string;
   readonly decision: Decision | undefined;
-  /** Embeds the message that has the field in a complete request. */
+  /** Wraps the nested message that contains the field in a complete request. */
   readonly embed: (message: JsonObject) => JsonObject;
 }
 
@@ -58,11 +59,11 @@ function titled(example: Example): [string, Example] {
   return [`${method.name}: ${field.parent.name}.${field.name}`, example];
 }
 
-// The progress notifications of watches come from an interval timer.
+// Fake the interval timers, which drive the progress notifications of watches.
 beforeAll(() => void vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] }));
 afterAll(() => void vi.useRealTimers());
 
-test("every field has a decision, and every decision has a field", () => {
+test("every request field is classified in DECISIONS, and DECISIONS lists no unknown field", () => {
   expect(new Set(EXAMPLES.map(({ key }) => key))).toEqual(new Set(Object.keys(DECISIONS)));
 });
 
@@ -70,7 +71,8 @@ test.for(EXAMPLES.map(titled))("%s", async ([, example]) => {
   const { kind, value } = example.decision!;
   const without = await outcomeOf(example);
   const withField = await outcomeOf(example, value);
-  // A difference proves nothing unless equal requests have equal outcomes.
+  // Check that the outcome is deterministic. Otherwise a difference caused by the field would prove
+  // nothing.
   expect(await outcomeOf(example)).toEqual(without);
   let found: Decision["kind"] = "implemented";
   if (withField.error !== null) found = "rejected";
@@ -122,7 +124,10 @@ async function outcomeOf({ method, field, decision, embed }: Example, value?: Js
   return { error: error as string | null, text };
 }
 
-/** The keys `a` to `c` differ in value order, version, lease and revisions. Two elections have leaders. */
+/**
+ * Returns the commands that set up the store. The keys `a` to `c` differ in value order, version,
+ * lease and revisions, and two elections have leaders.
+ */
 function fixture(setup: Setup | undefined): Command[] {
   const put = (key: string, value: string, lease = 0n): Command => ({
     kind: "put",
@@ -135,13 +140,13 @@ function fixture(setup: Setup | undefined): Command[] {
   const commands: Command[] = [
     { kind: "lease-grant", id: 7n, ttl: 100 },
     { kind: "lease-grant", id: 8n, ttl: 200 },
-    put("a", "4"), // Revision 2.
+    put("a", "4"), // This put creates revision 2.
     put("b", "2", 7n),
     put("c", "0"),
     put("a", "3"),
     put("c", "1"),
     put("tasks/8", "bob", 8n),
-    put("jobs/7", "ann", 7n), // Revision 8.
+    put("jobs/7", "ann", 7n), // This put creates revision 8.
     { kind, action: "add-user", user: "root", secret: HASH_OF_OLD },
     { kind, action: "grant-role", user: "root", role: "root" },
     { kind, action: "add-user", user: "ann", secret: HASH_OF_OLD },
@@ -153,7 +158,7 @@ function fixture(setup: Setup | undefined): Command[] {
   if (setup === "auth-enabled") commands.push({ kind, action: "enable", secret: "secret" });
   if (setup === "large-revision") {
     const puts = ["a", "b", "c"].map((key) => put(key, "x".repeat(800_000)));
-    commands.push(...puts, { kind: "delete-range", ...all }); // Revision 12.
+    commands.push(...puts, { kind: "delete-range", ...all }); // The delete creates revision 12.
   }
   return commands;
 }
@@ -197,7 +202,10 @@ async function send(node: ServedNode, method: DescMethod, request: object): Prom
   return responses;
 }
 
-/** Sends the request on a stream that has watch 5, and collects everything that it causes. */
+/**
+ * Sends the request on a watch stream that already has a watch with id 5, and collects all
+ * resulting responses.
+ */
 async function watch({ client }: ServedNode, request: object): Promise<WatchResponse[]> {
   const { method } = Watch;
   const call = callBidiStream(client, method.watch);

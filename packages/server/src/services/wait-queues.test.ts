@@ -45,7 +45,7 @@ test("a lock is granted in request order, and skips a waiter that has cancelled"
   await callUnary(client, Lock.method.unlock, { key: bytesOf(first.key) });
   await third.response;
   expect(got).toEqual(["first", "third"]);
-  // A waiter whose lease is revoked fails immediately.
+  // A client that is waiting for the lock fails immediately when its lease is revoked.
   await callUnary(client, Lease.method.leaseRevoke, { ID: fourth.lease });
   expect(await rejectionOf(fourth.response)).toContain("mutex: session is expired");
   expect(await keysOf(node)).toEqual([third.key]);
@@ -80,7 +80,7 @@ test("an election has one leader at a time, which can proclaim new values until 
   await expect.poll(() => keysOf(node)).toHaveLength(2);
   await callUnary(client, method.proclaim, { leader: one!, value: bytesOf("one, still") });
   await expect.poll(() => seen).toEqual(["one", "one, still"]);
-  // The leader campaigns again, as it would after a broken connection.
+  // The election's leader campaigns again, as a client would after a broken connection.
   const again = await campaign("one, back", one!.lease);
   expect(again.leader).toEqual(one);
   await expect.poll(() => seen.at(-1)).toBe("one, back");

@@ -82,7 +82,9 @@ export class WaitQueues {
     for (const wake of this.#waiting) wake();
   }
 
-  /** Adds the caller to a queue, and resolves once it is first. */
+  /**
+   * Adds the caller to the wait queue of a lock or election, and resolves once the caller is first.
+   */
   async join(
     name: Uint8Array,
     givenLease: bigint,
@@ -139,7 +141,7 @@ export class WaitQueues {
     return this.txn(txn, { caller, cancelled: false });
   }
 
-  /** Reads the first entry of a queue. */
+  /** Reads the first entry in the wait queue of a lock or election. */
   first(name: Uint8Array, call: Call): Promise<RangeResponse> {
     const order = { sortOrder: "ascend", sortTarget: "create", limit: 1 } as const;
     return this.#read({ kind: "range", ...queueRange(name), ...order }, call);
@@ -179,8 +181,8 @@ export class WaitQueues {
   }
 
   /**
-   * Retries the read until there is a leader. That is safe for a read, and the caller may have
-   * waited a long time.
+   * Performs a read, retrying until there is a leader. Retrying a read is safe, and failing would
+   * be costly because the caller may have waited in the queue for a long time.
    */
   async #read(range: RangeRequest, call: Call): Promise<RangeResponse> {
     for (;;) {

@@ -34,7 +34,7 @@ const seen = ({ watchId, header, events }: WatchResponse) => ({
   events: events.map(({ kv }) => `${textOf(kv!.key)}=${textOf(kv!.value)}@${kv!.modRevision}`),
 });
 
-test("a watch is created at the current revision, and its events carry their last revision", async () => {
+test("a watch's creation response has the current revision, and an event response has the revision of its last event", async () => {
   await using node = await serveScriptedNode(1);
   for (const value of ["1", "2", "3"]) await put(node, "a", value);
   const { call, responses, send } = openWatchStream(node);
@@ -78,7 +78,7 @@ test("events are not buffered for a slow client, which catches up from the histo
     responses.flatMap(({ events }) => events.map(({ kv }) => kv!.modRevision));
   await puts(60);
   call.resume();
-  // The history still has every event.
+  // The client receives all events, because none has been compacted yet.
   await expect.poll(() => revisions().length).toBe(60);
   call.pause();
   await puts(60);

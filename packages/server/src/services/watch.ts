@@ -132,7 +132,10 @@ interface StreamParts {
   readonly requests: { readonly authenticator: Authenticator };
 }
 
-/** After UNAVAILABLE, clients log in again and resume their watches. A cancellation would be final. */
+/**
+ * The code is UNAVAILABLE because clients then log in again and resume their watches, whereas
+ * cancelling the watches would be final.
+ */
 const LOGIN_REQUIRED = failed(
   Status.UNAVAILABLE,
   "raftarium: this watch stream has no valid login; authenticate and open it again",
@@ -158,7 +161,8 @@ export class WatchCallStream extends WatchStream<WatchEventBatch> {
     super(watches, sender, clientOf(call));
     this.#call = call;
     this.#authenticator = authenticator;
-    // A watch that starts now must not report a write that this node has already acknowledged.
+    // Wait until acknowledged writes are applied, because a watch that starts now must not report a
+    // write that this node has already acknowledged.
     call.onRequest((request) => writes.acknowledged.whenApplied(() => this.#handle(request)));
   }
 

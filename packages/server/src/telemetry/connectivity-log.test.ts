@@ -31,7 +31,7 @@ function pass(seconds: number): string[] {
   return lines.slice(before);
 }
 
-test("an unreachable peer is logged after a grace period, every minute, on a new reason and on recovery", () => {
+test("an unreachable peer is logged after a grace period, then every minute, when the reason changes and when it recovers", () => {
   expect(pass(5)).toEqual([]);
   reasons.set(2, REFUSED);
   expect(pass(1)).toEqual([]);
@@ -62,7 +62,7 @@ test("a peer that was removed is no longer logged", () => {
   expect(pass(70)).toEqual([]);
 });
 
-test("a voter that has had no leader for long logs the reachable voters once a minute", () => {
+test("a voter that has been without a leader for a long time logs the reachable voters once a minute", () => {
   reasons.set(2, REFUSED).set(3, "no answer");
   const noLeader = (): string[] => lines.filter((line) => line.startsWith("no leader"));
   pass(20);

@@ -8,7 +8,10 @@ import type { Log } from "../base/logger.ts";
 import { membershipOf, unexpectedAddressText } from "../base/membership.ts";
 
 const CHECK_INTERVAL_MS = 1000;
-/** Shorter interruptions, such as a restart or an election, are not logged. */
+/**
+ * The grace period before a problem is logged. Shorter interruptions, such as a restart or an
+ * election, are not logged.
+ */
 const PEER_GRACE_MS = 2000;
 const LEADER_GRACE_MS_MIN = 5000;
 const LEADER_GRACE_ELECTIONS = 3;

@@ -68,7 +68,8 @@ function addDiskMetrics(registry: Registry, { storage }: MetricSources): void {
       help: "Duration of each fsync of the write-ahead log",
       ...shared,
     }),
-    // etcd makes its applied state durable with backend commits. Here snapshots do that.
+    // This etcd metric measures the backend commits that make applied state durable. The equivalent
+    // here is writing a snapshot.
     snapshot: new Histogram({
       name: "etcd_disk_backend_commit_duration_seconds",
       help: "Duration of each fsync of a snapshot file",

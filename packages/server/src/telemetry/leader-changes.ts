@@ -1,4 +1,7 @@
-/** Counts leader changes from the start of the process, even before the metrics are loaded. */
+/**
+ * Counts leader changes since the process started, including those before the metrics module is
+ * loaded.
+ */
 import type { NodeId, Term } from "@raftarium/node";
 
 export class LeaderChanges {

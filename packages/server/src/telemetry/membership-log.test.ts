@@ -84,7 +84,7 @@ test("a joining node logs when it becomes a learner and when it becomes a voter"
   const newcomer = { ...FOLLOWER, id: 4, leaderId: 1 };
   const lines = logged(
     { ...newcomer, leaderId: null, configuration: empty },
-    // The node first receives configurations from before it was added.
+    // The node first receives older cluster configurations, which do not include it yet.
     { ...newcomer, configuration: others },
     { ...newcomer, role: "learner", configuration: { ...joined, learners: [4] } },
     { ...newcomer, configuration: { ...joined, voters: [1, 2, 3, 4] } },
@@ -101,7 +101,7 @@ test("a node counts as removed only once its removal is committed", () => {
   expect(membershipOf(without(3))).toBe("removed");
   // Another leader may still undo an uncommitted removal.
   expect(membershipOf(without(3, { commitIndex: 4 }))).toBe("voter");
-  // A leader stays a voter until it steps down.
+  // A leader that was removed stays a voter until it steps down.
   expect(membershipOf(without(3, { role: "leader", leaderId: 3 }))).toBe("voter");
   const joint = { voters: [1, 2], votersOutgoing: [1, 2, 3], learners: [], addresses: ADDRESSES };
   expect(membershipOf({ ...FOLLOWER, configuration: joint })).toBe("voter");

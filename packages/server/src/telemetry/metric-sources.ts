@@ -8,7 +8,10 @@ import type { PeerTransport } from "@raftarium/transport";
 import { Counter, Gauge, type Registry } from "prom-client";
 import type { ServiceHost } from "../rpc/host.ts";
 
-/** Records a finished request. `method` is the RPC's name and `code` gRPC's, such as `NOT_FOUND`. */
+/**
+ * Records a finished request. `method` is the RPC's name, and `code` is the name of its gRPC
+ * status, such as `NOT_FOUND`.
+ */
 export type RequestListener = NonNullable<ServiceHost["requestEnded"]>;
 
 export interface MetricSources {
@@ -25,7 +28,7 @@ export interface MetricSources {
 
 /** Adds a gauge whose value is read at each scrape. */
 export function addGauge(registry: Registry, name: string, help: string, read: () => number): void {
-  // The registry holds the reference.
+  // The gauge needs no variable, because the registry keeps a reference to it.
   void new Gauge({
     name,
     help,

@@ -9,8 +9,8 @@ const SAMPLE_INTERVAL_MS = 5;
 export interface Stall {
   readonly seconds: number;
   /**
-   * The most CPU time that the main thread used in one stall. During the rest of a stall it was not
-   * running.
+   * The most CPU time that the main thread used during one event loop stall. For the rest of the
+   * stall, the thread was not running.
    */
   readonly cpuSeconds: number;
 }

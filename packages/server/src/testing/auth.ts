@@ -13,7 +13,7 @@ export async function addRoot({ client }: ServedNode): Promise<void> {
   await callUnary(client, Auth.method.userGrantRole, { user: "root", role: "root" });
 }
 
-/** Serves a leader with auth enabled and `root` as its only user. */
+/** Starts a test server whose node is the leader, with auth enabled and `root` as the only user. */
 export async function serveWithAuth(host: Partial<ServiceHost> = {}): Promise<ServedNode> {
   const node = await serveScriptedNode(1, host);
   await addRoot(node);

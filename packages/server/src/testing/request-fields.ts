@@ -1,10 +1,11 @@
 /**
- * The decision for each field of each etcd request, with an example that proves it.
- * `request-fields.test.ts` runs the examples. Messages are written in protobuf's JSON form.
+ * Classifies each field of each etcd request as implemented, rejected or redundant, with an example
+ * that proves it. `request-fields.test.ts` runs the examples. Messages are written in protobuf's
+ * JSON form.
  */
 import type { JsonObject, JsonValue } from "@bufbuild/protobuf";
 
-/** State that an example needs in addition to the test's common fixture. */
+/** The state that a test case needs in addition to the common fixture. */
 export type Setup = "auth-enabled" | "full-disk" | "large-revision";
 
 export interface Decision {
@@ -14,7 +15,7 @@ export interface Decision {
    * - redundant: the field has no effect, for the reason given, and the API reference says so.
    */
   readonly kind: "implemented" | "rejected" | "redundant";
-  /** The example compares `base` with `base` plus this value. */
+  /** The field's value. The test compares the outcome of the `base` request with and without it. */
   readonly value: JsonValue;
   readonly base: JsonObject;
   readonly setup?: Setup | undefined;
@@ -46,7 +47,10 @@ const [jobs, free] = [btoa("jobs"), btoa("free")];
 const LEADER = { name: jobs, key: btoa("jobs/7"), rev: 8, lease: 7 };
 const URLS = ["http://127.0.0.1:4"];
 
-/** The keys are `Message.field`. A key that begins with a method's name applies to that method only. */
+/**
+ * The classification of each request field, keyed by `Message.field`. A key that begins with a
+ * method's name applies to that method only.
+ */
 export const DECISIONS: Decisions = {
   "RangeRequest.key": implemented(b, { key: a }),
   "RangeRequest.range_end": implemented(z, { key: a }),

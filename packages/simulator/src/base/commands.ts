@@ -13,8 +13,8 @@ import { isDeleteAll, type ActionResult } from "../checks/reference-model.ts";
 import { asciiOf, bytesOfAscii } from "./text.ts";
 
 /**
- * Prefix of all workload keys. It sorts after the keys of other clients, and `~` sorts after every
- * suffix.
+ * The prefix of all workload keys. The prefix sorts after the keys of other clients, and `~` sorts
+ * after every key suffix.
  */
 export const KEY_PREFIX = "k";
 
@@ -42,7 +42,8 @@ export function encodeAction(
   isRetry: boolean,
 ): Uint8Array | null {
   if (keysRead(action) !== null) return null;
-  // This comparison makes the bytes unique. It always holds because no client writes such a key.
+  // This extra comparison makes the encoded command unique. It is always true, because no client
+  // writes such a key.
   const mark = isRetry ? [compareOf({ key: `request ${requestId}`, value: null })] : [];
   switch (action.kind) {
     case "get":
@@ -56,7 +57,8 @@ export function encodeAction(
         failure: [],
       });
     case "delete":
-      // The range end makes the bytes unique. The range contains no other workload key.
+      // The request id in the range end makes the encoded command unique. The range still contains
+      // no other workload key.
       return encodeCommand({
         kind: "delete-range",
         key: bytesOfAscii(action.key),

@@ -22,13 +22,13 @@ export type FaultAction = Readonly<
   | { kind: "transfer-leadership"; nodeId: number }
   | { kind: "links"; links: readonly LinkView[] }
   | { kind: "disk"; nodeId: number; disk: VirtualDiskFault }
-  /** Crashes the victims. Each restarts `restartUs` after the fault ends. */
+  /** Crashes the nodes in `victims`. Each restarts `restartUs` after the fault ends. */
   | { kind: "crash"; victims: readonly Readonly<{ nodeId: number; restartUs: number }>[] }
   /** Delivers `ticks` ticks at once. A negative value skips that many ticks instead. */
   | { kind: "clock jump"; nodeId: number; ticks: number }
   /**
-   * Flips a bit at the relative position `place` (0 to 1) in the durable data. A new member then
-   * replaces the node.
+   * Flips a bit in the node's durable data, at the relative position `place` (0 to 1). The node is
+   * then replaced by a new member.
    */
   | { kind: "bit rot"; nodeId: number; place: number; bit: number; newId: number }
   /** Restarts the node with its old ID and an empty data directory. */
@@ -37,7 +37,10 @@ export type FaultAction = Readonly<
   | { kind: "swapped directories"; nodeIds: Pair; newIds: Pair }
   /** Tries to add a node that has already bootstrapped a cluster of its own. */
   | { kind: "second founder"; nodeId: number }
-  /** Crashes the node during a snapshot or WAL segment operation, after skipping `step` of them. */
+  /**
+   * Crashes the node during a snapshot or WAL segment operation. The first `step` such operations
+   * complete normally.
+   */
   | { kind: `${TrapTarget} interrupted`; nodeId: number; step: number; restartUs: number }
   /** Changes the membership. New members get an empty disk and an unused ID. */
   | ({ kind: "members" } & MembershipRequest)
@@ -55,8 +58,8 @@ export type FaultAction = Readonly<
   | { kind: "move"; nodeIds: readonly number[]; corrected: "own" | "theirs" | "all" }
   /**
    * Transfers leadership over a slow link, so the target may receive the request after the leader
-   * has aborted the transfer. Messages to the leader are then delayed too, so it learns of its
-   * successor late.
+   * has aborted the transfer. Messages to the old leader are then delayed too, so that it learns of
+   * its successor late.
    */
   | {
       kind: "late handover";
