@@ -62,7 +62,7 @@ test.each([
 ])("'%s' exits with %i and names the cause", async (commandLine, exitCode, cause) => {
   const { tokens, endpoints } = await serve();
   const result = await run([...endpoints, ...commandLine.split(" ")]);
-  expect(result).toMatchObject({ exitCode, complaints: expect.stringContaining(cause) as string });
+  expect(result).toMatchObject({ exitCode, stderr: expect.stringContaining(cause) as string });
   expect(result.stderr).not.toContain("secret");
   expect(tokens).toEqual([]);
 });
@@ -74,7 +74,7 @@ test("an unexpected error after a write exits with the code for an unknown outco
     await run([...endpoints, "--user", "ann:a", "put", "a", "1"], { outputError }),
   ).toMatchObject({
     exitCode: EXIT.unknown,
-    complaints: expect.stringContaining(outputError.message) as string,
+    stderr: expect.stringContaining(outputError.message) as string,
   });
   expect(tokens).toHaveLength(1);
 });

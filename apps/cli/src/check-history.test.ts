@@ -40,7 +40,7 @@ const stale = lines(
 describe("verdicts", () => {
   test("a linearizable history prints Ok and exits with 0", async () => {
     const { exitCode, output, stderr } = await check(good);
-    expect({ exitCode, complaints: stderr }).toEqual({ exitCode: 0, complaints: "" });
+    expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: "" });
     expect(output).toMatch(/^Ok: some order explains all 2 operations\.\n2 operations /);
   });
 
@@ -173,7 +173,7 @@ describe("invalid input", () => {
     expect(await check(`${good}{"client":1}\n`)).toEqual({
       exitCode: 64,
       output: "",
-      complaints: 'error: line 3: expected a field "call", got none\n',
+      stderr: 'error: line 3: expected a field "call", got none\n',
     });
   });
 
@@ -235,9 +235,9 @@ describe("invalid input", () => {
     ],
   ])("check-history rejects %s with exit code 64", async (_what, input, reason) => {
     const { exitCode, stderr } = await check(input);
-    expect({ exitCode, complaints: stderr }).toEqual({
+    expect({ exitCode, stderr }).toEqual({
       exitCode: 64,
-      complaints: expect.stringContaining(`error: ${reason}`) as string,
+      stderr: expect.stringContaining(`error: ${reason}`) as string,
     });
   });
 

@@ -14,7 +14,7 @@ describe("exit codes", () => {
     expect(await client(["put", "fruit", "pear"])).toMatchObject({
       exitCode: EXIT.ok,
       output: "OK\n",
-      complaints: "",
+      stderr: "",
     });
   });
 
@@ -202,7 +202,7 @@ describe("requests and output", () => {
     expect(await get("none")).toMatchObject({
       exitCode: EXIT.failed,
       output: "",
-      complaints: "no such key: none\n",
+      stderr: "no such key: none\n",
     });
     for (const more of ["--prefix", "--keys-only", "--output=json"]) {
       expect(await get("picture", more)).toMatchObject({ exitCode: EXIT.usage, output: "" });
@@ -275,7 +275,7 @@ describe("requests and output", () => {
     };
     const client = await clientOf({ txn });
     const input = 'value(size) == 5\n\nput size 5"\n\nput size other\n';
-    expect(await client(["txn"], { input })).toMatchObject({ output: "FAILURE\n", complaints: "" });
+    expect(await client(["txn"], { input })).toMatchObject({ output: "FAILURE\n", stderr: "" });
     expect(await client(["txn"])).toMatchObject({ exitCode: EXIT.usage });
     expect(request).toMatchObject({
       compare: [{ result: 0, targetUnion: { value: bytes("5") } }],
@@ -320,7 +320,7 @@ test("member voters sets the voters and prints the member list", async () => {
   expect((await voters("1,2")).output).toMatch(/^1 +node-1 +http:\/\/h:1 +voter$/m);
   expect(await voters("1,9")).toMatchObject({
     exitCode: EXIT.failed,
-    complaints: expect.stringContaining("member not found") as string,
+    stderr: expect.stringContaining("member not found") as string,
   });
   expect(await voters("1;2")).toMatchObject({ exitCode: EXIT.usage });
 });
@@ -331,6 +331,6 @@ test("move-leader transfers leadership, and exits with 1 for an invalid target",
   expect(await move("2")).toMatchObject({ exitCode: EXIT.ok, output: "Node 2 leads.\n" });
   expect(await move("9")).toMatchObject({
     exitCode: EXIT.failed,
-    complaints: expect.stringContaining("bad leader transferee") as string,
+    stderr: expect.stringContaining("bad leader transferee") as string,
   });
 });

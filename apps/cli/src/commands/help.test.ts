@@ -11,7 +11,7 @@ describe("help and global options", () => {
   test("--version prints the version, and a command's help lists the global options", async () => {
     expect((await run(["--version"])).output).toMatch(/^raftarium \d+\.\d+\.\d+\n$/);
     const help = await run(["help", "get"]);
-    expect(help).toMatchObject({ exitCode: EXIT.ok, complaints: "" });
+    expect(help).toMatchObject({ exitCode: EXIT.ok, stderr: "" });
     expect(help.output).toMatch(/^Usage: raft-client get[^]*Global Options:[^]*--endpoints/);
     expect(help.output).not.toContain("--action");
     expect((await run(["help", "member", "add"])).output).toMatch(/^Usage: raft-client member add/);
@@ -56,7 +56,7 @@ describe("help and global options", () => {
     expect(await endpointUsed({ env: { ...env, RAFTARIUM_ENDPOINTS: "" } })).toBe("127.0.0.1:3");
     expect(await run(["get", "a"], { env: { ETCDCTL_ENDPOINTS: "nowhere" } })).toMatchObject({
       exitCode: EXIT.usage,
-      complaints: expect.stringContaining("error: ETCDCTL_ENDPOINTS: expected host:port") as string,
+      stderr: expect.stringContaining("error: ETCDCTL_ENDPOINTS: expected host:port") as string,
     });
   });
 

@@ -80,7 +80,7 @@ export function withHistory(
   };
 }
 
-/** Returns the reasons why the history may be incomplete, in the form that `withDoubts` takes. */
+/** Returns the reasons why the history may be incomplete, in the form that `downgradeIfIncomplete` takes. */
 function incompletenessReasons(clients: ClientHistory): readonly string[] {
   const count = clients.unseenCount();
   if (count === 0) return [];
