@@ -17,18 +17,24 @@ const ENCODINGS = Object.entries<(text: string) => Buffer>({
   "UTF-16BE with a BOM": (text) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16(),
 });
 
-test.each(ENCODINGS)("a token is read from %s and CRLF", (_name, encode) => {
-  writeFileSync(file, encode("very-secret-token\r\n"));
-  expect(readTokenFile(file, "grpc")).toBe("very-secret-token");
-});
+test.each(ENCODINGS)(
+  "a token is read from a file that is encoded as %s and has CRLF line endings",
+  (_name, encode) => {
+    writeFileSync(file, encode("very-secret-token\r\n"));
+    expect(readTokenFile(file, "grpc")).toBe("very-secret-token");
+  },
+);
 
-test.each(ENCODINGS)("a certificate and its key are read from %s and CRLF", (_name, encode) => {
-  const files = createAuthority(mkdtempSync(join(directory, "ca-"))).client("ann");
-  for (const path of [files.certFile, files.keyFile]) {
-    writeFileSync(path, encode(readFileSync(path, "utf8").replaceAll("\n", "\r\n")));
-  }
-  expect(new CertificateFiles(files).texts.key).toMatch(/^-----BEGIN/);
-});
+test.each(ENCODINGS)(
+  "a certificate and its key are read from files that are encoded as %s and have CRLF line endings",
+  (_name, encode) => {
+    const files = createAuthority(mkdtempSync(join(directory, "ca-"))).client("ann");
+    for (const path of [files.certFile, files.keyFile]) {
+      writeFileSync(path, encode(readFileSync(path, "utf8").replaceAll("\n", "\r\n")));
+    }
+    expect(new CertificateFiles(files).texts.key).toMatch(/^-----BEGIN/);
+  },
+);
 
 test.each([
   ["secret\nsecret", "several lines"],

@@ -96,8 +96,9 @@ function dependenciesOf(steps: ReadonlySet<Step>): ReadonlySet<Cell | number> {
   for (const { requires, succeeds, compare } of steps) {
     for (const cell of requires) needs.add(cell);
     if (succeeds === true) continue;
-    // A failed compare can be caused by any write to the key. If the outcome is unknown, keep the
-    // writes that could have satisfied the compare.
+    // A transaction whose comparison failed depends on every write to the compared key, because any
+    // of them may have caused the failure. A transaction with an unknown outcome depends only on
+    // the writes of the value that it compared against.
     for (const cell of compare) needs.add(succeeds === null ? cell : cell.slot);
   }
   return needs;

@@ -28,7 +28,7 @@ const proposed = (requestId: string, index: number, term: number): ObservationBo
   term,
 });
 
-test("a node that stores an entry after its commit gets a separate feed line", () => {
+test("the event feed adds a separate line for a node that stores an entry after the entry was committed", () => {
   const { emit, texts, lines } = createFeedFixture({ role: "leader", leaderId: 1 });
   for (const nodeId of [1, 2, 3]) {
     emit(nodeId, write(1, 1));

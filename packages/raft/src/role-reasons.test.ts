@@ -100,7 +100,7 @@ describe("reasons for becoming a follower", () => {
     ]);
   });
 
-  test("a snapshot chunk from a new leader is reported with the reason heard-leader", () => {
+  test("a node that receives a snapshot chunk from a new leader reports that it became a follower with the reason heard-leader", () => {
     const configuration = voters(1, 2, 3);
     const effects = observedNode(2).receive(1, {
       type: "install-snapshot",

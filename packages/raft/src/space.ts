@@ -8,9 +8,10 @@ import type { ProposalRefusal } from "./types.ts";
 
 /**
  * Returns the reason why the leader rejects proposals that need disk space, or null if it accepts
- * them or this node is not the leader. A commit needs free space on a majority. If only the
- * leader's own disk is full, it will transfer leadership shortly (see `transferToPreferred` in
- * transfer.ts).
+ * them or this node is not the leader. The reason is "disk-full" if no majority has free space,
+ * because nothing could be committed. It is "transferring" if a majority has space but the leader's
+ * own disk is full, because the leader is then about to transfer leadership (see
+ * `transferToPreferred` in transfer.ts).
  */
 export function rejectionReason(core: Core): ProposalRefusal | null {
   if (core.role !== "leader" || !isAnyFull(core)) return null;

@@ -24,7 +24,7 @@ function labelsAt(timeUs: number): readonly string[] {
   return labels;
 }
 
-test("in reduced-motion mode, a link direction shows at most one message age, in steps of 50 ms and never zero", () => {
+test("in reduced-motion mode, each direction of a link has at most one label for a message's time in flight, which advances in steps of 50 ms and never shows zero", () => {
   const [first, second] = [message(1, 2, 1), message(1, 2, 2)];
   for (const nodeId of [1, 2]) folding.apply(emit(nodeId, health("running"), 1, 0));
   folding.apply(emit(1, { kind: "message-sent", ...first }, 1, 0));

@@ -69,7 +69,10 @@ function randomStep(rng: SeededRng, script: Script): Step {
   return snapshot("local", index, known, rng.integer(0, 3000));
 }
 
-/** Runs all incarnations for one seed, and returns how many of them ended with unsynced changes. */
+/**
+ * Runs the test for one seed, which repeatedly writes to the storage, interrupts it and reopens it.
+ * Returns how many of these rounds (incarnations) ended with disk changes not yet synced.
+ */
 function runSeed(seed: number): number {
   const rng = new SeededRng(seed);
   let rig = new Rig();

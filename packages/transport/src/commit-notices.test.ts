@@ -88,7 +88,7 @@ test("a held commit notice is sent before any later message", () => {
   expect(sent).toEqual(both);
 });
 
-test("while an observer is attached, every commit notice is sent within one event loop turn", () => {
+test("while an observer is attached, AppendEntries messages that only advance the commit index are all sent within one event loop turn", () => {
   isObserved = true;
   const all = [send(0, 2), send(1, 2), send(0, 3), send(0, 4)];
   expect(sentThisTurn()).toEqual(all);

@@ -25,7 +25,10 @@ export interface Network {
   readonly outside: Host;
   /** Drops packets from `sources` to `targets`. The opposite direction is unaffected. */
   cutOneWay(sources: readonly number[], targets: readonly number[]): Promise<void>;
-  /** Drops all packets between different sides. A host that is on two sides reaches both. */
+  /**
+   * Partitions the network into groups of host ids (`sides`) and drops all packets between groups.
+   * A host that is listed in two groups can communicate with both.
+   */
   partition(...sides: readonly (readonly number[])[]): Promise<void>;
   /** Drops all packets between this host and the other hosts. */
   isolate(id: number): Promise<void>;

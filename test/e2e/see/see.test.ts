@@ -46,7 +46,7 @@ test("see rejects a binary file, even one of unbounded length", async () => {
   });
 });
 
-test("see rejects a missing file and an unknown helper language, and prints a known helper", async () => {
+test("the `see` command rejects a missing input file and an unknown --helper language, and prints the helper source for Go", async () => {
   expect(await see("", "--check", "nowhere.log")).toMatchObject({
     code: 64,
     err: "cannot read nowhere.log: expected a text file, got no such file\n",

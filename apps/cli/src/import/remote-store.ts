@@ -33,7 +33,10 @@ export class RemoteStore {
   /** True once the import may have changed a key or a lease in this cluster. */
   wasWritten = false;
   readonly #log: (text: string) => void;
-  /** Selects the endpoint for lease renewals. It is incremented after a failure. */
+  /**
+   * The index of the cluster endpoint that receives lease renewals. It is incremented when a
+   * renewal fails, so that the next attempt goes to the next endpoint.
+   */
   #endpointIndex = 0;
 
   constructor(name: string, client: RaftClient, log: (text: string) => void) {

@@ -6,8 +6,8 @@
 
 export interface ConfigSyncOptions<Link> {
   /**
-   * Returns the connection to a node, or undefined if the node is not running and needs no
-   * settings.
+   * Returns the connection to a node. Returns undefined if the node is not running, in which case
+   * no settings are sent to it.
    */
   readonly linkTo: (nodeId: number) => Link | undefined;
   /** Sends the current settings to one node. */

@@ -26,7 +26,7 @@ test("an event is matched to the lines that its node printed at that time or jus
   expect(texts(linesNear(LINES, 300_000, 1))).toEqual([]);
 });
 
-test("each printed line is assigned to only one interval between events", () => {
+test("linesBetween returns a log line only for the time interval in which it was printed, not for an adjacent one", () => {
   expect(texts(linesBetween(LINES, 0, 50_000, 1))).toEqual(["one"]);
   expect(texts(linesBetween(LINES, 50_000, 60_000, 1))).toEqual(["one again"]);
   expect(texts(linesBetween(LINES, 50_000, 60_000, 3))).toEqual(["unattributed"]);

@@ -161,8 +161,9 @@ describe("timeline", () => {
   });
 
   /**
-   * Returns a timeline that was displaying time 3.5 s, in a run that started at 1 s, when its
-   * stream reconnected.
+   * Returns a timeline whose event stream has just reconnected. Before the disconnect, the cluster
+   * run had started at 1 s and the user had rewound to 3.5 s. `begunUs` is the run's start time
+   * according to the new stream.
    */
   function reconnected(begunUs: number) {
     const timeline = createTimeline();

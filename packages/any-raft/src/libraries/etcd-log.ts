@@ -20,7 +20,10 @@ function voteRequest(kind: string, candidate: string, term: string, log: readonl
   return { term: Number(term), candidateId: candidate, lastLogIndex, lastLogTerm, preVote };
 }
 
-/** Creates the parser for a voter's log line, which implies both the request and the response. */
+/**
+ * Creates the parser for the line that etcd logs when a node grants or rejects a vote. The parser
+ * derives both the received vote request and the sent response from that one line.
+ */
 function voteCast(isGranted: boolean): MatchParser {
   return ([node = "", , , kind = "", from = "", logTerm = "", index = "", term = ""]) => {
     const preVote = kind === "MsgPreVote";

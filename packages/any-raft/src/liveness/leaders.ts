@@ -37,7 +37,8 @@ export class SilentLeaders implements Detector {
   #hasHeartbeats = false;
   readonly #lastRequestUs = new Map<NodeId, number>();
   /**
-   * Leaders that are suspected of sending no heartbeats but have printed nothing since, and so may
+   * Leaders that are suspected of sending no heartbeats, because a follower started an election. A
+   * suspicion counts only once the leader logs another event, because until then its process may
    * simply have stopped.
    */
   readonly #suspicions = new Map<NodeId, Suspicion>();

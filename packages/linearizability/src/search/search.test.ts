@@ -152,7 +152,7 @@ test.each([
   },
 );
 
-test("a write of unknown outcome can take effect long after its call, just before an unconditional write", () => {
+test("a history is linearizable if a write of unknown outcome takes effect long after it was invoked and is overwritten at once by a put", () => {
   const meanwhile = Array.from({ length: 20 }, (_, at) => ok(1, 2 * at, 2 * at + 1, get(null)));
   const history = [
     open(3, 0, put("late")),

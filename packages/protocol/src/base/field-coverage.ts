@@ -18,8 +18,9 @@ type PathOf<Wire, Name extends string> = Wire extends { $typeName: infer Type ex
   : never;
 
 /**
- * Walks all fields and union variants of `Plain` alongside `Wire`, and collects those that are
- * nullable or missing from `Wire`.
+ * Compares the plain object type `Plain` with its generated protobuf message type `Wire`, recursing
+ * into all fields and union variants. Evaluates to a union with an entry for each field or variant
+ * that `Wire` lacks, and for each field that is nullable in `Plain`.
  */
 type Findings<Plain, Wire> = Plain extends Value
   ? never

@@ -1,9 +1,9 @@
 /** Determines which data source a web UI URL selects. */
 
 /**
- * The data source that a web UI URL selects. The web UI starts with this source, and its server
- * uses it to decide who may embed the UI in a frame. Both use this module so that they cannot
- * disagree.
+ * The source of the data that the web UI displays, as selected by its URL. The browser opens this
+ * source at startup, and the web server uses it to decide which sites may embed the page in a
+ * frame. Both derive the source with this module, so they always interpret a URL in the same way.
  */
 export type ShownSource = "lesson" | "simulation" | "life" | "recording" | "output" | "cluster";
 

@@ -28,8 +28,8 @@ class FakeCall {
   }
 
   /**
-   * Ends the call, as when the response was sent, the client reset the stream, or the connection
-   * closed.
+   * Simulates the end of the gRPC call. A real call ends when its response has been sent, the
+   * client resets the stream, or the connection closes.
    */
   end(): void {
     this.cancelled = true;

@@ -211,8 +211,9 @@ export class LeaseService {
 }
 
 /**
- * Returns an error if some member may not support leases, users, or transactions that both put and
- * delete the same key. That member's state would diverge after such a command.
+ * Returns an error if some cluster member is not known to run a version that supports leases,
+ * users, and transactions that put and delete the same key. An older member would apply such a
+ * command differently, so its state would diverge from that of the other members.
  */
 export function checkLeaseSupport(
   { machine }: HostedKv,

@@ -46,7 +46,7 @@ describe("adopting a higher term", () => {
     ]);
   });
 
-  test("a node that adopts the higher term during the step is not reported", () => {
+  test("the checker reports no violation if a node adopts a message's higher term while processing that message", () => {
     core.term = 5;
     step(response(5, false, 0));
     expect(explanations()).toEqual([]);

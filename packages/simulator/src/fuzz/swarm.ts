@@ -128,7 +128,8 @@ function sampleBase(rng: Rng, nodeCount: number): Swarm {
     maintenanceEntries: rng.pick([8, 50, 200]),
     preVote: rng.happens(0.9),
   };
-  // Slow reads need large chunks, or a snapshot transfer would exceed the liveness bound.
+  // Simulate slow snapshot reads only if snapshot chunks are large. With many small chunks, a
+  // snapshot transfer would take longer than the liveness check allows.
   const readsSlowly = rng.happens(0.2) && swarm.snapshotChunkBytes >= 16 * 1024;
   const snapshotReadUsMax = readsSlowly ? 500 * MS : 0;
   const faults = swarm.leaseReads ? swarm.faults.filter(keepsLeases) : swarm.faults;

@@ -12,7 +12,10 @@ import type { Observation, ObservationBody, TimerView } from "@raftarium/observe
 export interface TimeSegment {
   readonly fromUs: number;
   readonly shownUs: number;
-  /** Display time per unit of virtual time: 1 is real time, 20 is slow motion, and 0 is instant. */
+  /**
+   * The slowdown factor: how much time passes on screen per unit of simulated time. 1 is real time,
+   * 20 is twenty times slower, and 0 makes the segment pass instantly.
+   */
   readonly stretch: number;
 }
 

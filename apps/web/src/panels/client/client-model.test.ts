@@ -204,15 +204,15 @@ describe("write with an unknown outcome", () => {
     return formatLateOutcome(view.requests.get("r1"), view);
   };
 
-  test("a write with an unknown outcome is reported as uncommitted while it is only in a log", () => {
+  test("the client panel describes a write of unknown outcome as not committed yet while its entry is in a log but uncommitted", () => {
     expect(lateOutcome(4, 1)).toBe("It is in a log at index 5, not committed yet.");
   });
 
-  test("a write with an unknown outcome is reported as effective once it is committed", () => {
+  test("the client panel says that a write of unknown outcome took effect once its entry is committed", () => {
     expect(lateOutcome(5, 1)).toBe("Seen since: it did take effect, index 5 is committed.");
   });
 
-  test("a write with an unknown outcome is reported as lost if another entry commits at its index", () => {
+  test("the client panel says that a write of unknown outcome did not take effect if another entry commits at its index", () => {
     expect(lateOutcome(5, 2)).toBe(
       "Seen since: it did not take effect, another entry was committed at index 5.",
     );
