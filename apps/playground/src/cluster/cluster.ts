@@ -27,8 +27,7 @@ export type Cluster = ReturnType<typeof createCluster>;
 export function createCluster(options: ClusterOptions) {
   const { nodes, stream, buggy, attached } = options;
   const supervisor = attached?.processes(onChange) ?? createSupervisor({ onChange });
-  // After a pause, a node reports its full state and waits for its settings, so send them on each
-  // such report.
+  // A resumed node reports its full state and then waits for its settings, so send them again.
   const connections = createConnections(supervisor, stream, sendSettings, attached?.linkOptionsOf);
   const settings = createSettings(supervisor, connections, options);
   for (const spec of nodes) supervisor.add(spec);

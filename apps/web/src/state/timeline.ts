@@ -117,10 +117,7 @@ function sampleState(
 export function createTimeline() {
   const incoming = new IncomingStream();
   const player = createPlayer(incoming.recording.playback());
-  /**
-   * True while the UI keeps showing a past moment from before a reconnect and waits for the history
-   * to reload.
-   */
+  /** True while a past moment stays on screen after a reconnect, until the history has reloaded. */
   let isHeld = false;
   /** Memoized `alignWithLeader`, which aligns all nodes of a view to the same moment. */
   const alignView = memoizeLast(alignWithLeader);
@@ -179,10 +176,7 @@ export function createTimeline() {
       isHeld = false;
       player.load(joined.playback());
     }),
-    /**
-     * Stops waiting for the earlier history to load, so that the recording begins where the live
-     * stream began.
-     */
+    /** Stops waiting for earlier history, so the recording begins where the live stream began. */
     skipHistory(): void {
       if (incoming.since === null && !isHeld) return;
       incoming.since = null;
@@ -203,15 +197,10 @@ export function createTimeline() {
       const shown = player.shown() ?? { view: incoming.recording.view(), timeUs };
       return { ...shown, view: alignView(shown.view), flightUs };
     },
-    /**
-     * Registers a listener for seeks and visible observations, after which the next frame may
-     * differ.
-     */
+    /** Registers a listener for seeks and new observations, which may change the next frame. */
     onInput: notifier.onInput,
     getState: notifier.getState,
-    /**
-     * Subscribes to state changes. `frame` calls the listener at most about ten times per second.
-     */
+    /** Subscribes to state changes, which are reported at most about ten times per second. */
     subscribe: (listener: () => void) => notifier.subscribe(listener),
     /** Displays a past moment, with playback paused. */
     seek: notifying((timeUs: number) => player.seek(Math.min(timeUs, incoming.nowUs))),

@@ -45,7 +45,7 @@ export function createOperator(run: Omit<RunContext, "rng">) {
     const leader = leaderOf(fleet);
     if (leader === null || !task.request.joining.every(isReady)) return false;
     const { index, configuration } = leader.configuration;
-    const change = task.pinnedChange ?? nextChange(task.request, configuration);
+    const change = task.pinnedChange ?? nextChange(fleet, task.request, configuration);
     if (change === "impossible") return true;
     if (change === null) {
       if (index > checker.commitIndex || configuration.votersOutgoing.length > 0) return false;
@@ -79,35 +79,6 @@ export function createOperator(run: Omit<RunContext, "rng">) {
         if (!stopped) fleet.find(nodeId)?.retire();
       });
     }
-  }
-
-  /** Returns the next configuration change for a request, or null if the request is complete. */
-  function nextChange(
-    { joining, leaving, atOnce }: MembershipRequest,
-    { voters, learners, addresses }: Configuration,
-  ): ConfigurationChange | "impossible" | null {
-    const joiner = joining.find((nodeId) => !voters.includes(nodeId));
-    const leaver = leaving.find((nodeId) => voters.includes(nodeId) || learners.includes(nodeId));
-    const next = [
-      ...voters.filter((nodeId) => !leaving.includes(nodeId)),
-      ...joining.filter((nodeId) => !voters.includes(nodeId)),
-    ];
-    if (joiner === undefined && leaver === undefined) return null;
-    // A membership change could never be committed unless a majority of the resulting voters is
-    // usable.
-    const alive = next.filter((nodeId) => fleet.isUsable(nodeId)).length;
-    if (alive * 2 <= next.length) return "impossible";
-    // An ID cannot be reused after a concurrent request has removed it.
-    if (joining.some((nodeId) => isUsedId(nodeId, voters, learners, addresses)))
-      return "impossible";
-    if (atOnce) {
-      const all = { ...addresses };
-      for (const nodeId of next) all[nodeId] ??= addressOf(nodeId);
-      return { kind: "replace", voters: next, learners: [], addresses: all };
-    }
-    if (joiner === undefined) return { kind: "remove", nodeId: leaver! };
-    if (learners.includes(joiner)) return { kind: "promote", nodeId: joiner };
-    return { kind: "add-learner", nodeId: joiner, address: addressOf(joiner) };
   }
 
   return {
@@ -156,4 +127,33 @@ function describeChange(change: ConfigurationChange): string {
     case "replace":
       return `the voters are now ${change.voters.join(", ")}`;
   }
+}
+
+/** Returns the next configuration change for a request, or null if the request is complete. */
+function nextChange(
+  fleet: RunContext["fleet"],
+  { joining, leaving, atOnce }: MembershipRequest,
+  { voters, learners, addresses }: Configuration,
+): ConfigurationChange | "impossible" | null {
+  const joiner = joining.find((nodeId) => !voters.includes(nodeId));
+  const leaver = leaving.find((nodeId) => voters.includes(nodeId) || learners.includes(nodeId));
+  const next = [
+    ...voters.filter((nodeId) => !leaving.includes(nodeId)),
+    ...joining.filter((nodeId) => !voters.includes(nodeId)),
+  ];
+  if (joiner === undefined && leaver === undefined) return null;
+  // A membership change could never be committed unless a majority of the resulting voters is
+  // usable.
+  const alive = next.filter((nodeId) => fleet.isUsable(nodeId)).length;
+  if (alive * 2 <= next.length) return "impossible";
+  // An ID cannot be reused after a concurrent request has removed it.
+  if (joining.some((nodeId) => isUsedId(nodeId, voters, learners, addresses))) return "impossible";
+  if (atOnce) {
+    const all = { ...addresses };
+    for (const nodeId of next) all[nodeId] ??= addressOf(nodeId);
+    return { kind: "replace", voters: next, learners: [], addresses: all };
+  }
+  if (joiner === undefined) return { kind: "remove", nodeId: leaver! };
+  if (learners.includes(joiner)) return { kind: "promote", nodeId: joiner };
+  return { kind: "add-learner", nodeId: joiner, address: addressOf(joiner) };
 }
