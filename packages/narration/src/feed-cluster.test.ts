@@ -126,7 +126,7 @@ describe("other cluster events", () => {
       "Some of what happened here is missing from this list",
       "Time goes on",
       "Time was frozen",
-      "The speed is now 1/10",
+      "The speed is now 0.1×",
     ]);
   });
 

@@ -103,7 +103,7 @@ describe("cluster summary", () => {
       "Node 2, is excluded: its data directory was lost, term 1, running",
     );
     const [, ended] = cluster([leader, { ...lost, health: "crashed", cause: "SIGKILL" }, F]).nodes;
-    expect(ended && formatNodeStatus(ended)).toBe("killed (9)");
+    expect(ended && formatNodeStatus(ended)).toBe("crashed");
   });
 
   test("during joint consensus, the summary names both voter sets and requires a majority of each", () => {
@@ -163,7 +163,7 @@ describe("node labels", () => {
 
   test("a node's status label shows its role or how its process ended", () => {
     expect(formatNodeStatus(node({ role: "pre-candidate" }))).toBe("asking for pre-votes");
-    expect(formatNodeStatus(node({ health: "crashed", cause: "SIGKILL" }))).toBe("killed (9)");
+    expect(formatNodeStatus(node({ health: "crashed", cause: "SIGKILL" }))).toBe("crashed");
     expect(formatNodeStatus(node({ health: "crashed", cause: "exit 1" }))).toBe("crashed (exit 1)");
     expect(formatNodeStatus(node({ role: "leader", health: "paused" }))).toBe("leader, paused");
   });
@@ -195,11 +195,11 @@ describe("node labels", () => {
 
 test.each([
   [1, "real time"],
-  [0.5, "1/2"],
-  [0.333, "1/3"],
-  [0.001, "1/1000"],
-  [0.3, "0.3"],
-  [0.7, "0.7"],
+  [0.5, "0.5×"],
+  [0.333, "0.33×"],
+  [0.001, "0.001×"],
+  [0.3, "0.3×"],
+  [0.7, "0.7×"],
 ])("speed %d is formatted as %s", (speed, text) => {
   expect(speedText(speed)).toBe(text);
 });

@@ -20,7 +20,7 @@ const ROLE_LABELS: Record<Role, string> = {
 };
 
 const SIGNALS: Record<string, string> = {
-  SIGKILL: "killed (9)",
+  SIGKILL: "crashed",
   SIGTERM: "terminated (15)",
   SIGINT: "interrupted (2)",
   SIGABRT: "aborted (6)",
@@ -48,7 +48,7 @@ export function formatExclusion(node: ClusterNode): string | null {
   return expectedAt === undefined ? null : formatMisplaced(expectedAt);
 }
 
-/** Returns a node's short status label, such as "follower", "asking for votes" or "killed (9)". */
+/** Returns a node's short status label, such as "follower", "asking for votes" or "crashed". */
 export function formatNodeStatus(node: ClusterNode): string {
   return node.bug === undefined ? baseStatusOf(node) : `${baseStatusOf(node)}, has a bug`;
 }
@@ -103,11 +103,10 @@ export function stripEtcdPrefix(text: string): string {
   return text.startsWith(ETCD_ERROR_PREFIX) ? text.slice(ETCD_ERROR_PREFIX.length) : text;
 }
 
-/** Formats the speed of cluster time, such as "real time", "1/20" or "0.3". */
+/** Formats the speed of cluster time, such as "real time" or "0.05×". */
 export function speedText(speed: number): string {
   if (speed >= 0.995) return "real time";
-  const divisor = Math.round(1 / speed);
-  return Math.abs(speed * divisor - 1) < 0.01 ? `1/${divisor}` : `${Number(speed.toPrecision(2))}`;
+  return `${Number(speed.toPrecision(2))}×`;
 }
 
 export function capitalised(text: string): string {

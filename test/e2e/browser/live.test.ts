@@ -61,7 +61,7 @@ test("a write survives a crash of the leader that accepted it", async () => {
 test("with the hammer tool, one click crashes a node and a second click restarts it", async () => {
   const leader = await displayedLeaderId();
   const victim = leader === "1" ? "2" : "1";
-  await page.getByRole("button", { name: /^Hammer/ }).click();
+  await page.getByRole("button", { name: /^Click to crash/ }).click();
   await node(victim).click();
   await node(victim, "crashed").waitFor();
   await node(victim).click();
@@ -133,7 +133,7 @@ test("a lesson runs to completion on real processes", async () => {
   const button = (name: string) => lesson.getByRole("button", { name, exact: true });
   for (let isOver = false; !isOver;) {
     await button("Do it for me").click();
-    await lesson.getByText("Seen.").waitFor();
+    await lesson.getByText("✓ Done").waitFor();
     isOver = (await button("Next").count()) === 0;
     if (!isOver) await button("Next").click();
   }

@@ -30,7 +30,7 @@ describe("panels on a real cluster", () => {
     await form().getByRole("button", { name: button, exact: true }).click();
   }
   const chooseNode = (id: string) =>
-    form().getByRole("combobox", { name: "Which node to ask" }).selectOption(id);
+    form().getByRole("combobox", { name: "Endpoint" }).selectOption(id);
   const expectResult = (pattern: RegExp) =>
     expect.poll(() => result().textContent()).toMatch(pattern);
 
@@ -108,7 +108,7 @@ describe("panels on a real cluster", () => {
     const leader = await playground.leader();
     const victim = leader.id === "1" ? "2" : "1";
     await clickNodeMenuItem(victim, "Crash");
-    const inspector = page.getByRole("region", { name: new RegExp(`^Node ${victim}\\b.*killed`) });
+    const inspector = page.getByRole("region", { name: new RegExp(`^Node ${victim}\\b.*crashed`) });
     await inspector.getByText(/killed \d+ s ago, signal 9/).waitFor();
     await expect.poll(eventFeedText).toContain(`Node ${victim} was killed (SIGKILL)`);
     await chooseNode(victim);

@@ -34,7 +34,7 @@ test("stopping the leader transfers leadership, and the web UI reports a gracefu
 
 test("an exactly-once write is retried across a leader crash and applied only once", async () => {
   const leader = await playground.leader();
-  await page.getByLabel("How to write").selectOption("exactly once");
+  await page.getByLabel("Retry").selectOption("exactly once");
   await page.getByLabel("Key", { exact: true }).fill("once");
   await page.getByRole("button", { name: "Put", exact: true }).click();
   await expect.poll(() => result().innerText()).toMatch(/revision \d+, .*session \d+, [\d.]+ m?s/);
@@ -112,13 +112,13 @@ test("the node menu demotes a voter through joint consensus and promotes it agai
   const leader = await playground.leader();
   const other = (await playground.nodes()).find(({ id }) => id !== leader.id)?.id ?? "";
   await playground.call("SetSpeed", { speed: 0.02 });
-  await clickNodeMenuItem(other, "Take its vote");
+  await clickNodeMenuItem(other, "Demote to learner");
   await expect
     .poll(() => statusLine().innerText())
     .toMatch(/Joint consensus: a majority of 1, 2, 3 and one of \d, \d\./);
   await playground.call("SetSpeed", { speed: 1 });
   await node(other, "learner, term \\d+, running").waitFor();
-  await clickNodeMenuItem(other, "Let it vote");
+  await clickNodeMenuItem(other, "Promote to voter");
   await node(other, "follower, term \\d+, running").waitFor();
   await expect.poll(() => page.locator(".facts .wide").innerText()).toBe("members 1, 2, 3");
 });

@@ -293,7 +293,7 @@ describe("keyboard control", () => {
 
   test("the K key toggles the hammer tool, except while a text field has focus", async () => {
     await withScenario(healthy, DESKTOP, async (page) => {
-      const hammer = page.getByRole("button", { name: /^Hammer/ });
+      const hammer = page.getByRole("button", { name: /^Click to crash/ });
       await page.keyboard.press("k");
       expect(await hammer.getAttribute("aria-pressed")).toBe("true");
       await page.keyboard.press("k");

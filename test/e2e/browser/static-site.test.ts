@@ -115,7 +115,7 @@ test("a copied link opens the same simulation state in another browser, and a da
   const { link, shown } = await visit(async (page) => {
     await leader(page).first().waitFor();
     await page.getByRole("button", { name: "Freeze" }).click();
-    await page.getByRole("button", { name: "Thaw" }).waitFor();
+    await page.getByRole("button", { name: "Unfreeze" }).waitFor();
     await page.getByRole("button", { name: "Put", exact: true }).click();
     await clickNodeMenuItem(page, await leaderName(page), "Crash");
     await crashed(page).waitFor();
@@ -131,7 +131,7 @@ test("a copied link opens the same simulation state in another browser, and a da
       await expect.poll(() => nodeLabels(page)).toEqual(shown);
       expect(await page.getByText("it may differ").count()).toBe(0);
       // The simulation opens frozen at the linked time.
-      await page.getByRole("button", { name: "Thaw" }).waitFor();
+      await page.getByRole("button", { name: "Unfreeze" }).waitFor();
       // Course websites often HTML-escape the ampersands in a link.
     },
     link.replaceAll("&", "&amp;"),
@@ -178,7 +178,7 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
       await due.getByRole("button", { name: "drop", exact: true }).click();
       await expect.poll(() => requests.count()).toBe(remaining - 1);
     }
-    await page.getByRole("button", { name: "Thaw" }).click();
+    await page.getByRole("button", { name: "Unfreeze" }).click();
     await page.getByRole("button", { name: new RegExp(`^${other}, leader`) }).waitFor();
     expect(await branches.count()).toBe(2);
     // The URL fixes the seed and the frozen start time, so the election is the same on every host.
@@ -200,7 +200,7 @@ async function playLesson(page: Page): Promise<void> {
   for (;;) {
     await button("Do it for me").click();
     const stepTitle = (await lesson.locator("h2, h3").allInnerTexts()).join(": ");
-    await expect.poll(() => lesson.getByText("Seen.").count(), { message: stepTitle }).toBe(1);
+    await expect.poll(() => lesson.getByText("✓ Done").count(), { message: stepTitle }).toBe(1);
     if ((await button("Next").count()) === 0) return;
     await button("Next").click();
   }
@@ -213,7 +213,7 @@ async function giveLecture(page: Page): Promise<void> {
   for (const key of ["Escape", "F5", "."]) await page.keyboard.press(key);
   for (let step = 2; ; step += 1) {
     await page.keyboard.press("PageDown");
-    await lesson.getByText("Seen.").waitFor();
+    await lesson.getByText("✓ Done").waitFor();
     if ((await lesson.getByRole("link", { name: "Next lesson" }).count()) === 1) break;
     await page.keyboard.press("Enter");
     await lesson.getByRole("img", { name: new RegExp(`^Step ${step} of`) }).waitFor();
@@ -238,7 +238,7 @@ test("lessons run from the first step to the conclusion", { timeout: 600_000 }, 
     await lesson.getByText("Lesson 2 of").waitFor();
     await lesson.getByText("Say something to the leader").waitFor();
     await page.getByRole("button", { name: "Put", exact: true }).click();
-    await lesson.getByText("Seen.").waitFor();
+    await lesson.getByText("✓ Done").waitFor();
 
     await page.goto(`${url}?lesson=a-write&lecture`);
     await giveLecture(page);
@@ -280,7 +280,7 @@ test("a reload restores the simulated cluster, the injected faults and the curre
       page
         .getByRole("button", { name: /^Node \d/ })
         .evaluateAll((all) => all.map((node) => node.getAttribute("aria-label")));
-    await page.getByRole("button", { name: "Thaw" }).waitFor();
+    await page.getByRole("button", { name: "Unfreeze" }).waitFor();
     const before = await nodes();
     // The simulation is saved to sessionStorage once per second.
     await expect

@@ -108,17 +108,17 @@ test("neither requests nor election timers time out while time is frozen", async
   const frozenMs = performance.now();
   // Stay frozen for twice the longest election timeout.
   await expect.poll(() => performance.now() - frozenMs).toBeGreaterThan(2400);
-  await button("Thaw").click();
+  await button("Unfreeze").click();
   await result().getByText("revision").waitFor();
   expect(await button(leader ?? "").count()).toBe(1);
 });
 
 test("one panel sets network, disk, timing and load options, and Heal all resets the faults", async () => {
-  await button("Network and time").click();
+  await button("Faults and settings").click();
   await page.getByLabel("Loss").selectOption("0.05");
-  await button("Network and time · each link 5 % lost").waitFor();
-  await page.getByLabel("Disk of node 1").selectOption("+20 ms a write");
-  await page.getByLabel("Election after").selectOption("100 ms");
+  await button("Faults and settings · each link 5 % lost").waitFor();
+  await page.getByLabel("Disk of node 1").selectOption("+20 ms per write");
+  await page.getByLabel("Election timeout").selectOption("100 ms");
   await page.getByText("Touchy: one lost heartbeat").waitFor();
   await page.getByLabel("Writes").selectOption("10 a second");
   await page.getByText(/Reached: [1-9]\d* a second/).waitFor();
@@ -127,7 +127,7 @@ test("one panel sets network, disk, timing and load options, and Heal all resets
   await page.getByText("Stable: a follower misses").waitFor();
   expect(await page.getByLabel("Loss").inputValue()).toBe("0");
   expect(await page.getByLabel("Disk of node 1").inputValue()).toBe("0");
-  await button("Network and time").waitFor();
+  await button("Faults and settings").waitFor();
 
   const saving = page.waitForEvent("download");
   await button("save the list").click();

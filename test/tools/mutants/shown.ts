@@ -20,7 +20,7 @@ const SHOWN: Readonly<Record<string, { readonly bug: string; readonly see: strin
     bug: "a node votes for two candidates in one term",
     see:
       "With 3 nodes, isolate all nodes until there is no leader. Freeze, heal all, let nodes 2 and 3 time out, and " +
-      "thaw.",
+      "unfreeze.",
   },
   "keeps-entries": {
     bug: "a follower keeps its own entry when it conflicts with the leader's",

@@ -15,7 +15,7 @@ interface SheetState {
   readonly logOpen: boolean;
   readonly tapeOpen: boolean;
   /**
-   * True if the 'Network and time' panel is shown in place of the client panel and the inspector.
+   * True if the 'Faults and settings' panel is shown in place of the client panel and the inspector.
    */
   readonly networkOpen: boolean;
   /** True if the 'Connect your program' panel is shown in place of the inspector. */

@@ -24,13 +24,13 @@ export function halvesOf(view: ClusterView): readonly (readonly number[])[] {
   return [fromLeader.slice(0, half), fromLeader.slice(half)];
 }
 
-function CutInTwo() {
+function Partition() {
   const commands = useCommands();
   const { timeline } = useServices();
   const isAlone = useTimeline(({ view }) => view.nodes.length < 2);
   return (
     <ActionButton
-      label="Cut in two"
+      label="Partition"
       title="Cuts the network in two, with the leader on the smaller side"
       reason={commands.unavailable ?? (isAlone ? "It takes two nodes." : null)}
       onClick={() => {
@@ -52,25 +52,24 @@ function Hammer() {
     <Button
       aria-pressed={hammer}
       aria-keyshortcuts="K"
-      title="With the hammer, one click on a node crashes it, one more restarts it"
+      title="One click on a node crashes it, and another restarts it"
       onClick={() => ui.change({ hammer: !hammer })}
     >
-      Hammer <kbd>K</kbd>
+      Click to crash <kbd>K</kbd>
     </Button>
   );
 }
 
-/** The 'Heal all' button, which appears only while there is a fault to heal. */
+/** The 'Heal all' button, which stays in place when it is disabled, so that the toolbar never shifts. */
 function HealAll() {
   const commands = useCommands();
   const { timeline } = useServices();
   const faulty = useTimeline(({ view }) => resetAllActions(view).length > 0);
-  if (!faulty) return null;
   return (
     <ActionButton
       label="Heal all"
       title="Links, disks and clocks are sound again; Raft's times are the usual ones; no load"
-      reason={commands.unavailable}
+      reason={commands.unavailable ?? (faulty ? null : "There is nothing to heal.")}
       onClick={() => {
         const { view } = timeline.getState();
         reportResult(combineResults(resetAllActions(view).map((action) => commands.act(action))));
@@ -83,7 +82,7 @@ export function FaultButtons() {
   return (
     <div className="together" role="group" aria-label="Break and heal">
       <CrashLeader />
-      <CutInTwo />
+      <Partition />
       <Hammer />
       <HealAll />
     </div>

@@ -37,13 +37,13 @@ const LOGS = {
 
 const ACTIONS = {
   "click a node": "its menu; arrows and Enter work too",
-  K: "the hammer: one click crashes, one more restarts",
+  K: "click to crash: one click crashes a node, another restarts it",
   "drag across": "links that the stroke crosses are cut",
   "click a link": "cut one way, delay, lose",
   "click a message": "what it says; while time is frozen: deliver it, or drop it",
   N: "while time is frozen: the next thing happens",
-  "Ask, Read": "below Put, Get and Delete: whom to ask, and what the answer must be worth",
-  "until done": "a write in a session, retried until there is a response, applied exactly once",
+  "Endpoint, Reads": "the node that receives a request, and the consistency of a read",
+  Retry: "a write in a session, retried until there is a response, applied exactly once",
   "?": "this page",
 };
 

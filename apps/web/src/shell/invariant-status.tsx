@@ -12,7 +12,7 @@ export function InvariantStatus() {
     view.nodes.some((node) => node.known && !node.program),
   );
   const [opened, setOpened] = useState(false);
-  const label = broken === null ? "invariants hold" : `broken: ${broken}`;
+  const label = broken === null ? "Safety checks: passing" : `Violated: ${broken}`;
   if (!isCheckable) return null;
   return (
     <>
@@ -25,7 +25,7 @@ export function InvariantStatus() {
         onClick={() => setOpened(true)}
       >
         <span className="wide">{label}</span>
-        <span className="narrow">{broken === null ? "✓" : "broken"}</span>
+        <span className="narrow">{broken === null ? "✓" : "violated"}</span>
       </button>
       <div id="promises" className="source-more promises-list" popover="auto">
         {opened ? <InvariantList /> : null}

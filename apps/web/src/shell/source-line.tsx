@@ -164,7 +164,7 @@ function AddNode() {
         reason === null ? reportResult(commands.act({ kind: "add-node" })) : showNotice(reason)
       }
     >
-      add node
+      Add node
     </button>
   );
 }

@@ -1,4 +1,4 @@
-/** The dropdown for the cluster's speed, from 1/1000 to real time. */
+/** The dropdown for the cluster's speed, from 0.001× to real time. */
 import { speedText } from "@raftarium/narration";
 import { useState } from "react";
 import { useCommands, useTimeline } from "../state/hooks.ts";

@@ -16,7 +16,7 @@ function Freeze() {
   const frozen = useTimeline((state) => state.view.frozen);
   return (
     <ActionButton
-      label={frozen ? "Thaw" : "Freeze"}
+      label={frozen ? "Unfreeze" : "Freeze"}
       title={frozen ? "Let time go on" : "Stop time: timers stand, messages wait"}
       reason={commands.unavailable}
       onClick={() => reportResult(frozen ? commands.thaw() : commands.freeze())}

@@ -25,7 +25,7 @@ export function Legend({ layout }: { readonly layout: Layout }) {
   if (variant === "none") return null;
   return (
     <div className="legend">
-      {variant === "all" ? <p>Colour is the term, shape the message.</p> : null}
+      {variant === "all" ? <p>Colour = term. Shape = message type.</p> : null}
       <Glyphs of={SHAPES} />
       {/* The legend mentions the click and drag gestures, because users would not discover them otherwise. */}
       {variant === "all" && unavailable === null ? (

@@ -96,7 +96,7 @@ export function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps) {
         </header>
         <div className="actions">
           <Button onClick={() => setBoth((fault) => ({ ...fault, cut: !bothCut }))}>
-            {bothCut ? "Join again" : "Cut both ways"}
+            {bothCut ? "Reconnect" : "Cut both ways"}
           </Button>
           <Button onClick={() => setBoth(() => NO_LINK_FAULT)}>Heal</Button>
         </div>

@@ -40,10 +40,10 @@ test("isolating a node preserves the cuts between other nodes", async () => {
   expect(received).toEqual([{ kind: "links", links }]);
 });
 
-describe("Join again", () => {
+describe("Reconnect", () => {
   const alone = [cut(3, 1), cut(1, 3), link(3, 2, { cut: true, delayMs: 40 }), cut(2, 3)];
 
-  test("'Join again' reconnects only the node's own links and keeps their delays", async () => {
+  test("'Reconnect' reconnects only the node's own links and keeps their delays", async () => {
     const received: string[] = [];
     const act: Commands["act"] = (done) => {
       if (done.kind !== "link") throw new Error(`expected a link, got ${done.kind}`);
@@ -51,7 +51,7 @@ describe("Join again", () => {
       received.push(`${source}>${target} cut ${fault.cut} delay ${fault.delayMs}`);
       return Promise.resolve({ ok: true, message: "" });
     };
-    const join = action(view(...alone, cut(1, 2)), 3, "Join again", { act });
+    const join = action(view(...alone, cut(1, 2)), 3, "Reconnect", { act });
     expect(join.reason).toBeNull();
     expect(await join.run()).toEqual({ ok: true, message: "" });
     expect(received.toSorted()).toEqual([
@@ -62,16 +62,16 @@ describe("Join again", () => {
     ]);
   });
 
-  test("'Join again' reports a rejected command", async () => {
+  test("'Reconnect' reports a rejected command", async () => {
     const act = () => Promise.resolve({ ok: false, message: "no" });
-    expect(await action(view(...alone), 3, "Join again", { act }).run()).toMatchObject({
+    expect(await action(view(...alone), 3, "Reconnect", { act }).run()).toMatchObject({
       ok: false,
     });
   });
 
-  test("'Join again' is disabled without a cut link, and 'Isolate' for an isolated node", () => {
-    expect(action(view(), 3, "Join again").reason).toBe("none of its links is cut");
-    expect(action(view(cut(1, 2)), 3, "Join again").reason).toBe("none of its links is cut");
+  test("'Reconnect' is disabled without a cut link, and 'Isolate' for an isolated node", () => {
+    expect(action(view(), 3, "Reconnect").reason).toBe("none of its links is cut");
+    expect(action(view(cut(1, 2)), 3, "Reconnect").reason).toBe("none of its links is cut");
     expect(action(view(...alone), 3, "Isolate").reason).toBe("it is cut off");
   });
 });
@@ -93,15 +93,15 @@ test("a voter can be demoted and a learner promoted, but the last voter cannot b
     received.push(done);
     return Promise.resolve({ ok: true, message: "" });
   };
-  await action(shown, 2, "Take its vote", { act }).run();
-  await action(shown, 3, "Let it vote", { act }).run();
+  await action(shown, 2, "Demote to learner", { act }).run();
+  await action(shown, 3, "Promote to voter", { act }).run();
   expect(received).toEqual([
     { kind: "set-voters", nodeIds: [1] },
     { kind: "set-voters", nodeIds: [1, 2, 3] },
   ]);
   const last = clusterOf(THREE, [[1, configured([1], { learners: [2, 3] }, 1, true)]]);
-  expect(action(last, 1, "Take its vote").reason).toBe("no other node votes");
-  expect(action(last, 2, "Let it vote").reason).toBeNull();
+  expect(action(last, 1, "Demote to learner").reason).toBe("no other node votes");
+  expect(action(last, 2, "Promote to voter").reason).toBeNull();
 });
 
 describe("Time out now", () => {

@@ -49,9 +49,7 @@ export function Notes() {
   const lost = useTimeline((state) => state.view.lostCount);
   return (
     <div className="stage-notes">
-      {hammer ? (
-        <p>The hammer: click a node to crash it, once more to restart it. Esc lays it down.</p>
-      ) : null}
+      {hammer ? <p>Click a node to crash it, and again to restart it. Press Esc to stop.</p> : null}
       <Growing count={omitted}>
         {formatCount(omitted, "message")} too quick to draw, and only counted.
       </Growing>

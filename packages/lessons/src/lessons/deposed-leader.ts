@@ -19,7 +19,7 @@ export const twoLeaders: Lesson = {
       title: "It stops in the middle of a thought",
       text:
         "Time is frozen. Isolate node {leader}, and pause it, by its menu. It isn't dead: a virtual " +
-        "machine that is moved elsewhere may stop like this, for seconds. Thaw, and see what the others do.",
+        "machine that is moved elsewhere may stop like this, for seconds. Unfreeze, and see what the others do.",
       until: all(
         health("leader", "paused"),
         cutOff("leader"),
@@ -59,7 +59,7 @@ export const twoLeaders: Lesson = {
   ],
   question: {
     title: "What became of the fig?",
-    text: "The client still waits for its answer. Thaw.",
+    text: "The client still waits for its answer. Unfreeze.",
     until: all(settled("order"), converged),
     seen: [
       when(

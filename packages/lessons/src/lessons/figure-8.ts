@@ -71,7 +71,7 @@ export const figure8: Lesson = {
       title: "And it is gone",
       text:
         "Crash nodes {leader} and {a}. Restart node {rival}, which has the plum on its disk, heal the links, " +
-        "and thaw. Three nodes run, and one of them has the pear.",
+        "and unfreeze. Three nodes run, and one of them has the pear.",
       until: all(health("leader", "crashed"), health("a", "crashed"), converged),
       seen: [
         when(
@@ -94,7 +94,7 @@ export const figure8: Lesson = {
     title: "When is the pear safe, then?",
     text:
       "Back to the moment with a majority. Crash no node yet: step until the pear's border is solid. Only " +
-      "then crash nodes {leader} and {a}, restart node {rival}, heal the links, and thaw.",
+      "then crash nodes {leader} and {a}, restart node {rival}, heal the links, and unfreeze.",
     until: all(
       health("leader", "crashed"),
       health("a", "crashed"),

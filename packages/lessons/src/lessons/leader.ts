@@ -47,7 +47,7 @@ export const aLeader: Lesson = {
     title: "What if there is no leader?",
     text:
       "Press 'Freeze': time stops, and no node notices anything before you are ready. Crash node " +
-      "{leader}, put `colour = black` at node {a}, and press 'Thaw'. What becomes of it?",
+      "{leader}, put `colour = black` at node {a}, and press 'Unfreeze'. What becomes of it?",
     until: all(leader({ not: ["leader"], as: "heir" }), finished("put", "colour", { as: "late" })),
     meanwhile: all(noLeader, inFlight("put", "colour", { as: "waiting" })),
     seen: [

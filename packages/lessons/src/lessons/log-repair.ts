@@ -39,7 +39,7 @@ export const logRepair: Lesson = {
     {
       title: "A line too few",
       text:
-        "Crash node {d}, and thaw. Three are left: wait until one of them leads, and ask it to put " +
+        "Crash node {d}, and unfreeze. Three are left: wait until one of them leads, and ask it to put " +
         "`drink = tea`.",
       until: all(
         health("d", "crashed"),

@@ -42,7 +42,7 @@ export const aWrite: Lesson = {
     },
     {
       title: "Try to make it untrue",
-      text: "Crash node {leader}. Press 'Thaw': time runs. When another node leads, get `fruit` from any node.",
+      text: "Crash node {leader}. Press 'Unfreeze': time runs. When another node leads, get `fruit` from any node.",
       until: all(
         leader({ not: ["leader"], as: "newLeader" }),
         finished("get", "fruit"),
@@ -61,7 +61,7 @@ export const aWrite: Lesson = {
     title: "What if it had died right after step 1?",
     text:
       "Only node {leader} had the pear on disk then, and the client had heard nothing. You are back at that " +
-      "moment: crash it, thaw, and when another node leads, get `fruit`.",
+      "moment: crash it, unfreeze, and when another node leads, get `fruit`.",
     until: all(leader({ not: ["leader"], as: "heir" }), finished("get", "fruit")),
     seen: [
       when(

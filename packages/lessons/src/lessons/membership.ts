@@ -23,7 +23,7 @@ export const newMembers: Lesson = {
     {
       title: "Take a vote away",
       text:
-        "From now on only four are to vote. In the menu of node {d}, choose 'Take its vote'. Then " +
+        "From now on only four are to vote. In the menu of node {d}, choose 'Demote to learner'. Then " +
         "look at the log.",
       until: joint("leader", "a", "d"),
       seen:

@@ -38,9 +38,7 @@ export const askFirst: Lesson = {
     },
     {
       title: "Ask first",
-      text:
-        "Under 'Network and time', at 'Before an election', choose 'ask first'. Then isolate node {a} " +
-        "once more.",
+      text: "Under 'Faults and settings', set 'PreVote' to 'on'. Then isolate node {a} once more.",
       until: all(cutOff("a"), role("pre-candidate", { node: "a" })),
       seen:
         "It asks: would you vote for me? Only with a majority of 'yes' would it stand. No node answers, so " +

@@ -19,7 +19,7 @@ export const aSnapshot: Lesson = {
     {
       title: "One is away, the others work",
       text:
-        "Crash node {a}. Under 'Network and time', set the load to 20000 writes a second, and watch the " +
+        "Crash node {a}. Under 'Faults and settings', set the load to 20000 writes a second, and watch the " +
         "log of node {leader}.",
       until: all(health("a", "crashed"), compacted("leader")),
       seen:
@@ -43,7 +43,7 @@ export const aSnapshot: Lesson = {
     title: "Does it lack anything?",
     text:
       "Node {a} never saw most of those writes. Get `load-1`, which was written again and again, from " +
-      "node {a}, and choose to read 'local'.",
+      "node {a}, and set 'Reads' to 'serializable'.",
     until: finished("get", "load-1", { to: "a", as: "read" }),
     seen: [
       when(

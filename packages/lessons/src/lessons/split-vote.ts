@@ -54,7 +54,7 @@ export const splitVote: Lesson = {
     },
     {
       title: "No repair is needed",
-      text: "Both wait again, each for a new time of its own, and who wakes first asks alone. Thaw.",
+      text: "Both wait again, each for a new time of its own, and who wakes first asks alone. Unfreeze.",
       until: leader({ as: "newLeader" }),
       seen: "Node {newLeader} leads {newLeader.term}.",
     },
@@ -63,8 +63,8 @@ export const splitVote: Lesson = {
     from: 0,
     title: "What if all were equally patient?",
     text:
-      "Under 'Network and time', set 'Spread' to 0 ms: now all wait equally long. Crash " +
-      "node {leader}, and thaw. How many terms does it take?",
+      "Under 'Faults and settings', set 'Random range' to 0 ms: now all wait equally long. Crash " +
+      "node {leader}, and unfreeze. How many terms does it take?",
     until: any(termAtLeast(5), leader({ not: ["leader"] })),
     seen: [
       when(

@@ -25,7 +25,7 @@ export const aStaleRead: Lesson = {
     {
       title: "Ask the one that missed it",
       text:
-        "Get `fruit` from node {a}, and choose to read 'local': what that node has, and no " +
+        "Get `fruit` from node {a}, and set 'Reads' to 'serializable': what that node has, and no " +
         "questions asked.",
       until: finished("get", "fruit", { to: "a", stale: true, as: "old" }),
       seen:
@@ -36,7 +36,7 @@ export const aStaleRead: Lesson = {
     {
       title: "Ask for the latest",
       text:
-        "The same again, but read 'latest'. There is no answer: node {a} would rather be silent than " +
+        "The same again, but 'linearizable'. There is no answer: node {a} would rather be silent than " +
         "wrong. Heal the links.",
       until: all(finished("get", "fruit", { to: "a", stale: false }), stores("a", "fruit", "plum")),
       seen:
@@ -51,7 +51,7 @@ export const aStaleRead: Lesson = {
     title: "What if you always ask the leader?",
     text:
       "Isolate node {leader}, the leader itself, and put `fruit = plum` at node {b} as soon as " +
-      "another node leads. Then get `fruit` from node {leader}, 'local'.",
+      "another node leads. Then get `fruit` from node {leader}, 'serializable'.",
     until: finished("get", "fruit", { to: "leader", stale: true, as: "old" }),
     seen:
       "{old.read}, though it was {old.committed} by then. A leader that was replaced is the last to " +

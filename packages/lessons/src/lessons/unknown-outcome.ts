@@ -39,7 +39,7 @@ export const noAnswer: Lesson = {
     },
     {
       title: "Did it fail?",
-      text: "Thaw, wait until there is a leader, and get `fruit`.",
+      text: "Unfreeze, wait until there is a leader, and get `fruit`.",
       until: all(leader({ not: ["leader"], as: "heir" }), finished("get", "fruit")),
       seen: [
         when(
@@ -72,7 +72,7 @@ export const noAnswer: Lesson = {
     },
     {
       title: "With a number on it",
-      text: "Freeze. Choose to write 'until done', and ask any node to put `fruit = fig`. Hold N until three disks have it.",
+      text: "Freeze. Set 'Retry' to 'on', and ask any node to put `fruit = fig`. Hold N until three disks have it.",
       until: all(
         inFlight("put", "fruit", { value: "fig", as: "fig" }),
         appended("heir", "fruit", "line"),
@@ -83,7 +83,7 @@ export const noAnswer: Lesson = {
     },
     {
       title: "The line goes dead again",
-      text: "Crash node {heir}, thaw, and do nothing.",
+      text: "Crash node {heir}, unfreeze, and do nothing.",
       until: all(health("heir", "crashed"), leader({ not: ["leader", "heir"] }), settled("fig")),
       seen:
         "The client sent it again by itself, to node {fig.node}, and got its answer. Each write of a " +

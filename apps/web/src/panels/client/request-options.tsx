@@ -7,8 +7,6 @@ import type { RequestSettings } from "./use-requests.ts";
 type Option = readonly [value: string, word: string, meaning: string];
 
 interface InlineSelectProps {
-  readonly verb: string;
-  /** The accessible name of the dropdown. */
   readonly name: string;
   readonly options: readonly Option[];
   readonly value: string;
@@ -16,11 +14,11 @@ interface InlineSelectProps {
 }
 
 /** An inline dropdown: a transparent native `select` covers the visible label. */
-function InlineSelect({ verb, name, options, value, onPick }: InlineSelectProps) {
+function InlineSelect({ name, options, value, onPick }: InlineSelectProps) {
   const [, label, description] = options.find(([each]) => each === value) ?? [];
   return (
     <span className="pick" title={description}>
-      {verb} <b>{label}</b>
+      {name}: <b>{label}</b>
       <select aria-label={name} value={value} onChange={({ target }) => onPick(target.value)}>
         {options.map(([each, , optionText]) => (
           <option key={each} value={each}>
@@ -33,17 +31,13 @@ function InlineSelect({ verb, name, options, value, onPick }: InlineSelectProps)
 }
 
 const READS: readonly Option[] = [
-  ["latest", "latest", "latest: nothing older than what was acknowledged (linearizable)"],
-  ["local", "local", "local: what the asked node has, however old (serializable)"],
+  ["latest", "linearizable", "linearizable: never older than an acknowledged write"],
+  ["local", "serializable", "serializable: the endpoint's own copy, which may be stale"],
 ];
 
 const WRITES: readonly Option[] = [
-  ["sent once", "once", "once: without a response, it is unknown whether it took effect"],
-  [
-    "exactly once",
-    "until done",
-    "until done: retried until there is a response, applied exactly once (in a session)",
-  ],
+  ["sent once", "off", "off: without a response, the outcome of a write is unknown"],
+  ["exactly once", "on", "on: retried until there is a response, and applied exactly once"],
 ];
 
 interface RequestOptionsProps {
@@ -60,22 +54,19 @@ export function RequestOptions({ choice, onChange }: RequestOptionsProps) {
   return (
     <p className="picks">
       <InlineSelect
-        verb="Ask"
-        name="Which node to ask"
-        options={[["", "any node", "any node"], ...nodes]}
+        name="Endpoint"
+        options={[["", "any", "any node"], ...nodes]}
         value={String(choice.nodeId ?? "")}
         onPick={(id) => onChange({ ...choice, nodeId: id === "" ? null : Number(id) })}
       />
       <InlineSelect
-        verb="Read"
-        name="How to read"
+        name="Reads"
         options={READS}
         value={choice.serializable ? "local" : "latest"}
         onPick={(value) => onChange({ ...choice, serializable: value === "local" })}
       />
       <InlineSelect
-        verb="Write"
-        name="How to write"
+        name="Retry"
         options={WRITES}
         value={choice.once ? "exactly once" : "sent once"}
         onPick={(value) => onChange({ ...choice, once: value === "exactly once" })}

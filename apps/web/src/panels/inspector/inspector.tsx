@@ -178,7 +178,7 @@ const FREQUENT = new Set([
   "Pause",
   "Resume",
   "Isolate",
-  "Join again",
+  "Reconnect",
   "Wipe its disk",
 ]);
 

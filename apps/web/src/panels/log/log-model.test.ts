@@ -78,9 +78,9 @@ describe("log table", () => {
     expect(table.lastIndex - table.firstIndex).toBeLessThan(240);
   });
 
-  test("a killed node's log row is dimmed and labelled as killed", () => {
+  test("a killed node's log row is dimmed and labelled as crashed", () => {
     const [row] = logTableOf(clusterOf([{ entries: entries(1, 2) }], [[1, killed]])).rows;
-    expect(row).toMatchObject({ faint: true, status: "killed" });
+    expect(row).toMatchObject({ faint: true, status: "crashed" });
   });
 
   test("the log table is empty if no node has entries", () => {

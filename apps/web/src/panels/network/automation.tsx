@@ -149,7 +149,7 @@ function RecordedActions() {
 
 export function AutomationGroup() {
   return (
-    <Group title="By itself, and again" categories={[]}>
+    <Group title="Autopilot and replay" categories={[]}>
       <Autopilot />
       <RecordedActions />
     </Group>

@@ -1,4 +1,4 @@
-/** Shared building blocks of the 'Network and time' panel. */
+/** Shared building blocks of the 'Faults and settings' panel. */
 import type { ClusterAction } from "@raftarium/faults";
 import type { ReactNode } from "react";
 import { combineResults } from "../../commands/types.ts";

@@ -1,5 +1,5 @@
 /**
- * The button that opens the 'Network and time' panel and shows whether any of its settings has been
+ * The button that opens the 'Faults and settings' panel and shows whether any of its settings has been
  * changed.
  */
 import { commonLinkFault } from "@raftarium/scene";
@@ -21,7 +21,7 @@ export function NetworkButton() {
       aria-expanded={networkOpen}
       onClick={() => sheets.change({ networkOpen: !networkOpen })}
     >
-      Network and time
+      Faults and settings
       {state === "" ? null : <span> · {state}</span>}
     </button>
   );

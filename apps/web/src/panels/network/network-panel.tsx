@@ -1,5 +1,5 @@
 /**
- * The 'Network and time' panel, which sets link, disk and clock faults, Raft's timeouts and the
+ * The 'Faults and settings' panel, which sets link, disk and clock faults, Raft's timeouts and the
  * load.
  */
 import { NO_DISK_FAULT, type DiskFault, type RaftTiming } from "@raftarium/faults";
@@ -54,7 +54,7 @@ function Network() {
         ))}
       </div>
       <p className="control-line">
-        Cut into{" "}
+        Split into{" "}
         {SHAPES.map((shape) => (
           <TextButton
             key={shape}
@@ -89,16 +89,21 @@ function diskOf(number: number): DiskFault {
 function formatDiskFault(number: number): string {
   if (number === FAILING) return "fails once";
   if (number === FULL) return "full";
-  return number === 0 ? "sound" : `+${number} ms a write`;
+  return number === 0 ? "healthy" : `+${number} ms per write`;
 }
 
-const formatClockRate = (rate: number) => (rate === 1 ? "right" : `${rate} × as fast`);
+const formatClockRate = (rate: number) => `${rate}×`;
 
 function DisksAndClocks() {
   const nodes = useTimeline((state) => state.view.nodes);
   const act = useActions();
   return (
     <Group title="Disks and clocks" categories={["disks", "clocks"]}>
+      <div className="control-row machine muted" aria-hidden="true">
+        <span />
+        <span>Disk</span>
+        <span>Clock</span>
+      </div>
       {nodes.map(({ nodeId, disk, clockRate }) => (
         <div key={nodeId} className="control-row machine">
           <span>Node {nodeId}</span>
@@ -140,7 +145,7 @@ function Timing() {
   const set = (change: Partial<RaftTiming>) =>
     act([{ kind: "timing", timing: { ...timing, ...change } }]);
   return (
-    <Group title="Raft's own times" categories={["timing"]}>
+    <Group title="Timeouts" categories={["timing"]}>
       <div className="control-row">
         <NumberSelect
           label="Heartbeat"
@@ -150,7 +155,7 @@ function Timing() {
           onChange={(ms) => set({ heartbeatMs: ms })}
         />
         <NumberSelect
-          label="Election after"
+          label="Election timeout"
           values={TIMEOUTS_MS.filter((ms) => ms > heartbeatMs)}
           value={shortestMs}
           format={formatMs}
@@ -159,7 +164,7 @@ function Timing() {
           }
         />
         <NumberSelect
-          label="Spread"
+          label="Random range"
           values={SPREADS_MS}
           value={longestMs - shortestMs}
           format={formatMs}
@@ -168,10 +173,10 @@ function Timing() {
       </div>
       <div className="control-row">
         <NumberSelect
-          label="Before an election"
+          label="PreVote"
           values={[PRE_VOTE_ON, PRE_VOTE_OFF]}
           value={preVote ? PRE_VOTE_ON : PRE_VOTE_OFF}
-          format={(value) => (value === PRE_VOTE_ON ? "ask first (PreVote)" : "don't ask")}
+          format={(value) => (value === PRE_VOTE_ON ? "on" : "off")}
           onChange={(value) =>
             act([
               {
@@ -222,7 +227,7 @@ export default function NetworkPanel() {
   return (
     <Panel
       name="network"
-      title="Network and time"
+      title="Faults and settings"
       headerExtra={<CloseButton onClick={() => sheets.change({ networkOpen: false })} />}
     >
       {unavailable === null ? null : <p className="empty">{unavailable}</p>}
