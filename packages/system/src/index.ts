@@ -5,4 +5,4 @@
 export { readPidFileOwner } from "./pid-file.ts";
 export { enableCodeCache } from "./compile-cache.ts";
 export { onLauncherExit } from "./launchers.ts";
-export { ignoreOutputErrors, sanitizeOutput, sanitizedErrorOutput, printLine } from "./output.ts";
+export { ignoreOutputErrors, sanitizeOutput, printLine } from "./output.ts";

@@ -25,11 +25,3 @@ export function sanitizeOutput(text: string, stream: { readonly isTTY?: boolean 
     ? sanitizeForDisplay(text, ALLOWED_CONTROL_CHARACTERS)
     : escapeControlCharacters(text, ALLOWED_CONTROL_CHARACTERS);
 }
-
-/**
- * Options for commander's `configureOutput` that sanitize its error messages, which echo user
- * input.
- */
-export const sanitizedErrorOutput = {
-  writeErr: (text: string) => printLine(process.stderr, text.trimEnd()),
-};

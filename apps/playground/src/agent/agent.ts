@@ -2,6 +2,7 @@
  * Implements `raftarium agent`, which starts nodes from configuration files and supervises them.
  */
 import { onLauncherExit, ignoreOutputErrors, printLine } from "@raftarium/system";
+import { EXIT_USAGE } from "@raftarium/system/command-line";
 import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/supervisor";
 import { CommanderError } from "commander";
 import { ConfigError, loadConfig } from "@raftarium/server/config/load";
@@ -9,7 +10,6 @@ import { AGENT_VARIABLE } from "@raftarium/server/attach/observer-service";
 import { parseAgentOptions, type AgentOptions } from "./options.ts";
 import { serve } from "./server.ts";
 
-const EXIT_USAGE = 64;
 /**
  * The startup timeout, as in container/kubernetes.yaml. A slow host can take minutes to load a
  * large data directory.
@@ -24,7 +24,7 @@ export async function agent(args: readonly string[], program: string): Promise<v
   try {
     await start(parseAgentOptions(args), program);
   } catch (error) {
-    if (error instanceof CommanderError) process.exit(error.exitCode === 0 ? 0 : EXIT_USAGE);
+    if (error instanceof CommanderError) process.exit(error.exitCode);
     printLine(process.stderr, (error as Error).message);
     process.exit(error instanceof ConfigError ? EXIT_USAGE : 1);
   }

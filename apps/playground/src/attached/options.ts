@@ -1,15 +1,14 @@
 /** Parses the command line of `raftarium attach`. */
 import { credentialsOf, readSecret, withPassword } from "@raftarium/client/credentials";
 import { parseToken, readTokenFile } from "@raftarium/grpc/token-file";
-import { Command, InvalidArgumentError } from "commander";
-import { sanitizedErrorOutput } from "@raftarium/system";
+import { InvalidArgumentError, type Command } from "commander";
 import {
   PORT_MAX,
-  externalAddress,
+  defineCommand,
   integerParser,
-  withWebUiOptions,
-  type PlaygroundOptions,
-} from "../base/options.ts";
+  parseArguments,
+} from "@raftarium/system/command-line";
+import { externalAddress, withWebUiOptions, type PlaygroundOptions } from "../base/options.ts";
 
 const EXAMPLES = `
 Examples:
@@ -39,9 +38,7 @@ interface ParsedFlags extends Pick<
 
 /** Defines the arguments and options of `raftarium attach`. */
 export function createAttachCommand(): Command {
-  const command = new Command()
-    .configureOutput(sanitizedErrorOutput)
-    .name("raftarium attach")
+  const command = defineCommand("raftarium attach")
     .description(
       "Serve the web UI for a cluster that is already running, on this or other hosts. One address is\n" +
         "enough: the other members are discovered, including those that join later.",
@@ -76,9 +73,8 @@ export function createAttachCommand(): Command {
 /** @throws CommanderError after printing the help text or a usage error. */
 export async function parseAttachOptions(args: readonly string[]): Promise<PlaygroundOptions> {
   const command = createAttachCommand();
-  command.parse([...args], { from: "user" });
   const { user, password, tokenFile, agentTokenFile, cacert, cert, key, listen, ...options } =
-    command.opts<ParsedFlags>();
+    parseArguments<ParsedFlags>(command, args);
   const token =
     tokenFile === undefined ? tokenInEnvironment() : readToken(command, tokenFile, "grpc");
   const credentials = credentialsOf({ user, password }, process.env);

@@ -1,7 +1,12 @@
 /** Parses the playground's command line. */
 import { isIP } from "node:net";
-import { Command, InvalidArgumentError } from "commander";
-import { sanitizedErrorOutput } from "@raftarium/system";
+import { InvalidArgumentError, type Command } from "commander";
+import {
+  PORT_MAX,
+  defineCommand,
+  integerParser,
+  parseArguments,
+} from "@raftarium/system/command-line";
 import { NODES_MAX, SPEED_MAX, SPEED_MIN } from "@raftarium/faults";
 import { originOf } from "../http/origin-guard.ts";
 
@@ -49,15 +54,12 @@ export interface PlaygroundOptions {
   readonly bug?: string;
 }
 
-export const PORT_MAX = 65_535;
 /** Values of --listen that mean loopback only. */
 const LOOPBACK_NAMES: readonly string[] = ["localhost", "127.0.0.1", "::1"];
 
 /** Defines the options of `raftarium start`. */
 export function createCommand(): Command {
-  const command = new Command()
-    .configureOutput(sanitizedErrorOutput)
-    .name("raftarium")
+  const command = defineCommand("raftarium start")
     .description(
       "Start a real Raft cluster as processes on this host, and serve a web UI for observing it and\n" +
         "injecting faults.",
@@ -93,7 +95,7 @@ export function createCommand(): Command {
     .option(
       "--prefer <node>",
       "transfer leadership to this node once the cluster is stable",
-      integerParser(1, Number.MAX_SAFE_INTEGER),
+      integerParser(1),
     );
   return withWebUiOptions(command);
 }
@@ -125,9 +127,7 @@ export function withWebUiOptions(command: Command): Command {
       "keep running after the parent terminal, npx, npm or pnpm exits",
       false,
     )
-    .option("--dev", "serve the web UI from its sources, with hot reload", false)
-    .allowExcessArguments(false)
-    .exitOverride();
+    .option("--dev", "serve the web UI from its sources, with hot reload", false);
 }
 
 interface ParsedFlags extends Omit<PlaygroundOptions, "dataDir" | "prefer" | "listen"> {
@@ -141,7 +141,7 @@ interface ParsedFlags extends Omit<PlaygroundOptions, "dataDir" | "prefer" | "li
  *
  * @param args the arguments, without the program name.
  * @param extend adds options that are specific to the caller.
- * @throws CommanderError after printing the help text (exitCode 0) or a usage error (exitCode 1).
+ * @throws CommanderError after printing the help text (exitCode 0) or a usage error (exitCode 64).
  */
 export function parseOptions(
   args: readonly string[],
@@ -149,8 +149,7 @@ export function parseOptions(
 ): PlaygroundOptions {
   const command = createCommand();
   extend?.(command);
-  command.parse([...args], { from: "user" });
-  const options = command.opts<ParsedFlags>();
+  const options = parseArguments<ParsedFlags>(command, args);
   if (options.port + options.nodes > PORT_MAX) {
     command.error(
       `error: --port ${options.port} leaves too few ports for ${options.nodes} nodes above it; expected ` +
@@ -180,14 +179,6 @@ function parseAllowedOrigin(text: string, others: readonly string[]): string[] {
   throw new InvalidArgumentError(
     `Expected an address without a path, such as https://raft.example.com, got '${text}'.`,
   );
-}
-
-export function integerParser(min: number, max: number): (text: string) => number {
-  return (text) => {
-    const value = Number(text);
-    if (/^[0-9]+$/.test(text) && value >= min && value <= max) return value;
-    throw new InvalidArgumentError(`Expected a whole number from ${min} to ${max}, got '${text}'.`);
-  };
 }
 
 function parseSpeed(text: string): number {

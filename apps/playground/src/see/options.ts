@@ -1,7 +1,11 @@
 /** Parses the command line of `raftarium see`. */
-import { Command } from "commander";
-import { sanitizedErrorOutput } from "@raftarium/system";
-import { PORT_MAX, integerParser } from "../base/options.ts";
+import type { Command } from "commander";
+import {
+  PORT_MAX,
+  defineCommand,
+  integerParser,
+  parseArguments,
+} from "@raftarium/system/command-line";
 
 export interface SeeOptions {
   /** The input files, where "-" means standard input. */
@@ -27,9 +31,7 @@ Exit codes with --check:
 
 /** Defines the arguments and options of `raftarium see`. */
 export function createCommand(): Command {
-  return new Command()
-    .configureOutput(sanitizedErrorOutput)
-    .name("raftarium see")
+  return defineCommand("raftarium see")
     .description(
       "Check the logs of any Raft implementation for invariant violations, and show each run in the\n" +
         "web UI. Without a file, read standard input and copy it to standard output.",
@@ -45,18 +47,19 @@ export function createCommand(): Command {
       "--helper <language>",
       "print the logging helper to add to your program: go, python, rust, java, c++ or typescript",
     )
-    .addHelpText("after", EXAMPLES)
-    .exitOverride();
+    .addHelpText("after", EXAMPLES);
 }
 
 /** @throws CommanderError after printing the help text or a usage error. */
 export function parseOptions(args: readonly string[]): SeeOptions {
   const command = createCommand();
-  command.parse([...args], { from: "user" });
+  const flags = parseArguments<Partial<Pick<SeeOptions, "check" | "port" | "helper">>>(
+    command,
+    args,
+  );
   if (command.args.length > 1 && command.args.includes("-")) {
     command.error("error: expected files or standard input, got both");
   }
-  const flags = command.opts<Partial<Pick<SeeOptions, "check" | "port" | "helper">>>();
   return {
     files: command.args.length === 0 ? ["-"] : command.args,
     check: flags.check ?? false,
