@@ -107,6 +107,8 @@ test("seven tabs of one browser all show the new leader after a failover", async
   while (tabs.length < 6) {
     const tab = await context.newPage();
     await tab.setViewportSize({ width: 390, height: 600 });
+    // A headless browser animates all tabs at the full frame rate, which starves a small host.
+    await tab.addInitScript("window.requestAnimationFrame = (draw) => setTimeout(draw, 500)");
     await tab.goto(playground.url);
     await tab.getByRole("button", { name: LEADER }).waitFor();
     tabs.push(tab);

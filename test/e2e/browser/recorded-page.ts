@@ -96,8 +96,8 @@ export async function openPage(
   viewport: { readonly width: number; readonly height: number },
 ): Promise<OpenedPage> {
   const context = await browser.newContext({ viewport });
+  context.setDefaultTimeout(ACTION_TIMEOUT_MS);
   const page = await context.newPage();
-  page.setDefaultTimeout(ACTION_TIMEOUT_MS);
   const consoleErrors = collectConsoleErrors(page);
   await page.goto(url);
   return { page, consoleErrors };
@@ -134,8 +134,8 @@ export async function openRecording(
     if (body === null) await route.fulfill({ status: 404, body: "not found" });
     else await route.fulfill({ body, contentType: CONTENT_TYPES[extname(name)] ?? "text/plain" });
   });
+  context.setDefaultTimeout(ACTION_TIMEOUT_MS);
   const page = await context.newPage();
-  page.setDefaultTimeout(ACTION_TIMEOUT_MS);
   const consoleErrors = collectConsoleErrors(page);
   await page.goto(`${ORIGIN}/?recording=/recording.jsonl${query}`);
   await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
