@@ -3,7 +3,7 @@ import { build, type Metafile } from "esbuild";
 import { buildTypes } from "./types.ts";
 
 const PURE = ["raft", "node", "checker", "simulator"];
-const FOR_NODE = ["client"];
+const FOR_NODE = ["client", "server"];
 const sourceOf = (name: string): string => `apps/raftarium/libraries/${name}.ts`;
 
 /** The esbuild options shared by programs and libraries. */

@@ -1,0 +1,94 @@
+/** Formats the commands and the state of a defined state machine for the web UI and for reports. */
+import { escapeControlCharacters, textOf } from "@raftarium/bytes";
+import type { StateRow } from "../ports.ts";
+import { isObject, kindOrNull, type Fields } from "./values.ts";
+
+const CHARACTERS_MAX = 120;
+
+/**
+ * Formats a value on one line, such as `{add: 2}`. It stops reading the value at the limit, so large
+ * and circular values are safe.
+ */
+export function formatValue(value: unknown, charactersMax = CHARACTERS_MAX): string {
+  let text = "";
+  for (const piece of piecesOf(value, charactersMax)) {
+    text += piece;
+    if (text.length <= charactersMax) continue;
+    text = `${text.slice(0, charactersMax)}…`;
+    break;
+  }
+  return escapeControlCharacters(text);
+}
+
+function* piecesOf(value: unknown, charactersMax: number): Generator<string, undefined> {
+  if (typeof value === "string") return void (yield JSON.stringify(value.slice(0, charactersMax)));
+  if (!isObject(value))
+    return void (yield `${String(value)}${typeof value === "bigint" ? "n" : ""}`);
+  const kind = kindOrNull(value);
+  if (kind === null) return void (yield Object.prototype.toString.call(value));
+  if (kind === "date") return void (yield JSON.stringify(value));
+  if (kind === "bytes") return void (yield `Uint8Array(${textOf(value as Uint8Array)})`);
+  yield kind === "array" ? "[" : kind === "map" ? "Map {" : kind === "set" ? "Set {" : "{";
+  let separator = "";
+  for (const [key, item] of entriesOf(value)) {
+    yield separator;
+    separator = ", ";
+    if (kind === "map") {
+      yield* piecesOf(key, charactersMax);
+      yield " => ";
+    } else if (typeof key === "string")
+      yield `${/^[\w$]+$/.test(key) ? key : JSON.stringify(key)}: `;
+    yield* piecesOf(item, charactersMax);
+  }
+  yield kind === "array" ? "]" : "}";
+}
+
+/** Iterates over a container. The keys of arrays and sets are positions. */
+function* entriesOf(value: object): Generator<readonly [unknown, unknown], undefined> {
+  const kind = kindOrNull(value);
+  if (kind === "map") yield* value as Map<unknown, unknown>;
+  else if (kind === "array" || kind === "set") {
+    let position = 0;
+    for (const item of value as Iterable<unknown>) yield [position++, item];
+  } else if (kind === "object" || kind === "dictionary") {
+    for (const key of Object.keys(value)) yield [key, (value as Fields)[key]];
+  }
+}
+
+/**
+ * Returns a row for each field of the state, or for each entry of a field that is a container. The
+ * fields take turns, so a large one does not hide the others.
+ */
+export function rowsOf(state: object, rowsMax: number): StateRow[] {
+  const rows = new Map<string, string>();
+  const fields: Iterator<readonly [string, unknown], undefined>[] = [];
+  for (const [key, value] of entriesOf(state)) {
+    if (fields.push(fieldRows(labelOf(key), value)) >= rowsMax) break;
+  }
+  for (const field of fields) {
+    if (rows.size >= rowsMax) break;
+    const row = field.next().value;
+    if (row === undefined) continue;
+    rows.set(row[0], formatValue(row[1]));
+    fields.push(field);
+  }
+  return [...rows.keys()].toSorted().map((key) => ({ key, value: rows.get(key)! }));
+}
+
+function* fieldRows(
+  name: string,
+  value: unknown,
+): Generator<readonly [string, unknown], undefined> {
+  let isEmpty = true;
+  for (const [key, item] of isObject(value) ? entriesOf(value) : []) {
+    isEmpty = false;
+    yield [typeof key === "string" ? `${name}.${labelOf(key)}` : `${name}[${labelOf(key)}]`, item];
+  }
+  if (isEmpty) yield [name, value];
+}
+
+function labelOf(key: unknown): string {
+  return typeof key === "string"
+    ? escapeControlCharacters(key.slice(0, CHARACTERS_MAX))
+    : formatValue(key);
+}

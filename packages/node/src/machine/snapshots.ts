@@ -1,0 +1,137 @@
+/**
+ * The snapshot format of a defined state machine. It preserves shared references and cycles, and is
+ * written and read in small chunks, so a large state does not delay heartbeats.
+ *
+ * After a header line, each line is a JSON array of records. A record `[id, …contents]` appends to
+ * the container with that id. Objects are numbered in order of first appearance, and container 0 is
+ * a list that holds the state. An item is `[id]` for a known object, `["map"]` or another kind for a
+ * new container, and otherwise a value in the encoding of commands.
+ */
+import { ByteWriter } from "@raftarium/bytes";
+import { fromJson, fromUtf8, toJson, toUtf8 } from "./encoding.ts";
+import { append, contentsOf, emptyOf, isLeaf, isObject, kindOf } from "./values.ts";
+
+const HEADER = "raftarium state 1";
+const NEWLINE = 0x0a;
+/** The approximate size of a chunk. */
+const CHUNK_BYTES = 32 * 1024;
+const ITEM_BYTES = 12;
+
+/** Reads the state as it was when the writer was created, while commands continue to change it. */
+export class SnapshotWriter implements IterableIterator<Uint8Array> {
+  readonly #objects: object[];
+  readonly #ids = new Map<object, number>();
+  /** The earlier contents of the objects that changed before the writer reached them. */
+  readonly #preserved = new Map<object, unknown[]>();
+  readonly #chunks = this.#write();
+  readonly #onEnd: () => void;
+
+  constructor(state: object, onEnd: () => void) {
+    this.#objects = [[state]];
+    this.#onEnd = onEnd;
+  }
+
+  /** Must be called before an object of the state changes. */
+  preserve(object: object): void {
+    if (!this.#preserved.has(object)) this.#preserved.set(object, this.#contentsOf(object));
+  }
+
+  next(): IteratorResult<Uint8Array> {
+    const step = this.#chunks.next();
+    if (step.done === true) this.#onEnd();
+    return step;
+  }
+
+  return(): IteratorResult<Uint8Array> {
+    this.#onEnd();
+    return this.#chunks.return(undefined);
+  }
+
+  [Symbol.iterator](): this {
+    return this;
+  }
+
+  #contentsOf(object: object): unknown[] {
+    return this.#preserved.get(object) ?? contentsOf(object, kindOf(object));
+  }
+
+  *#write(): Generator<Uint8Array, undefined> {
+    yield toUtf8(`${HEADER}\n`);
+    let records: unknown[][] = [];
+    let bytes = 0;
+    for (const [id, object] of this.#objects.entries()) {
+      if (isLeaf(kindOf(object))) continue;
+      const contents = this.#contentsOf(object);
+      let record: unknown[] | null = null;
+      for (const [at, value] of contents.entries()) {
+        if (record === null) records.push((record = [id]));
+        record.push(this.#itemOf(value));
+        const isSized = typeof value === "string" || value instanceof Uint8Array;
+        bytes += ITEM_BYTES + (isSized ? value.length : 0);
+        // A record must not end between a key and its value.
+        if (bytes < CHUNK_BYTES || (at % 2 === 0 && at + 1 < contents.length)) continue;
+        yield toUtf8(`${JSON.stringify(records)}\n`);
+        [records, record, bytes] = [[], null, 0];
+      }
+    }
+    yield toUtf8(`${JSON.stringify(records)}\n`);
+  }
+
+  #itemOf(value: unknown): unknown {
+    if (!isObject(value)) return toJson(value, 0);
+    const id = this.#ids.get(value);
+    if (id !== undefined) return [id];
+    this.#ids.set(value, this.#objects.push(value) - 1);
+    const kind = kindOf(value);
+    return isLeaf(kind) ? toJson(this.#contentsOf(value)[0], 0) : [kind];
+  }
+}
+
+/** Rebuilds a state from chunks that may be split at any byte. */
+export class SnapshotReader {
+  readonly #root: unknown[] = [];
+  readonly #objects: object[] = [this.#root];
+  readonly #line = new ByteWriter();
+  #hasHeader = false;
+
+  write(chunk: Uint8Array): void {
+    let start = 0;
+    for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, start)) {
+      this.#readLine(fromUtf8(this.#line.raw(chunk.subarray(start, end)).view()));
+      this.#line.clear();
+      start = end + 1;
+    }
+    this.#line.raw(chunk.subarray(start));
+  }
+
+  /** Returns the state. */
+  end(): object {
+    const [state] = this.#root;
+    if (!isObject(state) || this.#line.length > 0) throw foreignSnapshot();
+    return state;
+  }
+
+  #readLine(line: string): void {
+    if (!this.#hasHeader) {
+      if (line !== HEADER) throw foreignSnapshot();
+      this.#hasHeader = true;
+      return;
+    }
+    for (const record of JSON.parse(line) as unknown[][]) {
+      const container = this.#objects[record[0] as number]!;
+      const contents = record.slice(1).map((item) => this.#valueOf(item));
+      append(container, kindOf(container), contents);
+    }
+  }
+
+  #valueOf(item: unknown): unknown {
+    if (Array.isArray(item) && typeof item[0] === "number") return this.#objects[item[0]];
+    const value = Array.isArray(item) ? emptyOf(item[0] as "object") : fromJson(item, 0);
+    if (isObject(value)) this.#objects.push(value);
+    return value;
+  }
+}
+
+function foreignSnapshot(): Error {
+  return new Error("expected a snapshot written by defineStateMachine, found another format");
+}

@@ -1,0 +1,164 @@
+/**
+ * The values that a defined state machine can store and exchange, and generic access to their
+ * contents. Transactions, snapshots and the wire encoding all accept exactly these values, so a
+ * replica that restored a snapshot behaves like one that applied every command.
+ */
+/* oxlint-disable no-restricted-globals -- Dates are data here, and the clock is never read. */
+
+/** The kinds of object. A dictionary is an object without a prototype. */
+export type Kind = "object" | "dictionary" | "array" | "map" | "set" | "date" | "bytes";
+
+export type Fields = Record<string, unknown>;
+
+const SUPPORTED =
+  "a string, number, boolean, bigint, null, undefined, plain object, array, Map, Set, Date or Uint8Array";
+
+export function isObject(value: unknown): value is object {
+  return typeof value === "object" && value !== null;
+}
+
+/** Returns the kind of an object, or null if it is not supported. */
+export function kindOrNull(value: object): Kind | null {
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  if (prototype === Object.prototype) return "object";
+  if (Array.isArray(value)) return "array";
+  if (prototype === null) return "dictionary";
+  // Compare names instead of using instanceof, because test runners create values in other realms.
+  const parent = Object.getPrototypeOf(prototype) as object | null;
+  const name = classNameOf(value);
+  if (parent === null) return name === "Object" ? "object" : null;
+  const kind = BUILT_IN_KINDS.get(name);
+  if (kind === undefined) return null;
+  const isGenuine =
+    kind === "bytes" ? ArrayBuffer.isView(value) : tagOf(value) === `[object ${name}]`;
+  return isGenuine ? kind : null;
+}
+
+const BUILT_IN_KINDS = new Map<string, Kind>([
+  ["Map", "map"],
+  ["Set", "set"],
+  ["Date", "date"],
+  ["Uint8Array", "bytes"],
+  ["Buffer", "bytes"],
+]);
+
+const tagOf = (value: object): string => Object.prototype.toString.call(value);
+
+function classNameOf(value: object): string {
+  const prototype = Object.getPrototypeOf(value) as { constructor?: { name?: unknown } };
+  const name = prototype.constructor?.name;
+  return typeof name === "string" && name !== "" ? name : "an anonymous class";
+}
+
+/** @throws TypeError if the object is not supported. */
+export function kindOf(value: object): Kind {
+  const kind = kindOrNull(value);
+  if (kind === null) throw unsupported(value);
+  return kind;
+}
+
+export function unsupported(value: unknown): TypeError {
+  const found = isObject(value) ? `an instance of ${classNameOf(value)}` : `a ${typeof value}`;
+  return new TypeError(`expected ${SUPPORTED}, got ${found}; use plain data instead`);
+}
+
+/**
+ * Returns the contents of an object as a new flat list: alternating keys and values for objects and
+ * maps, the items of arrays and sets, a date's time, or a copy of the bytes.
+ */
+export function contentsOf(value: object, kind: Kind): unknown[] {
+  const contents: unknown[] = [];
+  switch (kind) {
+    case "object":
+    case "dictionary":
+      for (const key of Object.keys(value)) contents.push(key, (value as Fields)[key]);
+      return contents;
+    case "map":
+      for (const [key, item] of value as Map<unknown, unknown>) contents.push(key, item);
+      return contents;
+    case "array":
+    case "set":
+      return Array.from(value as Iterable<unknown>);
+    case "date":
+    case "bytes":
+      return [shellOf(value, kind)];
+  }
+}
+
+/** Returns an empty container of the given kind. */
+export function emptyOf(kind: Exclude<Kind, "date" | "bytes">): object {
+  switch (kind) {
+    case "object":
+      return {};
+    case "dictionary":
+      return Object.create(null) as object;
+    case "array":
+      return [];
+    case "map":
+      return new Map();
+    case "set":
+      return new Set();
+  }
+}
+
+/** Dates and byte arrays contain no other values. */
+export function isLeaf(kind: Kind): kind is "date" | "bytes" {
+  return kind === "date" || kind === "bytes";
+}
+
+/** Returns a copy of a leaf, or an empty container of the same kind. */
+export function shellOf(value: object, kind: Kind): object {
+  if (kind === "date") return dateAt((value as Date).getTime());
+  return kind === "bytes" ? new Uint8Array(value as Uint8Array) : emptyOf(kind);
+}
+
+export const dateAt = (time: number): Date => new Date(time);
+
+/** Adds a list in the format of `contentsOf` to a container. */
+export function append(container: object, kind: Kind, contents: readonly unknown[]): void {
+  if (kind === "array") for (const item of contents) (container as unknown[]).push(item);
+  else if (kind === "set") for (const item of contents) (container as Set<unknown>).add(item);
+  else {
+    for (let at = 0; at < contents.length; at += 2) {
+      if (kind === "map") (container as Map<unknown, unknown>).set(contents[at], contents[at + 1]);
+      else setField(container as Fields, contents[at] as string, contents[at + 1]);
+    }
+  }
+}
+
+/** Sets an own property. The key `__proto__` is ordinary data, as it is for `JSON.parse`. */
+export function setField(fields: Fields, key: string, value: unknown): void {
+  if (key !== "__proto__") fields[key] = value;
+  else {
+    const descriptor = { value, writable: true, enumerable: true, configurable: true };
+    Object.defineProperty(fields, key, descriptor);
+  }
+}
+
+/**
+ * Returns a deep copy that preserves shared references and cycles. It does not recurse, so the
+ * result does not depend on the size of the stack.
+ *
+ * @param copies maps objects to their replacements, and receives the copies that this call makes
+ * @throws TypeError if the value contains something that is not supported
+ */
+export function deepCopy<Value>(root: Value, copies = new Map<object, object>()): Value {
+  const unfilled: [source: object, copy: object, kind: Kind][] = [];
+  const copyOf = (value: unknown): unknown => {
+    if (typeof value === "function" || typeof value === "symbol") throw unsupported(value);
+    if (!isObject(value)) return value;
+    let copy = copies.get(value);
+    if (copy === undefined) {
+      const kind = kindOf(value);
+      copy = shellOf(value, kind);
+      copies.set(value, copy);
+      if (!isLeaf(kind)) unfilled.push([value, copy, kind]);
+    }
+    return copy;
+  };
+  const result = copyOf(root);
+  for (const [source, copy, kind] of unfilled) {
+    append(copy, kind, contentsOf(source, kind).map(copyOf));
+  }
+  return result as Value;
+}
