@@ -10,6 +10,7 @@ import type {
   ServiceHandlers,
 } from "./call.ts";
 import { toClientCertificate } from "./connection.ts";
+import type { RequestDecoder } from "./decoding/decoder.ts";
 import { SERVER_NAME_HEADER } from "./http2-streams.ts";
 import { addService, type ServiceImplementation } from "./service.ts";
 import type { StatusError } from "./status-error.ts";
@@ -25,6 +26,7 @@ export function addHandlers<S extends DescService>(
   server: Server,
   service: S,
   handlers: ServiceHandlers<S>,
+  decoder?: RequestDecoder,
 ): void {
   const entries = service.methods.map((method) => {
     const handle = handlerOf(handlers, method);
@@ -32,7 +34,7 @@ export function addHandlers<S extends DescService>(
       handle(new GrpcJsCall(call), done);
     return [method.localName, adapt];
   });
-  addService(server, service, Object.fromEntries(entries) as ServiceImplementation<S>);
+  addService(server, service, Object.fromEntries(entries) as ServiceImplementation<S>, decoder);
 }
 
 class GrpcJsCall implements Omit<BidiStreamCall<unknown, unknown>, "request">, Caller {

@@ -132,7 +132,7 @@ async function serve(id: number, host: Partial<ServiceHost>): Promise<SecureNode
     void request
       .toArray()
       .then((body) =>
-        node.services.jsonCalls.answer(request.url!, body.join(""), request, response),
+        node.services.jsonCalls.answer(request.url!, Buffer.from(body.join("")), request, response),
       );
   });
   const tlsListener = createTlsListener(

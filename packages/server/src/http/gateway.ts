@@ -50,7 +50,7 @@ export class Gateway {
       else if (length > BODY_BYTES_MAX) {
         const text = `raftarium: expected a request of at most ${BODY_BYTES_MAX} bytes, got ${length}`;
         sendError(response, 429, Status.RESOURCE_EXHAUSTED, text);
-      } else this.#call(pathname, Buffer.concat(chunks).toString(), request, response);
+      } else this.#call(pathname, Buffer.concat(chunks), request, response);
     });
   };
 
@@ -82,7 +82,7 @@ export class Gateway {
     );
   }
 
-  #call(path: string, body: string, request: IncomingMessage, response: ServerResponse): void {
+  #call(path: string, body: Buffer, request: IncomingMessage, response: ServerResponse): void {
     const { calls } = this.#options;
     if (!calls.has(path)) sendError(response, 404, Status.NOT_FOUND, "Not Found");
     else if (request.method === "POST") calls.answer(path, body, request, response);

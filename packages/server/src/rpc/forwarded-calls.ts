@@ -10,6 +10,7 @@ import { CloseListeners, unaryMethods, viewAsBuffer } from "@raftarium/grpc";
 import type {
   Call,
   Caller,
+  RequestDecoder,
   Respond,
   ServiceHandlers,
   StatusError,
@@ -24,9 +25,14 @@ const EMPTY_MESSAGE = new Uint8Array(0);
 export class ForwardedCalls {
   /** The unary methods by gRPC path. */
   readonly methods = new Map<string, UnaryMethod>();
+  readonly #decoder: RequestDecoder | undefined;
+
+  constructor(decoder?: RequestDecoder) {
+    this.#decoder = decoder;
+  }
 
   add<S extends DescService>(service: S, implementation: ServiceHandlers<S>): void {
-    for (const method of unaryMethods(service, implementation)) {
+    for (const method of unaryMethods(service, implementation, this.#decoder)) {
       this.methods.set(method.path, method);
     }
   }
