@@ -87,6 +87,7 @@ function NodeButton({ mark, open, onPress }: NodeButtonProps) {
     <button
       type="button"
       className="node-button"
+      data-control={`Node ${mark.nodeId}`}
       style={box}
       aria-label={label}
       aria-describedby={reasonId(mark.nodeId)}

@@ -14,6 +14,7 @@ interface ActionButtonProps {
 export function ActionButton({ label, title, reason, onClick }: ActionButtonProps) {
   return (
     <Button
+      data-control={label}
       aria-disabled={reason !== null}
       title={reason ?? title}
       onClick={() => (reason === null ? onClick() : showNotice(reason))}

@@ -77,6 +77,7 @@ export function Menu<Item extends MenuItem>(props: MenuProps<Item>) {
                   role="menuitem"
                   tabIndex={-1}
                   className="menu-item"
+                  data-control={item.name}
                   aria-label={item.name}
                   aria-disabled={(item.reason ?? null) !== null}
                   aria-description={item.reason ?? item.hint}

@@ -20,6 +20,7 @@ export function NumberSelect({ label, name, values, value, format, onChange }: N
       {label}
       <select
         aria-label={name}
+        data-control={label}
         value={value ?? ""}
         onChange={(event) => onChange(Number(event.target.value))}
       >

@@ -17,7 +17,7 @@ interface InlineSelectProps {
 function InlineSelect({ name, options, value, onPick }: InlineSelectProps) {
   const [, label, description] = options.find(([each]) => each === value) ?? [];
   return (
-    <span className="pick" title={description}>
+    <span className="pick" data-control={name} title={description}>
       {name}: <b>{label}</b>
       <select aria-label={name} value={value} onChange={({ target }) => onPick(target.value)}>
         {options.map(([each, , optionText]) => (

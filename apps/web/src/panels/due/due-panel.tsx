@@ -118,6 +118,7 @@ function PendingEvents() {
       <Button
         className="primary"
         aria-label="Step"
+        data-control="Step"
         aria-keyshortcuts="N"
         title="The earliest thing happens. Key N; held down, it walks."
         aria-disabled={due.length === 0}
