@@ -28,6 +28,11 @@ export interface GlobalOptions {
   readonly playground: string;
   readonly output: "text" | "json";
   readonly timeout: Timeout;
+  /**
+   * The value of `--timeout` in milliseconds, or null if it was not given. Without it, commands
+   * such as `lock` and `import` wait indefinitely.
+   */
+  readonly waitMsMax: number | null;
 }
 
 /** The endpoints of a cluster and the credentials for connecting to it. */
@@ -67,23 +72,13 @@ export function createContext(io: Io, options: GlobalOptions) {
   });
 
   function failure(failed: Failure): ExitCode {
-    const { outcome, code, message, endpoint } = failed;
+    const { outcome, code, endpoint } = failed;
     if (asJson) json(failed);
     else {
       io.printError(
         `${outcome}: ${code}: ${explain(failed)}${endpoint === "" ? "" : ` (${endpoint})`}`,
       );
-      const hints = [
-        message.includes("ECONNREFUSED") &&
-          "The connection was refused. Check that the cluster is running, and check --endpoints or --playground.",
-        code === "permission denied" &&
-          !message.startsWith("etcdserver") &&
-          "A playground started with --listen requires a token. Pass the full URL that it printed to --playground.",
-        message === NO_TOKEN && "Auth is enabled. Name a user with --user.",
-        outcome === "unknown" &&
-          "It may have taken effect, or may still do so. Check the state before you retry.",
-      ];
-      for (const hint of hints) if (hint !== false) io.printError(hint);
+      for (const hint of hintsFor(failed)) io.printError(hint);
     }
     return EXIT[outcome];
   }
@@ -123,6 +118,14 @@ export function createContext(io: Io, options: GlobalOptions) {
     failure,
     withClient,
     authenticate,
+    /** Prints one result, as text or as JSON. */
+    print: (text: string, value: object): void => (asJson ? json(value) : line(text)),
+    /** Reports the failure of a command that is more than a single request. */
+    fail: (message: string, outcome: "failed" | "unknown" = "failed"): ExitCode => {
+      io.printError(message);
+      if (asJson) json({ outcome, message });
+      return EXIT[outcome];
+    },
     /** Reports a usage error that is detected only while the command runs. */
     usage: (text: string): ExitCode => {
       io.printError(`error: ${text}`);
@@ -147,6 +150,20 @@ export function createContext(io: Io, options: GlobalOptions) {
       return report(outcome, toText, toJson);
     },
   };
+}
+
+/** Returns advice on what to do after a failed request. */
+function hintsFor({ outcome, code, message }: Failure): string[] {
+  return [
+    message.includes("ECONNREFUSED") &&
+      "The connection was refused. Check that the cluster is running, and check --endpoints or --playground.",
+    code === "permission denied" &&
+      !message.startsWith("etcdserver") &&
+      "A playground started with --listen requires a token. Pass the full URL that it printed to --playground.",
+    message === NO_TOKEN && "Auth is enabled. Name a user with --user.",
+    outcome === "unknown" &&
+      "It may have taken effect, or may still do so. Check the state before you retry.",
+  ].filter((hint) => hint !== false);
 }
 
 /** Returns the TLS files, or undefined if no certificate option was given. */

@@ -2,6 +2,7 @@
 import { ConnectError } from "@connectrpc/connect";
 import { CommanderError } from "commander";
 import { onLauncherExit, ignoreOutputErrors, printLine } from "@raftarium/system";
+import { EXIT_USAGE, UsageError } from "@raftarium/system/command-line";
 import { parseAttachOptions } from "./attached/options.ts";
 import { parseOptions, type PlaygroundOptions } from "./base/options.ts";
 import { isWildcard } from "./http/url.ts";
@@ -13,7 +14,7 @@ const SHUTDOWN_MS_MAX = 2_900;
 
 /**
  * Runs a playground until the process receives a signal. Prints the URL on stdout when ready. If
- * startup fails, prints the error on stderr and exits with code 1.
+ * startup fails, prints the error on stderr and exits with code 1, or 64 for a usage error.
  *
  * @param extend adds command-line options that are specific to the caller.
  * @returns the directory with the nodes' data, once the playground is ready.
@@ -36,12 +37,14 @@ async function runWith(
   createAssets: AssetsFactory,
 ): Promise<string> {
   ignoreOutputErrors();
+  let options: PlaygroundOptions | undefined;
   try {
-    return await start(await parse(), createAssets);
+    options = await parse();
+    return await start(options, createAssets);
   } catch (error) {
     if (error instanceof CommanderError) process.exit(error.exitCode);
     printLine(process.stderr, ConnectError.from(error).rawMessage);
-    process.exit(1);
+    process.exit(options === undefined || error instanceof UsageError ? EXIT_USAGE : 1);
   }
 }
 

@@ -2,54 +2,72 @@
  * Implements `raftarium completion SHELL`, which covers all commands, including the client's
  * subcommands and options.
  */
-import { escapeControlCharacters } from "@raftarium/bytes";
-import { Command } from "commander";
+import { Argument, Command } from "commander";
 import { processIo } from "@raftarium/app-cli/io";
 import { createProgram } from "@raftarium/app-cli/program";
 import { completionScript, type Shell } from "@raftarium/app-cli/commands/completion";
+import { createNodeCommand, createRestoreCommand } from "@raftarium/app-node/options";
 import { createAgentCommand } from "@raftarium/app-playground/agent/options";
 import { createAttachCommand } from "@raftarium/app-playground/attached/options";
 import { createCommand } from "@raftarium/app-playground/base/options";
 import { createCommand as createSeeCommand } from "@raftarium/app-playground/see/options";
-import { COMMANDS } from "./commands.ts";
+import { createSimulateCommand } from "@raftarium/app-simulate/options";
+import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";
+import { COMMANDS, type CommandName } from "./commands.ts";
+import { createInitCommand } from "./init.ts";
 
-const SHELLS: readonly string[] = ["bash", "zsh", "fish"] satisfies Shell[];
-const EXIT_USAGE = 64;
-const HELP = `raftarium completion SHELL: generate a shell completion script
-
+const SHELLS: readonly Shell[] = ["bash", "zsh", "fish"];
+const EXAMPLES = `
+To enable completion, run one of these commands, or add it to your shell's startup file:
   source <(raftarium completion bash)        (or zsh)
-  raftarium completion fish | source
-`;
+  raftarium completion fish | source`;
 
-/**
- * The commands defined with commander, whose options can be completed. The other commands have few
- * options.
- */
-const COMMAND_FACTORIES: Readonly<Record<string, () => Command>> = {
+export function createCompletionCommand(): Command {
+  return defineCommand("raftarium completion")
+    .description("Generate a shell completion script.")
+    .addArgument(new Argument("<shell>", "the shell").choices(SHELLS))
+    .addHelpText("after", EXAMPLES);
+}
+
+const createClientCommand = (): Command => createProgram(processIo(), async () => {});
+
+/** Returns a subcommand of the client as a command of its own, with the client's global options. */
+function clientSubcommand(name: string): Command {
+  const subcommand = createClientCommand().commands.find((each) => each.name() === name)!;
+  const command = defineCommand(name);
+  const globalOptions = subcommand.createHelp().visibleGlobalOptions(subcommand);
+  for (const option of [...subcommand.options, ...globalOptions]) command.addOption(option);
+  return command;
+}
+
+const COMMAND_FACTORIES: Readonly<Record<CommandName, () => Command>> = {
   start: createCommand,
   attach: createAttachCommand,
   agent: createAgentCommand,
+  node: createNodeCommand,
+  restore: createRestoreCommand,
+  import: () => clientSubcommand("import"),
+  init: createInitCommand,
+  client: createClientCommand,
+  "check-history": () => clientSubcommand("check-history"),
   see: createSeeCommand,
-  client: () => createProgram(processIo(), async () => {}),
+  simulate: createSimulateCommand,
+  completion: createCompletionCommand,
 };
 
 function createFullProgram(): Command {
   const program = new Command("raftarium").helpCommand(false);
   for (const { name, description } of COMMANDS) {
-    const command = (COMMAND_FACTORIES[name] ?? (() => new Command()))();
-    program.addCommand(command.name(name).description(description));
+    program.addCommand(COMMAND_FACTORIES[name]().name(name).description(description));
   }
   return program;
 }
 
-const [shell = ""] = process.argv.slice(2);
-if (SHELLS.includes(shell)) {
-  process.stdout.write(completionScript(shell as Shell, createFullProgram()));
-} else if (["--help", "-h"].includes(shell)) {
-  process.stdout.write(HELP);
-} else {
-  process.stderr.write(
-    `expected one of ${SHELLS.join(", ")}, got '${escapeControlCharacters(shell)}'\n\n${HELP}`,
-  );
-  process.exitCode = EXIT_USAGE;
+export function completion(args: readonly string[]): Promise<number> {
+  return runCommand(() => {
+    const command = createCompletionCommand();
+    parseArguments(command, args);
+    process.stdout.write(completionScript(command.args[0] as Shell, createFullProgram()));
+    return 0;
+  });
 }

@@ -5,28 +5,50 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import { parseArgs } from "node:util";
-import { escapeControlCharacters } from "@raftarium/bytes";
+import type { Command } from "commander";
 import { isAddress } from "@raftarium/server/base/address";
+import { printLine } from "@raftarium/system";
+import {
+  EXIT_USAGE,
+  PORT_MAX,
+  defineCommand,
+  integerParser,
+  parseArguments,
+  runCommand,
+} from "@raftarium/system/command-line";
 import { localConfig, hostConfig, NODES, shellQuote, type HostsOptions } from "./init-templates.ts";
 
-/** The command name to print in instructions. Under npx, `raftarium` is not on the user's PATH. */
-const COMMAND_NAME = process.env["npm_command"] === "exec" ? "npx raftarium" : "raftarium";
-
-const HELP = `raftarium init [DIR]: generate configuration files for three local nodes, or for several hosts
-
-DIR defaults to the current directory. Existing files are never overwritten.
-
-  --port P        port of node 1; the other nodes use the following ports (default: 7101)
-  --hosts A,B,C   configure one node on each of these hosts, all on the same port, and generate
-                  a token for attaching the web UI
-  --tls           with --hosts: enable TLS using A.crt, A.key and ca.crt (see docs/security.md)
-  --control       with --hosts: allow the web UI to cut links, and to slow down or freeze time
-`;
-
-const EXIT_USAGE = 64;
 const DEFAULT_PORT = 7101;
-const PORT_MAX = 65_535 - NODES.length;
+
+interface ParsedFlags {
+  readonly port: number;
+  readonly hosts?: string;
+  readonly tls?: true;
+  readonly control?: true;
+}
+
+/** Defines the arguments and options of `raftarium init`. */
+export function createInitCommand(): Command {
+  return defineCommand("raftarium init")
+    .description("Generate configuration files for three local nodes, or for several hosts.")
+    .argument("[dir]", "directory for the files; existing files are never overwritten", ".")
+    .option(
+      "--port <port>",
+      "port of node 1; the other nodes use the following ports",
+      integerParser(1, PORT_MAX - NODES.length),
+      DEFAULT_PORT,
+    )
+    .option(
+      "--hosts <list>",
+      "configure one node on each of these hosts (A,B,C), all on the same port, and generate a " +
+        "token for attaching the web UI",
+    )
+    .option("--tls", "with --hosts: enable TLS using A.crt, A.key and ca.crt (docs/security.md)")
+    .option(
+      "--control",
+      "with --hosts: allow the web UI to cut links, and to slow down or freeze time",
+    );
+}
 
 /** Writes the files and returns their relative paths. Throws if any of them already exists. */
 function write(
@@ -47,7 +69,7 @@ function write(
   return paths.map((path) => relative(process.cwd(), path));
 }
 
-function init(directory: string, port: number): string {
+function initLocal(directory: string, port: number, commandName: string): string {
   const files = NODES.map((id) => [`node${id}.yaml`, localConfig(id, directory, port)] as const);
   const paths = write(directory, new Map(files));
   // The client tries the default ports by itself, so only other ports need `--endpoints`.
@@ -55,11 +77,11 @@ function init(directory: string, port: number): string {
   return `Wrote ${paths.join(", ")}.
 
 Start each node in a separate terminal:
-${paths.map((path) => `  ${COMMAND_NAME} node --config ${shellQuote(path)}`).join("\n")}
+${paths.map((path) => `  ${commandName} node --config ${shellQuote(path)}`).join("\n")}
 
 Then, in another terminal:
-  ${COMMAND_NAME} client ${endpointsFlag}put fruit pear
-  ${COMMAND_NAME} client ${endpointsFlag}status
+  ${commandName} client ${endpointsFlag}put fruit pear
+  ${commandName} client ${endpointsFlag}status
 `;
 }
 
@@ -67,7 +89,7 @@ Then, in another terminal:
  * Writes a configuration file for each host and the token file, and returns the instructions to
  * print.
  */
-function initHosts(directory: string, options: HostsOptions): string {
+function initHosts(directory: string, options: HostsOptions, commandName: string): string {
   const { hosts, port, tls, token } = options;
   const files = hosts.map((host) => [`${host}.yaml`, hostConfig(host, options)] as const);
   // Only the owner may read the files, because all of them contain the token.
@@ -79,11 +101,11 @@ function initHosts(directory: string, options: HostsOptions): string {
   return `Wrote ${paths.join(", ")}.
 
 Copy each file to its host${tlsFilesText} and start the node there:
-${hosts.map((host) => `  ${host}: ${COMMAND_NAME} node --config ${host}.yaml`).join("\n")}
+${hosts.map((host) => `  ${host}: ${commandName} node --config ${host}.yaml`).join("\n")}
 
 Then, from any host:
-  ${COMMAND_NAME} client --endpoints ${hosts[0]}:${port}${tlsFlags} status
-  ${COMMAND_NAME} attach ${hosts[0]}:${port}${tlsFlags} --token-file ${shellQuote(paths.at(-1) ?? "")}
+  ${commandName} client --endpoints ${hosts[0]}:${port}${tlsFlags} status
+  ${commandName} attach ${hosts[0]}:${port}${tlsFlags} --token-file ${shellQuote(paths.at(-1) ?? "")}
 `;
 }
 
@@ -97,35 +119,32 @@ function parseHosts(text: string, port: number): readonly string[] {
   );
 }
 
-try {
-  const { values, positionals } = parseArgs({
-    options: {
-      port: { type: "string", default: String(DEFAULT_PORT) },
-      hosts: { type: "string" },
-      tls: { type: "boolean", default: false },
-      control: { type: "boolean", default: false },
-      help: { type: "boolean", short: "h", default: false },
-    },
-    allowPositionals: true,
+/** @param commandName the name of the `raftarium` command in the printed instructions. */
+export function init(args: readonly string[], commandName: string): Promise<number> {
+  return runCommand(() => {
+    const command = createInitCommand();
+    const {
+      port,
+      hosts,
+      tls = false,
+      control = false,
+    } = parseArguments<ParsedFlags>(command, args);
+    if (hosts === undefined && (tls || control)) {
+      command.error("error: expected --tls and --control together with --hosts, got them alone");
+    }
+    const directory = resolve(command.args[0] ?? ".");
+    const generate = (): string => {
+      if (hosts === undefined) return initLocal(directory, port, commandName);
+      const token = randomBytes(16).toString("hex");
+      const options = { hosts: parseHosts(hosts, port), port, tls, control, token };
+      return initHosts(directory, options, commandName);
+    };
+    try {
+      printLine(process.stdout, generate().trimEnd());
+      return 0;
+    } catch (error) {
+      printLine(process.stderr, (error as Error).message);
+      return EXIT_USAGE;
+    }
   });
-  const port = Number(values.port);
-  if (!Number.isInteger(port) || port < 1 || port > PORT_MAX) {
-    throw new Error(`expected --port to be a number from 1 to ${PORT_MAX}, got ${values.port}`);
-  }
-  if (positionals.length > 1)
-    throw new Error(`expected one directory, got ${positionals.join(" ")}`);
-  const { hosts, tls, control } = values;
-  if (hosts === undefined && (tls || control)) {
-    throw new Error("expected --tls and --control together with --hosts, got them alone");
-  }
-  const directory = resolve(positionals[0] ?? ".");
-  const generate = (): string => {
-    if (hosts === undefined) return init(directory, port);
-    const token = randomBytes(16).toString("hex");
-    return initHosts(directory, { hosts: parseHosts(hosts, port), port, tls, control, token });
-  };
-  process.stdout.write(escapeControlCharacters(values.help ? HELP : generate(), "\n"));
-} catch (error) {
-  process.stderr.write(`${escapeControlCharacters((error as Error).message, "\n")}\n`);
-  process.exitCode = EXIT_USAGE;
 }

@@ -1,34 +1,43 @@
-/** Maps each `raftarium` command to the module that implements it. */
+/** Maps each `raftarium` command to the module that implements it, which is imported on demand. */
 import type { CommandName } from "./commands.ts";
+import type { Invocation } from "./dispatch.ts";
 
-/** Runs a `raft-client` command that is also exposed as a top-level command. */
-function clientCommand(name: string): Promise<unknown> {
-  process.argv.splice(2, 0, name);
-  return import("@raftarium/app-cli/main");
+/** Runs a command, and may return its exit code. A module that runs when it is imported finds `args` in `process.argv`. */
+type Program = (args: readonly string[]) => Promise<unknown>;
+
+/** The parts that differ between the installed package and a source checkout. */
+export interface Distribution extends Record<"start" | "attach" | "agent" | "see", Program> {
+  /** The name of the command in instructions that the user can copy. */
+  readonly commandName: string;
+  /** The path of the program that runs one node. */
+  readonly nodeProgram: string;
 }
 
-/** Each program is imported on demand and reads its arguments from `process.argv`. */
-export const PROGRAMS: Readonly<Record<CommandName, () => Promise<unknown>>> = {
-  start: () => import("./start.ts"),
-  attach: () => import("./attach.ts"),
-  agent: () => import("./agent.ts"),
-  node: () => import("./node.ts"),
-  init: () => import("./init.ts"),
-  restore() {
-    // The first argument always becomes the snapshot path, even if it is an option, so `restore`
-    // never starts a node.
-    process.argv.splice(2, 1, `--restore=${process.argv[2] ?? ""}`);
-    return import("./node.ts");
-  },
-  client() {
-    if (process.argv[2] !== "completion") return import("@raftarium/app-cli/main");
+const client: Program = async (args) =>
+  (await import("@raftarium/app-cli/run")).runClient(args, "raftarium client");
+const completion: Program = async (args) => (await import("./completion.ts")).completion(args);
+
+export function createPrograms({
+  commandName,
+  nodeProgram,
+  ...playgroundPrograms
+}: Distribution): (invocation: Invocation) => Promise<void> {
+  const programs: Readonly<Record<CommandName, Program>> = {
+    ...playgroundPrograms,
+    node: async (args) => (await import("./node.ts")).runNode(nodeProgram, args),
+    restore: async (args) => (await import("./restore.ts")).restore(nodeProgram, args),
+    init: async (args) => (await import("./init.ts")).init(args, commandName),
     // Shells register completions per executable, so the script covers all of `raftarium`.
-    process.argv.splice(2, 1);
-    return import("./completion.ts");
-  },
-  import: () => clientCommand("import"),
-  "check-history": () => clientCommand("check-history"),
-  see: () => import("./see.ts"),
-  simulate: () => import("@raftarium/app-simulate/main"),
-  completion: () => import("./completion.ts"),
-};
+    client: (args) => (args[0] === "completion" ? completion(args.slice(1)) : client(args)),
+    import: (args) => client(["import", ...args]),
+    "check-history": (args) => client(["check-history", ...args]),
+    simulate: async (args) =>
+      (await import("@raftarium/app-simulate/program")).main(args, `${commandName} simulate`),
+    completion,
+  };
+  return async ({ name, args }) => {
+    process.argv.splice(2, Infinity, ...args);
+    const result = await programs[name](args);
+    if (typeof result === "number") process.exitCode = result;
+  };
+}

@@ -1,5 +1,5 @@
 /** Tests the command-line parsing of `pnpm simulate`. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { nodeCountOf, readOptions } from "./options.ts";
 
 test("the default is 100 seeds of 20 seconds, and --seed alone selects a single seed", () => {
@@ -61,5 +61,7 @@ test.each([
   [["--merge"], "expected files after --merge, got none"],
   [["--merge", "part.json", "--seeds", "3"], "cannot use --seeds with --merge"],
 ])("readOptions rejects %j with an error message", (args, message) => {
+  const silenced = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => silenced.mockRestore());
   expect(() => readOptions(args)).toThrow(message);
 });

@@ -1,4 +1,4 @@
-/** Formats the text and JSON output of `pnpm simulate`. */
+/** Formats the text and JSON output of `raftarium simulate`. */
 import { explain, listFaults, shrink } from "@raftarium/simulator";
 import type { ShrinkResult, SimulationOptions } from "@raftarium/simulator";
 import { nodeCountOf } from "./options.ts";
@@ -85,8 +85,11 @@ export function formatFailure(
 }
 
 /** Returns the command that reproduces the failure on any host. */
-export function replayCommand({ seconds }: Options, { seed, nodeCount }: Failure): string {
-  return `pnpm simulate --seed ${seed} --nodes ${nodeCount} --seconds ${seconds} --explain`;
+export function replayCommand(
+  { commandName, seconds }: Options,
+  { seed, nodeCount }: Failure,
+): string {
+  return `${commandName} --seed ${seed} --nodes ${nodeCount} --seconds ${seconds} --explain`;
 }
 
 /** Returns a link that opens the web UI at the time of the violation. */
@@ -132,12 +135,16 @@ function listSeeds(failures: readonly Failure[]): string {
 }
 
 /** Lists the missing or incomplete shards, with the command that reruns the first of them. */
-export function formatMissingShards(run: ShardSpec, missing: readonly number[]): string {
+export function formatMissingShards(
+  { commandName }: Options,
+  run: ShardSpec,
+  missing: readonly number[],
+): string {
   const { firstSeed, seedCount, nodeCount, seconds, partCount } = run;
   const nodes = nodeCount === null ? "" : ` --nodes ${nodeCount}`;
   return (
     `missing parts (of ${partCount}): ${missing.join(", ")}\n  run each of them, for example: ` +
-    `pnpm simulate --seed ${firstSeed} --seeds ${seedCount}${nodes} --seconds ${seconds} ` +
+    `${commandName} --seed ${firstSeed} --seeds ${seedCount}${nodes} --seconds ${seconds} ` +
     `--shard ${missing[0]}/${partCount} --json`
   );
 }

@@ -26,26 +26,64 @@ const EXCERPT_LENGTH_MAX = 40;
 export function parseJson(text: string, reviver?: (this: unknown, ...all: never[]) => unknown) {
   try {
     return JSON.parse(text, reviver as Parameters<typeof JSON.parse>[1]) as unknown;
-  } catch (error) {
-    throw diagnose(text, (error as Error).message);
+  } catch {
+    throw diagnose(text);
   }
 }
 
-function diagnose(text: string, message: string): JsonError {
+function diagnose(text: string): JsonError {
+  const { at, expected } = findSyntaxError(text);
+  const line = lineAt(text, at);
+  const rest = text.slice(at);
+  const [restOfLine = ""] = rest.split("\n", 1);
   for (const { 0: found, index } of text.matchAll(NON_JSON_TOKEN)) {
+    if (index >= at + restOfLine.length) break;
     if (!found.startsWith('"')) return new JsonError(lineAt(text, index), reasonOf(found), found);
   }
-  // Error messages differ between JavaScript engines, and only some include a position.
-  const [, position] = /position (\d+)/.exec(message) ?? [];
-  const isTruncated = /end of|unterminated|EOF/i.test(message) || Number(position) >= text.length;
-  if (isTruncated)
-    return new JsonError(
-      lineAt(text, text.length),
-      "unexpected end of JSON: is the file truncated?",
-    );
-  const at = Number(position ?? 0);
-  const excerpt = text.slice(at, at + EXCERPT_LENGTH_MAX).split("\n", 1)[0] ?? "";
-  return new JsonError(lineAt(text, at), `expected JSON, got ${excerpt}`);
+  const isInsideValue = text.slice(0, at).trim() !== "" && expected !== "";
+  if (
+    UNFINISHED_STRING.test(rest) ||
+    rest === "" ||
+    (isInsideValue && UNFINISHED_WORD.test(rest))
+  ) {
+    return new JsonError(line, "unexpected end of JSON: is the file truncated?");
+  }
+  const wanted = expected.startsWith(",") ? `a comma or ${expected.slice(1)}` : "JSON";
+  return new JsonError(line, `expected ${wanted}, got ${restOfLine.slice(0, EXCERPT_LENGTH_MAX)}`);
+}
+
+const UNFINISHED_STRING = /^"[^"\\\n]*(?:\\.[^"\\\n]*)*\\?\s*$/;
+const UNFINISHED_WORD = /^[\w.+-]+$/;
+/** Matches whitespace and then, if there is one, a token. */
+const TOKEN =
+  /[ \t\r\n]*([{}[\],:]|"[ !#-[\]-\uffff]*(?:\\(?:["\\/bfnrt]|u[\da-fA-F]{4})[ !#-[\]-\uffff]*)*"|true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|)/y;
+/** The characters with which a value can begin. */
+const VALUE = '{["tfn-0123456789';
+
+/**
+ * Returns the offset of the first token that is invalid or misplaced, and the characters that could
+ * begin a token there. JavaScript engines report a position for only some errors.
+ */
+function findSyntaxError(text: string): { readonly at: number; readonly expected: string } {
+  const closers: string[] = [];
+  let expected = VALUE;
+  for (TOKEN.lastIndex = 0; ;) {
+    const [, token = ""] = TOKEN.exec(text) ?? [];
+    const [first] = token;
+    if (first === undefined || !expected.includes(first)) {
+      return { at: TOKEN.lastIndex - token.length, expected };
+    }
+    if (first === "{" || first === "[") {
+      closers.push(first === "{" ? "}" : "]");
+      expected = first === "{" ? '"}' : `${VALUE}]`;
+    } else if (first === ",") expected = closers.at(-1) === "}" ? '"' : VALUE;
+    else if (first === ":") expected = VALUE;
+    else if (first === '"' && !expected.startsWith(VALUE)) expected = ":";
+    else {
+      if (first === closers.at(-1)) closers.pop();
+      expected = closers.length === 0 ? "" : `,${closers.at(-1)}`;
+    }
+  }
 }
 
 function reasonOf(found: string): string {

@@ -13,6 +13,27 @@ test("an action file parses to the list of actions that was written", () => {
 });
 
 test.each([
+  ['"crash"', "crash", "line 5: expected JSON, got crash"],
+  ['"crash"', '"crash', "line 5: expected a comma or }, got nodeId"],
+  ['"crash"', '"cr\\ash"', 'line 5: expected JSON, got "cr'],
+  ['"nodeId":2', '"nodeId":,', "line 5: JSON does not allow a trailing comma"],
+  ['"nodeId":2', '"nodeId":two', "line 5: expected JSON, got two"],
+  ['"nodeId":2', '"nodeId":02', "line 5: expected a comma or }, got 2"],
+  ['"nodeId":2', "nodeId:2", "line 5: expected JSON, got nodeId:2"],
+  ["2}},", "2}},,", "line 5: expected JSON, got ,"],
+  ["2}},", "2}}", 'line 6: expected a comma or ], got {"atUs":9'],
+])("replacing %s with %s in an action file is reported as: %s", (from, to, reason) => {
+  const text = actionFileText([
+    { atUs: 0, action: { kind: "heal" } },
+    { atUs: 5, action: { kind: "crash", nodeId: 2 } },
+    { atUs: 9, action: { kind: "heal" } },
+  ]);
+  expect(() => readActionFile(text.replace(from, to))).toThrow(reason);
+  // A second error further down does not hide the first.
+  expect(() => readActionFile(`${text.replace(from, to)}// the end of it`)).toThrow(reason);
+});
+
+test.each([
   ["{", "cannot read this list of actions: line 1: unexpected end of JSON"],
   ['{"raftariumActions":1,\n"actions":[],\n}', "line 2: JSON does not allow a trailing comma"],
   ["null", "expected a file that the page saved"],

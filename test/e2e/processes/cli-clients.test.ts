@@ -64,6 +64,26 @@ describe("raft-client", () => {
     expect([exitCode, output]).toEqual([1, expect.stringMatching(/cannot run .*no-such-command/)]);
   });
 
+  test("raft-client elect prints JSON, and a second candidate gives up after --timeout", async () => {
+    const argv = ["--output", "json", "elect", "chair"];
+    const leader = run(process.execPath, [
+      program,
+      "--endpoints",
+      endpoints(),
+      ...argv,
+      "ann",
+      "--ttl",
+      "600",
+    ]);
+    await expect
+      .poll(() => leader.output())
+      .toMatch(/^\{"outcome":"ok","name":"chair","fence":\d+\}\n$/);
+    const rival = await raftClient(...argv, "bob", "--timeout", "300ms");
+    expect(JSON.parse(rival.output)).not.toMatchObject({ outcome: "ok" });
+    leader.child.kill("SIGINT");
+    await leader.ended;
+  });
+
   test("raft-client writes after a leader crash and reads the earlier data", async () => {
     const crashed = await cluster.leader();
     expect((await raftClient("put", "before", "1")).exitCode).toBe(0);

@@ -71,7 +71,8 @@ export function addGlobalOptions(program: Command): void {
     .addOption(
       new Option(
         "--timeout <duration>",
-        "timeout for a request including its retries, such as 500ms, 5s or 1m",
+        "timeout for a request including its retries, such as 500ms, 5s or 1m; if given, it " +
+          "also limits how long lock, elect, watch and import wait",
       )
         .argParser(parseTimeout)
         .default(DEFAULT_TIMEOUT, "30s"),
@@ -94,7 +95,7 @@ export function globalOptionsOf(
   io: Pick<Io, "env" | "printError">,
 ): GlobalOptions {
   const options = program.opts<
-    Omit<GlobalOptions, "user"> & { user?: string; password?: string }
+    Omit<GlobalOptions, "user" | "waitMsMax"> & { user?: string; password?: string }
   >();
   const { bare } = options.timeout;
   if (bare !== undefined) {
@@ -121,7 +122,8 @@ export function globalOptionsOf(
   const authJwtToken =
     options.authJwtToken ??
     (options.user === undefined ? variableOf(io.env, "AUTH_JWT_TOKEN") : undefined);
-  const complete = { ...options, user, authJwtToken, ...Object.fromEntries(files) };
+  const waitMsMax = options.timeout === DEFAULT_TIMEOUT ? null : options.timeout.callMs;
+  const complete = { ...options, waitMsMax, user, authJwtToken, ...Object.fromEntries(files) };
   if (!usesDefaultEndpoints || endpointsVariable === undefined) return complete;
   try {
     return { ...complete, endpoints: parseEndpoints(io.env[endpointsVariable] ?? "") };

@@ -1,7 +1,12 @@
 /** Tests the help, suggestions, global options and shell completion of `raft-client`. */
 import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync } from "node:fs";
+import { createServer, type AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { Command } from "commander";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { EXIT } from "../exit-code.ts";
 import { processIo } from "../io.ts";
 import { run } from "../testing/run.ts";
@@ -15,6 +20,35 @@ describe("help and global options", () => {
     expect(help.output).toMatch(/^Usage: raft-client get[^]*Global Options:[^]*--endpoints/);
     expect(help.output).not.toContain("--action");
     expect((await run(["help", "member", "add"])).output).toMatch(/^Usage: raft-client member add/);
+  });
+
+  test("the help lists every command under a topic", async () => {
+    const { output } = await run(["--help"]);
+    expect(output).toMatch(/^Key-value commands:\n {2}put /m);
+    expect(output).toMatch(/^Playground network:\n {2}link /m);
+    expect(output).not.toMatch(/^Commands:/m);
+  });
+
+  test.each([
+    "lease keep-alive 1f",
+    "lock job",
+    "elect job me",
+    "elect job",
+    "watch fruit",
+    "snapshot save FILE",
+    "import --once --from ADDRESS",
+    "--recording FILE --playground http://ADDRESS",
+  ])("%s honours --timeout and --output json if the server never responds", async (typed) => {
+    const server = createServer((socket) => socket.on("error", () => {})).listen(0, "127.0.0.1");
+    onTestFinished(() => void server.close());
+    await once(server, "listening");
+    const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const file = join(mkdtempSync(join(tmpdir(), "cli-")), "file");
+    const args = typed.replace("ADDRESS", address).replace("FILE", file).split(" ");
+    const flags = ["--endpoints", address, "--timeout", "50ms", "--output", "json"];
+    const { exitCode, output } = await run([...args, ...flags]);
+    expect(JSON.parse(output)).toMatchObject({ outcome: "failed" });
+    expect(exitCode).toBe(EXIT.failed);
   });
 
   test.each([

@@ -44,10 +44,11 @@ export function addPlaygroundCommands(program: Command, run: RunCommand): void {
   const sendAction: SendAction = ({ method: called, request }, done) =>
     run(({ callPlayground }) => callPlayground(called, request, () => done));
   const command = (name: string, description: string): Command =>
-    program.command(name).description(`Playground: ${description}`);
+    program.command(name).description(description.replace(/^./, (first) => first.toUpperCase()));
   const nodeCommand = (name: string, description: string): Command =>
     command(name, description).argument("<node>", "node ID", parseInteger(1));
 
+  program.commandsGroup("Playground nodes:");
   command("cluster", "print the processes, the speed and the cut links").action(() =>
     run(({ callPlayground }) =>
       callPlayground(method.getCluster, {}, clusterText, clusterJson, "read"),
@@ -95,7 +96,9 @@ export function addPlaygroundCommands(program: Command, run: RunCommand): void {
         `clock of node ${nodeId} runs at ${rate}`,
       ),
     );
+  program.commandsGroup("Playground network:");
   addLinkCommands(command, sendAction, run);
+  program.commandsGroup("Playground time:");
   command("speed", "set the speed of cluster time (1 is real time, 0.05 is 20 times slower)")
     .argument(
       "<factor>",
@@ -111,6 +114,9 @@ export function addPlaygroundCommands(program: Command, run: RunCommand): void {
   command("thaw", "resume cluster time").action(() =>
     sendAction({ method: method.thaw, request: {} }, "thawed"),
   );
+}
+
+export function addRecordingCommand(program: Command, run: RunCommand): void {
   program
     .command("recording")
     .description(

@@ -7,7 +7,7 @@ import type { RaftClient } from "@raftarium/client";
 import { KV, Lease, type RangeResponse } from "@raftarium/protocol/etcd";
 import type { RequestOpSchema } from "@raftarium/protocol/etcd";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
-import { retryForever } from "./retry.ts";
+import { retry } from "./retry.ts";
 
 export type Operation = MessageInitShape<typeof RequestOpSchema>;
 
@@ -33,16 +33,24 @@ export class RemoteStore {
   /** True once the import may have changed a key or a lease in this cluster. */
   wasWritten = false;
   readonly #log: (text: string) => void;
+  readonly #waitMsMax: number | null;
   /**
    * The index of the cluster endpoint that receives lease renewals. It is incremented when a
    * renewal fails, so that the next attempt goes to the next endpoint.
    */
   #endpointIndex = 0;
 
-  constructor(name: string, client: RaftClient, log: (text: string) => void) {
+  /** @param waitMsMax how long to retry a request, or null to retry it indefinitely. */
+  constructor(
+    name: string,
+    client: RaftClient,
+    log: (text: string) => void,
+    waitMsMax: number | null = null,
+  ) {
     this.name = name;
     this.client = client;
     this.#log = log;
+    this.#waitMsMax = waitMsMax;
   }
 
   /** Returns the number of keys and the current revision. */
@@ -139,8 +147,8 @@ export class RemoteStore {
     return this.#retry(() => this.client.range(request));
   }
 
-  #retry<Value>(send: Parameters<typeof retryForever<Value>>[1]): Promise<Value> {
-    return retryForever(this.name, send, this.#log);
+  #retry<Value>(send: Parameters<typeof retry<Value>>[1]): Promise<Value> {
+    return retry(this.name, send, this.#log, this.#waitMsMax);
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Retries the requests of an import indefinitely, because either cluster may be restarted during
+ * Retries the requests of an import, because either cluster may be restarted during
  * it.
  */
 import { explain, type Failure, type Outcome } from "@raftarium/client";
@@ -16,7 +16,7 @@ const RETRYABLE_CODES = new Set([
   "internal",
 ]);
 
-/** A failure that retrying cannot fix. */
+/** A failure that retrying cannot fix, or did not fix within --timeout. */
 export class ImportError extends Error {
   readonly code: string;
 
@@ -30,20 +30,24 @@ export class ImportError extends Error {
  * Retries a request until it succeeds. Logs the first failure and the recovery.
  *
  * @param storeName the name of the cluster, for messages
- * @throws ImportError if the failure is not retryable
+ * @param waitMsMax the time after which to give up, or null to retry indefinitely
+ * @throws ImportError if the failure is not retryable, or if the time is up
  */
-export async function retryForever<Value>(
+export async function retry<Value>(
   storeName: string,
   send: () => Promise<Outcome<Value>>,
   log: (text: string) => void,
+  waitMsMax: number | null,
 ): Promise<Value> {
+  const deadlineMs = performance.now() + (waitMsMax ?? Infinity);
   for (let hasLogged = false; ; hasLogged = true) {
     const result = await send();
     if (result.outcome === "ok") {
       if (hasLogged) log(`${storeName} is available again`);
       return result.value;
     }
-    if (!RETRYABLE_CODES.has(result.code)) throw new ImportError(storeName, result);
+    const isTimeUp = performance.now() + RETRY_DELAY_MS >= deadlineMs;
+    if (isTimeUp || !RETRYABLE_CODES.has(result.code)) throw new ImportError(storeName, result);
     if (!hasLogged) log(`waiting for ${storeName}: ${explain(result)}`);
     await setTimeout(RETRY_DELAY_MS);
   }

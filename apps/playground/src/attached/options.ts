@@ -8,7 +8,12 @@ import {
   integerParser,
   parseArguments,
 } from "@raftarium/system/command-line";
-import { externalAddress, withWebUiOptions, type PlaygroundOptions } from "../base/options.ts";
+import {
+  externalAddress,
+  requireBothOrNeither,
+  withWebUiOptions,
+  type PlaygroundOptions,
+} from "../base/options.ts";
 
 const EXAMPLES = `
 Examples:
@@ -75,6 +80,8 @@ export async function parseAttachOptions(args: readonly string[]): Promise<Playg
   const command = createAttachCommand();
   const { user, password, tokenFile, agentTokenFile, cacert, cert, key, listen, ...options } =
     parseArguments<ParsedFlags>(command, args);
+  requireBothOrNeither(command, "--cert-file", "--key-file");
+  requireBothOrNeither(command, "--cert", "--key");
   const token =
     tokenFile === undefined ? tokenInEnvironment() : readToken(command, tokenFile, "grpc");
   const credentials = credentialsOf({ user, password }, process.env);

@@ -156,9 +156,20 @@ export function parseOptions(
         `at most ${PORT_MAX - options.nodes}`,
     );
   }
+  requireBothOrNeither(command, "--cert-file", "--key-file");
   const { dataDir = null, prefer = null, listen } = options;
   const given = command.getOptionValueSource("port") === "cli" && { portGiven: true };
   return { ...options, ...given, dataDir, prefer, listen: externalAddress(listen) };
+}
+
+/** Reports a usage error if only one of two options that belong together was given. */
+export function requireBothOrNeither(command: Command, first: string, second: string): void {
+  const given = command.options
+    .filter(({ long }) => long === first || long === second)
+    .filter((option) => command.getOptionValue(option.attributeName()) !== undefined);
+  if (given.length === 1) {
+    command.error(`error: expected ${first} and ${second} together, got one of them`);
+  }
 }
 
 /** Returns the --listen address, or null if it is a loopback address. */

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Command } from "commander";
 import type { Plugin } from "esbuild";
+import { UsageError } from "@raftarium/system/command-line";
 
 interface Patch {
   readonly file: string;
@@ -44,7 +45,7 @@ export async function findBug(root: string, name: string): Promise<KnownBug> {
   const { shownBug, SHOWN_NAMES } = (await import(file)) as BugCatalog;
   const found = shownBug(name);
   if (found !== null) return found;
-  throw new Error(
+  throw new UsageError(
     `cannot start with a bug: expected --bug ${SHOWN_NAMES.join(" | ")}, got ${name}`,
   );
 }

@@ -1,10 +1,5 @@
 /** The flags that modify `--restore`, with the names and rules of `etcdutl snapshot restore`. */
 
-export const RESTORE_FLAGS = {
-  "bump-revision": { type: "string", default: "0" },
-  "mark-compacted": { type: "boolean", default: false },
-} as const;
-
 interface RestoreFlags {
   readonly restore?: string | undefined;
   readonly "bump-revision": string;

@@ -1,0 +1,20 @@
+/** The entry point of `pnpm raftarium`, which runs the subcommands from the sources of a checkout. */
+import { fileURLToPath } from "node:url";
+import { enableCodeCache } from "@raftarium/system";
+import { selectCommand } from "./dispatch.ts";
+import { createPrograms } from "./programs.ts";
+import manifest from "../package.json" with { type: "json" };
+
+enableCodeCache();
+
+const runProgram = createPrograms({
+  commandName: "pnpm raftarium",
+  nodeProgram: fileURLToPath(import.meta.resolve("@raftarium/app-node/main")),
+  start: () => import("@raftarium/app-playground/main"),
+  attach: () => import("@raftarium/app-playground/attach-main"),
+  agent: () => import("@raftarium/app-playground/agent/main"),
+  see: () => import("@raftarium/app-playground/see/main"),
+});
+
+const invocation = selectCommand(process.argv.slice(2), manifest.version);
+if (invocation !== null) await runProgram(invocation);

@@ -1,0 +1,48 @@
+/**
+ * Selects the subcommand of `raftarium`, and handles the top-level `help` and `--version`. Each
+ * subcommand parses its own arguments. This file must run on a Node.js that is too old for the rest.
+ */
+import { escapeControlCharacters } from "@raftarium/bytes";
+import { closestMatch } from "leven";
+import { COMMANDS, helpText, type CommandName } from "./commands.ts";
+
+/** The exit code for an invalid command line (`EX_USAGE` in sysexits.h). */
+const EXIT_USAGE = 64;
+
+const HELP_WORDS: readonly string[] = ["help", "--help", "-h"];
+const VERSION_WORDS: readonly string[] = ["--version", "-v", "-V"];
+
+export interface Invocation {
+  readonly name: CommandName;
+  readonly args: readonly string[];
+}
+
+/** Returns the subcommand to run, or null after printing the help, the version or a usage error. */
+export function selectCommand(argv: readonly string[], version: string): Invocation | null {
+  const isHelp = HELP_WORDS.includes(argv[0] ?? "");
+  const words = argv.slice(isHelp ? 1 : 0);
+  const [first = "start", ...others] = words;
+  if (VERSION_WORDS.includes(first)) return print(process.stdout, `${version}\n`);
+  if (isHelp && (words.length === 0 || HELP_WORDS.includes(first))) {
+    return print(process.stdout, helpText());
+  }
+  const help = isHelp ? ["--help"] : [];
+  if (first.startsWith("-")) return { name: "start", args: [...words, ...help] };
+  const names = COMMANDS.map((each) => each.name);
+  const name = names.find((each) => each === first);
+  if (name !== undefined) return { name, args: [...others, ...help] };
+
+  const suggestion = closestMatch(first, names, { maxDistance: 3 });
+  const hint = suggestion === undefined ? "" : ` Did you mean ${suggestion}?`;
+  process.exitCode = EXIT_USAGE;
+  return print(
+    process.stderr,
+    `expected a command, got '${escapeControlCharacters(first)}'.${hint}\n\n${helpText()}`,
+  );
+}
+
+function print(stream: NodeJS.WriteStream, text: string): null {
+  // The reader of a pipe may already have exited.
+  stream.on("error", () => {}).write(text);
+  return null;
+}
