@@ -11,6 +11,8 @@ export type {
   StateMachineDefinition,
   StateMachineSpec,
 } from "./define.ts";
+export { readStateMachineModule } from "./module.ts";
+export type { StateMachineModule } from "./module.ts";
 export { formatValue } from "./display.ts";
 export { decodeOutcome, decodeValue, encodeValue } from "./encoding.ts";
 export type { CommandOutcome, Rejection } from "./encoding.ts";

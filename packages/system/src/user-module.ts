@@ -1,0 +1,79 @@
+/** Imports a module that the user names, such as a state machine, wherever it is stored. */
+import { existsSync, readFileSync, statSync } from "node:fs";
+import module, { type LoadHookSync, type ResolveHookSync } from "node:module";
+import { fileURLToPath, pathToFileURL } from "node:url";
+
+const TYPESCRIPT_URL = /^file:[^?]*\.m?ts(\?|$)/;
+/** Matches `import` and `export` statements, except those that type stripping removes. */
+const ES_MODULE_SYNTAX = /^\s*(?:import|export)(?!\s+(?:type|interface)\b)[\s{*"']/m;
+
+/**
+ * Imports a JavaScript or TypeScript module. Unlike a plain `import()`, it accepts a TypeScript ES
+ * module in a CommonJS package (the default of `npm init`) or under node_modules, and lets a module
+ * import `raftarium/…` where that is not installed.
+ *
+ * @param instance each value evaluates the module anew, although not the modules that it imports.
+ * @throws Error that names the file, if it does not exist or fails to load.
+ */
+export async function importUserModule(
+  file: string,
+  instance: number = 0,
+): Promise<Readonly<Record<string, unknown>>> {
+  const stats = statSync(file, { throwIfNoEntry: false });
+  if (stats?.isFile() !== true) {
+    const found = stats === undefined ? "no such file" : "a directory";
+    throw new Error(`expected a module at ${file}, found ${found}`);
+  }
+  const url = `${pathToFileURL(file).href}${instance === 0 ? "" : `?instance=${instance}`}`;
+  // Node.js has synchronous hooks since 22.15.
+  const hooks = "registerHooks" in module ? module.registerHooks({ resolve, load }) : null;
+  try {
+    return (await import(url)) as Record<string, unknown>;
+  } catch (error) {
+    const hint =
+      hooks === null && TYPESCRIPT_URL.test(url) ? "; TypeScript needs Node.js 22.15 or newer" : "";
+    throw new Error(`expected a module at ${file}, got an error: ${describe(error)}${hint}`, {
+      cause: error,
+    });
+  } finally {
+    hooks?.deregister();
+  }
+}
+
+/** Returns an error's message and, if its stack names one, the line of the user's code. */
+function describe(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  const [place] = /(?:file:\/\/)?(?<![\w:])\/[^\n():]*:\d+/.exec(error.stack ?? "") ?? [];
+  const isOwnCode = place === undefined || place.startsWith(import.meta.url);
+  return isOwnCode ? error.message : `${error.message} (${place})`;
+}
+
+const resolve: ResolveHookSync = (specifier, context, nextResolve) => {
+  try {
+    return nextResolve(specifier, context);
+  } catch (error) {
+    const [, name] = /^raftarium\/(\w+)$/.exec(specifier) ?? [];
+    const library = name === undefined ? undefined : findOwnLibrary(name);
+    if (library === undefined) throw error;
+    return { url: library.href, shortCircuit: true };
+  }
+};
+
+/** Finds a library of the checkout or the installed package that contains this code. */
+function findOwnLibrary(name: string): URL | undefined {
+  // In a checkout, this code runs from its source or from the node's bundle, both three levels deep.
+  return [`lib/${name}.js`, `../../../apps/raftarium/libraries/${name}.ts`]
+    .map((path) => new URL(path, import.meta.url))
+    .find((url) => existsSync(url));
+}
+
+const load: LoadHookSync = (url, context, nextLoad) => {
+  if (!TYPESCRIPT_URL.test(url)) return nextLoad(url, context);
+  const source = readFileSync(fileURLToPath(url), "utf8");
+  const format = ES_MODULE_SYNTAX.test(source) ? "module" : "commonjs";
+  if (process.features.typescript !== false && !url.includes("/node_modules/")) {
+    if (format === "commonjs") return nextLoad(url, context);
+    return { format: "module-typescript", source, shortCircuit: true };
+  }
+  return { format, source: module.stripTypeScriptTypes(source), shortCircuit: true };
+};
