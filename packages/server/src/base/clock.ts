@@ -5,3 +5,12 @@ export function nowUs(): number {
   const [seconds, nanoseconds] = process.hrtime();
   return seconds * 1_000_000 + Math.floor(nanoseconds / 1000);
 }
+
+const POLL_MS = 5;
+
+/** Polls until the condition holds or `performance.now()` reaches the deadline. */
+export async function waitUntil(condition: () => boolean, deadlineMs: number): Promise<void> {
+  while (!condition() && performance.now() < deadlineMs) {
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+  }
+}

@@ -1,7 +1,7 @@
 /** The node's structured logger, which writes one JSON object per line to standard error. */
 import { destination, pino, type Logger } from "pino";
 
-export type Log = Logger;
+export type Log = Pick<Logger, "debug" | "info" | "warn" | "error" | "fatal">;
 
 /**
  * Output that cannot be written, for example to a full disk, is buffered up to this size and then

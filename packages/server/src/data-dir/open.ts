@@ -21,11 +21,13 @@ export interface DataDirectory {
 /**
  * @param speed returns the cluster's speed, which scales injected disk delays; null disables fault
  *   injection
+ * @param onFatal receives the first failed write or fsync; by default, the process exits
  */
 export async function openDataDirectory(
   config: NodeConfig,
   log: Log,
   speed: (() => number) | null,
+  onFatal: (error: Error) => void = (error) => fail(log, error.message),
 ): Promise<DataDirectory> {
   const opened = (await promisify(openDisk)(config.dataDir))!;
   const faulty =
@@ -38,7 +40,10 @@ export async function openDataDirectory(
     cluster: config.cluster,
     nodeId: config.id,
     segmentBytes: config.limits.segmentBytes,
-    onFatal: (error) => fail(log, error.message),
+    onFatal: (error) => onFatal(new Error(error.message, { cause: error })),
+  }).catch((error: unknown) => {
+    opened.unlock();
+    throw error;
   }))!;
   if (storage.torn !== null)
     log.warn(

@@ -16,6 +16,10 @@ export class LazyMetrics {
   readonly requestEnded: Metrics["requestEnded"] = (method, code, seconds, request) =>
     this.#metrics?.requestEnded(method, code, seconds, request);
 
+  async close(): Promise<void> {
+    (await this.#loading)?.close();
+  }
+
   async #load(): Promise<Metrics> {
     const { createMetrics } = await import("./metrics.ts");
     this.#metrics = createMetrics(this.#sources);

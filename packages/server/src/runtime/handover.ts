@@ -1,0 +1,37 @@
+/** Transfers leadership to the best successor before a node shuts down. */
+import type { NodeApi, NodeId, PeerProgress, RaftStatus } from "@raftarium/node";
+import { waitUntil } from "../base/clock.ts";
+
+/** The time allowed for the leadership transfer. After it, the node shuts down regardless. */
+const TRANSFER_TIMEOUT_MS = 1500;
+
+/**
+ * Transfers leadership. Resolves when this node is no longer the leader, or after
+ * `TRANSFER_TIMEOUT_MS`.
+ */
+export async function handOverLeadership(
+  node: Pick<NodeApi<never>, "status" | "transferLeadership">,
+): Promise<void> {
+  const successor = successorOf(node.status());
+  if (successor === undefined) return;
+  node.transferLeadership(successor);
+  await waitUntil(() => node.status().role !== "leader", performance.now() + TRANSFER_TIMEOUT_MS);
+}
+
+/** Returns the best next leader, or undefined if this node does not lead or no voter is active. */
+function successorOf({ role, progress, configuration, id }: RaftStatus): NodeId | undefined {
+  if (role !== "leader") return undefined;
+  return progress
+    .filter(({ nodeId, recentlyActive }) => recentlyActive && configuration.voters.includes(nodeId))
+    .filter(({ nodeId }) => nodeId !== id)
+    .toSorted((a, b) => rank(b) - rank(a) || b.matchIndex - a.matchIndex)[0]?.nodeId;
+}
+
+/**
+ * Ranks a peer as a target for leadership transfer: returns its priority, or -1 if it lags or its
+ * disk is full. The caller breaks ties by the longest log.
+ */
+function rank({ state, priority, diskFull, gettingOn }: PeerProgress): number {
+  const keepsUp = state === "replicate" && gettingOn !== false;
+  return keepsUp && diskFull !== true ? priority : -1;
+}
