@@ -2,7 +2,8 @@
 import { execFileSync } from "node:child_process";
 import { parseConfig } from "@raftarium/server/config/load";
 import { expect, test } from "vitest";
-import { localConfig, hostConfig, shellQuote } from "./init-templates.ts";
+import { shellQuote } from "@raftarium/system/command-line";
+import { localConfig, hostConfig } from "./init-templates.ts";
 
 const NAMES = ["plain", "$HOME", "${HOME}", "a $(echo b) `echo c`", 'it\'s "here"', "a\\b", "~"];
 

@@ -15,8 +15,9 @@ import {
   integerParser,
   parseArguments,
   runCommand,
+  shellQuote,
 } from "@raftarium/system/command-line";
-import { localConfig, hostConfig, NODES, shellQuote, type HostsOptions } from "./init-templates.ts";
+import { localConfig, hostConfig, NODES, type HostsOptions } from "./init-templates.ts";
 
 const DEFAULT_PORT = 7101;
 

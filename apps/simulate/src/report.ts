@@ -1,9 +1,10 @@
 /** Formats the text and JSON output of `raftarium simulate`. */
-import { explain, listFaults, shrink } from "@raftarium/simulator";
+import { COMMAND_COUNTS, explain, listFaults, shrink } from "@raftarium/simulator";
 import type { ShrinkResult, SimulationOptions } from "@raftarium/simulator";
+import { shellQuote } from "@raftarium/system/command-line";
 import { nodeCountOf } from "./options.ts";
 import type { Options } from "./options.ts";
-import type { SeedResult } from "./run-seed.ts";
+import type { MachineOption, SeedResult } from "./run-seed.ts";
 import type { ShardSpec } from "./shard.ts";
 
 const FAILURES_REPORTED_MAX = 5;
@@ -77,23 +78,44 @@ export function formatFailure(
 ): string | null {
   const { violation, seed, simulatedUs } = result;
   if (violation === null || reportedCount > FAILURES_REPORTED_MAX) return null;
+  const url = failureUrl(options, result);
   return (
     `seed ${seed} violates ${violation.invariant} at ${(simulatedUs / 1_000_000).toFixed(6)} s: ` +
     `${violation.explanation}\n  replay: ${replayCommand(options, result)}` +
-    `\n  web UI: ${failureUrl(options, result)}`
+    (url === null ? "" : `\n  web UI: ${url}`)
   );
 }
 
 /** Returns the command that reproduces the failure on any host. */
-export function replayCommand(
-  { commandName, seconds }: Options,
-  { seed, nodeCount }: Failure,
-): string {
-  return `${commandName} --seed ${seed} --nodes ${nodeCount} --seconds ${seconds} --explain`;
+export function replayCommand(options: Options, { seed, nodeCount }: Failure): string {
+  return `${commandOf(options)} --seed ${seed} --nodes ${nodeCount} --seconds ${options.seconds} --explain`;
 }
 
-/** Returns a link that opens the web UI at the time of the violation. */
-export function failureUrl(options: Options, { seed, nodeCount }: Failure): string {
+function commandOf({ commandName, stateMachine }: Options): string {
+  return stateMachine === null
+    ? commandName
+    : `${commandName} --state-machine ${shellQuote(stateMachine)}`;
+}
+
+/** Returns a warning if a user's state machine passed without being exercised, and otherwise null. */
+export function formatCoverageWarning(
+  { stateMachine }: Options,
+  { failed, faults }: Summary,
+): string | null {
+  if (stateMachine === null || failed > 0) return null;
+  if (faults[COMMAND_COUNTS.accepted] === undefined) {
+    return "warning: the state machine accepted no command; check that generateCommand returns commands on which apply does not throw";
+  }
+  if (faults[COMMAND_COUNTS.restored] !== undefined) return null;
+  return "warning: no node restored a snapshot, so snapshots were not checked; run more seeds";
+}
+
+/**
+ * Returns a link that opens the web UI at the time of the violation, or null for a user's state
+ * machine, which the browser does not have.
+ */
+export function failureUrl(options: Options, { seed, nodeCount }: Failure): string | null {
+  if (options.stateMachine !== null) return null;
   const address = new URL(options.page);
   address.search = `life=${seed}&nodes=${nodeCount}&seconds=${options.seconds}`;
   return address.href;
@@ -136,7 +158,7 @@ function listSeeds(failures: readonly Failure[]): string {
 
 /** Lists the missing or incomplete shards, with the command that reruns the first of them. */
 export function formatMissingShards(
-  { commandName }: Options,
+  options: Options,
   run: ShardSpec,
   missing: readonly number[],
 ): string {
@@ -144,7 +166,7 @@ export function formatMissingShards(
   const nodes = nodeCount === null ? "" : ` --nodes ${nodeCount}`;
   return (
     `missing parts (of ${partCount}): ${missing.join(", ")}\n  run each of them, for example: ` +
-    `${commandName} --seed ${firstSeed} --seeds ${seedCount}${nodes} --seconds ${seconds} ` +
+    `${commandOf(options)} --seed ${firstSeed} --seeds ${seedCount}${nodes} --seconds ${seconds} ` +
     `--shard ${missing[0]}/${partCount} --json`
   );
 }
@@ -158,7 +180,11 @@ export interface FailureReport {
   readonly story: string | null;
 }
 
-export function reportFailure(options: Options, failure: Failure | null): FailureReport {
+export function reportFailure(
+  options: Options,
+  failure: Failure | null,
+  machine: MachineOption = {},
+): FailureReport {
   const { firstSeed, seedCount, seconds } = options;
   const isTerminal = process.stderr.isTTY;
   const seed = failure?.seed ?? firstSeed + seedCount - 1;
@@ -166,6 +192,7 @@ export function reportFailure(options: Options, failure: Failure | null): Failur
     seed,
     nodeCount: failure?.nodeCount ?? nodeCountOf(options.nodeCount, seed),
     seconds,
+    ...machine,
   };
   const shrunk =
     failure === null || options.whole

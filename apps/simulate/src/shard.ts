@@ -7,6 +7,8 @@ export interface ShardSpec {
   /** Cluster size, or null to derive it from each seed. */
   readonly nodeCount: number | null;
   readonly seconds: number;
+  /** The path of the module given with `--state-machine`, if any. */
+  readonly stateMachine?: string;
   readonly part: number;
   readonly partCount: number;
 }

@@ -4,12 +4,15 @@ import { enableCodeCache } from "@raftarium/system";
 import type { SharedState } from "./runner.ts";
 
 enableCodeCache();
-const { runSeed } = await import("./run-seed.ts");
+const { createSeedRunner } = await import("./run-seed.ts");
 
 const { work, next } = workerData as SharedState;
+const runSeed = createSeedRunner(work);
 for (;;) {
   const offset = Atomics.add(next, 0, 1);
   if (offset >= work.seedCount) break;
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- no browser's window
-  parentPort?.postMessage(runSeed(work, offset));
+  parentPort?.postMessage(await runSeed(offset));
 }
+// End this thread even if a user's module has left a timer running.
+process.exit();

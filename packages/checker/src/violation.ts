@@ -39,6 +39,10 @@ export const INVARIANTS = {
   linearizability:
     "All responses to clients are consistent with a single copy that executes one operation at a time.",
   "no crash of its own": "The code never throws, whatever faults the environment injects.",
+  // The remaining invariants apply to a user's own state machine.
+  determinism: "The same commands give the same results and the same state on every replica.",
+  "snapshot completeness": "A snapshot holds all of the state at one log index.",
+  "application invariant": "The state machine's own invariant holds after every command.",
 } as const;
 
 /** The name of an invariant. The set is fixed so that violations can be counted by name. */

@@ -1,5 +1,8 @@
 /** Tests the output of `pnpm simulate` when a known bug is injected into the Raft core. */
 import { spawnSync } from "node:child_process";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { INVARIANTS } from "@raftarium/checker";
 import type { Invariant } from "@raftarium/checker";
@@ -157,4 +160,37 @@ test("simulate exits with 0 and reports no violation for the unmodified code", (
   expect(output).toMatch(/^ {2}trace [0-9a-f]{16}$/m);
   expect(output).toMatch(/\nNo invariant was violated in \d+\.\d{6} s of simulated time\.\n/);
   expect(output).not.toContain("VIOLATION");
+});
+
+describe("--state-machine", () => {
+  const DICE = `
+    import { defineStateMachine } from "raftarium/server";
+    export default defineStateMachine({
+      name: "dice",
+      initial: () => ({ total: 0 }),
+      apply: (state, sides: number) => (state.total += sides === 6 ? Math.random() : sides),
+      generateCommand: (random) => random.integer(1, 6),
+    });`;
+
+  test("a non-deterministic module fails, and the printed command replays the failure", () => {
+    const file = join(mkdtempSync(join(tmpdir(), "dice-")), "dice.ts");
+    writeFileSync(file, DICE);
+    const { exitCode, output } = run("", `--state-machine ${file} --seeds 2 --jobs 1 --whole`);
+    expect(exitCode).toBe(1);
+    const [failure = "", replay = ""] = capture(
+      output,
+      /^(seed \d+ violates determinism .*, `6`: .*Math\.random.*)\n {2}replay: pnpm simulate (.*)$/m,
+    );
+    expect(output).not.toContain("web UI");
+    const replayed = run("", `${replay} --whole`).output;
+    expect(replayed).toContain(failure);
+    expect(replayed).toMatch(/node \d +appended \d+:\d+ 6$/m);
+  });
+
+  test("a module that does not exist is a usage error", () => {
+    expect(run("", "--state-machine /nowhere/machine.ts")).toEqual({
+      exitCode: 64,
+      output: "--state-machine: expected a module at /nowhere/machine.ts, found no such file\n",
+    });
+  });
 });

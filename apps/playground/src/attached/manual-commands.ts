@@ -2,6 +2,7 @@
  * Formats the shell commands for controlling a node that has no agent, to be run on the node's
  * host.
  */
+import { shellQuote } from "@raftarium/system/command-line";
 import type { ProcessView } from "@raftarium/supervisor";
 
 /** The process details that a node reports about itself. */
@@ -43,8 +44,4 @@ export function manualActionMessage(
     `cannot ${action} node ${nodeId} from here: it was not started by an agent. On its host ` +
     `(${address}), run: ${commandOf(action, address, reported, isEtcd)}`
   );
-}
-
-function shellQuote(path: string): string {
-  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,0 +1,149 @@
+/**
+ * Runs the workload for a user's state machine. Each client proposes one generated command at a
+ * time, using the real client's retry logic. `ReplicaChecker` checks the results.
+ */
+import { loggedCommand, openSession, Retries } from "@raftarium/node";
+import type { RunContext } from "../clients/run-context.ts";
+import { VirtualClient, createLinkLatency, type Call } from "../clients/virtual-client.ts";
+import type { Reply } from "../environment/requests.ts";
+import { createVirtualHost, messageOf } from "./machine.ts";
+import type { ReplicaChecker } from "./replica-checker.ts";
+
+interface Worker {
+  readonly number: number;
+  /** The client's session, or null if none is open. */
+  session: { readonly id: number; sequence: number } | null;
+  operationCount: number;
+}
+
+const TRACE_RESPONSE = 16;
+const RETRY_MS = 200;
+/** The pause after a failed request, and between checks of whether the workload is still paused. */
+const BACK_OFF_US = 100_000;
+/** Time that a liveness probe waits at one node, as a multiple of the maximum election timeout. */
+const PROBE_ELECTIONS = 5;
+
+export class CommandClients {
+  operationCount = 0;
+  acknowledgedCount = 0;
+  readonly #run: RunContext;
+  readonly #replicas: ReplicaChecker;
+  readonly #client: VirtualClient;
+  #stopped = false;
+  #paused = false;
+
+  constructor(run: RunContext, replicas: ReplicaChecker) {
+    const { timeline, fleet, rng, swarm } = run;
+    this.#run = run;
+    this.#replicas = replicas;
+    this.#client = new VirtualClient({ timeline, fleet, linkUs: createLinkLatency(rng), Retries });
+    for (let number = 1; number <= swarm.clientCount; number += 1) {
+      this.#scheduleNext({ number, session: null, operationCount: 0 }, 0);
+    }
+  }
+
+  stop(): void {
+    this.#stopped = true;
+  }
+
+  setPaused(paused: boolean): void {
+    this.#paused = paused;
+  }
+
+  /** Proposes commands, trying the given nodes in turn until one acknowledges a command. */
+  probe(nodeIds: readonly number[], acknowledged: (index: number) => void): void {
+    const { swarm, timeline } = this.#run;
+    const attemptUs = PROBE_ELECTIONS * swarm.electionTicksMax * swarm.tickUs;
+    const timeoutMs = Math.min(swarm.requestTimeoutUs, attemptUs) / 1000;
+    const worker = { number: 0, session: null, operationCount: 0 };
+    const attempt = (count: number): void => {
+      const nodeOf = (): number => nodeIds[count % nodeIds.length]!;
+      this.#propose(worker, { timeoutMs, nodeOf, nodeCount: 1, attemptsMax: 1 }, (reply) => {
+        if (reply.outcome === "ok") acknowledged(reply.index);
+        else timeline.after(BACK_OFF_US, () => attempt(count + 1));
+      });
+    };
+    attempt(0);
+  }
+
+  #scheduleNext(worker: Worker, pauseUs: number): void {
+    const { timeline, rng, swarm } = this.#run;
+    timeline.after(1 + pauseUs + rng.tail(swarm.thinkUs), () => {
+      if (this.#stopped) return;
+      if (this.#paused) return this.#scheduleNext(worker, BACK_OFF_US);
+      if (swarm.sessions && worker.session === null) return this.#openSession(worker);
+      // In a session, the client resends a command until it knows the outcome.
+      const kind = worker.session === null ? "write" : "repeatable";
+      this.#propose(worker, { kind }, (reply) => {
+        if (reply.outcome !== "ok") {
+          worker.session = null;
+          return this.#scheduleNext(worker, BACK_OFF_US);
+        }
+        worker.operationCount += 1;
+        const isEndOfBurst = worker.operationCount % swarm.burstOperations === 0;
+        this.#scheduleNext(worker, isEndOfBurst ? rng.tail(swarm.restUs) : 0);
+      });
+    });
+  }
+
+  #openSession(worker: Worker): void {
+    this.#call(openSession(), {}, (reply) => {
+      if (reply.outcome === "ok") worker.session = { id: reply.index, sequence: 0 };
+      this.#scheduleNext(worker, reply.outcome === "ok" ? 0 : BACK_OFF_US);
+    });
+  }
+
+  #propose({ number, session }: Worker, call: Partial<Call>, done: (reply: Reply) => void): void {
+    const command = this.#generate();
+    if (command === null) return;
+    this.operationCount += 1;
+    const position = session && {
+      session: session.id,
+      answeredThrough: session.sequence,
+      sequence: (session.sequence += 1),
+    };
+    this.#call(loggedCommand(command, position), call, (reply) => {
+      if (reply.outcome === "ok") this.acknowledgedCount += 1;
+      this.#run.log?.(
+        `client ${number} proposes ${this.#replicas.describe(command)}: ${reply.outcome}`,
+      );
+      done(reply);
+    });
+  }
+
+  /** Returns a new command, or null after reporting that the generator threw. */
+  #generate(): Uint8Array | null {
+    const { rng, timeline, checker } = this.#run;
+    const { custom } = this.#replicas;
+    // A generator that calls `Math.random()` or `Date.now()` is reproducible too.
+    const host = createVirtualHost(rng, () => timeline.nowUs());
+    try {
+      return custom.runOn(host, () => custom.generateCommand(rng));
+    } catch (error) {
+      const explanation = `generateCommand throws: ${messageOf(error)}`;
+      checker.report({ invariant: "no crash of its own", explanation, nodeIds: [] });
+      return null;
+    }
+  }
+
+  #call(command: Uint8Array, call: Partial<Call>, done: (reply: Reply) => void): void {
+    const { fleet, swarm, rng, trace } = this.#run;
+    const nodeIds = rng.shuffled(fleet.all.map(({ nodeId }) => nodeId));
+    const attemptMs = swarm.requestTimeoutUs / 1000;
+    const defaults: Call = {
+      kind: "write",
+      nodeRequest: { command, range: null, serializable: false, requestId: null },
+      nodeOf: (attempt) => nodeIds[attempt % nodeIds.length]!,
+      nodeCount: nodeIds.length,
+      timeoutMs: attemptMs * (call.kind === "repeatable" ? nodeIds.length : 1),
+      attemptMs,
+      retryMs: RETRY_MS,
+      attemptsMax: Infinity,
+    };
+    this.#client.call({ ...defaults, ...call }, (reply) => {
+      const index = reply.outcome === "ok" ? reply.index : 0;
+      trace.record(TRACE_RESPONSE, command.length, reply.outcome.length, index);
+      done(reply);
+    });
+  }
+}

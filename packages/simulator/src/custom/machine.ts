@@ -1,0 +1,73 @@
+/** Defines what the simulator needs in order to run a user's state machine instead of the store. */
+import type { StateMachine } from "@raftarium/node";
+import type { Rng } from "../base/rng.ts";
+import type { Swarm } from "../base/swarm-settings.ts";
+
+/**
+ * The clock and the random numbers that the user's code sees. They differ between replicas, as on
+ * real hosts, but depend only on the seed. `caller` names the function, such as `Date.now()`.
+ */
+export interface VirtualHost {
+  /** Returns the time in milliseconds since the Unix epoch. */
+  nowMs(caller: string): number;
+  /** Returns a number in the range [0, 1). */
+  random(caller: string): number;
+}
+
+export interface SimulatedStateMachine {
+  /** Creates a replica in the initial state. */
+  create(): StateMachine;
+  generateCommand(rng: Rng): Uint8Array;
+  /** Returns a query whose answer is compared between the replicas. */
+  generateQuery(rng: Rng): Uint8Array;
+  /** Returns a description of the violation, or null if the machine's own invariant holds. */
+  checkInvariant(machine: StateMachine): string | null;
+  /** Formats the result of a command or the answer to a query. */
+  formatResult(result: Uint8Array): string;
+  /** Returns true if the result says that the machine rejected the command. */
+  isRejection(result: Uint8Array): boolean;
+  /** Calls `run` with the runtime's clock and random numbers redirected to `host`. */
+  runOn<Value>(host: VirtualHost, run: () => Value): Value;
+}
+
+/** Returns the settings that replace the sampled ones when the nodes run a user's state machine. */
+export function overridesForCustomMachine(sampled: Swarm): Partial<Swarm> {
+  return {
+    // These workloads and features exist only in the key-value store.
+    watcherCount: 0,
+    lockUserCount: 0,
+    pastReadUs: 0,
+    wideSteps: 0,
+    keyCount: 0,
+    valueBytesMax: 8,
+    historyRevisionsMax: 1_000_000,
+    // Every run takes snapshots, and their chunks suit a state of unknown size.
+    snapshotEntries: Math.min(sampled.snapshotEntries, 40),
+    snapshotChunkBytes: 1 << 20,
+    snapshotReadUsMax: sampled.snapshotReadUsMax,
+  };
+}
+
+/** The time at which every simulation begins: 2030-01-01. */
+const EPOCH_MS = 1_893_456_000_000;
+
+export function createVirtualHost(
+  rng: Rng,
+  nowUs: () => number,
+  onCall?: (caller: string) => void,
+): VirtualHost {
+  return {
+    nowMs(caller) {
+      onCall?.(caller);
+      return EPOCH_MS + Math.floor(nowUs() / 1000);
+    },
+    random(caller) {
+      onCall?.(caller);
+      return rng.fraction();
+    },
+  };
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? `${error.name}: ${error.message}` : String(error);
+}

@@ -1,0 +1,132 @@
+/** One instance of a user's state machine, and what can be observed of its state from outside. */
+import type { Applied, StateMachine, StateRow } from "@raftarium/node";
+import { concatenate } from "../checks/divergence.ts";
+import { createRng, type Rng } from "../base/rng.ts";
+import { fingerprintOf } from "../base/trace-hash.ts";
+import { createVirtualHost, messageOf } from "./machine.ts";
+import type { SimulatedStateMachine, VirtualHost } from "./machine.ts";
+
+const ROWS_MAX = 200;
+/** The clocks of replicas are wrong by up to 10^10 ms (four months), so coarse times differ too. */
+const SKEW_EXPONENT_MAX = 10;
+
+/** The observable state of a replica after a command. It must be the same on all replicas. */
+export interface Observed {
+  readonly rows: readonly StateRow[];
+  readonly query: Uint8Array;
+  /** The answer to `query`, or the error that it threw. */
+  readonly answer: Uint8Array | string;
+  /** Null if no snapshot could be taken. */
+  readonly snapshot: SnapshotDigest | null;
+}
+
+interface SnapshotDigest {
+  readonly bytes: number;
+  readonly hash: number;
+}
+
+export class Replica {
+  readonly machine: StateMachine;
+  /** The index of the last command that the state reflects. */
+  index = 0;
+  /** The index of the snapshot that the replica restored last, or null if it restored none. */
+  restoredIndex: number | null = null;
+  /** The number of snapshots that the node is still reading. */
+  openSnapshotCount = 0;
+  /** The clock and random number functions that the machine has ever called to change its state. */
+  readonly hostCalls = new Set<string>();
+  /** True if the most recent change of state called such a function. */
+  hasJustCalledHost = false;
+  readonly #custom: SimulatedStateMachine;
+  readonly #seed: number;
+  readonly #host: VirtualHost;
+
+  constructor(custom: SimulatedStateMachine, seed: number, rng: Rng, nowUs: () => number) {
+    this.#custom = custom;
+    this.#seed = seed;
+    let skewMs = rng.integer(-9, 9);
+    for (let count = rng.integer(0, SKEW_EXPONENT_MAX - 1); count > 0; count -= 1) skewMs *= 10;
+    this.#host = createVirtualHost(
+      rng,
+      () => nowUs() + skewMs * 1000,
+      (caller) => {
+        this.hostCalls.add(caller);
+        this.hasJustCalledHost = true;
+      },
+    );
+    this.machine = this.change(() => custom.create());
+  }
+
+  /** Runs code that may change the state, with this replica's own clock and random numbers. */
+  change<Value>(run: () => Value): Value {
+    this.hasJustCalledHost = false;
+    return this.#custom.runOn(this.#host, run);
+  }
+
+  /**
+   * Runs code that only reads the state. It gets the same clock and random numbers on all replicas,
+   * because a query may depend on them.
+   */
+  read<Value>(run: (rng: Rng) => Value): Value {
+    const rng = createRng(this.#seed, this.index);
+    return this.#custom.runOn(
+      createVirtualHost(rng, () => 0),
+      () => run(rng),
+    );
+  }
+
+  apply(command: Uint8Array, index: number): Applied<Uint8Array> {
+    const applied = this.change(() => {
+      const steps = this.machine.applyInSteps?.(command, index) ?? null;
+      if (steps === null) return this.machine.apply(command, index);
+      for (let step = steps.next(); ; step = steps.next())
+        if (step.done === true) return step.value;
+    });
+    if (!((applied as Partial<typeof applied> | undefined)?.result instanceof Uint8Array)) {
+      throw new TypeError("expected apply to return { result: Uint8Array, changes: [] }");
+    }
+    this.index = index;
+    // The machine may reuse the buffer.
+    return { ...applied, result: new Uint8Array(applied.result) };
+  }
+
+  observe(): Observed {
+    return this.read((rng) => {
+      const query = this.#custom.generateQuery(rng);
+      return {
+        rows: this.machine.rows(ROWS_MAX).map(({ key, value }) => ({ key, value })),
+        query,
+        answer: this.#answer(query),
+        // A machine need not support two snapshots at the same time.
+        snapshot: this.openSnapshotCount > 0 ? null : this.beginSnapshot()(),
+      };
+    });
+  }
+
+  /**
+   * Begins a snapshot and reads its first chunk. Returns a function that reads the rest, and hashes
+   * the chunks without their boundaries, which are not part of the state.
+   */
+  beginSnapshot(): () => SnapshotDigest {
+    const iterator = this.machine.snapshot();
+    const chunks: Uint8Array[] = [];
+    const readChunk = (): boolean => {
+      const step = iterator.next();
+      return step.done !== true && chunks.push(new Uint8Array(step.value)) > 0;
+    };
+    let hasMore = readChunk();
+    return () => {
+      while (hasMore) hasMore = readChunk();
+      const all = concatenate(chunks);
+      return { bytes: all.length, hash: fingerprintOf(all) };
+    };
+  }
+
+  #answer(query: Uint8Array): Observed["answer"] {
+    try {
+      return new Uint8Array(this.machine.query(query));
+    } catch (error) {
+      return messageOf(error);
+    }
+  }
+}
