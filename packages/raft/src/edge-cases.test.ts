@@ -204,8 +204,9 @@ describe("the in-flight window of a peer", () => {
   };
 
   function transferOf(index: number): SnapshotTransfer {
-    const wait = { waitingFor: "chunk", sinceTick: 0, firstTick: 0, patienceTicks: 0 } as const;
-    return { metadata: snapshotAt(index, 1), offset: 0, ...wait };
+    const window = { inflight: [], isReading: true, lastChunk: null, window: 1, windowMax: 1 };
+    const ticks = { sinceTick: 0, progressTick: 0, timeoutTicks: 0 };
+    return { metadata: snapshotAt(index, 1), offset: 0, ...window, ...ticks };
   }
 
   test("the in-flight window is full at exactly inflightBytesMax bytes", () => {

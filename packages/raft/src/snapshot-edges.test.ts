@@ -140,6 +140,62 @@ describe("the leader's side", () => {
   });
 });
 
+describe("pipelining", () => {
+  /** Starts a transfer of `size` bytes to node 3. Each function returns the offsets that it sent. */
+  function transferOf(size: number, overrides: Partial<RaftOptions> = {}) {
+    const node = leader({ inflightAppendsMax: 4, electionTicksMax: 1000, ...overrides });
+    const serveReads = (effects: readonly Effect[]): number[] => [
+      ...messages(effects, "install-snapshot").map(({ offset }) => offset),
+      ...reads(effects).flatMap(({ offset }) =>
+        serveReads(node.step({ ...chunk, offset, data, done: offset + 4 === size })),
+      ),
+    ];
+    expect(serveReads(node.receive(3, rejection()))).toEqual([0]);
+    return {
+      respond: (offset: number) => serveReads(node.receive(3, response(offset))),
+      wait: (ticks: number) =>
+        Array.from({ length: ticks }).flatMap(() => {
+          node.acknowledge(2, 6);
+          node.acknowledge(3, 0);
+          return serveReads(node.tick());
+        }),
+    };
+  }
+
+  test("the window grows by one chunk per acknowledgement, up to the append window", () => {
+    const { respond } = transferOf(400);
+    expect([4, 8, 12, 16].map(respond)).toEqual([[4, 8], [12, 16], [20, 24], [28]]);
+  });
+
+  test("the chunks in flight stay within inflightBytesMax", () => {
+    const { respond } = transferOf(400, { inflightBytesMax: 8 });
+    expect([4, 8, 12].map(respond)).toEqual([[4, 8], [12], [16]]);
+  });
+
+  test("the last chunk is sent only after all others are acknowledged", () => {
+    const { respond } = transferOf(20);
+    expect([4, 8, 12, 16].map(respond)).toEqual([[4, 8], [12], [], [16]]);
+  });
+
+  test("a reordered response is ignored, and a restarted peer gets the snapshot from the start", () => {
+    const { respond } = transferOf(400);
+    expect([4, 12, 8, 0].map(respond)).toEqual([[4, 8], [12, 16, 20], [], [0]]);
+  });
+
+  test("after a timeout the leader resends from the first unacknowledged chunk, with half the window", () => {
+    const { respond, wait } = transferOf(400, { electionTicksMin: 10 });
+    respond(4);
+    expect(wait(12)).toEqual([4]);
+    expect([8, 12, 16].map(respond)).toEqual([[8, 12], [16], [20]]);
+  });
+
+  test("the window shrinks when a round trip takes an election timeout", () => {
+    const { respond, wait } = transferOf(400, { electionTicksMin: 10 });
+    const afterDelay = (offset: number) => [...wait(8), ...respond(offset)];
+    expect([4, 8, 12].map(afterDelay)).toEqual([[4, 8], [12, 16], []]);
+  });
+});
+
 describe("the follower's side", () => {
   const install = (offset: number, done: boolean, snapshot = SNAPSHOT): Message => ({
     type: "install-snapshot",

@@ -57,6 +57,16 @@ describe("an unfinished snapshot", () => {
       expect(rig.fatal).toEqual([]);
     });
 
+    test(`chunks that follow one of a ${origin} snapshot that ran out of space are not kept`, () => {
+      const rig = new Rig();
+      const storage = rig.open();
+      const results = writeUntilFull(rig, storage, origin);
+      const next = snapshotChunk(3, 1, { origin, offset: 400 * KIB });
+      storage.writeSnapshotChunk(next, (kept) => results.push(kept));
+      rig.run();
+      expect([results, rig.fatal]).toEqual([[true, false, false], []]);
+    });
+
     test(`dropSnapshot deletes an unfinished ${origin} snapshot immediately`, () => {
       const rig = new Rig();
       const storage = rig.open();
