@@ -8,11 +8,18 @@ export type Connection = Pick<Caller, "peer" | "certificate">;
 
 const CLOSED: Connection = { peer: "unknown", certificate: undefined };
 
+/**
+ * The flow-control window that the streams of a connection share. Each stream keeps the default of
+ * 64 KiB, which bounds what a client can send while its request waits.
+ */
+const CONNECTION_WINDOW_BYTES = 1024 * 1024;
+
 /** Parsing a certificate takes longer than serving a request, so it is done once per connection. */
 const connections = new WeakMap<Http2Session, Connection>();
 
 /**
- * Returns the cached client address and certificate of an HTTP/2 session.
+ * Returns the cached client address and certificate of an HTTP/2 session. The first call also
+ * widens the session's flow-control window, for which the grpc-js server has no option.
  * @param session undefined if the connection has closed
  */
 export function connectionOf(session: Http2Session | undefined): Connection {
@@ -22,6 +29,7 @@ export function connectionOf(session: Http2Session | undefined): Connection {
     if (session.destroyed) return CLOSED;
     connection = describe(session.socket);
     connections.set(session, connection);
+    session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
   }
   return connection;
 }

@@ -92,6 +92,30 @@ describe("pruning", () => {
     expect(bytesIn(copy.snapshot()) === before).toBe(true);
   });
 
+  test("a snapshot yields large values without copying them, and restores to the same state", () => {
+    const machine = createKv();
+    machine.apply(encodeCommand({ kind: "lease-grant", id: 7n, ttl: 60 }), 1);
+    const commands = [70_000, 3, 70_001, 70_002].flatMap((size, at) => [
+      encodePut(bytesOf("a"), new Uint8Array(size).fill(at)),
+      encodeCommand({
+        kind: "put",
+        key: bytesOf(`b${at}`),
+        value: new Uint8Array(size),
+        lease: 7n,
+      }),
+    ]);
+    for (const command of commands) machine.apply(command, 1);
+    const chunks = [...machine.snapshot()];
+    const shared = chunks.filter(({ buffer }) => commands.some((each) => each.buffer === buffer));
+    expect(shared).toHaveLength(6);
+    const copy = createKv();
+    const restore = copy.restore();
+    for (const chunk of chunks) restore.write(chunk);
+    restore.end();
+    expect(copy.stats()).toMatchObject({ revision: machine.stats().revision });
+    expect(Buffer.concat([...copy.snapshot()]).equals(Buffer.concat(chunks))).toBe(true);
+  });
+
   test("a snapshot that is abandoned before its first chunk no longer blocks pruning", () => {
     const machine = createKv();
     const abandoned = machine.snapshot();

@@ -108,17 +108,42 @@ describe("frames", () => {
         builder.begin();
         for (const one of records) add(builder, one);
         const frame = builder.finish(0, 17, chain >>> 0);
-        const header = getFrameHeader(frame.bytes, 0)!;
+        const bytes = frame.buffers[0]!;
+        const header = getFrameHeader(bytes, 0)!;
         expect(header).toMatchObject({ watermark: 17, chain: chain >>> 0, offset: 0 });
         expect(header.checksum).toBe(frame.chain);
-        expect(frame.bytes.length % 8).toBe(0);
+        expect(bytes.length % 8).toBe(0);
         const end = FRAME_HEADER_BYTES + header.bodyLength;
-        expect(decodeRecords(frame.bytes, FRAME_HEADER_BYTES, end, header.recordCount)).toEqual(
-          records,
-        );
+        expect(decodeRecords(bytes, FRAME_HEADER_BYTES, end, header.recordCount)).toEqual(records);
       }),
     );
   });
+
+  test.each([[[70_001]], [[65_536 + 2]], [[3, 70_000, 70_003, 5]]])(
+    "a WAL frame shares the data of large entries instead of copying it: sizes %j",
+    (sizes) => {
+      const entries = sizes.map((size, at) => {
+        const data = new Uint8Array(size).fill(at + 1);
+        return { index: at + 1, term: 1, kind: "command" as const, data };
+      });
+      const builder = new FrameBuilder();
+      builder.begin();
+      for (const entry of entries) builder.addEntry(entry);
+      const { buffers, length } = builder.finish(0, 0, 0);
+      for (const { data } of entries) expect(buffers.includes(data)).toBe(data.length > 60_000);
+      const bytes = new Uint8Array(Buffer.concat(buffers));
+      expect([bytes.length, length % 8]).toEqual([length, 0]);
+      const { bodyLength, bodyCrc, recordCount } = getFrameHeader(bytes, 0)!;
+      const end = FRAME_HEADER_BYTES + bodyLength;
+      expect(bodyCrc).toBe(crc32c(bytes, FRAME_HEADER_BYTES, end));
+      const records = decodeRecords(bytes, FRAME_HEADER_BYTES, end, recordCount)!;
+      const isSame = records.map(
+        (one, at) =>
+          one.type === "entry" && Buffer.compare(one.entry.data, entries[at]!.data) === 0,
+      );
+      expect(isSame).toEqual(sizes.map(() => true));
+    },
+  );
 
   test("scanSegment detects any single flipped bit in a frame", () => {
     const builder = new FrameBuilder();
@@ -133,7 +158,7 @@ describe("frames", () => {
       previousEnd: 0,
       cluster: "demo",
     });
-    const { bytes } = builder.finish(0, 0, 0);
+    const bytes = builder.finish(0, 0, 0).buffers[0]!;
     const body = FRAME_HEADER_BYTES + getFrameHeader(bytes, 0)!.bodyLength;
     for (let bit = 0; bit < body * 8; bit += 1) {
       const damaged = bytes.slice();
@@ -147,7 +172,7 @@ describe("frames", () => {
   test("getFrameHeader rejects a frame whose recorded offset differs from its position", () => {
     const builder = new FrameBuilder();
     builder.begin();
-    const { bytes } = builder.finish(64, 0, 0);
+    const bytes = builder.finish(64, 0, 0).buffers[0]!;
     expect(getFrameHeader(bytes, 0)).toBeNull();
   });
 });

@@ -19,7 +19,7 @@ type ServerCall = ServerDuplexStream<Buffer, Buffer>;
  * address.
  */
 async function startFake(exchangeHandler: (call: ServerCall) => void): Promise<string> {
-  const server = new Server({ ...SERVER_OPTIONS, "grpc-node.flow_control_window": 65_535 });
+  const server = new Server(SERVER_OPTIONS);
   server.addService({ exchange }, { exchange: exchangeHandler });
   onTestFinished(() => server.forceShutdown());
   return bind(server);

@@ -4,7 +4,7 @@
 import type { Http2Stream } from "node:http2";
 import { PREFIX_BYTES } from "@raftarium/grpc";
 import { FRAME_BYTES_MAX } from "./exchange.ts";
-import type { Sink } from "./outbound-backpressure.ts";
+import { lengthOf, type Sink } from "./outbound-backpressure.ts";
 
 /**
  * Messages up to this size are copied into one buffer together with their length prefix, because
@@ -21,10 +21,10 @@ export class MessageWriter implements Sink {
   }
 
   /**
-   * Writes a message, batched with others from the same event loop tick. Returns false if the
+   * Writes a message, given as one or several buffers, batched with others from the same event loop tick. Returns false if the
    * caller should wait for the `drain` event.
    */
-  write(bytes: Uint8Array, written?: () => void): boolean {
+  write(message: Uint8Array | readonly Uint8Array[], written?: () => void): boolean {
     const stream = this.#stream;
     if (!this.#corked) {
       this.#corked = true;
@@ -34,13 +34,20 @@ export class MessageWriter implements Sink {
         stream.uncork();
       });
     }
-    const isCopied = bytes.length <= COPIED_BYTES_MAX;
-    const first = Buffer.allocUnsafe(PREFIX_BYTES + (isCopied ? bytes.length : 0));
+    const length = lengthOf(message);
+    const isCopied = message instanceof Uint8Array && length <= COPIED_BYTES_MAX;
+    const first = Buffer.allocUnsafe(PREFIX_BYTES + (isCopied ? length : 0));
     first[0] = 0;
-    first.writeUInt32BE(bytes.length, 1);
-    if (isCopied) first.set(bytes, PREFIX_BYTES);
-    else stream.write(first);
-    return stream.write(isCopied ? first : bytes, (error) => {
+    first.writeUInt32BE(length, 1);
+    let last: Uint8Array = first;
+    if (isCopied) first.set(message, PREFIX_BYTES);
+    else {
+      for (const buffer of message instanceof Uint8Array ? [message] : message) {
+        stream.write(last);
+        last = buffer;
+      }
+    }
+    return stream.write(last, (error) => {
       if (error === null || error === undefined) written?.();
     });
   }

@@ -13,8 +13,8 @@ class FakeSink implements Sink {
   full = false;
   #onDrain: (() => void) | null = null;
 
-  write(bytes: Buffer, written: () => void): boolean {
-    const frame = readFrame(bytes);
+  write(message: Uint8Array | readonly Uint8Array[], written: () => void): boolean {
+    const frame = readFrame(Buffer.concat(message instanceof Uint8Array ? [message] : message));
     if (typeof frame === "object" && frame.kind === "envelope") {
       this.written.push(frame.envelope.sequence);
     }

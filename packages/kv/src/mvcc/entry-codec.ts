@@ -34,13 +34,20 @@ export function writeEntry(
 }
 
 export function writeVersion(writer: ByteWriter, fields: VersionFields): void {
+  const { value, lease } = fields;
+  writeVersionHead(writer, fields);
+  if (value !== null) writer.raw(value);
+  if (lease !== undefined) writeLeaseId(writer, lease);
+}
+
+/** Writes the part of a version that precedes the bytes of its value. */
+export function writeVersionHead(writer: ByteWriter, fields: VersionFields): void {
   const { value, modRevision, order, createRevision, version, lease } = fields;
   writer
     .byte(value === null ? DELETION : lease === undefined ? PUT : LEASED_PUT)
     .varint(modRevision)
     .varint(order);
-  if (value !== null) writer.varint(createRevision).varint(version).bytes(value);
-  if (lease !== undefined) writeLeaseId(writer, lease);
+  if (value !== null) writer.varint(createRevision).varint(version).varint(value.length);
 }
 
 /** Writes a copy of an encoded entry with one more version appended. */

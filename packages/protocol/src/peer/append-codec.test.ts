@@ -5,8 +5,9 @@
 import { fromBinary, toBinary } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
 import { envelope as sent, heartbeat } from "@raftarium/node/testing";
+import type { AppendEntries } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
-import { decodeAppendFrame, encodeAppendFrame } from "./append-codec.ts";
+import { decodeAppendFrame, encodeAppendFrame, encodeLargeAppendFrame } from "./append-codec.ts";
 import { encodeFrame, frameFromWire, frameToWire } from "./frame.ts";
 import type { Envelope } from "./envelope.ts";
 import { FrameSchema } from "../gen/raftarium/raft/v1/raft_pb.ts";
@@ -37,6 +38,22 @@ test("encodeAppendFrame produces the same bytes as the generated code", () => {
     }),
   );
 });
+
+test.each([[[70_000]], [[0, 70_000, 70_001, 9]], [[5000, 70_000]]])(
+  "encodeLargeAppendFrame shares large entries and matches the generated code: sizes %j",
+  (sizes) => {
+    const entries = sizes.map((size, at) => {
+      const data = new Uint8Array(size).fill(at + 1);
+      return { index: at + 1, term: 1, kind: "command" as const, data };
+    });
+    const value = sent({ ...(heartbeat() as AppendEntries), entries });
+    const buffers = encodeLargeAppendFrame(value)!;
+    // A later frame must not overwrite the pooled parts of this one.
+    expect(encodeAppendFrame(sent(heartbeat()))).not.toBeNull();
+    for (const { data } of entries) expect(buffers.includes(data)).toBe(data.length > 60_000);
+    expect(Buffer.concat(buffers).equals(encodeWithGenerated(value))).toBe(true);
+  },
+);
 
 test("decodeAppendFrame decodes the bytes that the generated code produces", () => {
   fc.assert(

@@ -37,17 +37,34 @@ const KINDS: readonly (EntryKind | undefined)[] = [undefined, "command", "no-op"
 /** Upper bounds on the encoded size of an entry and of a frame, excluding their payloads. */
 const ENTRY_BYTES_MAX = 40;
 const FRAME_BYTES_MAX = 160;
+/** Below this size, copying an entry is cheaper than writing it to the stream separately. */
+const ZERO_COPY_BYTES_MIN = 64 * 1024;
 
 /**
  * Encodes an AppendEntries request or response. Returns null for other messages, and for invalid
  * values so that the generic encoder reports the error.
  */
 export function encodeAppendFrame(envelope: Envelope): Uint8Array<ArrayBuffer> | null {
+  return writeFrame(envelope, Infinity)?.finish() ?? null;
+}
+
+/**
+ * Encodes an AppendEntries request that has large entries as a list of buffers, which share the
+ * data of those entries instead of copying it for every peer. Returns null for any other message.
+ */
+export function encodeLargeAppendFrame(envelope: Envelope): Uint8Array[] | null {
+  const { message } = envelope;
+  if (message.type !== "append-entries") return null;
+  if (!message.entries.some(({ data }) => data.length >= ZERO_COPY_BYTES_MIN)) return null;
+  return writeFrame(envelope, ZERO_COPY_BYTES_MIN)?.finishBuffers() ?? null;
+}
+
+function writeFrame(envelope: Envelope, sharedBytesMin: number): WireWriter | null {
   const { message } = envelope;
   let writer: WireWriter;
   if (message.type === "append-entries") {
     if (!Array.isArray(message.entries)) return null;
-    writer = writeAppend(message);
+    writer = writeAppend(message, sharedBytesMin);
     writer.message(12, 0);
   } else if (message.type === "append-entries-response" && message.diskFull === undefined) {
     writer = writeResponse(message);
@@ -59,7 +76,7 @@ export function encodeAppendFrame(envelope: Envelope): Uint8Array<ArrayBuffer> |
   writer.number(2, envelope.target);
   writer.number(1, envelope.source);
   writer.message(2, 0);
-  return writer.finish();
+  return writer;
 }
 
 /**
@@ -87,17 +104,20 @@ export function decodeAppendFrame(bytes: Uint8Array): Envelope | null {
   };
 }
 
-function writeAppend(message: AppendEntries): WireWriter {
+function writeAppend(message: AppendEntries, sharedBytesMin: number): WireWriter {
   const { entries } = message;
   let capacity = FRAME_BYTES_MAX;
-  for (const { data } of entries) capacity += data.length + ENTRY_BYTES_MAX;
+  for (const { data } of entries) {
+    capacity += ENTRY_BYTES_MAX + (data.length < sharedBytesMin ? data.length : 0);
+  }
   const writer = new WireWriter(capacity);
   writer.number(6, message.readRound);
   writer.number(5, message.leaderCommit);
   for (let at = entries.length - 1; at >= 0; at -= 1) {
     const { index, term, kind, data } = entries[at] as Entry;
     const { length } = writer;
-    writer.data(4, data);
+    if (data.length < sharedBytesMin) writer.data(4, data);
+    else writer.sharedData(4, data);
     writer.number(3, KIND_NUMBERS[kind]);
     writer.number(2, term);
     writer.number(1, index);
