@@ -200,6 +200,6 @@ function describeMeasurement(measured: Measurement): string {
     `${operationsPerSecond.toFixed(0).padStart(7)}/s  p50 ${p50Ms.toFixed(2).padStart(6)} ms  ` +
     `p99 ${p99Ms.toFixed(2).padStart(6)} ms  ${sum(each).toFixed(0).padStart(5)} µs of CPU ` +
     `time per operation (leader ${leader}, followers ${followers.join(" and ")})` +
-    (errors > 0 ? `  ${errors} errors` : "")
+    (errors > 0 ? `  ${errors} errors ${measured.firstError ?? ""}` : "")
   );
 }

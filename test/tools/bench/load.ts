@@ -32,6 +32,7 @@ export interface LoadResult {
   readonly p99Ms: number;
   readonly count: number;
   readonly errors: number;
+  readonly firstError?: string;
 }
 
 /** The number of clients that share one connection. */

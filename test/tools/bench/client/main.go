@@ -27,6 +27,7 @@ const stride = 7919
 type result struct {
 	Count               int     `json:"count"`
 	Errors              int     `json:"errors"`
+	FirstError          string  `json:"firstError,omitempty"`
 	OperationsPerSecond float64 `json:"operationsPerSecond"`
 	P50Ms               float64 `json:"p50Ms"`
 	P99Ms               float64 `json:"p99Ms"`
@@ -76,6 +77,7 @@ func main() {
 	}
 
 	var next, errors atomic.Int64
+	var firstError string
 	latencies := make([][]time.Duration, *clients)
 	started := time.Now()
 	until := started.Add(*duration)
@@ -85,7 +87,9 @@ func main() {
 			for sent := time.Now(); sent.Before(until); sent = time.Now() {
 				key := fmt.Sprintf("key-%08d", next.Add(stride)%int64(*keys))
 				if err := send(etcdClients[i%len(etcdClients)], key); err != nil {
-					errors.Add(1)
+					if errors.Add(1) == 1 {
+						firstError = err.Error()
+					}
 				} else {
 					latencies[i] = append(latencies[i], time.Since(sent))
 				}
@@ -106,6 +110,7 @@ func main() {
 	if err := json.NewEncoder(os.Stdout).Encode(result{
 		Count:               len(all),
 		Errors:              int(errors.Load()),
+		FirstError:          firstError,
 		OperationsPerSecond: float64(len(all)) / seconds,
 		P50Ms:               quantile(0.5),
 		P99Ms:               quantile(0.99),
