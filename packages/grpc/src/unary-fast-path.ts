@@ -19,6 +19,7 @@ import {
   refuseStream,
   takeStreams,
 } from "./http2-streams.ts";
+import { BUDGETED_BYTES_MIN, type BudgetedRequest, type RequestBudget } from "./request-budget.ts";
 import type { UnaryMethod } from "./service.ts";
 import { StatusError } from "./status-error.ts";
 
@@ -31,13 +32,14 @@ export function serveUnaryFastPath(
   server: Server,
   methods: ReadonlyMap<string, UnaryMethod>,
   messageBytesMax: number,
+  budget: RequestBudget,
 ): () => number {
   let openCount = 0;
   takeStreams(server, (stream, headers) => {
     const method = methods.get(headers[":path"] ?? "");
     if (method === undefined) return false;
     const call = new FastPathCall(method, stream, headers);
-    stream.on("data", (bytes: Buffer) => call.receive(bytes, messageBytesMax));
+    stream.on("data", (bytes: Buffer) => call.receive(bytes, messageBytesMax, budget));
     stream.on("end", () => call.handle());
     // An error is always followed by the "close" event, so it needs no handling of its own.
     stream.on("error", ignore);
@@ -56,7 +58,7 @@ const UNCHUNKED_BYTES_MAX = 64 * 1024;
 const EMPTY: Buffer = Buffer.alloc(0);
 
 /** The `Call` adapter for the fast path. It is its own Caller, which saves an allocation per request. */
-class FastPathCall implements Call, Caller {
+class FastPathCall implements Call, Caller, BudgetedRequest {
   readonly stream: ServerHttp2Stream;
   readonly caller: Caller = this;
   request: unknown = null;
@@ -67,7 +69,11 @@ class FastPathCall implements Call, Caller {
   /** The first bytes received, including the length prefix. Usually this is the whole message. */
   #head = EMPTY;
   #rest: Buffer[] | null = null;
-  #byteCount = 0;
+  receivedBytes = 0;
+  /** True while the request waits for the node's budget. */
+  #isWaiting = false;
+  /** True if the client closed its side of the stream while the request was waiting. */
+  #endedWhileWaiting = false;
   #trailers: OutgoingHttpHeaders | undefined;
   /** True once a listener has been registered with `onClose`. */
   #hasCloseListener = false;
@@ -84,17 +90,39 @@ class FastPathCall implements Call, Caller {
     this.#connection = connectionOf(stream.session);
   }
 
-  receive(bytes: Buffer, messageBytesMax: number): void {
-    this.#byteCount += bytes.length;
-    if (this.#head.length >= PREFIX_BYTES) (this.#rest ??= []).push(bytes);
+  receive(bytes: Buffer, messageBytesMax: number, budget: RequestBudget): void {
+    this.receivedBytes += bytes.length;
+    const hadPrefix = this.#head.length >= PREFIX_BYTES;
+    if (hadPrefix) (this.#rest ??= []).push(bytes);
     else this.#head = this.#head.length === 0 ? bytes : Buffer.concat([this.#head, bytes]);
     if (this.#head.length < PREFIX_BYTES) return;
     const length = this.#head.readUInt32BE(1);
     if (length > messageBytesMax) {
       const text = `Received message larger than max (${length} vs. ${messageBytesMax})`;
       this.#discardAndReject(new StatusError(Status.RESOURCE_EXHAUSTED, text));
-    } else if (this.#byteCount > PREFIX_BYTES + length)
+    } else if (this.receivedBytes > PREFIX_BYTES + length) {
       this.#discardAndReject(this.#framingError());
+    } else if (!hadPrefix && length >= BUDGETED_BYTES_MIN) this.#reserve(budget, length);
+  }
+
+  #reserve(budget: RequestBudget, length: number): void {
+    if (this.cancelled) return;
+    const reservation = budget.reserve(this.peer, PREFIX_BYTES + length, this);
+    if (reservation instanceof StatusError) return this.#discardAndReject(reservation);
+    this.stream.once("close", () => budget.release(reservation));
+    if (reservation.state !== "waiting") return;
+    this.#isWaiting = true;
+    this.stream.pause();
+  }
+
+  resume(): void {
+    this.#isWaiting = false;
+    this.stream.resume();
+    if (this.#endedWhileWaiting) process.nextTick(() => this.handle());
+  }
+
+  reject(error: StatusError): void {
+    this.#discardAndReject(error);
   }
 
   /**
@@ -102,8 +130,11 @@ class FastPathCall implements Call, Caller {
    * stream.
    */
   handle(): void {
-    if (this.responded || this.cancelled) return;
+    this.#endedWhileWaiting = this.#isWaiting;
+    if (this.responded || this.cancelled || this.#isWaiting) return;
     const bytes = this.#rest === null ? this.#head : Buffer.concat([this.#head, ...this.#rest]);
+    this.#head = EMPTY;
+    this.#rest = null;
     if (
       bytes.length < PREFIX_BYTES ||
       bytes[0] !== 0 ||
@@ -183,6 +214,7 @@ class FastPathCall implements Call, Caller {
   }
 
   #discardAndReject(error: StatusError): void {
+    this.#rest = null;
     this.stream.removeAllListeners("data").resume();
     this.#reject(error);
   }
@@ -190,7 +222,7 @@ class FastPathCall implements Call, Caller {
   #framingError(): StatusError {
     const metadata = new Metadata();
     metadata.set(OUTCOME_HEADER, "failed");
-    const text = `${this.#method.path}: expected one uncompressed message, got ${this.#byteCount} bytes`;
+    const text = `${this.#method.path}: expected one uncompressed message, got ${this.receivedBytes} bytes`;
     return new StatusError(Status.INTERNAL, text, metadata);
   }
 

@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { Server, ServerCredentials, type ServerOptions } from "@grpc/grpc-js";
 import { onTestFinished } from "vitest";
 import { KV } from "@raftarium/protocol/etcd";
-import { addHandlers, serveUnaryFastPath, unaryMethods } from "../index.ts";
+import { addHandlers, RequestBudget, serveUnaryFastPath, unaryMethods } from "../index.ts";
 import type { ServiceHandlers } from "../index.ts";
 
 /** Starts listening on a free loopback port and returns the port. */
@@ -26,6 +26,7 @@ export type Put = ServiceHandlers<typeof KV>["put"];
 export async function servePuts(
   put: Put,
   options: ServerOptions = {},
+  { messageBytesMax = 1000, budgetBytes = 1000 } = {},
 ): Promise<{ readonly server: Server; readonly address: string }> {
   const other = put as never;
   const others = { range: other, rangeStream: other, deleteRange: other, txn: other };
@@ -33,7 +34,7 @@ export async function servePuts(
   const server = new Server({ "grpc.enable_channelz": 0, ...options });
   addHandlers(server, KV, handlers);
   const methods = unaryMethods(KV, handlers).map((method) => [method.path, method] as const);
-  serveUnaryFastPath(server, new Map(methods), 1000);
+  serveUnaryFastPath(server, new Map(methods), messageBytesMax, new RequestBudget(budgetBytes));
   onTestFinished(() => server.forceShutdown());
   return { server, address: await bind(server) };
 }

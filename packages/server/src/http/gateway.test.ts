@@ -6,7 +6,7 @@ import { createServer, request as send } from "node:http";
 import { connect as connectHttp2, constants } from "node:http2";
 import { connect } from "node:net";
 import { Server } from "@grpc/grpc-js";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { parseAllDocuments } from "yaml";
 import type { ServiceHost } from "../services/index.ts";
 import { serveScriptedNode } from "../testing/scripted-node.ts";
@@ -56,6 +56,36 @@ async function serve(
     });
   return { node, port, request, gateway };
 }
+
+test.each([
+  ["declared", {}],
+  ["chunked", { "transfer-encoding": "chunked" }],
+])(
+  "a large body of %s length is read only when the request budget allows it",
+  async (_name, headers) => {
+    const backpressureLimits = {
+      unsentBytesPerClientMax: 2 ** 20,
+      unsentBytesMax: 2 ** 22,
+      inflightRequestBytesMax: 100_000,
+    };
+    const { node, request } = await serve({ backpressureLimits });
+    const { budget } = node.services.jsonCalls;
+    const other = { receivedBytes: 100_000, resume: () => undefined, reject: () => undefined };
+    const held = budget.reserve("another client", 100_000, other) as never;
+    const reserve = vi.spyOn(budget, "reserve");
+    const large = request(
+      "/v3/kv/put",
+      JSON.stringify({ key: "YQ==", value: "A".repeat(400_000) }),
+      headers,
+    );
+    await expect.poll(() => reserve.mock.results[0]?.value).toMatchObject({ state: "waiting" });
+    const [, small] = await request("/v3/kv/range", '{"key":"YQ=="}');
+    expect(small).not.toContain("kvs");
+    budget.release(held);
+    expect((await large)[0]).toBe(200);
+    await expect.poll(() => reserve.mock.results[0]?.value).toMatchObject({ state: "released" });
+  },
+);
 
 test("JSON requests keep 64-bit lease ids exact, and one body can carry several stream messages", async () => {
   const { request } = await serve();

@@ -1,17 +1,12 @@
 /** The node's HTTP API: etcd's JSON gateway, and its health, metrics and version endpoints. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { status as Status } from "@grpc/grpc-js";
-import type { JsonCalls } from "@raftarium/grpc";
-import { FRAME_BYTES_MAX } from "@raftarium/transport";
+import { StatusError, type JsonCalls } from "@raftarium/grpc";
 import { API_VERSION } from "../base/api-version.ts";
 import type { Metrics } from "../telemetry/metrics.ts";
 import { rejectionReasonOf } from "./origin-guard.ts";
+import { readBody } from "./request-body.ts";
 import { checkHealth, type HealthDependencies } from "./health.ts";
-
-/**
- * The size limit of a request body. It allows for the base64 encoding of the largest gRPC message.
- */
-const BODY_BYTES_MAX = (FRAME_BYTES_MAX * 4) / 3;
 
 const NOT_FOUND_TEXT = "404 page not found\n";
 
@@ -33,24 +28,14 @@ export class Gateway {
 
   readonly handle = (request: IncomingMessage, response: ServerResponse): void => {
     if (!this.#admit(request, response)) return;
-    const chunks: Buffer[] = [];
-    let length = 0;
-    request.on("data", (chunk: Buffer) => {
-      length += chunk.length;
-      if (length <= BODY_BYTES_MAX) chunks.push(chunk);
-    });
-    request.on("end", () => {
-      // Over HTTP/2, "end" is also emitted for a request that the client cancelled halfway.
-      if (request.aborted) return;
+    readBody(request, response, this.#options.calls.budget, (body) => {
       const url = URL.parse(request.url ?? "/", "http://node");
       if (url === null) return sendText(response, 404, NOT_FOUND_TEXT);
       // etcd used the prefix `/v3beta/` before version 3.4, and still accepts it.
       const pathname = url.pathname.replace(/^\/v3beta\//, "/v3/");
       if (!pathname.startsWith("/v3/")) this.#serveEndpoint(url, request, response);
-      else if (length > BODY_BYTES_MAX) {
-        const text = `raftarium: expected a request of at most ${BODY_BYTES_MAX} bytes, got ${length}`;
-        sendError(response, 429, Status.RESOURCE_EXHAUSTED, text);
-      } else this.#call(pathname, Buffer.concat(chunks), request, response);
+      else if (body instanceof StatusError) sendError(response, 429, body.code, body.details);
+      else this.#call(pathname, body, request, response);
     });
   };
 

@@ -28,7 +28,10 @@ export type Hosted = HostedKv | HostedCustom;
 
 export interface ServiceHost extends RequestHost {
   readonly clusterName: string;
-  readonly backpressureLimits: BackpressureLimits;
+  readonly backpressureLimits: BackpressureLimits & {
+    /** The budget for the bodies of the requests in progress. Defaults to no limit. */
+    readonly inflightRequestBytesMax?: number;
+  };
   /** Returns the size of the WAL and the snapshots. */
   readonly diskBytes: () => number;
   /** Returns the free disk space as last measured. */
