@@ -1,30 +1,33 @@
-/** The root component: a grid that holds the top bar, the cluster diagram and the panels. */
-import { NetworkButton } from "./panels/network/network-button.tsx";
+/** The root component: a grid that holds the bars, the cluster diagram and the panels. */
 import { BottomPanels } from "./panels/bottom.tsx";
 import { SidePanels } from "./panels/side.tsx";
 import { TapePanel } from "./panels/tape/tape.tsx";
 import { ErrorBoundary } from "./ui/error-boundary.tsx";
 import { FRAMED } from "./state/framed.ts";
-import { Help } from "./shell/help.tsx";
+import { lazyComponent } from "./ui/lazy-component.tsx";
 import { Notices } from "./ui/notices.tsx";
-import { SourceLine } from "./shell/source-line.tsx";
+import { StatusBar } from "./shell/status-bar.tsx";
+import { Toolbar } from "./shell/toolbar.tsx";
 import { TopBar } from "./shell/top-bar.tsx";
-import { useTimeline } from "./state/hooks.ts";
+import { useSelector, useTimeline } from "./state/hooks.ts";
+import { ui } from "./state/ui.ts";
 import { Stage } from "./stage/stage.tsx";
 
+const Help = lazyComponent(() => import("./shell/help.tsx"));
+
 export function App() {
+  const helpOpen = useSelector(ui, (state) => state.helpOpen);
   const recorded = useTimeline((state) => state.connection.state === "recorded");
   return (
     <div className="page" data-only-shown={FRAMED && recorded ? "" : undefined}>
       <ErrorBoundary>
         <TopBar />
+        <Toolbar />
       </ErrorBoundary>
       <main className="stage-area" aria-label="The cluster">
-        <SourceLine />
         <ErrorBoundary>
           <Stage />
         </ErrorBoundary>
-        <NetworkButton />
       </main>
       <aside className="side" aria-label="Client and details">
         <ErrorBoundary>
@@ -41,8 +44,11 @@ export function App() {
           <TapePanel />
         </ErrorBoundary>
       </section>
+      <ErrorBoundary>
+        <StatusBar />
+      </ErrorBoundary>
       <Notices />
-      <Help />
+      {helpOpen ? <Help /> : null}
     </div>
   );
 }

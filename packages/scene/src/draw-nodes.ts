@@ -1,17 +1,13 @@
-/** Draws nodes. A node's shape and caption show its role, and the number inside it is its term. */
+/** Draws nodes. A node's circle shows its id, its shape the role, and its colour the term. */
 import { hasProcess, isCampaigning } from "@raftarium/observer";
 import type { Font, Style, Pen } from "./pen.ts";
-import { termColour, type Palette } from "./palette.ts";
+import { termColour, termHue, type Palette } from "./palette.ts";
 import { raysPath } from "./shapes.ts";
 import type { NodeMark, Point, StripCell, TimerMark, VoteDot } from "./types.ts";
 
 const HIDDEN = 0;
-/**
- * The smallest legible font size of the "term" label, and the smallest node radius at which the
- * label fits.
- */
-const WORD_SIZE_MIN = 9;
-const WORD_RADIUS_MIN = 26;
+/** The smallest legible font size of a node's name. */
+const NAME_SIZE_MIN = 8;
 /** The duration of the flash when an entry is committed. */
 const FLASH_US = 450_000;
 
@@ -62,12 +58,12 @@ function drawVote(pen: Pen, dot: VoteDot, radius: number, colour: string, palett
   pen.circle(`vote ${dot.state}`, dot, radius, {
     fill: dot.state === "granted" ? colour : "transparent",
     stroke: rejected ? palette.muted : colour,
-    strokeWidth: 1.4,
+    strokeWidth: Math.min(1.4, radius * 0.7),
     ...(rejected ? { dash: [1.4, 1.6] } : {}),
   });
 }
 
-/** Draws the indicator below the term: pause bars, a cross if the node is down, or the votes. */
+/** Draws the indicator below the id: pause bars, a cross if the node is down, or the votes. */
 function drawSlot(pen: Pen, mark: NodeMark, colour: string, palette: Palette): void {
   const y = mark.y + mark.radius * 0.5;
   if (mark.health === "paused") {
@@ -81,7 +77,11 @@ function drawSlot(pen: Pen, mark: NodeMark, colour: string, palette: Palette): v
     const style = { stroke: palette.muted, strokeWidth: 1.6, round: true };
     drawCross(pen, { x: mark.x, y }, arm, style);
   } else {
-    const radius = Math.max(2, mark.radius * 0.066);
+    // Many votes in a small node need smaller dots.
+    const radius = Math.min(
+      Math.max(2, mark.radius * 0.066),
+      (mark.radius * 0.55) / mark.votes.length,
+    );
     for (const dot of mark.votes) drawVote(pen, dot, radius, colour, palette);
   }
 }
@@ -93,43 +93,36 @@ export function drawCross(pen: Pen, at: Point, arm: number, style: Style): void 
   });
 }
 
-function termInk(mark: NodeMark, colour: string, palette: Palette): string {
-  if (mark.role === "leader" && mark.health === "paused") return palette.text;
+function nameColour(mark: NodeMark, palette: Palette): string {
   if (isHollow(mark)) return palette.muted;
-  return mark.role === "leader" ? palette.ground : colour;
+  return mark.role === "leader" && mark.health !== "paused" ? palette.ground : palette.text;
 }
 
-/**
- * Draws the term number with the label "term", without which it could be mistaken for the node id.
- */
-function drawTerm(pen: Pen, mark: NodeMark, style: Style): void {
-  const { x, y, radius, health, term } = mark;
+/** Draws the node's id in its circle. A third-party program's longer names are shrunk to fit. */
+function drawName(pen: Pen, mark: NodeMark, palette: Palette): void {
+  const { x, y, radius, health, name } = mark;
   const slotted = mark.votes.length > 0 || health === "paused" || !hasProcess(mark);
-  const [wordAt, numberAt, size] = slotted ? [-0.54, 0.02, 0.55] : [-0.24, 0.4, 0.72];
-  const word: Font = { family: "sans", size: Math.max(WORD_SIZE_MIN, radius * 0.23), weight: 500 };
-  const labelFits = radius >= WORD_RADIUS_MIN && term > 0;
-  pen.text("term-word", { x, y: y + radius * wordAt }, "term", word, {
-    ...style,
-    ...(!labelFits && { opacity: HIDDEN }),
-  });
-  const number: Font = { family: "serif", size: radius * size, weight: 600 };
-  const numberY = y + radius * (labelFits ? numberAt : numberAt - 0.13);
-  pen.text("term", { x, y: numberY }, term === 0 ? "·" : String(term), number, style);
+  const fitting = Math.max(NAME_SIZE_MIN, (2.9 * radius) / name.length);
+  const size = Math.min(radius * (slotted ? 0.7 : 0.9), fitting);
+  const at = { x, y: y + size * 0.36 - (slotted ? radius * 0.28 : 0) };
+  const font: Font = { family: "sans", size, weight: 600 };
+  pen.text("id", at, name, font, { fill: nameColour(mark, palette) });
 }
 
 export function drawNode(pen: Pen, mark: NodeMark, palette: Palette): void {
-  const { textAnchor: anchor } = mark;
-  const colour = termColour(palette, mark.term);
+  const { textAnchor: anchor, term } = mark;
+  const colour = termColour(palette, term);
   const hollow = isHollow(mark);
   drawDisc(pen, mark, colour, palette);
-  drawTerm(pen, mark, { fill: termInk(mark, colour, palette), opacity: hollow ? 0.75 : 1 });
+  drawName(pen, mark, palette);
+  const font: Font = { family: "sans", size: 12, weight: 500, anchor, rim: palette.ground };
+  const wordFont = mark.role === "leader" && !hollow ? { ...font, weight: 600 } : font;
+  pen.text("word", mark.wordAt, mark.word, wordFont, {
+    fill: hollow ? palette.muted : palette.text,
+  });
+  const ink = (hollow ? undefined : palette.termInks[termHue(term)]) ?? palette.muted;
+  pen.text("term", mark.termAt, `term ${term}`, { ...font, size: 11 }, { fill: ink });
   drawSlot(pen, mark, colour, palette);
-  const rim = palette.ground;
-  const nameFont: Font = { family: "sans", size: 14, weight: 600, anchor, rim };
-  const wordFont: Font = { family: "sans", size: 12, weight: 400, anchor, rim };
-  const ink = hollow ? palette.muted : palette.text;
-  pen.text("name", mark.nameAt, mark.name, nameFont, { fill: ink });
-  pen.text("word", mark.wordAt, mark.word, wordFont, { fill: palette.muted });
 }
 
 /**

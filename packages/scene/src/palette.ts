@@ -19,6 +19,8 @@ export interface Palette {
   readonly broken: string;
   /** The colours of terms 1, 2, 3 and so on. They repeat cyclically. */
   readonly terms: readonly string[];
+  /** The same colours with enough contrast for small text. */
+  readonly termInks: readonly string[];
 }
 
 export const DARK: Palette = {
@@ -30,6 +32,7 @@ export const DARK: Palette = {
   muted: "#94a0b0",
   broken: "#ff4d4f",
   terms: ["#5898db", "#e99e10", "#bb719b", "#39cb94", "#f0e343", "#adb2fe", "#ce5b14"],
+  termInks: ["#5898db", "#e99e10", "#bb719b", "#39cb94", "#f0e343", "#adb2fe", "#d3601c"],
 };
 
 export const LIGHT: Palette = {
@@ -41,6 +44,7 @@ export const LIGHT: Palette = {
   muted: "#5b6470",
   broken: "#c62020",
   terms: ["#0091dd", "#b47702", "#8a2984", "#3c8372", "#696100", "#4d49bc", "#741e00"],
+  termInks: ["#0071bb", "#9b6000", "#8a2984", "#317969", "#696100", "#4d49bc", "#741e00"],
 };
 
 /** Returns the index of a term's colour, or -1 for term 0, which precedes the first election. */

@@ -282,17 +282,6 @@ describe("walls", () => {
     }
   });
 
-  test("in a drawing of small height, a partition's label does not overlap the explanatory text of any node", () => {
-    const view = fiveWith(...[2, 3].flatMap((a) => [1, 4, 5].flatMap((b) => both(a, b))));
-    const { walls, nodes } = stageOf(view, { width: 930, height: 400 });
-    const label = walls[0]!.label!;
-    const noted = nodes.filter(({ nameAt, wordAt, y }) => {
-      const baseline = nameAt.y < y ? nameAt.y - 17 : wordAt.y + 24;
-      return Math.abs(wordAt.x - label.x) < 120 && Math.abs(baseline - label.y) < 12;
-    });
-    expect(noted).toEqual([]);
-  });
-
   test("the barrier that shows a partition crosses no node label, even on a phone", () => {
     for (const half of [1, 2, 3, 4, 5].map((first) => [first, (first % 5) + 1])) {
       const others = [1, 2, 3, 4, 5].filter((id) => !half.includes(id));

@@ -12,6 +12,7 @@ import {
   type ClusterView,
 } from "@raftarium/observer";
 import { formatNodeStatus } from "@raftarium/narration";
+import { LABEL_GAP } from "./boxes.ts";
 import { translate, vectorBetween } from "./geometry.ts";
 import { laneOf, pointAt } from "./lanes.ts";
 import { layoutOf } from "./layout.ts";
@@ -30,7 +31,7 @@ import type {
 } from "./types.ts";
 
 /** The number of most recent log entries that are drawn beside a node. */
-export const STRIP_CELLS = 9;
+const STRIP_CELLS = 9;
 
 /**
  * Returns how far the line of a delayed link is bent, in pixels. The bend grows logarithmically
@@ -42,7 +43,7 @@ function bendOf(delayMs: number, scale: number): number {
 }
 
 /**
- * Returns the vote dots inside a candidate, arranged below its term like a miniature of the
+ * Returns the vote dots inside a candidate, arranged below its id like a miniature of the
  * cluster.
  */
 function votesOf(node: ClusterNode, layout: Layout, position: NodePosition): readonly VoteDot[] {
@@ -68,20 +69,14 @@ function votesOf(node: ClusterNode, layout: Layout, position: NodePosition): rea
  */
 const STRIP_LEFT = { start: 0, middle: 0.5, end: 1 };
 
-/** Returns the anchor points of a node's name, status and row of log entries. */
+/** Returns the anchor points of a node's status, term and row of log entries. */
 function labelsOf(layout: Layout, { x, y, labelSide }: NodePosition) {
   const edge = layout.timerRadius;
   const side = labelSide === "left" ? -1 : labelSide === "right" ? 1 : 0;
-  const at = (down: number): Point => ({ x: x + side * (edge + 14), y: y + down });
-  if (side !== 0) {
-    const textAnchor = side < 0 ? "end" : "start";
-    return { nameAt: at(-8), wordAt: at(9), stripAt: at(17), textAnchor } as const;
-  }
-  const [name, word, strip] =
-    labelSide === "above"
-      ? ([-edge - 43, -edge - 27, -edge - 18] as const)
-      : ([edge + 22, edge + 38, edge + 45] as const);
-  return { nameAt: at(name), wordAt: at(word), stripAt: at(strip), textAnchor: "middle" } as const;
+  const at = (down: number): Point => ({ x: x + side * (edge + LABEL_GAP), y: y + down });
+  const top = side !== 0 ? -7 : labelSide === "above" ? -edge - 37 : edge + 20;
+  const textAnchor = side === 0 ? "middle" : side < 0 ? "end" : "start";
+  return { wordAt: at(top), termAt: at(top + 15), stripAt: at(top + 21), textAnchor } as const;
 }
 
 function stripOf(node: ClusterNode, layout: Layout, position: NodePosition): readonly StripCell[] {
@@ -105,12 +100,12 @@ function stripOf(node: ClusterNode, layout: Layout, position: NodePosition): rea
 
 function nodeMark(node: ClusterNode, layout: Layout, position: NodePosition): NodeMark {
   const { nodeId, role, health, term } = node;
-  const { nameAt, wordAt, textAnchor } = labelsOf(layout, position);
+  const { wordAt, termAt, textAnchor } = labelsOf(layout, position);
   const labels = {
-    name: `Node ${nodeId}`,
+    name: String(nodeId),
     word: formatNodeStatus(node),
-    nameAt,
     wordAt,
+    termAt,
     textAnchor,
   };
   return {

@@ -95,12 +95,13 @@ export interface NodeMark extends Point {
   /** True if the node is running but excluded from its cluster. */
   readonly excluded: boolean;
   readonly votes: readonly VoteDot[];
+  /** The text inside the circle: the node's id. */
   readonly name: string;
   /** The node's status label, such as "asking for votes". */
   readonly word: string;
-  readonly nameAt: Point;
   readonly wordAt: Point;
-  /** The alignment of the name and the status label. */
+  readonly termAt: Point;
+  /** The alignment of the status and the term. */
   readonly textAnchor: "start" | "middle" | "end";
 }
 

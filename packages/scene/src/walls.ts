@@ -3,11 +3,11 @@
  * groups gets a straight wall, and any other cut gets a short wall across one or both lanes.
  */
 import { isCut, linkKey, partitionGroups, type ClusterView } from "@raftarium/observer";
+import { dotBox, isInside, labelBox, overlap } from "./boxes.ts";
 import { translate, vectorBetween, interpolate } from "./geometry.ts";
 import { approach, crossing, laneOf, pointAt } from "./lanes.ts";
-import { LABEL_HEIGHT } from "./layout.ts";
-import type { Layout, NodeId, NodePosition, Point, Stage, WallMark } from "./types.ts";
-import { wallLabelPosition } from "./wall-label.ts";
+import type { Layout, NodeId, Point, Stage, WallMark } from "./types.ts";
+import { placeWallLabels } from "./wall-label.ts";
 
 /** The distance between the dots of the line that marks a cut link, in pixels. */
 const DOT_GAP = 6.5;
@@ -17,12 +17,19 @@ function dotsAlong(from: Point, to: Point): readonly Point[] {
   return Array.from({ length: count }, (_, at) => interpolate(from, to, at / (count - 1)));
 }
 
-/** Returns true if a point lies on a node's label. */
-function onLabel(layout: Layout, position: NodePosition, point: Point): boolean {
-  if (position.labelSide === "left" || position.labelSide === "right") return false;
-  const beyond =
-    (point.y - position.y) * (position.labelSide === "above" ? -1 : 1) - layout.timerRadius;
-  return beyond > 4 && beyond < LABEL_HEIGHT + 4 && Math.abs(point.x - position.x) < 50;
+/** Returns the dots that lie inside the drawing and cover no node's label. */
+function visibleDots(layout: Layout, dots: readonly Point[]): readonly Point[] {
+  const labels = [...layout.positions.values()].map((position) => labelBox(layout, position));
+  return dots.filter((dot) => {
+    const box = dotBox(dot);
+    return isInside(layout, box) && labels.every((label) => overlap(box, label) === 0);
+  });
+}
+
+/** Returns a wall that separates nodes. `placeWallLabels` moves its label off the wall's end. */
+function partitionWall(layout: Layout, key: string, allDots: readonly Point[]): WallMark {
+  const dots = visibleDots(layout, allDots);
+  return { key, dots, label: dots[0] === undefined ? null : { ...dots[0], text: "cut off" } };
 }
 
 /**
@@ -44,9 +51,8 @@ function isolationWall(layout: Layout, nodeId: NodeId, radius: number): WallMark
   const dots = Array.from({ length: count }, (_, at) => {
     const angle = middle - half + (2 * half * at) / (count - 1);
     return { x: position.x + Math.cos(angle) * radius, y: position.y + Math.sin(angle) * radius };
-  }).filter((dot) => !onLabel(layout, position, dot));
-  const label = { ...wallLabelPosition(layout, dots), text: "cut off" };
-  return { key: `alone-${nodeId}`, dots, label };
+  });
+  return partitionWall(layout, `alone-${nodeId}`, dots);
 }
 
 /**
@@ -102,15 +108,7 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
   if (gaps.length === 2 && first !== undefined && second !== undefined) {
     const { along } = vectorBetween(first, second);
     wallEnds = [translate(first, along, -radius), translate(second, along, radius)];
-    const positions = [...layout.positions.values()];
-    const dots = dotsAlong(...wallEnds).filter(
-      (dot) => !positions.some((position) => onLabel(layout, position, dot)),
-    );
-    walls.push({
-      key: "groups",
-      dots,
-      label: { ...wallLabelPosition(layout, dots), text: "cut off" },
-    });
+    walls.push(partitionWall(layout, "groups", dotsAlong(...wallEnds)));
   }
 
   for (const source of layout.positions.keys()) {
@@ -140,5 +138,5 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
       if (wall !== null) walls.push(wall);
     }
   }
-  return { walls, stops };
+  return { walls: placeWallLabels(layout, walls), stops };
 }

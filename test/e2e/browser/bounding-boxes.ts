@@ -9,16 +9,34 @@ export interface Box {
   readonly height: number;
 }
 
-/** Returns the bounding box of every visible element that matches `selector`. */
+/**
+ * Returns the bounding box of every visible element that matches `selector`, relative to its frame.
+ * All boxes are measured at the same moment.
+ */
 export async function boxesOf(page: Pick<Page, "locator">, selector: string): Promise<Box[]> {
-  const boxes: Box[] = [];
-  for (const element of await page.locator(selector).all()) {
-    const box = await element.boundingBox();
-    if (box === null || box.width === 0 || box.height === 0) continue;
-    const label = (await element.getAttribute("aria-label")) ?? (await element.textContent()) ?? "";
-    boxes.push({ name: `${selector} ${label.slice(0, 40)}`, ...box });
-  }
-  return boxes;
+  const boxes = await page.locator(selector).evaluateAll((elements) =>
+    elements.map((element): Box => {
+      const { x, y, width, height } = element.getBoundingClientRect();
+      const label = element.getAttribute("aria-label") ?? element.textContent;
+      return {
+        name: `${element.getAttribute("class")} ${label.slice(0, 40)}`,
+        x,
+        y,
+        width,
+        height,
+      };
+    }),
+  );
+  return boxes.filter(({ width, height }) => width > 0 && height > 0);
+}
+
+export function contains(outer: Box, inner: Box): boolean {
+  return (
+    inner.x >= outer.x - 0.5 &&
+    inner.y >= outer.y - 0.5 &&
+    inner.x + inner.width <= outer.x + outer.width + 0.5 &&
+    inner.y + inner.height <= outer.y + outer.height + 0.5
+  );
 }
 
 export function overlaps(a: Box, b: Box): boolean {

@@ -61,7 +61,8 @@ test("a write survives a crash of the leader that accepted it", async () => {
 test("with the hammer tool, one click crashes a node and a second click restarts it", async () => {
   const leader = await displayedLeaderId();
   const victim = leader === "1" ? "2" : "1";
-  await page.getByRole("button", { name: /^Click to crash/ }).click();
+  await page.getByRole("button", { name: "More", exact: true }).click();
+  await page.getByRole("menuitem", { name: "Click to crash" }).click();
   await node(victim).click();
   await node(victim, "crashed").waitFor();
   await node(victim).click();

@@ -145,18 +145,19 @@ describe("panels on a real cluster", () => {
 
   test("the timeline seeks into the past and returns to the live view", async () => {
     const slider = page.getByRole("slider", { name: "Moment shown" });
-    const live = page.getByRole("button", { name: "Live", exact: true });
+    const backToLive = page.getByRole("button", { name: "Back to live" });
+    const shown = () => slider.getAttribute("aria-valuetext");
     await slider.press("Home");
-    await expect.poll(() => slider.getAttribute("aria-valuetext")).toMatch(/^00:\d\d\.\d, in the/);
-    expect(await live.getAttribute("aria-pressed")).toBe("false");
+    await expect.poll(shown).toMatch(/^00:\d\d\.\d, in the/);
+    await backToLive.waitFor();
     await expect.poll(eventFeedText).not.toContain("was killed");
     await slider.press("End");
-    await expect.poll(() => live.getAttribute("aria-pressed")).toBe("true");
+    await backToLive.waitFor({ state: "detached" });
     await expect.poll(eventFeedText).toContain("was killed");
-    await page.getByRole("button", { name: "Pause here" }).click();
-    await expect.poll(() => live.getAttribute("aria-pressed")).toBe("false");
-    await live.click();
-    await expect.poll(() => live.getAttribute("aria-pressed")).toBe("true");
+    await page.getByRole("button", { name: "More", exact: true }).click();
+    await page.getByRole("menuitem", { name: "Hold the view" }).click();
+    await backToLive.click();
+    await expect.poll(shown).toBe("now, live");
   });
 
   test("axe finds no accessibility violations with the store, followers and request history open", async () => {
@@ -166,7 +167,7 @@ describe("panels on a real cluster", () => {
       .click();
     await node((await playground.leader()).id).click();
     await page.keyboard.press("Escape");
-    await page.getByText("more", { exact: true }).click();
+    await page.getByText("Details", { exact: true }).click();
     expect(await findAxeViolationsInThemes(page)).toEqual([]);
   });
 });

@@ -34,6 +34,7 @@ test("stopping the leader transfers leadership, and the web UI reports a gracefu
 
 test("an exactly-once write is retried across a leader crash and applied only once", async () => {
   const leader = await playground.leader();
+  await page.getByText("Options", { exact: true }).click();
   await page.getByLabel("Retry").selectOption("exactly once");
   await page.getByLabel("Key", { exact: true }).fill("once");
   await page.getByRole("button", { name: "Put", exact: true }).click();
@@ -57,8 +58,8 @@ test("the followers table shows replicate for a healthy follower and probe for a
   const leader = await playground.leader();
   await node(leader.id).click();
   await page.keyboard.press("Escape");
-  // The "more" section stays open for the following tests.
-  await page.getByText("more", { exact: true }).click();
+  // The "Details" section stays open for the following tests.
+  await page.getByText("Details", { exact: true }).click();
   const followers = page.getByRole("table", { name: "Followers" });
   const states = () => followers.locator("tbody td:last-child").allInnerTexts();
   await expect.poll(states).toEqual(["replicate", "replicate"]);

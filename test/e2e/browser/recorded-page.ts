@@ -111,6 +111,40 @@ export async function waitForAnimations(page: Page): Promise<void> {
 }
 
 /**
+ * Opens an empty page that serves the built web UI without a server. `visit` loads the UI with a
+ * query string and waits for its nodes.
+ * @param recording the content of /recording.jsonl.
+ */
+export async function openBuiltPage(
+  browser: Pick<Browser, "newContext">,
+  built: BuiltPage,
+  options: BrowserContextOptions,
+  recording = "",
+): Promise<OpenedPage & { readonly visit: (query: string) => Promise<void> }> {
+  const context = await browser.newContext(options);
+  await context.route(`${ORIGIN}/**`, async (route) => {
+    const { pathname } = new URL(route.request().url());
+    if (pathname === "/recording.jsonl") {
+      await route.fulfill({ body: recording, contentType: "application/jsonl" });
+      return;
+    }
+    const name = pathname === "/" ? "/index.html" : pathname;
+    const body = await readFile(join(built.directory, name)).catch(() => null);
+    if (body === null) await route.fulfill({ status: 404, body: "not found" });
+    else await route.fulfill({ body, contentType: CONTENT_TYPES[extname(name)] ?? "text/plain" });
+  });
+  const page = await context.newPage();
+  page.setDefaultTimeout(ACTION_TIMEOUT_MS);
+  const visit = async (query: string) => {
+    await page.goto(`${ORIGIN}/${query}`);
+    await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
+    await page.evaluate("document.fonts.ready.then(() => true)");
+    await waitForAnimations(page);
+  };
+  return { page, consoleErrors: collectConsoleErrors(page), visit };
+}
+
+/**
  * Opens the web UI on a recording of `observations`. `query` holds additional URL parameters, such
  * as "&at=end".
  */
@@ -121,25 +155,8 @@ export async function openRecording(
   query: string,
   options: BrowserContextOptions,
 ): Promise<OpenedPage> {
-  const context = await browser.newContext(options);
   const lines = observations.map((observation) => JSON.stringify(observation)).join("\n");
-  await context.route(`${ORIGIN}/**`, async (route) => {
-    const { pathname } = new URL(route.request().url());
-    if (pathname === "/recording.jsonl") {
-      await route.fulfill({ body: lines, contentType: "application/jsonl" });
-      return;
-    }
-    const name = pathname === "/" ? "/index.html" : pathname;
-    const body = await readFile(join(built.directory, name)).catch(() => null);
-    if (body === null) await route.fulfill({ status: 404, body: "not found" });
-    else await route.fulfill({ body, contentType: CONTENT_TYPES[extname(name)] ?? "text/plain" });
-  });
-  context.setDefaultTimeout(ACTION_TIMEOUT_MS);
-  const page = await context.newPage();
-  const consoleErrors = collectConsoleErrors(page);
-  await page.goto(`${ORIGIN}/?recording=/recording.jsonl${query}`);
-  await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
-  await page.evaluate("document.fonts.ready.then(() => true)");
-  await waitForAnimations(page);
-  return { page, consoleErrors };
+  const opened = await openBuiltPage(browser, built, options, lines);
+  await opened.visit(`?recording=/recording.jsonl${query}`);
+  return opened;
 }

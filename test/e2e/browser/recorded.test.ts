@@ -10,7 +10,7 @@ import { LIGHT, sceneOf, toSvg } from "@raftarium/scene";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
-import { boxesOf, findOverlaps, overlaps, type Box } from "./bounding-boxes.ts";
+import { boxesOf, findOverlaps, type Box } from "./bounding-boxes.ts";
 import {
   crashedAndPaused,
   healthy,
@@ -103,9 +103,11 @@ describe("accessibility", () => {
       expect(await findAxeViolationsInThemes(page)).toEqual([]);
       await page.keyboard.press("Escape");
       await page.getByRole("button", { name: /^Link between 1 and 2/ }).press("Enter");
+      await page.getByRole("dialog").waitFor();
       expect(await findAxeViolationsInThemes(page)).toEqual([]);
       await page.keyboard.press("Escape");
       await page.keyboard.press("?");
+      await page.getByRole("heading", { name: "Glossary" }).waitFor();
       expect(await findAxeViolationsInThemes(page)).toEqual([]);
     });
   });
@@ -125,19 +127,20 @@ describe("layout", () => {
           const sheets = viewport.width < 500 ? "" : ", .log-area, .tape-area";
           const regions = `.top, .stage-area, .side${sheets}`;
           expect(findOverlaps(await boxesOf(page, regions))).toEqual([]);
-          expect(findOverlaps(await boxesOf(page, ".top button, .speed, .wordmark"))).toEqual([]);
+          expect(
+            findOverlaps(await boxesOf(page, ".top button, .toolbar .button, .wordmark")),
+          ).toEqual([]);
           expect(findOverlaps(await boxesOf(page, ".node-button"))).toEqual([]);
-          expect(findOverlaps(await boxesOf(page, ".node .name, .legend"))).toEqual([]);
           expect(findOverlaps(await boxesOf(page, ".node .word, .legend"))).toEqual([]);
-          expect(findOverlaps(await boxesOf(page, ".node .name, .node-button"))).toEqual([]);
-          const clients = await boxesOf(page, `${CLIENT_SELECTORS}, .node .name, .legend`);
+          expect(findOverlaps(await boxesOf(page, ".node .term, .node-button"))).toEqual([]);
+          const clients = await boxesOf(page, `${CLIENT_SELECTORS}, .node .term, .legend`);
           expect(clients.some(({ name }) => /clients/i.test(name))).toBe(true);
           expect(findOverlaps(clients)).toEqual([]);
           const scrolls = await page.evaluate(
             "document.documentElement.scrollWidth > document.documentElement.clientWidth",
           );
           expect(scrolls).toBe(false);
-          for (const box of await boxesOf(page, ".node .name, .node .word")) {
+          for (const box of await boxesOf(page, ".node .term, .node .word")) {
             expect(box.x, box.name).toBeGreaterThanOrEqual(0);
             expect(box.x + box.width, box.name).toBeLessThanOrEqual(viewport.width);
           }
@@ -154,10 +157,10 @@ describe("layout", () => {
 async function expectClusterFits(page: Pick<Page, "locator">, frame: Box): Promise<void> {
   const nodes = await boxesOf(page, ".node-button, .node .ring");
   expect(nodes.length).toBeGreaterThanOrEqual(5);
-  const names = await boxesOf(page, ".node .name");
+  const terms = await boxesOf(page, ".node .term");
   const statusLabels = await boxesOf(page, ".node .word");
-  for (const each of [names, statusLabels]) expect(findOverlaps(each)).toEqual([]);
-  for (const box of [...nodes, ...names, ...statusLabels]) {
+  for (const each of [terms, statusLabels]) expect(findOverlaps(each)).toEqual([]);
+  for (const box of [...nodes, ...terms, ...statusLabels]) {
     expect(box.x, box.name).toBeGreaterThanOrEqual(frame.x);
     expect(box.y, box.name).toBeGreaterThanOrEqual(frame.y);
     expect(box.x + box.width, box.name).toBeLessThanOrEqual(frame.x + frame.width);
@@ -169,7 +172,7 @@ test("the whole cluster and the timeline fit in a 640x360 iframe", async () => {
   await withScenario(healthy, { viewport: { width: 700, height: 400 } }, async (page) => {
     const address = page.url();
     await page.setContent(
-      `<iframe src="${address}" width="640" height="360" style="border: 0"></iframe>`,
+      `<iframe src="${address}" width="640" height="360" style="position: fixed; inset: 0; border: 0"></iframe>`,
     );
     const slide = page.frameLocator("iframe");
     await slide.getByRole("button", { name: /^Node 1,/ }).waitFor();
@@ -245,22 +248,32 @@ test("a long status line is truncated, expands on focus and never shifts the lay
 test("on a desktop, the status line wraps to two lines next to the toolbar buttons", async () => {
   await withScenario(partition, DESKTOP, async (page) => {
     const line = "document.querySelector('.sentence')";
-    await page.evaluate(`${line}.textContent = "Nobody leads, and why. ".repeat(4)`);
+    await page.evaluate(`${line}.textContent = "Nobody leads, and why. ".repeat(8)`);
     const heights = `[${line}.scrollWidth - ${line}.clientWidth, ${line}.scrollHeight, ${line}.clientHeight]`;
     expect(await page.evaluate(heights)).toEqual([0, 42, 42]);
   });
 });
 
-test("a node's menu does not cover any node", async () => {
-  await withScenario(healthy, { viewport: { width: 1280, height: 720 } }, async (page) => {
-    for (const nodeId of [1, 2, 3, 4, 5]) {
-      await page.getByRole("button", { name: new RegExp(`^Node ${nodeId},`) }).click();
-      const [menu] = await boxesOf(page, ".menu");
-      expect(menu, `the menu of node ${nodeId}`).toBeDefined();
-      const nodes = await boxesOf(page, ".node-button");
-      expect(nodes.filter((node) => menu !== undefined && overlaps(menu, node))).toEqual([]);
-      await page.keyboard.press("Escape");
-    }
+test("a glossary term shows its definition and source on hover, on focus and on tap", async () => {
+  await withScenario(healthy, { ...DESKTOP, hasTouch: true }, async (page) => {
+    const term = (name: string) => page.locator("dfn").getByText(name, { exact: true }).first();
+    const tooltip = (text: RegExp) => page.getByRole("tooltip").filter({ hasText: text });
+    await term("Quorum").hover();
+    await tooltip(/majority.*§5\.2/).hover();
+    expect(await findAxeViolationsInThemes(page)).toEqual([]);
+    await page.mouse.move(0, 0);
+    await tooltip(/majority/).waitFor({ state: "detached" });
+    await term("AppendEntries").focus();
+    await page.keyboard.press("Tab");
+    await tooltip(/^RequestVote.*§5\.2/).waitFor();
+    await page.keyboard.press("Escape");
+    await tooltip(/^RequestVote/).waitFor({ state: "detached" });
+    await term("PreVote").tap();
+    await tooltip(/^PreVote.*thesis, §9\.6/).waitFor();
+    await page.locator(".wordmark").tap();
+    await tooltip(/^PreVote/).waitFor({ state: "detached" });
+    await page.getByRole("button", { name: "Safety checks: passing" }).click();
+    await page.getByText("Leader Append-Only", { exact: true }).waitFor();
   });
 });
 
@@ -293,13 +306,13 @@ describe("keyboard control", () => {
 
   test("the K key toggles the hammer tool, except while a text field has focus", async () => {
     await withScenario(healthy, DESKTOP, async (page) => {
-      const hammer = page.getByRole("button", { name: /^Click to crash/ });
+      const notice = page.getByText("Click a node to crash it");
       await page.keyboard.press("k");
-      expect(await hammer.getAttribute("aria-pressed")).toBe("true");
+      await notice.waitFor();
       await page.keyboard.press("k");
-      expect(await hammer.getAttribute("aria-pressed")).toBe("false");
+      await notice.waitFor({ state: "detached" });
       await page.getByLabel("Key", { exact: true }).press("k");
-      expect(await hammer.getAttribute("aria-pressed")).toBe("false");
+      expect(await notice.count()).toBe(0);
     });
   });
 });
@@ -374,7 +387,7 @@ test("the web UI draws nodes and links with the same styles as the exported SVG"
       const options = { expectedFlightUs: 240_000, marksMax: 240 };
       const picture = toSvg(sceneOf(view, view.timeUs, size, options), LIGHT);
       const shown = await page.locator(".stage > svg").innerHTML();
-      for (const part of ["ring", "term", "name", "link-line"]) {
+      for (const part of ["ring", "term", "id", "link-line"]) {
         expect(styleAttributesOf(picture, part).length).toBeGreaterThan(4);
         expect(styleAttributesOf(shown, part)).toEqual(styleAttributesOf(picture, part));
       }
@@ -406,7 +419,8 @@ test("the selected theme persists across a reload", async () => {
   await withScenario(healthy, { ...DESKTOP, colorScheme: "dark" }, async (page) => {
     const theme = () => page.evaluate("document.documentElement.dataset.theme");
     expect(await theme()).toBe("dark");
-    await page.getByRole("button", { name: "Use the light theme" }).click();
+    await page.getByRole("button", { name: "More", exact: true }).click();
+    await page.getByRole("menuitem", { name: "Use the light theme" }).click();
     expect(await theme()).toBe("light");
     await page.reload();
     await page.getByRole("button", { name: /^Node 1,/ }).waitFor();

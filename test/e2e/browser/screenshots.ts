@@ -41,12 +41,14 @@ async function openMenu(page: Page): Promise<void> {
 }
 
 async function openHelp(page: Page): Promise<void> {
-  await page.getByRole("button", { name: "Help" }).click();
+  await page.keyboard.press("?");
+  await page.getByRole("dialog").waitFor();
 }
 
 async function openLink(page: Page): Promise<void> {
   await page.getByRole("button", { name: /^Link between 1 and 2/ }).focus();
   await page.keyboard.press("Enter");
+  await page.getByRole("dialog").waitFor();
 }
 
 const SCREENSHOTS: Record<string, Screenshot> = {

@@ -119,7 +119,8 @@ test("a copied link opens the same simulation state in another browser, and a da
     await page.getByRole("button", { name: "Put", exact: true }).click();
     await clickNodeMenuItem(page, await leaderName(page), "Crash");
     await crashed(page).waitFor();
-    await page.getByRole("button", { name: "copy link to this moment" }).click();
+    await page.getByRole("button", { name: "Share" }).click();
+    await page.getByRole("menuitem", { name: "Copy link" }).click();
     await page.getByText("The link is copied").waitFor();
     const copied = await page.evaluate("navigator.clipboard.readText()");
     return { link: String(copied), shown: await nodeLabels(page) };
@@ -162,12 +163,12 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
     // Two quick clicks on Step must create only one branch of the simulation: the first click
     // creates the branch and the second continues it.
     const branches = page.getByRole("list", { name: "Futures" }).getByRole("listitem");
-    await due.getByRole("button", { name: "Step" }).dblclick();
+    await page.getByRole("button", { name: "Step", exact: true }).dblclick();
     await expect.poll(() => branches.count()).toBeGreaterThan(1);
     // Wait for each step to render before the next, because one extra step would deliver the first
     // pre-vote request.
     for (let shown = await due.innerText(); (await requests.count()) === 0;) {
-      await due.getByRole("button", { name: "Step" }).click();
+      await page.getByRole("button", { name: "Step", exact: true }).click();
       await expect.poll(() => due.innerText()).not.toBe(shown);
       shown = await due.innerText();
     }

@@ -95,7 +95,7 @@ test("the 'What if' button continues in a simulated copy of the cluster and leav
   await button(new RegExp(`^${leader.slice(0, 6)}, .*crashed`)).waitFor();
   expect(await findAxeViolations(page)).toEqual([]);
   expect(await playground.nodes()).toEqual(before);
-  await button("back to the live one").click();
+  await button("Back to the real cluster").click();
   await button(leader).waitFor();
   await page.getByText("Real processes").waitFor();
 });
@@ -116,7 +116,7 @@ test("neither requests nor election timers time out while time is frozen", async
 test("one panel sets network, disk, timing and load options, and Heal all resets the faults", async () => {
   await button("Faults and settings").click();
   await page.getByLabel("Loss").selectOption("0.05");
-  await button("Faults and settings · each link 5 % lost").waitFor();
+  await page.getByText("All links: 5 % lost").waitFor();
   await page.getByLabel("Disk of node 1").selectOption("+20 ms per write");
   await page.getByLabel("Election timeout").selectOption("100 ms");
   await page.getByText("Touchy: one lost heartbeat").waitFor();
@@ -127,7 +127,7 @@ test("one panel sets network, disk, timing and load options, and Heal all resets
   await page.getByText("Stable: a follower misses").waitFor();
   expect(await page.getByLabel("Loss").inputValue()).toBe("0");
   expect(await page.getByLabel("Disk of node 1").inputValue()).toBe("0");
-  await button("Faults and settings").waitFor();
+  await page.getByText("All links: ").waitFor({ state: "detached" });
 
   const saving = page.waitForEvent("download");
   await button("save the list").click();

@@ -7,11 +7,12 @@ import { Tabs } from "../ui/tabs.tsx";
 import { useStore } from "../state/hooks.ts";
 import { LogGrid } from "./log/log-table.tsx";
 import { LOG_TABS, sheets } from "./sheets.ts";
-import { StoreGrid } from "./store/store-table.tsx";
 
 const PANELS = {
   log: LogGrid,
-  store: StoreGrid,
+  store: lazyComponent(async () => ({
+    default: (await import("./store/store-table.tsx")).StoreGrid,
+  })),
   time: lazyComponent(() => import("./time/time-panel.tsx")),
 };
 

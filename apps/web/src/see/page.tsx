@@ -7,7 +7,7 @@ import { TapePanel } from "../panels/tape/tape.tsx";
 import { ErrorBoundary } from "../ui/error-boundary.tsx";
 import { Notices } from "../ui/notices.tsx";
 import { Share } from "../shell/share.tsx";
-import { ThemeToggle } from "../shell/top-bar.tsx";
+import { ThemeToggle } from "./theme-toggle.tsx";
 import { ui } from "../state/ui.ts";
 import { GettingStarted } from "./getting-started.tsx";
 import type { OutputController } from "./output-controller.ts";

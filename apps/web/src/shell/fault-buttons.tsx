@@ -2,12 +2,9 @@
 import { leaderOf, type ClusterView } from "@raftarium/observer";
 import { combineResults } from "../commands/types.ts";
 import { resetAllActions } from "../commands/reset-faults.ts";
-import { ui } from "../state/ui.ts";
-import { useCommands, useSelector, useServices, useTimeline } from "../state/hooks.ts";
+import { useCommands, useServices, useTimeline } from "../state/hooks.ts";
 import { ActionButton } from "../ui/action-button.tsx";
-import { Button } from "../ui/button.tsx";
 import { CrashLeader } from "./crash-leader.tsx";
-import { useShortcuts } from "../ui/shortcuts.ts";
 import { reportResult } from "../ui/notices.tsx";
 
 /**
@@ -41,25 +38,6 @@ function Partition() {
   );
 }
 
-function Hammer() {
-  const hammer = useSelector(ui, (state) => state.hammer);
-  useShortcuts(({ key }) => {
-    const isHandled = key === "k" || key === "K" || (key === "Escape" && hammer);
-    if (isHandled) ui.change({ hammer: !hammer });
-    return isHandled;
-  });
-  return (
-    <Button
-      aria-pressed={hammer}
-      aria-keyshortcuts="K"
-      title="One click on a node crashes it, and another restarts it"
-      onClick={() => ui.change({ hammer: !hammer })}
-    >
-      Click to crash <kbd>K</kbd>
-    </Button>
-  );
-}
-
 /** The 'Heal all' button, which stays in place when it is disabled, so that the toolbar never shifts. */
 function HealAll() {
   const commands = useCommands();
@@ -80,10 +58,9 @@ function HealAll() {
 
 export function FaultButtons() {
   return (
-    <div className="together" role="group" aria-label="Break and heal">
+    <div className="together" role="group" aria-label="Break and repair">
       <CrashLeader />
       <Partition />
-      <Hammer />
       <HealAll />
     </div>
   );

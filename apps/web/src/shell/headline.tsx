@@ -48,7 +48,7 @@ export function Headline() {
         onBlur={close}
       >
         {isPast ? <i className="past-mark">The past. </i> : null}
-        {lost === "" ? <RichText spans={spans} /> : lost}
+        {lost === "" ? <RichText spans={spans} glossary="keyboard" /> : lost}
       </p>
       <p className="visually-hidden" role="status">
         {isPast ? "The past. " : ""}

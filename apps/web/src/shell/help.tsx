@@ -1,51 +1,74 @@
 /** The help dialog, which explains the controls and the symbols in the cluster drawing. */
 import { useEffect, useRef } from "react";
 import { ui } from "../state/ui.ts";
-import { useSelector, useServices } from "../state/hooks.ts";
+import { useServices } from "../state/hooks.ts";
 import { Button } from "../ui/button.tsx";
 import { Glyphs, type GlyphMeaning } from "../stage/glyphs.tsx";
+import { GLOSSARY } from "../ui/glossary.ts";
+import "../styles/help.css";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 
 const HelpLessons = lazyComponent(() => import("../lessons/help-lessons.tsx"));
 
 const SHAPES: readonly GlyphMeaning[] = [
-  [{ kind: "append", entries: 2 }, "append, a notch for each entry"],
-  [{ kind: "heartbeat" }, "heartbeat"],
-  [{ kind: "vote" }, "vote"],
-  [{ kind: "pre-vote" }, "pre-vote: would I win?"],
-  [{ kind: "snapshot" }, "snapshot"],
-  [{ kind: "read-index" }, "read index"],
-  [{ kind: "transfer" }, "time out now: lead in my place"],
-  [{ kind: "append", reply: true }, "hollow is a reply: + yes, − no"],
+  [{ kind: "append", entries: 2 }, "AppendEntries, with a notch per entry"],
+  [{ kind: "heartbeat" }, "heartbeat: an empty AppendEntries"],
+  [{ kind: "vote" }, "RequestVote"],
+  [{ kind: "pre-vote" }, "PreVote"],
+  [{ kind: "snapshot" }, "InstallSnapshot"],
+  [{ kind: "read-index" }, "ReadIndex"],
+  [{ kind: "transfer" }, "TimeoutNow: leadership transfer"],
+  [{ kind: "append", reply: true }, "reply: + accepted, − rejected"],
 ];
 
 const ROLES = {
-  "full, rays": "the leader",
+  number: "the node's id",
+  "filled, rays": "the leader",
   ring: "a follower; the arc is its election timer",
-  "smaller ring": "a learner: it gets the log, and votes once it has caught up",
-  dashed: "asks for votes; the dots inside are the others, full once they agree",
-  "dotted, ×": "no process: killed, or ended",
-  "two bars": "stopped in mid-life, and does not know it",
-  "wall of dots": "messages stop here",
+  "small ring": "a learner",
+  dashed: "a candidate; the dots inside are its votes",
+  "dotted, ×": "crashed or stopped",
+  "two bars": "paused",
+  "wall of dots": "a cut link",
 };
 
 const LOGS = {
-  cells: "dashed until committed",
-  "dot, arrow": "how far the leader knows it, and what it sends next",
-  "probe, snapshot": "how, if not in a stream",
+  solid: "a committed entry",
+  dashed: "an uncommitted entry",
+  dot: "matchIndex: the last entry that the leader knows the follower to have",
+  arrow: "nextIndex: the entry that the leader sends next",
+  probe: "the leader searches for the index at which the logs agree",
+};
+
+const PAUSES = {
+  Freeze: "stops time for all nodes, so none of them notices. Step then runs one event at a time.",
+  Pause: "stops one node's process. The others keep running, and may elect another leader.",
+  "Hold the view": "stops only the picture. The cluster keeps running; Back to live catches up.",
 };
 
 const ACTIONS = {
-  "click a node": "its menu; arrows and Enter work too",
-  K: "click to crash: one click crashes a node, another restarts it",
-  "drag across": "links that the stroke crosses are cut",
-  "click a link": "cut one way, delay, lose",
-  "click a message": "what it says; while time is frozen: deliver it, or drop it",
-  N: "while time is frozen: the next thing happens",
-  "Endpoint, Reads": "the node that receives a request, and the consistency of a read",
-  Retry: "a write in a session, retried until there is a response, applied exactly once",
-  "?": "this page",
+  "click a node": "opens its menu and its inspector",
+  "drag across links": "cuts them",
+  "click a link": "cuts one direction, or adds delay or loss; the arrow keys move between links",
+  "click a message": "shows its fields; while time is frozen, delivers or drops it",
+  "click the timeline": "shows a past moment; Space holds or plays the view",
+  K: "turns on click to crash: one click crashes a node, and another restarts it",
+  N: "runs the next event while time is frozen",
+  "?": "opens this help",
 };
+
+function Glossary() {
+  return (
+    <dl>
+      {GLOSSARY.map(({ term, meaning, source }) => [
+        <dt key={term}>{term}</dt>,
+        <dd key={meaning}>
+          {meaning} <span className="muted">{source}.</span>
+        </dd>,
+      ])}
+    </dl>
+  );
+}
 
 function Meanings({ of }: { readonly of: Readonly<Record<string, string>> }) {
   return (
@@ -69,37 +92,34 @@ const SIMULATED = {
 
 const close = () => ui.change({ helpOpen: false });
 
-export function Help() {
-  const open = useSelector(ui, (state) => state.helpOpen);
+export default function Help() {
   const { title, description } = useServices().simulation === null ? REAL : SIMULATED;
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => {
-    if (!open) return dialog.current?.close();
     dialog.current?.showModal();
     // Opening the dialog scrolls to its focused element near the end, so scroll back to the top.
     dialog.current?.scrollTo(0, 0);
-  }, [open]);
+  }, []);
   return (
     <dialog ref={dialog} className="help" aria-labelledby="help-title" onClose={close}>
       <article>
         <h2 id="help-title">{title}</h2>
         <p className="lead">
-          {description} Nothing here is invented: a message is drawn where it is, at the pace at
-          which it travels. Colour is the term, and nothing else; so whatever is out of date is seen
-          at once.
+          {description} Each message is drawn at its true position. Colour always shows the term, so
+          a stale node, message or entry stands out.
         </p>
         <h3 className="part">What you see</h3>
         <div className="columns">
           <section>
-            <h4 className="panel-title">Shape is the message</h4>
-            <Glyphs of={SHAPES} />
+            <h4 className="panel-title">Messages</h4>
+            <Glyphs of={SHAPES} isDefined={false} />
           </section>
           <section>
-            <h4 className="panel-title">Form is the role</h4>
+            <h4 className="panel-title">Nodes</h4>
             <Meanings of={ROLES} />
           </section>
           <section>
-            <h4 className="panel-title">Solid is committed</h4>
+            <h4 className="panel-title">Log</h4>
             <Meanings of={LOGS} />
           </section>
         </div>
@@ -107,15 +127,19 @@ export function Help() {
           <section>
             <h3 className="part">What you can do</h3>
             <Meanings of={ACTIONS} />
+            <h3 className="part">Three ways to stop</h3>
+            <Meanings of={PAUSES} />
+            <h3 className="part">Glossary</h3>
+            <Glossary />
           </section>
           <section>
             <h3 className="part">Lessons</h3>
-            {open ? <HelpLessons /> : null}
+            <HelpLessons />
           </section>
         </div>
         <footer>
           <a href="?output">See your own Raft, from what it printed</a>
-          <Button className="primary" onClick={close}>
+          <Button className="primary" onClick={() => dialog.current?.close()}>
             Close
           </Button>
         </footer>

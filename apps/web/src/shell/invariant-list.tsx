@@ -7,14 +7,18 @@ import { Button } from "../ui/button.tsx";
 import { seekTo } from "../state/seek.ts";
 import { useServices, useTimeline } from "../state/hooks.ts";
 
-/** The safety properties from Figure 3 of the Raft paper. */
+/** The safety properties from Figure 3 of the Raft paper, with their names and sections. */
 const RAFT_SAFETY_PROPERTIES = [
-  "election safety",
-  "leader append-only",
-  "log matching",
-  "leader completeness",
-  "state-machine safety",
+  ["election safety", "Election Safety", "5.2"],
+  ["leader append-only", "Leader Append-Only", "5.3"],
+  ["log matching", "Log Matching", "5.3"],
+  ["leader completeness", "Leader Completeness", "5.4"],
+  ["state-machine safety", "State Machine Safety", "5.4.3"],
 ] as const;
+
+function nameOf(invariant: string): string {
+  return RAFT_SAFETY_PROPERTIES.find(([id]) => id === invariant)?.[1] ?? capitalised(invariant);
+}
 
 function Violation({ violation }: { readonly violation: ViolationView }) {
   const { timeline } = useServices();
@@ -22,7 +26,7 @@ function Violation({ violation }: { readonly violation: ViolationView }) {
   const at = formatClock(atUs - timeline.recording().startUs());
   return (
     <li>
-      <b className="broken">{invariant}</b>
+      <b className="broken">{nameOf(invariant)}</b>
       <p>{capitalised(explanation)}</p>
       <p className="muted">{INVARIANTS[invariant as keyof typeof INVARIANTS]}</p>
       <Button
@@ -43,7 +47,7 @@ export default function InvariantList() {
   if (violations.length > 0) {
     return (
       <>
-        <h2>An invariant is violated</h2>
+        <h2>A safety check failed</h2>
         <ul>
           {violations.slice(0, 3).map((violation) => (
             <Violation key={`${violation.atUs} ${violation.explanation}`} violation={violation} />
@@ -54,15 +58,26 @@ export default function InvariantList() {
   }
   return (
     <>
-      <h2>All Raft invariants hold</h2>
-      <p>It is checked with everything that happens here:</p>
+      <h2>All safety checks pass</h2>
+      <p className="muted">
+        The properties in Figure 3 of the Raft paper are checked at every event.
+      </p>
       <ul>
-        {RAFT_SAFETY_PROPERTIES.map((invariant) => (
-          <li key={invariant}>{INVARIANTS[invariant]}</li>
+        {RAFT_SAFETY_PROPERTIES.map(([invariant, name, section]) => (
+          <li key={invariant}>
+            <b>{name}</b> <span className="muted">§{section}</span>
+            <p>{INVARIANTS[invariant]}</p>
+          </li>
         ))}
         {isReal && isLive ? (
           <li>
-            {INVARIANTS.linearizability} <a href="/history.html">See the history</a>
+            <b>Linearizability</b> <span className="muted">§8, checked on request</span>
+            <p>
+              {INVARIANTS.linearizability}{" "}
+              <a href="/history.html" target="_blank" rel="noreferrer">
+                Check history
+              </a>
+            </p>
           </li>
         ) : null}
       </ul>

@@ -16,16 +16,13 @@ export function InvariantStatus() {
   if (!isCheckable) return null;
   return (
     <>
-      {" · "}
       <button
         type="button"
         popoverTarget="promises"
         className={broken === null ? "promises" : "promises broken"}
-        aria-label={label}
         onClick={() => setOpened(true)}
       >
-        <span className="wide">{label}</span>
-        <span className="narrow">{broken === null ? "✓" : "violated"}</span>
+        {label}
       </button>
       <div id="promises" className="source-more promises-list" popover="auto">
         {opened ? <InvariantList /> : null}

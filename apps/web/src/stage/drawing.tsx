@@ -12,6 +12,7 @@ import {
   type Palette,
   type Stage,
 } from "@raftarium/scene";
+import { moveFocus } from "../ui/menu.tsx";
 import { ClientColumn } from "./clients.tsx";
 import { SceneMark } from "./scene-mark.tsx";
 
@@ -26,11 +27,12 @@ function describeLink({ a, b, cutAb, cutBa, labels }: LinkMark): string {
 interface LinkProps {
   readonly mark: LinkMark;
   readonly palette: Palette;
+  readonly isTabStop: boolean;
   readonly onOpen: (mark: LinkMark, element: SVGElement) => void;
 }
 
 /** Renders a link with a hit area for pointer and keyboard. */
-function Link({ mark, palette, onOpen }: LinkProps) {
+function Link({ mark, palette, isTabStop, onOpen }: LinkProps) {
   const { a, b, from, to } = mark;
   return (
     <g className="link">
@@ -42,7 +44,7 @@ function Link({ mark, palette, onOpen }: LinkProps) {
         x2={to.x}
         y2={to.y}
         role="button"
-        tabIndex={0}
+        tabIndex={isTabStop ? 0 : -1}
         aria-haspopup="dialog"
         aria-label={`Link between ${a} and ${b}, ${describeLink(mark)}`}
         onClick={(event) => onOpen(mark, event.currentTarget)}
@@ -74,9 +76,16 @@ export function Drawing(props: DrawingProps) {
   return (
     <svg viewBox={`0 0 ${width} ${height}`}>
       <title>Nodes on a ring, the links between them, and what is cut</title>
-      <g>
-        {marks.links.map((mark) => (
-          <Link key={`${mark.a}-${mark.b}`} mark={mark} palette={palette} onOpen={onOpenLink} />
+      {/* Nine nodes have 36 links, so they share one tab stop. */}
+      <g role="toolbar" aria-label="Links" onKeyDown={(event) => moveFocus(event, ".link-hit")}>
+        {marks.links.map((mark, at) => (
+          <Link
+            key={`${mark.a}-${mark.b}`}
+            mark={mark}
+            palette={palette}
+            isTabStop={at === 0}
+            onOpen={onOpenLink}
+          />
         ))}
       </g>
       <g aria-hidden="true">

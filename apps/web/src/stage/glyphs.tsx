@@ -1,6 +1,7 @@
 /** Small, uncoloured icons of the message shapes, for the legend and the help dialog. */
 import { drawShape, shapeOf } from "@raftarium/scene";
 import { BLANK_SUMMARY, type MessageKind } from "@raftarium/observer";
+import { GlossaryText } from "../ui/glossary-text.tsx";
 import { drawToElements, usePalette } from "./scene-mark.tsx";
 
 interface GlyphProps {
@@ -22,14 +23,31 @@ function Glyph({ kind, reply = false, entries = 0 }: GlyphProps) {
   );
 }
 
-export type GlyphMeaning = readonly [GlyphProps, meaning: string];
+function TimerGlyph() {
+  const { muted } = usePalette();
+  const style = { stroke: muted, strokeWidth: 2, round: true };
+  return (
+    <svg width="20" height="16" viewBox="-10 -8 20 16" aria-hidden="true">
+      {drawToElements((pen) => pen.arc("timer-glyph", PLACEMENT, 6.5, 0.72, style))}
+    </svg>
+  );
+}
 
-export function Glyphs({ of }: { readonly of: readonly GlyphMeaning[] }) {
+export type GlyphMeaning = readonly [GlyphProps | "timer", meaning: string];
+
+interface GlyphsProps {
+  readonly of: readonly GlyphMeaning[];
+  /** Pass false to omit the glossary's tooltips. */
+  readonly isDefined?: boolean;
+}
+
+export function Glyphs({ of, isDefined = true }: GlyphsProps) {
   return (
     <ul>
       {of.map(([glyph, meaning]) => (
         <li key={meaning}>
-          <Glyph {...glyph} /> {meaning}
+          {glyph === "timer" ? <TimerGlyph /> : <Glyph {...glyph} />}
+          <span>{isDefined ? <GlossaryText>{meaning}</GlossaryText> : meaning}</span>
         </li>
       ))}
     </ul>

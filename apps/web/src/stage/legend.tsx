@@ -1,42 +1,38 @@
-/** The legend of colours and message shapes, shown in the cluster drawing if there is room. */
-import { formatLatency, type Layout } from "@raftarium/scene";
+/** The legend of the cluster drawing, shown below the clients if there is room. */
+import type { Layout } from "@raftarium/scene";
 import { Glyphs, type GlyphMeaning } from "./glyphs.tsx";
-import { useCommands, useTimeline } from "../state/hooks.ts";
+import { useCommands } from "../state/hooks.ts";
 import { useClients } from "./clients.tsx";
-import { legendVariant } from "./legend-layout.ts";
+import { Notes } from "./notes.tsx";
 
 const SHAPES: readonly GlyphMeaning[] = [
-  [{ kind: "append", entries: 2 }, "append, with entries"],
+  ["timer", "election timer"],
+  [{ kind: "append", entries: 2 }, "AppendEntries"],
   [{ kind: "heartbeat" }, "heartbeat"],
-  [{ kind: "vote" }, "vote"],
-  [{ kind: "heartbeat", reply: true }, "hollow: a reply"],
+  [{ kind: "vote" }, "RequestVote"],
+  [{ kind: "pre-vote" }, "PreVote"],
+  [{ kind: "heartbeat", reply: true }, "reply"],
 ];
 
-/** Treats latencies within 50% as equal, so that the displayed number does not flicker. */
-function isAbout(shown: number, now: number): boolean {
-  return Math.abs(now - shown) <= shown / 2;
-}
+/** Half the height of a client row, plus a margin. */
+const CLIENT_CLEARANCE = 28;
 
+/** Renders the legend and the notices. stage.css hides the parts for which there is no room. */
 export function Legend({ layout }: { readonly layout: Layout }) {
-  const flightUs = useTimeline((state) => state.flightUs, isAbout);
-  const slow = useTimeline((state) => state.view.speed < 0.995);
   const { unavailable } = useCommands();
-  const variant = legendVariant(layout, useClients(layout).rows.at(-1)?.y ?? 0);
-  if (variant === "none") return null;
+  const top = (useClients(layout).rows.at(-1)?.y ?? 0) + CLIENT_CLEARANCE;
+  if (!layout.hasColumn) return <Notes />;
   return (
-    <div className="legend">
-      {variant === "all" ? <p>Colour = term. Shape = message type.</p> : null}
-      <Glyphs of={SHAPES} />
-      {/* The legend mentions the click and drag gestures, because users would not discover them otherwise. */}
-      {variant === "all" && unavailable === null ? (
-        <p>Click a node to break it, drag across links to cut them.</p>
-      ) : null}
-      {flightUs === 0 ? null : (
-        <p>
-          A message takes {formatLatency(flightUs)}
-          {slow ? ", slowed down" : ""}.
-        </p>
-      )}
+    <div className="below-clients" style={{ top }}>
+      <Notes />
+      <div className="legend-room">
+        <div className="legend">
+          <p>Colour = term. Shape = message type.</p>
+          <Glyphs of={SHAPES} />
+          {/* Users would not discover these gestures otherwise. */}
+          {unavailable === null ? <p>Click a node. Drag across links to cut.</p> : null}
+        </div>
+      </div>
     </div>
   );
 }

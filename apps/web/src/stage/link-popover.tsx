@@ -62,7 +62,7 @@ function Direction({ source, target, fault, onChange }: DirectionProps) {
   );
 }
 
-export function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps) {
+export default function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps) {
   const commands = useCommands();
   const links = useTimeline((state) => state.view.links);
   const body = useRef<HTMLDivElement>(null);

@@ -19,7 +19,7 @@ const TITLES: Record<MessageSummary["kind"], string> = {
   append: "AppendEntries",
   heartbeat: "AppendEntries, empty: a heartbeat",
   vote: "RequestVote",
-  "pre-vote": "RequestVote, only asking: a pre-vote",
+  "pre-vote": "PreVote",
   snapshot: "InstallSnapshot",
   transfer: "TimeoutNow",
   "read-index": "ReadIndex",
@@ -90,7 +90,7 @@ function Steps({ flight, onClose }: Pick<MessagePopoverProps, "flight" | "onClos
   );
 }
 
-export function MessagePopover({ flight, anchor, onClose }: MessagePopoverProps) {
+export default function MessagePopover({ flight, anchor, onClose }: MessagePopoverProps) {
   // Track the current state, because the message may arrive while the popover is open.
   const now = useTimeline((state) => state.view.messages.get(flight.key)) ?? flight;
   const stale = useTimeline((state) => {
@@ -110,7 +110,7 @@ export function MessagePopover({ flight, anchor, onClose }: MessagePopoverProps)
         </button>
       </header>
       <dl>
-        <dt>way</dt>
+        <dt>route</dt>
         <dd>
           {flight.source} → {flight.target}
         </dd>
@@ -120,7 +120,7 @@ export function MessagePopover({ flight, anchor, onClose }: MessagePopoverProps)
             <dd>{value}</dd>
           </div>
         ))}
-        <dt>fate</dt>
+        <dt>status</dt>
         <dd>
           {formatDeliveryStatus(now)}
           {stale ? "; of an old term" : ""}

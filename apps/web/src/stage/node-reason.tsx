@@ -1,12 +1,8 @@
-/**
- * The text next to a node that explains why the node makes no progress. Only persistent problems
- * are shown.
- */
-import { severityOf, diagnoseNode, type Diagnosis } from "@raftarium/observer";
-import { formatDiagnosisNote, formatDiagnosis, type DiagnosisNote } from "@raftarium/narration";
-import { noteHalfWidth, type Layout, type NodeMark, type Stage } from "@raftarium/scene";
-import { useEffect, useState, type CSSProperties } from "react";
-import { useTimeline } from "../state/hooks.ts";
+/** The notes that explain why nodes make no progress. Only persistent problems are shown. */
+import { placeNotes, type Stage } from "@raftarium/scene";
+import { useEffect, useMemo, useRef, useState } from "react";
+import { isSame, useTimeline } from "../state/hooks.ts";
+import { notesOf, reasonsOf, type Reason } from "./node-notes.ts";
 
 /**
  * A problem must last this long to be shown. Shorter ones usually mean that a message was in
@@ -14,103 +10,59 @@ import { useTimeline } from "../state/hooks.ts";
  */
 const DEBOUNCE_MS = 600;
 
-interface Reason {
-  /** Identifies the kind of problem, and stays the same while that problem persists. */
-  readonly key: string;
-  readonly note: DiagnosisNote;
-  readonly text: string;
-}
-
-const NO_REASON: Reason = { key: "", note: ["", ""], text: "" };
-
-function reasonOf(diagnosis: Diagnosis | null, timeUs: number): Reason {
-  if (diagnosis === null || severityOf(diagnosis) !== "blocked") return NO_REASON;
-  return {
-    key: diagnosis.kind,
-    note: formatDiagnosisNote(diagnosis, timeUs),
-    text: formatDiagnosis(diagnosis, timeUs),
-  };
-}
-
-/**
- * Returns the reason why a node makes no progress, once that reason has persisted for
- * `DEBOUNCE_MS`. For a past moment there is no delay.
- */
-function useDebouncedReason(reason: Reason): Reason {
-  const { key } = reason;
+/** Returns the reasons that have persisted for `DEBOUNCE_MS`. For a past moment there is no delay. */
+function useLastingReasons(): readonly Reason[] {
+  const reasons = useTimeline(({ view }) => reasonsOf(view), isSame);
   const isPast = useTimeline((state) => state.seekUs !== null);
-  const [lasting, setLasting] = useState("");
+  const sinceMs = useRef<ReadonlyMap<string, number>>(new Map());
+  const [lasting, setLasting] = useState<readonly string[]>([]);
+  const keys = reasons.map(({ key }) => key).join();
   useEffect(() => {
-    if (key === "") return undefined;
-    const timer = setTimeout(() => setLasting(key), DEBOUNCE_MS);
-    return () => {
-      clearTimeout(timer);
-      setLasting("");
+    const nowMs = performance.now();
+    const since = keys.split(",").map((key) => [key, sinceMs.current.get(key) ?? nowMs] as const);
+    sinceMs.current = new Map(since);
+    const showUpTo = (latestMs: number) => {
+      const due = since.filter(([, ms]) => ms <= latestMs).map(([key]) => key);
+      return setTimeout(() => setLasting(due), latestMs + DEBOUNCE_MS - nowMs);
     };
-  }, [key]);
-  return isPast || lasting === key ? reason : NO_REASON;
-}
-
-function useReason(nodeId: number): Reason {
-  const reason = useTimeline(
-    ({ view }) => reasonOf(diagnoseNode(view, nodeId), view.timeUs),
-    (a, b) => a.key === b.key && a.text === b.text,
+    const oldMs = nowMs - DEBOUNCE_MS;
+    const timers = [...new Set([oldMs, ...since.map(([, ms]) => Math.max(ms, oldMs))])].map(
+      showUpTo,
+    );
+    return () => timers.forEach(clearTimeout);
+  }, [keys]);
+  return useMemo(
+    () => (isPast ? reasons : reasons.filter(({ key }) => lasting.includes(key))),
+    [isPast, reasons, lasting],
   );
-  return useDebouncedReason(reason);
-}
-
-/**
- * The text that explains a node's problem may extend this many pixels above the top of the cluster
- * drawing.
- */
-const TOP_OVERHANG = 5;
-
-/**
- * Positions the text that explains a node's problem next to the node's name, on the side facing
- * away from the node.
- */
-function notePosition({ wordAt, nameAt, textAnchor, y }: NodeMark, layout: Layout): CSSProperties {
-  const { size, hasColumn, clients } = layout;
-  // Use percentages, because the cluster drawing has a different size when printed.
-  const along = (x: number) => `${(100 * x) / size.width}%`;
-  const down = (pixels: number) => `${(100 * pixels) / size.height}%`;
-  if (textAnchor === "start") return { left: along(wordAt.x), top: down(wordAt.y + 20) };
-  if (textAnchor === "end") {
-    return { right: along(size.width - wordAt.x), top: down(wordAt.y + 20) };
-  }
-  const top = nameAt.y < y ? Math.max(-TOP_OVERHANG, nameAt.y - 28) : wordAt.y + 13;
-  // Keep the text inside the cluster drawing.
-  const half = noteHalfWidth(size);
-  // Keep the text from overlapping the column in which the clients are drawn.
-  const left = hasColumn ? clients.x + 10 : 0;
-  const middle = Math.max(left + half, Math.min(size.width - half, wordAt.x));
-  return { left: along(middle), top: down(top) };
-}
-
-interface Props {
-  readonly mark: NodeMark;
-  readonly layout: Layout;
 }
 
 export function reasonId(nodeId: number): string {
   return `reason-${nodeId}`;
 }
 
-function NodeReason({ mark, layout }: Props) {
-  const { note, text } = useReason(mark.nodeId);
+export function NodeReasons({ marks }: { readonly marks: Stage }) {
+  const reasons = useLastingReasons();
+  const notes = useMemo(() => placeNotes(marks, notesOf(reasons)), [marks, reasons]);
+  const { width, height } = marks.layout.size;
   return (
-    <p className={`node-reason ${mark.textAnchor}`} style={notePosition(mark, layout)}>
-      <span aria-hidden="true">
-        {note[0]}
-        <span className="more">{note[1]}</span>
-      </span>
-      <span className="visually-hidden" id={reasonId(mark.nodeId)}>
-        {text}
-      </span>
-    </p>
+    <>
+      {notes.map(({ nodeIds, lines, x, y }) => (
+        <p
+          key={nodeIds[0]}
+          className="node-reason"
+          aria-hidden="true"
+          // Use percentages, because the cluster drawing has a different size when printed.
+          style={{ left: `${(100 * x) / width}%`, top: `${(100 * y) / height}%` }}
+        >
+          {lines.join("\n")}
+        </p>
+      ))}
+      {marks.nodes.map(({ nodeId }) => (
+        <p key={nodeId} className="visually-hidden" id={reasonId(nodeId)}>
+          {reasons.find((reason) => reason.nodeId === nodeId)?.text}
+        </p>
+      ))}
+    </>
   );
-}
-
-export function NodeReasons({ marks: { nodes, layout } }: { readonly marks: Stage }) {
-  return nodes.map((mark) => <NodeReason key={mark.nodeId} mark={mark} layout={layout} />);
 }

@@ -50,15 +50,11 @@ export function Notes() {
   return (
     <div className="stage-notes">
       {hammer ? <p>Click a node to crash it, and again to restart it. Press Esc to stop.</p> : null}
-      <Growing count={omitted}>
-        {formatCount(omitted, "message")} too quick to draw, and only counted.
-      </Growing>
+      <Growing count={omitted}>{formatCount(omitted, "message")} too fast to draw.</Growing>
       <Growing count={omittedRequests}>
-        {formatCount(omittedRequests, "request")} too quick to list, and only counted.
+        {formatCount(omittedRequests, "request")} too fast to list.
       </Growing>
-      <Growing count={lost}>
-        More happened than could be recorded: some of it is missing on the tape.
-      </Growing>
+      <Growing count={lost}>Some events could not be recorded.</Growing>
     </div>
   );
 }

@@ -14,6 +14,7 @@ import {
   type ReactNode,
 } from "react";
 import { reportResult } from "../ui/notices.tsx";
+import { lazyComponent } from "../ui/lazy-component.tsx";
 import { ui } from "../state/ui.ts";
 import {
   useCommands,
@@ -28,14 +29,14 @@ import { Drawing } from "./drawing.tsx";
 import { usePalette } from "./scene-mark.tsx";
 import { Legend } from "./legend.tsx";
 import { pointIn, scaleOf, useSize } from "./measure.ts";
-import { LinkPopover } from "./link-popover.tsx";
-import { MessagePopover } from "./message-popover.tsx";
 import { NodeMenu } from "./node-menu.tsx";
 import { NodeReasons, reasonId } from "./node-reason.tsx";
-import { Notes } from "./notes.tsx";
 import { createPainter, type Painter } from "./painter.ts";
 import { useCutting } from "./use-cutting.ts";
 import { createStageFor, useStage, type StageFor } from "./use-stage.ts";
+
+const LinkPopover = lazyComponent(() => import("./link-popover.tsx"));
+const MessagePopover = lazyComponent(() => import("./message-popover.tsx"));
 
 /** The open menu or popover, and the node that it belongs to, if any. */
 interface OpenPopup {
@@ -116,9 +117,9 @@ function EmptyStage() {
   );
 }
 
-function stageAttributes({ size, hasColumn }: Layout, hammer: boolean, stale: boolean) {
+function stageAttributes({ size }: Layout, hammer: boolean, stale: boolean) {
   const { width, height } = size;
-  const modifiers = [hammer ? "hammer" : "", stale ? "stale" : "", hasColumn ? "has-column" : ""];
+  const modifiers = [hammer ? "hammer" : "", stale ? "stale" : ""];
   const className = ["stage", ...modifiers].join(" ");
   // print.css uses `--shape` to preserve the aspect ratio.
   const style = { "--shape": height === 0 ? 1 : width / height } as CSSProperties;
@@ -213,7 +214,6 @@ export function Stage() {
         <canvas ref={canvas} aria-hidden="true" />
         <NodeReasons marks={marks} />
         <Legend layout={marks.layout} />
-        <Notes />
         <EmptyStage />
       </div>
       {open?.menu}

@@ -10,7 +10,7 @@ export function nodeName(nodeId: number): string {
 /** Returns the cluster drawing with custom node names applied, if there are any. */
 export function withNames(stage: Stage): Stage {
   if (names === null) return stage;
-  const nodes = stage.nodes.map((mark) => ({ ...mark, name: `Node ${nodeName(mark.nodeId)}` }));
+  const nodes = stage.nodes.map((mark) => ({ ...mark, name: nodeName(mark.nodeId) }));
   return { ...stage, nodes };
 }
 

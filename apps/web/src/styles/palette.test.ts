@@ -120,6 +120,7 @@ for (const [theme, palette] of themes) {
     expect(variables.get("line-strong")).toBe(palette.lane);
     palette.terms.forEach((colour, at) => {
       expect(variables.get(`term-${at + 1}`), `term ${at + 1}`).toBe(colour);
+      expect(variables.get(`term-${at + 1}-ink`), `term ${at + 1}`).toBe(palette.termInks[at]);
     });
   });
 

@@ -1,8 +1,9 @@
 /** A button that explains why it is disabled. */
+import type { ComponentProps } from "react";
 import { showNotice } from "../state/ui.ts";
 import { Button } from "./button.tsx";
 
-interface ActionButtonProps {
+interface ActionButtonProps extends ComponentProps<typeof Button> {
   readonly label: string;
   readonly title: string;
   /** The reason why the action is disabled, or null if it is enabled. */
@@ -11,10 +12,11 @@ interface ActionButtonProps {
 }
 
 /** Renders an action button. When disabled, it stays focusable and shows the reason on click. */
-export function ActionButton({ label, title, reason, onClick }: ActionButtonProps) {
+export function ActionButton({ label, title, reason, onClick, ...rest }: ActionButtonProps) {
   return (
     <Button
       data-control={label}
+      {...rest}
       aria-disabled={reason !== null}
       title={reason ?? title}
       onClick={() => (reason === null ? onClick() : showNotice(reason))}

@@ -6,14 +6,16 @@ import { ErrorFallback } from "./error-boundary.tsx";
  * Returns a component that loads its code when first rendered. It avoids Suspense, which reveals
  * content at low priority and can be starved while the cluster is under load.
  */
-export function lazyComponent(load: () => Promise<{ readonly default: ComponentType }>) {
-  let loaded: ComponentType | null = null;
-  return function LazyComponent() {
-    const [Loaded, setLoaded] = useState<ComponentType | null>(() => loaded);
+export function lazyComponent<Props extends object>(
+  load: () => Promise<{ readonly default: ComponentType<Props> }>,
+) {
+  let loaded: ComponentType<Props> | null = null;
+  return function LazyComponent(props: Props) {
+    const [Loaded, setLoaded] = useState<ComponentType<Props> | null>(() => loaded);
     const [tries, setTries] = useState(1);
     const [failed, setFailed] = useState(false);
     useEffect(() => {
-      if (loaded !== null) return undefined;
+      if (Loaded !== null) return undefined;
       let isMounted = true;
       load().then(
         ({ default: part }) => {
@@ -25,8 +27,8 @@ export function lazyComponent(load: () => Promise<{ readonly default: ComponentT
       return () => {
         isMounted = false;
       };
-    }, [tries]);
-    if (Loaded !== null) return <Loaded />;
+    }, [Loaded, tries]);
+    if (Loaded !== null) return <Loaded {...props} />;
     if (!failed) return null;
     const retry = () => {
       setFailed(false);

@@ -25,13 +25,15 @@ interface MenuProps<Item extends MenuItem> {
   readonly onClose: () => void;
 }
 
-/** Moves the focus between menu items in response to the arrow keys, Home and End. */
-export function moveFocus(event: KeyboardEvent<HTMLElement>): void {
-  const items = [...event.currentTarget.querySelectorAll<HTMLElement>("[role=menuitem]")];
+/** Moves the focus between items in response to the arrow keys, Home and End. */
+export function moveFocus(event: KeyboardEvent, selector = "[role=menuitem]"): void {
+  const items = [...event.currentTarget.querySelectorAll<HTMLElement>(selector)];
   const at = items.indexOf(document.activeElement as HTMLElement);
   const indexByKey: Record<string, number> = {
     ArrowDown: (at + 1) % items.length,
     ArrowUp: Math.max(at, 0) - 1,
+    ArrowRight: (at + 1) % items.length,
+    ArrowLeft: Math.max(at, 0) - 1,
     Home: 0,
     End: -1,
   };

@@ -1,6 +1,7 @@
 /** Renders text in which Raft terms are shown in their colours. */
 import { termHue } from "@raftarium/scene";
 import type { TextSpan } from "@raftarium/narration";
+import { GlossaryText } from "./glossary-text.tsx";
 
 /** Returns the `data-hue` value that gives an element a term's colour. See tokens.css. */
 export function hueOf(term: number): number | undefined {
@@ -13,15 +14,25 @@ interface StyledSpan extends TextSpan {
   readonly code?: boolean;
 }
 
+interface RichTextProps {
+  readonly spans: readonly StyledSpan[];
+  /** Whether glossary terms show their definitions: also by keyboard, or only by pointer. */
+  readonly glossary?: "keyboard" | "pointer";
+}
+
 /** Renders a sequence of text spans, colouring those that refer to a term. */
-export function RichText({ spans }: { readonly spans: readonly StyledSpan[] }) {
+export function RichText({ spans, glossary }: RichTextProps) {
   return spans.map(({ text, term, strong, code }, at) => {
     const Name = strong === true ? "b" : code === true ? "code" : "span";
     const termProps = term === null ? {} : { className: "term-ink", "data-hue": hueOf(term) };
     return (
       // oxlint-disable-next-line react/no-array-index-key -- spans are identified only by their position
       <Name key={at} {...termProps}>
-        {text}
+        {glossary === undefined || code === true ? (
+          text
+        ) : (
+          <GlossaryText isTabStop={glossary === "keyboard"}>{text}</GlossaryText>
+        )}
       </Name>
     );
   });

@@ -4,6 +4,7 @@ import { createPortal } from "react-dom";
 
 interface TooltipProps {
   readonly id?: string;
+  readonly className?: string;
   readonly lines: readonly string[];
   /**
    * Returns the tooltip's top-left corner in window pixels for a given size, or null to leave it
@@ -15,9 +16,11 @@ interface TooltipProps {
 /** Minimum distance between a tooltip and the edge of the window, in pixels. */
 const MARGIN = 8;
 
-export function Tooltip({ id, lines, positionFor }: TooltipProps) {
+export function Tooltip({ id, className = "", lines, positionFor }: TooltipProps) {
   const box = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
+    // The top layer puts the tooltip above other popovers.
+    box.current?.togglePopover(true);
     const size = box.current?.getBoundingClientRect();
     const position = size === undefined ? null : positionFor(size);
     if (box.current === null || size === undefined || position === null) return;
@@ -27,7 +30,7 @@ export function Tooltip({ id, lines, positionFor }: TooltipProps) {
   });
   // Render in a portal, because the parent panel would clip the tooltip.
   return createPortal(
-    <div ref={box} className="tip" id={id} role="tooltip">
+    <div ref={box} className={`tip ${className}`} id={id} role="tooltip" popover="manual">
       {lines.map((line) => (
         <p key={line}>{line}</p>
       ))}

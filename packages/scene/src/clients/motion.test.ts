@@ -39,7 +39,7 @@ test("the route of a client request to any node does not cross another node", ()
     { width: 1066, height: 570 },
     { width: 1400, height: 760 },
   ]) {
-    for (const count of [3, 5, 7]) {
+    for (const count of [3, 5, 7, 9]) {
       for (let nodeId = 1; nodeId <= count; nodeId += 1) {
         const view = clusterOf(count, [[nodeId, { ...STARTED, description: "put" }]]);
         const { stage, clientMotion } = sceneOf(view, view.timeUs, size, OPTIONS);

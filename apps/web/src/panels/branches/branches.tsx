@@ -96,7 +96,7 @@ function BranchList({ simulation, ...scale }: TimeScale & { readonly simulation:
   );
 }
 
-export function Branches(scale: TimeScale) {
+export default function Branches(scale: TimeScale) {
   const { simulation } = useServices();
   return simulation === null ? null : <BranchList simulation={simulation} {...scale} />;
 }

@@ -1,6 +1,8 @@
 /** Inline dropdowns for the client's target node, read consistency and retry mode. */
 import { leaderOf } from "@raftarium/observer";
-import { useTimeline } from "../../state/hooks.ts";
+import { useSelector, useTimeline } from "../../state/hooks.ts";
+import { lessonNavigation } from "../../state/lesson-navigation.ts";
+import { GlossaryText } from "../../ui/glossary-text.tsx";
 import type { RequestSettings } from "./use-requests.ts";
 
 /** A dropdown option. The short label is shown inline and the description in the open list. */
@@ -51,26 +53,35 @@ export function RequestOptions({ choice, onChange }: RequestOptionsProps) {
   const nodes = (nodeIds.match(/\d+/g) ?? []).map((id): Option => {
     return [id, `node ${id}`, Number(id) === leaderId ? `node ${id}, leader` : `node ${id}`];
   });
+  const isLesson = useSelector(lessonNavigation, ({ shown }) => shown === "lesson");
+  // The summary names the changed options, so that none takes effect unseen.
+  const changed = [choice.serializable && "serializable", choice.once && "retry"].filter(Boolean);
   return (
-    <p className="picks">
+    <div className="picks">
       <InlineSelect
         name="Endpoint"
         options={[["", "any", "any node"], ...nodes]}
         value={String(choice.nodeId ?? "")}
         onPick={(id) => onChange({ ...choice, nodeId: id === "" ? null : Number(id) })}
       />
-      <InlineSelect
-        name="Reads"
-        options={READS}
-        value={choice.serializable ? "local" : "latest"}
-        onPick={(value) => onChange({ ...choice, serializable: value === "local" })}
-      />
-      <InlineSelect
-        name="Retry"
-        options={WRITES}
-        value={choice.once ? "exactly once" : "sent once"}
-        onPick={(value) => onChange({ ...choice, once: value === "exactly once" })}
-      />
-    </p>
+      <details className="options" open={isLesson}>
+        <summary>Options{changed.length === 0 ? "" : `: ${changed.join(", ")}`}</summary>
+        <InlineSelect
+          name="Reads"
+          options={READS}
+          value={choice.serializable ? "local" : "latest"}
+          onPick={(value) => onChange({ ...choice, serializable: value === "local" })}
+        />
+        <InlineSelect
+          name="Retry"
+          options={WRITES}
+          value={choice.once ? "exactly once" : "sent once"}
+          onPick={(value) => onChange({ ...choice, once: value === "exactly once" })}
+        />
+        <p className="explanation">
+          <GlossaryText>A serializable read may be stale; a linearizable read is not.</GlossaryText>
+        </p>
+      </details>
+    </div>
   );
 }

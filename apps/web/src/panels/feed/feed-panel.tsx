@@ -1,5 +1,6 @@
 /** The event feed ('What happened'), newest first. Clicking a line seeks to its time. */
 import { spansToText, type FeedLine } from "@raftarium/narration";
+import type { ClusterNode, ClusterView } from "@raftarium/observer";
 import { memo, useState, type KeyboardEvent } from "react";
 import { TextButton } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -13,7 +14,7 @@ import { NoClusterData } from "../no-cluster-data.tsx";
 const Line = memo(function Line({ line }: { readonly line: FeedLine }) {
   return (
     <MomentLine atUs={line.atUs} className={line.tone} tabIndex={-1}>
-      <RichText spans={line.words} />
+      <RichText spans={line.words} glossary="pointer" />
       {line.count > 1 ? <span className="times"> × {line.count}</span> : null}
     </MomentLine>
   );
@@ -21,6 +22,55 @@ const Line = memo(function Line({ line }: { readonly line: FeedLine }) {
 
 /** The number of lines that the event feed shows until the user asks for earlier ones. */
 const INITIAL_LINES = 120;
+
+/** The number of lines shown while the cluster has only started. */
+const BRIEF_LINES = 2;
+
+function isMilestone({ tone, routine, nodeIds }: FeedLine): boolean {
+  return tone !== "quiet" && routine !== true && nodeIds.length > 0;
+}
+
+/** Returns true if a node has failed, or has more than the first leader's two entries. */
+function isPastStartup({ health, term, lastIndex }: ClusterNode): boolean {
+  return !["running", "starting"].includes(health) || term > 1 || lastIndex > 2;
+}
+
+/** Returns true if anything has happened other than the first election and the first commits. */
+function isEventful({ nodes, requests, links, frozen }: ClusterView): boolean {
+  const isCut = [...links.values()].some(({ cut }) => cut);
+  return frozen || isCut || requests.size > 0 || nodes.some(isPastStartup);
+}
+
+/**
+ * Keeps the first screen short: the feed is brief until something happens or the user expands it.
+ */
+function useBrief(view: ClusterView): readonly [isBrief: boolean, expand: () => void] {
+  const [isExpanded, setExpanded] = useState(false);
+  if (!isExpanded && isEventful(view)) setExpanded(true);
+  return [!isExpanded, () => setExpanded(true)];
+}
+
+function FeedControls(props: Readonly<{ heartbeats: boolean; onToggle: () => void }>) {
+  const { heartbeats, onToggle } = props;
+  return (
+    <p>
+      <TextButton
+        title="All that clients ask for: where it is now, and what became of it"
+        onClick={() => sheets.change({ requestsOpen: true })}
+      >
+        requests
+      </TextButton>
+      {" · "}
+      <TextButton
+        aria-pressed={heartbeats}
+        title={heartbeats ? "Hide them" : "Show them"}
+        onClick={onToggle}
+      >
+        {heartbeats ? "heartbeats shown" : "heartbeats hidden"}
+      </TextButton>
+    </p>
+  );
+}
 
 export function FeedPanel() {
   const { timeline } = useServices();
@@ -35,7 +85,10 @@ export function FeedPanel() {
   const [announcement, setAnnouncement] = useState("");
   const ofKind = lines.filter((line) => heartbeats || line.tone !== "heartbeat");
   const past = ofKind.filter((line) => line.atUs <= untilUs);
-  const shown = all ? past : past.slice(0, INITIAL_LINES);
+  const [isBrief, expand] = useBrief(view);
+  const shown = isBrief
+    ? past.filter(isMilestone).slice(0, BRIEF_LINES)
+    : past.slice(0, all ? undefined : INITIAL_LINES);
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key !== "ArrowUp" && event.key !== "ArrowDown") return;
     event.preventDefault();
@@ -44,23 +97,10 @@ export function FeedPanel() {
     seekTo(timeline, line.atUs);
     setAnnouncement(spansToText(line.words));
   };
-  const controls = (
-    <p>
-      <TextButton
-        title="All that clients ask for: where it is now, and what became of it"
-        onClick={() => sheets.change({ requestsOpen: true })}
-      >
-        requests
-      </TextButton>
-      {" · "}
-      <TextButton
-        aria-pressed={heartbeats}
-        title={heartbeats ? "Hide them" : "Show them"}
-        onClick={() => setHeartbeats(!heartbeats)}
-      >
-        {heartbeats ? "heartbeats shown" : "heartbeats hidden"}
-      </TextButton>
-    </p>
+  const controls = isBrief ? (
+    <TextButton onClick={expand}>Show all</TextButton>
+  ) : (
+    <FeedControls heartbeats={heartbeats} onToggle={() => setHeartbeats(!heartbeats)} />
   );
   return (
     <Panel name="feed" title="What happened" headerExtra={controls}>
@@ -81,7 +121,7 @@ export function FeedPanel() {
           {shown.map((line) => (
             <Line key={line.id} line={line} />
           ))}
-          {shown.length < past.length ? (
+          {!isBrief && shown.length < past.length ? (
             <li>
               <TextButton onClick={() => setAll(true)}>
                 {past.length - shown.length} earlier lines

@@ -8,9 +8,10 @@ import { Button } from "../../ui/button.tsx";
 import { useSize } from "../../stage/measure.ts";
 import { isThirdPartyCluster } from "../../state/node-names.ts";
 import { seekTo } from "../../state/seek.ts";
-import { useServices, useTimeline } from "../../state/hooks.ts";
+import { useSelector, useServices, useTimeline } from "../../state/hooks.ts";
+import { createStore } from "../../state/store.ts";
 import { formatClock } from "../../ui/format.ts";
-import { Branches } from "../branches/branches.tsx";
+import { lazyComponent } from "../../ui/lazy-component.tsx";
 import { SheetBar } from "../sheet-bar.tsx";
 import { TapePainting, type TapeScale } from "./tape-painting.tsx";
 
@@ -22,6 +23,9 @@ const SPAN_US_MIN = 30_000_000;
 const STEP_US = 1_000_000;
 const LEAP_US = 10_000_000;
 const REPAINT_US = 500_000;
+
+const Branches = lazyComponent(() => import("../branches/branches.tsx"));
+const NO_BRANCHES = createStore({ branches: [] });
 
 /** Returns the timeline bar's scale, playback state and seek functions. */
 function useTape(width: number) {
@@ -70,23 +74,22 @@ function seekTargetForKey(key: string, shift: boolean, { shownUs, scale }: Tape)
   return null;
 }
 
+/**
+ * Plays or holds the view of a past moment. While the view is live, a caption takes the button's
+ * place, because a pause icon there would be mistaken for Freeze.
+ */
 function PlayButton({ live, playing, startUs, toggle }: Tape) {
-  const runs = live || playing;
-  const title = live
-    ? "Pause at this moment; the cluster goes on"
-    : playing
-      ? "Pause at this moment"
-      : "Let time go on from here, as it went";
+  if (live) return <span className="play panel-title">History</span>;
   return (
     <Button
       className="play"
-      aria-label={live ? "Pause here" : playing ? "Pause" : "Play from here"}
-      title={title}
+      aria-label={playing ? "Hold the view" : "Play from here"}
+      title={playing ? "Holds the view. It does not stop the cluster." : "Replays from this moment"}
       aria-disabled={startUs === 0}
       onClick={toggle}
     >
       <svg width="12" height="12" viewBox="0 0 12 12" aria-hidden="true">
-        <path d={runs ? "M2 1h3v10H2zM7 1h3v10H7z" : "M2 1l9 5l-9 5z"} fill="currentColor" />
+        <path d={playing ? "M2 1h3v10H2zM7 1h3v10H7z" : "M2 1l9 5l-9 5z"} fill="currentColor" />
       </svg>
     </Button>
   );
@@ -94,21 +97,12 @@ function PlayButton({ live, playing, startUs, toggle }: Tape) {
 
 function LiveButton({ live, timeline }: Tape) {
   // A simulated copy of a live cluster is not labelled "Live", to avoid confusing the two.
-  const isCopy = useServices().simulation?.origin != null;
+  const now = useServices().simulation?.origin == null ? "live" : "now";
   const lost = useTimeline((state) => state.connection.state === "lost");
-  const title = !live
-    ? "Show what happens now"
-    : lost
-      ? "What was heard last; the playground does not answer"
-      : "What is shown happens now";
+  if (live) return <span className="live panel-title">{lost ? "offline" : now}</span>;
   return (
-    <Button
-      className={live && !lost ? "primary live" : "live"}
-      aria-pressed={live}
-      title={title}
-      onClick={() => timeline.goLive()}
-    >
-      {isCopy ? "Now" : "Live"}
+    <Button className="primary live" onClick={() => timeline.goLive()}>
+      Back to {now}
     </Button>
   );
 }
@@ -123,6 +117,10 @@ export function TapePanel() {
   const track = useRef<HTMLDivElement>(null);
   const { width } = useSize(track);
   const tape = useTape(width);
+  const hasBranches = useSelector<{ readonly branches: readonly unknown[] }, boolean>(
+    useServices().simulation?.state ?? NO_BRANCHES,
+    ({ branches }) => branches.length > 1,
+  );
   const { recording, recorded, startUs, shownUs, scale, show, toggle } = tape;
 
   const onKeyDown = (event: KeyboardEvent) => {
@@ -171,7 +169,7 @@ export function TapePanel() {
           <LiveButton {...tape} />
         )}
       </div>
-      <Branches x={scale.x} width={width} nowUs={scale.nowUs} />
+      {hasBranches ? <Branches x={scale.x} width={width} nowUs={scale.nowUs} /> : null}
     </div>
   );
 }

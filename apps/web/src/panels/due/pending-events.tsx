@@ -1,0 +1,158 @@
+/**
+ * The 'Due next' panel. While the cluster is frozen, it lists pending messages and timers in order
+ * and lets the user step through them.
+ */
+import type { Step } from "@raftarium/faults";
+import { dueOf, RUN_CONDITIONS, type Due, type RunCondition } from "@raftarium/observer";
+import { dueText } from "@raftarium/narration";
+import { useEffect, useRef, useState } from "react";
+import { TextButton } from "../../ui/button.tsx";
+import { reportResult } from "../../ui/notices.tsx";
+import { Panel } from "../../ui/panel.tsx";
+import { stepsFor } from "../../stage/message-popover.tsx";
+import { useCommands, useStore, useTimeline } from "../../state/hooks.ts";
+import { stepping } from "./step-button.tsx";
+import { WhatIf } from "./what-if.tsx";
+
+const CONDITIONS: Record<RunCondition, string> = {
+  leader: "another node leads",
+  commit: "an entry is committed",
+  log: "a log changes",
+  violation: "an invariant is violated",
+};
+
+/** Maximum number of listed events. Later ones appear as earlier ones are processed. */
+const SHOWN_MAX = 40;
+
+/** Formats the time until an event, such as "+41 ms". Returns an empty string if it is due now. */
+function formatTimeLeft(leftUs: number | null): string {
+  if (leftUs === null) return "on hold";
+  return leftUs < 500 ? "" : `+${Math.round(leftUs / 1000)} ms`;
+}
+
+/** Returns the step actions that the user can apply to a pending event, each with its label. */
+function choicesOf(due: Due): readonly (readonly [name: string, step: Step])[] {
+  if (due.kind === "timer") {
+    return [["now", { what: "fire-timer", nodeId: due.node.nodeId }]];
+  }
+  return stepsFor(due.flight).map((step) => [step.what, step]);
+}
+
+interface RowProps {
+  readonly due: Due;
+  readonly isNext: boolean;
+  readonly isOpen: boolean;
+  readonly onOpen: (key: string) => void;
+  readonly onStep: (step: Step) => void;
+}
+
+function Row({ due, isNext, isOpen, onOpen, onStep }: RowProps) {
+  const text = dueText(due);
+  return (
+    <li className={isNext ? "next" : undefined}>
+      <kbd aria-hidden="true">{isNext ? "N" : ""}</kbd>
+      {/* The label starts with "Due: ", because button names that start with "Node " identify the nodes in the cluster diagram. */}
+      <button
+        type="button"
+        aria-label={`Due: ${text}`}
+        aria-expanded={isOpen}
+        onClick={() => onOpen(keyOf(due))}
+      >
+        {text}
+      </button>
+      <span className="wait">{formatTimeLeft(due.leftUs)}</span>
+      {isOpen ? (
+        <span className="choices" role="group" aria-label={text}>
+          {choicesOf(due).map(([name, step]) => (
+            <TextButton key={name} onClick={() => onStep(step)}>
+              {name}
+            </TextButton>
+          ))}
+        </span>
+      ) : null}
+    </li>
+  );
+}
+
+function keyOf(due: Due): string {
+  return due.kind === "timer" ? `timer ${due.node.nodeId}` : due.flight.key;
+}
+
+export default function PendingEvents() {
+  const commands = useCommands();
+  const view = useTimeline((state) => state.view);
+  const { run, runUntil } = useRunUntil();
+  const due = dueOf(view);
+  // The selected event's row is expanded while that event is pending. Otherwise the first row is
+  // expanded.
+  const [chosen, setChosen] = useState("");
+  const isChosen = due.some((each) => keyOf(each) === chosen);
+  const list = useRef<HTMLOListElement>(null);
+  const onStep = (step: Step) => {
+    reportResult(commands.act({ kind: "step", step }));
+    // The clicked button disappears with its row, so move the focus to the list.
+    list.current?.focus();
+  };
+  const controls = (
+    <>
+      <WhatIf />
+      {run !== null ? (
+        <TextButton onClick={() => run.abort()}>Stop here</TextButton>
+      ) : (
+        <select
+          className="text-button"
+          aria-label="Run until"
+          value=""
+          onChange={(event) => runUntil(event.target.value as RunCondition)}
+        >
+          <option value="" disabled hidden>
+            Run until…
+          </option>
+          {RUN_CONDITIONS.map((condition) => (
+            <option key={condition} value={condition}>
+              {CONDITIONS[condition]}
+            </option>
+          ))}
+        </select>
+      )}
+    </>
+  );
+  return (
+    <Panel name="due" title="Due next" headerExtra={controls}>
+      <p className="explanation">Time is frozen for all nodes. Step runs the first event.</p>
+      {due.length === 0 ? (
+        <p className="empty">Nothing waits: no node runs.</p>
+      ) : (
+        // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
+        <ol ref={list} className="scrolls" aria-labelledby="due-title" tabIndex={0}>
+          {due.slice(0, SHOWN_MAX).map((each, at) => (
+            <Row
+              key={keyOf(each)}
+              due={each}
+              isNext={at === 0 && each.leftUs !== null}
+              isOpen={isChosen ? keyOf(each) === chosen : at === 0}
+              onOpen={setChosen}
+              onStep={onStep}
+            />
+          ))}
+        </ol>
+      )}
+    </Panel>
+  );
+}
+
+/** Runs a frozen cluster until a condition holds, one such run at a time. */
+function useRunUntil() {
+  const commands = useCommands();
+  const { run } = useStore(stepping);
+  useEffect(() => () => stepping.get().run?.abort(), []);
+  const runUntil = (condition: RunCondition) => {
+    if (stepping.get().run !== null) return;
+    const stop = new AbortController();
+    stepping.change({ run: stop });
+    const result = commands.runUntil(condition, stop.signal);
+    reportResult(result);
+    void result.finally(() => stepping.change({ run: null }));
+  };
+  return { run, runUntil };
+}

@@ -1,0 +1,31 @@
+/** The 'What if…' button, which copies the frozen live cluster into a simulation. */
+import { useSelector, useServices, useTimeline } from "../../state/hooks.ts";
+import { showError, ui } from "../../state/ui.ts";
+import { TextButton } from "../../ui/button.tsx";
+
+export function WhatIf() {
+  const { source, timeline, simulation, open } = useServices();
+  const isLive = useTimeline(
+    ({ seekUs, connection }) => seekUs === null && connection.state !== "recorded",
+  );
+  const copying = useSelector(ui, (state) => state.copying);
+  const go = () => {
+    if (copying) return;
+    ui.change({ copying: true });
+    void import("../../sources/what-if.ts")
+      .then(({ whatIf }) => whatIf(source, timeline.getState().view))
+      .then((copy) => open(copy, copy))
+      .catch(showError)
+      .finally(() => ui.change({ copying: false }));
+  };
+  if (simulation !== null || !isLive) return null;
+  return (
+    <TextButton
+      aria-disabled={copying}
+      title="Continues from this moment in a simulation, and leaves the real cluster unchanged"
+      onClick={go}
+    >
+      {copying ? "Copying…" : "What if…"}
+    </TextButton>
+  );
+}

@@ -1,0 +1,110 @@
+/** The More menu: help, tools that few users need, and the other data sources. */
+import { useServices, useStore } from "../state/hooks.ts";
+import { seekTo } from "../state/seek.ts";
+import type { Simulation } from "../sources/simulation.ts";
+import { chooseTheme, contrastQuery, ui } from "../state/ui.ts";
+import { MenuButton, type OpenMenuProps } from "../ui/menu-button.tsx";
+import { Menu, type MenuItem } from "../ui/menu.tsx";
+import { useShortcuts } from "../ui/shortcuts.ts";
+import { IS_STATIC_BUILD, RealClusterLink } from "./real-cluster-link.tsx";
+
+interface Item extends MenuItem {
+  readonly run: () => void;
+}
+
+const openHelp = () => ui.change({ helpOpen: true });
+const toggleHammer = () => ui.change({ hammer: !ui.get().hammer });
+const showPopover = (id: string) => () => document.getElementById(id)?.showPopover();
+
+function sourceItems(isSimulated: boolean, isRecorded: boolean): readonly Item[] {
+  const simulate: Item = isSimulated
+    ? { name: "New simulation", hint: "seed and size", run: showPopover("new-simulation") }
+    : {
+        name: "Simulate a cluster",
+        hint: "in this browser",
+        run: () => location.assign("?simulate"),
+      };
+  const real: Item = {
+    name: "Run on real processes",
+    hint: "",
+    run: IS_STATIC_BUILD ? showPopover("real-processes") : () => location.assign("."),
+  };
+  const items = isSimulated || isRecorded ? [simulate, real] : [simulate];
+  return items.map((item) => ({ ...item, rare: true }));
+}
+
+function MoreItems({ anchor, onClose }: OpenMenuProps) {
+  const { timeline, simulation } = useServices();
+  const { theme, hammer } = useStore(ui);
+  const { live, connection } = timeline.getState();
+  const other = theme === "dark" ? "light" : "dark";
+  const hold = () => seekTo(timeline, timeline.getState().nowUs - 1);
+  const items: readonly Item[] = [
+    { name: "Help and glossary", hint: "?", run: openHelp },
+    { name: "Click to crash", hint: hammer ? "on (K)" : "K", run: toggleHammer },
+    ...(live ? [{ name: "Hold the view", hint: "the cluster runs on", run: hold }] : []),
+    // In a high-contrast theme, the system controls the colours.
+    ...(contrastQuery.matches
+      ? []
+      : [{ name: `Use the ${other} theme`, hint: "", run: () => chooseTheme(other) }]),
+    ...sourceItems(simulation !== null, connection.state === "recorded"),
+  ];
+  const choose = (item: Item) => {
+    onClose();
+    item.run();
+  };
+  return <Menu anchor={anchor} label="More" items={items} onClose={onClose} onChoose={choose} />;
+}
+
+/** A form that starts a new simulation. The seed determines its timeouts, delays and elections. */
+function NewSimulationForm({ simulation }: { readonly simulation: Simulation }) {
+  const { seed, nodeCount } = useStore(simulation.state);
+  const fields = [
+    ["Seed", "simulate", seed + 1, undefined],
+    ["Nodes", "nodes", nodeCount, 9],
+  ] as const;
+  return (
+    <form id="new-simulation" className="source-more" popover="auto" method="get">
+      {fields.map(([label, name, value, max]) => (
+        <label key={name}>
+          {label}
+          <input
+            className="field"
+            name={name}
+            type="number"
+            min={1}
+            max={max}
+            required
+            defaultValue={value}
+          />
+        </label>
+      ))}
+      <button type="submit" className="button primary">
+        Start
+      </button>
+    </form>
+  );
+}
+
+export function MoreMenu() {
+  const { simulation } = useServices();
+  useShortcuts(({ key }) => {
+    if (key === "?") openHelp();
+    else if (key === "k" || key === "K" || (key === "Escape" && ui.get().hammer)) toggleHammer();
+    else return false;
+    return true;
+  });
+  return (
+    <>
+      <MenuButton title="Help, theme and more" renderMenu={(props) => <MoreItems {...props} />}>
+        More
+      </MenuButton>
+      {simulation === null ? null : <NewSimulationForm simulation={simulation} />}
+      {IS_STATIC_BUILD ? (
+        <p id="real-processes" className="source-more" popover="auto">
+          <RealClusterLink />
+        </p>
+      ) : null}
+    </>
+  );
+}

@@ -1,0 +1,86 @@
+/**
+ * The toolbar above the cluster drawing. Its buttons keep their size and position in every state,
+ * so that none moves under the pointer.
+ */
+import { NODES_MAX } from "@raftarium/faults";
+import { leaderOf, type ClusterView } from "@raftarium/observer";
+import { StepButton } from "../panels/due/step-button.tsx";
+import { sheets } from "../panels/sheets.ts";
+import { resetAllActions } from "../commands/reset-faults.ts";
+import { Button } from "../ui/button.tsx";
+import { useCommands, useStore, useTimeline } from "../state/hooks.ts";
+import { ActionButton } from "../ui/action-button.tsx";
+import { reportResult } from "../ui/notices.tsx";
+import { FaultButtons } from "./fault-buttons.tsx";
+import { Speed } from "./speed.tsx";
+
+function Freeze() {
+  const commands = useCommands();
+  const frozen = useTimeline((state) => state.view.frozen);
+  return (
+    <ActionButton
+      className={frozen ? "freeze primary" : "freeze"}
+      label={frozen ? "Unfreeze" : "Freeze"}
+      title={
+        frozen
+          ? "Lets time continue for all nodes"
+          : "Stops time for all nodes. To stop one node while the others run, use Pause in its menu."
+      }
+      reason={commands.unavailable}
+      onClick={() => reportResult(frozen ? commands.thaw() : commands.freeze())}
+    />
+  );
+}
+
+function addNodeDisabledReason(view: ClusterView): string | null {
+  if (view.frozen) return "Time is frozen: no node can join.";
+  if (leaderOf(view) === undefined) return "There is no leader: no node can join.";
+  return view.nodes.length < NODES_MAX ? null : `There is room for ${NODES_MAX} nodes.`;
+}
+
+function AddNode() {
+  const commands = useCommands();
+  const reason = useTimeline((state) => addNodeDisabledReason(state.view));
+  return (
+    <ActionButton
+      className="quiet add-node"
+      label="Add node"
+      title="Adds a learner, which becomes a voter once it has caught up"
+      reason={commands.unavailable ?? reason}
+      onClick={() => reportResult(commands.act({ kind: "add-node" }))}
+    />
+  );
+}
+
+/** The button that opens the settings panel. A dot marks that a setting has been changed. */
+function FaultsAndSettings() {
+  const { networkOpen } = useStore(sheets);
+  const isChanged = useTimeline(({ view }) => resetAllActions(view).length > 0);
+  return (
+    <Button
+      className="quiet"
+      data-control="Faults and settings"
+      data-changed={isChanged ? "" : undefined}
+      title={`Links, disks, clocks, timeouts and load${isChanged ? ". Some are changed." : ""}`}
+      aria-expanded={networkOpen}
+      onClick={() => sheets.change({ networkOpen: !networkOpen })}
+    >
+      Faults and settings
+    </Button>
+  );
+}
+
+export function Toolbar() {
+  return (
+    <section className="toolbar" aria-label="Cluster controls">
+      <div className="together" role="group" aria-label="Time">
+        <Freeze />
+        <StepButton />
+        <Speed />
+      </div>
+      <FaultButtons />
+      <AddNode />
+      <FaultsAndSettings />
+    </section>
+  );
+}

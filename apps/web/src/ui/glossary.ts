@@ -1,0 +1,83 @@
+/** Definitions of the terms that the UI uses, with their sources in the Raft paper and thesis. */
+
+export interface Definition {
+  readonly term: string;
+  /** A regular expression for the forms in which the term occurs in running text. */
+  readonly pattern: string;
+  readonly meaning: string;
+  readonly source: string;
+}
+
+export const GLOSSARY: readonly Definition[] = [
+  {
+    term: "AppendEntries",
+    pattern: "AppendEntries",
+    meaning:
+      "The RPC with which a leader replicates log entries. Without entries, it is a heartbeat.",
+    source: "Raft paper, §5.3 and Figure 2",
+  },
+  {
+    term: "RequestVote",
+    pattern: "RequestVote",
+    meaning: "The RPC with which a candidate asks for a vote. A node grants at most one per term.",
+    source: "Raft paper, §5.2 and Figure 2",
+  },
+  {
+    term: "PreVote",
+    pattern: "pre-?votes?",
+    meaning:
+      "A trial round before an election. A node increments its term only if a quorum would vote " +
+      "for it, so a node that was cut off cannot disrupt the leader.",
+    source: "Raft thesis, §9.6",
+  },
+  {
+    term: "Election timer",
+    pattern: "election time(?:r|out)",
+    meaning:
+      "A follower that hears no leader for a random time starts an election. The arc around a " +
+      "node shows the time that is left.",
+    source: "Raft paper, §5.2",
+  },
+  {
+    term: "Quorum",
+    pattern: "quorum",
+    meaning:
+      "A majority of the voters. Electing a leader and committing an entry each need one, and " +
+      "any two quorums share a node.",
+    source: "Raft paper, §5.2 to §5.4",
+  },
+  {
+    term: "Learner",
+    pattern: "learners?",
+    meaning: "A non-voting member. It receives the log, but does not count towards a quorum.",
+    source: "Raft paper, §6; thesis, §4.2.1",
+  },
+  {
+    term: "Linearizable",
+    pattern: "linearizab(?:le|ility)",
+    meaning:
+      "Each operation appears to take effect at one instant between its request and its " +
+      "response, so a read never misses an acknowledged write.",
+    source: "Raft paper, §8",
+  },
+  {
+    term: "Revision",
+    pattern: "revision",
+    meaning:
+      "The version of the store, which grows with each write that changes it. An index is a " +
+      "position in the log, which also holds no-ops and configurations, so the two differ.",
+    source: "etcd's data model; for the index, Raft paper, §5.3",
+  },
+];
+
+const ANY_TERM = new RegExp(`\\b(${GLOSSARY.map(({ pattern }) => pattern).join("|")})\\b`, "i");
+const PATTERNS = GLOSSARY.map(({ pattern }) => new RegExp(`^(?:${pattern})$`, "i"));
+
+/** Splits a text into plain parts and glossary terms. */
+export function splitByGlossary(text: string): readonly (readonly [string, Definition?])[] {
+  return text.split(ANY_TERM).map((part, at) => {
+    const definition =
+      at % 2 === 0 ? undefined : GLOSSARY[PATTERNS.findIndex((is) => is.test(part))];
+    return definition === undefined ? [part] : [part, definition];
+  });
+}

@@ -1,0 +1,127 @@
+/** Tests the web UI's layout on the in-browser simulator, by comparing bounding boxes. */
+import type { Locator, Page } from "playwright-core";
+import { beforeAll, expect, test } from "vitest";
+import { boxesOf, contains, findOverlaps, overlaps } from "./bounding-boxes.ts";
+import { buildPage, launch, openBuiltPage, waitForAnimations } from "./recorded-page.ts";
+
+const SMALLEST = { width: 1280, height: 720 };
+const DESKTOPS = [{ width: 1920, height: 1080 }, { width: 1440, height: 900 }, SMALLEST];
+const PHONE = { width: 390, height: 667 };
+
+/** Everything in the cluster drawing that must not overlap. */
+const MARKS = `.node-button, .node .word, .node .term, .node-reason, .wall-label, .legend,
+  .stage-notes, .clients-title, .client-name, .client-state`;
+const BARS = `.wordmark, .sentence, .controls > .button, .toolbar > *, .stage, .side, .log-area,
+  .tape-area, .status-bar`;
+
+let page: Page;
+let visit: (query: string) => Promise<void>;
+beforeAll(async () => {
+  const built = buildPage();
+  const browser = await launch();
+  const opened = await openBuiltPage(browser, built, {
+    viewport: SMALLEST,
+    reducedMotion: "reduce",
+  });
+  ({ page, visit } = opened);
+  return async () => {
+    await browser.close();
+    built[Symbol.dispose]();
+    expect(opened.consoleErrors).toEqual([]);
+  };
+});
+
+const button = (name: string): Locator => page.getByRole("button", { name, exact: true });
+
+async function simulate(nodeCount: number): Promise<void> {
+  await visit(`?simulate=42&nodes=${nodeCount}`);
+  await page.getByRole("button", { name: /^Node \d, leader/ }).waitFor();
+}
+
+async function resize(size: typeof SMALLEST): Promise<void> {
+  await page.setViewportSize(size);
+  await waitForAnimations(page);
+}
+
+/** Returns what overlaps, leaves the stage or is cut off at the current window size. */
+async function layoutProblems(): Promise<readonly string[]> {
+  const [stage, ...marks] = await boxesOf(page, `.stage, ${MARKS}`);
+  const isCutOff = await page
+    .locator(".sentence")
+    .evaluate((line) => line.scrollHeight > line.clientHeight + 4);
+  return [
+    ...findOverlaps(marks),
+    ...findOverlaps(await boxesOf(page, BARS)),
+    ...marks.filter((mark) => !contains(stage!, mark)).map(({ name }) => `${name} is outside`),
+    ...(marks.some(({ name }) => name.includes("This page")) ? [] : ["no clients are shown"]),
+    ...(isCutOff ? ["the summary is cut off"] : []),
+  ];
+}
+
+async function expectCleanLayout(state: string): Promise<void> {
+  for (const size of DESKTOPS) {
+    await resize(size);
+    await expect.poll(layoutProblems, { message: `${state} at ${size.width}` }).toEqual([]);
+  }
+}
+
+test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])(
+  "with %d nodes, nothing overlaps or is cut off, whether or not they are partitioned",
+  async (nodeCount) => {
+    await simulate(nodeCount);
+    await button("Freeze").click();
+    const ids = Array.from({ length: nodeCount }, (_, at) => String(at + 1));
+    expect(await page.locator(".node .id").allTextContents()).toEqual(ids);
+    await expectCleanLayout("healthy");
+    if (nodeCount === 1) return;
+    await button("Partition").click();
+    await page.locator(".node-reason").first().waitFor();
+    await expectCleanLayout("partitioned");
+  },
+);
+
+test("among nine partitioned nodes, a shared status is shown once, and no menu covers the inspector or a node", async () => {
+  await simulate(9);
+  await button("Partition").click();
+  await page.getByLabel("Speed").selectOption("1");
+  // The minority's nodes now have the longest status, and the summary lists them.
+  await expect.poll(() => page.getByRole("button", { name: /pre-candidate/ }).count()).toBe(4);
+  await button("Freeze").click();
+  await expect.poll(() => page.getByText(/^this side reaches 4 of 9/).count()).toBe(1);
+  await expectCleanLayout("campaigning");
+  for (const [at, node] of (await page.locator(".node-button").all()).entries()) {
+    await node.click();
+    await page.getByRole("region", { name: new RegExp(`^Node ${at + 1}\\b`) }).waitFor();
+    const [menu] = await boxesOf(page, ".menu");
+    const others = await boxesOf(page, ".inspector, .node-button");
+    expect(others.filter((other) => overlaps(menu!, other))).toEqual([]);
+    await page.keyboard.press("Escape");
+  }
+});
+
+test("the first screen has the main controls, and no toolbar button moves when the cluster changes", async () => {
+  await simulate(5);
+  const positions = async () =>
+    (await boxesOf(page, ".toolbar .button, .controls > .button")).map(({ x, y }) => [x, y]);
+  const before = await positions();
+  for (const name of ["Step", "Heal all", "Add node", "Connect your program", "Share", "Lessons"])
+    expect(await button(name).isVisible(), name).toBe(true);
+  for (const name of ["Partition", "Crash the leader", "Faults and settings", "Freeze"])
+    await button(name).click();
+  await page.getByLabel("Speed").selectOption("1");
+  await button("Unfreeze").waitFor();
+  await page.getByRole("button", { name: "Heal all", disabled: false }).waitFor();
+  expect(await positions()).toEqual(before);
+});
+
+test("on a phone, Put is on the first screen", async () => {
+  const isOnFirstScreen = async (control: Locator) => {
+    const box = await control.boundingBox();
+    const [sheetBar] = await boxesOf(page, ".tape-area");
+    const scrolled = await page.evaluate("scrollY");
+    return scrolled === 0 && box !== null && box.y + box.height <= sheetBar!.y;
+  };
+  await resize(PHONE);
+  await simulate(5);
+  expect(await isOnFirstScreen(button("Put"))).toBe(true);
+});
