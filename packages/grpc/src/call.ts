@@ -1,7 +1,7 @@
 /**
  * The interface between request handlers and the transports that deliver requests to them.
  *
- * Five adapters implement it: unary gRPC on node:http2 (unary-fast-path.ts), grpc-js
+ * Six adapters implement it: gRPC on node:http2 (unary-fast-path.ts and bidi-fast-path.ts), grpc-js
  * (grpc-js-calls.ts), the JSON gateway (json-calls.ts) and, in the server, forwarded requests and
  * calls between services.
  */
@@ -64,6 +64,10 @@ export interface ServerStreamCall<Request = unknown, Response = never> extends C
   onDrain(listener: () => void): void;
   /** Ends the call with `error`, or with OK, after the responses written so far. Only the first end counts. */
   end(error?: StatusError): void;
+  /** Drops the unsent responses and breaks off the call. The grpc-js adapter cannot do this. */
+  abort?(): void;
+  /** True if the large chunks of a `Chunks` response are sent without being copied. */
+  readonly sharesChunks?: boolean;
 }
 
 /** A call with streams in both directions. */

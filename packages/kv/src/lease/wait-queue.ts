@@ -16,7 +16,7 @@ import type {
   RangeResponse,
   TxnResponse,
 } from "../types.ts";
-import type { WatchRequest } from "../watch/watches.ts";
+import type { WatchRequest } from "../watch/watcher.ts";
 
 /** The subset of txns that the wait queue uses. */
 export interface QueueTxn {

@@ -12,6 +12,8 @@ import type { LiveVersion, Version } from "../mvcc/version.ts";
 export interface KvEvent {
   readonly key: Uint8Array;
   readonly revision: number;
+  /** The position of the write within its revision. The deletes of one range share a position. */
+  readonly order: number;
   /** The new key-value pair, or null for a delete. */
   readonly kv: KeyValue | null;
   /**
@@ -35,11 +37,11 @@ export function containsKey({ key, rangeEnd }: KeyRange): (candidate: Uint8Array
 }
 
 function eventOf(version: Version): KvEvent {
-  const { key, modRevision: revision, createRevision } = version;
+  const { key, modRevision: revision, createRevision, order } = version;
   let before: Version | null = version;
   while (before?.modRevision === revision) before = before.older;
   const prevKv = createRevision === revision ? null : liveOf(before);
-  return { key, revision, kv: liveOf(version), prevKv };
+  return { key, revision, order, kv: liveOf(version), prevKv };
 }
 
 function liveOf(version: Version | null): LiveVersion | null {
@@ -50,7 +52,7 @@ function liveOf(version: Version | null): LiveVersion | null {
  * Builds the event for a delete at the compacted revision, whose tombstone may already be pruned.
  */
 function deletionOf(key: Uint8Array, revision: number): KvEvent {
-  return { key, revision, kv: null, prevKv: null };
+  return { key, revision, order: 0, kv: null, prevKv: null };
 }
 
 /**
@@ -107,25 +109,31 @@ export function* eventsOfKey(
   for (const version of versionsOf(store, name, from, through)) yield eventOf(version);
 }
 
-const NO_EVENTS: readonly KvEvent[] = [];
-
-/**
- * Returns all events of a revision synchronously. Use it only for a revision that wrote few keys.
- */
-export function eventsAt(store: Store, revision: number): readonly KvEvent[] {
-  const keys = [...store.changed.keysAt(revision)];
-  if (keys.length === 0) return NO_EVENTS;
-  const written = keys.flatMap((key) => {
-    const versions = versionsOf(store, nameOf(key), revision, revision);
-    if (versions.length === 0) return [{ order: 0, event: deletionOf(key, revision) }];
-    return versions.map((version) => ({ order: version.order, event: eventOf(version) }));
-  });
-  if (written.length > 1) {
-    written.sort((a, b) => a.order - b.order || compareBytes(a.event.key, b.event.key));
-  }
-  return written.map(({ event }) => event);
+/** Returns the events of a key that `revision` wrote, oldest first. */
+export function eventsOfWrite(
+  history: HistoryReader,
+  revision: number,
+  key: Uint8Array,
+  name: string,
+): KvEvent[] {
+  const versions = history.versionsAt(name, revision);
+  return versions.length === 0 ? [deletionOf(key, revision)] : versions.map(eventOf);
 }
 
+/** Compares events by the order in which a watch must receive them. */
+export function compareEvents(a: KvEvent, b: KvEvent): number {
+  return a.revision - b.revision || a.order - b.order || compareBytes(a.key, b.key);
+}
+
+/** The approximate encoded size of an event, excluding its key and values. */
+const EVENT_BYTES = 32;
+
+export function sizeOfEvent({ key, kv, prevKv }: KvEvent): number {
+  return EVENT_BYTES + key.length + (kv?.value.length ?? 0) + (prevKv?.value.length ?? 0);
+}
+
+/** The events of a revision that wrote more keys than this are sorted incrementally. */
+const SORTED_AT_ONCE_MAX = 256;
 const ORDER_BYTES = 4;
 
 /**
@@ -133,6 +141,27 @@ const ORDER_BYTES = 4;
  * revisions may be written between steps, so the caller must prevent pruning with `Store.hold`.
  */
 export function* visitEvents(
+  history: HistoryReader,
+  revision: number,
+  wants: (key: Uint8Array) => boolean,
+  budget: WorkBudget,
+  take: (event: KvEvent) => void,
+): Steps<void> {
+  const { changed } = history.store;
+  if (changed.hasMoreThan(SORTED_AT_ONCE_MAX, revision)) {
+    return yield* visitManyEvents(history, revision, wants, budget, take);
+  }
+  const events: KvEvent[] = [];
+  for (const key of changed.keysAt(revision)) {
+    budget.spend(2);
+    if (wants(key)) events.push(...eventsOfWrite(history, revision, key, nameOf(key)));
+  }
+  for (const event of events.toSorted(compareEvents)) take(event);
+  budget.spend(READ_WORK * (1 + events.length));
+  if (budget.isDue) yield* budget.rest();
+}
+
+function* visitManyEvents(
   history: HistoryReader,
   revision: number,
   wants: (key: Uint8Array) => boolean,

@@ -10,7 +10,8 @@ import { Store } from "../mvcc/store.ts";
 import { commandArbitrary, keyArbitrary } from "../testing/arbitrary.ts";
 import { ALL, apply, del, put, txn } from "../testing/requests.ts";
 import type { Command, KeyValue } from "../types.ts";
-import type { Watch, WatchListener, WatchRequest, Watches } from "./watches.ts";
+import type { Watch, WatchListener, WatchRequest } from "./watcher.ts";
+import type { Watches } from "./watches.ts";
 
 /** A scheduler that queues incremental tasks until the test runs them. */
 class ManualScheduler {
@@ -87,7 +88,7 @@ function expectedEvents(
       now.set(name, kv);
     } else now.delete(name);
     const prevKv = kv?.createRevision === revision ? null : (before.get(name) ?? null);
-    return { name, line: formatEvent({ key, revision, kv, prevKv }) };
+    return { name, line: formatEvent({ key, revision, order: 0, kv, prevKv }) };
   });
 }
 
@@ -147,10 +148,10 @@ test("every watch receives each revision once, complete and in order, or is told
           const from = step.startRevision || kv.stats().revision + 1;
           opened.push({ listener, watch: watches.open(step, listener), request: step, from });
         } else if (step.do === "block") {
-          const { listener, watch } = opened[step.which] ?? {};
+          const { listener } = opened[step.which] ?? {};
           if (listener === undefined) continue;
           listener.isFull = !listener.isFull;
-          if (!listener.isFull) watch?.resume();
+          if (!listener.isFull) watches.resume(listener);
         } else {
           const chunks = [...kv.snapshot()];
           const restoring = kv.restore();
@@ -158,9 +159,9 @@ test("every watch receives each revision once, complete and in order, or is told
           restoring.end();
         }
       }
-      for (const { listener, watch } of opened) {
+      for (const { listener } of opened) {
         listener.isFull = false;
-        watch.resume();
+        watches.resume(listener);
       }
       scheduler.finish();
       const { revision: newest, compactedRevision } = kv.stats();

@@ -1,7 +1,7 @@
 /**
  * Backpressure for unary responses. A response stays in memory until its client reads it, so once a
  * connection has too many buffered bytes, its further requests wait while those of other
- * connections proceed.
+ * connections proceed. The responses of streams count too; see stream-budget.ts.
  */
 import type { Call } from "@raftarium/grpc";
 
@@ -51,7 +51,7 @@ interface Account {
 }
 
 export class Backpressure {
-  readonly #limits: BackpressureLimits;
+  readonly limits: BackpressureLimits;
   /** The accounts by connection, from least to most recently served. */
   readonly #accounts = new Map<string, Account>();
   bytes = 0;
@@ -59,7 +59,7 @@ export class Backpressure {
   #waking = false;
 
   constructor(limits: BackpressureLimits) {
-    this.#limits = limits;
+    this.limits = limits;
   }
 
   /** The number of connections that are being tracked. */
@@ -109,9 +109,37 @@ export class Backpressure {
     return true;
   }
 
+  /** Returns the buffered bytes of a connection. */
+  bytesOf(peer: string): number {
+    return this.#accounts.get(peer)?.bytes ?? 0;
+  }
+
+  /**
+   * The current limit of each connection. It is at most a share of the remaining budget, so that
+   * many slow clients cannot starve the others.
+   */
+  get connectionBytesMax(): number {
+    const { unsentBytesPerClientMax, unsentBytesMax } = this.limits;
+    return Math.min(unsentBytesPerClientMax, (unsentBytesMax - this.bytes) * REMAINING_SHARE_MAX);
+  }
+
+  /**
+   * Changes the buffered bytes of a connection and of the node. The two amounts differ for bytes
+   * that several responses share.
+   */
+  adjust(peer: string, clientBytes: number, nodeBytes: number): void {
+    const account = this.#accounts.get(peer) ?? { peer, bytes: 0, waiting: [] };
+    this.#accounts.set(peer, account);
+    account.bytes += clientBytes;
+    this.bytes += nodeBytes;
+    if (clientBytes > 0) return;
+    this.#deleteIfIdle(account);
+    this.#wakeSoon();
+  }
+
   /** Returns the error message for a request that was delayed or rejected by backpressure. */
   reason(call: TrackedCall): string {
-    const { unsentBytesPerClientMax, unsentBytesMax } = this.#limits;
+    const { unsentBytesPerClientMax, unsentBytesMax } = this.limits;
     return (
       "raftarium: too many responses are waiting to be read: " +
       `${this.#accountOf(call).bytes} bytes on this connection ` +
@@ -138,15 +166,10 @@ export class Backpressure {
     if (bytes === 0 && waiting.length === 0) this.#accounts.delete(peer);
   }
 
-  /**
-   * Returns true if a response may be built for this connection. Each connection is limited to a
-   * share of the remaining budget, so that many slow clients cannot starve the others.
-   */
+  /** Returns true if a response may be built for this connection. */
   #hasCapacity({ bytes }: Account): boolean {
     if (this.#bytesInTurn >= BYTES_PER_TURN_MAX) return false;
-    const { unsentBytesPerClientMax, unsentBytesMax } = this.#limits;
-    const share = (unsentBytesMax - this.bytes) * REMAINING_SHARE_MAX;
-    return bytes < SMALL_BYTES_MAX || bytes < Math.min(unsentBytesPerClientMax, share);
+    return bytes < SMALL_BYTES_MAX || bytes < this.connectionBytesMax;
   }
 
   /**
@@ -155,7 +178,7 @@ export class Backpressure {
    * long as some budget remains, a response of any size is accepted.
    */
   #maySend({ bytes }: Account): boolean {
-    const { unsentBytesPerClientMax, unsentBytesMax } = this.#limits;
+    const { unsentBytesPerClientMax, unsentBytesMax } = this.limits;
     const remainingBytes = unsentBytesMax - this.bytes;
     return remainingBytes > 0 && bytes < Math.max(unsentBytesPerClientMax, remainingBytes);
   }

@@ -1,13 +1,17 @@
 /** Implements v3electionpb.Election. The first client in an election's wait queue is its leader. */
 import { status as Status } from "@grpc/grpc-js";
-import { toStatusError, unaryHandler, type ServiceHandlers } from "@raftarium/grpc";
-import type { Election, LeaderKey } from "@raftarium/protocol/election";
-import type { KeyValue } from "@raftarium/protocol/mvcc";
+import { encodeResponse, toStatusError, unaryHandler } from "@raftarium/grpc";
+import type { Call, ServiceHandlers } from "@raftarium/grpc";
+import { Election, type LeaderKey } from "@raftarium/protocol/election";
 import { queueRange, updateEntry } from "@raftarium/kv";
 import { failed } from "../base/errors.ts";
+import type { StreamAccount, StreamBudget } from "../rpc/stream-budget.ts";
 import type { WaitQueues } from "./wait-queues.ts";
 
-export function electionService(queues: WaitQueues): ServiceHandlers<typeof Election> {
+export function electionService(
+  queues: WaitQueues,
+  budget: StreamBudget,
+): ServiceHandlers<typeof Election> {
   return {
     campaign: unaryHandler(async ({ name, lease: given, value }, call) => {
       const entry = await queues.join(name, given, value, call);
@@ -28,23 +32,7 @@ export function electionService(queues: WaitQueues): ServiceHandlers<typeof Elec
       return { header, kv: kvs[0] };
     }),
     observe(call) {
-      const { name } = call.request;
-      const observe = async (): Promise<void> => {
-        let sent: KeyValue | undefined;
-        for (;;) {
-          const { kvs, header } = await queues.first(name, call);
-          const [kv] = kvs;
-          if (kv !== undefined && kv.modRevision !== sent?.modRevision) {
-            // Wait until the response is sent, so that a slow client skips to the latest leader
-            // instead of buffering every change.
-            await new Promise<void>((resolve) => call.write({ header, kv }, resolve));
-            sent = kv;
-          }
-          const fromRevision = Number(header?.revision ?? 0n) + 1;
-          await queues.waitForChange({ watched: [queueRange(name)], fromRevision }, call);
-        }
-      };
-      observe().catch((error: unknown) => {
+      observe(queues, call.request.name, call, budget.open(call)).catch((error: unknown) => {
         if (!call.cancelled) call.end(toStatusError(error));
       });
     },
@@ -55,6 +43,41 @@ export function electionService(queues: WaitQueues): ServiceHandlers<typeof Elec
       return { header };
     }),
   };
+}
+
+/**
+ * Sends each new leader of an election until the call ends. A slow client skips to the latest leader
+ * instead of having every change buffered.
+ */
+async function observe(
+  queues: WaitQueues,
+  name: Uint8Array,
+  call: Call,
+  account: StreamAccount,
+): Promise<void> {
+  let sentRevision = 0n;
+  let wake: (() => void) | undefined;
+  call.onClose(() => wake?.());
+  // This is a function of its own so that the leader's value is not retained during the waits.
+  const sendLeader = async (): Promise<{ revision: number; wait?: Promise<void> } | null> => {
+    const { kvs, header } = await queues.first(name, call);
+    queues.assertActive(call);
+    const [kv] = kvs;
+    const revision = Number(header?.revision ?? 0n);
+    if (kv === undefined || kv.modRevision === sentRevision) return { revision };
+    const wait = new Promise<void>((resolve) => (wake = resolve));
+    if (!account.admit(kv.key.length + kv.value.length, wake!)) return wait.then(() => null);
+    account.write(encodeResponse(Election.method.observe.output, { header, kv }), wake!);
+    sentRevision = kv.modRevision;
+    return { revision, wait };
+  };
+  for (;;) {
+    const sent = await sendLeader();
+    if (sent === null) continue;
+    await sent.wait;
+    const watched = [queueRange(name)];
+    await queues.waitForChange({ watched, fromRevision: sent.revision + 1 }, call);
+  }
 }
 
 const NO_KEY = failed(Status.INVALID_ARGUMENT, '"leader" field must be provided');

@@ -20,6 +20,7 @@ import { WaitQueues } from "./wait-queues.ts";
 import { lockService } from "./lock.ts";
 import { unimplementedService } from "./unimplemented.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
+import { StreamBudget } from "../rpc/stream-budget.ts";
 import { WatchService } from "./watch.ts";
 
 export const KV_SERVICES = [KV, Watch, Lease, Lock, Election, Auth] as const;
@@ -38,7 +39,8 @@ export function serveKv(
   serveLocally: Serve,
 ): () => void {
   const kv = kvService(parts);
-  const watchService = new WatchService(parts);
+  const streamBudget = new StreamBudget(parts.requests.backpressure);
+  const watchService = new WatchService({ ...parts, streamBudget });
   const leases = new LeaseService(parts);
   const retention = new HistoryRetention(parts.hosted.machine, parts.host.historyMsMin);
   const { host, hosted } = parts;
@@ -60,7 +62,7 @@ export function serveKv(
   serve(Auth, new AuthService(parts).handlers);
   serveLocally(Watch, watchService.handlers);
   serveLocally(Lock, lockService(queues, kv));
-  serveLocally(Election, electionService(queues));
+  serveLocally(Election, electionService(queues, streamBudget));
   return () => {
     stopRetention();
     tokenSync.close();

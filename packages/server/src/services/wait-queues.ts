@@ -6,6 +6,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import type * as Kv from "@raftarium/kv";
 import {
+  FifoSet,
   abandonEntry,
   dequeue,
   queueRange,
@@ -44,6 +45,11 @@ import { callInternally, type OuterCall } from "../rpc/inner-call.ts";
 const DEFAULT_LEASE_TTL = 60n;
 /** The delay before a read of the queue is retried. */
 const RETRY_DELAY_MS = 100;
+/**
+ * The maximum number of waiting calls that continue in one turn of the event loop. One write can
+ * wake thousands, and each then reads its queue.
+ */
+const WAKE_UPS_PER_TURN_MAX = 32;
 
 export interface QueueEntryWithHeader extends QueueEntry {
   readonly header: ResponseHeader | undefined;
@@ -61,6 +67,9 @@ export class WaitQueues {
   readonly #watches: Watches;
   /** The wake-up function of each waiting call. */
   readonly #waiting = new Set<() => void>();
+  /** The calls that have seen a change and wait for their turn to continue. */
+  readonly #woken = new FifoSet<() => void>();
+  #isWaking = false;
   #isClosed = false;
 
   constructor(
@@ -163,7 +172,8 @@ export class WaitQueues {
       wake = resolve;
       this.#waiting.add(wake);
       stopListening = call.onClose(wake);
-      const listener = { isFull: false, add: wake, flush: ignore, compacted: wake, synced: ignore };
+      const add = (): void => this.#wakeInTurn(wake);
+      const listener = { isFull: false, add, flush: ignore, compacted: add, synced: ignore };
       watches = watched.map((request) =>
         this.#watches.open({ ...request, startRevision: fromRevision }, listener),
       );
@@ -171,7 +181,22 @@ export class WaitQueues {
     for (const watch of watches) watch.close();
     stopListening();
     this.#waiting.delete(wake);
+    this.#woken.delete(wake);
     this.assertActive(call);
+  }
+
+  #wakeInTurn(wake: () => void): void {
+    this.#woken.add(wake);
+    if (this.#isWaking) return;
+    this.#isWaking = true;
+    queueMicrotask(() => this.#wakeSome());
+  }
+
+  #wakeSome(): void {
+    this.#isWaking = this.#woken.size > 0;
+    if (!this.#isWaking) return;
+    for (let count = 0; count < WAKE_UPS_PER_TURN_MAX; count += 1) this.#woken.shift()?.();
+    setImmediate(() => this.#wakeSome());
   }
 
   /** @throws StatusError if the call was cancelled or the node is stopping */

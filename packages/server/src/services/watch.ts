@@ -4,10 +4,12 @@
  */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
+import { encodeResponse } from "@raftarium/grpc";
 import type { ServiceHandlers, StatusError, BidiStreamCall } from "@raftarium/grpc";
 import {
   WatchStream,
   type KeyRange,
+  type Steps,
   type WatchNotice,
   type Watches,
   type WatchSender,
@@ -17,20 +19,26 @@ import {
   type Watch,
   type WatchCreateRequest,
   type WatchRequest,
-  type WatchResponseSchema,
+  WatchResponseSchema,
 } from "@raftarium/protocol/etcd";
 import { headerToWire } from "@raftarium/protocol/kv";
-import { WatchResponseEncoder, type WatchEventBatch } from "@raftarium/protocol/kv-steps";
-import type { Authenticator } from "../auth/principals.ts";
+import { WatchResponseEncoder, type WatchEventBatch } from "@raftarium/protocol/watch-codec";
 import { failureOf, exclusionErrorOf, failed } from "../base/errors.ts";
 import { clientOf } from "../rpc/client-info.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
 import type { Requests } from "../rpc/request.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
+import type { StreamAccount, StreamBudget } from "../rpc/stream-budget.ts";
+import { WatchMemory } from "../rpc/watch-memory.ts";
 import type { Writes } from "../rpc/writes.ts";
 
-/** The interval of progress notifications for watches that request them, as in etcd. */
-const PROGRESS_INTERVAL_MS = 600_000;
+const SETTINGS = {
+  watchBytesPerClientMax: 128 * 1024 * 1024,
+  watchBytesMax: 256 * 1024 * 1024,
+  progressIntervalMs: 600_000,
+};
+/** The approximate memory of a stream without watches. */
+const STREAM_BYTES = 8 * 1024;
 /** The interval at which the node checks whether it was removed or excluded from the cluster. */
 const EXCLUSION_CHECK_INTERVAL_MS = 500;
 
@@ -40,6 +48,7 @@ export interface WatchServiceParts {
   readonly headers: ResponseHeaders;
   readonly writes: Pick<Writes, "acknowledged">;
   readonly requests: Pick<Requests, "scheduler" | "authenticator">;
+  readonly streamBudget: StreamBudget;
 }
 
 export class WatchService {
@@ -54,23 +63,25 @@ export class WatchService {
    * disabled.
    */
   #checkedRevision = 0;
+  #isNotifying = false;
 
   constructor(parts: WatchServiceParts) {
     this.#parts = parts;
     const { hosted, host, requests } = parts;
-    const watches = hosted.machine.watches((steps, isOver) =>
-      requests.scheduler.run(steps, isOver, () => undefined),
-    );
+    const watches = hosted.machine.watches((steps) => requests.scheduler.run(steps, never, ignore));
     this.watches = watches;
-    const encoder = new WatchResponseEncoder();
+    const memory = new WatchMemory(SETTINGS);
+    const streamParts = { ...parts, watches, memory, encoder: new WatchResponseEncoder() };
     this.#unfollow = hosted.node.follow(() => {
       this.#checkPermissions();
       watches.advance();
-      encoder.forget();
     });
     this.handlers = {
       watch: (call) => {
-        const stream = new WatchCallStream(call, watches, encoder, parts);
+        const { peer } = call.caller;
+        const refusal = memory.reserve(peer, STREAM_BYTES);
+        if (refusal !== null) throw failed(Status.RESOURCE_EXHAUSTED, refusal);
+        const stream = new WatchCallStream(call, streamParts);
         // Track sent events from the start, because a client that fails over is sent its missed
         // events immediately.
         if (host.observing()) stream.sent = { count: 0, last: null };
@@ -79,14 +90,13 @@ export class WatchService {
         call.onClose(() => {
           this.streams.delete(stream);
           stream.close();
+          memory.release(peer, STREAM_BYTES);
         });
       },
     };
     this.#timers = [
       setInterval(() => this.#endIfExcluded(), EXCLUSION_CHECK_INTERVAL_MS).unref(),
-      setInterval(() => {
-        for (const stream of this.streams) stream.notifyProgress();
-      }, PROGRESS_INTERVAL_MS).unref(),
+      setInterval(() => watches.run(this.#notifyProgress()), SETTINGS.progressIntervalMs).unref(),
     ];
   }
 
@@ -98,6 +108,16 @@ export class WatchService {
     this.#unfollow();
     for (const timer of this.#timers) clearInterval(timer);
     this.#end(failureOf("stopped"));
+  }
+
+  *#notifyProgress(): Steps<void> {
+    if (this.#isNotifying) return;
+    this.#isNotifying = true;
+    for (const stream of this.streams) {
+      stream.notifyProgress();
+      yield;
+    }
+    this.#isNotifying = false;
   }
 
   /** Checks the watches' permissions after an auth change, before any later write is delivered. */
@@ -126,11 +146,14 @@ export class WatchService {
 type WatchResponseInit = MessageInitShape<typeof WatchResponseSchema>;
 type WatchCall = BidiStreamCall<WatchRequest, WatchResponseInit>;
 
-interface StreamParts {
-  readonly headers: ResponseHeaders;
-  readonly writes: Pick<Writes, "acknowledged">;
-  readonly requests: { readonly authenticator: Authenticator };
+interface StreamParts extends WatchServiceParts {
+  readonly watches: Watches;
+  readonly memory: WatchMemory;
+  readonly encoder: WatchResponseEncoder;
 }
+
+const never = (): boolean => false;
+const ignore = (): void => undefined;
 
 /**
  * The code is UNAVAILABLE because clients then log in again and resume their watches, whereas
@@ -144,43 +167,49 @@ const LOGIN_REQUIRED = failed(
 /** Adapts one gRPC Watch call to the store's `WatchStream`, which decides what is sent. */
 export class WatchCallStream extends WatchStream<WatchEventBatch> {
   readonly #call: WatchCall;
-  readonly #authenticator: Authenticator;
-  #isClosed = false;
+  readonly #parts: StreamParts;
+  readonly #account: StreamAccount;
+  /** True while requests are paused until the client reads its responses. */
+  #awaitsRead = false;
 
-  constructor(
-    call: WatchCall,
-    watches: Watches,
-    encoder: WatchResponseEncoder,
-    { headers, writes, requests: { authenticator } }: StreamParts,
-  ) {
-    const sender = {
-      ...senderTo(call, headers, encoder),
-      refusal: (range: KeyRange) =>
-        authenticator.authorize(call, { kind: "range", ...range })?.details ?? null,
-    };
-    super(watches, sender, clientOf(call));
+  constructor(call: WatchCall, parts: StreamParts) {
+    const account = parts.streamBudget.open(call);
+    const sender = senderTo(call, account, parts, () => this.#onRead());
+    super(parts.watches, sender, clientOf(call));
     this.#call = call;
-    this.#authenticator = authenticator;
-    // Wait until acknowledged writes are applied, because a watch that starts now must not report a
-    // write that this node has already acknowledged.
-    call.onRequest((request) => writes.acknowledged.whenApplied(() => this.#handle(request)));
+    this.#parts = parts;
+    this.#account = account;
+    // Requests are taken one at a time and in the scheduler's time budget. HTTP/2 flow control holds
+    // back the rest.
+    call.onRequest((request) => {
+      call.pause();
+      // Wait until acknowledged writes are applied, because a watch that starts now must not report
+      // a write that this node has already acknowledged.
+      parts.writes.acknowledged.whenApplied(() => this.watches.run(this.#handle(request)));
+    });
   }
 
-  #handle({ requestUnion: { case: kind, value } }: WatchRequest): void {
-    if (this.#isClosed) return;
+  // oxlint-disable-next-line require-yield -- the scheduler runs this as a single step
+  *#handle({ requestUnion: { case: kind, value } }: WatchRequest): Steps<void> {
+    if (this.isClosed) return;
+    const { unreadCount } = this.#account;
     if (kind === "createRequest") this.#createFromWire(value);
     else if (kind === "cancelRequest") this.cancel(value.watchId);
     else if (kind === "progressRequest") this.requestProgress();
+    // Responses to requests cannot be dropped and built again, so their source is paused instead.
+    this.#awaitsRead = this.#account.unreadCount > unreadCount && this.#account.isBackedUp;
+    if (!this.#awaitsRead) this.#call.resume();
   }
 
-  override close(): void {
-    this.#isClosed = true;
-    super.close();
+  #onRead(): void {
+    if (!this.#awaitsRead || this.#account.isBackedUp) return;
+    this.#awaitsRead = false;
+    this.#call.resume();
   }
 
   /** Applies a change of users, roles or the auth status to the open watches. */
   checkPermissions(): void {
-    const authenticator = this.#authenticator;
+    const { authenticator } = this.#parts.requests;
     const principal = authenticator.principalOfOpenWatches(this.#call);
     if (principal === null) return this.end(LOGIN_REQUIRED);
     this.cancelDenied(
@@ -205,19 +234,34 @@ export class WatchCallStream extends WatchStream<WatchEventBatch> {
   }
 }
 
+/** @param onRead is called whenever the client has read a response */
 function senderTo(
   call: WatchCall,
-  headers: ResponseHeaders,
-  encoder: WatchResponseEncoder,
+  account: StreamAccount,
+  { headers, encoder, memory, requests }: StreamParts,
+  onRead: () => void,
 ): WatchSender<WatchEventBatch> {
+  const { peer } = call.caller;
+  const write = (response: Parameters<StreamAccount["write"]>[0], onConsumed: () => void): void =>
+    account.write(response, () => {
+      onConsumed();
+      onRead();
+    });
   return {
-    begin: (withPrevious) => encoder.begin(withPrevious),
-    send({ revision, ...fields }: WatchNotice, taken) {
-      call.write({ header: headerToWire(revision, headers.now()), ...fields }, taken);
+    budget: {
+      admit: (bytes, retry) => account.admit(bytes, retry),
+      reserve: (bytes) => memory.reserve(peer, bytes),
+      release: (bytes) => memory.release(peer, bytes),
     },
-    sendEvents(watchId, events, isPart, taken) {
-      const response = encoder.finish(events, watchId, headers.now(), isPart);
-      call.write(response as unknown as WatchResponseInit, taken);
+    refusal: (range: KeyRange) =>
+      requests.authenticator.authorize(call, { kind: "range", ...range })?.details ?? null,
+    begin: (withPrevious) => encoder.begin(withPrevious),
+    send({ revision, ...fields }: WatchNotice, onConsumed) {
+      const response = { header: headerToWire(revision, headers.now()), ...fields };
+      write(encodeResponse(WatchResponseSchema, response), onConsumed);
+    },
+    sendEvents(watchId, events, isFragment, onConsumed) {
+      write(encoder.finish(events, watchId, headers.now(), isFragment), onConsumed);
     },
   };
 }

@@ -187,7 +187,7 @@ export class KvServices {
     if (this.#watches !== null) return this.#watches;
     const { kv, node } = this.#served;
     const { turns } = this.#ports;
-    const watches = kv.watches((steps, isOver) => turns.run(steps, isOver, () => undefined));
+    const watches = kv.watches((steps) => turns.run(steps, () => false, IGNORE));
     node.follow(() => watches.advance());
     this.#watches = watches;
     return watches;

@@ -1,0 +1,29 @@
+/** A FIFO queue without duplicates, from which any item can be removed in constant time. */
+
+export class FifoSet<Item> {
+  readonly #items = new Set<Item>();
+  /** Kept between calls of `shift`, because a new iterator skips over every deleted entry again. */
+  #iterator: Iterator<Item, undefined> | null = null;
+
+  get size(): number {
+    return this.#items.size;
+  }
+
+  /** Appends an item, unless it is already queued. */
+  add(item: Item): void {
+    this.#items.add(item);
+  }
+
+  delete(item: Item): void {
+    // An idle iterator would keep every table that the set has outgrown alive.
+    if (this.#items.delete(item)) this.#iterator = null;
+  }
+
+  shift(): Item | undefined {
+    if (this.#items.size === 0) return undefined;
+    const item = (this.#iterator ??= this.#items.values()).next().value as Item;
+    this.#items.delete(item);
+    if (this.#items.size === 0) this.#iterator = null;
+    return item;
+  }
+}

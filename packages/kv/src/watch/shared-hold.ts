@@ -1,0 +1,36 @@
+/**
+ * A reference-counted hold on a store. Versions that were readable at its creation are not pruned
+ * until the last release.
+ */
+import type { Store } from "../mvcc/store.ts";
+
+export class SharedHold {
+  readonly from: number;
+  readonly #store: Store;
+  readonly #release: () => void;
+  #referenceCount = 1;
+
+  constructor(store: Store) {
+    this.#store = store;
+    this.from = store.compactedRevision;
+    this.#release = store.hold();
+  }
+
+  /**
+   * Returns true if this hold is on `store`. Restoring a snapshot replaces the store, so older
+   * holds then return false.
+   */
+  isOf(store: Store): boolean {
+    return store === this.#store;
+  }
+
+  share(): this {
+    this.#referenceCount += 1;
+    return this;
+  }
+
+  release(): void {
+    this.#referenceCount -= 1;
+    if (this.#referenceCount === 0) this.#release();
+  }
+}
