@@ -150,6 +150,8 @@ export interface Swarm extends NodeSettings {
   readonly pastReadUs: number;
   /** Number of clients that watch keys. */
   readonly watcherCount: number;
+  /** Number of watches that each watch client opens on its stream. Defaults to 1. */
+  readonly watchesPerStream?: number;
   /** Number of clients that each hold a lease and contend for the same lock. */
   readonly lockUserCount: number;
 }

@@ -20,9 +20,16 @@ export interface WatchClientPorts {
   /** Returns the time that the client takes to read one response before it reads the next. */
   readonly readUs: () => number;
   /**
-   * Size of each event for flow control. The node stops sending while too many bytes are unread.
+   * Size of each event for flow control, excluding its value. The node stops sending while too many bytes are unread.
    */
   readonly eventBytes: number;
+  /**
+   * The number of watches on the stream, all with the same range and start. The client follows one
+   * of them, and the others compete with it for the stream. Defaults to 1.
+   */
+  readonly watchCount?: number;
+  /** Returns true if the node's memory budget should refuse a response for a while. */
+  readonly isOverBudget?: () => boolean;
   /** Optional client name, shown in the web UI. */
   readonly name?: string;
 }
@@ -33,11 +40,16 @@ export interface WatchClientListener {
   /** Called for a progress response or a cancellation. */
   onNotice(notice: WatchNotice): void;
   onEvents(events: readonly KvEvent[]): void;
+  /** Called for each of the other watches on the stream. Returns the listener for that watch. */
+  otherCreated?(firstRevision: number): Pick<WatchClientListener, "onNotice" | "onEvents">;
   /**
    * Called when the node fails or closes the stream. The caller should `connect` to another node.
    */
   lost(): void;
 }
+
+/** The watch id of a response to the whole stream. */
+const NO_WATCH = -1n;
 
 class EventBatch implements WatchEvents {
   readonly events: KvEvent[] = [];
@@ -48,7 +60,7 @@ class EventBatch implements WatchEvents {
   }
 
   get length(): number {
-    return this.events.length * this.#eventBytes;
+    return this.events.reduce((sum, { kv }) => sum + this.#eventBytes + (kv?.value.length ?? 0), 0);
   }
 
   add(event: KvEvent): void {
@@ -61,6 +73,9 @@ interface Connection {
   /** The time at which the client will have read all responses sent so far. */
   readUs: number;
   stream: WatchStream<EventBatch> | null;
+  /** The start revision that the watches were created with. */
+  startRevision: number;
+  readonly others: Map<bigint, Pick<WatchClientListener, "onNotice" | "onEvents">>;
   hangUp: () => void;
 }
 
@@ -88,11 +103,13 @@ export class WatchClient {
       isOver: false,
       readUs: 0,
       stream: null,
+      startRevision: 0,
+      others: new Map(),
       hangUp: () => undefined,
     };
     this.#connection = connection;
     this.nodeId = nodeId;
-    const lost = (): void => this.#deliver(connection, () => this.#lost(connection));
+    const lost = (): void => this.#deliver(connection, NO_WATCH, () => this.#lost(connection));
     timeline.after(linkUs(), () => {
       const process = fleet.find(nodeId);
       const hangUp = process?.connect(lost) ?? null;
@@ -102,7 +119,10 @@ export class WatchClient {
         if (connection.isOver) return;
         const stream = handler.services.watch(this.#senderTo(connection), lost, clientOf(name));
         connection.stream = stream;
-        stream.create({ ...this.#creation, startRevision: this.next });
+        connection.startRevision = this.next;
+        for (let count = 0; count < (this.#ports.watchCount ?? 1); count += 1) {
+          stream.create({ ...this.#creation, startRevision: this.next });
+        }
       });
     });
   }
@@ -147,24 +167,55 @@ export class WatchClient {
     else if (this.next === 0) this.next = revision;
   }
 
+  /** The id of the watch that the client follows. */
+  get #watchId(): bigint {
+    return BigInt(Math.floor((this.#ports.watchCount ?? 1) / 2));
+  }
+
   #senderTo(connection: Connection): WatchSender<EventBatch> {
+    const { timeline, linkUs, isOverBudget } = this.#ports;
     return {
+      budget: {
+        admit: (_bytes, retry) => {
+          if (isOverBudget?.() !== true) return true;
+          timeline.after(linkUs(), () => this.#acknowledgeRead(connection, retry));
+          return false;
+        },
+        reserve: () => null,
+        release: () => undefined,
+      },
       begin: () => new EventBatch(this.#ports.eventBytes),
       send: (notice, taken) =>
-        this.#deliver(connection, () => {
-          const startRevision = this.next;
-          this.#updateResumeRevision(notice);
-          if (notice.created === true) this.#listener.created(startRevision || notice.revision + 1);
-          else this.#listener.onNotice(notice);
+        this.#deliver(connection, notice.watchId, () => {
+          this.#receiveNotice(connection, notice);
           this.#acknowledgeRead(connection, taken);
         }),
-      sendEvents: (_watchId, { events }, _isPart, taken) =>
-        this.#deliver(connection, () => {
-          this.next = events.at(-1)!.revision + 1;
-          this.#listener.onEvents(events);
+      sendEvents: (watchId, { events }, _isPart, taken) =>
+        this.#deliver(connection, watchId, () => {
+          if (watchId === this.#watchId) {
+            this.next = events.at(-1)!.revision + 1;
+            this.#listener.onEvents(events);
+          } else connection.others.get(watchId)?.onEvents(events);
           this.#acknowledgeRead(connection, taken);
         }),
     };
+  }
+
+  #receiveNotice({ others, startRevision }: Connection, notice: WatchNotice): void {
+    const { watchId, created = false, canceled = false, revision } = notice;
+    const firstRevision = startRevision || revision + 1;
+    if (watchId === this.#watchId || watchId === NO_WATCH) {
+      if (watchId === NO_WATCH) for (const other of others.values()) other.onNotice(notice);
+      this.#updateResumeRevision(notice);
+      if (created) this.#listener.created(firstRevision);
+      else this.#listener.onNotice(notice);
+    } else if (created) {
+      const other = this.#listener.otherCreated?.(firstRevision);
+      if (other !== undefined) others.set(watchId, other);
+    } else {
+      others.get(watchId)?.onNotice(notice);
+      if (canceled) others.delete(watchId);
+    }
   }
 
   /** Tells the node that the client has read a response, which releases backpressure. */
@@ -175,10 +226,12 @@ export class WatchClient {
     });
   }
 
-  #deliver(connection: Connection, task: () => void): void {
+  #deliver(connection: Connection, watchId: bigint, task: () => void): void {
     const { timeline, linkUs, readUs } = this.#ports;
     const nowUs = timeline.nowUs();
-    connection.readUs = Math.max(connection.readUs, nowUs + linkUs()) + readUs();
+    // Responses for the other watches take no time to read, so that a slow client still makes progress.
+    const isOther = watchId !== NO_WATCH && watchId !== this.#watchId;
+    connection.readUs = Math.max(connection.readUs, nowUs + linkUs()) + (isOther ? 0 : readUs());
     timeline.after(connection.readUs - nowUs, () => {
       if (!connection.isOver) task();
     });

@@ -51,7 +51,30 @@ export function sampleSwarm(rng: Rng, nodeCount: number): Swarm {
   const swarm = sampleBase(rng, nodeCount);
   const moves = sampleMoves(rng);
   const faults = swarm.faults.length === 0 ? [] : [...swarm.faults, ...moves];
-  return withCrashRateCap({ ...swarm, faults, ...sampleServiceClients(rng) });
+  const sampled = withCrashRateCap({ ...swarm, faults, ...sampleServiceClients(rng) });
+  if (sampled.watcherCount === 0) return sampled;
+  const watchesPerStream = rng.pick([1, 1, 1, 1, 1, 5, 5, 150]);
+  const withWatches = { ...sampled, watchesPerStream };
+  return rng.happens(0.1) ? withLargeValues(withWatches) : withWatches;
+}
+
+/**
+ * Preset with values that exceed a WAL segment and most AppendEntries limits, and of which a few
+ * fill a watch stream. The history is short and the clients are few, so that the run stays fast.
+ */
+function withLargeValues(swarm: Swarm): Swarm {
+  const valueBytesMax = 40_000;
+  return {
+    ...swarm,
+    valueBytesMax,
+    answerBytesMax: responseBytesMaxOf(valueBytesMax),
+    clientCount: 1,
+    historyRevisionsMax: 4,
+    snapshotEntries: 40,
+    snapshotChunkBytes: 256 * 1024,
+    snapshotPieceBytes: 256 * 1024,
+    uncommittedBytesMax: 1 << 22,
+  };
 }
 
 /** Samples the number of watch clients and lock clients. */
