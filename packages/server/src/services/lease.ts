@@ -66,8 +66,9 @@ export class LeaseService {
     );
     this.handlers = {
       leaseGrant: (call, done) => {
-        const { ID, TTL } = call.request;
-        const id = ID === 0n ? newId() : ID;
+        // Store the id in the request, so that a leader to which it is forwarded grants the same.
+        call.request.ID ||= newId();
+        const { ID: id, TTL } = call.request;
         const ttl = Math.max(TTL_SECONDS_MIN, Number(TTL));
         const command = { kind: "lease-grant", id, ttl } as const;
         const refused = validate(command);
