@@ -58,24 +58,21 @@ describe("log table", () => {
     const table = logTableOf(view);
     expect(table.firstIndex).toBe(7);
     expect(table.rows.map((row) => row.snapshotTo)).toEqual([9, 11]);
-    expect(table.rows.map((row) => row.unseenTo)).toEqual([0, 0]);
   });
 
   test("entries that are too old to appear in observations are not shown as part of a snapshot", () => {
     const view = clusterOf([{ entries: entries(101, 300), firstIndex: 1, lastIndex: 300 }]);
     const [row] = logTableOf(view).rows;
     expect(row?.snapshotTo).toBe(0);
-    expect(row?.unseenTo).toBe(100);
   });
 
-  test("a follower that lags far behind does not widen the log table", () => {
+  test("the log table reaches back to the entries of a follower that lags far behind", () => {
     const view = clusterOf([
       { entries: entries(99_801, 100_000), firstIndex: 1 },
       { entries: entries(1, 20) },
     ]);
     const table = logTableOf(view);
-    expect(table.firstIndex).toBe(99_761);
-    expect(table.lastIndex - table.firstIndex).toBeLessThan(240);
+    expect(table.firstIndex).toBe(1);
   });
 
   test("a killed node's log row is dimmed and labelled as crashed", () => {
@@ -131,7 +128,7 @@ test("an entry's tooltip counts only voters and lists learners separately", () =
   const configuration = { voters: [1, 2, 3], votersOutgoing: [], learners: [4], addresses: {} };
   const rows = [1, 2, 3, 4].map(() => ({ configuration, entries: entries(1, 1) }));
   expect(describeEntry(clusterOf(rows), 1, 1)[3]).toBe(
-    "On the disks of 3 of 3: 1, 2, 3. Without a vote on it: 4.",
+    "On the disks of 3 of 3: 1, 2, 3. Non-voters that have it: 4.",
   );
 });
 

@@ -17,11 +17,12 @@ import { isSlide } from "../../state/framed.ts";
 import { Tooltip } from "../../ui/tooltip.tsx";
 import { ui, type EntryRef } from "../../state/ui.ts";
 import { useThrottledView, useMedia, useSelector } from "../../state/hooks.ts";
-import { describeEntry, logTableOf, type LogTable } from "./log-model.ts";
+import { describeEntry, logTableOf, SNAPSHOT_COLUMNS, type LogTable } from "./log-model.ts";
 import { ACTIVE_ID, Head, Row, TIP_ID, type VisibleRange } from "./log-row.tsx";
 import { cellWidthFor, hasLegend, sizesFor, type LogSizes } from "./log-sizes.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
-import { useLogScrolling } from "./use-log-scrolling.ts";
+import { useEarlierEntries } from "./use-earlier-entries.ts";
+import { scrollByWheel, useLogScrolling } from "./use-log-scrolling.ts";
 
 function entryRefOf(target: EventTarget): EntryRef | null {
   const cell = target instanceof Element ? target.closest<HTMLElement>("[data-index]") : null;
@@ -50,9 +51,9 @@ function moveSelection(table: LogTable, cell: EntryRef, key: string): EntryRef |
   const rowAt = table.rows.findIndex(({ node }) => node.nodeId === cell.nodeId);
   const [rows = 0, columns = 0] = MOVES[key] ?? [];
   const node = table.rows[Math.max(0, Math.min(table.rows.length - 1, rowAt + rows))]?.node;
-  const first = node?.entries[0]?.index;
-  if (node === undefined || first === undefined) return null;
-  if (key === "Home") return { nodeId: node.nodeId, index: Math.max(first, table.firstIndex) };
+  if (node === undefined || node.lastIndex < node.firstIndex) return null;
+  const first = Math.max(node.firstIndex, table.firstIndex);
+  if (key === "Home") return { nodeId: node.nodeId, index: first };
   if (key === "End") return { nodeId: node.nodeId, index: node.lastIndex };
   if (rows === 0 && columns === 0) return null;
   const index = Math.max(first, Math.min(node.lastIndex, cell.index + columns));
@@ -112,11 +113,13 @@ function CommitLine({ table, visibleRange, sizes, cellWidth }: CommitLineProps) 
   );
 }
 
-function Legend({ isProbing }: { readonly isProbing: boolean }) {
+function Legend({ table: { rows } }: { readonly table: LogTable }) {
+  const isProbing = rows.some(({ sending }) => sending === "probe");
+  const hasSnapshot = rows.some(({ node }) => node.firstIndex > 1 && !node.program);
   return (
     <p className="log-legend">
       <span>solid: committed</span> <span>dashed: not yet</span> <span>dot: match index</span>{" "}
-      <span>arrow: next index</span>{" "}
+      <span>arrow: next index</span> {hasSnapshot ? <span>hatched: snapshot</span> : null}{" "}
       {isProbing ? <span>probe: finds where the logs agree</span> : null}
     </p>
   );
@@ -178,6 +181,7 @@ function useCellSelection(table: LogTable, reveal: (index: number) => void) {
         if (next === null) return;
         event.preventDefault();
         select(next);
+        if (event.key === "Home") reveal(Math.max(table.firstIndex, next.index - SNAPSHOT_COLUMNS));
         ui.change({ selectedEntry: next });
       },
       onPointerOver: (event: PointerEvent) => hover(entryRefOf(event.target)),
@@ -210,6 +214,7 @@ export function LogGrid() {
     useLogScrolling(table);
   const { following, nameWidth, height } = scrolled;
   const { visibleRange, columns, cellWidth } = printing ? printLayout(table) : scrolled;
+  const shown = useEarlierEntries(view, visibleRange);
   const { active, hovered, handlers } = useCellSelection(table, reveal);
   const rowCount = table.rows.length;
   const isSheet = useIsSheet();
@@ -240,6 +245,7 @@ export function LogGrid() {
         aria-colcount={firstIndex + columns}
         aria-activedescendant={isActiveVisible ? ACTIVE_ID : undefined}
         onScroll={onScroll}
+        onWheel={scrollByWheel}
         {...handlers}
       >
         <div
@@ -256,7 +262,7 @@ export function LogGrid() {
           {table.rows.map((row, at) => (
             <Row
               key={row.node.nodeId}
-              row={row}
+              row={{ ...row, node: shown.nodes[at] ?? row.node }}
               rowIndex={at + 2}
               firstIndex={firstIndex}
               visibleRange={visibleRange}
@@ -273,15 +279,13 @@ export function LogGrid() {
           />
         </div>
       </div>
-      {hasLegend(rowCount, availableHeight, sizes) ? (
-        <Legend isProbing={table.rows.some(({ sending }) => sending === "probe")} />
-      ) : null}
+      {hasLegend(rowCount, availableHeight, sizes) ? <Legend table={table} /> : null}
       {following ? null : (
         <Button className="newest" onClick={goNewest}>
           Newest
         </Button>
       )}
-      {hovered === null ? null : <EntryTip view={view} entry={hovered} scroller={scroller} />}
+      {hovered === null ? null : <EntryTip view={shown} entry={hovered} scroller={scroller} />}
     </>
   );
 }
