@@ -11,7 +11,7 @@ import {
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import { counted, detail, event, formatIndexRange, shared, type Describers } from "./feed-event.ts";
 import { richText, strong, strongTerm, type TextSpan } from "./spans.ts";
-import { formatReplicaCount, formatMembers, formatNodes } from "./format.ts";
+import { formatCommittedCount, formatMembers, formatNodes, formatShares } from "./format.ts";
 
 /**
  * Returns a suffix such as " of term 3" if the indexes alone are ambiguous, because another
@@ -82,7 +82,7 @@ export const logDescribers: Describers = {
    * Only the leader's commit appears in the feed. A follower that learns of it appears only in
    * traces.
    */
-  "commit-advanced"({ nodeId, body: { commitIndex }, node, view }) {
+  "commit-advanced"({ nodeId, body: { commitIndex, quorum }, node, view }) {
     const from = (node?.commitIndex ?? 0) + 1;
     if (from > commitIndex) return null;
     if (node?.role !== "leader") {
@@ -91,13 +91,18 @@ export const logDescribers: Describers = {
     }
     const term = entryAt(node, commitIndex)?.term;
     const suffix = termSuffix(view, node, from, commitIndex);
-    const copies = formatReplicaCount(view, commitIndex, term ?? node.term);
+    // Older versions do not report the quorum, so it is then counted from the nodes' own reports.
+    const copies =
+      quorum === undefined
+        ? formatCommittedCount(view, commitIndex, term ?? node.term)
+        : formatShares(quorum.acknowledgedBy, [quorum.voters, quorum.votersOutgoing]);
     const words = (count: number) =>
       richText`committed ${strong(formatIndexRange(commitIndex - count + 1, commitIndex))}${suffix}`;
     const count = commitIndex - node.commitIndex;
-    // Under load, omit the replica count, because busy nodes report their durable index late.
+    // Under load, one line covers many commits, each with a quorum of its own.
     const underLoad = counted(nodeId, `committed by ${nodeId}`, words, { count });
-    return event(nodeId, richText`${words(count)}: on ${copies} disks`, { underLoad });
+    const where = copies === null ? "" : `: on ${copies} disks`;
+    return event(nodeId, richText`${words(count)}${where}`, { underLoad });
   },
   "log-truncated"({ nodeId, body: { fromIndex }, node, view }) {
     const last = Math.max(fromIndex, node?.lastIndex ?? fromIndex);

@@ -185,7 +185,17 @@ describe("writes", () => {
       emit(nodeId, durable(1));
     }
     emit(3, committed(1));
-    expect(texts()[0]).toBe("Node 3 committed index 1 of term 2: on 2 of 5 disks");
+    // Two of five disks are no quorum, so the count must be out of date and is left out.
+    expect(texts()[0]).toBe("Node 3 committed index 1 of term 2");
+  });
+
+  test("a commit is counted from the leader's quorum, whatever the followers have reported", () => {
+    const { emit, texts } = createFeedFixture();
+    emit(3, became("leader", 2, "", { leaderId: 3 }));
+    emit(3, appended(entry(1, 2)));
+    const quorum = { acknowledgedBy: [1, 2, 3], voters: [1, 2, 3, 4, 5], votersOutgoing: [2, 3] };
+    emit(3, { ...committed(1), quorum });
+    expect(texts()[0]).toBe("Node 3 committed index 1: on 3 of 5, and 2 of 2 disks");
   });
 
   test("the feed describes gets and deletes, and uses the state machine's text for other requests", () => {

@@ -137,8 +137,34 @@ export function formatMembers({ voters, votersOutgoing, learners }: Configuratio
  * and 3 of 5".
  */
 export function formatReplicaCount(view: ClusterView, index: LogIndex, term: Term): string {
-  const holders = new Set(holdersOf(view, index, term));
-  return voterSetsAt(view, index)
-    .map((voters) => `${voters.filter((id) => holders.has(id)).length} of ${voters.length}`)
+  return formatShares(holdersOf(view, index, term), voterSetsAt(view, index));
+}
+
+/**
+ * Like `formatReplicaCount`, for an entry that is known to be committed. Returns null while the
+ * view shows less than a quorum, which only means that reports are still on their way.
+ */
+export function formatCommittedCount(
+  view: ClusterView,
+  index: LogIndex,
+  term: Term,
+): string | null {
+  const [holders, voterSets] = [holdersOf(view, index, term), voterSetsAt(view, index)];
+  const isQuorum = voterSets.every((voters) => countIn(holders, voters) * 2 > voters.length);
+  return isQuorum ? formatShares(holders, voterSets) : null;
+}
+
+/** Formats how many of each set of voters are in `holders`. Empty sets are skipped. */
+export function formatShares(
+  holders: readonly NodeId[],
+  voterSets: readonly (readonly NodeId[])[],
+): string {
+  return voterSets
+    .filter((voters) => voters.length > 0)
+    .map((voters) => `${countIn(holders, voters)} of ${voters.length}`)
     .join(", and ");
+}
+
+function countIn(holders: readonly NodeId[], voters: readonly NodeId[]): number {
+  return voters.filter((nodeId) => holders.includes(nodeId)).length;
 }

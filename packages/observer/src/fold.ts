@@ -175,6 +175,8 @@ export class Fold {
     } else if (body.kind === "speed-changed") {
       this.#view.speed = body.speed;
       this.#view.frozen = body.frozen;
+      if (body.defaultSpeed === undefined) delete this.#view.defaultSpeed;
+      else this.#view.defaultSpeed = body.defaultSpeed;
     } else if (body.kind === "timing-changed") {
       this.#view.timing = body.timing;
     } else if (body.kind === "load-changed") {

@@ -22,13 +22,24 @@ export function voterSetsAt(view: ClusterView, index: LogIndex): readonly (reado
 }
 
 /**
- * Returns the nodes that have the entry with this index and term on disk, as far as the view shows
- * their logs.
+ * Returns the nodes that are known to have the entry with this index and term on disk. A busy
+ * node's own report can arrive late, so an acknowledgement that a leader counted is proof too.
  */
 export function holdersOf(view: ClusterView, index: LogIndex, term: Term): readonly NodeId[] {
+  const acknowledged = view.nodes.flatMap((node) => acknowledgersAt(node, index, term));
   return view.nodes
-    .filter((node) => hasDurableEntry(node, index, term))
+    .filter((node) => acknowledged.includes(node.nodeId) || hasDurableEntry(node, index, term))
     .map(({ nodeId }) => nodeId);
+}
+
+/**
+ * Returns the quorum of the node's last commit if that commit covers the entry. Those voters have
+ * all earlier entries too (Log Matching, section 5.3).
+ */
+function acknowledgersAt(node: ClusterNode, index: LogIndex, term: Term): readonly NodeId[] {
+  const { lastCommit } = node;
+  if (lastCommit === undefined || index > lastCommit.index) return [];
+  return entryAt(node, index)?.term === term ? lastCommit.acknowledgedBy : [];
 }
 
 function hasDurableEntry(node: ClusterNode, index: LogIndex, term: Term): boolean {

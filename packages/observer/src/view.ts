@@ -35,6 +35,12 @@ export type ElectionView = Omit<BodyOf<"votes-changed">, "kind" | "refusal"> & {
   readonly refusals: readonly RefusedVote[];
 };
 
+/** An entry that a leader committed, and the voters that had acknowledged it by then. */
+export interface CommitDecision {
+  readonly index: LogIndex;
+  readonly acknowledgedBy: readonly NodeId[];
+}
+
 export interface EarlierConfiguration {
   readonly configuration: Configuration;
   readonly throughIndex: LogIndex;
@@ -68,6 +74,8 @@ export interface ClusterNode extends NodeView {
    */
   readonly election?: ElectionView;
   readonly commitAtUs: number;
+  /** The last commit that the node decided as leader. Omitted if it has reported none. */
+  readonly lastCommit?: CommitDecision;
   readonly connections: ReadonlyMap<NodeId, ConnectionState>;
   /** The target of the leadership transfer in progress, or null if there is none. */
   readonly transferTargetId: NodeId | null;
@@ -216,6 +224,8 @@ export interface ClusterView {
   /** Seconds of cluster time per second of wall-clock time. */
   readonly speed: number;
   readonly frozen: boolean;
+  /** The playground's default speed. Omitted once the user has chosen a speed. */
+  readonly defaultSpeed?: number;
   /** The timing override. Omitted if the nodes use their configured timing. */
   readonly timing?: RaftTiming;
   /** The background load. Omitted if no load has been reported. */

@@ -281,7 +281,11 @@ describe("observations", () => {
     const effects = [...node.propose("b"), ...node.acknowledge(2, 3)];
     expect(observations(effects, "log-appended")).toHaveLength(1);
     expect(observations(effects, "commit-advanced")).toEqual([
-      { kind: "commit-advanced", commitIndex: 3 },
+      {
+        kind: "commit-advanced",
+        commitIndex: 3,
+        quorum: { acknowledgedBy: [1, 2], voters: [1, 2, 3], votersOutgoing: [] },
+      },
     ]);
     expect(observations(effects, "progress-changed").at(-1)).toMatchObject({
       peerId: 2,

@@ -49,6 +49,15 @@ export type RoleReason = Readonly<
   | { kind: "excluded"; exclusion: Exclusion }
 >;
 
+/** The quorum on which a leader based a commit decision. */
+export interface CommitQuorum {
+  /** The voters that had the entry on disk, as far as the leader knew. May include the leader. */
+  readonly acknowledgedBy: NodeIds;
+  readonly voters: NodeIds;
+  /** The outgoing voters in joint consensus, and otherwise empty. */
+  readonly votersOutgoing: NodeIds;
+}
+
 /** An event inside the core. Observations are emitted only while observing is enabled. */
 export type CoreObservation = Readonly<
   | {
@@ -74,7 +83,8 @@ export type CoreObservation = Readonly<
   | { kind: "log-truncated"; fromIndex: LogIndex }
   | { kind: "log-compacted"; throughIndex: LogIndex; snapshotIndex: LogIndex; snapshotTerm: Term }
   | { kind: "durable-advanced"; durableIndex: LogIndex }
-  | { kind: "commit-advanced"; commitIndex: LogIndex }
+  /** Only a leader reports `quorum`, and older versions omit it. */
+  | { kind: "commit-advanced"; commitIndex: LogIndex; quorum?: CommitQuorum }
   | {
       kind: "progress-changed";
       peerId: NodeId;

@@ -1,6 +1,11 @@
 /** Coalesces core observations in which a later one supersedes an earlier one of the same kind. */
 import type { CoreObservation, Entry, LogIndex, NodeId } from "@raftarium/raft";
-import { ENTRIES_IN_VIEW_MAX, type EntryRun, type ProgressView } from "@raftarium/observer";
+import {
+  ENTRIES_IN_VIEW_MAX,
+  type BodyOf,
+  type EntryRun,
+  type ProgressView,
+} from "@raftarium/observer";
 
 /**
  * Once more entries than this are buffered, those too old to appear in a view are summarized as one
@@ -13,7 +18,7 @@ export class ObservationBatch {
   count = 0;
   timerReset = false;
   durableIndex: LogIndex | null = null;
-  commitIndex: LogIndex | null = null;
+  commit: BodyOf<"commit-advanced"> | null = null;
   appliedIndex: LogIndex | null = null;
   readonly progress = new Map<NodeId, ProgressView>();
   #runs: EntryRun[] = [];
@@ -34,7 +39,7 @@ export class ObservationBatch {
         this.durableIndex = observation.durableIndex;
         break;
       case "commit-advanced":
-        this.commitIndex = observation.commitIndex;
+        this.commit = observation;
         break;
       case "progress-changed": {
         const { kind: _, ...progress } = observation;
