@@ -26,6 +26,7 @@ test("the defaults are five nodes, port 7100, speed 0.05 and a fresh data direct
     port: 7100,
     dataDir: null,
     speed: 0.05,
+    isSpeedDefault: true,
     leaseReads: false,
     prefer: null,
     listen: null,

@@ -38,6 +38,8 @@ export interface PlaygroundOptions {
   /** The directory for node data, or null for a fresh one. */
   readonly dataDir: string | null;
   readonly speed: number;
+  /** True if --speed was not given. */
+  readonly isSpeedDefault?: boolean;
   readonly leaseReads: boolean;
   readonly prefer: number | null;
   /** The address that the gateway listens on, or null for loopback only. */
@@ -83,7 +85,7 @@ export function createCommand(): Command {
     .option(
       "--speed <factor>",
       `speed of cluster time, from ${SPEED_MIN} to ${SPEED_MAX} (real time); applies once the ` +
-        "first leader is elected",
+        "first leader is elected; the default changes to 1 when a program takes a lease",
       parseSpeed,
       0.05,
     )
@@ -159,7 +161,8 @@ export function parseOptions(
   requireBothOrNeither(command, "--cert-file", "--key-file");
   const { dataDir = null, prefer = null, listen } = options;
   const given = command.getOptionValueSource("port") === "cli" && { portGiven: true };
-  return { ...options, ...given, dataDir, prefer, listen: externalAddress(listen) };
+  const unchosen = command.getOptionValueSource("speed") === "default" && { isSpeedDefault: true };
+  return { ...options, ...given, ...unchosen, dataDir, prefer, listen: externalAddress(listen) };
 }
 
 /** Reports a usage error if only one of two options that belong together was given. */

@@ -17,9 +17,9 @@ export function stateAsObservations(
   ofCluster: (body: ObservationBody) => Observation,
   sequenceOf: (nodeId: number) => number,
 ): readonly Observation[] {
-  const { speed, frozen, timing, load } = view;
+  const { speed, frozen, defaultSpeed, timing, load } = view;
   const state = [
-    ofCluster({ kind: "speed-changed", speed, frozen }),
+    ofCluster({ kind: "speed-changed", speed, frozen, ...(defaultSpeed && { defaultSpeed }) }),
     ofCluster({ kind: "links-changed", links: [...view.links.values()] }),
   ];
   if (timing !== undefined) state.push(ofCluster({ kind: "timing-changed", timing }));

@@ -53,6 +53,12 @@ export function reviveAction({ nodeId, health }: ClusterNode): ClusterAction | n
 
 const FAULT_CATEGORIES: readonly FaultCategory[] = ["network", "disks", "clocks", "timing", "load"];
 
-export function resetAllActions(view: ClusterView): readonly ClusterAction[] {
+/** Returns the actions that reset links, disks, clocks, timeouts and load. */
+export function resetSettingsActions(view: ClusterView): readonly ClusterAction[] {
   return FAULT_CATEGORIES.flatMap((category) => resetActions(category, view));
+}
+
+/** Returns the actions that restore everything: all settings, and then all nodes that are down. */
+export function resetAllActions(view: ClusterView): readonly ClusterAction[] {
+  return [...resetSettingsActions(view), ...view.nodes.flatMap((node) => reviveAction(node) ?? [])];
 }

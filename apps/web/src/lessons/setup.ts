@@ -2,7 +2,7 @@
 import { begin, setUp, type Lesson, type Progress } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
 import { REQUEST_DEFAULTS } from "../commands/types.ts";
-import { reviveAction, resetAllActions } from "../commands/reset-faults.ts";
+import { resetAllActions } from "../commands/reset-faults.ts";
 import { whenReady, type Simulation } from "../sources/simulation.ts";
 import { wait } from "../state/wait.ts";
 import { executeMoves, viewOf, type LessonCluster } from "./moves.ts";
@@ -48,8 +48,7 @@ async function resetCluster(cluster: LessonCluster, lesson: Lesson): Promise<voi
     );
   }
   await commands.thaw();
-  const revived = view.nodes.flatMap((node) => reviveAction(node) ?? []);
-  for (const action of [...resetAllActions(view), ...revived]) await commands.act(action);
+  for (const action of resetAllActions(view)) await commands.act(action);
   for (const key of keysOf(lesson)) {
     const requestId = `lesson-without-${key}-${view.version}`;
     const request = { ...REQUEST_DEFAULTS, operation: "delete", key, requestId } as const;

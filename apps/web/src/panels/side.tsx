@@ -2,6 +2,7 @@
  * The right column, which holds the lessons, client, pending events, inspector, event feed and
  * network panels.
  */
+import { Activity } from "react";
 import { FirstVisit } from "../lessons/first-visit.tsx";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
@@ -20,11 +21,17 @@ const Lessons = lazyComponent(() => import("../lessons/lessons.tsx"));
 export function SidePanels() {
   const { networkOpen, connectOpen, requestsOpen } = useStore(sheets);
   const { shown, needsClientPanel } = useStore(lessonNavigation);
-  const client = networkOpen ? <NetworkPanel key="network" /> : <ClientPanel key="client" />;
+  // The client panel is hidden instead of unmounted, so that it keeps its input and its results.
+  const client = (
+    <Activity key="client" mode={networkOpen ? "hidden" : "visible"}>
+      <ClientPanel />
+    </Activity>
+  );
   const due = <DuePanel key="due" />;
   return (
     <>
       {shown === "nothing" ? <FirstVisit /> : <Lessons />}
+      {networkOpen ? <NetworkPanel /> : null}
       {/* The panel that the current lesson step needs comes first. */}
       {shown === "lesson" && !needsClientPanel && !networkOpen ? [due, client] : [client, due]}
       {networkOpen ? null : connectOpen ? (

@@ -10,6 +10,12 @@ export interface PlayerPosition {
   readonly view: ClusterView;
 }
 
+/**
+ * Maps the wall-clock time since playback began to the moment to display, both in microseconds.
+ * Returns null when playback should return to the present.
+ */
+export type Pace = (elapsedUs: number) => number | null;
+
 export type Player = ReturnType<typeof createPlayer>;
 
 export function createPlayer(first: Playback) {
@@ -19,7 +25,7 @@ export function createPlayer(first: Playback) {
   let pendingUs: number | null = null;
   /** The playback rate, where 1 is the original speed. */
   let rate = 1;
-  let playing: { readonly fromUs: number; readonly sinceMs: number | null } | null = null;
+  let playing: { readonly pace: Pace; readonly sinceMs: number | null } | null = null;
 
   function resolvePending(): void {
     if (shown === null || pendingUs === null) return;
@@ -35,6 +41,12 @@ export function createPlayer(first: Playback) {
     shown = { timeUs, view: shown?.view ?? EMPTY_VIEW };
     pendingUs ??= timeUs;
     resolvePending();
+  }
+
+  function leave(): void {
+    playing = null;
+    shown = null;
+    pendingUs = null;
   }
 
   return {
@@ -56,25 +68,24 @@ export function createPlayer(first: Playback) {
       playing = null;
       show(timeUs);
     },
-    /** Starts playback from the displayed moment. */
-    play(): void {
-      if (shown !== null) playing = { fromUs: shown.timeUs, sinceMs: null };
+    /** Starts playback. By default it runs from the displayed moment at a constant rate. */
+    play(pace?: Pace): void {
+      if (shown === null) return;
+      const { timeUs } = shown;
+      playing = { pace: pace ?? ((elapsedUs) => timeUs + elapsedUs * rate), sinceMs: null };
     },
     pause(): void {
       playing = null;
     },
     /** Stops playback and returns to the present. */
-    leave(): void {
-      playing = null;
-      shown = null;
-      pendingUs = null;
-    },
+    leave,
     /** Advances playback to wall-clock time `atMs`, stopping at `endUs`. */
     advance(atMs: number, endUs: number): void {
       if (playing === null) return resolvePending();
-      const { fromUs, sinceMs } = playing;
-      if (sinceMs === null) playing = { fromUs, sinceMs: atMs };
-      const dueUs = fromUs + (atMs - (sinceMs ?? atMs)) * 1000 * rate;
+      const { pace, sinceMs } = playing;
+      if (sinceMs === null) playing = { pace, sinceMs: atMs };
+      const dueUs = pace((atMs - (sinceMs ?? atMs)) * 1000);
+      if (dueUs === null) return leave();
       if (dueUs >= endUs) playing = null;
       show(Math.min(dueUs, endUs));
     },

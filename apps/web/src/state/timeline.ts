@@ -9,7 +9,7 @@ import { memoizeLast } from "@raftarium/bytes";
 import { alignWithLeader, type ClusterView, type Observation } from "@raftarium/observer";
 import { createClusterClock } from "./clock.ts";
 import { createUiRecording, type UiRecording } from "./recording.ts";
-import { createPlayer, type Player } from "./player.ts";
+import { createPlayer, type Pace, type Player } from "./player.ts";
 import { createNotifier, type Connection } from "./notifier.ts";
 
 export type { Connection, TimelineState } from "./notifier.ts";
@@ -205,7 +205,7 @@ export function createTimeline() {
     /** Displays a past moment, with playback paused. */
     seek: notifying((timeUs: number) => player.seek(Math.min(timeUs, incoming.nowUs))),
     /** Starts playback from the displayed past moment. */
-    play: notifying(() => player.play()),
+    play: notifying((pace?: Pace) => player.play(pace)),
     pause: notifying(() => player.pause()),
     goLive: notifying(() => player.leave()),
   };

@@ -2,6 +2,7 @@
 import type { CommandResult } from "../commands/types.ts";
 import { dismissNotice, showNotice, ui } from "../state/ui.ts";
 import { useSelector } from "../state/hooks.ts";
+import { TextButton } from "./button.tsx";
 
 /**
  * Shows a notice if a command fails. Success normally needs no notice, because it is visible in the
@@ -23,6 +24,9 @@ export function Notices() {
       {notices.map((notice) => (
         <div key={notice.id} className="notice">
           <span>{notice.text}</span>
+          {notice.action && (
+            <TextButton onClick={notice.action.run}>{notice.action.label}</TextButton>
+          )}
           <button type="button" aria-label="Dismiss" onClick={() => dismissNotice(notice.id)}>
             ×
           </button>

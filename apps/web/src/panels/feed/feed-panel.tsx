@@ -3,6 +3,7 @@ import { spansToText, type FeedLine } from "@raftarium/narration";
 import type { ClusterNode, ClusterView } from "@raftarium/observer";
 import { memo, useState, type KeyboardEvent } from "react";
 import { TextButton } from "../../ui/button.tsx";
+import { lazyComponent } from "../../ui/lazy-component.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { RichText } from "../../ui/rich-text.tsx";
 import { nextEvent, seekTo } from "../../state/seek.ts";
@@ -10,6 +11,8 @@ import { useThrottledView, useServices, useTimeline } from "../../state/hooks.ts
 import { MomentLine } from "../moment-line.tsx";
 import { sheets } from "../sheets.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
+
+const FailoverOffer = lazyComponent(() => import("./failover-offer.tsx"));
 
 const Line = memo(function Line({ line }: { readonly line: FeedLine }) {
   return (
@@ -82,6 +85,9 @@ export function FeedPanel() {
   const [heartbeats, setHeartbeats] = useState(false);
   const [all, setAll] = useState(false);
   const isLoadingHistory = useTimeline((state) => state.isLoadingHistory);
+  const hadFailover = useTimeline(
+    ({ connection }) => connection.state === "open" && recording.tape().bands.length > 1,
+  );
   const [announcement, setAnnouncement] = useState("");
   const ofKind = lines.filter((line) => heartbeats || line.tone !== "heartbeat");
   const past = ofKind.filter((line) => line.atUs <= untilUs);
@@ -104,6 +110,7 @@ export function FeedPanel() {
   );
   return (
     <Panel name="feed" title="What happened" headerExtra={controls}>
+      {hadFailover ? <FailoverOffer /> : null}
       {view.nodes.length === 0 || (shown.length === 0 && isLoadingHistory) ? (
         <NoClusterData />
       ) : shown.length === 0 ? (

@@ -5,14 +5,14 @@
 import { commonLinkFault } from "@raftarium/scene";
 import { useStore, useTimeline } from "../../state/hooks.ts";
 import { sheets } from "../sheets.ts";
-import { resetAllActions } from "../../commands/reset-faults.ts";
+import { resetSettingsActions } from "../../commands/reset-faults.ts";
 
 export function NetworkButton() {
   const { networkOpen } = useStore(sheets);
   const state = useTimeline(({ view }) => {
     const everywhere = commonLinkFault(view);
     if (everywhere !== "") return `each link ${everywhere}`;
-    return resetAllActions(view).length > 0 ? "changed" : "";
+    return resetSettingsActions(view).length > 0 ? "changed" : "";
   });
   return (
     <button

@@ -33,21 +33,17 @@ interface NodeCellProps {
   readonly faint: boolean;
 }
 
-/**
- * Renders one node's value for a key in the store table. The table cell is blank unless the value
- * differs from the reference node's.
- */
+/** Renders one node's value for a key, with a remark if it differs from the reference node's. */
 function NodeCell({ cell: { value, state, pending }, row, faint }: NodeCellProps) {
   const showsPending = pending !== undefined && (state !== "same" || pending !== row.pending);
   return (
     <td className={`${state}${faint ? " faint" : ""}`}>
-      {state === "same" ? (
-        showsPending ? null : (
-          <span className="visually-hidden">same</span>
-        )
-      ) : (
+      {value === null ? null : <span>{sanitizeForDisplay(value)}</span>}
+      {value === null && state === "same" ? <span className="absent">–</span> : null}
+      {state === "same" ? null : (
         <>
-          {value === null ? null : <span>{sanitizeForDisplay(value)}</span>} <small>{state}</small>
+          {" "}
+          <small>{state}</small>
         </>
       )}
       {showsPending ? <PendingValue value={pending} /> : null}

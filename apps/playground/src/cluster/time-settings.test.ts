@@ -1,0 +1,62 @@
+/** Tests when the playground leaves its default speed for real time. */
+import type { ObservationBody } from "@raftarium/observer";
+import { health, nodeView } from "@raftarium/observer/testing";
+import { expect, onTestFinished, test } from "vitest";
+import { nowUs } from "../base/clock.ts";
+import { ObservationStream } from "../observations/observation-stream.ts";
+import { OWN_CLIENT_AGENT, createTimeSettings } from "./time-settings.ts";
+
+const SLOW = 0.05;
+
+function start(isSpeedDefault: boolean) {
+  const stream = new ObservationStream({ nowUs });
+  onTestFinished(() => stream.close());
+  const options = { stream, speed: SLOW, isSpeedDefault, leaseReads: false };
+  const time = createTimeSettings({ ...options, requireControl: () => {} }, async () => {});
+  const emit = (body: ObservationBody): Promise<void> => {
+    stream.emit(1, 1, body);
+    return stream.caughtUp();
+  };
+  const elect = async (): Promise<void> => {
+    await emit(health("running"));
+    await emit(nodeView(1, { role: "leader" }));
+  };
+  const takeLease = (agent: string): Promise<void> =>
+    emit({
+      kind: "request-started",
+      requestId: agent,
+      description: "grant lease 7 for 10 s",
+      write: true,
+      intent: { writes: [], conditional: false, leaseId: "7" },
+      client: { address: "127.0.0.1:50000", agent },
+    });
+  return { time, stream, elect, takeLease };
+}
+
+test("a program's lease switches the default speed to real time, until the user undoes that", async () => {
+  const { time, stream, elect, takeLease } = start(true);
+  await elect();
+  await takeLease(`Alice ${OWN_CLIENT_AGENT}`);
+  expect(time.speed()).toBe(SLOW);
+  await takeLease("grpc-go/1.0");
+  expect(time.speed()).toBe(1);
+  await expect.poll(() => stream.view()).toMatchObject({ speed: 1, defaultSpeed: SLOW });
+  await time.setSpeed(SLOW);
+  await takeLease("grpc-go/2.0");
+  expect(time.speed()).toBe(SLOW);
+  await expect.poll(() => stream.view().defaultSpeed).toBeUndefined();
+});
+
+test("a lease that is requested before the first election keeps the cluster at real time", async () => {
+  const { time, elect, takeLease } = start(true);
+  await takeLease("grpc-go/1.0");
+  await elect();
+  expect(time.speed()).toBe(1);
+});
+
+test("a lease does not change a speed that was given with --speed", async () => {
+  const { time, elect, takeLease } = start(false);
+  await elect();
+  await takeLease("grpc-go/1.0");
+  expect(time.speed()).toBe(SLOW);
+});

@@ -1,0 +1,31 @@
+/** Offers to replay the latest failover in slow motion. */
+import type { Band } from "@raftarium/observer";
+import { useServices, useTimeline } from "../../state/hooks.ts";
+import { viewAt } from "../../state/seek.ts";
+import { TextButton } from "../../ui/button.tsx";
+import { failoverPace } from "./failover-pace.ts";
+
+export default function FailoverOffer() {
+  const { timeline } = useServices();
+  const bands = useTimeline(
+    () => timeline.recording().tape().bands,
+    (before, now) => before.at(-1) === now.at(-1),
+  );
+  const winner = bands.at(-1);
+  // A leader that was paused and resumed has several bands in one term.
+  const firstOfTerm = bands.find(({ term }) => term === winner?.term);
+  const previous = firstOfTerm && bands[bands.indexOf(firstOfTerm) - 1];
+  if (firstOfTerm === undefined || previous === undefined) return null;
+
+  const replay = async (won: Band): Promise<void> => {
+    const { fromUs, pace } = failoverPace(await viewAt(timeline, won.fromUs), previous, won);
+    timeline.seek(fromUs);
+    timeline.play(pace);
+  };
+  return (
+    <p className="muted">
+      Election of term {firstOfTerm.term}:{" "}
+      <TextButton onClick={() => void replay(firstOfTerm)}>Replay in slow motion</TextButton>
+    </p>
+  );
+}

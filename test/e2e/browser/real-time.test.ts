@@ -1,0 +1,56 @@
+/** Tests the web UI with a program that takes a lease, on a playground at its default speed. */
+import { expect, test } from "vitest";
+import { displayedLeaderId, form, node, page, playground, useLivePage } from "./live-page.ts";
+
+useLivePage(["--nodes", "3"]);
+
+const button = (name: string) => page.getByRole("button", { name, exact: true });
+const speed = () => page.getByRole("combobox", { name: "Speed" });
+
+test("a lease granted through a follower keeps its id and switches to real time, with Undo", async () => {
+  const leaderId = await displayedLeaderId();
+  await expect.poll(() => speed().inputValue()).toBe("0.05");
+  const follower = (await playground.nodes()).find(({ id }) => id !== leaderId)!;
+  let granted: { readonly ID?: string } = {};
+  // An election can make the request fail.
+  await expect
+    .poll(async () => {
+      const request = { method: "POST", body: JSON.stringify({ TTL: 600 }) };
+      const response = await fetch(`http://${follower.address}/v3/lease/grant`, request);
+      granted = (await response.json()) as typeof granted;
+      return granted.ID;
+    })
+    .toBeDefined();
+  await expect
+    .poll(async () => [...(await playground.view()).requests.values()].at(-1)?.intent?.leaseId)
+    .toBe(BigInt(granted.ID!).toString(16));
+
+  await page.getByText("to real time, because a program took a lease").waitFor();
+  expect(await speed().inputValue()).toBe("1");
+  await button("Undo").click();
+  await expect.poll(() => speed().inputValue()).toBe("0.05");
+  await button("Undo").waitFor({ state: "detached" });
+});
+
+test("a failover can be replayed in slow motion, and Heal all restarts the crashed node", async () => {
+  await speed().selectOption("0.5");
+  const leaderId = await displayedLeaderId();
+  await playground.call("CrashNode", { nodeId: leaderId });
+  await playground.leader([leaderId]);
+  await button("Replay in slow motion").click();
+  await page.locator(".past-mark").waitFor();
+  await page.getByRole("button", { name: /^live$/i }).click();
+  await node(leaderId, "crashed").waitFor();
+  await button("Heal all").click();
+  await node(leaderId, "running").waitFor();
+});
+
+test("the client form keeps its input while the faults panel is open", async () => {
+  const key = form().getByLabel("Key", { exact: true });
+  await key.fill("kept");
+  const faults = page.getByRole("button", { name: /^Faults and settings/ });
+  await faults.click();
+  await page.getByLabel("Loss").waitFor();
+  await faults.click();
+  expect(await key.inputValue()).toBe("kept");
+});
