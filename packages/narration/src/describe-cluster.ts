@@ -8,11 +8,17 @@ import { EXCLUSION_TEXTS, speedText } from "./format.ts";
 
 function formatExit({ health, cause, lastWords }: BodyOf<"health-changed">): string {
   if (health === "stopped")
-    return cause === "" ? "left in good order" : `left in good order (${cause})`;
+    return cause === "" ? "shut down cleanly" : `shut down cleanly (${cause})`;
   if (cause === "SIGKILL") return "was killed (SIGKILL)";
-  if (cause.startsWith("SIG")) return `was ended by ${cause}`;
+  if (cause.startsWith("SIG")) return `was terminated by ${cause}`;
   const last = lastWords === "" ? "" : `. Last stderr line: ${lastWords}`;
-  return `ended by itself${cause === "" ? "" : ` (${cause})`}${last}`;
+  return `exited unexpectedly${cause === "" ? "" : ` (${cause})`}${last}`;
+}
+
+/** Creates an event such as "is up", which reads "are up" once several nodes share it. */
+function sharedState(nodeId: number, state: string): FeedEvent {
+  const words: FeedEvent["words"] = ({ many }) => richText`${many ? "are" : "is"} ${state}`;
+  return shared(nodeId, richText`is ${state}`, { words });
 }
 
 function describeHealth({
@@ -22,30 +28,28 @@ function describeHealth({
 }: DescribedEvent<"health-changed">): FeedEvent | null {
   const { health, pid } = body;
   if (node === undefined || node.healthAtUs === 0) {
-    if (health === "starting") return shared(nodeId, richText`began to start`);
-    if (health === "silent") return shared(nodeId, richText`gave no answer yet`);
-    if (health === "running") return shared(nodeId, richText`ran when this page began to watch`);
-    if (health !== "paused") return shared(nodeId, richText`had ended before`);
+    if (health === "starting") return sharedState(nodeId, "starting");
+    if (health === "silent") return sharedState(nodeId, "not responding yet");
+    if (health === "running") return sharedState(nodeId, "up");
+    if (health !== "paused") return sharedState(nodeId, "down");
   } else if (node.health === health && node.pid === pid) return null;
   switch (health) {
     case "starting":
-      return event(nodeId, richText`was started again${pid === 0 ? "" : `, as process ${pid}`}`);
+      return event(nodeId, richText`was restarted${pid === 0 ? "" : `, as process ${pid}`}`);
     case "running":
       return node?.health === "paused"
         ? event(nodeId, richText`${strong("was resumed")} (SIGCONT)`)
         : node?.health === "silent"
-          ? event(nodeId, richText`${strong("answers again")}`)
-          : shared(nodeId, richText`is up`, {
-              words: ({ many }) => (many ? richText`are up` : richText`is up`),
-            });
+          ? event(nodeId, richText`${strong("responds again")}`)
+          : sharedState(nodeId, "up");
     case "paused":
       return event(nodeId, richText`${strong("was paused")} (SIGSTOP)`);
     case "silent":
-      return event(nodeId, richText`${strong("gives no answer")}: ${body.cause}`);
+      return event(nodeId, richText`${strong("does not respond")}: ${body.cause}`);
     case "stopped":
     case "crashed":
       if (node?.clockErrorUs !== undefined && health === "crashed") {
-        return event(nodeId, richText`${strong("has ended")}: ${body.cause}`);
+        return event(nodeId, richText`${strong("has exited")}: ${body.cause}`);
       }
       return event(nodeId, [strong(formatExit(body))]);
   }
@@ -65,12 +69,12 @@ export const clusterDescribers: Describers = {
       ...(delayMs > 0 ? [`takes ${delayMs} ms longer for each sync`] : []),
     ];
     const words =
-      faults.length === 0 ? "has a sound disk" : `has a disk that ${formatList(faults)}`;
+      faults.length === 0 ? "has a healthy disk" : `has a disk that ${formatList(faults)}`;
     return event(nodeId, richText`${words}`);
   },
   "clock-changed"({ nodeId, body: { rate }, node }) {
     if (rate === (node?.clockRate ?? 1)) return null;
-    if (rate === 1) return event(nodeId, richText`has a clock that runs right`);
+    if (rate === 1) return event(nodeId, richText`has a clock that runs at normal speed`);
     const times = Number((rate > 1 ? rate : 1 / rate).toFixed(2));
     const wrong = rate > 1 ? "fast" : "slow";
     return event(nodeId, richText`has a clock that runs ${times} times too ${wrong}`);
@@ -78,7 +82,7 @@ export const clusterDescribers: Describers = {
   "replacement-changed"({ body: { lostId, successorId, problem } }) {
     if (successorId !== null) {
       const successor = strong(`Node ${successorId}`);
-      const did = `took the place of node ${lostId}, and gets what the others know`;
+      const did = `replaced node ${lostId}, and is catching up`;
       return event(null, richText`${successor} ${did}`);
     }
     const rest =
@@ -96,22 +100,24 @@ export const clusterDescribers: Describers = {
       ? null
       : event(null, [strong(changes.text)], { key: `links ${changes.key}` });
   },
-  "speed-changed"({ body: { speed, frozen }, view }) {
+  "speed-changed"({ body: { speed, frozen, defaultSpeed }, view }) {
     if (view.version <= 1) return null;
     if (frozen !== view.frozen) {
-      return event(null, [strong(frozen ? "Time was frozen" : "Time goes on")]);
+      return event(null, [strong(frozen ? "Time was frozen" : "Time was unfrozen")]);
     }
     if (speed === view.speed) return null;
-    return event(null, richText`The speed is now ${strong(speedText(speed))}`);
+    const isAutomatic = defaultSpeed !== undefined && defaultSpeed !== speed;
+    const cause = isAutomatic ? ", because a program took a lease" : "";
+    return event(null, richText`The speed is now ${strong(speedText(speed))}${cause}`);
   },
   "timing-changed"({ body: { timing } }) {
     const { heartbeatMs, electionTimeoutMinMs, electionTimeoutMaxMs } = timing;
     const { preVote = true, entriesPerAppendMax } = timing;
     const silence = `${electionTimeoutMinMs} to ${electionTimeoutMaxMs} ms of silence`;
     const times = `a heartbeat every ${heartbeatMs} ms, an election after ${silence}`;
-    const asks = preVote ? "" : ", without a pre-vote";
-    const one = entriesPerAppendMax === 1 ? ", one entry a message" : "";
-    return event(null, richText`${strong("Raft's times are now ")}${times}${asks}${one}`);
+    const asks = preVote ? "" : ", without PreVote";
+    const one = entriesPerAppendMax === 1 ? ", one entry per AppendEntries" : "";
+    return event(null, richText`${strong("Raft's timeouts are now ")}${times}${asks}${one}`);
   },
   /**
    * Describes a load change only if the target request rate changed. The achieved rate is reported

@@ -10,6 +10,7 @@ import {
 } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import { counted, detail, event, formatIndexRange, shared, type Describers } from "./feed-event.ts";
+import { isLeaseMaintenance } from "./programs.ts";
 import { richText, strong, strongTerm, type TextSpan } from "./spans.ts";
 import { formatCommittedCount, formatMembers, formatNodes, formatShares } from "./format.ts";
 
@@ -59,6 +60,15 @@ function formatDurableIndexes(reached: readonly (readonly [NodeId, LogIndex])[])
     .join(", ");
 }
 
+/**
+ * Returns true if all pending requests only maintain leases. A leader confirms its leadership for
+ * each renewal too, although no client reads.
+ */
+function isOnlyRenewing({ requests }: ClusterView): boolean {
+  const pending = [...requests.values()].filter(({ outcome, abandoned }) => !outcome && !abandoned);
+  return pending.length > 0 && pending.every(isLeaseMaintenance);
+}
+
 export const logDescribers: Describers = {
   "durable-advanced"({ nodeId, body: { durableIndex }, node, view }) {
     const from = (node?.durableIndex ?? 0) + 1;
@@ -74,7 +84,7 @@ export const logDescribers: Describers = {
     const reached = view.nodes.map(
       (other) => [other.nodeId, other === node ? durableIndex : other.durableIndex] as const,
     );
-    const all = () => richText`On disk by now: ${formatDurableIndexes(reached)}`;
+    const all = () => richText`Reported on disk: ${formatDurableIndexes(reached)}`;
     const underLoad = counted(null, "stored", all, { tone: "quiet", count: 0 });
     return shared(nodeId, words, { key, tone: "quiet", underLoad });
   },
@@ -109,13 +119,13 @@ export const logDescribers: Describers = {
     const suffix = node === undefined ? [] : termSuffix(view, node, fromIndex, last);
     const leaderId = node?.leaderId ?? null;
     const cause = leaderId === null ? "" : `: node ${leaderId}'s log differs there`;
-    const subject = strong(`took back ${formatIndexRange(fromIndex, last)}`);
+    const subject = strong(`truncated ${formatIndexRange(fromIndex, last)}`);
     return event(nodeId, richText`${subject}${suffix}, never committed${cause}`);
   },
   "log-compacted": ({ nodeId, body }) =>
-    shared(nodeId, richText`put all through index ${body.throughIndex} into a snapshot`),
+    shared(nodeId, richText`compacted the log through index ${body.throughIndex}`),
   restored: ({ nodeId, body }) =>
-    shared(nodeId, richText`took over a snapshot of all through index ${body.snapshotIndex}`),
+    shared(nodeId, richText`restored a snapshot through index ${body.snapshotIndex}`),
   "snapshot-transfer"({ nodeId, body, node }) {
     const { direction, peerId, snapshotIndex, done } = body;
     if (direction !== "sending") return null;
@@ -123,35 +133,39 @@ export const logDescribers: Describers = {
       (other) => other.peerId === peerId && other.direction === "sending" && !other.done,
     );
     if (!done && earlier?.snapshotIndex === snapshotIndex) return null;
-    const verb = done ? "has sent node" : "began to send node";
-    const words = richText`${verb} ${peerId} its snapshot of all through index ${snapshotIndex}`;
+    const verb = done ? "finished" : "started";
+    const words = richText`${verb} InstallSnapshot to node ${peerId}, through index ${snapshotIndex}`;
     return event(nodeId, words, { isBarrier: false });
   },
   "read-confirmed"({ nodeId, body: { readCount, acknowledgedBy }, view }) {
+    if (isOnlyRenewing(view)) return null;
     const by = acknowledgedBy.length;
     const [voters = []] = voterSetsAt(view, Infinity);
     const isAlone = voters.length === 1 && voters[0] === nodeId;
     const because = isAlone
-      ? ": it votes alone"
+      ? ": it is the only voter"
       : by === 0
-        ? " by its lease; stale if clocks run wrong"
-        : `: ${by} ${by === 1 ? "other still follows" : "others still follow"} it`;
+        ? " by its leader lease, which relies on clocks"
+        : ` with ${by} ${by === 1 ? "follower" : "followers"} (ReadIndex)`;
     const words = (count: number) =>
-      richText`may answer ${count === 1 ? "a read" : `${count} reads`}${because}`;
+      richText`confirmed leadership for ${count === 1 ? "a linearizable read" : `${count} linearizable reads`}${because}`;
     return counted(nodeId, `read ${nodeId} ${because}`, words, { tone: "quiet", count: readCount });
   },
   "transfer-changed"({ nodeId, body: { phase, targetId } }) {
     if (phase !== "started" && phase !== "aborted") return null;
-    const verb = phase === "started" ? "hands leadership to" : "gave up handing leadership to";
+    const verb =
+      phase === "started"
+        ? "started a leadership transfer to"
+        : "aborted the leadership transfer to";
     return event(nodeId, richText`${verb} node ${targetId ?? "?"}`);
   },
   "configuration-changed"({ nodeId, body: { configuration, committed }, node, view }) {
     if (node !== undefined && isMembershipCommitted(node, configuration)) return null;
-    const members = `the members ${formatMembers(configuration)}`;
+    const members = `configuration: ${formatMembers(configuration)}`;
     if (leaderOf(view)?.nodeId === nodeId) {
       return event(nodeId, richText`${committed ? "committed" : "proposed"} ${members}`);
     }
-    const verb = committed ? "knows to be committed" : "goes by";
+    const verb = committed ? "learned of the committed" : "uses";
     return detail(nodeId, richText`${verb} ${members}`);
   },
 };

@@ -2,7 +2,7 @@
 import { locksOf, type LeaseView, type LockContender, type LockView } from "@raftarium/observer";
 import { event, type Describers, type DescribedEvent, type FeedEvent } from "./feed-event.ts";
 import { richText, strong, type TextSpan } from "./spans.ts";
-import { isLockKey, contenderName, programName } from "./programs.ts";
+import { isLockKey, contenderName, programName, shortLeaseId } from "./programs.ts";
 
 function formatContender(contender: LockContender): TextSpan {
   const { name, language, isNamed } = contenderName(contender);
@@ -15,10 +15,16 @@ function formatLock({ name, positions: places }: LockView): TextSpan {
 
 /** Describes how a holder lost a lock: by releasing it or by lease expiry. */
 function describeLockLoss(lock: LockView, holder: LockContender, expired: readonly string[]) {
+  if (!lock.hasLine) {
+    const key = strong(lock.name);
+    return expired.includes(holder.lease.leaseId)
+      ? richText`Lease ${shortLeaseId(holder.lease)} expired; ${key} was deleted`
+      : richText`Key ${key} is no longer attached to lease ${shortLeaseId(holder.lease)}`;
+  }
   const clientName = formatContender(holder);
   if (!expired.includes(holder.lease.leaseId))
-    return richText`${clientName} gave back ${formatLock(lock)}`;
-  return richText`The lease of ${clientName} ended, as it was not renewed, and took ${formatLock(lock)} with it`;
+    return richText`${clientName} released ${formatLock(lock)}`;
+  return richText`The lease of ${clientName} expired, which released ${formatLock(lock)}`;
 }
 
 /** Describes the change to one lock between two lease reports. */
@@ -32,8 +38,12 @@ function describeLockChange(
   if (!isSame) {
     const loss = before && had ? describeLockLoss(before, had, expired) : [];
     if (now === undefined || has === undefined) return loss;
-    if (loss.length > 0) return richText`${loss}: ${formatContender(has)} has it now`;
-    return richText`${formatContender(has)} ${now.hasLine ? "got" : "keeps"} ${formatLock(now)}`;
+    if (!now.hasLine) {
+      const attached = richText`Key ${strong(now.name)} was attached to lease ${shortLeaseId(has.lease)}`;
+      return loss.length > 0 ? richText`${loss}. ${attached}` : attached;
+    }
+    if (loss.length > 0) return richText`${loss}: ${formatContender(has)} holds it now`;
+    return richText`${formatContender(has)} acquired ${formatLock(now)}`;
   }
   const [last, ahead] = now?.positions.toReversed() ?? [];
   const isNew = before?.positions.every(({ lease }) => lease.leaseId !== last?.lease.leaseId);

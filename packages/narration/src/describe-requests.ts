@@ -46,7 +46,7 @@ function formatRetryReason({ nodeId, outcome, detail }: RequestView): string {
     case "ok":
       return `it did not get the answer of node ${nodeId}`;
     case "failed":
-      return `node ${nodeId} refused${cause}`;
+      return `node ${nodeId} rejected it${cause}`;
     case "unknown":
       return `node ${nodeId} does not know whether it took effect${cause}`;
   }
@@ -75,8 +75,11 @@ function describeResponse({
     return counted(nodeId, `${nodeId} ${outcome}`, words);
   };
   if (outcome === "failed") {
-    const underLoad = many("refused");
-    return event(nodeId, richText`refused ${requestSpan}${cause}`, { isBarrier: false, underLoad });
+    const underLoad = many("rejected");
+    return event(nodeId, richText`rejected ${requestSpan}${cause}`, {
+      isBarrier: false,
+      underLoad,
+    });
   }
   if (outcome === "unknown") {
     const words = richText`does not know whether ${requestSpan} took effect${cause}`;
@@ -144,8 +147,8 @@ export const requestDescribers: Describers = {
     if (request === undefined || !isAlreadyProposed(request) || request.index === index)
       return null;
     const cause =
-      ` again, at index ${index}: the same request's entry at index ${request.index} was taken ` +
-      "back, and its client still waits. So it may yet take effect, even after later writes";
+      ` again, at index ${index}: the same request's entry at index ${request.index} was ` +
+      "truncated, and its client still waits. So it may yet take effect, even after later writes";
     return event(nodeId, richText`proposed ${strong(requestText(request))}${cause}`);
   },
   "request-finished": describeResponse,

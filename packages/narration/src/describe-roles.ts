@@ -46,11 +46,17 @@ function formatReason(change: Change, reason: RoleReason): string {
   if (reason.kind === "heard-leader") return `node ${reason.leaderId} leads term ${body.term}`;
   if (reason.kind === "voted") return `has voted for node ${reason.candidateId} already`;
   if (reason.kind === "heard-term") return `heard of term ${body.term} from node ${reason.from}`;
+  if (reason.kind === "would-win") return "a quorum granted its PreVote";
+  if (reason.kind === "heard-no-leader")
+    return `timed out after ${formatTicks(change, reason.ticks)}`;
+  if (reason.kind === "heard-no-majority") {
+    return `heard from no quorum for ${formatTicks(change, reason.ticks)}`;
+  }
   return reasonText(reason, nodeId, body.term, (ticks) => formatTicks(change, ticks));
 }
 
 /**
- * Formats a reason suffix such as ": it heard no majority for 12.0 s", falling back to the plain
+ * Formats a reason suffix such as ": it heard from no quorum for 12.0 s", falling back to the plain
  * text that older versions send.
  */
 function formatReasonSuffix(change: Change): string {
@@ -75,14 +81,14 @@ function describeCampaign(change: Change): FeedEvent {
   const { role, term, why } = body;
   const step = (words: Parameters<typeof event>[1]) => event(nodeId, words, { isBarrier: false });
   if (role === "candidate") {
-    return step(richText`stands for election in ${strongTerm(term)}${formatReasonSuffix(change)}`);
+    return step(richText`sent RequestVote for ${strongTerm(term)}${formatReasonSuffix(change)}`);
   }
   if (node !== undefined && isCampaigning(node)) {
-    return step(richText`was not answered by enough, and asks again about ${strongTerm(term + 1)}`);
+    return step(richText`got no quorum in time; retrying PreVote for ${strongTerm(term + 1)}`);
   }
-  const asks = richText`asks whether it would win ${strongTerm(term + 1)}`;
+  const asks = richText`started PreVote for ${strongTerm(term + 1)}`;
   return why !== undefined && REASONS_WITHOUT_SUBJECT.has(why.kind)
-    ? step(richText`${formatReason(change, why)}, and ${asks}`)
+    ? step(richText`${formatReason(change, why)}; ${asks}`)
     : step(richText`${asks}${formatReasonSuffix(change)}`);
 }
 
@@ -95,7 +101,7 @@ function describeFollower(change: Change): FeedEvent | null {
     case "candidate":
       return describeDefeat(change, "lost the election of ", term);
     case "pre-candidate":
-      return describeDefeat(change, "would not have won ", term + 1);
+      return describeDefeat(change, "lost the PreVote for ", term + 1);
     default:
   }
   if (leaderId !== null && leaderId !== nodeId) {
@@ -123,10 +129,10 @@ function describeMinorChange(change: Change): FeedEvent {
 function describeDefeat(change: Change, lost: string, term: Term): FeedEvent {
   const { nodeId, body } = change;
   if (body.why?.kind === "refused") {
-    return event(nodeId, richText`${lost}${strongTerm(term)}: a majority refused`, {
+    return event(nodeId, richText`${lost}${strongTerm(term)}: a majority rejected it`, {
       isBarrier: false,
     });
   }
-  const words = richText`${strong("gave up its election")}${formatReasonSuffix(change)}`;
+  const words = richText`${strong("abandoned its election")}${formatReasonSuffix(change)}`;
   return event(nodeId, words, { isBarrier: false });
 }

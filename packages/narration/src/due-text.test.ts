@@ -6,11 +6,11 @@ import { dueText } from "./due-text.ts";
 const vote = { kind: "vote", reply: true } as const;
 const append = { kind: "append", prevLogIndex: 6 } as const;
 const CASES: readonly (readonly [Partial<MessageSummary>, string])[] = [
-  [{ ...append, entryCount: 1 }, "Node 2's entry 7 reaches node 3"],
-  [{ ...append, entryCount: 3 }, "Node 2's batch of entries 7 to 9 reaches node 3"],
-  [{ ...vote, success: true }, "Node 2's vote reaches node 3"],
-  [vote, "Node 2's refusal reaches node 3"],
-  [{ kind: "heartbeat" }, "Node 2's heartbeat reaches node 3"],
+  [{ ...append, entryCount: 1 }, "AppendEntries 2 → 3 (entry 7)"],
+  [{ ...append, entryCount: 3 }, "AppendEntries 2 → 3 (entries 7 to 9)"],
+  [{ ...vote, success: true }, "RequestVote reply 2 → 3 (granted)"],
+  [vote, "RequestVote reply 2 → 3 (rejected)"],
+  [{ kind: "heartbeat" }, "Heartbeat 2 → 3"],
 ];
 
 test.each(CASES)("dueText describes the pending message %o", (message, text) => {

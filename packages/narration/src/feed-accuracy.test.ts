@@ -78,7 +78,7 @@ test("feed lines distinguish a truncated entry from its replacement, even after 
     "Node 2 stored index 7",
     "Node 2 stored indexes 5 to 6",
     "Nodes 1 and 2 stored index 4 of term 2",
-    "Node 1 took back index 4 of term 1, never committed",
+    "Node 1 truncated index 4 of term 1, never committed",
     "Node 3 stored indexes 4 to 5 of term 2",
     "Node 1 stored index 4",
   ]);
@@ -102,8 +102,8 @@ test("the feed explains why a request is proposed again after its entry was over
   emit(1, { kind: "request-forwarded", requestId: "a", leaderId: 3 });
   emit(3, proposed("a", 9, 2));
   expect(texts()).toEqual([
-    "Node 3 proposed put x = 1 again, at index 9: the same request's entry at index 7 was taken " +
-      "back, and its client still waits. So it may yet take effect, even after later writes",
+    "Node 3 proposed put x = 1 again, at index 9: the same request's entry at index 7 was " +
+      "truncated, and its client still waits. So it may yet take effect, even after later writes",
     "Node 1 stepped down: node 3 leads term 2",
     "A client asked node 1 to put x = 1",
   ]);
@@ -154,9 +154,9 @@ test("nodes share one 'is up' feed line only if no restart is reported between t
   emit(4, health("running", { pid: 904 }));
   expect(texts().slice(0, 4)).toEqual([
     "Node 4 is up",
-    "Node 4 was started again, as process 904",
+    "Node 4 was restarted, as process 904",
     "Node 3 is up",
-    "Node 3 was started again, as process 903",
+    "Node 3 was restarted, as process 903",
   ]);
   for (const nodeId of [3, 4]) emit(nodeId, health("starting", { pid: 910 + nodeId }));
   for (const nodeId of [3, 4]) emit(nodeId, health("running", { pid: 910 + nodeId }));

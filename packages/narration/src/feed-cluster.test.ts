@@ -16,7 +16,7 @@ test("the feed reports timing and load when they are set, and not on every load 
   expect(texts()).toEqual([
     "The load ended",
     "Clients write 100 times a second",
-    "Raft's times are now a heartbeat every 50 ms, an election after 100 to 400 ms of silence",
+    "Raft's timeouts are now a heartbeat every 50 ms, an election after 100 to 400 ms of silence",
   ]);
 });
 
@@ -30,7 +30,7 @@ describe("links", () => {
     emit(0, links(link(3, 4, { cut: true, messageKinds: ["vote"] })));
     emit(0, links(link(3, 4)));
     expect(texts()).toEqual([
-      "The link between 3 and 4 is whole again",
+      "The link between 3 and 4 was healed",
       "The link from 2 to 1 was healed; the link from 3 to 4 was cut (vote only)",
       "The link from 3 to 4 takes 120 ms longer and loses 30 % of its messages",
       "The link from 1 to 2 was healed",
@@ -118,13 +118,13 @@ describe("other cluster events", () => {
     emit(5, { kind: "restored", snapshotIndex: 9, rows: [] });
     emit(1, { kind: "read-confirmed", index: 9, readCount: 2, acknowledgedBy: [2, 3] });
     expect(texts()).toEqual([
-      "Node 1 may answer 2 reads: 2 others still follow it",
-      "Node 5 took over a snapshot of all through index 9",
-      "Node 1 has sent node 5 its snapshot of all through index 9",
-      "Node 1 began to send node 5 its snapshot of all through index 9",
-      "Node 1 put all through index 9 into a snapshot",
+      "Node 1 confirmed leadership for 2 linearizable reads with 2 followers (ReadIndex)",
+      "Node 5 restored a snapshot through index 9",
+      "Node 1 finished InstallSnapshot to node 5, through index 9",
+      "Node 1 started InstallSnapshot to node 5, through index 9",
+      "Node 1 compacted the log through index 9",
       "Some of what happened here is missing from this list",
-      "Time goes on",
+      "Time was unfrozen",
       "Time was frozen",
       "The speed is now 0.1×",
     ]);
@@ -133,10 +133,14 @@ describe("other cluster events", () => {
   test("the feed describes lease reads and single-voter reads differently from quorum-confirmed reads", () => {
     const { emit, texts } = createFeedFixture({ role: "leader", leaderId: 1 });
     emit(1, { kind: "read-confirmed", index: 9, readCount: 1, acknowledgedBy: [] });
-    expect(texts()[0]).toBe("Node 1 may answer a read by its lease; stale if clocks run wrong");
+    expect(texts()[0]).toBe(
+      "Node 1 confirmed leadership for a linearizable read by its leader lease, which relies on clocks",
+    );
     emit(1, configured([1], {}, 10, true));
     emit(1, { kind: "read-confirmed", index: 10, readCount: 1, acknowledgedBy: [] });
-    expect(texts()[0]).toBe("Node 1 may answer a read: it votes alone");
+    expect(texts()[0]).toBe(
+      "Node 1 confirmed leadership for a linearizable read: it is the only voter",
+    );
   });
 
   test("the feed gives the reason when a leader steps down after removing itself", () => {
@@ -150,8 +154,8 @@ describe("other cluster events", () => {
     emit(1, configured([1, 2, 3], { learners: [4] }, 2));
     emit(1, configured([1, 4, 5], { votersOutgoing: [1, 2, 3] }, 3));
     expect(texts()).toEqual([
-      "Node 1 proposed the members 1, 4, 5, jointly with 1, 2, 3",
-      "Node 1 proposed the members 1, 2, 3, learning 4",
+      "Node 1 proposed configuration: voters 1, 4, 5, jointly with 1, 2, 3",
+      "Node 1 proposed configuration: voters 1, 2, 3; learner 4",
     ]);
   });
 
@@ -169,8 +173,8 @@ describe("other cluster events", () => {
     change([1, 2, 3, 4], 3, false);
     change([1, 2, 3, 4], 3, true);
     expect(texts()).toEqual([
-      "Node 1 committed the members 1, 2, 3, 4",
-      "Node 1 proposed the members 1, 2, 3, 4",
+      "Node 1 committed configuration: voters 1, 2, 3, 4",
+      "Node 1 proposed configuration: voters 1, 2, 3, 4",
     ]);
   });
 
@@ -189,7 +193,7 @@ describe("other cluster events", () => {
     change(null, "there is no leader");
     change(6, "");
     expect(texts()).toEqual([
-      "Node 6 took the place of node 2, and gets what the others know",
+      "Node 6 replaced node 2, and is catching up",
       "Node 2 can't be replaced yet: there is no leader",
       "Node 2 is being replaced by a new member, at the same address",
     ]);

@@ -12,8 +12,8 @@ describe("elections", () => {
     emit(5, became("pre-candidate", 1, { kind: "heard-no-leader", ticks: 41 }));
     emit(5, became("candidate", 2, { kind: "would-win" }, { votedFor: 5 }));
     expect(texts()).toEqual([
-      "Node 5 stands for election in term 2: a majority would vote for it",
-      "Node 5 heard no leader for 8.2 s, and asks whether it would win term 2",
+      "Node 5 sent RequestVote for term 2: a quorum granted its PreVote",
+      "Node 5 timed out after 8.2 s; started PreVote for term 2",
     ]);
   });
 
@@ -26,8 +26,8 @@ describe("elections", () => {
       for (const nodeId of [4, 5]) emit(nodeId, became("pre-candidate", 1, { kind: "undecided" }));
     }
     expect(texts().slice(0, 2)).toEqual([
-      "Node 5 was not answered by enough, and asks again about term 2 x 3",
-      "Node 4 was not answered by enough, and asks again about term 2 x 3",
+      "Node 5 got no quorum in time; retrying PreVote for term 2 x 3",
+      "Node 4 got no quorum in time; retrying PreVote for term 2 x 3",
     ]);
     expect(texts()).toHaveLength(4);
   });
@@ -48,7 +48,7 @@ describe("elections", () => {
       "Nodes 1 and 2 accepted node 3 as the leader of term 4",
       "Node 3 won term 4 with the votes of itself, 1 and 2",
       "Nodes 1 and 2 voted for node 3 in term 4",
-      "Node 3 stands for election in term 4: a majority would vote for it",
+      "Node 3 sent RequestVote for term 4: a quorum granted its PreVote",
     ]);
     expect(lines()[1]?.words.find((words) => words.text === "term 4")?.term).toBe(4);
   });
@@ -67,7 +67,7 @@ describe("elections", () => {
     expect(texts().slice(0, 4)).toEqual([
       "Node 1 accepted node 3 as the leader of term 4",
       "Node 1 is up",
-      "Node 1 was started again, as process 900",
+      "Node 1 was restarted, as process 900",
       "Nodes 2 and 4 accepted node 3 as the leader of term 4",
     ]);
     expect(lines()[3]).toBe(then);
@@ -83,12 +83,12 @@ describe("elections", () => {
     emit(5, became("pre-candidate", 2, again));
     emit(5, became("follower", 2, { kind: "heard-leader", leaderId: 1 }, { leaderId: 1 }));
     expect(texts()).toEqual([
-      "Node 5 gave up its election: node 1 leads term 2",
-      "Node 5 was told to campaign, and asks whether it would win term 3",
-      "Node 4 would not have won term 3: a majority refused",
-      "Node 4 was told to campaign, and asks whether it would win term 3",
-      "Node 3 lost the election of term 2: a majority refused",
-      "Node 3 stands for election in term 2: it was told to campaign",
+      "Node 5 abandoned its election: node 1 leads term 2",
+      "Node 5 was told to campaign; started PreVote for term 3",
+      "Node 4 lost the PreVote for term 3: a majority rejected it",
+      "Node 4 was told to campaign; started PreVote for term 3",
+      "Node 3 lost the election of term 2: a majority rejected it",
+      "Node 3 sent RequestVote for term 2: it was told to campaign",
     ]);
   });
 
@@ -97,7 +97,7 @@ describe("elections", () => {
     emit(1, became("follower", 3, { kind: "heard-term", from: 2 }));
     emit(2, became("follower", 1, { kind: "heard-no-majority", ticks: 60 }));
     expect(texts()).toEqual([
-      "Node 2 stepped down: it heard no majority for 12.0 s",
+      "Node 2 stepped down: it heard from no quorum for 12.0 s",
       "Node 1 stepped down: it heard of term 3 from node 2",
     ]);
   });
@@ -115,8 +115,8 @@ describe("elections", () => {
       "Node 1 accepted node 3 as the leader of term 2",
       "Node 3 leads term 2: won with the votes of 1 and itself",
       "Node 1 voted for node 3 in term 2",
-      "Node 3 stands for election in term 2: a majority would vote for it",
-      "Node 3 asks whether it would win term 2: heard no leader for 41 ticks",
+      "Node 3 sent RequestVote for term 2: a majority would vote for it",
+      "Node 3 started PreVote for term 2: heard no leader for 41 ticks",
     ]);
   });
 
@@ -127,9 +127,9 @@ describe("elections", () => {
     emit(3, became("candidate", 2, { kind: "leader-handed-over" }));
     emit(5, { kind: "transfer-changed", targetId: 3, phase: "aborted" });
     expect(texts()).toEqual([
-      "Node 5 gave up handing leadership to node 3",
-      "Node 3 stands for election in term 2: the leader handed over to it",
-      "Node 5 hands leadership to node 3",
+      "Node 5 aborted the leadership transfer to node 3",
+      "Node 3 sent RequestVote for term 2: the leader handed over to it",
+      "Node 5 started a leadership transfer to node 3",
     ]);
   });
 });
@@ -222,7 +222,7 @@ describe("writes", () => {
     finished("b", "unknown", "etcdserver: request timed out");
     expect(texts().filter((text) => text.startsWith("Node"))).toEqual([
       "Node 1 does not know whether put b = 2 took effect: request timed out",
-      "Node 1 refused put a = 1: no leader",
+      "Node 1 rejected put a = 1: no leader",
     ]);
   });
 
@@ -231,8 +231,8 @@ describe("writes", () => {
     emit(1, { kind: "log-truncated", fromIndex: 7 });
     emit(2, { kind: "log-truncated", fromIndex: 9 });
     expect(texts()).toEqual([
-      "Node 2 took back index 9, never committed: node 4's log differs there",
-      "Node 1 took back indexes 7 to 9, never committed: node 4's log differs there",
+      "Node 2 truncated index 9, never committed: node 4's log differs there",
+      "Node 1 truncated indexes 7 to 9, never committed: node 4's log differs there",
     ]);
   });
 
@@ -265,9 +265,9 @@ describe("processes", () => {
     emit(2, health("stopped", { cause: "exit 0" }));
     emit(1, health("crashed", { cause: "SIGSEGV" }));
     expect(texts()).toEqual([
-      "Node 1 was ended by SIGSEGV",
-      "Node 2 left in good order (exit 0)",
-      "Node 3 ended by itself (exit 1). Last stderr line: the disk failed",
+      "Node 1 was terminated by SIGSEGV",
+      "Node 2 shut down cleanly (exit 0)",
+      "Node 3 exited unexpectedly (exit 1). Last stderr line: the disk failed",
       "Node 4 was resumed (SIGCONT)",
       "Node 4 was paused (SIGSTOP)",
       "Node 5 was killed (SIGKILL)",
@@ -282,7 +282,7 @@ describe("processes", () => {
     emit(2, health("running", { pid: 900 }), 2);
     expect(texts()).toEqual([
       "Node 2 is up",
-      "Node 2 was started again, as process 900",
+      "Node 2 was restarted, as process 900",
       "Node 2 was killed (SIGKILL)",
     ]);
   });
@@ -295,9 +295,6 @@ describe("processes", () => {
     for (const nodeId of [1, 2, 3]) take(nodeId, { kind: "attached", clockErrorUs: 800 });
     for (const nodeId of [1, 2, 3]) take(nodeId, health("running"));
     take(4, killed);
-    expect(feed.lines().map(textOf)).toEqual([
-      "Node 4 had ended before",
-      "Nodes 1, 2 and 3 ran when this page began to watch",
-    ]);
+    expect(feed.lines().map(textOf)).toEqual(["Node 4 is down", "Nodes 1, 2 and 3 are up"]);
   });
 });

@@ -81,7 +81,7 @@ describe("cluster summary", () => {
       configuration: configured([1, 2], { learners: [3] }).configuration,
     };
     expect(sentence(cluster([leader, F, F]))).toContain(
-      "All 3 running, node 3 learning, 0 entries",
+      "All 3 running, node 3 a learner, 0 entries",
     );
   });
 
@@ -95,7 +95,7 @@ describe("cluster summary", () => {
       "Node 1 still leads term 2, but reaches no majority: nothing can be committed.",
     );
     expect(sentence(cluster([F, lost, { health: "crashed" }]))).toBe(
-      "No leader: 1 of 3 is available, and 2 must agree.",
+      "No leader: 1 of 3 is available, and a quorum is 2.",
     );
     const [, node] = cluster([leader, lost, F]).nodes;
     expect(node && formatNodeStatus(node)).toBe("excluded: data lost");
@@ -134,16 +134,16 @@ describe("cluster summary", () => {
   test("without a leader, the summary names the candidates or says that too few nodes are running", () => {
     const candidate: Given = { role: "candidate", term: 2 };
     expect(sentence(cluster([candidate, F, candidate]))).toBe(
-      "No leader. Nodes 1 and 3 ask for votes in term 2.",
+      "No leader. Nodes 1 and 3 are requesting votes in term 2.",
     );
     expect(sentence(cluster([{ role: "pre-candidate" }, F, F]))).toBe(
-      "No leader. Node 1 asks whether an election would be won.",
+      "No leader. Node 1 is running a PreVote.",
     );
     expect(sentence(cluster([F, F, F]))).toBe(
-      "No leader. The first timer to run out starts an election.",
+      "No leader. The first election timeout starts an election.",
     );
     expect(sentence(cluster([F, { health: "crashed" }, { health: "crashed" }]))).toBe(
-      "No leader: 1 of 3 is running, and 2 must agree.",
+      "No leader: 1 of 3 is running, and a quorum is 2.",
     );
   });
 

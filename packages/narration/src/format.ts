@@ -122,14 +122,18 @@ export function formatEntryCount(count: number): string {
   return count === 1 ? "1 entry" : `${count} entries`;
 }
 
+function formatCounted(noun: string, nodeIds: readonly NodeId[]): string {
+  return `${noun}${nodeIds.length === 1 ? "" : "s"} ${nodeIds.join(", ")}`;
+}
+
 /**
- * Formats a configuration, such as "1, 2, 3, learning 4" or, in joint consensus, "1, 4, 5, jointly
- * with 1, 2, 3".
+ * Formats a configuration, such as "voters 1, 2, 3; learner 4" or, in joint consensus, "voters 1, 4,
+ * 5, jointly with 1, 2, 3".
  */
 export function formatMembers({ voters, votersOutgoing, learners }: Configuration): string {
   const jointly = votersOutgoing.length === 0 ? "" : `, jointly with ${votersOutgoing.join(", ")}`;
-  const learning = learners.length === 0 ? "" : `, learning ${learners.join(", ")}`;
-  return `${voters.join(", ")}${jointly}${learning}`;
+  const learning = learners.length === 0 ? "" : `; ${formatCounted("learner", learners)}`;
+  return `${formatCounted("voter", voters)}${jointly}${learning}`;
 }
 
 /**

@@ -55,11 +55,11 @@ test("the feed describes a lock being acquired, awaited, lost by lease expiry an
     leases([]),
   ]);
   expect(lines).toEqual([
-    "orders got the lock db",
+    "orders acquired the lock db",
     "A Go program (lease …bb22) waits for the lock db, behind orders",
-    "The lease of orders ended, as it was not renewed, and took the lock db with it: " +
-      "A Go program (lease …bb22) has it now",
-    "A Go program (lease …bb22) gave back the lock db",
+    "The lease of orders expired, which released the lock db: " +
+      "A Go program (lease …bb22) holds it now",
+    "A Go program (lease …bb22) released the lock db",
   ]);
 });
 

@@ -5,6 +5,7 @@
 import type {
   ClientView,
   ClusterView,
+  LeaseView,
   LockContender,
   NotifiedView,
   RequestView,
@@ -182,6 +183,10 @@ export function contenderName({ lease, key }: LockContender): ProgramName {
     return { name: value, language: "", isNamed: true };
   const named = lease.client && programName(lease.client);
   if (named?.isNamed === true) return named;
-  const language = `…${lease.leaseId.slice(-4)}`;
-  return { name: named?.name ?? "A client", language, isNamed: false };
+  return { name: named?.name ?? "A client", language: shortLeaseId(lease), isNamed: false };
+}
+
+/** Abbreviates a lease's id, such as "…8092". */
+export function shortLeaseId({ leaseId }: LeaseView): string {
+  return `…${leaseId.slice(-4)}`;
 }

@@ -54,7 +54,7 @@ describe("panels on a real cluster", () => {
     await form().getByRole("textbox", { name: "Value" }).fill("1");
     await page.keyboard.press("Enter");
     await expectResult(
-      new RegExp(`^put fig = 1 ?revision .*node ${follower} via node ${leader.id}`),
+      new RegExp(`^put fig = 1 ?revision .*node ${follower} → leader ${leader.id}`),
     );
     await expect
       .poll(eventFeedText)
@@ -139,7 +139,7 @@ describe("panels on a real cluster", () => {
     await expectResult(/it did not take effect, another entry was committed at index \d+/);
     await expect
       .poll(eventFeedText)
-      .toMatch(new RegExp(`Node ${leader.id} took back index \\d+.*, never committed`));
+      .toMatch(new RegExp(`Node ${leader.id} truncated index \\d+.*, never committed`));
     await chooseNode("");
   });
 

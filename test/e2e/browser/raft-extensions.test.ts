@@ -26,7 +26,7 @@ test("stopping the leader transfers leadership, and the web UI reports a gracefu
   const leader = await playground.leader();
   await clickNodeMenuItem(leader.id, "Stop");
   const next = await playground.leader([leader.id]);
-  await page.getByText("left in good order").first().waitFor();
+  await page.getByText("shut down cleanly").first().waitFor();
   await node(next.id, "leader").waitFor();
   await clickNodeMenuItem(leader.id, "Restart");
   await node(leader.id, "follower, term \\d+, running").waitFor();
@@ -103,7 +103,7 @@ test("the web UI shows a lock's holder and waiter, and reports the handover on r
   const lockRows = (await rows()).slice(1, 4);
   expect(lockRows).toEqual(["Lock db", "orders has the lock", "billing waits"]);
   if (first.outcome === "ok") await first.value.release();
-  await page.getByText("orders gave back the lock db: billing has it now").waitFor();
+  await page.getByText("orders released the lock db: billing holds it now").waitFor();
   const held = await second;
   if (held.outcome === "ok") await held.value.release();
   await expect.poll(rows).not.toContain("Lock db");

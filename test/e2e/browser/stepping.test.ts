@@ -60,7 +60,7 @@ test("dropping the winning vote while stepping through an election lets another 
   await playground.call("CrashNode", { nodeId: oldLeader.id });
   await node(oldLeader.id, "crashed").waitFor();
 
-  const vote = await stepUpTo(/^Node \d's vote reaches node \d$/);
+  const vote = await stepUpTo(/^RequestVote reply \d → \d \(granted\)$/);
   const [voter = "", candidate = ""] = vote.match(/\d/g) ?? [];
   expect(await findAxeViolations(page)).toEqual([]);
   await actOnPendingEvent(vote, "drop");
@@ -69,10 +69,10 @@ test("dropping the winning vote while stepping through an election lets another 
 
   // If both nodes campaigned, a vote rejection may still be in flight. Let it arrive first, or it
   // would count against the next election attempt.
-  await stepUpTo(/^Node \d's timer ends$/);
-  await actOnPendingEvent(`Node ${voter}'s timer ends`, "now");
+  await stepUpTo(/^Node \d's election timeout$/);
+  await actOnPendingEvent(`Node ${voter}'s election timeout`, "now");
   // Once the voter has started to campaign, the remaining events can run in their scheduled order.
-  await pendingPanel().getByText(`Node ${voter}'s request for a pre-vote`).waitFor();
+  await pendingPanel().getByText(`PreVote ${voter} → ${candidate}`).waitFor();
   await page.getByLabel("Run until").selectOption("leader");
   await node(voter, "leader, .*running").waitFor();
 });

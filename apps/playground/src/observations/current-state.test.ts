@@ -14,5 +14,5 @@ test("a late subscriber's event feed summarizes the state of all nodes in one li
     feed.take(observation);
   }
   const lines = feed.lines().map(({ words }) => words.map(({ text }) => text).join(""));
-  expect(lines).toEqual(["Nodes 1, 2 and 3 ran when this page began to watch"]);
+  expect(lines).toEqual(["Nodes 1, 2 and 3 are up"]);
 });

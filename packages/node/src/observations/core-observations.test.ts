@@ -13,7 +13,7 @@ test("the description of a configuration entry lists added and removed members, 
   };
   expect(describe([1, 2, 3, 6], [1, 2, 3])).toBe("+6");
   expect(describe([2, 3, 6], [1, 2, 3])).toBe("+6 −1");
-  expect(describe([1, 2, 3], [], [6])).toBe("+6 learns");
+  expect(describe([1, 2, 3], [], [6])).toBe("learner 6");
   expect(describe([1, 2, 3])).toBe("3 voters");
   const data = new Uint8Array([1]);
   const unreadable = entryViewOf({ index: 1, term: 1, kind: "configuration", data }, machine);

@@ -107,7 +107,7 @@ describe("missing quorum", () => {
     const sim = new DiagnosedCluster();
     const [a = 0, b = 0, c = 0, d = 0] = sim.ids;
     sim.begin(...[a, b, c].map((nodeId) => ({ kind: "crash", nodeId }) as const)).run(2);
-    expect(sim.diagnoseNode(d)).toBe("2 of 5 nodes run; 3 must agree");
+    expect(sim.diagnoseNode(d)).toBe("2 of 5 nodes run; a quorum is 3");
     expect(sim.diagnoseNode(a)).toBe(`Node ${a} does not run`);
   });
 
@@ -316,7 +316,9 @@ describe("logs", () => {
     const sim = new DiagnosedCluster();
     const [a = 0, b = 0, c = 0, d = 0] = sim.ids;
     sim.act({ kind: "set-voters", nodeIds: [a, b, c] });
-    expect(sim.run(1).diagnoseNode(d)).toBe(`Node ${d} learns: it gets the log, and has no vote`);
+    expect(sim.run(1).diagnoseNode(d)).toBe(
+      `Node ${d} is a learner: it receives the log, but does not vote`,
+    );
   });
 });
 

@@ -8,6 +8,8 @@ import type { Observation, ObservationBody } from "@raftarium/observer";
 const SAMPLING_THRESHOLD = 250;
 /** Approximate number of message observations to keep per time window while sampling is active. */
 const KEPT_PER_WINDOW = 120;
+/** The number of new log entries per window up to which each is reported at once. */
+const UNBATCHED_ENTRIES_MAX = 4;
 /** While fast-forwarding, one in this many messages is kept. */
 const SKIM_STRIDE = 64;
 
@@ -26,10 +28,20 @@ export class ObservationSampler {
   readonly #omitted = new Map<number, OmittedMessages>();
   readonly #sequences = new Map<string, number>();
 
+  /** The highest log index so far, and its value at the start of the current window. */
+  #lastIndex = 0;
+  #windowStartIndex = 0;
+  #isLogBusy = false;
+
   /**
-   * True while observations are being sampled. Updates of monotonic counters may then be batched as
-   * well.
+   * True if updates of the log should be batched. Batches report events late and out of order, so
+   * many heartbeats alone do not justify them.
    */
+  get shouldBatch(): boolean {
+    return this.isSampling && this.#isLogBusy;
+  }
+
+  /** True while observations are being sampled. */
   get isSampling(): boolean {
     return this.#stride > 1;
   }
@@ -43,6 +55,9 @@ export class ObservationSampler {
   sample(observation: Observation): Observation | null {
     this.#seen += 1;
     const { body } = observation;
+    if (body.kind === "log-appended") {
+      this.#lastIndex = Math.max(this.#lastIndex, body.entries.at(-1)?.index ?? 0);
+    }
     if (!this.isSampling || !isOfOneMessage(body) || body.id.sequence % this.#stride === 0) {
       return this.#renumber(observation);
     }
@@ -75,6 +90,8 @@ export class ObservationSampler {
     const isOverloaded = seen > (this.isSampling ? SAMPLING_THRESHOLD / 2 : SAMPLING_THRESHOLD);
     this.#stride = isOverloaded ? strideFor(seen) : 1;
     this.#seen = 0;
+    this.#isLogBusy = (this.#lastIndex - this.#windowStartIndex) / windows > UNBATCHED_ENTRIES_MAX;
+    this.#windowStartIndex = this.#lastIndex;
     return this.flushOmitted();
   }
 

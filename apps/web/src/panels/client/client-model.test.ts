@@ -174,7 +174,7 @@ test("response details list the revision, durable copies, request path, session 
   );
   const request = view.requests.get("r1");
   expect(formatResponseDetails(tracked, response, request, view)).toBe(
-    "revision 12, 2 of 3 on disk, node 2 via node 3, 0.41 s",
+    "revision 12, 2 of 3 on disk, node 2 → leader 3, 0.41 s",
   );
   expect(formatResponseDetails(tracked, { ...response, nodeId: null }, undefined, view)).toBe(
     "revision 12, 0.41 s",

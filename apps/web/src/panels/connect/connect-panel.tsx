@@ -63,7 +63,7 @@ function RunInstructions({ file, run }: { readonly file: string; readonly run: s
         Save it as <code>{file}</code>, start it with <code>{run}</code>
       </p>
       <p>
-        <CrashLeader label="Now crash the leader here" /> and see it go on.
+        <CrashLeader label="Now crash the leader here" /> and watch it recover.
       </p>
       <SlowMotionWarning />
     </>
@@ -80,15 +80,15 @@ function Snippets({ addresses }: { readonly addresses: readonly string[] }) {
   const isRemoteHost = !/^(localhost|127\..*|\[::1\])$/.test(location.hostname);
   return (
     <>
-      <SnippetPicker title="To paste" snippets={SNIPPETS} chosen={chosen} onChoose={setChosen} />
+      <SnippetPicker title="Snippets" snippets={SNIPPETS} chosen={chosen} onChoose={setChosen} />
       <SnippetPicker
-        title="To try"
+        title="Examples"
         snippets={EXAMPLE_PROGRAMS}
         chosen={chosen}
         onChoose={setChosen}
       />
       <div className="code">
-        <pre ref={code} tabIndex={0} role="region" aria-label={`${chosen.name}: what to paste`}>
+        <pre ref={code} tabIndex={0} role="region" aria-label={`${chosen.name} snippet`}>
           {text.split(AFTER_ADDRESS).map((part, at) => (
             // oxlint-disable-next-line react/no-array-index-key -- parts are identified only by their position
             <Fragment key={at}>
@@ -101,7 +101,7 @@ function Snippets({ addresses }: { readonly addresses: readonly string[] }) {
       </div>
       {chosen.prerequisite === "" ? null : (
         <p>
-          It needs <code>{chosen.prerequisite}</code>
+          Requires <code>{chosen.prerequisite}</code>
         </p>
       )}
       {isRemoteHost ? <p>The nodes answer only on the machine that they run on.</p> : null}

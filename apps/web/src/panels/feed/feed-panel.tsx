@@ -58,7 +58,7 @@ function FeedControls(props: Readonly<{ heartbeats: boolean; onToggle: () => voi
   return (
     <p>
       <TextButton
-        title="All that clients ask for: where it is now, and what became of it"
+        title="Lists every client request with its status and outcome"
         onClick={() => sheets.change({ requestsOpen: true })}
       >
         requests

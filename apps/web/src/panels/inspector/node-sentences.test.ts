@@ -30,31 +30,31 @@ function summaryOf(nodeId: number, ...more: readonly ObservationSpec[]) {
 test("the summary of a node describes its role, log and peers", () => {
   expect(summaryOf(1)).toEqual([
     "Leads term 4: nodes 2 and 3 voted for it.",
-    "Has 3 entries, 2 of them committed.",
-    "Is heard by nodes 2 and 3.",
+    "Last log index 3, commit index 2.",
+    "2 of 2 followers responding.",
   ]);
   expect(summaryOf(2)).toEqual([
     "Follows node 1 in term 4.",
-    "Has 3 entries, not committed yet.",
+    "Last log index 3, commit index 0.",
     "Voted for node 1.",
   ]);
   expect(summaryOf(3)).toEqual(["Knows no leader in term 3.", "Its log is empty."]);
 });
 
 test("the summary of a leader omits unreachable followers, and uses the past tense after a crash", () => {
-  expect(summaryOf(1, [0, links(cut(1, 2))]).at(-1)).toBe("Is heard by node 3.");
-  expect(summaryOf(1, [2, killed], [3, killed]).at(-1)).toBe("Is heard by no other node.");
+  expect(summaryOf(1, [0, links(cut(1, 2))]).at(-1)).toBe("1 of 2 followers responding.");
+  expect(summaryOf(1, [2, killed], [3, killed]).at(-1)).toBe("0 of 2 followers responding.");
   // The followers are attached nodes, and node 3 does not know a leader yet.
   const attached = { kind: "attached", clockErrorUs: 800 } as const;
-  expect(summaryOf(1, [2, attached], [3, attached]).at(-1)).toBe("Is heard by node 2.");
+  expect(summaryOf(1, [2, attached], [3, attached]).at(-1)).toBe("1 of 2 followers responding.");
   expect(summaryOf(1, [1, killed])[0]).toBe("Was leader in term 4.");
 });
 
 test("the summary of a leader says when it is paused or has been superseded", () => {
   expect(summaryOf(1, [1, health("paused")])).toEqual([
     "Leads term 4: nodes 2 and 3 voted for it.",
-    "Has 3 entries, 2 of them committed.",
-    "Says nothing while it is paused.",
+    "Last log index 3, commit index 2.",
+    "Sends nothing while it is paused.",
   ]);
   const view = clusterOf([LEADER, { ...LEADER, term: 5 }, FOLLOWER]);
   const [first] = nodeSentences(view, view.nodes[0]!);

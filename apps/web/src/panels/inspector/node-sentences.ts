@@ -2,24 +2,13 @@
 import {
   hasProcess,
   leaderOf,
-  canDeliver,
+  canRoundTrip,
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
-import {
-  formatEntryCount,
-  formatNodes,
-  plainTerm,
-  richText,
-  type TextSpan,
-} from "@raftarium/narration";
+import { formatNodes, plainTerm, richText, type TextSpan } from "@raftarium/narration";
 
 export type Sentence = readonly TextSpan[];
-
-/** Formats a set of peers, such as "node 1", "nodes 1 and 4" or "all 4 others". */
-function formatPeers(nodeIds: readonly number[], others: number): string {
-  return nodeIds.length === others && others > 2 ? `all ${others} others` : formatNodes(nodeIds);
-}
 
 function roleSentence(view: ClusterView, node: ClusterNode): Sentence {
   const { role, leaderId, nodeId, votesGranted } = node;
@@ -37,11 +26,11 @@ function roleSentence(view: ClusterView, node: ClusterNode): Sentence {
       return richText`Leads ${term}${votes}.`;
     }
     case "pre-candidate":
-      return richText`Hears no leader, and asks whether it would win. It is in ${term}.`;
+      return richText`Timed out in ${term}, and is running a PreVote.`;
     case "candidate":
-      return richText`Asks for votes, to lead ${term}.`;
+      return richText`Is a candidate in ${term}, and has sent RequestVote.`;
     case "learner":
-      return richText`Learns in ${term}: it gets the log, and has no vote.`;
+      return richText`Is a learner in ${term}: it receives the log, but does not vote.`;
     case "follower":
       return leaderId === null
         ? richText`Knows no leader in ${term}.`
@@ -51,27 +40,39 @@ function roleSentence(view: ClusterView, node: ClusterNode): Sentence {
 
 function logSentence({ lastIndex, commitIndex }: ClusterNode): Sentence {
   if (lastIndex === 0) return richText`Its log is empty.`;
-  const some = commitIndex === 0 ? "not committed yet" : `${commitIndex} of them committed`;
-  return richText`Has ${formatEntryCount(lastIndex)}, ${commitIndex >= lastIndex ? "committed" : some}.`;
+  // A node can lag in learning of commits, so this states only what it knows.
+  return richText`Last log index ${lastIndex}, commit index ${commitIndex}.`;
 }
 
-/** Describes which nodes receive a leader's heartbeats, or how any other node voted. */
+/** Returns the other members of the node's configuration, or all other nodes if it is unknown. */
+function peersOf(view: ClusterView, { nodeId, configuration }: ClusterNode): readonly number[] {
+  const { voters, votersOutgoing, learners } = configuration;
+  const members =
+    voters.length > 0
+      ? [...voters, ...votersOutgoing, ...learners]
+      : view.nodes.map((other) => other.nodeId);
+  return [...new Set(members)].filter((id) => id !== nodeId);
+}
+
+/** Describes how many followers respond to a leader, or how any other node voted. */
 function othersSentence(view: ClusterView, node: ClusterNode): Sentence | null {
   const { nodeId, role, votedFor } = node;
   if (!hasProcess(node) || node.health === "silent") return null;
   if (role === "leader") {
-    if (node.health === "paused") return richText`Says nothing while it is paused.`;
-    const others = view.nodes.filter((other) => other !== node);
-    const reachable = others
-      .filter(({ health }) => health === "running")
+    if (node.health === "paused") return richText`Sends nothing while it is paused.`;
+    const others = peersOf(view, node);
+    const reachable = view.nodes
+      .filter((other) => others.includes(other.nodeId))
+      // A node in a later term rejects this leader.
+      .filter(({ term }) => term <= node.term)
       // The playground cannot see partitions between attached hosts, so an attached node counts as
       // reachable only if it reports this node as its leader.
       .filter(({ clockErrorUs, leaderId }) => clockErrorUs === undefined || leaderId === nodeId)
       .map((other) => other.nodeId)
-      .filter((other) => canDeliver(view, nodeId, other, "heartbeat"));
+      .filter((other) => canRoundTrip(view, nodeId, other, "heartbeat"));
     if (others.length === 0) return null;
-    const peers = reachable.length === 0 ? "no other node" : formatPeers(reachable, others.length);
-    return richText`Is heard by ${peers}.`;
+    const followers = others.length === 1 ? "follower" : "followers";
+    return richText`${reachable.length} of ${others.length} ${followers} responding.`;
   }
   if (votedFor === null) return null;
   return richText`Voted for ${votedFor === nodeId ? "itself" : `node ${votedFor}`}.`;
@@ -79,7 +80,7 @@ function othersSentence(view: ClusterView, node: ClusterNode): Sentence | null {
 
 export function nodeSentences(view: ClusterView, node: ClusterNode): readonly Sentence[] {
   const isSilent = node.health === "silent";
-  const staleNote = isSilent ? richText`Gives no answer: this is what was last heard.` : null;
+  const staleNote = isSilent ? richText`Does not respond: this is its last known state.` : null;
   return [
     staleNote,
     roleSentence(view, node),

@@ -31,7 +31,7 @@ const UNANSWERED: readonly ObservationSpec[] = [
 
 test("a request's unknown outcome is resolved by the entry that later commits at its index", () => {
   expect(linesAfter(...UNANSWERED)[0]).toMatchObject({
-    path: "node 2 via node 3",
+    path: "node 2 → leader 3",
     state: "unknown: request timed out",
     isPending: false,
   });
@@ -46,13 +46,13 @@ test("a request's unknown outcome is resolved by the entry that later commits at
 test("a retried request is one line that lists the nodes of all attempts", () => {
   const [line, ...more] = linesAfter(...UNANSWERED, [4, { kind: "request-started", ...START }]);
   expect(more).toEqual([]);
-  expect(line).toMatchObject({ path: "node 2 via node 3, then node 4", isPending: true });
+  expect(line).toMatchObject({ path: "node 2 → leader 3, then node 4", isPending: true });
 });
 
 test("a request whose node was killed is reported as unanswered, and later as applied once its entry commits", () => {
   const before: readonly ObservationSpec[] = [...UNANSWERED.slice(0, 3), [2, killed]];
-  expect(linesAfter(...before)[0]?.state).toBe("node 2 ended before it answered");
+  expect(linesAfter(...before)[0]?.state).toBe("node 2 exited before it responded");
   expect(linesAfter(...before, ...committed(3, 1))[0]?.state).toBe(
-    "node 2 ended before it answered. It did happen, at index 7",
+    "node 2 exited before it responded. It did happen, at index 7",
   );
 });

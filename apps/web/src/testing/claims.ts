@@ -1,0 +1,288 @@
+/**
+ * Checks the sentences of the event list, the summary and the inspector against the truth. Each
+ * table lists sentences with what must hold for them. A sentence that no table lists is an error,
+ * so a new kind of claim cannot go unchecked.
+ */
+import type { RaftStatus, Truth } from "@raftarium/simulator/testing";
+
+/** A request that the test sent, and its response once it has arrived. */
+export interface SentRequest {
+  readonly text: string;
+  readonly nodeId: number;
+  response?: { readonly outcome: string; readonly value: string | null };
+}
+
+/** The true state of the cluster at the moment of a check. */
+export interface World {
+  readonly truth: Truth;
+  readonly nodeIds: readonly number[];
+  readonly running: readonly RaftStatus[];
+  readonly requests: readonly SentRequest[];
+  /**
+   * The statuses of a moment ago. A busy node reports its indexes a few times per second, so a
+   * displayed index may be that old.
+   */
+  readonly recent: ReadonlyMap<number, RaftStatus>;
+  areConnected(a: number, b: number): boolean;
+}
+
+/** Checks a sentence about `nodeId`. `found` has the groups of the sentence's pattern. */
+type Check = (world: World, nodeId: number, found: readonly string[]) => boolean;
+export type Claims = readonly (readonly [RegExp, Check])[];
+
+const numbersIn = (text = ""): number[] => text.match(/\d+/g)?.map(Number) ?? [];
+const statusOf = ({ truth }: World, nodeId: number): RaftStatus => truth.statuses.get(nodeId)!;
+
+/** Requires a fact, in which `$0` stands for the node and `$1` for the pattern's first group. */
+function fact(template: string): Check {
+  return ({ truth }, nodeId, found) =>
+    truth.facts.has(template.replaceAll(/\$(\d)/g, (_, at) => [nodeId, ...found][Number(at)] + ""));
+}
+
+const hasVotes: Check = ({ truth }, nodeId, [term, voters]) =>
+  truth.facts.has(`${nodeId} is leader in ${term}`) &&
+  numbersIn(voters).every((id) => truth.facts.has(`${id} voted for ${nodeId} in ${term}`));
+
+const ranPreVote: Check = ({ truth }, nodeId, [term]) =>
+  truth.facts.has(`${nodeId} is pre-candidate in ${Number(term) - 1}`) ||
+  // The only voter wins within one step.
+  truth.facts.has(`${nodeId} is leader in ${term}`);
+
+const wasSent = (outcome?: string): Check => {
+  return ({ requests }, _, [text]) =>
+    text!.includes("load") ||
+    requests.some(
+      (sent) =>
+        sent.text === text && (outcome ?? sent.response?.outcome) === sent.response?.outcome,
+    );
+};
+
+/** Accepts a sentence that only repeats an action of the user, or that has nothing to check. */
+const noClaim: Check = () => true;
+
+export const EVENT_CLAIMS: Claims = [
+  [/^won term (\d+) with the votes? of (.*)$/, hasVotes],
+  [/^voted for node (\d+) in term (\d+)$/, fact("$0 voted for $1 in $2")],
+  [/^accepted node (\d+) as the leader of term (\d+)$/, fact("$0 follows $1 in $2")],
+  [/^sent RequestVote for term (\d+)/, fact("$0 voted for $0 in $1")],
+  [/(?:started|retrying|lost the) PreVote for term (\d+)/, ranPreVote],
+  [/^lost the election of term (\d+)/, fact("$0 is candidate in $1")],
+  [
+    /^(?:abandoned its election|stepped down): node (\d+) leads term (\d+)$/,
+    fact("$1 is leader in $2"),
+  ],
+  [/^stepped down/, fact("$0 stepped down")],
+  [/^abandoned its election/, noClaim],
+  [
+    /^committed index(?:es \d+ to)? (\d+)[^:]*(?:: on (.*) disks)?$/,
+    ({ truth }, nodeId, [index, counts]) => {
+      const shares = truth.commits.get(`${nodeId} ${index}`);
+      return (
+        shares !== undefined &&
+        (counts?.split(", and ") ?? []).map(numbersIn).every(([stored = 0, voters = 0]) => {
+          const isTrue = shares.some((share) => share.voters === voters && share.stored >= stored);
+          return isTrue && stored * 2 > voters;
+        })
+      );
+    },
+  ],
+  [
+    /^stored index(?:es \d+ to)? (\d+)/,
+    ({ truth }, nodeId, [index]) => truth.durableIndexes.get(nodeId)! >= Number(index),
+  ],
+  [
+    /^Reported on disk: (.*)$/,
+    ({ truth }, _, [list]) =>
+      [...list!.matchAll(/nodes? (.*?) to index (\d+)/g)].every(([, ids, index]) =>
+        numbersIn(ids).every((id) => (truth.durableIndexes.get(id) ?? 0) >= Number(index)),
+      ),
+  ],
+  [/^truncated index(?:es)? (\d+).*never committed/, fact("$0 lost $1")],
+  [/^compacted the log through index (\d+)$/, fact("$0 compacted $1")],
+  [/^restored a snapshot through index (\d+)$/, fact("$0 has snapshot $1")],
+  [/InstallSnapshot to node \d+, through index (\d+)$/, fact("$0 has snapshot $1")],
+  [/^(proposed|committed) configuration: (.*)$/, fact("$0 $1 $2")],
+  [
+    /^confirmed leadership for .* with (\d+) follower/,
+    (world, nodeId, [count]) =>
+      (Number(count) + 1) * 2 > statusOf(world, nodeId).configuration.voters.length - 1 &&
+      Number(count) < world.truth.statuses.size,
+  ],
+  [
+    /^confirmed leadership for .*: it is the only voter$/,
+    ({ truth }, nodeId) => truth.facts.has(`${nodeId} proposed voter ${nodeId}`),
+  ],
+  [
+    /^A client asked node (\d+) to (.*?)(?:; node \1 forwarded it to node \d+)*$/,
+    ({ requests }, _, [nodeId, text]) =>
+      text!.includes("load") ||
+      requests.some((sent) => sent.text === text && sent.nodeId === Number(nodeId)),
+  ],
+  [
+    /^answered (get \w+) after [^:]*: (.*), stale: (.*) is committed$/,
+    ({ requests }, nodeId, [text, read, committed]) =>
+      read !== committed &&
+      requests.some(
+        ({ response, ...sent }) =>
+          sent.text === text &&
+          sent.nodeId === nodeId &&
+          // A paused node responds after its client has given up.
+          (response?.outcome !== "ok" || (response.value ?? "that there is no such key") === read),
+      ),
+  ],
+  [/^rejected (?!\d)(.*?):/, wasSent("failed")],
+  [/^does not know whether (.*) took effect/, wasSent()],
+  [/^(?:forwarded|proposed) (.*?) (?:to node|again)/, wasSent()],
+  [/^was killed/, fact("$0 crash")],
+  [/^was paused/, fact("$0 pause")],
+  [/^was resumed/, fact("$0 resume")],
+  [/^was restarted/, fact("$0 restart")],
+  [/^(?:is|are) (?:up|starting)$/, ({ truth }, nodeId) => truth.statuses.has(nodeId)],
+  [/^answered its client|^sent .*heartbeat|^Clients (?:made|write)|^The (?:load|speed)/, noClaim],
+  [/^(?:rejected|does not know the outcome of) \d+ request/, noClaim],
+  [/cut off from all others$|^The network was split|links? .*(?:cut|healed)/, noClaim],
+];
+
+function reachesQuorum(world: World, { id, configuration }: RaftStatus): boolean {
+  const reached = world.running.filter((other) => world.areConnected(id, other.id));
+  return [configuration.voters, configuration.votersOutgoing].every(
+    (set) =>
+      set.length === 0 || reached.filter((other) => set.includes(other.id)).length * 2 > set.length,
+  );
+}
+
+const leadersOf = ({ running }: World) =>
+  running.filter(({ role }) => role === "leader").toSorted((a, b) => b.term - a.term);
+
+function isLeader(world: World, [id, term]: readonly string[], hasQuorum: boolean): boolean {
+  const [leader] = leadersOf(world);
+  const isNewest = leader?.id === Number(id) && leader.term === Number(term);
+  return isNewest && reachesQuorum(world, leader) === hasQuorum;
+}
+
+const haveRole = (world: World, ids: string | undefined, role: string, term?: string): boolean =>
+  numbersIn(ids).every((id) =>
+    world.running.some((n) => n.id === id && n.role === role && n.term === Number(term ?? n.term)),
+  );
+
+const checkCounts: Check = (world, _, [running = "", remarks = "", committed]) => {
+  const leader = leadersOf(world)[0]!;
+  const [count, of = count] = numbersIn(running);
+  const listed = (label: string) =>
+    numbersIn(new RegExp(`nodes? ([\\d, and]+) ${label}`).exec(remarks)?.[1]).join();
+  const cutOff = world.running.filter(({ id }) => !world.areConnected(id, leader.id));
+  return (
+    count === world.running.length &&
+    of === world.nodeIds.length &&
+    listed("cut off") === cutOff.map(({ id }) => id).join() &&
+    listed("(?:a learner|learners)") === leader.configuration.learners.join() &&
+    Number(committed) <= world.truth.committedTerms.size &&
+    Number(committed) >= Math.min(leader.commitIndex, world.recent.get(leader.id)?.commitIndex ?? 0)
+  );
+};
+
+export const SUMMARY_CLAIMS: Claims = [
+  [/^Node (\d+) leads term (\d+)$/, (world, _, found) => isLeader(world, found, true)],
+  [/^Node (\d+) still leads term (\d+), but/, (world, _, found) => isLeader(world, found, false)],
+  [
+    /^Node (\d+) still believes that it leads term (\d+)$/,
+    (world, _, [id, term]) => haveRole(world, id, "leader", term),
+  ],
+  [/^(All \d+|\d+ of \d+) running(.*), (\d+) entr(?:y|ies) committed$/, checkCounts],
+  [
+    /^Joint consensus: a majority of (.*) and one of (.*)$/,
+    (world, _, [before, after]) => {
+      const { voters, votersOutgoing } = leadersOf(world)[0]!.configuration;
+      return votersOutgoing.join(", ") === before && voters.join(", ") === after;
+    },
+  ],
+  [
+    /^No leader: (\d+) of (\d+) (?:is|are) running, and a quorum is (\d+)$/,
+    (world, _, [count, of, quorum]) =>
+      leadersOf(world).length === 0 &&
+      Number(quorum) === Math.floor(Number(of) / 2) + 1 &&
+      [...world.truth.statuses.values()]
+        .flatMap(({ configuration }) => [configuration.voters, configuration.votersOutgoing])
+        .filter((set) => set.length === Number(of))
+        .some((set) => world.running.filter(({ id }) => set.includes(id)).length === Number(count)),
+  ],
+  [
+    /^No leader: no side has/,
+    (world) => world.running.every((node) => node.role !== "leader" || !reachesQuorum(world, node)),
+  ],
+  [
+    /^No leader: nodes (.*) share the votes of term (\d+)/,
+    (world, _, [ids, term]) => haveRole(world, ids, "candidate", term),
+  ],
+  [/^No leader$|^The first election timeout/, (world) => leadersOf(world).length === 0],
+  [/^Nodes? (.*) running a PreVote$/, (world, _, [ids]) => haveRole(world, ids, "pre-candidate")],
+  [
+    /^Nodes? (.*) requesting votes in term (\d+)$/,
+    (world, _, [ids, term]) => haveRole(world, ids, "candidate", term),
+  ],
+];
+
+const isBetween = (shown: string, a: number, b: number): boolean =>
+  Number(shown) >= Math.min(a, b) && Number(shown) <= Math.max(a, b);
+
+const hasRole = (role: string): Check => {
+  return (world, nodeId, [term]) => haveRole(world, `${nodeId}`, role, term);
+};
+
+/** The sentences about a running node. */
+export const INSPECTOR_CLAIMS: Claims = [
+  [/^Leads term (\d+)(.*)$/, (...args) => hasRole("leader")(...args) && hasVotes(...args)],
+  [/^Still believes that it leads term (\d+)/, hasRole("leader")],
+  [/^Timed out in term (\d+)/, hasRole("pre-candidate")],
+  [/^Is a candidate in term (\d+)/, hasRole("candidate")],
+  [/^Is a learner in term (\d+)/, hasRole("learner")],
+  [
+    /^(?:Follows node (\d+)|Knows no leader) in term (\d+)$/,
+    (world, nodeId, [leaderId, term]) =>
+      haveRole(world, `${nodeId}`, "follower", term) &&
+      (statusOf(world, nodeId).leaderId ?? 0) === Number(leaderId ?? 0),
+  ],
+  [
+    /^Voted for (?:itself|node (\d+))$/,
+    (world, nodeId, [id]) => statusOf(world, nodeId).votedFor === Number(id ?? nodeId),
+  ],
+  [
+    /^Last log index (\d+), commit index (\d+)$|^Its log is empty$/,
+    (world, nodeId, [last = "0", commit = "0"]) => {
+      const [now, before] = [statusOf(world, nodeId), world.recent.get(nodeId)];
+      // A follower's commit index is aligned with the leader's, which it learns a moment later.
+      return (
+        isBetween(last, before?.lastIndex ?? 0, now.lastIndex) &&
+        Number(commit) >= Math.min(before?.commitIndex ?? 0, now.commitIndex) &&
+        Number(commit) <= Math.min(Number(last), world.truth.committedTerms.size)
+      );
+    },
+  ],
+  [
+    /^(\d+) of (\d+) followers? responding$/,
+    (world, nodeId, [count, of]) => {
+      const { term, progress } = statusOf(world, nodeId);
+      const responding = world.running.filter(
+        ({ id, ...peer }) =>
+          progress.some((each) => each.nodeId === id) &&
+          peer.term <= term &&
+          world.areConnected(nodeId, id),
+      );
+      return responding.length === Number(count) && progress.length === Number(of);
+    },
+  ],
+];
+
+/** Returns "false" or "unchecked" for a sentence that is wrong or unknown, and otherwise null. */
+export function verdictOn(
+  claims: Claims,
+  sentence: string,
+  world: World,
+  nodeId: number,
+): string | null {
+  for (const [pattern, check] of claims) {
+    const found = pattern.exec(sentence);
+    if (found !== null) return check(world, nodeId, found.slice(1)) ? null : "false";
+  }
+  return "unchecked";
+}
