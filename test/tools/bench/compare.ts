@@ -120,7 +120,11 @@ export async function compare(
     const targets = target === "all" ? members : members.slice(0, 1);
     const addresses = targets.map(({ address }) => address);
     const before = members.map(({ pid }) => cpuTimeUs(pid));
-    const result = await client.run({
+    const {
+      slowest: _slowest,
+      typical: _typical,
+      ...result
+    } = await client.run({
       ...load,
       ...workload,
       seconds,

@@ -5,6 +5,7 @@
 import { Client, credentials, type ChannelCredentials } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
+import type { Intervals } from "./tail/probe.ts";
 
 export type Operation = "put" | "get";
 
@@ -33,6 +34,9 @@ export interface LoadResult {
   readonly count: number;
   readonly errors: number;
   readonly firstError?: string;
+  /** When the slowest 1 % of requests ran, and the 1 % around the median. Only from the Go client. */
+  readonly slowest?: Intervals;
+  readonly typical?: Intervals;
 }
 
 /** The number of clients that share one connection. */
