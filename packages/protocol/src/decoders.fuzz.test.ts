@@ -1,0 +1,149 @@
+/**
+ * Fuzzes the hand-written decoders against the generated ones. The mutations keep the lengths of
+ * enclosing messages valid, so they reach nested fields. Set FUZZ_RUNS for a longer campaign.
+ */
+import { create, fromBinary, toBinary, type DescMessage } from "@bufbuild/protobuf";
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import * as fc from "fast-check";
+import { expect, test } from "vitest";
+import { PutRequestSchema, RangeRequestSchema } from "./gen/etcdserverpb/rpc_pb.ts";
+import { FrameSchema } from "./gen/raftarium/raft/v1/raft_pb.ts";
+import { readPutRequest, readRangeRequest } from "./kv/kv-codec.ts";
+import { decodeAppendFrame } from "./peer/append-codec.ts";
+import { decodeForwardedFrame } from "./peer/forwarded-codec.ts";
+import { frameFromWire } from "./peer/frame.ts";
+import { messageOf } from "./testing/wire.ts";
+
+const RUNS = Number(process.env["FUZZ_RUNS"] ?? 1000);
+
+/** A field on the wire. `padding` adds redundant bytes to its tag, its varint or its length. */
+interface WireField {
+  number: number;
+  value: bigint | Uint8Array | WireField[];
+  padding: readonly [tag: number, value: number];
+}
+
+function parse(desc: DescMessage, bytes: Uint8Array): WireField[] {
+  const fields: WireField[] = [];
+  for (const reader = new BinaryReader(bytes); reader.pos < reader.len;) {
+    const [number, wireType] = reader.tag();
+    const nested = desc.fields.find((field) => field.number === number)?.message;
+    const value = wireType === WireType.Varint ? BigInt(reader.uint64()) : reader.bytes();
+    const isNested = nested !== undefined && typeof value !== "bigint";
+    fields.push({ number, value: isNested ? parse(nested, value) : value, padding: [0, 0] });
+  }
+  return fields;
+}
+
+function varint(value: bigint, padding: number): number[] {
+  const groups: number[] = [];
+  for (let rest = value; rest > 0n || groups.length === 0; rest >>= 7n)
+    groups.push(Number(rest & 0x7fn));
+  groups.push(...new Uint8Array(padding));
+  return groups.map((group, at) => (at < groups.length - 1 ? group | 0x80 : group));
+}
+
+function serialize(fields: readonly WireField[]): number[] {
+  return fields.flatMap(({ number, value, padding }) => {
+    const tag = varint(BigInt(8 * number + (typeof value === "bigint" ? 0 : 2)), padding[0]);
+    if (typeof value === "bigint") return [...tag, ...varint(value, padding[1])];
+    const bytes = Array.isArray(value) ? serialize(value) : value;
+    return [...tag, ...varint(BigInt(bytes.length), padding[1]), ...bytes];
+  });
+}
+
+/** Returns each field at every depth, as the list that holds it and its index there. */
+function placesIn(fields: WireField[]): [WireField[], number][] {
+  return fields.flatMap(({ value }, at): [WireField[], number][] => [
+    [fields, at],
+    ...(Array.isArray(value) ? placesIn(value) : []),
+  ]);
+}
+
+const EDGE_VALUES = [
+  ...[0n, 31n, 32n, 53n, 63n].flatMap((bits) => [2n ** bits - 1n, 2n ** bits, 2n ** bits + 1n]),
+  // An empty string, a byte order mark, invalid UTF-8 and an encoded surrogate.
+  ...[[], [0xef, 0xbb, 0xbf, 0x61], [0xff], [0xed, 0xa0, 0x80]].map((bytes) =>
+    Uint8Array.from(bytes),
+  ),
+];
+
+type Mutation = (list: WireField[], at: number, choice: number) => unknown;
+const MUTATIONS: readonly Mutation[] = [
+  (list, at) => list.splice(at, 1),
+  (list, at) => list.push(structuredClone(list[at]!)),
+  (list, at) => list.push({ ...list[at]!, value: [] }),
+  (list, at) => list.unshift(...list.splice(at, 1)),
+  (list, at, choice) => (list[at]!.number = choice % 17),
+  (list, at, choice) => (list[at]!.value = EDGE_VALUES[choice % EDGE_VALUES.length]!),
+  (list, at, choice) => (list[at]!.padding = choice % 2 === 0 ? [choice % 9, 0] : [0, choice % 11]),
+];
+
+const mutations = fc.array(fc.tuple(fc.nat(MUTATIONS.length - 1), fc.nat(), fc.nat()), {
+  maxLength: 3,
+});
+const byteEdits = fc.oneof(
+  fc.constant([]),
+  fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 }),
+);
+
+function inputsOf(desc: DescMessage, messages: fc.Arbitrary<object>) {
+  return fc.tuple(messages, mutations, byteEdits).map(([message, list, edits]) => {
+    const fields = parse(desc, toBinary(desc, create(desc, message as never)));
+    for (const [mutation, place, choice] of list) {
+      const places = placesIn(fields);
+      if (places.length > 0) MUTATIONS[mutation]!(...places[place % places.length]!, choice);
+    }
+    const bytes = Uint8Array.from(serialize(fields));
+    for (const [at, byte] of edits) bytes[at % bytes.length] = byte;
+    return bytes;
+  });
+}
+
+const bytes = fc.uint8Array({ maxLength: 20 });
+const puts = fc.record({ key: bytes, value: bytes, prevKv: fc.boolean() });
+const ranges = fc.record({ key: bytes, rangeEnd: bytes, serializable: fc.boolean() });
+
+function framesOf(
+  kind: "requests" | "answers" | "envelope",
+  wrap = (value: object) => value,
+  path: string[] = [],
+) {
+  const desc = [kind, ...path].reduce<DescMessage>(
+    (outer, name) => outer.field[name]!.message!,
+    FrameSchema,
+  );
+  return messageOf(desc).map((value) => ({ content: { case: kind, value: wrap(value) } }));
+}
+const appendsOf = (type: string) =>
+  framesOf("envelope", (value) => ({ source: 1n, target: 2n, message: { case: type, value } }), [
+    type,
+  ]);
+
+function decodeAppend(input: Uint8Array): object | null {
+  const envelope = decodeAppendFrame(input);
+  return envelope && { kind: "envelope", envelope };
+}
+
+test.each([
+  ["PutRequest", PutRequestSchema, puts, readPutRequest],
+  ["RangeRequest", RangeRequestSchema, ranges, readRangeRequest],
+  ["forwarded requests", FrameSchema, framesOf("requests"), decodeForwardedFrame],
+  ["forwarded responses", FrameSchema, framesOf("answers"), decodeForwardedFrame],
+  ["AppendEntries", FrameSchema, appendsOf("appendEntries"), decodeAppend],
+  ["AppendEntries responses", FrameSchema, appendsOf("appendEntriesResponse"), decodeAppend],
+] as const)(
+  "the decoder of %s returns null or what the generated code returns",
+  (_name, desc, messages, decode) => {
+    let decodedCount = 0;
+    const property = fc.property(inputsOf(desc, messages), (input) => {
+      const decoded = decode(input);
+      if (decoded === null) return;
+      decodedCount += 1;
+      const generated = fromBinary<DescMessage>(desc, input);
+      expect(decoded).toEqual(desc === FrameSchema ? frameFromWire(generated as never) : generated);
+    });
+    fc.assert(property, { numRuns: RUNS });
+    expect(decodedCount).toBeGreaterThan(0);
+  },
+);
