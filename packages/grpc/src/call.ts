@@ -52,6 +52,8 @@ export interface Call<Request = unknown> {
    * transports that followers use to forward requests.
    */
   setLogIndex?(index: number): void;
+  /** True if the transport sends a response of `Chunks` without copying it. */
+  readonly sendsChunks?: boolean;
 }
 
 /** A call with a stream of responses. */

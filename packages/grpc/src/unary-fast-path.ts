@@ -150,6 +150,10 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
     });
   }
 
+  get sendsChunks(): boolean {
+    return true;
+  }
+
   get cancelled(): boolean {
     return this.stream.closed || this.stream.destroyed;
   }

@@ -25,6 +25,12 @@ export const ERRORS = {
   leaseNotFound: failure("not-found", "etcdserver: requested lease not found"),
   leaseExists: failure("failed-precondition", "etcdserver: lease already exists"),
   leaseTooLong: failure("out-of-range", "etcdserver: too large lease TTL"),
+  noSpace: failure("resource-exhausted", "etcdserver: mvcc: database space exceeded"),
+  corrupt: failure("data-loss", "etcdserver: corrupt cluster"),
+  tooManyAlarms: failure(
+    "resource-exhausted",
+    "raftarium: expected at most 1024 active alarms, got more; disarm some of them",
+  ),
   permissionDenied: failure("permission-denied", "etcdserver: permission denied"),
   emptyUser: failure("invalid-argument", "etcdserver: user name is empty"),
   oldLogin: failure("invalid-argument", "etcdserver: revision of auth store is old"),
@@ -47,7 +53,8 @@ export const ERRORS = {
 export function responseTooLarge(bytesMax: number): KvFailure {
   const text =
     "raftarium: the response, or the data that must be sorted for it, is too large: " +
-    `expected at most ${bytesMax} bytes; request fewer keys at a time`;
+    `expected at most ${bytesMax} bytes (this request's share of limits.responseBytesMax); ` +
+    "request fewer keys at a time";
   return failure("resource-exhausted", text);
 }
 
@@ -63,7 +70,7 @@ export const REFUSALS = {
   leaderFailed: "etcdserver: request timed out, possibly due to previous leader failure",
   connectionLost: "etcdserver: request timed out, possibly due to connection lost",
   tooManyRequests: "etcdserver: too many requests",
-  noSpace: "etcdserver: mvcc: database space exceeded",
+  noSpace: ERRORS.noSpace.message,
   changing: "etcdserver: unhealthy cluster",
   stopped: "etcdserver: server stopped",
   sessionExpired: "raftarium: the session is not open; it was closed or evicted",
@@ -77,7 +84,11 @@ export const REFUSALS = {
 export const ADVICE: Readonly<Partial<Record<string, string>>> = {
   [ERRORS.emptyUser.message]:
     "authentication is enabled; pass your credentials (raft-client and etcdctl: --user name:password)",
-  [REFUSALS.noSpace]: "the disks are full; free some disk space, or delete keys and compact",
+  [REFUSALS.noSpace]:
+    "the store has reached its quota: delete keys, compact the history (etcdctl compact REVISION) " +
+    "or raise limits.quotaBytes, and then run etcdctl alarm disarm",
+  [ERRORS.corrupt.message]:
+    "a client has raised the CORRUPT alarm; clear it with etcdctl alarm disarm",
   [REFUSALS.changing]:
     "another membership change is in progress, or the leader was just elected; try again in a moment",
 };

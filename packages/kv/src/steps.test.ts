@@ -74,7 +74,7 @@ test.for(requests)("the incremental range %o reads the revision at which it star
 });
 
 test("a range whose response would exceed the size limit fails before the response is built", () => {
-  const limits = { ...DEFAULT_LIMITS, answerBytesMax: 1000 };
+  const limits = { ...DEFAULT_LIMITS, responseBytesMax: 1000 };
   const machine = createKv({ limits });
   for (let at = 0; at < KEYS; at += 1) put(machine, at, "1");
   const message = expect.stringContaining("at most 1000 bytes") as string;
@@ -83,7 +83,7 @@ test("a range whose response would exceed the size limit fails before the respon
     const steps = machine.rangeInSteps(request, () => (input += 1));
     expect(runToCompletion(steps)).toEqual({ ok: false, code: "resource-exhausted", message });
     expect(input).toBeLessThan(200);
-    const few = { ...request, limit: 70 };
+    const few = { ...request, limit: 30 };
     expect(runToCompletion(machine.rangeInSteps(few, () => undefined))).toMatchObject({ ok: true });
     const thrice = { kind: "txn", compare: [], success: [few, few, few], failure: [] } as const;
     expect(machine.readTxn(thrice)).toMatchObject({ ok: false, code: "resource-exhausted" });

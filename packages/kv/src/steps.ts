@@ -1,4 +1,5 @@
 /** Building blocks for incremental work: tasks, work budgets and an incremental sort. */
+import type { KeyValue } from "./types.ts";
 
 /**
  * Long work runs as a generator, so that the caller can yield to the event loop between steps. The
@@ -14,6 +15,9 @@ export const BYTES_PER_WORK = 64;
 /** Work units for writing one key. */
 export const WRITE_WORK = 32;
 
+/** The estimated size of a pair in a response, without its key and value. */
+const PAIR_BYTES = 16;
+
 /** Work units for one comparison during a merge. */
 const MERGE_WORK = 4;
 
@@ -23,16 +27,32 @@ const MERGE_WORK = 4;
  */
 export class WorkBudget {
   #remaining = STEP_WORK;
-  /** Bytes of keys and values in the response so far. */
-  answerBytes = 0;
-  readonly answerBytesMax: number;
+  /** The size of the key-value pairs in the response so far. */
+  responseBytes = 0;
+  /** The size of the pairs that the current range has buffered for sorting. */
+  sortedBytes = 0;
+  /**
+   * False if the pairs that are buffered for sorting do not count. Whether a write's response is too
+   * large must depend only on that response (see `encodeResultWithin`).
+   */
+  countsSorting = true;
+  /** This limit only ever falls, so a response that was too large stays too large. */
+  responseBytesMax: number;
+  readonly #bytesAvailable: (() => number) | undefined;
 
-  constructor(responseBytesMax = Infinity) {
-    this.answerBytesMax = responseBytesMax;
+  /** @param bytesAvailable returns a limit that may fall between steps, as other requests use memory */
+  constructor(responseBytesMax = Infinity, bytesAvailable?: () => number) {
+    this.responseBytesMax = responseBytesMax;
+    this.#bytesAvailable = bytesAvailable;
   }
 
   isResponseTooLarge(moreBytes = 0): boolean {
-    return this.answerBytes + moreBytes > this.answerBytesMax;
+    return this.responseBytes + moreBytes > this.responseBytesMax;
+  }
+
+  /** Counts a key-value pair of the response. */
+  addPair({ key, value }: Pick<KeyValue, "key" | "value">): void {
+    this.responseBytes += PAIR_BYTES + key.length + value.length;
   }
 
   get isDue(): boolean {
@@ -49,6 +69,7 @@ export class WorkBudget {
   *rest(): Steps<void> {
     yield;
     this.#remaining = STEP_WORK;
+    this.responseBytesMax = Math.min(this.responseBytesMax, this.#bytesAvailable?.() ?? Infinity);
   }
 }
 

@@ -155,6 +155,19 @@ export interface UsersRequest {
   readonly permission?: Permission;
 }
 
+export type AlarmType = "no-space" | "corrupt";
+
+export interface Alarm {
+  readonly type: AlarmType;
+  /** The member that the alarm is about. Any alarm applies to the whole cluster. */
+  readonly memberId: bigint;
+}
+
+export interface AlarmRequest extends Alarm {
+  readonly kind: "alarm";
+  readonly action: "activate" | "deactivate";
+}
+
 /** A replicated command that concerns keys or leases. */
 export type KeyCommand =
   | PutRequest
@@ -165,7 +178,7 @@ export type KeyCommand =
   | LeaseRevokeRequest;
 
 /** Any command that is replicated through the log. */
-export type Command = KeyCommand | UsersRequest;
+export type Command = KeyCommand | UsersRequest | AlarmRequest;
 
 export interface RangeResponse {
   readonly kind: "range";
@@ -223,13 +236,21 @@ export interface UsersResponse {
   readonly revision: number;
 }
 
+export interface AlarmResponse {
+  readonly kind: "alarm";
+  readonly revision: number;
+  /** True if the alarm was active before the command. */
+  readonly wasActive: boolean;
+}
+
 export type OperationResponse = RangeResponse | PutResponse | DeleteRangeResponse | TxnResponse;
 export type KvResponse =
   | OperationResponse
   | CompactResponse
   | LeaseGrantResponse
   | LeaseRevokeResponse
-  | UsersResponse;
+  | UsersResponse
+  | AlarmResponse;
 
 export type KvErrorCode =
   | "invalid-argument"
@@ -237,13 +258,16 @@ export type KvErrorCode =
   | "not-found"
   | "resource-exhausted"
   | "failed-precondition"
-  | "permission-denied";
+  | "permission-denied"
+  | "data-loss";
 
 export interface KvFailure {
   readonly ok: false;
   readonly code: KvErrorCode;
   /** etcd's exact error message, which its clients compare. */
   readonly message: string;
+  /** True if the command took effect, and only its response was too large to be built. */
+  readonly tookEffect?: true;
   readonly askedBy?: string;
 }
 
@@ -259,6 +283,10 @@ export type KvResult<Response extends KvResponse = KvResponse> =
     }
   | KvFailure;
 
+/**
+ * The limits of one node. They are checked before a command is proposed, and never change the state
+ * that a command in the log produces, so they may differ between nodes.
+ */
 export interface KvLimits {
   /** Maximum size of an encoded command. etcd's default is 1.5 MiB. */
   readonly requestBytesMax: number;
@@ -267,10 +295,26 @@ export interface KvLimits {
    * is 128.
    */
   readonly txnOperationsMax: number;
-  /** Maximum bytes of keys and values in the response to a read. Defaults to 2 GiB, as in etcd. */
-  readonly answerBytesMax?: number;
+  /** The memory for the responses that are being built. Defaults to no limit. */
+  readonly responseBytesMax?: number;
+  /** The storage quota, which is compared with `StoreUsage.bytes`. Defaults to no quota. */
+  readonly quotaBytes?: number;
+  /** The quota for `StoreUsage.heapBytes`. Defaults to no quota. */
+  readonly heapQuotaBytes?: number;
 }
 
+/** How the response to a read uses `KvLimits.responseBytesMax`. */
+export interface ResponseMemory {
+  /** The number of copies of the response that may be in memory at once. Defaults to 1. */
+  readonly copies?: number;
+  /** Returns the size of the responses that are built but not yet sent. */
+  readonly unsentBytes?: () => number;
+}
+
+/** The copies of a response that is collected first, then encoded, and then joined for its transport. */
+export const RESPONSE_COPIES_MAX = 3;
+
+/** The maximum size of any response, as in etcd. */
 export const RESPONSE_BYTES_MAX = 2 ** 31 - 1;
 
 export const DEFAULT_LIMITS: KvLimits = {

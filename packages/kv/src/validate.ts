@@ -26,7 +26,7 @@ export function validate(
   limits: KvLimits = DEFAULT_LIMITS,
 ): KvFailure | null {
   if (request.kind === "compact" || request.kind === "lease-revoke") return null;
-  if (request.kind === "users") return null;
+  if (request.kind === "users" || request.kind === "alarm") return null;
   if (request.kind === "lease-grant") {
     if (request.id === 0n) return ERRORS.leaseNotFound;
     return request.ttl > LEASE_TTL_MAX ? ERRORS.leaseTooLong : null;

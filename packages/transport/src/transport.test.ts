@@ -169,6 +169,17 @@ describe("handshake", () => {
     expect((await greet(one, { knowsLeases: true }).error).details).toMatch(/negative id/);
   });
 
+  test("a peer without support for alarms is rejected once the cluster has raised one", async () => {
+    let hadAlarms = false;
+    const [one] = await startPair({ hadAlarms: () => hadAlarms });
+    expect(one.transport.knowsAlarms(2)).toBe(true);
+    const older = greet(one, { knowsLeases: true });
+    await expect.poll(() => older.frames).toHaveLength(1);
+    expect(one.transport.knowsAlarms(7)).toBe(false);
+    hadAlarms = true;
+    expect((await greet(one, { knowsLeases: true }).error).details).toMatch(/raised an alarm/);
+  });
+
   test("a peer with a different state machine is rejected, and the error names both", async () => {
     const one = await startPeer(1, { stateMachine: "custom:counter" });
     for (const stateMachine of ["kv", "custom:count", "custom:counter2"]) {

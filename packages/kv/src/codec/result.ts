@@ -25,6 +25,7 @@ const KINDS = [
   "lease-grant",
   "lease-revoke",
   "users",
+  "alarm",
 ] as const;
 /**
  * Flag in the kind byte: each key-value pair is followed by its lease id, or by 0 if it has no
@@ -43,10 +44,13 @@ const CODES: readonly KvErrorCode[] = [
   "resource-exhausted",
   "failed-precondition",
   "permission-denied",
+  "data-loss",
 ];
 
 /** Encodes a result, or returns null if its key-value pairs make it larger than `bytesMax`. */
 export function encodeResultWithin(result: KvResult, bytesMax: number): Uint8Array | null {
+  // A replica with a higher limit has built this response, and also finds it too large to encode.
+  if (!result.ok && result.tookEffect === true && bytesMax < Infinity) return null;
   const writer = new ByteWriter();
   if (result.askedBy !== undefined) writer.byte(FOR_USER).text(result.askedBy);
   if (result.ok) {
@@ -99,6 +103,9 @@ function writeResponse(writer: ByteWriter, response: KvResponse, bytesMax: numbe
     case "range":
       writer.byte(response.more ? 1 : 0).varint(response.count);
       return writeKeyValues(writer, listed, isLeased, bytesMax);
+    case "alarm":
+      writer.byte(response.wasActive ? 1 : 0);
+      return true;
     case "compact":
     case "lease-grant":
     case "lease-revoke":
@@ -166,6 +173,8 @@ function readKind(
     case "lease-revoke":
     case "users":
       return { kind, revision };
+    case "alarm":
+      return { kind, revision, wasActive: reader.flag() };
     default:
       kind satisfies undefined;
       reader.fail();

@@ -39,6 +39,8 @@ function describe(command: Command | Operation): string {
       return `end lease ${command.id.toString(16)}`;
     case "users":
       return describeUsers(command);
+    case "alarm":
+      return `${command.action} the ${command.type} alarm of node ${command.memberId}`;
     case "txn":
       return describeTxn(command);
   }

@@ -68,6 +68,7 @@ function writesOf(request: Command | Operation): readonly KeyWrite[] {
     case "range":
     case "compact":
     case "users":
+    case "alarm":
     case "lease-grant":
     // Report no writes for a revocation, because the lease's keys are known only when the command
     // is applied.

@@ -291,6 +291,7 @@ function normalizeResponse(response: KvResponse): unknown {
     case "lease-grant":
     case "lease-revoke":
     case "users":
+    case "alarm":
       return response;
   }
 }

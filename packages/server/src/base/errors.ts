@@ -78,9 +78,11 @@ const CODES: Readonly<Record<KvErrorCode, Status>> = {
   "permission-denied": Status.PERMISSION_DENIED,
   "failed-precondition": Status.FAILED_PRECONDITION,
   "resource-exhausted": Status.RESOURCE_EXHAUSTED,
+  "data-loss": Status.DATA_LOSS,
 };
 
-export function kvFailure({ code, message }: KvFailure): StatusError {
+export function kvFailure({ code, message, tookEffect }: KvFailure): StatusError {
+  if (tookEffect === true) return unknown(`${message}; the write took effect`, CODES[code]);
   return failed(CODES[code], message);
 }
 
@@ -127,6 +129,9 @@ const FAILURES: Readonly<Record<FailureReason, readonly [Status, string]>> = {
   ],
 };
 
+/** A full disk has the same message as an exceeded quota, but another remedy. */
+const DISK_FULL_ADVICE = "the disks are full; free some disk space, or delete keys and compact";
+
 const INDETERMINATE_MESSAGES: Readonly<Record<IndeterminateReason, string>> = {
   "leader-failed": TEXT.leaderFailed,
   "connection-lost": TEXT.connectionLost,
@@ -136,7 +141,8 @@ const INDETERMINATE_MESSAGES: Readonly<Record<IndeterminateReason, string>> = {
 
 /** Returns the error for a request that definitely failed for this reason. */
 export function failureOf(reason: FailureReason): StatusError {
-  return failed(...FAILURES[reason]);
+  const advice = reason === "disk-full" ? DISK_FULL_ADVICE : undefined;
+  return failed(...FAILURES[reason], undefined, advice);
 }
 
 /** Returns the error for a request whose outcome is indeterminate for this reason. */

@@ -28,6 +28,8 @@ const EQUIVALENTS: ReadonlyMap<string, string> = new Map(
     "snapshot-count": key("limits.snapshotEntries"),
     "snapshot-catchup-entries": key("limits.trailingEntries"),
     "max-request-bytes": key("limits.requestBytesMax"),
+    "max-txn-ops": key("limits.txnOperationsMax"),
+    "quota-backend-bytes": key("limits.quotaBytes"),
     "auto-compaction-mode": key("autoCompactionMode"),
     "auto-compaction-retention": key("autoCompactionRetention"),
     "cert-file": key("tls.certFile"),
@@ -58,9 +60,9 @@ const WITHOUT_EQUIVALENT: ReadonlySet<string> = new Set(
   compaction-sleep-interval corrupt-check-time cors downgrade-check-time enable-distributed-tracing
   enable-grpc-gateway enable-log-rotation enable-pprof enable-v2 feature-gates host-whitelist
   initial-election-tick-advance log-format log-outputs log-package-levels log-rotation-config-json logger
-  max-concurrent-streams max-learners max-snapshots max-txn-ops max-wals memory-mlock metrics
+  max-concurrent-streams max-learners max-snapshots max-wals memory-mlock metrics
   peer-cert-allowed-cn peer-cert-allowed-hostname peer-crl-file peer-skip-client-san-verification
-  quota-backend-bytes raft-read-timeout raft-write-timeout self-signed-cert-validity socket-reuse-address
+  raft-read-timeout raft-write-timeout self-signed-cert-validity socket-reuse-address
   socket-reuse-port strict-reconfig-check tls-max-version tls-min-version unsafe-no-fsync v2-deprecation
   warning-apply-duration warning-unary-request-duration watch-progress-notify-interval`.split(
     /\s+/,

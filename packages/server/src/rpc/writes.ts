@@ -51,6 +51,11 @@ export interface WriteKind<I extends DescMessage, O extends DescMessage, Result 
   permission?(message: MessageShape<I>): GuardedRequest;
   /** Returns an error if the write must not be proposed at the moment, and null otherwise. */
   precheck?(message: MessageShape<I>): StatusError | null;
+  /**
+   * Runs after `precheck`, for a write that holds a resource until its outcome. Returns an error, or
+   * a callback that wraps `done`.
+   */
+  admit?(call: Call<MessageShape<I>>, done: OnOutcome<unknown>): OnOutcome<unknown> | StatusError;
   describe(command: Uint8Array): string;
   /**
    * Returns the command's intended effect on keys, for observers. Omitted if there is none or it is
@@ -185,10 +190,10 @@ export class Writes {
       // peer stream that response would delay Raft's messages.
       ownCall: kind.ownCall ?? isLarge,
       propose: (done) => {
-        const error = kind.precheck?.(message) ?? null;
-        if (error !== null) request.fail(error);
-        else if (kind.propose === undefined) this.#node.propose(command, done, onAccepted);
-        else kind.propose(done, onAccepted, () => request.over);
+        const admitted = kind.precheck?.(message) ?? kind.admit?.(call, done) ?? done;
+        if (admitted instanceof StatusError) request.fail(admitted);
+        else if (kind.propose === undefined) this.#node.propose(command, admitted, onAccepted);
+        else kind.propose(admitted, onAccepted, () => request.over);
       },
       respondApplied({ result, index, term }) {
         const required = kind.permission?.(message);

@@ -1,59 +1,160 @@
 /**
- * Implements etcd's alarms, which `etcdctl endpoint health` and `alarm list` query. The only alarm
- * is NOSPACE, for a full disk. The leader knows the alarms of all members, and a follower only its
- * own.
+ * Implements etcd's Alarm method. An alarm for the quota, or from a client, is replicated and lasts
+ * until it is disarmed. A full disk is also reported as NOSPACE, for as long as it is full; the leader
+ * knows that of all members, and a follower only of itself.
  */
-import type { MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
-import type { NodeId, RaftStatus } from "@raftarium/node";
-import { AlarmRequest_AlarmAction as Action, AlarmType } from "@raftarium/protocol/etcd";
-import type { AlarmMemberSchema, AlarmRequest } from "@raftarium/protocol/etcd";
-import type { StatusError } from "@raftarium/grpc";
-import { failed } from "../base/errors.ts";
-import type { ServiceHost } from "../rpc/host.ts";
+import { ALARM_TYPES, encodeCommand, type Alarm, type KvResult } from "@raftarium/kv";
+import { confirmLeadership, type NodeId, type RaftStatus } from "@raftarium/node";
+import {
+  AlarmRequest_AlarmAction as Action,
+  AlarmType,
+  Maintenance,
+} from "@raftarium/protocol/etcd";
+import type { AlarmRequest } from "@raftarium/protocol/etcd";
+import type { ServiceHandlers, StatusError } from "@raftarium/grpc";
+import { headerToWire } from "@raftarium/protocol/kv";
+import { failed, kvFailure } from "../base/errors.ts";
+import type { Hosted, ServiceHost } from "../rpc/host.ts";
+import type { ResponseHeaders } from "../rpc/response-headers.ts";
+import type { WriteKind, Writes } from "../rpc/writes.ts";
+import type { StorageQuota } from "./quota.ts";
 
-type Alarm = MessageInitShape<typeof AlarmMemberSchema>;
+const { alarm: method } = Maintenance.method;
+const NO_COMMAND = new Uint8Array(0);
+
+type AlarmKind<Result> = WriteKind<typeof method.input, typeof method.output, Result>;
+
+export interface AlarmParts {
+  readonly host: ServiceHost;
+  readonly hosted: Hosted;
+  readonly headers: ResponseHeaders;
+  readonly writes: Writes;
+  /** Null for a custom state machine, which has no quota and no replicated alarms. */
+  readonly quota: StorageQuota | null;
+}
+
+export function alarmHandler(parts: AlarmParts): ServiceHandlers<typeof Maintenance>["alarm"] {
+  const { hosted, writes, quota } = parts;
+  return (call, done) => {
+    const { action, alarm, memberID: memberId } = call.request;
+    if (
+      !Object.values<number>(Action).includes(action) ||
+      !Object.values<number>(AlarmType).includes(alarm)
+    ) {
+      const text = `raftarium: expected an alarm action and type of 0 to 2, got ${action} and ${alarm}`;
+      return done(failed(Status.INVALID_ARGUMENT, text));
+    }
+    if (action === Action.ACTIVATE && quota === null) {
+      const text =
+        "this cluster runs a custom state machine: only the key-value store has alarms to raise";
+      return done(failed(Status.UNIMPLEMENTED, text));
+    }
+    const type = ALARM_TYPES[alarm - 1];
+    if (action === Action.GET || type === undefined || quota === null || hosted.kind !== "kv")
+      return writes.write(listKind(parts, call.request), NO_COMMAND, call, done);
+    const change = action === Action.ACTIVATE ? "activate" : "deactivate";
+    const command = encodeCommand({ kind: "alarm", action: change, type, memberId });
+    writes.write(changeKind(parts, quota, call.request), command, call, done);
+  };
+}
+
+/** Defines a request that changes no alarm. The leader serves it, because only it knows all disks. */
+function listKind(parts: AlarmParts, request: AlarmRequest): AlarmKind<null> {
+  const { host, hosted, headers } = parts;
+  const { action, alarm, memberID } = request;
+  return {
+    method,
+    describe: () => "list the alarms",
+    isIdempotent: true,
+    propose: (outcome) => confirmLeadership(hosted.node, outcome),
+    // Forward this as a separate gRPC call, because older versions do not serve this method on the
+    // peer stream.
+    ownCall: true,
+    toResponse() {
+      const active = action === Action.GET ? activeAlarms(host, hosted, hosted.node.status()) : [];
+      const alarms = active
+        .map(alarmToWire)
+        .filter(
+          (each) =>
+            (alarm === AlarmType.NONE || alarm === each.alarm) &&
+            (memberID === 0n || memberID === each.memberID),
+        );
+      const revision = hosted.kind === "kv" ? hosted.machine.stats().revision : 0;
+      return (
+        fullDiskError(parts, request) ?? { header: headerToWire(revision, headers.now()), alarms }
+      );
+    },
+  };
+}
+
+function changeKind(
+  parts: AlarmParts,
+  quota: StorageQuota,
+  request: AlarmRequest,
+): AlarmKind<KvResult> {
+  const { action, alarm, memberID } = request;
+  const isRaised = action === Action.ACTIVATE;
+  return {
+    method,
+    describe: (command) => parts.hosted.machine.describe(command),
+    ownCall: true,
+    precheck() {
+      if (parts.hosted.node.basicStatus().role !== "leader") return null;
+      return isRaised ? quota.checkSupport() : fullDiskError(parts, request);
+    },
+    // A put that follows the disarm should find the space that a compaction before it has freed.
+    admit: (_call, done) => (outcome) =>
+      isRaised ? done(outcome) : quota.whenReclaimed(() => done(outcome)),
+    toResponse(result, _index, term, contactedId) {
+      if (!result.ok) return kvFailure(result);
+      const { response } = result;
+      const header = headerToWire(response.revision, parts.headers.inTerm(term, contactedId));
+      const isListed = isRaised || (response.kind === "alarm" && response.wasActive);
+      return { header, alarms: isListed ? [{ memberID, alarm }] : [] };
+    },
+  };
+}
+
+/** Returns an error if the request disarms the alarm of a disk that is still full. */
+function fullDiskError({ host, hosted }: AlarmParts, request: AlarmRequest): StatusError | null {
+  const { action, alarm, memberID } = request;
+  if (action !== Action.DEACTIVATE || alarm === AlarmType.CORRUPT) return null;
+  const full = fullDisks(host, hosted.node.status()).filter(
+    (id) => memberID === 0n || memberID === BigInt(id),
+  );
+  if (full.length === 0) return null;
+  const text =
+    `cannot clear the alarm: the disk of node ${full.join(", ")} is still full; ` +
+    "free some space there, or delete keys and compact, and the alarm clears automatically";
+  return failed(Status.FAILED_PRECONDITION, text);
+}
+
+type DiskHost = Pick<ServiceHost, "nodeId" | "diskFull">;
 
 /** Returns the members whose disks are known to be full. */
-export function fullDisks(
-  { nodeId: ownId, diskFull }: Pick<ServiceHost, "nodeId" | "diskFull">,
-  { progress }: Pick<RaftStatus, "progress">,
-): NodeId[] {
+function fullDisks({ nodeId: ownId, diskFull }: DiskHost, { progress }: RaftStatus): NodeId[] {
   const others = progress.filter((peer) => peer.diskFull === true).map(({ nodeId }) => nodeId);
   return [...(diskFull() ? [ownId] : []), ...others].toSorted((left, right) => left - right);
 }
 
-/**
- * Returns the active alarms that match the request, or an error if the request cannot be honoured.
- */
-export function alarmsOf(full: readonly NodeId[], request: AlarmRequest): Alarm[] | StatusError {
-  const { action, memberID, alarm } = request;
-  if (
-    !Object.values<number>(Action).includes(action) ||
-    !Object.values<number>(AlarmType).includes(alarm)
-  ) {
-    const text = `raftarium: expected an alarm action and type of 0 to 2, got ${action} and ${alarm}`;
-    return failed(Status.INVALID_ARGUMENT, text);
-  }
-  if (action === Action.ACTIVATE) {
-    const text =
-      "cannot raise an alarm: a node raises its own alarms, and clears them when the cause is gone";
-    return failed(Status.UNIMPLEMENTED, text);
-  }
-  const includesNoSpace = alarm === AlarmType.NONE || alarm === AlarmType.NOSPACE;
-  const matching = full.filter(
-    (id) => includesNoSpace && (memberID === 0n || memberID === BigInt(id)),
-  );
-  if (action === Action.DEACTIVATE && matching.length > 0) {
-    const text =
-      `cannot clear the alarm: the disk of node ${matching.join(", ")} is still full; ` +
-      "free some space there, or delete keys and compact, and the alarm clears automatically";
-    return failed(Status.FAILED_PRECONDITION, text);
-  }
-  return matching.map((id) => ({ memberID: BigInt(id), alarm: AlarmType.NOSPACE }));
+/** Returns the replicated alarms, followed by those for full disks. */
+export function activeAlarms(host: DiskHost, hosted: Hosted, status: RaftStatus): Alarm[] {
+  const replicated = hosted.kind === "kv" ? hosted.machine.alarms().active : [];
+  const forDisks = fullDisks(host, status)
+    .map((id): Alarm => ({ type: "no-space", memberId: BigInt(id) }))
+    .filter(
+      ({ type, memberId }) =>
+        !replicated.some((each) => each.type === type && each.memberId === memberId),
+    );
+  return [...replicated, ...forDisks];
 }
 
-/** Formats the alarms for the `errors` field of Status, as etcd does. */
-export function alarmTexts(full: readonly NodeId[]): string[] {
-  return full.map((id) => `memberID:${id} alarm:NOSPACE`);
+function alarmToWire({ type, memberId }: Alarm): { memberID: bigint; alarm: AlarmType } {
+  return { memberID: memberId, alarm: type === "corrupt" ? AlarmType.CORRUPT : AlarmType.NOSPACE };
+}
+
+/** Formats an alarm for the `errors` field of Status, as etcd does. */
+export function alarmText({ type, memberId }: Alarm): string {
+  return `memberID:${memberId} alarm:${type === "corrupt" ? "CORRUPT" : "NOSPACE"}`;
 }

@@ -51,6 +51,23 @@ const UNSUPPORTED_HASH = failed(
     "(bcrypt is not supported); send the password in the password field instead",
 );
 
+/**
+ * The limit on users, roles and permissions together. A snapshot writes and reads them in one piece,
+ * and an alarm does not stop them from growing.
+ */
+const AUTH_STORE_BYTES_MAX = 32 * 1024 * 1024;
+const AUTH_STORE_FULL = failed(
+  Status.RESOURCE_EXHAUSTED,
+  `raftarium: expected at most ${AUTH_STORE_BYTES_MAX} bytes of users, roles and permissions, got more; ` +
+    "delete some of them",
+);
+const ADDING_METHODS: ReadonlySet<WriteMethod> = new Set([
+  "userAdd",
+  "userGrantRole",
+  "roleAdd",
+  "roleGrantPermission",
+] as const);
+
 const ROOT: GuardedRequest = { kind: "root" };
 
 const describeRead = (): string => "look up users and roles";
@@ -126,6 +143,8 @@ export class AuthService {
       const command = encodeCommand({ kind: "users", ...commandOf(call.request) });
       const isTooLarge = command.length > hosted.limits.requestBytesMax;
       if (isTooLarge) return done(kvFailure(ERRORS.requestTooLarge));
+      const isFull = this.#users.byteCount + command.length > AUTH_STORE_BYTES_MAX;
+      if (isFull && ADDING_METHODS.has(name)) return done(AUTH_STORE_FULL);
       writes.write(kind, command, call, done);
     };
   }

@@ -2,6 +2,9 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import {
+  DEFAULT_LIMITS,
+  ERRORS,
+  RESPONSE_COPIES_MAX,
   describeRequest,
   encodeCommand,
   encodePut,
@@ -22,7 +25,7 @@ import type {
 } from "@raftarium/kv";
 import type { Chunks, StatusError, ServiceHandlers, Respond, Call } from "@raftarium/grpc";
 import { KV } from "@raftarium/protocol/etcd";
-import type { DeleteRangeRequest, PutRequest, TxnRequest } from "@raftarium/protocol/etcd";
+import type { DeleteRangeRequest, TxnRequest } from "@raftarium/protocol/etcd";
 import type { Responder } from "@raftarium/protocol/kv";
 import {
   compactFromWire,
@@ -39,6 +42,8 @@ import { RangeResponseEncoder, encodeResponseIncrementally } from "@raftarium/pr
 import { failed, kvFailure } from "../base/errors.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
 import { checkLeaseSupport } from "./lease.ts";
+import type { StorageQuota } from "./quota.ts";
+import { ResponseReservations } from "../rpc/response-reservations.ts";
 import { rangeStream } from "./range-stream.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import type { Reads } from "../rpc/reads.ts";
@@ -52,32 +57,14 @@ export interface KvServiceParts {
   readonly requests: Requests;
   readonly reads: Reads;
   readonly writes: Writes;
+  readonly quota: StorageQuota;
 }
 
 export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
   const { hosted, headers, requests, reads, writes } = parts;
   const { machine, limits } = hosted;
-  const put = {
-    ...writeKind(parts, KV.method.put, "put", putToWire),
-    mayHaveLargeResponse: ({ prevKv }: PutRequest) => prevKv,
-    precheck: ({ lease }: PutRequest) =>
-      lease === 0n ? null : checkLeaseSupport(hosted, parts.host),
-  };
-  const deleteRange = {
-    ...writeKind(parts, KV.method.deleteRange, "delete-range", encodeResponseIncrementally),
-    mayHaveLargeResponse: ({ prevKv }: DeleteRangeRequest) => prevKv,
-  };
-  const txn = {
-    ...writeKind(parts, KV.method.txn, "txn", encodeResponseIncrementally),
-    mayHaveLargeResponse: () => true,
-    precheck(request: TxnRequest) {
-      const error = checkLeaseSupport(hosted, parts.host);
-      if (error === null || hasLease(request)) return error;
-      const parsed = txnFromWire(request);
-      return !("ok" in parsed) && putsDeletedKey(parsed) ? error : null;
-    },
-  };
-  const compact = writeKind(parts, KV.method.compact, "compact", compactToWire);
+  const { put, deleteRange, txn, compact } = writeKindsOf(parts);
+  const reservations = new ResponseReservations(limits.responseBytesMax ?? Infinity);
 
   /**
    * Validates a request. A request that `apply` would reject in every state fails here, without
@@ -109,7 +96,7 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
       const execute = () =>
         isSingleKey
           ? responseOf(machine.range(request), (response) => rangeToWire(response, headers.now()))
-          : rangeInSteps(parts, request);
+          : rangeInSteps(parts, request, call.sendsChunks === true ? 1 : RESPONSE_COPIES_MAX);
       const describe = (): string => describeRequest(request);
       const { serializable } = call.request;
       const key = isSingleKey ? { key: (): string => textOf(request.key) } : {};
@@ -134,7 +121,12 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
     txn(call, done) {
       const request = txnFromWire(call.request);
       if (!accepted(KV.method.txn, request, call, done)) return;
-      if (!isReadOnly(request)) return writes.write(txn, encodeCommand(request), call, done);
+      if (!isReadOnly(request)) {
+        const bytes = RESPONSE_COPIES_MAX * rangeBytesMaxOf(request, machine.stats().byteCount);
+        return reservations.run(bytes, call, done, (respond) =>
+          writes.write(txn, encodeCommand(request), call, respond),
+        );
+      }
       const execute = () => readTxnInSteps(parts, request);
       const describe = (): string => describeRequest(request);
       const serializable = isSerializable(call.request);
@@ -150,20 +142,75 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
   return handlers;
 }
 
+function writeKindsOf(parts: KvServiceParts) {
+  const { hosted, quota } = parts;
+  const { machine, limits } = hosted;
+  const put: WriteKind<typeof KV.method.put.input, typeof KV.method.put.output, KvResult> = {
+    ...writeKind(parts, KV.method.put, "put", putToWire),
+    mayHaveLargeResponse: ({ prevKv }) => prevKv,
+    precheck: ({ lease }) => (lease === 0n ? null : checkLeaseSupport(hosted, parts.host)),
+    admit: (call, done) => quota.admit(machine.costOf(putFromWire(call.request)), call, done),
+  };
+  const deleteRange = {
+    ...writeKind(parts, KV.method.deleteRange, "delete-range", encodeResponseIncrementally),
+    mayHaveLargeResponse: ({ prevKv }: DeleteRangeRequest) => prevKv,
+  };
+  const txn: WriteKind<typeof KV.method.txn.input, typeof KV.method.txn.output, KvResult> = {
+    ...writeKind(parts, KV.method.txn, "txn", encodeResponseIncrementally),
+    mayHaveLargeResponse: () => true,
+    precheck(request) {
+      const error = checkLeaseSupport(hosted, parts.host);
+      if (error === null || hasLease(request)) return error;
+      const parsed = txnFromWire(request);
+      return !("ok" in parsed) && putsDeletedKey(parsed) ? error : null;
+    },
+    admit(call, done) {
+      const request = txnFromWire(call.request);
+      if ("ok" in request) return kvFailure(request);
+      const mayBeLong = limits.txnOperationsMax > DEFAULT_LIMITS.txnOperationsMax;
+      const unsupported = mayBeLong ? quota.checkSupport() : null;
+      if (unsupported !== null && validate(request) === ERRORS.tooManyOperations)
+        return unsupported;
+      return quota.admit(machine.costOf(request), call, done);
+    },
+  };
+  const compact = writeKind(parts, KV.method.compact, "compact", compactToWire);
+  return { put, deleteRange, txn, compact };
+}
+
+/** The most memory that one pair takes in a response. A larger value is shared with the store. */
+const COPIED_PAIR_BYTES_MAX = 16 * 1024;
+
+/** Returns an upper bound on the memory that the results of a txn's multi-key ranges take. */
+function rangeBytesMaxOf(operation: Operation, storeBytes: number): number {
+  if (operation.kind === "txn") {
+    const sum = (branch: readonly Operation[]): number =>
+      branch.reduce((bytes, inner) => bytes + rangeBytesMaxOf(inner, storeBytes), 0);
+    return Math.max(sum(operation.success), sum(operation.failure));
+  }
+  if (operation.kind !== "range" || operation.countOnly === true) return 0;
+  if ((operation.rangeEnd?.length ?? 0) === 0) return 0;
+  const { limit = 0 } = operation;
+  return limit > 0 ? Math.min(storeBytes, limit * COPIED_PAIR_BYTES_MAX) : storeBytes;
+}
+
 function* rangeInSteps(
-  { hosted, headers }: KvServiceParts,
+  { hosted, headers, requests }: KvServiceParts,
   request: RangeRequest,
+  copies: number,
 ): Steps<Chunks | StatusError> {
   const encoder = new RangeResponseEncoder();
-  const found = yield* hosted.machine.rangeInSteps(request, encoder.take);
+  const memory = { copies, unsentBytes: () => requests.backpressure.bytes };
+  const found = yield* hosted.machine.rangeInSteps(request, encoder.take, memory);
   return found.ok ? encoder.finish(found.response, headers.now()) : kvFailure(found);
 }
 
 function* readTxnInSteps(
-  { hosted, headers }: KvServiceParts,
+  { hosted, headers, requests }: KvServiceParts,
   request: TxnOfRanges,
 ): Steps<Chunks | StatusError> {
-  const result = yield* hosted.machine.readTxnInSteps(request);
+  const memory = { copies: RESPONSE_COPIES_MAX, unsentBytes: () => requests.backpressure.bytes };
+  const result = yield* hosted.machine.readTxnInSteps(request, memory);
   return result.ok
     ? yield* encodeResponseIncrementally(result.response, headers.now())
     : kvFailure(result);

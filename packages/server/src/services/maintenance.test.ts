@@ -47,8 +47,6 @@ test("a full disk raises a NOSPACE alarm until space is freed", async () => {
   // The leader also reports the alarms of other members.
   node.full = [3];
   expect(await alarm()).toEqual([expect.objectContaining({ memberID: 3n })]);
-  const raise = { action: AlarmRequest_AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE };
-  expect(await rejectionOf(alarm(raise))).toMatch(/^UNIMPLEMENTED/);
 });
 
 test("MoveLeader succeeds only on the leader and only with a voter as the target", async () => {

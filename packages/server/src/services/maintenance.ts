@@ -3,36 +3,29 @@
  */
 import type { DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
-import { confirmLeadership, type NodeApi } from "@raftarium/node";
+import type { NodeApi } from "@raftarium/node";
 import { DowngradeRequest_DowngradeAction, Maintenance } from "@raftarium/protocol/etcd";
 import type { ServiceHandlers, StatusError } from "@raftarium/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { API_VERSION } from "../base/api-version.ts";
 import { nowUs } from "../base/clock.ts";
-import { alarmTexts, alarmsOf, fullDisks } from "./alarms.ts";
+import { activeAlarms, alarmHandler, alarmText, type AlarmParts } from "./alarms.ts";
 import { TEXT, failed, kvFailure } from "../base/errors.ts";
-import type { Hosted, ServiceHost } from "../rpc/host.ts";
+import type { Hosted } from "../rpc/host.ts";
 import type { Reads } from "../rpc/reads.ts";
-import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import { unexpectedAddressText } from "../base/membership.ts";
 import { streamSnapshot } from "./snapshot-stream.ts";
 import { diagnoseLocally } from "./diagnosis.ts";
-import type { WriteKind, Writes } from "../rpc/writes.ts";
 
 const CLUSTER_VERSION = API_VERSION.replace(/\.\d+$/, "");
 
 const BAD_TRANSFEREE = "etcdserver: bad leader transferee";
 const TRANSFER_POLL_MS = 10;
 
-const { alarm, hash, hashKV } = Maintenance.method;
-const NO_COMMAND = new Uint8Array(0);
+const { hash, hashKV } = Maintenance.method;
 
-export interface MaintenanceParts {
-  readonly host: ServiceHost;
-  readonly hosted: Hosted;
-  readonly headers: ResponseHeaders;
+export interface MaintenanceParts extends AlarmParts {
   readonly reads: Reads;
-  readonly writes: Writes;
 }
 
 export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typeof Maintenance> {
@@ -40,27 +33,15 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
   const node: MaintainedNode = hosted.node;
   const header = () => headerToWire(revisionOf(hosted), headers.now());
   return {
-    alarm(call, done) {
-      const toResponse = () => {
-        const alarms = alarmsOf(fullDisks(host, node.status()), call.request);
-        return Array.isArray(alarms) ? { header: header(), alarms } : alarms;
-      };
-      const kind = {
-        method: alarm,
-        describe: () => "list the alarms",
-        isIdempotent: true,
-        propose: (outcome) => confirmLeadership(node, outcome),
-        // Forward this as a separate gRPC call, because older versions do not serve this method on
-        // the peer stream.
-        ownCall: true,
-        toResponse,
-      } satisfies WriteKind<typeof alarm.input, typeof alarm.output, null>;
-      writes.write(kind, NO_COMMAND, call, done);
-    },
+    alarm: alarmHandler(parts),
     status: (_call, done) =>
       writes.acknowledged.whenApplied(() => done(null, statusOf(parts, node))),
-    // Defragment is a no-op, because the store reclaims space continuously.
-    defragment: (_call, done) => done(null, { header: header() }),
+    // There is no file to rewrite, so this only waits until compacted history has been freed.
+    defragment(_call, done) {
+      const respond = (): void => done(null, { header: header() });
+      if (parts.quota === null) respond();
+      else parts.quota.whenReclaimed(respond);
+    },
     hash: (call, done) => reads.read(hashRead(parts, hash, 0), call, done),
     hashKV(call, done) {
       reads.read(hashRead(parts, hashKV, Number(call.request.revision)), call, done);
@@ -135,22 +116,22 @@ function statusOf(
       ? diagnoseLocally(node.view(true), inactivePeers, nowUs())
       : `Node ${id} ${misplaced}`;
   const dbSize = host.diskBytes();
+  const { quotaBytes = Infinity } = hosted.kind === "kv" ? hosted.limits : {};
   return {
     header: headerToWire(revisionOf(hosted), headers.inTerm(term)),
     version: API_VERSION,
     // Clients parse this as a semantic version and compare it with the server's.
     storageVersion: API_VERSION,
     dbSize: BigInt(dbSize),
-    // There is no configured quota, so the free disk space is the limit.
-    dbSizeQuota: BigInt(dbSize + host.diskFreeBytes()),
-    dbSizeInUse: BigInt(hosted.kind === "kv" ? hosted.machine.stats().byteCount : 0),
+    dbSizeQuota: BigInt(Math.min(quotaBytes, dbSize + host.diskFreeBytes())),
+    dbSizeInUse: BigInt(hosted.kind === "kv" ? hosted.machine.usage().bytes : 0),
     leader: BigInt(leaderId ?? 0),
     raftIndex: BigInt(commitIndex),
     raftTerm: BigInt(term),
     raftAppliedIndex: BigInt(appliedIndex),
     errors: [
       ...(leaderId === null ? [TEXT.noLeader] : []),
-      ...alarmTexts(fullDisks(host, status)),
+      ...activeAlarms(host, hosted, status).map(alarmText),
       ...(diagnosis === null ? [] : [diagnosis]),
     ],
     // `isLearner` is false for a node that was removed or is waiting to be added.

@@ -17,7 +17,7 @@ const SERVICES: readonly DescService[] = [KV, Watch, Lease, Cluster, Maintenance
 
 /** Registers the metrics, and returns the listener that records finished requests. */
 export function addEtcdMetrics(registry: Registry, sources: MetricSources): RequestListener {
-  const { node, storage, hosted } = sources;
+  const { node, hosted } = sources;
   const registers = [registry];
   const gauges: Readonly<Record<string, readonly [help: string, read: () => number]>> = {
     server_has_leader: [
@@ -28,15 +28,15 @@ export function addEtcdMetrics(registry: Registry, sources: MetricSources): Requ
     server_is_learner: ["1 while this node has no vote", () => Number(isLearner(node.status()))],
     server_proposals_committed_total: ["Entries committed", () => node.status().commitIndex],
     server_proposals_applied_total: ["Entries applied", () => node.status().appliedIndex],
-    mvcc_db_total_size_in_bytes: ["Log and snapshots on disk", () => storage.stats().diskBytes],
-    server_quota_backend_bytes: [
-      "Size of log and snapshots at which the disk counts as full",
-      () => storage.stats().diskBytes + sources.freeBytes(),
+    mvcc_db_total_size_in_bytes: [
+      "Size that counts against the quota",
+      () => spaceOf(sources).size,
     ],
+    server_quota_backend_bytes: ["Size at which writes are rejected", () => spaceOf(sources).quota],
     ...(hosted.kind === "kv" && {
       mvcc_db_total_size_in_use_in_bytes: [
         "Keys, values and their history",
-        () => hosted.machine.stats().byteCount,
+        () => hosted.machine.usage().bytes,
       ],
       debugging_mvcc_current_revision: ["Newest revision", () => hosted.machine.stats().revision],
     }),
@@ -58,6 +58,18 @@ export function addEtcdMetrics(registry: Registry, sources: MetricSources): Requ
   addDiskMetrics(registry, sources);
   addPeerMetrics(registry, sources);
   return addRequestMetrics(registry);
+}
+
+/**
+ * Returns the size and the quota of the store or of the disk, whichever has the lower quota. etcd's
+ * alerts divide one by the other.
+ */
+function spaceOf({ storage, freeBytes, hosted }: MetricSources): { size: number; quota: number } {
+  const { diskBytes } = storage.stats();
+  const disk = { size: diskBytes, quota: diskBytes + freeBytes() };
+  if (hosted.kind !== "kv") return disk;
+  const { quotaBytes: quota = Infinity } = hosted.limits;
+  return quota <= disk.quota ? { size: hosted.machine.usage().bytes, quota } : disk;
 }
 
 function addDiskMetrics(registry: Registry, { storage }: MetricSources): void {

@@ -1,7 +1,7 @@
 /**
  * The data sources of the metrics, and helpers to register metrics that are read at each scrape.
  */
-import type { KvMachine } from "@raftarium/kv";
+import type { KvLimits, KvMachine } from "@raftarium/kv";
 import type { NodeApi } from "@raftarium/node";
 import type { OpenedStorage } from "@raftarium/storage";
 import type { PeerTransport } from "@raftarium/transport";
@@ -22,7 +22,11 @@ export interface MetricSources {
   readonly leaderChanges: { readonly count: number };
   readonly transport: Pick<PeerTransport, "stats" | "sendFailures" | "observeRoundTrips">;
   readonly hosted:
-    | { readonly kind: "kv"; readonly machine: Pick<KvMachine, "stats"> }
+    | {
+        readonly kind: "kv";
+        readonly machine: Pick<KvMachine, "alarms" | "stats" | "usage">;
+        readonly limits: KvLimits;
+      }
     | { readonly kind: "custom" };
 }
 

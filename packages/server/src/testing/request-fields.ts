@@ -153,7 +153,7 @@ export const DECISIONS: Decisions = {
   "MemberListRequest.linearizable": implemented(true),
   "MemberPromoteRequest.ID": implemented(4),
 
-  "AlarmRequest.action": rejected("ACTIVATE"),
+  "AlarmRequest.action": implemented("ACTIVATE", { alarm: "NOSPACE" }),
   "AlarmRequest.memberID": implemented(2, {}, "full-disk"),
   "AlarmRequest.alarm": implemented("CORRUPT", {}, "full-disk"),
   "HashKVRequest.revision": implemented(2),
