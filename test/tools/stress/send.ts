@@ -1,0 +1,88 @@
+/** Makes the calls of a case over HTTP/2, and discards their responses as they arrive. */
+import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from "node:http2";
+import { gzipSync } from "node:zlib";
+import type { DescMethod } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import { PREFIX_BYTES, httpPathsOf } from "@raftarium/grpc";
+import { Election } from "@raftarium/protocol/election";
+import { Watch } from "@raftarium/protocol/etcd";
+import { Health } from "@raftarium/protocol/health";
+import { Lock } from "@raftarium/protocol/lock";
+import type { Case } from "./cases.ts";
+import { toJson, toProtobuf } from "./messages.ts";
+
+const CONNECTIONS_MAX = 4;
+/** The methods whose valid calls may never end. They are cancelled after `OPEN_MS`. */
+const BLOCKING: ReadonlySet<DescMethod> = new Set<DescMethod>([
+  Watch.method.watch,
+  Lock.method.lock,
+  Election.method.campaign,
+  Election.method.observe,
+  Health.method.watch,
+]);
+const OPEN_MS = 1000;
+const TIMEOUT_MS = 120_000;
+
+/** The number of calls for each outcome: `OK`, a gRPC or HTTP error, `open`, `timeout` or `broken`. */
+export type Outcomes = Record<string, number>;
+
+export function bodyOf({ method, encoding, message, messageCount }: Case): Buffer {
+  if (encoding === "json") return Buffer.from(toJson(method.input, message).repeat(messageCount));
+  const plain = toProtobuf(method.input, message);
+  const bytes = encoding === "gzip" ? gzipSync(plain, { level: 1 }) : plain;
+  const prefix = Buffer.alloc(PREFIX_BYTES, encoding === "gzip" ? 1 : 0);
+  prefix.writeUInt32BE(bytes.length, 1);
+  return Buffer.alloc((PREFIX_BYTES + bytes.length) * messageCount, Buffer.concat([prefix, bytes]));
+}
+
+export async function send(address: string, each: Case, body = bodyOf(each)): Promise<Outcomes> {
+  const sessions = Array.from({ length: Math.min(CONNECTIONS_MAX, each.callCount) }, () =>
+    connect(`http://${address}`, { maxSessionMemory: 4096, peerMaxConcurrentStreams: 10_000 }).on(
+      "error",
+      () => undefined,
+    ),
+  );
+  const outcomes: Outcomes = {};
+  const calls = Array.from({ length: each.callCount }, async (_, at) => {
+    const outcome = await call(sessions[at % sessions.length]!, each, body);
+    outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
+  });
+  await Promise.all(calls);
+  for (const session of sessions) session.destroy();
+  return outcomes;
+}
+
+function headersOf({ method, encoding }: Case) {
+  if (encoding === "json")
+    return { ":path": httpPathsOf(method)[0], "content-type": "application/json" };
+  return {
+    ":path": `/${method.parent.typeName}/${method.name}`,
+    "content-type": "application/grpc",
+    te: "trailers",
+    ...(encoding === "gzip" && { "grpc-encoding": "gzip" }),
+  };
+}
+
+function call(session: ClientHttp2Session, each: Case, body: Buffer): Promise<string> {
+  const stream = session.request({ ":method": "POST", ...headersOf(each) });
+  const mayStayOpen = BLOCKING.has(each.method) && !each.mustBeRejected;
+  return new Promise((resolve) => {
+    let outcome = "broken";
+    const timer = setTimeout(
+      () => resolve(mayStayOpen ? "open" : "timeout"),
+      mayStayOpen ? OPEN_MS : TIMEOUT_MS,
+    );
+    const readStatus = ({ ":status": http, "grpc-status": grpc }: IncomingHttpHeaders): void => {
+      if (grpc !== undefined) outcome = Status[Number(grpc)] ?? "UNKNOWN";
+      else if (each.encoding === "json")
+        outcome = Number(http) === 200 ? "OK" : `HTTP ${String(http)}`;
+    };
+    const finish = (): void => {
+      clearTimeout(timer);
+      resolve(outcome);
+    };
+    stream.on("response", readStatus).on("trailers", readStatus);
+    stream.on("end", finish).on("error", finish).on("close", finish);
+    stream.resume().end(body);
+  });
+}
