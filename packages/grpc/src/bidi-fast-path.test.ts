@@ -2,13 +2,18 @@
 import { once } from "node:events";
 import { connect, constants, type IncomingHttpHeaders } from "node:http2";
 import { Server, status as Status } from "@grpc/grpc-js";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Watch, type WatchRequest } from "@raftarium/protocol/etcd";
-import { serveBidiFastPath } from "./bidi-fast-path.ts";
-import { Chunks, RequestDecoder, type BidiStreamCall } from "./index.ts";
+import {
+  Chunks,
+  RequestBudget,
+  RequestDecoder,
+  serveBidiFastPath,
+  type BidiStreamCall,
+} from "./index.ts";
 import { bind } from "./testing/servers.ts";
 
-const MESSAGE_BYTES_MAX = 1000;
+const MESSAGE_BYTES_MAX = 10_000;
 
 /** Opens a Watch call, and returns both of its ends. The server records the ids to cancel. */
 async function openCall(headers: IncomingHttpHeaders = {}) {
@@ -23,7 +28,9 @@ async function openCall(headers: IncomingHttpHeaders = {}) {
     });
     call.onRequestsEnd(() => call.end());
   };
-  serveBidiFastPath(server, Watch, { watch }, new RequestDecoder(), MESSAGE_BYTES_MAX);
+  const budget = new RequestBudget(MESSAGE_BYTES_MAX);
+  const options = { decoder: new RequestDecoder(), budget, messageBytesMax: MESSAGE_BYTES_MAX };
+  serveBidiFastPath(server, Watch, { watch }, options);
   onTestFinished(() => server.forceShutdown());
   const session = connect(`http://${await bind(server)}`);
   onTestFinished(() => session.destroy());
@@ -41,7 +48,7 @@ async function openCall(headers: IncomingHttpHeaders = {}) {
     stream.on("response", take).on("trailers", take);
   });
   await expect.poll(() => calls.length).toBe(1);
-  return { stream, status, call: calls[0]!, ids };
+  return { stream, status, call: calls[0]!, ids, budget };
 }
 
 const PAUSING_ID = 9;
@@ -67,6 +74,17 @@ test.each([
   const { stream, status, ids } = await openCall();
   stream.write(Uint8Array.from([...bytes, ...cancelRequest(1)]));
   expect([await status, ids]).toEqual([code, []]);
+});
+
+test("an incomplete large request holds the node's request budget until the rest arrives", async () => {
+  const { stream, ids, budget } = await openCall();
+  const reserve = vi.spyOn(budget, "reserve");
+  // The request has an unknown field of 2,048 bytes.
+  stream.write(Uint8Array.of(0, 0, 0, 8, 7, 18, 2, 8, 1, 122, 128, 16));
+  await expect.poll(() => reserve.mock.results[0]?.value).toMatchObject({ state: "admitted" });
+  stream.write(new Uint8Array(2048));
+  await expect.poll(() => ids).toEqual([1]);
+  expect(reserve.mock.results[0]?.value).toMatchObject({ state: "released" });
 });
 
 test("a call ends at its deadline", async () => {

@@ -21,6 +21,7 @@ import {
   refuseStream,
   takeStreams,
 } from "./http2-streams.ts";
+import { BUDGETED_BYTES_MIN, type RequestBudget, type Reservation } from "./request-budget.ts";
 import { toMethodDefinition } from "./service.ts";
 import { StatusError } from "./status-error.ts";
 
@@ -29,10 +30,17 @@ const ZERO_COPY_BYTES_MIN = 16 * 1024;
 /** The longest delay that `setTimeout` accepts. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
+export interface BidiOptions {
+  readonly decoder: RequestDecoder;
+  readonly budget: RequestBudget;
+  readonly messageBytesMax: number;
+}
+
 interface BidiMethod {
   readonly read: (bytes: Buffer) => unknown;
   readonly write: (response: never) => Uint8Array;
   readonly messageBytesMax: number;
+  readonly budget: RequestBudget;
 }
 
 /**
@@ -43,8 +51,7 @@ export function serveBidiFastPath<S extends DescService>(
   server: Server,
   service: S,
   handlers: ServiceHandlers<S>,
-  decoder: RequestDecoder,
-  messageBytesMax: number,
+  { decoder, budget, messageBytesMax }: BidiOptions,
 ): void {
   for (const desc of service.methods.filter(({ methodKind }) => methodKind === "bidi_streaming")) {
     const definition = toMethodDefinition(desc);
@@ -52,7 +59,7 @@ export function serveBidiFastPath<S extends DescService>(
     const read = decoder.protobufReader(desc.input, (bytes) =>
       definition.requestDeserialize(bytes),
     );
-    const method = { read, write: responseSerialize, messageBytesMax };
+    const method = { read, write: responseSerialize, messageBytesMax, budget };
     const handle = handlerOf(handlers, desc);
     takeStreams(server, (stream, headers) => {
       if (headers[":path"] !== path) return false;
@@ -79,6 +86,8 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
   /** The received bytes that have not been decoded yet. */
   #received: Buffer[] = [];
   #receivedBytes = 0;
+  /** The share of the node's budget that a large, incomplete request holds or waits for. */
+  #reservation: Reservation | null = null;
   #onRequest: ((request: unknown) => void) | null = null;
   #onRequestsEnd: (() => void) | null = null;
   #isPaused = false;
@@ -100,7 +109,10 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
     stream.on("end", () => this.#deliver());
     // An error is always followed by the "close" event, so it needs no handling of its own.
     stream.on("error", ignore);
-    stream.on("close", () => this.#closeListeners.notify());
+    stream.on("close", () => {
+      this.#release();
+      this.#closeListeners.notify();
+    });
     const timeoutMs = this.deadlineMs - Date.now();
     if (timeoutMs > TIMEOUT_MS_MAX) return;
     const expire = (): void =>
@@ -154,7 +166,8 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
     } finally {
       this.#isDelivering = false;
     }
-    if (this.#isPaused && !this.#hasEnded) return void this.#stream.pause();
+    const isWaiting = this.#isPaused || this.#reservation?.state === "waiting";
+    if (isWaiting && !this.#hasEnded) return void this.#stream.pause();
     this.#stream.resume();
     if (!this.#stream.readableEnded) return;
     const onRequestsEnd = this.#onRequestsEnd;
@@ -180,11 +193,34 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
     }
     const end = PREFIX_BYTES + length;
     const bytes = this.#peek(end);
-    if (bytes === null) return null;
+    if (bytes === null) {
+      if (length >= BUDGETED_BYTES_MIN && this.#reservation === null) this.#reserve(end);
+      return null;
+    }
+    this.#release();
     if (bytes.length === end) this.#received.shift();
     else this.#received[0] = bytes.subarray(end);
     this.#receivedBytes -= end;
     return bytes.subarray(PREFIX_BYTES, end);
+  }
+
+  #reserve(bytes: number): void {
+    const countReceived = (): number => this.#receivedBytes;
+    const reservation = this.#method.budget.reserve(this.peer, bytes, {
+      get receivedBytes() {
+        return countReceived();
+      },
+      resume: () => void this.#stream.resume(),
+      reject: (error) => this.end(error),
+    });
+    if (reservation instanceof StatusError) this.end(reservation);
+    else this.#reservation = reservation;
+  }
+
+  #release(): void {
+    const reservation = this.#reservation;
+    this.#reservation = null;
+    if (reservation !== null) this.#method.budget.release(reservation);
   }
 
   /** Returns a buffer that starts with the next `length` bytes, or null if fewer have arrived. */
@@ -218,6 +254,7 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
     this.#hasEnded = true;
     this.#received = [];
     this.#receivedBytes = 0;
+    this.#release();
     const stream = this.#stream.resume();
     if (!stream.headersSent && error !== undefined) return refuseStream(stream, error);
     if (!stream.headersSent) beginMessages(stream);

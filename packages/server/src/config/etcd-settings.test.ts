@@ -47,6 +47,14 @@ test("each etcd flag is explained, in any spelling, and other arguments are igno
   expect(explainEtcdFlags(["--auto-compaction-mode=periodic", "--constructor"], own)).toBeNull();
 });
 
+test.each(["", "experimental-"])(
+  "--%swatch-progress-notify-interval has an equivalent",
+  (prefix) => {
+    const advice = explainEtcdFlags([`--${prefix}watch-progress-notify-interval=5s`], []);
+    expect(advice).toContain("set timing.watchProgressIntervalMs");
+  },
+);
+
 test("a key of etcd's configuration file gets an error that names its equivalent", () => {
   expect(() => parseConfig("initial-cluster-token: demo", "etcd.yaml")).toThrow(
     /initial-cluster-token: unknown key.*This is a setting of etcd: set cluster in/,

@@ -30,6 +30,8 @@ const EQUIVALENTS: ReadonlyMap<string, string> = new Map(
     "max-request-bytes": key("limits.requestBytesMax"),
     "max-txn-ops": key("limits.txnOperationsMax"),
     "quota-backend-bytes": key("limits.quotaBytes"),
+    "watch-progress-notify-interval": key("timing.watchProgressIntervalMs"),
+    "experimental-watch-progress-notify-interval": key("timing.watchProgressIntervalMs"),
     "auto-compaction-mode": key("autoCompactionMode"),
     "auto-compaction-retention": key("autoCompactionRetention"),
     "cert-file": key("tls.certFile"),
@@ -64,9 +66,7 @@ const WITHOUT_EQUIVALENT: ReadonlySet<string> = new Set(
   peer-cert-allowed-cn peer-cert-allowed-hostname peer-crl-file peer-skip-client-san-verification
   raft-read-timeout raft-write-timeout self-signed-cert-validity socket-reuse-address
   socket-reuse-port strict-reconfig-check tls-max-version tls-min-version unsafe-no-fsync v2-deprecation
-  warning-apply-duration warning-unary-request-duration watch-progress-notify-interval`.split(
-    /\s+/,
-  ),
+  warning-apply-duration warning-unary-request-duration`.split(/\s+/),
 );
 
 const FLAG_FAMILIES =

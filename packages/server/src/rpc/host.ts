@@ -5,6 +5,7 @@ import type { KvLimits, KvMachine, KvResult } from "@raftarium/kv";
 import type { CallWithCredentials } from "../auth/principals.ts";
 import type { JwtProvider } from "../auth/jwt.ts";
 import type { BackpressureLimits } from "./backpressure.ts";
+import type { WatchMemoryLimits } from "./watch-memory.ts";
 
 /** The key-value store, and the node that replicates it with session deduplication. */
 export interface HostedKv {
@@ -32,6 +33,7 @@ export interface ServiceHost extends RequestHost {
     /** The budget for the bodies of the requests in progress. Defaults to no limit. */
     readonly inflightRequestBytesMax?: number;
   };
+  readonly watchSettings: WatchMemoryLimits & { readonly progressIntervalMs: number };
   /** Returns the size of the WAL and the snapshots. */
   readonly diskBytes: () => number;
   /** Returns the free disk space as last measured. */

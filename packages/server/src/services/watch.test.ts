@@ -1,15 +1,15 @@
 /** Tests the Watch service on a scripted node. */
-import { status as Status, type ServiceError } from "@grpc/grpc-js";
+import { Client, credentials, status as Status, type ServiceError } from "@grpc/grpc-js";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { bytesOf, textOf } from "@raftarium/kv";
 import { KV, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
 import { callBidiStream, callUnary } from "@raftarium/grpc";
-import { expect, test } from "vitest";
-import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { WATCH_SETTINGS, serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 
 type Union = NonNullable<MessageInitShape<typeof Watch.method.watch.input>["requestUnion"]>;
 
-function openWatchStream({ client }: ServedNode) {
+function openWatchStream({ client }: Pick<ServedNode, "client">) {
   const call = callBidiStream(client, Watch.method.watch);
   const responses: WatchResponse[] = [];
   const ended: ServiceError[] = [];
@@ -100,4 +100,65 @@ test("watch streams end with UNAVAILABLE when the node stops", async () => {
   node.services.close();
   await expect.poll(() => ended.map(({ code }) => code)).toEqual([Status.UNAVAILABLE]);
   expect(ended[0]?.details).toBe("etcdserver: server stopped");
+});
+
+/** Opens another connection to the node. */
+function dial({ address }: ServedNode, options: object = {}): { client: Client } {
+  const settings = { "grpc.use_local_subchannel_pool": 1, ...options };
+  const client = new Client(address, credentials.createInsecure(), settings);
+  onTestFinished(() => client.close());
+  return { client };
+}
+
+test.each([
+  ["an uncompressed", {}],
+  ["a compressed", { "grpc.default_compression_algorithm": 2 }],
+])("a put that exceeds the limits reaches every watch of %s connection", async (_, options) => {
+  await using node = await serveScriptedNode(1);
+  const connection = dial(node, options);
+  const streams = Array.from({ length: 10 }, () => openWatchStream(connection));
+  const counts = (): number[] => streams.map(({ responses }) => responses.length);
+  for (const { send } of streams) for (const _each of [1, 2, 3]) send(create("a"));
+  await expect.poll(counts).toEqual(streams.map(() => 3));
+  await put(node, "a", new Uint8Array(300_000));
+  for (const { send } of streams) send({ case: "progressRequest", value: {} });
+  await expect.poll(counts).toEqual(streams.map(() => 7));
+  for (const { responses, call } of streams) {
+    const lengths = responses.slice(3).map(({ events }) => events[0]?.kv?.value.length);
+    expect(lengths).toEqual([300_000, 300_000, 300_000, undefined]);
+    call.cancel();
+  }
+});
+
+test("a watch beyond the memory limit of its connection or node is rejected until another is canceled", async () => {
+  const limits = { watchBytesPerClientMax: 32_000, watchBytesMax: 50_000 };
+  await using node = await serveScriptedNode(1, {
+    watchSettings: { ...WATCH_SETTINGS, ...limits },
+  });
+  const [one, other] = [openWatchStream(node), openWatchStream(dial(node))];
+  const reasonOf = async ({ send, responses }: typeof one, request: Union): Promise<string> => {
+    const { length } = responses;
+    send(request);
+    await expect.poll(() => responses.length).toBe(length + 1);
+    return responses.at(-1)!.cancelReason;
+  };
+  const large = create("k".repeat(10_000));
+  expect(await reasonOf(one, large)).toBe("");
+  expect(await reasonOf(one, large)).toContain("limits.watchBytesPerClientMax");
+  expect(await reasonOf(other, large)).toContain("limits.watchBytesMax");
+  await reasonOf(one, { case: "cancelRequest", value: { watchId: 0n } });
+  expect(await reasonOf(other, large)).toBe("");
+  for (const { call } of [one, other]) call.cancel();
+});
+
+test("an idle watch that asks for progress notifications gets them at the configured interval", async () => {
+  const watchSettings = { ...WATCH_SETTINGS, progressIntervalMs: 20 };
+  await using node = await serveScriptedNode(1, { watchSettings });
+  const { call, responses, send } = openWatchStream(node);
+  send(create("a"));
+  send(create("a", { progressNotify: true }));
+  await expect.poll(() => responses.length).toBeGreaterThan(3);
+  const progress = { watchId: 1n, revision: 1n, events: [] };
+  expect(responses.slice(2, 4).map(seen)).toEqual([progress, progress]);
+  call.cancel();
 });

@@ -32,11 +32,6 @@ import type { StreamAccount, StreamBudget } from "../rpc/stream-budget.ts";
 import { WatchMemory } from "../rpc/watch-memory.ts";
 import type { Writes } from "../rpc/writes.ts";
 
-const SETTINGS = {
-  watchBytesPerClientMax: 128 * 1024 * 1024,
-  watchBytesMax: 256 * 1024 * 1024,
-  progressIntervalMs: 600_000,
-};
 /** The approximate memory of a stream without watches. */
 const STREAM_BYTES = 8 * 1024;
 /** The interval at which the node checks whether it was removed or excluded from the cluster. */
@@ -44,7 +39,7 @@ const EXCLUSION_CHECK_INTERVAL_MS = 500;
 
 export interface WatchServiceParts {
   readonly hosted: HostedKv;
-  readonly host: Pick<ServiceHost, "frozen" | "observing" | "schedulePoll">;
+  readonly host: Pick<ServiceHost, "frozen" | "observing" | "schedulePoll" | "watchSettings">;
   readonly headers: ResponseHeaders;
   readonly writes: Pick<Writes, "acknowledged">;
   readonly requests: Pick<Requests, "scheduler" | "authenticator">;
@@ -70,7 +65,7 @@ export class WatchService {
     const { hosted, host, requests } = parts;
     const watches = hosted.machine.watches((steps) => requests.scheduler.run(steps, never, ignore));
     this.watches = watches;
-    const memory = new WatchMemory(SETTINGS);
+    const memory = new WatchMemory(host.watchSettings);
     const streamParts = { ...parts, watches, memory, encoder: new WatchResponseEncoder() };
     this.#unfollow = hosted.node.follow(() => {
       this.#checkPermissions();
@@ -96,7 +91,10 @@ export class WatchService {
     };
     this.#timers = [
       setInterval(() => this.#endIfExcluded(), EXCLUSION_CHECK_INTERVAL_MS).unref(),
-      setInterval(() => watches.run(this.#notifyProgress()), SETTINGS.progressIntervalMs).unref(),
+      setInterval(
+        () => watches.run(this.#notifyProgress()),
+        host.watchSettings.progressIntervalMs,
+      ).unref(),
     ];
   }
 
