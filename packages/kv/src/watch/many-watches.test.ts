@@ -197,10 +197,10 @@ test("a watch can be canceled while it reads a large revision that has been comp
   for (const at of times(2000)) apply(node.kv, put("z".repeat(100), `${at}`));
   node.write({ kind: "compact", revision: node.kv.stats().revision });
   // Delivery hands the watch over to the catch-up task, which is left in the middle of the delete.
+  runToCompletion(node.tasks.shift()!);
   const catchUp = node.tasks.shift();
-  catchUp!.next();
+  expect(catchUp!.next().done).toBe(false);
   stream.cancel(0n);
-  node.finish();
   for (const _ of times(100)) node.kv.snapshotBytes();
   runToCompletion(catchUp!);
   expect(drain()).toMatchObject([{ created: true }, { canceled: true }]);
