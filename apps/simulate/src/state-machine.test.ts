@@ -203,10 +203,6 @@ test.each([
   [{}, "expected machine.ts to export a function by default, got undefined"],
   [{ ...tally(), generateCommand: undefined }, "found none; export function generateCommand"],
   [
-    { ...tally(), invariant: true },
-    "expected invariant in machine.ts to be a function, got boolean",
-  ],
-  [
     { default: defineStateMachine({ name: "idle", initial: () => ({}), apply: () => null }) },
     "expected a command generator in machine.ts, found none; add generateCommand",
   ],

@@ -52,6 +52,8 @@ export interface PlaygroundOptions {
   readonly dev: boolean;
   /** If set, the playground attaches to running nodes instead of starting its own. */
   readonly attach?: AttachOptions;
+  /** The path of the module that the nodes run instead of the key-value store. */
+  readonly stateMachine?: string;
   /** The known bug to inject into one node. Available only in a source checkout. */
   readonly bug?: string;
 }
@@ -88,6 +90,10 @@ export function createCommand(): Command {
         "first leader is elected; the default changes to 1 when a program takes a lease",
       parseSpeed,
       0.05,
+    )
+    .option(
+      "--state-machine <module>",
+      "run your own state machine instead of the key-value store (docs/state-machine.md)",
     )
     .option(
       "--lease-reads",

@@ -3,7 +3,7 @@ import { Code, ConnectError, createRouterTransport } from "@connectrpc/connect";
 import { KV } from "@raftarium/protocol/etcd";
 import { SessionService } from "@raftarium/protocol/machine";
 import { beforeEach, expect, test, vi } from "vitest";
-import { createRequestSender } from "./client.ts";
+import { KV_PROTOCOL, createRequestSender } from "./client.ts";
 import { REQUEST_DEFAULTS } from "./types.ts";
 
 beforeEach(() => {
@@ -29,7 +29,7 @@ function fakePlayground(errors: (ConnectError | null)[]) {
     });
     service(SessionService, { openSession: () => ({ session: (sessions += 1n) }) });
   });
-  const sendRequest = createRequestSender(transport);
+  const sendRequest = createRequestSender(transport, KV_PROTOCOL);
   const put = (once: boolean) => {
     const request = {
       ...REQUEST_DEFAULTS,

@@ -1,4 +1,4 @@
-/** Sends key-value requests to the live cluster through the playground. */
+/** Sends client requests to the live cluster through the playground. */
 import { ConnectError, type Transport } from "@connectrpc/connect";
 import {
   createRaftClient,
@@ -10,8 +10,10 @@ import {
   type RaftClient,
   type WriteSession,
 } from "@raftarium/client";
+import type { ClientRequest } from "@raftarium/faults";
+import type { DeleteRangeResponse, PutResponse, RangeResponse } from "@raftarium/protocol/etcd";
 import { NODE_ID_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
-import { NO_RESPONSE, type Commands } from "./types.ts";
+import { NO_RESPONSE, type ClientResponse, type Commands } from "./types.ts";
 import { formatRpcError } from "./rpc-error.ts";
 import { withConcurrencyLimit, tabFrozenSignal } from "./concurrency-limit.ts";
 
@@ -20,7 +22,30 @@ const RETRY_MS = 300;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-export function createRequestSender(transport: Transport): Commands["sendRequest"] {
+/** Translates the client form's requests to RPCs, and their replies to what the form displays. */
+export interface RequestProtocol<Reply> {
+  read(client: RaftClient, request: ClientRequest, options: CallOptions): Promise<Outcome<Reply>>;
+  write(writer: Pick<RaftClient, "put" | "deleteRange" | "propose">, request: ClientRequest, options: CallOptions): Promise<Outcome<Reply>>;
+  summarize(reply: Reply): Pick<ClientResponse, "revision" | "value" | "count">;
+}
+
+export const KV_PROTOCOL: RequestProtocol<RangeResponse | PutResponse | DeleteRangeResponse> = {
+  read: (client, { key, serializable }, options) => client.range({ key: encoder.encode(key), serializable }, options),
+  write: (writer, { operation, key, value }, options) =>
+    operation === "put"
+      ? writer.put({ key: encoder.encode(key), value: encoder.encode(value) }, options)
+      : writer.deleteRange({ key: encoder.encode(key) }, options),
+  summarize(reply) {
+    const [found] = "kvs" in reply ? reply.kvs : [];
+    return {
+      revision: reply.header === undefined ? null : Number(reply.header.revision),
+      value: found === undefined ? null : decoder.decode(found.value),
+      count: "kvs" in reply ? reply.kvs.length : "deleted" in reply ? Number(reply.deleted) : 0,
+    };
+  },
+};
+
+export function createRequestSender<Reply>(transport: Transport, protocol: RequestProtocol<Reply>): Commands["sendRequest"] {
   /** Maps a request id to the id of the node that responded. */
   const responderIds = new Map<string, number>();
   const unary: Transport["unary"] = async (method, signal, _timeoutMs, header, input) => {
@@ -54,21 +79,15 @@ export function createRequestSender(transport: Transport): Commands["sendRequest
   return async (request, callerSignal) => {
     const startedMs = performance.now();
     const signal = AbortSignal.any([callerSignal, tabFrozenSignal()]);
-    const { operation, requestId, serializable } = request;
+    const { operation, requestId } = request;
     const targetHeader =
       request.nodeId === null ? {} : { [NODE_ID_HEADER]: String(request.nodeId) };
     const options = { signal, headers: { [REQUEST_ID_HEADER]: requestId, ...targetHeader } };
-    const [key, value] = [encoder.encode(request.key), encoder.encode(request.value)];
-
     const once = { ...options, attemptsMax: 1 };
-    const write = (writer: Pick<RaftClient, "put" | "deleteRange">, settings: CallOptions) =>
-      operation === "put"
-        ? writer.put({ key, value }, settings)
-        : writer.deleteRange({ key }, settings);
 
     const send = async () => {
-      if (operation === "get") return client.range({ key, serializable }, once);
-      if (!request.once) return write(client, once);
+      if (operation === "get") return protocol.read(client, request, once);
+      if (!request.once) return protocol.write(client, request, once);
       const opened = await (opening ??= openSession(client, { signal }));
       if (opened.outcome !== "ok") {
         opening = null;
@@ -76,7 +95,7 @@ export function createRequestSender(transport: Transport): Commands["sendRequest
         // session was opened.
         return { ...opened, outcome: "failed" as const };
       }
-      const result = await write(opened.value, options);
+      const result = await protocol.write(opened.value, request, options);
       // A failed precondition means that the session was closed or evicted, so let the next write
       // open a new one.
       if (result.outcome !== "ok" && result.code === "failed precondition") opening = null;
@@ -90,14 +109,11 @@ export function createRequestSender(transport: Transport): Commands["sendRequest
       return { ...NO_RESPONSE, outcome: result.outcome, message: explain(result), tookMs, nodeId };
     }
     const { value: reply, attempts } = result;
-    const [found] = "kvs" in reply ? reply.kvs : [];
     return {
       outcome: "ok",
       message: "",
       tookMs,
-      revision: reply.header === undefined ? null : Number(reply.header.revision),
-      value: found === undefined ? null : decoder.decode(found.value),
-      count: "kvs" in reply ? reply.kvs.length : "deleted" in reply ? Number(reply.deleted) : 0,
+      ...protocol.summarize(reply),
       nodeId,
       once: "session" in result ? { session: result.session, attempts } : null,
     };

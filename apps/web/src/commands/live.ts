@@ -7,7 +7,7 @@ import { formatAction, type ActionKind, type RpcAction } from "@raftarium/faults
 import { capitalised } from "@raftarium/narration";
 import { callOf, runUntilToWire } from "@raftarium/protocol/actions";
 import { PlaygroundService } from "@raftarium/protocol/playground";
-import { createRequestSender } from "./client.ts";
+import { KV_PROTOCOL, createRequestSender } from "./client.ts";
 import { createKeyReader } from "./keys.ts";
 import { DONE, type CommandResult, type Commands } from "./types.ts";
 import { actionRecorder, withRecording } from "./action-recorder.ts";
@@ -46,7 +46,7 @@ const ACTIONS_WITHOUT_DEADLINE = new Set<ActionKind>([
 
 export function createLiveCommands(transport: Transport): Commands {
   const playground = createClient(PlaygroundService, transport);
-  const sendRequest = createRequestSender(transport);
+  const sendRequest = createRequestSender(transport, KV_PROTOCOL);
   function send(action: RpcAction): Promise<unknown> {
     const { method, request } = callOf(action);
     const call = (timeoutMs?: number) =>

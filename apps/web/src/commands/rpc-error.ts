@@ -1,6 +1,7 @@
 /** Formats the error of a failed playground RPC for display. */
 import { Code, ConnectError } from "@connectrpc/connect";
 import { stripEtcdPrefix } from "@raftarium/narration";
+import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 
 /**
  * Returns a readable message for a failed RPC.
@@ -12,7 +13,8 @@ export function formatRpcError(error: unknown, description?: string): string {
   const prefix = description === undefined ? "" : `cannot ${description}: `;
   // Each browser words network errors differently, so use a fixed message.
   if (cause instanceof TypeError) return `${prefix}the connection to the playground broke`;
-  if (code === Code.Unimplemented) return `${prefix}this is not built yet`;
+  // A node explains itself if it lacks the API, as one with a custom state machine lacks KV.
+  if (code === Code.Unimplemented && !metadata.has(OUTCOME_HEADER)) return `${prefix}this is not built yet`;
   const message = rawMessage.trim();
   if (message === "") return `${prefix}${Code[code] ?? "it failed"}`;
   // Add the name of the operation to the errors that lack it: those from the client library, which

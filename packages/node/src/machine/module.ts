@@ -3,8 +3,11 @@ import type { StateMachine } from "../ports.ts";
 import {
   isStateMachineDefinition,
   isStateMachineName,
+  type SeededRandom,
   type StateMachineDefinition,
 } from "./define.ts";
+import { formatValue } from "./display.ts";
+import { encodeValue, toUtf8 } from "./encoding.ts";
 
 const METHODS = ["apply", "query", "snapshot", "restore", "describe", "rows"] as const;
 
@@ -19,7 +22,16 @@ export interface StateMachineModule {
    * @throws Error if the module's function throws, or if its result lacks a method
    */
   readonly create: () => StateMachine;
+  /** Returns an encoded random command. Null if the module has no `generateCommand`. */
+  readonly generateCommand: Generate | null;
+  /** Returns an encoded random query. Null if the module does not export `generateQuery`. */
+  readonly generateQuery: Generate | null;
+  /** The module's `invariant` export, which receives the state, or else the byte-level machine. */
+  readonly invariant: Invariant | null;
 }
+
+type Generate = (random: SeededRandom) => Uint8Array;
+type Invariant = (stateOrMachine: object) => boolean | string | undefined;
 
 /**
  * Accepts a module whose default export is the result of `defineStateMachine`, or a function that
@@ -32,6 +44,33 @@ export function readStateMachineModule(
   exports: Readonly<Record<string, unknown>>,
   file: string,
 ): StateMachineModule {
+  const machine = readMachine(exports, file);
+  const { definition } = machine;
+  // A node needs none of these, so an export of the same name that is not a function is ignored.
+  const functionOf = (name: string): unknown => typeof exports[name] === "function" ? exports[name] : undefined;
+  const encode = definition === null ? encodeBytes : encodeValue;
+  const encoding = (generate: unknown): Generate | null =>
+    typeof generate === "function" ? (random) => encode(generate(random)) : null;
+  return {
+    ...machine,
+    generateCommand: encoding(functionOf("generateCommand") ?? definition?.generateCommand),
+    generateQuery: encoding(functionOf("generateQuery")),
+    invariant: (functionOf("invariant") ?? null) as Invariant | null,
+  };
+}
+
+function encodeBytes(value: unknown): Uint8Array {
+  if (typeof value === "string") return toUtf8(value);
+  if (value instanceof Uint8Array) return new Uint8Array(value);
+  throw new TypeError(
+    `expected the generator to return a Uint8Array or a string, got ${formatValue(value)}`,
+  );
+}
+
+function readMachine(
+  exports: Readonly<Record<string, unknown>>,
+  file: string,
+): Pick<StateMachineModule, "name" | "definition" | "create"> {
   const { default: exported, stateMachineName: name } = exports;
   if (isStateMachineDefinition(exported)) {
     return { name: exported.name, definition: exported, create: () => exported.create() };

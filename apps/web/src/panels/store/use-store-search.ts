@@ -2,7 +2,7 @@
  * Search and pagination state of the store table. Observations contain the first 100 keys. Further
  * keys are fetched once per page, so a fetched page does not update live.
  */
-import type { ClusterView } from "@raftarium/observer";
+import { customMachineOf, type ClusterView } from "@raftarium/observer";
 import { useEffect, useEffectEvent, useState } from "react";
 import { useCommands } from "../../state/hooks.ts";
 import { FIRST_PAGE, fetchPage, type PageCursor, type StorePage } from "./store-search.ts";
@@ -22,7 +22,7 @@ export interface StoreSearch {
    */
   readonly page: ShownPage | null;
   readonly isLoading: boolean;
-  /** False for a recording or a past moment, where the nodes cannot be queried. */
+  /** False for a recording, a past moment or a custom state machine, where keys cannot be read. */
   readonly canFetch: boolean;
   readonly find: (prefix: string) => void;
   readonly turnPage: (by: 1 | -1) => void;
@@ -46,7 +46,7 @@ export function useStoreSearch(view: ClusterView, isTruncated: boolean): StoreSe
   const [query, setQuery] = useState(INITIAL_QUERY);
   const [found, setFound] = useState<{ query: Query; page: ShownPage } | null>(null);
   const { prefix, cursors } = query;
-  const canFetch = commands.unavailable === null;
+  const canFetch = commands.unavailable === null && customMachineOf(view) === undefined;
   const usesObservedKeys = !isTruncated || !canFetch || query === INITIAL_QUERY;
   const load = useEffectEvent(async (requested: Query, signal: AbortSignal) => {
     const cursor = requested.cursors.at(-1) ?? FIRST_PAGE;

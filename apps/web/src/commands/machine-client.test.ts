@@ -1,0 +1,23 @@
+/** Tests the validation of input for a custom state machine, and the formatting of its results. */
+import { expect, test } from "vitest";
+import { formatResult, validateInput } from "./machine-client.ts";
+
+test.each([
+  ["command", '{"add": 2}', true, null],
+  ["command", "{add: 2}", true, "The command is not valid JSON: line 1: expected JSON, got add: 2}"],
+  ["command", "add apples 2", false, null],
+  ["command", "", true, "Enter a command to propose."],
+  ["query", "", true, null],
+] as const)("the %s '%s' (JSON: %s) is validated as: %s", (kind, text, usesJson, problem) => {
+  expect(validateInput(kind, text, { usesJson })).toBe(problem);
+});
+
+test.each([
+  ['{"total":2}', true, '{"total":2}'],
+  ["", true, "undefined"],
+  ['{"$error":{"name":"Error","message":"no"}}', true, "rejected, nothing changed: Error: no"],
+  ['{"$error":null,"b":2}', true, '{"$error":null,"b":2}'],
+  ["\u0000\u0001", false, "0x0001"],
+])("the result %j (JSON: %s) is shown as %s", (text, usesJson, shown) => {
+  expect(formatResult(new TextEncoder().encode(text), { usesJson })).toBe(shown);
+});

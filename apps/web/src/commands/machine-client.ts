@@ -1,0 +1,51 @@
+/** Sends the client form's commands and queries to a custom state machine in the live cluster. */
+import { createGrpcWebTransport } from "@connectrpc/connect-web";
+import { parseJson, textOf } from "@raftarium/bytes";
+import type { StateMachineView } from "@raftarium/observer";
+import { createRequestSender, type RequestProtocol } from "./client.ts";
+import type { Commands } from "./types.ts";
+
+type Encoding = Pick<StateMachineView, "usesJson">;
+
+const RESULT_CHARACTERS_MAX = 2000;
+
+/**
+ * Creates a sender for which a `put` is a proposal and a `get` is a query. The request's `key` holds
+ * the text to send.
+ */
+export function createMachineSender(encoding: Encoding): Commands["sendRequest"] {
+  const encoder = new TextEncoder();
+  const protocol: RequestProtocol<{ readonly result: Uint8Array } | { readonly answer: Uint8Array }> = {
+    read: (client, { key, serializable }, options) =>
+      client.query({ question: encoder.encode(key), serializable }, options),
+    write: (writer, { key }, options) => writer.propose({ command: encoder.encode(key) }, options),
+    summarize: (reply) => ({
+      revision: null,
+      value: formatResult("result" in reply ? reply.result : reply.answer, encoding),
+      count: 0,
+    }),
+  };
+  return createRequestSender(createGrpcWebTransport({ baseUrl: location.origin }), protocol);
+}
+
+/** Returns the reason why the text cannot be sent, or null if it can. A query may be empty. */
+export function validateInput(kind: "command" | "query", text: string, { usesJson }: Encoding): string | null {
+  if (text === "") return kind === "command" ? "Enter a command to propose." : null;
+  try {
+    if (usesJson) parseJson(text);
+    return null;
+  } catch (error) {
+    return `The ${kind} is not valid JSON: ${(error as Error).message}`;
+  }
+}
+
+/** Formats the result of a command, or the answer to a query. */
+export function formatResult(bytes: Uint8Array, { usesJson }: Encoding): string {
+  if (bytes.length === 0) return usesJson ? "undefined" : "(empty)";
+  if (!usesJson) return textOf(bytes, RESULT_CHARACTERS_MAX);
+  const text = new TextDecoder().decode(bytes);
+  if (!text.startsWith('{"$error":')) return text;
+  const { $error, ...others } = JSON.parse(text) as { $error: { name: string; message: string } };
+  if (Object.keys(others).length > 0) return text;
+  return `rejected, nothing changed: ${$error.name}: ${$error.message}`;
+}
