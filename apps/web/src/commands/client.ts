@@ -25,12 +25,17 @@ const decoder = new TextDecoder();
 /** Translates the client form's requests to RPCs, and their replies to what the form displays. */
 export interface RequestProtocol<Reply> {
   read(client: RaftClient, request: ClientRequest, options: CallOptions): Promise<Outcome<Reply>>;
-  write(writer: Pick<RaftClient, "put" | "deleteRange" | "propose">, request: ClientRequest, options: CallOptions): Promise<Outcome<Reply>>;
+  write(
+    writer: Pick<RaftClient, "put" | "deleteRange" | "propose">,
+    request: ClientRequest,
+    options: CallOptions,
+  ): Promise<Outcome<Reply>>;
   summarize(reply: Reply): Pick<ClientResponse, "revision" | "value" | "count">;
 }
 
 export const KV_PROTOCOL: RequestProtocol<RangeResponse | PutResponse | DeleteRangeResponse> = {
-  read: (client, { key, serializable }, options) => client.range({ key: encoder.encode(key), serializable }, options),
+  read: (client, { key, serializable }, options) =>
+    client.range({ key: encoder.encode(key), serializable }, options),
   write: (writer, { operation, key, value }, options) =>
     operation === "put"
       ? writer.put({ key: encoder.encode(key), value: encoder.encode(value) }, options)
@@ -45,7 +50,10 @@ export const KV_PROTOCOL: RequestProtocol<RangeResponse | PutResponse | DeleteRa
   },
 };
 
-export function createRequestSender<Reply>(transport: Transport, protocol: RequestProtocol<Reply>): Commands["sendRequest"] {
+export function createRequestSender<Reply>(
+  transport: Transport,
+  protocol: RequestProtocol<Reply>,
+): Commands["sendRequest"] {
   /** Maps a request id to the id of the node that responded. */
   const responderIds = new Map<string, number>();
   const unary: Transport["unary"] = async (method, signal, _timeoutMs, header, input) => {

@@ -4,7 +4,12 @@ import { formatResult, validateInput } from "./machine-client.ts";
 
 test.each([
   ["command", '{"add": 2}', true, null],
-  ["command", "{add: 2}", true, "The command is not valid JSON: line 1: expected JSON, got add: 2}"],
+  [
+    "command",
+    "{add: 2}",
+    true,
+    "The command is not valid JSON: line 1: expected JSON, got add: 2}",
+  ],
   ["command", "add apples 2", false, null],
   ["command", "", true, "Enter a command to propose."],
   ["query", "", true, null],

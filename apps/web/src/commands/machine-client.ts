@@ -15,7 +15,9 @@ const RESULT_CHARACTERS_MAX = 2000;
  */
 export function createMachineSender(encoding: Encoding): Commands["sendRequest"] {
   const encoder = new TextEncoder();
-  const protocol: RequestProtocol<{ readonly result: Uint8Array } | { readonly answer: Uint8Array }> = {
+  const protocol: RequestProtocol<
+    { readonly result: Uint8Array } | { readonly answer: Uint8Array }
+  > = {
     read: (client, { key, serializable }, options) =>
       client.query({ question: encoder.encode(key), serializable }, options),
     write: (writer, { key }, options) => writer.propose({ command: encoder.encode(key) }, options),
@@ -29,7 +31,11 @@ export function createMachineSender(encoding: Encoding): Commands["sendRequest"]
 }
 
 /** Returns the reason why the text cannot be sent, or null if it can. A query may be empty. */
-export function validateInput(kind: "command" | "query", text: string, { usesJson }: Encoding): string | null {
+export function validateInput(
+  kind: "command" | "query",
+  text: string,
+  { usesJson }: Encoding,
+): string | null {
   if (text === "") return kind === "command" ? "Enter a command to propose." : null;
   try {
     if (usesJson) parseJson(text);

@@ -14,7 +14,8 @@ export function formatRpcError(error: unknown, description?: string): string {
   // Each browser words network errors differently, so use a fixed message.
   if (cause instanceof TypeError) return `${prefix}the connection to the playground broke`;
   // A node explains itself if it lacks the API, as one with a custom state machine lacks KV.
-  if (code === Code.Unimplemented && !metadata.has(OUTCOME_HEADER)) return `${prefix}this is not built yet`;
+  if (code === Code.Unimplemented && !metadata.has(OUTCOME_HEADER))
+    return `${prefix}this is not built yet`;
   const message = rawMessage.trim();
   if (message === "") return `${prefix}${Code[code] ?? "it failed"}`;
   // Add the name of the operation to the errors that lack it: those from the client library, which

@@ -2,11 +2,12 @@
  * The right column, which holds the lessons, client, pending events, inspector, event feed and
  * network panels.
  */
+import { customMachineOf } from "@raftarium/observer";
 import { Activity } from "react";
 import { FirstVisit } from "../lessons/first-visit.tsx";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
-import { useStore } from "../state/hooks.ts";
+import { useStore, useTimeline } from "../state/hooks.ts";
 import { ClientPanel } from "./client/client-panel.tsx";
 import { DuePanel } from "./due/due-panel.tsx";
 import { FeedPanel } from "./feed/feed-panel.tsx";
@@ -14,9 +15,16 @@ import { Inspector } from "./inspector/inspector.tsx";
 import { sheets } from "./sheets.ts";
 
 const ConnectPanel = lazyComponent(() => import("./connect/connect-panel.tsx"));
+const MachinePanel = lazyComponent(() => import("./client/machine-panel.tsx"));
 const NetworkPanel = lazyComponent(() => import("./network/network-panel.tsx"));
 const RequestsPanel = lazyComponent(() => import("./requests/requests-panel.tsx"));
 const Lessons = lazyComponent(() => import("../lessons/lessons.tsx"));
+
+/** Renders the client form that suits the cluster's state machine. */
+function ClientForm() {
+  const isCustom = useTimeline(({ view }) => customMachineOf(view) !== undefined);
+  return isCustom ? <MachinePanel /> : <ClientPanel />;
+}
 
 export function SidePanels() {
   const { networkOpen, connectOpen, requestsOpen } = useStore(sheets);
@@ -24,7 +32,7 @@ export function SidePanels() {
   // The client panel is hidden instead of unmounted, so that it keeps its input and its results.
   const client = (
     <Activity key="client" mode={networkOpen ? "hidden" : "visible"}>
-      <ClientPanel />
+      <ClientForm />
     </Activity>
   );
   const due = <DuePanel key="due" />;

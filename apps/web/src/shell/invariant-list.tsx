@@ -1,6 +1,6 @@
 /** The popover that lists the checked invariants, or their violations. */
 import { INVARIANTS } from "@raftarium/checker";
-import type { ViolationView } from "@raftarium/observer";
+import { customMachineOf, type ViolationView } from "@raftarium/observer";
 import { capitalised } from "@raftarium/narration";
 import { formatClock } from "../ui/format.ts";
 import { Button } from "../ui/button.tsx";
@@ -43,6 +43,8 @@ function Violation({ violation }: { readonly violation: ViolationView }) {
 export default function InvariantList() {
   const violations = useTimeline(({ view }) => view.violations);
   const isReal = useServices().simulation === null;
+  // The playground records a history only for the key-value store.
+  const isKv = useTimeline(({ view }) => customMachineOf(view) === undefined);
   const isLive = useTimeline((state) => state.connection.state !== "recorded");
   if (violations.length > 0) {
     return (
@@ -69,7 +71,7 @@ export default function InvariantList() {
             <p>{INVARIANTS[invariant]}</p>
           </li>
         ))}
-        {isReal && isLive ? (
+        {isReal && isLive && isKv ? (
           <li>
             <b>Linearizability</b> <span className="muted">§8, checked on request</span>
             <p>

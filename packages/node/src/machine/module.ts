@@ -47,7 +47,8 @@ export function readStateMachineModule(
   const machine = readMachine(exports, file);
   const { definition } = machine;
   // A node needs none of these, so an export of the same name that is not a function is ignored.
-  const functionOf = (name: string): unknown => typeof exports[name] === "function" ? exports[name] : undefined;
+  const functionOf = (name: string): unknown =>
+    typeof exports[name] === "function" ? exports[name] : undefined;
   const encode = definition === null ? encodeBytes : encodeValue;
   const encoding = (generate: unknown): Generate | null =>
     typeof generate === "function" ? (random) => encode(generate(random)) : null;

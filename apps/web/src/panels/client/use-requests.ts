@@ -2,7 +2,7 @@
 import { createClusterTimeout } from "@raftarium/client/timeout";
 import type { ClientRequest } from "@raftarium/faults";
 import { useRef, useState } from "react";
-import { REQUEST_DEFAULTS } from "../../commands/types.ts";
+import { REQUEST_DEFAULTS, type Commands } from "../../commands/types.ts";
 import { nextRequestId } from "../../commands/request-id.ts";
 import { useCommands, useServices } from "../../state/hooks.ts";
 import { requestTimeoutMs, type TrackedRequest } from "./client-model.ts";
@@ -14,8 +14,12 @@ export type RequestSettings = Pick<ClientRequest, "nodeId" | "serializable" | "o
 
 type RequestInput = RequestSettings & Pick<ClientRequest, "operation" | "key" | "value">;
 
-/** Returns this tab's requests, newest first, and functions to send and cancel them. */
-export function useRequests() {
+/**
+ * Returns this tab's requests, newest first, and functions to send and cancel them.
+ *
+ * @param sendCustom sends the requests to a custom state machine instead of the key-value store.
+ */
+export function useRequests(sendCustom?: Commands["sendRequest"]) {
   const commands = useCommands();
   const { timeline, simulation } = useServices();
   const view = () => timeline.getState().view;
@@ -43,13 +47,15 @@ export function useRequests() {
       ...currentPosition(),
       startedMs: performance.now(),
       response: null,
+      ...(sendCustom && { isCustom: true }),
     };
     setRequests((before) =>
       [tracked, ...before].filter((other, at) => at < REMEMBERED_MAX || other.response === null),
     );
     const timeout = createClusterTimeout(requestTimeoutMs(view().speed), () => view().frozen);
     const signal = AbortSignal.any([stop.signal, timeout.signal]);
-    const response = await commands.sendRequest({ ...REQUEST_DEFAULTS, ...fields, once }, signal);
+    const request = { ...REQUEST_DEFAULTS, ...fields, once };
+    const response = await (sendCustom?.(request, signal) ?? commands.sendRequest(request, signal));
     timeout.end();
     abortControllers.current.delete(requestId);
     const message = stop.signal.aborted

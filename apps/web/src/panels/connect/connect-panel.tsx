@@ -1,5 +1,6 @@
 /** The 'Connect your program' panel, which shows code snippets with this cluster's addresses. */
 import { speedText } from "@raftarium/narration";
+import { customMachineOf } from "@raftarium/observer";
 import { Fragment, useEffect, useRef, useState } from "react";
 import { copyText } from "../../share/clipboard.ts";
 import { CrashLeader } from "../../shell/crash-leader.tsx";
@@ -11,6 +12,7 @@ import { useCommands, useServices, useTimeline } from "../../state/hooks.ts";
 import { sheets } from "../sheets.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
 import { fetchMembers, clientAddresses, type Member } from "./client-addresses.ts";
+import { MachineSnippet } from "./machine-snippet.tsx";
 import "./connect.css";
 import { SNIPPETS, EXAMPLE_PROGRAMS, type Snippet } from "./snippets.ts";
 
@@ -126,6 +128,7 @@ function useMembers(isLive: boolean, nodes: string): readonly Member[] {
 export default function ConnectPanel() {
   const isSimulated = useServices().simulation !== null;
   const isRecorded = useTimeline((state) => state.connection.state === "recorded");
+  const isCustom = useTimeline(({ view }) => customMachineOf(view) !== undefined);
   const nodes = useTimeline(({ view }) => clientAddresses(view.nodes, []).join(" "));
   const members = useMembers(!isSimulated && !isRecorded, nodes);
   const addresses = useTimeline(({ view }) => clientAddresses(view.nodes, members).join(" "));
@@ -151,6 +154,8 @@ export default function ConnectPanel() {
         </p>
       ) : addresses === "" ? (
         <NoClusterData />
+      ) : isCustom ? (
+        <MachineSnippet addresses={addresses.split(" ")} />
       ) : (
         <Snippets addresses={addresses.split(" ")} />
       )}

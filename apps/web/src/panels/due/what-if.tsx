@@ -1,4 +1,5 @@
 /** The 'What if…' button, which copies the frozen live cluster into a simulation. */
+import { customMachineOf } from "@raftarium/observer";
 import { useSelector, useServices, useTimeline } from "../../state/hooks.ts";
 import { showError, ui } from "../../state/ui.ts";
 import { TextButton } from "../../ui/button.tsx";
@@ -8,6 +9,8 @@ export function WhatIf() {
   const isLive = useTimeline(
     ({ seekUs, connection }) => seekUs === null && connection.state !== "recorded",
   );
+  // The simulator in the browser has only the key-value store.
+  const isCustom = useTimeline(({ view }) => customMachineOf(view) !== undefined);
   const copying = useSelector(ui, (state) => state.copying);
   const go = () => {
     if (copying) return;
@@ -18,7 +21,7 @@ export function WhatIf() {
       .catch(showError)
       .finally(() => ui.change({ copying: false }));
   };
-  if (simulation !== null || !isLive) return null;
+  if (simulation !== null || !isLive || isCustom) return null;
   return (
     <TextButton
       aria-disabled={copying}

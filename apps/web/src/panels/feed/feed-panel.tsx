@@ -115,7 +115,7 @@ export function FeedPanel() {
         <NoClusterData />
       ) : shown.length === 0 ? (
         <p className="empty">
-          {live ? "Nothing yet. Put a key, or crash a node." : "Nothing had happened yet."}
+          {live ? "Nothing yet. Send a request, or crash a node." : "Nothing had happened yet."}
         </p>
       ) : (
         <ol

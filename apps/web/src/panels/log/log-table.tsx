@@ -224,8 +224,7 @@ export function LogGrid() {
   if (table.lastIndex === 0) {
     return (
       <p className="empty">
-        The logs are empty. The first entry comes with the first leader; each put or delete adds
-        one.
+        The logs are empty. The first entry comes with the first leader; each write adds one.
       </p>
     );
   }

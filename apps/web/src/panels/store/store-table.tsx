@@ -1,6 +1,6 @@
 /** A table that shows the key-value stores of all nodes side by side. */
 import { sanitizeForDisplay } from "@raftarium/bytes";
-import { ROWS_IN_VIEW_MAX, hasProcess } from "@raftarium/observer";
+import { ROWS_IN_VIEW_MAX, customMachineOf, hasProcess } from "@raftarium/observer";
 import { memo } from "react";
 import { isSame, useThrottledView } from "../../state/hooks.ts";
 import { nodeStatus } from "../log/log-model.ts";
@@ -76,6 +76,9 @@ export function StoreGrid() {
   const table = search.page?.table ?? storeTableOf(view, search.prefix);
   if (view.nodes.length === 0) return <NoClusterData />;
   if (table.rows.length === 0 && search.prefix === "") {
+    if (customMachineOf(view) !== undefined) {
+      return <p className="empty">The state machine has no rows to show yet. Propose a command.</p>;
+    }
     return (
       <p className="empty">
         The stores are empty. Put a key: once it is committed, each node applies it to its own.

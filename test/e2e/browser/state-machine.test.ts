@@ -1,0 +1,45 @@
+/** Tests the web UI of a playground that was started with `--state-machine`. */
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { form, page, result, useLivePage } from "./live-page.ts";
+
+const file = join(mkdtempSync(join(tmpdir(), "stock-")), "stock.ts");
+writeFileSync(
+  file,
+  `import { defineStateMachine } from "raftarium/server";
+  export default defineStateMachine({
+    name: "stock",
+    initial: () => ({ stock: new Map<string, number>() }),
+    apply({ stock }, { item, count }: { item: string; count: number }) {
+      if (count < 0) throw new RangeError("negative count");
+      return stock.set(item, count).size;
+    },
+    query: ({ stock }, item: string) => stock.get(item),
+  });`,
+);
+
+// A single node stays the leader however slow the host is.
+useLivePage(["--nodes", "1", "--speed", "1", "--state-machine", file]);
+
+async function send(field: string, button: string, text: string): Promise<void> {
+  await form().getByRole("textbox", { name: field }).fill(text);
+  await form().getByRole("button", { name: button, exact: true }).click();
+}
+
+test("the client form proposes and queries JSON, and the log and the table show the outcome", async () => {
+  await send("Command", "Propose", "{item: bolt}");
+  await expect.poll(() => result().innerText()).toContain("The command is not valid JSON");
+  await send("Command", "Propose", '{"item": "bolt", "count": 41}');
+  await expect.poll(() => result().locator(".gain").allInnerTexts()).toEqual(["1"]);
+  await send("Command", "Propose", '{"item": "bolt", "count": -1}');
+  await expect.poll(() => result().innerText()).toContain("RangeError: negative count");
+  await send("Query", "Query", '"bolt"');
+  await expect.poll(() => result().locator(".gain").allInnerTexts()).toEqual(["41"]);
+
+  await page.getByRole("gridcell", { name: /count: 41/ }).waitFor();
+  await page.getByRole("tab", { name: "Store" }).click();
+  await page.getByRole("row", { name: /stock\.bolt 41/ }).waitFor();
+  expect(await form().getByRole("button", { name: "Put" }).count()).toBe(0);
+});
