@@ -39,7 +39,8 @@ test("a failover can be replayed in slow motion, and Heal all restarts the crash
   await playground.leader([leaderId]);
   await button("Replay in slow motion").click();
   await page.locator(".past-mark").waitFor();
-  await page.getByRole("button", { name: /^live$/i }).click();
+  // The replay returns to the present by itself.
+  await page.locator(".past-mark").waitFor({ state: "detached" });
   await node(leaderId, "crashed").waitFor();
   await button("Heal all").click();
   await node(leaderId, "running").waitFor();
