@@ -46,7 +46,7 @@ function HealAll() {
   return (
     <ActionButton
       label="Heal all"
-      title="Links, disks and clocks are sound again; Raft's times are the usual ones; no load"
+      title="Restarts and resumes nodes, and resets links, disks, clocks, timeouts and load"
       reason={commands.unavailable ?? (faulty ? null : "There is nothing to heal.")}
       onClick={() => {
         const { view } = timeline.getState();

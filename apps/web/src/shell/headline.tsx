@@ -47,11 +47,11 @@ export function Headline() {
         onFocus={open}
         onBlur={close}
       >
-        {isPast ? <i className="past-mark">The past. </i> : null}
+        {isPast ? <i className="past-mark">Viewing the past. </i> : null}
         {lost === "" ? <RichText spans={spans} glossary="keyboard" /> : lost}
       </p>
       <p className="visually-hidden" role="status">
-        {isPast ? "The past. " : ""}
+        {isPast ? "Viewing the past. " : ""}
         {lost === "" ? headline : lost}
       </p>
     </div>

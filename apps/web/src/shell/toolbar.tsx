@@ -6,7 +6,7 @@ import { NODES_MAX } from "@raftarium/faults";
 import { leaderOf, type ClusterView } from "@raftarium/observer";
 import { StepButton } from "../panels/due/step-button.tsx";
 import { sheets } from "../panels/sheets.ts";
-import { resetAllActions } from "../commands/reset-faults.ts";
+import { resetSettingsActions } from "../commands/reset-faults.ts";
 import { Button } from "../ui/button.tsx";
 import { useCommands, useStore, useTimeline } from "../state/hooks.ts";
 import { ActionButton } from "../ui/action-button.tsx";
@@ -55,7 +55,7 @@ function AddNode() {
 /** The button that opens the settings panel. A dot marks that a setting has been changed. */
 function FaultsAndSettings() {
   const { networkOpen } = useStore(sheets);
-  const isChanged = useTimeline(({ view }) => resetAllActions(view).length > 0);
+  const isChanged = useTimeline(({ view }) => resetSettingsActions(view).length > 0);
   return (
     <Button
       className="quiet"

@@ -30,7 +30,7 @@ export function Legend({ layout }: { readonly layout: Layout }) {
           <p>Colour = term. Shape = message type.</p>
           <Glyphs of={SHAPES} />
           {/* Users would not discover these gestures otherwise. */}
-          {unavailable === null ? <p>Click a node. Drag across links to cut.</p> : null}
+          {unavailable === null ? <p>Click a node. Drag to cut links.</p> : null}
         </div>
       </div>
     </div>

@@ -9,8 +9,8 @@ export interface Reason {
   readonly key: string;
   /** Reasons with the same `sharedBy` are shown as one note. */
   readonly sharedBy: string;
-  /** The subject of the note if several nodes share it. */
-  readonly subject: string;
+  /** The note's text if several nodes share it. */
+  readonly sharedNote: string;
   readonly note: string;
   /** The complete sentence, for screen readers. */
   readonly text: string;
@@ -33,12 +33,14 @@ export function reasonsOf(view: ClusterView): readonly Reason[] {
     const [fact, detail] = formatDiagnosisNote(diagnosis, view.timeUs);
     const side = sides.find((nodeIds) => nodeIds.includes(nodeId)) ?? [];
     const isOnSide = sides.length > 1 && side.length > 1;
+    const isUnheard = diagnosis.kind === "unheard" && diagnosis.nodeId === nodeId;
+    const predicate = isUnheard ? `does not hear node ${diagnosis.sourceId}` : fact;
+    const isShareable = isUnheard || diagnosis.kind === "few-reached";
     return {
       nodeId,
       key: `${nodeId} ${diagnosis.kind}`,
-      sharedBy:
-        diagnosis.kind === "few-reached" ? `${isOnSide ? side[0] : ""} ${fact}` : `${nodeId}`,
-      subject: isOnSide ? "this side" : "each",
+      sharedBy: isShareable ? `${isOnSide ? side[0] : ""} ${predicate}` : `${nodeId}`,
+      sharedNote: `${isOnSide ? "this side" : "each"} ${predicate}${detail}`,
       note: fact + detail,
       text: formatDiagnosis(diagnosis, view.timeUs),
     };
@@ -49,7 +51,7 @@ export function notesOf(reasons: readonly Reason[]): readonly Note[] {
   return reasons.flatMap((reason) => {
     const sharing = reasons.filter(({ sharedBy }) => sharedBy === reason.sharedBy);
     if (sharing[0] !== reason || reason.note === "") return [];
-    const text = sharing.length === 1 ? reason.note : `${reason.subject} ${reason.note}`;
+    const text = sharing.length === 1 ? reason.note : reason.sharedNote;
     return { nodeIds: sharing.map(({ nodeId }) => nodeId).toSorted((a, b) => a - b), text };
   });
 }

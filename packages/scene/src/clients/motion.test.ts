@@ -28,7 +28,7 @@ test("a request's status follows its text even if the text is right-to-left and 
   const view = clusterOf(3, [[1, { ...STARTED, description }]]);
   const { layout } = sceneOf(view, view.timeUs, SIZE, OPTIONS).stage;
   const [row] = clientsOf(view, view.timeUs, layout).rows;
-  expect(row?.state).toMatch(/^put \u2068[\u0590-\u05ff ]+\u2069…: node 1 has it$/);
+  expect(row?.state).toMatch(/^put \u2068[\u0590-\u05ff ]+\u2069…: waiting at node 1$/);
 });
 
 test("the route of a client request to any node does not cross another node", () => {

@@ -79,7 +79,7 @@ export function RequestOptions({ choice, onChange }: RequestOptionsProps) {
           onPick={(value) => onChange({ ...choice, once: value === "exactly once" })}
         />
         <p className="explanation">
-          <GlossaryText>A serializable read may be stale; a linearizable read is not.</GlossaryText>
+          <GlossaryText>A linearizable read is never stale.</GlossaryText>
         </p>
       </details>
     </div>
