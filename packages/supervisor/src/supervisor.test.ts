@@ -3,7 +3,7 @@ import { execFileSync, spawn, type ChildProcess } from "node:child_process";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { once } from "node:events";
 import { createServer, connect } from "node:net";
-import { tmpdir } from "node:os";
+import { getPriority, tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
@@ -54,6 +54,24 @@ function add(nodeId: number, ...flags: string[]): void {
     logFile: join(directory, `node-${nodeId}.log`),
   });
 }
+
+/** Returns the session of a process (field 6 of /proc/PID/stat; see proc(5)). */
+function sessionOf(pid: number): string | undefined {
+  const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
+  return stat.slice(stat.lastIndexOf(")") + 2).split(" ")[3];
+}
+
+test.runIf(process.platform === "linux")(
+  "a node can run in the supervisor's session at a lower priority",
+  async () => {
+    await supervisor.close();
+    supervisor = createSupervisor({ onChange: () => {}, niceness: 5, sharesSession: true });
+    add(1);
+    const { pid } = await supervisor.start(1);
+    expect(sessionOf(pid)).toBe(sessionOf(process.pid));
+    expect(getPriority(pid)).toBe(Math.min(19, getPriority() + 5));
+  },
+);
 
 test("a started node goes from starting to running and reports its own incarnation", async () => {
   add(1);

@@ -93,7 +93,9 @@ const PORT_COUNT = 20;
 export async function startPlayground(args: readonly string[] = []): Promise<Playground> {
   const port = String(await freePortsInARow(PORT_COUNT));
   const main = join(root, "apps/playground/src/main.ts");
-  const playground = await playgroundOf(run(process.execPath, [main, "--port", port, ...args]));
+  // Give the playground its own session, like a terminal, so that tests do not starve its nodes.
+  const running = run(process.execPath, [main, "--port", port, ...args], undefined, undefined, true);
+  const playground = await playgroundOf(running);
   return {
     ...playground,
     async close() {

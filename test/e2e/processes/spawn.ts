@@ -54,8 +54,9 @@ export function run(
   args: readonly string[],
   cwd?: string,
   env: NodeJS.ProcessEnv = process.env,
+  detached = false,
 ): Running {
-  const child = spawn(program, args, { cwd, env, stdio: ["pipe", "pipe", "pipe"] });
+  const child = spawn(program, args, { cwd, env, detached, stdio: ["pipe", "pipe", "pipe"] });
   const chunks: string[] = [];
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding("utf8").on("data", (text: string) => chunks.push(text));

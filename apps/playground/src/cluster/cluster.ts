@@ -16,6 +16,20 @@ export interface ClusterOptions extends TimeOptions {
   readonly buggy?: { readonly nodeId: number; readonly bug: string } | undefined;
   /** Set if the nodes are attached. By default the playground starts them itself. */
   readonly attached?: AttachedHooks;
+  /** True if the playground outlives its terminal. */
+  readonly keepRunning?: boolean;
+}
+
+/**
+ * The nodes rank below the browser, so that the web UI stays smooth under load. The difference is
+ * small, because a starved node misses heartbeats and starts elections.
+ */
+const NODE_NICENESS = 5;
+
+function superviseNodes({ keepRunning }: ClusterOptions, onChange: (view: ProcessView) => void) {
+  // Only Linux schedules by session. A node in the terminal's session would exit when it closes.
+  const sharesSession = process.platform === "linux" && keepRunning !== true;
+  return createSupervisor({ onChange, niceness: NODE_NICENESS, sharesSession });
 }
 
 export type Cluster = ReturnType<typeof createCluster>;
@@ -26,7 +40,7 @@ export type Cluster = ReturnType<typeof createCluster>;
  */
 export function createCluster(options: ClusterOptions) {
   const { nodes, stream, buggy, attached } = options;
-  const supervisor = attached?.processes(onChange) ?? createSupervisor({ onChange });
+  const supervisor = attached?.processes(onChange) ?? superviseNodes(options, onChange);
   // A resumed node reports its full state and then waits for its settings, so send them again.
   const connections = createConnections(supervisor, stream, sendSettings, attached?.linkOptionsOf);
   const settings = createSettings(supervisor, connections, options);

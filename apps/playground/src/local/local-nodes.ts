@@ -35,7 +35,7 @@ export async function prepareLocalNodes(
   assets: Assets,
   port: number,
 ): Promise<{ readonly path: string; create(stream: ObservationStream): NodeSet }> {
-  const { speed, isSpeedDefault, leaseReads, report } = options;
+  const { speed, isSpeedDefault, leaseReads, keepRunning, report } = options;
   const { freshDir } = assets;
   const [directory, program, buggy] = await Promise.all([
     prepareClusterDirectory({ ...options, port, anyPorts: options.port === 0, freshDir }),
@@ -48,7 +48,7 @@ export async function prepareLocalNodes(
     path: directory.path,
     create(stream) {
       const nodes = directory.nodes().map(specOf);
-      const cluster = createCluster({ nodes, stream, speed, isSpeedDefault, leaseReads, buggy });
+      const cluster = createCluster({ nodes, stream, speed, isSpeedDefault, leaseReads, keepRunning, buggy });
       const membership = createMembership({ cluster, stream, directory, specOf });
       const known = stream.when((view) => {
         return view.nodes.filter((node) => node.known).length === nodes.length;
