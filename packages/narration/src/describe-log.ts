@@ -85,7 +85,7 @@ export const logDescribers: Describers = {
       (other) => [other.nodeId, other === node ? durableIndex : other.durableIndex] as const,
     );
     const all = () => richText`Reported on disk: ${formatDurableIndexes(reached)}`;
-    const underLoad = counted(null, "stored", all, { tone: "quiet", count: 0 });
+    const underLoad = counted(null, "stored", all, { tone: "quiet" });
     return shared(nodeId, words, { key, tone: "quiet", underLoad });
   },
   /**

@@ -23,6 +23,11 @@ export interface MotionOptions {
    * flash of their link.
    */
   readonly marksMax: number;
+  /**
+   * The rate of a slow-motion replay. It lengthens flights on screen, but must not lengthen fades.
+   * Defaults to 1.
+   */
+  readonly playbackRate?: number | undefined;
 }
 
 /**
@@ -90,7 +95,7 @@ function progressOf(
   flight: MessageFlight,
   timeUs: number,
   stop: number,
-  expectedFlightUs: number,
+  { expectedFlightUs, playbackRate = 1 }: MotionOptions,
   gone: boolean,
 ): { readonly fraction: number; readonly opacity: number; readonly crossed: boolean } | null {
   if (timeUs < flight.sentAtUs) return null;
@@ -112,7 +117,7 @@ function progressOf(
   }
   const sinceUs = timeUs - (flight.endedAtUs ?? timeUs);
   const fadeUs = received ? ARRIVAL_US : ENDED_MESSAGE_RETENTION_US;
-  const opacity = 1 - sinceUs / fadeUs;
+  const opacity = 1 - sinceUs / playbackRate / fadeUs;
   if (opacity <= 0) return null;
   if (received) return { fraction: 1, opacity, crossed: false };
   const endFraction =
@@ -148,10 +153,11 @@ function lastUs({ endedAtUs, sentAtUs }: MessageFlight): number {
   return endedAtUs ?? sentAtUs;
 }
 
-function pulseOf(state: LaneState, timeUs: number, expectedFlightUs: number): PulseMark | null {
+function pulseOf(state: LaneState, timeUs: number, options: MotionOptions): PulseMark | null {
+  const { expectedFlightUs, playbackRate = 1 } = options;
   const { newest, count, lane, length, key } = state;
   if (newest === null) return null;
-  const opacity = 1 - Math.max(0, timeUs - lastUs(newest)) / PULSE_US;
+  const opacity = 1 - Math.max(0, timeUs - lastUs(newest)) / playbackRate / PULSE_US;
   if (opacity <= 0) return null;
   const middle = pointAt(lane, 0.38);
   const tilt = angleAt(lane, 0.5);
@@ -220,7 +226,7 @@ export function motionOf(
     const quick =
       flight.end === "received" &&
       flight.endedAtUs !== null &&
-      flight.endedAtUs - flight.sentAtUs < VISIBLE_FLIGHT_US_MIN;
+      flight.endedAtUs - flight.sentAtUs < VISIBLE_FLIGHT_US_MIN * (options.playbackRate ?? 1);
     const unseen = !quick && messages.length >= options.marksMax;
     if (quick || unseen) {
       const atUs = lastUs(flight);
@@ -229,13 +235,7 @@ export function motionOf(
       if (state.newest === null || lastUs(state.newest) <= atUs) state.newest = flight;
       continue;
     }
-    const progress = progressOf(
-      flight,
-      timeUs,
-      state.stop,
-      options.expectedFlightUs,
-      gone.has(flight.target),
-    );
+    const progress = progressOf(flight, timeUs, state.stop, options, gone.has(flight.target));
     if (progress === null) continue;
     const { fraction, opacity, crossed } = progress;
     const at = pointAt(state.lane, fraction);
@@ -255,7 +255,7 @@ export function motionOf(
   }
   const pulses: PulseMark[] = [];
   for (const state of lanes.values()) {
-    const pulse = pulseOf(state, timeUs, options.expectedFlightUs);
+    const pulse = pulseOf(state, timeUs, options);
     if (pulse !== null) pulses.push(pulse);
   }
   return { timers: timersOf(view, timeUs, stage), messages, pulses };

@@ -209,6 +209,14 @@ describe("message animation", () => {
     expect(motionWith(9000).pulses).toMatchObject([{ key: "1>2", label: { text: "" } }]);
   });
 
+  test("in a slow-motion replay, a fast message is not a flash and fades as quickly as any other", () => {
+    const view = clusterOf(3, [sent, [2, { kind: "message-received", ...flying }, 12_000]]);
+    const motionAt = (timeUs: number) =>
+      motionOf(view, timeUs, stageOf(view, SIZE), { ...OPTIONS, playbackRate: 0.01 });
+    expect(motionAt(view.timeUs)).toMatchObject({ messages: [{ opacity: 1 }], pulses: [] });
+    expect(motionAt(view.timeUs + 2000)).toMatchObject({ messages: [], pulses: [] });
+  });
+
   test("messages beyond the marksMax limit are drawn as one flash of their link", () => {
     const many = Array.from({ length: 300 }, (_, at) => {
       return [1, { kind: "message-sent", ...message(1, 2, at + 1) }, at] as const;

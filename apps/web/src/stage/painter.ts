@@ -107,7 +107,7 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageFor) {
       reducedMotion: boolean,
       marked: MessageFlight | null,
     ): boolean {
-      const { view, timeUs, flightUs } = frame;
+      const { view, timeUs, flightUs, playbackRate } = frame;
       if (size.width === 0 || size.height === 0) return false;
       // Skip the frame if no input has changed, as when playback is paused.
       const fonts = document.fonts.status;
@@ -118,7 +118,11 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageFor) {
       if (stage.layout !== fitted) fitTo(stage.layout);
       fitted = stage.layout;
       const before = motion;
-      motion = motionOf(view, timeUs, stage, { expectedFlightUs: flightUs, marksMax: MARKS_MAX });
+      motion = motionOf(view, timeUs, stage, {
+        expectedFlightUs: flightUs,
+        marksMax: MARKS_MAX,
+        playbackRate,
+      });
       const clientsBefore = clientMotion;
       clientMotion = clientMotionOf(view, timeUs, stage);
       const { requests, watchEvents } = clientMotion;

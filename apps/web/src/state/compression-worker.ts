@@ -22,5 +22,5 @@ addEventListener("message", ({ data }: MessageEvent<CompressionMessage>) => {
   } else if ("keyframe" in data) {
     keyframe = data.keyframe ?? viewAfter();
     observations = [];
-  } else observations.push(...data.observations);
+  } else observations.push(...(JSON.parse(data.observationsJson) as Observation[]));
 });

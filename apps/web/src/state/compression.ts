@@ -2,7 +2,7 @@
  * Compresses old recording chunks in a worker. Observations are posted in small batches, so that
  * copying them does not delay a frame.
  */
-import type { Chunk, ClusterView, Observation } from "@raftarium/observer";
+import type { Chunk, ClusterView } from "@raftarium/observer";
 import { compressChunk, type CompressedChunk } from "@raftarium/recording";
 import { wait } from "./wait.ts";
 
@@ -13,10 +13,11 @@ import { wait } from "./wait.ts";
  */
 export type CompressionMessage =
   | { readonly keyframe: ClusterView | null }
-  | { readonly observations: readonly Observation[] }
+  /** A batch is sent as JSON text, which is much cheaper than a structured clone of its objects. */
+  | { readonly observationsJson: string }
   | "all";
 
-/** Number of observations per message. Copying this many takes one or two milliseconds. */
+/** Number of observations per message. */
 const BATCH_SIZE = 200;
 /** The pause between batches is about one frame, so each frame copies at most one batch. */
 const PAUSE_MS = 16;
@@ -73,7 +74,7 @@ async function compress(chunk: Chunk, owner: object): Promise<CompressedChunk> {
   post({ keyframe: continuesLastChunk ? null : keyframe });
   for (let from = 0; from < observations.length; from += BATCH_SIZE) {
     await pause(hasBacklog);
-    post({ observations: observations.slice(from, from + BATCH_SIZE) });
+    post({ observationsJson: JSON.stringify(observations.slice(from, from + BATCH_SIZE)) });
   }
   const compressed = await new Promise<CompressedChunk>((resolve, reject) => {
     compressor.addEventListener(

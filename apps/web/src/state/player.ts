@@ -8,6 +8,8 @@ import type { Playback } from "@raftarium/recording";
 export interface PlayerPosition {
   readonly timeUs: number;
   readonly view: ClusterView;
+  /** The rate at which playback reached this moment. Omitted after a seek and in the present. */
+  readonly playbackRate?: number | undefined;
 }
 
 /**
@@ -37,8 +39,8 @@ export function createPlayer(first: Playback) {
     shown = { ...shown, view };
   }
 
-  function show(timeUs: number): void {
-    shown = { timeUs, view: shown?.view ?? EMPTY_VIEW };
+  function show(timeUs: number, playbackRate?: number): void {
+    shown = { timeUs, view: shown?.view ?? EMPTY_VIEW, ...(playbackRate && { playbackRate }) };
     pendingUs ??= timeUs;
     resolvePending();
   }
@@ -84,10 +86,11 @@ export function createPlayer(first: Playback) {
       if (playing === null) return resolvePending();
       const { pace, sinceMs } = playing;
       if (sinceMs === null) playing = { pace, sinceMs: atMs };
-      const dueUs = pace((atMs - (sinceMs ?? atMs)) * 1000);
-      if (dueUs === null) return leave();
+      const elapsedUs = (atMs - (sinceMs ?? atMs)) * 1000;
+      const [dueUs, nextUs] = [pace(elapsedUs), pace(elapsedUs + 1000)];
+      if (dueUs === null || nextUs === null) return leave();
       if (dueUs >= endUs) playing = null;
-      show(Math.min(dueUs, endUs));
+      show(Math.min(dueUs, endUs), (nextUs - dueUs) / 1000);
     },
   };
 }

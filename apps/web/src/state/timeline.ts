@@ -6,17 +6,15 @@
  * lags behind, by `BATCH_US`.
  */
 import { memoizeLast } from "@raftarium/bytes";
-import { alignWithLeader, type ClusterView, type Observation } from "@raftarium/observer";
+import { alignWithLeader, type Observation } from "@raftarium/observer";
 import { createClusterClock } from "./clock.ts";
 import { createUiRecording, type UiRecording } from "./recording.ts";
-import { createPlayer, type Pace, type Player } from "./player.ts";
+import { createPlayer, type Pace, type Player, type PlayerPosition } from "./player.ts";
 import { createNotifier, type Connection } from "./notifier.ts";
 
 export type { Connection, TimelineState } from "./notifier.ts";
 
-export interface Frame {
-  readonly view: ClusterView;
-  readonly timeUs: number;
+export interface Frame extends PlayerPosition {
   /** The expected message latency in microseconds. */
   readonly flightUs: number;
 }

@@ -25,7 +25,9 @@ export function Notices() {
         <div key={notice.id} className="notice">
           <span>{notice.text}</span>
           {notice.action && (
-            <TextButton onClick={notice.action.run}>{notice.action.label}</TextButton>
+            <TextButton onClick={notice.action.run}>
+              <u>{notice.action.label}</u>
+            </TextButton>
           )}
           <button type="button" aria-label="Dismiss" onClick={() => dismissNotice(notice.id)}>
             ×

@@ -2,7 +2,7 @@
 import type { Band } from "@raftarium/observer";
 import { useServices, useTimeline } from "../../state/hooks.ts";
 import { viewAt } from "../../state/seek.ts";
-import { TextButton } from "../../ui/button.tsx";
+import { Button } from "../../ui/button.tsx";
 import { failoverPace } from "./failover-pace.ts";
 
 export default function FailoverOffer() {
@@ -23,9 +23,13 @@ export default function FailoverOffer() {
     timeline.play(pace);
   };
   return (
-    <p className="muted">
-      Election of term {firstOfTerm.term}:{" "}
-      <TextButton onClick={() => void replay(firstOfTerm)}>Replay in slow motion</TextButton>
+    <p className="failover-offer">
+      <Button
+        title={`Replays the election of term ${firstOfTerm.term}, and then returns to the present`}
+        onClick={() => void replay(firstOfTerm)}
+      >
+        Replay in slow motion
+      </Button>
     </p>
   );
 }
