@@ -1,11 +1,13 @@
 /**
- * Interactive lessons: their definition (`lesson.ts`), the conditions that complete a step
- * (`condition.ts`), the user's progress (`progress.ts`) and 'Do it for me' (`autoplay.ts`).
+ * Interactive lessons: their definition (`lesson.ts`), the checklist of a step (`task.ts`), the
+ * user's progress (`progress.ts`), what blocks it (`obstacles.ts`) and 'Do it for me'
+ * (`autoplay.ts`).
  */
-export type { LessonAction } from "./actions.ts";
-export type { Lesson } from "./lesson.ts";
-export { arrangeFrozen, begin, doItForMe, setUp, type Move } from "./autoplay.ts";
+export { doItForMe, type AutoplayMove } from "./autoplay.ts";
+export type { Fix, Lesson } from "./lesson.ts";
 export { LESSONS } from "./lessons/index.ts";
-export * from "./progress.ts";
 export type { Names } from "./names.ts";
-export { type LessonSpan } from "./template.ts";
+export * from "./progress.ts";
+export { arrangeFrozen, begin, setUp } from "./setup.ts";
+export type { Control, FormRequest, Move } from "./task.ts";
+export type { LessonSpan } from "./template.ts";

@@ -1,14 +1,13 @@
 /**
- * Defines a lesson as data: its text, the user's actions, and the condition that completes each
- * step. The package README explains how to write a lesson.
+ * Defines a lesson as data: its text, the user's tasks, and the condition that completes each step.
+ * The package README explains how to write a lesson.
  */
+import type { ClusterAction } from "@raftarium/faults";
 import type { Condition } from "./condition.ts";
-import type { LessonAction } from "./actions.ts";
+import { leader } from "./conditions/nodes.ts";
+import type { Task } from "./task.ts";
 
-/**
- * One of several possible result texts of a step. The first outcome whose `when` condition holds is
- * shown.
- */
+/** One of several possible results of a step. The first whose `when` condition holds is shown. */
 export interface Outcome {
   readonly when: Condition;
   readonly text: string;
@@ -18,24 +17,56 @@ export function when(condition: Condition, text: string): Outcome {
   return { when: condition, text };
 }
 
+/** The last outcome of a list, which is shown if no other applies. */
+export function otherwise(text: string): Outcome {
+  return when(() => ({}), text);
+}
+
+/** A button that removes an obstacle. */
+export interface Fix {
+  readonly label: string;
+  readonly actions: readonly ClusterAction[];
+}
+
+/** A condition that must hold throughout a step. */
+export interface Requirement {
+  readonly condition: Condition;
+  /** Explains what went wrong if the condition does not hold. */
+  readonly text: string;
+  /** If omitted, the only way out is to restart the step. */
+  readonly fix?: Fix;
+}
+
+export function need(condition: Condition, text: string, fix?: Fix): Requirement {
+  return { condition, text, ...(fix && { fix }) };
+}
+
+/** Requires that the named node remains the leader. */
+export function stillLeads(node: string): Requirement {
+  return need(
+    leader({ node }),
+    `This step needs node {${node}} as the leader, and it no longer is.`,
+  );
+}
+
 export interface Step {
   /** A short heading for the step. */
   readonly title: string;
-  /** The explanation and instructions. Texts may contain `code` spans and {name} placeholders. */
+  /** The explanation. Texts may contain `code`, **terms** and {name} placeholders. */
   readonly text: string;
-  readonly until: Condition;
+  /** The checklist. The step completes when these tasks are done and `until` holds. */
+  readonly tasks: readonly Task[];
+  readonly until?: Condition;
+  readonly requires?: readonly Requirement[];
   /**
-   * A condition that may hold briefly before the step's `until` condition does. The names that it
-   * binds can still be used in the result text, `seen`.
+   * A condition that may hold briefly before the step completes. The names that it binds can still
+   * be used in the result.
    */
   readonly meanwhile?: Condition;
-  /**
-   * The result text, shown when the step is complete. Placeholders are filled in with values from
-   * this run.
-   */
-  readonly seen: string | readonly Outcome[];
-  /** The actions of 'Do it for me'. If omitted, time just advances until the step is complete. */
-  readonly doIt?: readonly LessonAction[];
+  /** If true, time is frozen when the step completes, because the next step needs that moment. */
+  readonly freezes?: true;
+  /** The text that is shown when the step is complete, filled in with values from this run. */
+  readonly result: string | readonly Outcome[];
 }
 
 /** The final step of a lesson: a question that the user answers by experimenting on the cluster. */
@@ -47,12 +78,21 @@ export interface Question extends Step {
   readonly from?: number;
 }
 
+/** Performs moves before a lesson starts, and then advances time until `until` holds. */
+export interface SetupAction {
+  readonly moves?: Task["moves"];
+  readonly until?: Condition;
+}
+
 export interface Lesson {
-  /** The lesson's id in URLs, as in `?lesson=a-write`. */
+  /** The lesson's id in URLs, as in `?lesson=a-write`. It never changes. */
   readonly name: string;
+  /** The topic, in the Raft paper's terms. */
   readonly title: string;
   /** A short summary for the list of lessons. */
   readonly idea: string;
+  /** Where to read more, such as "Raft paper, section 5.3". Omitted for etcd's features. */
+  readonly reading?: string;
   readonly minutes: number;
   readonly nodes: number;
   /**
@@ -61,8 +101,12 @@ export interface Lesson {
   readonly seed: number;
   /** If true, the lesson starts with time frozen, and the user advances it step by step. */
   readonly frozen?: true;
+  /** The initial speed, if slow motion does not suit the lesson. */
+  readonly speed?: number;
+  /** If true, any write other than the listed ones spoils the step, which must then be restarted. */
+  readonly needsExactWrites?: true;
   /** Actions that run before the lesson starts, once the cluster has a leader. */
-  readonly setUp?: readonly LessonAction[];
+  readonly setUp?: readonly SetupAction[];
   readonly steps: readonly Step[];
   readonly question: Question;
   /** The reason why the lesson cannot run on real processes. Omitted if it can. */

@@ -1,10 +1,12 @@
 /** Tests that every lesson runs to completion in the simulator with several seeds. */
 import { describe, expect, test } from "vitest";
 import { leader } from "./conditions/nodes.ts";
-import { finished } from "./conditions/requests.ts";
-import { crash, put } from "./actions.ts";
+import { succeeded } from "./conditions/requests.ts";
 import type { Lesson } from "./lesson.ts";
 import { LESSONS } from "./lessons/index.ts";
+import { stepsOf } from "./progress.ts";
+import { crash } from "./tasks/faults.ts";
+import { put } from "./tasks/requests.ts";
 import { playLesson } from "./testing/index.ts";
 
 /**
@@ -27,10 +29,36 @@ describe("lessons", () => {
     },
   );
 
-  test("every lesson has a unique, URL-safe name", () => {
-    const names = LESSONS.map(({ name }) => name);
-    expect(new Set(names).size).toBe(names.length);
-    for (const name of names) expect(name).toMatch(/^[a-z0-9-]+$/);
+  test("the names in released links still open their lessons", () => {
+    expect(LESSONS.map(({ name }) => name).join(" ")).toBe(
+      "a-leader a-write how-many a-crashed-leader split-vote two-sides two-leaders log-repair " +
+        "figure-8 ask-first a-stale-read a-snapshot new-members no-answer missing-nothing " +
+        "a-lock-that-expired",
+    );
+  });
+
+  test.each([
+    "AppendEntries",
+    "RequestVote",
+    "PreVote",
+    "InstallSnapshot",
+    "quorum",
+    "commitIndex",
+    "candidate",
+    "learner",
+    "linearizable",
+  ])("the lessons introduce the term %s once, before they use it", (term) => {
+    const text = LESSONS.flatMap(stepsOf)
+      .flatMap(({ text: explanation, tasks, result }) => [
+        explanation,
+        ...tasks.map((task) => task.text),
+        ...(typeof result === "string" ? [result] : result.map((outcome) => outcome.text)),
+      ])
+      .join("\n")
+      .replaceAll(/\{.*?\}/gu, "");
+    const [before, ...after] = text.split(`**${term}**`);
+    expect(after).toHaveLength(1);
+    expect(before).not.toContain(term);
   });
 });
 
@@ -46,16 +74,16 @@ const VALID_LESSON: Lesson = {
       title: "one",
       text: "Crash node {leader}.",
       until: leader({ not: ["leader"], as: "heir" }),
-      seen: "{heir} leads {heir.term}",
-      doIt: [crash("leader")],
+      result: "{heir} leads {heir.term}",
+      tasks: [crash("leader")],
     },
   ],
   question: {
     title: "two",
     text: "Write.",
-    until: finished("put", "a"),
-    seen: "Written.",
-    doIt: [put("a", "1")],
+    until: succeeded("write"),
+    result: "Written.",
+    tasks: [put("a", "1", { as: "write" })],
   },
 };
 
@@ -63,20 +91,23 @@ describe("playLesson with an incorrect lesson", () => {
   const [step] = VALID_LESSON.steps;
 
   test("playLesson reports the lesson, seed and step if a step never completes", () => {
-    const without = { ...VALID_LESSON, steps: [{ ...step!, doIt: [] }] };
+    const without = { ...VALID_LESSON, steps: [{ ...step!, tasks: [] }] };
     expect(() => playLesson(VALID_LESSON, 1)).not.toThrow();
     expect(() => playLesson(without, 1)).toThrow(
-      "lesson 'honest', seed 1, 'one': expected the step to complete",
+      "lesson 'honest', seed 1, 'one': This step did not complete.",
     );
   });
 
   test("playLesson fails if a step is complete before any action", () => {
-    const done = { ...VALID_LESSON, steps: [{ ...step!, until: leader({ as: "heir" }) }] };
+    const done = {
+      ...VALID_LESSON,
+      steps: [{ ...step!, tasks: [], until: leader({ as: "heir" }) }],
+    };
     expect(() => playLesson(done, 1)).toThrow("the step is already complete");
   });
 
   test("playLesson fails if a text uses an unbound name", () => {
-    const misspelled = { ...VALID_LESSON, steps: [{ ...step!, seen: "{hair} leads" }] };
+    const misspelled = { ...VALID_LESSON, steps: [{ ...step!, result: "{hair} leads" }] };
     expect(() => playLesson(misspelled, 1)).toThrow("cannot fill in {hair}: expected a name");
   });
 });

@@ -25,12 +25,18 @@ export interface LessonContext {
   readonly names: Names;
 }
 
-/** Binds the initial node names: `leader`, and `a`, `b`, `c`… for the other nodes. */
+/**
+ * Binds the initial node names: `leader`, and `a`, `b`, `c`… for the nodes that follow it on the
+ * ring. One straight line can therefore separate consecutive names from the rest.
+ */
 export function initialNames(view: ClusterView): Names {
   const leaderId = leaderOf(view)?.nodeId;
   const names: Record<string, Binding> = {};
   if (leaderId !== undefined) names["leader"] = { kind: "node", nodeId: leaderId };
-  const others = view.nodes.filter(({ nodeId }) => nodeId !== leaderId);
+  const others = [
+    ...view.nodes.filter(({ nodeId }) => nodeId > (leaderId ?? 0)),
+    ...view.nodes.filter(({ nodeId }) => nodeId < (leaderId ?? 0)),
+  ];
   for (const [at, { nodeId }] of others.entries()) {
     names[String.fromCodePoint("a".codePointAt(0)! + at)] = { kind: "node", nodeId };
   }

@@ -1,8 +1,8 @@
 /** Tests navigation between the steps of a lesson. */
 import { EMPTY_VIEW, type ClusterView } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { not } from "./condition.ts";
-import { healed, noLeader } from "./conditions/nodes.ts";
+import { holds, not } from "./condition.ts";
+import { noLeader } from "./conditions/nodes.ts";
 import type { Lesson } from "./lesson.ts";
 import {
   previousStep,
@@ -10,18 +10,14 @@ import {
   nextStep,
   isStepComplete,
   updateProgress,
-  questionFrom,
   stepOf,
-  tryQuestion,
+  restartStep,
 } from "./progress.ts";
 import { plainText } from "./template.ts";
 
-const HEALTHY_VIEW: ClusterView = { ...EMPTY_VIEW, version: 1 };
-const CUT_VIEW: ClusterView = {
-  ...EMPTY_VIEW,
-  version: 2,
-  links: new Map([["1>2", { source: 1, target: 2, cut: true } as never]]),
-};
+const RUNNING_VIEW: ClusterView = { ...EMPTY_VIEW, version: 1 };
+const FROZEN_VIEW: ClusterView = { ...EMPTY_VIEW, version: 2, frozen: true };
+const isRunning = holds(({ view }) => !view.frozen);
 
 const LESSON: Lesson = {
   name: "x",
@@ -35,35 +31,44 @@ const LESSON: Lesson = {
     {
       title: "first",
       text: "",
-      until: not(healed),
-      seen: [
-        { when: healed, text: "healed" },
-        { when: noLeader, text: "a cut, and `no` leader" },
+      until: not(isRunning),
+      tasks: [],
+      result: [
+        { when: isRunning, text: "running" },
+        { when: noLeader, text: "frozen, and `no` leader" },
       ],
     },
   ],
-  question: { title: "why", text: "", from: 1, until: healed, seen: "healed again" },
+  question: {
+    title: "why",
+    text: "",
+    from: 1,
+    until: isRunning,
+    tasks: [],
+    result: "running again",
+  },
 };
 
 test("a lesson advances only after the step is complete, and going back undoes nothing", () => {
-  const begun = beginLesson(LESSON, HEALTHY_VIEW, {});
-  expect(updateProgress(begun, HEALTHY_VIEW)).toBe(begun);
+  const begun = beginLesson(LESSON, RUNNING_VIEW, {});
+  const waiting = updateProgress(begun, RUNNING_VIEW);
+  expect(updateProgress(waiting, RUNNING_VIEW)).toBe(waiting);
   expect(nextStep(begun)).toBe(begun);
-  const seen = updateProgress(begun, CUT_VIEW);
-  expect(isStepComplete(seen)).toBe(true);
-  expect(plainText(seen.seen[0]!.pieces)).toBe("a cut, and no leader");
-  const question = nextStep(seen);
+  const done = updateProgress(begun, FROZEN_VIEW);
+  expect(isStepComplete(done)).toBe(true);
+  expect(plainText(done.results[0]!.pieces)).toBe("frozen, and no leader");
+  const question = nextStep(done);
   expect(stepOf(question).title).toBe("why");
   expect(stepOf(previousStep(question)).title).toBe("first");
   expect(nextStep(previousStep(question))).toEqual(question);
 });
 
 test("a lesson's question starts from the cluster state after the step that it names, and can be retried", () => {
-  const atQuestion = nextStep(updateProgress(beginLesson(LESSON, HEALTHY_VIEW, {}), CUT_VIEW));
-  expect(questionFrom(atQuestion)).toBe(CUT_VIEW);
-  const answered = updateProgress(tryQuestion(atQuestion, CUT_VIEW), HEALTHY_VIEW);
+  const atQuestion = nextStep(updateProgress(beginLesson(LESSON, RUNNING_VIEW, {}), FROZEN_VIEW));
+  expect(restartStep(atQuestion).start).toBe(FROZEN_VIEW);
+  const answered = updateProgress(restartStep(atQuestion), RUNNING_VIEW);
   expect(isStepComplete(answered)).toBe(true);
-  const again = tryQuestion(answered, CUT_VIEW);
+  const again = restartStep(answered);
   expect(isStepComplete(again)).toBe(false);
-  expect(again.seen).toHaveLength(1);
+  expect(again.results).toHaveLength(1);
 });

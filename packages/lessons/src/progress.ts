@@ -4,16 +4,52 @@
  */
 import type { ClusterView } from "@raftarium/observer";
 import type { ConditionContext } from "./condition.ts";
+import { requestsOfStep } from "./conditions/requests.ts";
 import type { Lesson, Step } from "./lesson.ts";
 import type { Names } from "./names.ts";
+import {
+  blockerOf,
+  requestMistakeOf,
+  strayWriteOf,
+  timeoutObstacle,
+  type Obstacle,
+} from "./obstacles.ts";
+import type { Control, Task, TaskContext } from "./task.ts";
 import { fillTemplate, type LessonSpan } from "./template.ts";
 
 /** The record of a completed step. */
 export interface StepResult {
-  /** The instructions that were shown before the step completed. */
+  /** The explanation that was shown before the step completed. */
   readonly text: readonly LessonSpan[];
+  /** The result text. */
   readonly pieces: readonly LessonSpan[];
   readonly view: ClusterView;
+  /** The names that were bound when the step completed. */
+  readonly names: Names;
+}
+
+/** The start of a period in which the user only had to wait, at a constant speed. */
+interface Waiting {
+  readonly taskIndex: number;
+  /** The speed, or 0 while time is frozen. */
+  readonly speed: number;
+  readonly timeUs: number;
+  readonly messageCount: number;
+}
+
+/** The state of the first incomplete step. */
+export interface Attempt {
+  /** For each task, the names that it bound, or null if it is not done. */
+  readonly tasks: readonly (Names | null)[];
+  readonly earlyRequestIds: readonly string[];
+  /** The last request from before the step was shown, which is not reported as a mistake. */
+  readonly priorRequestId?: string;
+  /** The names that the step's `meanwhile` condition has bound. */
+  readonly transientNames: Names;
+  readonly obstacle: Obstacle | null;
+  /** The control that the next task needs. */
+  readonly control: Control | null;
+  readonly waiting: Waiting | null;
 }
 
 export interface Progress {
@@ -26,11 +62,29 @@ export interface Progress {
   /** The view at the start of the first incomplete step. */
   readonly start: ClusterView;
   /** The results of the completed steps, in order. */
-  readonly seen: readonly StepResult[];
+  readonly results: readonly StepResult[];
+  readonly attempt: Attempt;
 }
 
+export const NEW_ATTEMPT: Attempt = {
+  tasks: [],
+  earlyRequestIds: [],
+  transientNames: {},
+  obstacle: null,
+  control: null,
+  waiting: null,
+};
+
+/**
+ * A wait is overdue after both durations, or after this many messages while time is frozen. The
+ * longest legitimate wait is an election followed by the expiry of a lease.
+ */
+const WAIT_CLUSTER_US_MAX = 4_000_000;
+const WAIT_WALL_US_MAX = 15_000_000;
+const WAIT_MESSAGES_MAX = 500;
+
 export function beginLesson(lesson: Lesson, view: ClusterView, names: Names): Progress {
-  return { lesson, at: 0, names, begun: view, start: view, seen: [] };
+  return { lesson, at: 0, names, begun: view, start: view, results: [], attempt: NEW_ATTEMPT };
 }
 
 export function stepsOf({ steps, question }: Lesson): readonly Step[] {
@@ -42,32 +96,119 @@ export function stepOf({ lesson, at }: Progress): Step {
 }
 
 /** Returns true if the current step is complete. */
-export function isStepComplete({ at, seen }: Progress): boolean {
-  return at < seen.length;
+export function isStepComplete({ at, results }: Progress): boolean {
+  return at < results.length;
+}
+
+/** Returns the index of the first task that is not done, or -1 if all are done. */
+function nextTaskIndex({ tasks }: Step, done: Attempt["tasks"]): number {
+  return tasks.findIndex((_, index) => (done[index] ?? null) === null);
+}
+
+/** Returns the task that the user should perform next, if there is one. */
+export function nextTaskOf(progress: Progress): Task | undefined {
+  const step = stepOf(progress);
+  if (isStepComplete(progress)) return undefined;
+  return step.tasks[nextTaskIndex(step, progress.attempt.tasks)];
+}
+
+/** Evaluates the step's tasks. The returned context has the names that they bind. */
+function checkTasks(
+  { names, start, attempt }: Progress,
+  step: Step,
+  view: ClusterView,
+): { readonly done: Attempt["tasks"]; readonly context: TaskContext } {
+  let context: TaskContext = { view, start, names, earlyRequestIds: attempt.earlyRequestIds };
+  let isReady = true;
+  const done = step.tasks.map((task, index) => {
+    if (!isReady && task.request !== undefined) {
+      const ids = new Set([...context.earlyRequestIds, ...task.request.finishedIds(context)]);
+      context = { ...context, earlyRequestIds: [...ids] };
+    }
+    const latched = task.isLatched === true ? (attempt.tasks[index] ?? null) : null;
+    const found = latched ?? (task.isOrdered === true && !isReady ? null : task.isDone(context));
+    if (found !== null) context = { ...context, names: { ...context.names, ...found } };
+    else if (task.isOptional !== true) isReady = false;
+    return found;
+  });
+  return { done, context };
+}
+
+function waitingOf(before: Waiting | null, taskIndex: number, view: ClusterView): Waiting {
+  const speed = view.frozen ? 0 : view.speed;
+  if (before?.taskIndex === taskIndex && before.speed === speed) return before;
+  return { taskIndex, speed, timeUs: view.timeUs, messageCount: messageCountOf(view) };
+}
+
+function messageCountOf(view: ClusterView): number {
+  return view.receivedCount + view.droppedCount;
+}
+
+function isOverdue({ speed, timeUs, messageCount }: Waiting, view: ClusterView): boolean {
+  if (speed === 0) return messageCountOf(view) - messageCount > WAIT_MESSAGES_MAX;
+  const waitedUs = view.timeUs - timeUs;
+  return waitedUs > WAIT_WALL_US_MAX && waitedUs * speed > WAIT_CLUSTER_US_MAX;
 }
 
 export function updateProgress(progress: Progress, view: ClusterView): Progress {
   if (isStepComplete(progress)) return progress;
-  const { start, seen } = progress;
   const step = stepOf(progress);
-  const transientNames = step.meanwhile?.({ view, start, names: progress.names }) ?? {};
-  const isNew = Object.keys(transientNames).some((name) => progress.names[name] === undefined);
-  const names = isNew ? { ...progress.names, ...transientNames } : progress.names;
-  const found = step.until({ view, start, names });
-  if (found === null) return isNew ? { ...progress, names } : progress;
-  const outcome = outcomeOf(step, { view, start, names: { ...names, ...found } });
-  const pieces = fillTemplate(outcome.text, outcome.names, view);
-  const result = { text: textOf(progress), pieces, view };
-  return { ...progress, names: outcome.names, start: view, seen: [...seen, result] };
+  const { done, context } = checkTasks(progress, step, view);
+  const transientNames = { ...step.meanwhile?.(context), ...progress.attempt.transientNames };
+  const open = step.tasks.filter((_, index) => done[index] === null);
+  const mistake = requestMistakeOf(step, open, context);
+  const closed = step.tasks.filter((task) => !open.includes(task));
+  const blocker =
+    blockerOf(step, open, context) ??
+    (progress.lesson.needsExactWrites === true ? strayWriteOf(closed, mistake, context) : null);
+  const isReady = blocker === null && open.every(({ isOptional }) => isOptional === true);
+  const found = isReady ? (step.until === undefined ? {} : step.until(context)) : null;
+  if (found !== null) {
+    const names = { ...context.names, ...transientNames, ...found };
+    return completeStep(progress, { ...context, names });
+  }
+  const [next] = open;
+  const isWaiting = next?.moves === undefined;
+  const waiting = isWaiting
+    ? waitingOf(progress.attempt.waiting, nextTaskIndex(step, done), view)
+    : null;
+  const latestId = requestsOfStep(context).at(-1)?.requestId ?? "";
+  const { priorRequestId = latestId } = progress.attempt;
+  const isMistake = mistake !== null && latestId !== priorRequestId;
+  const obstacle =
+    blocker ??
+    (isMistake ? { text: `${mistake.reason} ${mistake.advice}`, wayOut: null } : null) ??
+    (waiting !== null && isOverdue(waiting, view) ? timeoutObstacle(view) : null);
+  const control = (obstacle?.wayOut ?? null) === null ? (next?.control(context) ?? null) : null;
+  const { earlyRequestIds } = context;
+  const attempt = {
+    tasks: done,
+    earlyRequestIds,
+    priorRequestId,
+    transientNames,
+    obstacle,
+    control,
+    waiting,
+  };
+  const isSame = JSON.stringify(attempt) === JSON.stringify(progress.attempt);
+  return isSame ? progress : { ...progress, attempt };
+}
+
+function completeStep(progress: Progress, context: ConditionContext): Progress {
+  const { view } = context;
+  const { text, names } = outcomeOf(stepOf(progress), context);
+  const result = { text: textOf(progress), pieces: fillTemplate(text, names, view), view, names };
+  const results = [...progress.results, result];
+  return { ...progress, names, start: view, results, attempt: NEW_ATTEMPT };
 }
 
 /** Returns the result text of a completed step, and all names that are bound at that point. */
 function outcomeOf(
-  { seen, title }: Step,
+  { result, title }: Step,
   context: ConditionContext,
 ): { text: string; names: Names } {
-  if (typeof seen === "string") return { text: seen, names: context.names };
-  for (const { when, text } of seen) {
+  if (typeof result === "string") return { text: result, names: context.names };
+  for (const { when, text } of result) {
     const found = when(context);
     if (found !== null) return { text, names: { ...context.names, ...found } };
   }
@@ -87,27 +228,63 @@ export function previousStep(progress: Progress): Progress {
   return progress.at === 0 ? progress : { ...progress, at: progress.at - 1 };
 }
 
-/**
- * Returns the view from which the question branches off, or null if it continues from the current
- * state.
- */
-export function questionFrom({ lesson, begun, seen }: Progress): ClusterView | null {
-  const { from } = lesson.question;
-  if (from === undefined) return null;
-  return from === 0 ? begun : (seen[from - 1]?.view ?? null);
+/** Returns true if the current step is a question that needs a rewind before it can begin. */
+export function branchesOff(progress: Progress): boolean {
+  const { at, lesson } = progress;
+  const isQuestion = at === lesson.steps.length && !isStepComplete(progress);
+  return isQuestion && lesson.question.from !== undefined;
 }
 
-/** Starts or restarts the lesson's final question from the given cluster view. */
-export function tryQuestion(progress: Progress, view: ClusterView): Progress {
-  const { steps } = progress.lesson;
-  return { ...progress, at: steps.length, start: view, seen: progress.seen.slice(0, steps.length) };
+/** Returns the number of steps that lead to the cluster state in which the current step starts. */
+export function stepsBefore({ lesson, at }: Progress): number {
+  return at === lesson.steps.length ? (lesson.question.from ?? at) : at;
 }
 
 /**
- * Returns the instructions of the current step, filled in with the values from the start of the
- * step.
+ * Returns the progress at the start of the current step. The caller must rewind the cluster to its
+ * `start`. If the step was already impossible then, returns to the start of an earlier step.
  */
+export function restartStep(progress: Progress): Progress {
+  const { lesson, at, begun, results } = progress;
+  const count = stepsBefore(progress);
+  const view = results[count - 1]?.view ?? begun;
+  // A step that freezes time does so just after the view that completes it.
+  const start = lesson.steps[count - 1]?.freezes === true ? { ...view, frozen: true } : view;
+  const restarted: Progress = {
+    ...progress,
+    start,
+    names: results[at - 1]?.names ?? progress.names,
+    results: results.slice(0, at),
+    attempt: NEW_ATTEMPT,
+  };
+  const isImpossible = updateProgress(restarted, start).attempt.obstacle?.wayOut === "restart";
+  return isImpossible && count > 0 ? restartStep({ ...restarted, at: count - 1 }) : restarted;
+}
+
+/** Returns the explanation of the current step, filled in with the values from its start. */
 export function textOf(progress: Progress): readonly LessonSpan[] {
-  const { seen, at } = progress;
-  return seen[at]?.text ?? fillTemplate(stepOf(progress).text, progress.names, progress.start);
+  const { results, at } = progress;
+  return results[at]?.text ?? fillTemplate(stepOf(progress).text, progress.names, progress.start);
+}
+
+export interface ChecklistItem {
+  readonly text: readonly LessonSpan[];
+  readonly isDone: boolean;
+}
+
+export function checklistOf(progress: Progress): readonly ChecklistItem[] {
+  const { names, start, attempt } = progress;
+  return stepOf(progress).tasks.map(({ text }, index) => ({
+    text: fillTemplate(text, names, start),
+    isDone: isStepComplete(progress) || (attempt.tasks[index] ?? null) !== null,
+  }));
+}
+
+/** Returns what is in the way of the current step, or null if nothing is. */
+export function obstacleOf(
+  progress: Progress,
+): { readonly text: readonly LessonSpan[]; readonly wayOut: Obstacle["wayOut"] } | null {
+  const { obstacle } = progress.attempt;
+  if (obstacle === null || isStepComplete(progress)) return null;
+  return { ...obstacle, text: fillTemplate(obstacle.text, progress.names, progress.start) };
 }

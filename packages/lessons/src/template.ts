@@ -3,12 +3,23 @@ import { holdersOf, formatList, nodeById, type ClusterView } from "@raftarium/ob
 import { plainTerm, type TextSpan } from "@raftarium/narration";
 import type { Names, Binding } from "./names.ts";
 
-/** A span of lesson text. `code` is true for text that the user types literally. */
+/** A span of lesson text. `strong` is true for a technical term where the lessons introduce it. */
 export interface LessonSpan extends TextSpan {
+  /** True for text that the user types literally. */
   readonly code: boolean;
 }
 
-const TOKEN = /`(?<code>[^`]*)`|\{(?<name>[^}]*)\}/gu;
+const TOKEN = /`(?<code>[^`]*)`|\*\*(?<strong>[^*]*)\*\*|\{(?<name>[^}]*)\}/gu;
+const LITERAL_LENGTH_MAX = 30;
+
+/** Quotes the user's input for use in a text, so that it is not parsed as a placeholder. */
+export function literal(input: string): string {
+  if (input === "") return "(empty)";
+  const shown =
+    input.length > LITERAL_LENGTH_MAX ? `${input.slice(0, LITERAL_LENGTH_MAX)}…` : input;
+  // Make leading and trailing spaces visible, because they are an easy typo to miss.
+  return `\`${shown.replaceAll("`", "'").replaceAll(/^ | $/gu, "␣")}\``;
+}
 
 /**
  * Fills in a text's placeholders and splits it into spans. Throws if a placeholder uses an unknown
@@ -24,8 +35,10 @@ export function fillTemplate(text: string, names: Names, view: ClusterView): rea
   for (const match of text.matchAll(TOKEN)) {
     push(text.slice(end, match.index));
     end = match.index + match[0].length;
-    const { code, name } = match.groups ?? {};
+    const { code, strong, name } = match.groups ?? {};
     if (code !== undefined) push(code, true);
+    else if (strong !== undefined)
+      spans.push({ text: strong, term: null, code: false, strong: true });
     else push(valueOf(name ?? "", names, view));
   }
   push(text.slice(end));
@@ -58,12 +71,13 @@ function propertiesOf(
   switch (binding.kind) {
     case "node": {
       const { nodeId } = binding;
-      const { term = 0, lastIndex = 0 } = nodeById(view, nodeId) ?? {};
+      const { term = 0, lastIndex = 0, snapshotIndex = 0 } = nodeById(view, nodeId) ?? {};
       const voters = view.nodes
         .filter((other) => other.term === term && other.votedFor === nodeId)
         .map((voter) => voter.nodeId);
       const votes = { votes: String(voters.length), voters: formatList(voters) };
-      return { itself: String(nodeId), term: plainTerm(term), last: String(lastIndex), ...votes };
+      const log = { last: String(lastIndex), snapshot: String(snapshotIndex) };
+      return { itself: String(nodeId), term: plainTerm(term), ...log, ...votes };
     }
     case "entry": {
       const { index, term } = binding;

@@ -9,6 +9,7 @@ import { gzipSync } from "node:zlib";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { findAxeViolations } from "./accessibility.ts";
+import { followLesson } from "./lesson-page.ts";
 import { BASE_PATH, buildSite, type Site } from "./static-site.ts";
 import { ACTION_TIMEOUT_MS, collectConsoleErrors, launch } from "./recorded-page.ts";
 
@@ -190,7 +191,7 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
  * The lessons to play in the browser, each of which uses a feature that the others do not. The
  * tests in packages/lessons play every lesson.
  */
-const LESSONS_TO_PLAY = ["how-many", "two-leaders", "a-snapshot", "new-members", "missing-nothing"];
+const LESSONS_TO_PLAY = ["how-many", "a-snapshot", "missing-nothing"];
 
 /** Plays the current lesson from its first step to its conclusion. */
 async function playLesson(page: Page): Promise<void> {
@@ -237,7 +238,7 @@ test("lessons run from the first step to the conclusion", { timeout: 600_000 }, 
     expect(await findAxeViolations(page)).toEqual([]);
     await nextLessonLink.click();
     await lesson.getByText("Lesson 2 of").waitFor();
-    await lesson.getByText("Say something to the leader").waitFor();
+    await lesson.getByText("Send a write").waitFor();
     await page.getByRole("button", { name: "Put", exact: true }).click();
     await lesson.getByText("✓ Done").waitFor();
 
@@ -250,8 +251,38 @@ test("lessons run from the first step to the conclusion", { timeout: 600_000 }, 
     }
     await nextLessonLink.click();
     await playLesson(page);
-    await lesson.getByRole("link", { name: "Now play" }).waitFor();
+    await lesson.getByRole("link", { name: "Explore on your own" }).waitFor();
   });
+});
+
+test(
+  "Figure 8 can be followed literally on a phone, with each control in view",
+  { timeout: 600_000 },
+  async () => {
+    await visit(async (page) => {
+      await page.setViewportSize({ width: 390, height: 844 });
+      await page.getByRole("list", { name: "Checklist" }).waitFor();
+      await page.getByLabel("Speed").selectOption("1");
+      const results = await followLesson(page);
+      expect(results[4]).toContain("overwrote the pear");
+    }, `${url}?lesson=figure-8`);
+  },
+);
+
+test("a lesson explains a typo and a wrong crash, and recovers from both", async () => {
+  await visit(async (page) => {
+    const lesson = page.getByRole("region", { name: "Lesson" });
+    await lesson.getByRole("list", { name: "Checklist" }).waitFor();
+    await page.getByLabel("Key").fill("friut");
+    await page.getByRole("button", { name: "Put", exact: true }).click();
+    await lesson.getByText("but this step needs").waitFor();
+    await page.getByRole("button", { name: "Crash the leader" }).click();
+    await lesson.getByRole("button", { name: "Rewind and try again" }).click();
+    await leader(page).waitFor();
+    await page.getByLabel("Key").fill("fruit");
+    await page.getByRole("button", { name: "Put", exact: true }).click();
+    await lesson.getByText("✓ Done").waitFor();
+  }, `${url}?lesson=a-write`);
 });
 
 function nodeLabels(page: Page): Promise<(string | null)[]> {

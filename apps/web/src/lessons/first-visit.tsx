@@ -19,7 +19,7 @@ export function FirstVisit() {
   if (!isVisible || unavailable !== null) return null;
   return (
     <p className="first-visit">
-      New to Raft? <LessonLink name="a-leader">What a leader is for</LessonLink>
+      New to Raft? <LessonLink name="a-leader">Leaders and terms</LessonLink>
       <span> · 2 min</span>
       <button type="button" aria-label="No lesson now" onClick={() => setVisible(false)}>
         ×

@@ -24,6 +24,7 @@ const FULL_PAUSE_STEPS = 40;
 const DEFAULT_SPEED = 1 / 20;
 /** Pauses shorter than this are imperceptible and are skipped. */
 const PAUSE_MS_MIN = 10;
+const IDLE_MS = 50;
 
 /**
  * Actions that take a long time. A lesson's script continues without waiting for them to finish.
@@ -39,12 +40,9 @@ const LONG_RUNNING_ACTIONS: readonly ClusterAction["kind"][] = [
 
 export interface LessonCluster {
   readonly timeline: Timeline;
-  /** Returns the commands for the displayed moment. */
-  readonly commands: () => Commands;
+  readonly commands: Commands;
   /** True if an action's effects are in the view as soon as it resolves, as in a simulation. */
   readonly isSynchronous: boolean;
-  /** Seeks to the start of the current step. Throws if the cluster cannot go back in time. */
-  readonly back: () => void;
   readonly signal: AbortSignal;
   readonly onRejected: (message: string) => void;
 }
@@ -61,7 +59,7 @@ async function waitForViewChange(cluster: LessonCluster, before: ClusterView): P
 
 async function act(cluster: LessonCluster, action: ClusterAction): Promise<void> {
   if (action.kind === "request" && submitViaClientForm(action.request)) return;
-  const acted = cluster.commands().act(action);
+  const acted = cluster.commands.act(action);
   void acted.then(({ ok, message }) => {
     // A failed client request is part of the lesson and is not reported as an error.
     if (!ok && action.kind !== "request") cluster.onRejected(message);
@@ -69,40 +67,38 @@ async function act(cluster: LessonCluster, action: ClusterAction): Promise<void>
   if (!LONG_RUNNING_ACTIONS.includes(action.kind)) await acted;
 }
 
-async function executeMove(cluster: LessonCluster, move: Move): Promise<void> {
-  const { timeline, commands } = cluster;
-  if (move.kind === "act") return act(cluster, move.action);
-  if (move.kind === "back") return cluster.back();
-  if (move.kind !== "time") {
-    await commands()[move.kind]();
-    return;
-  }
-  const isPast = timeline.getState().seekUs !== null;
-  if (viewOf(cluster).frozen || isPast)
-    await act(cluster, { kind: "step", step: { what: "next" } });
+/**
+ * Executes a move and waits for its effect.
+ * @param count the position of the move in its sequence. Infinity skips the pause after the move.
+ */
+export async function executeMove(
+  cluster: LessonCluster,
+  move: Move,
+  count = Infinity,
+): Promise<void> {
+  const { commands } = cluster;
+  if (move.kind === "idle") return wait(IDLE_MS);
+  const before = viewOf(cluster);
+  if (move.kind === "act") await act(cluster, move.action);
+  else if (move.kind === "speed") await commands.setSpeed(move.speed);
+  else if (move.kind !== "time") await commands[move.kind]();
+  else if (before.frozen) await act(cluster, { kind: "step", step: { what: "next" } });
+  await waitForViewChange(cluster, before);
+  const pauseFactor = Math.min(1, FULL_PAUSE_STEPS / count) ** 2;
+  const { speed, frozen } = viewOf(cluster);
+  const pauseMs = STEP_MS * pauseFactor * Math.min(1, DEFAULT_SPEED / speed);
+  if (frozen && pauseMs > PAUSE_MS_MIN) await wait(pauseMs);
 }
 
-/**
- * Executes a lesson's scripted actions (`moves`) and returns the generator's result, or null if
- * aborted.
- * @param isQuick skips the pauses between the actions, for use during setup.
- */
+/** Executes moves without pauses and returns the generator's result, or null if aborted. */
 export async function executeMoves<Result>(
   cluster: LessonCluster,
   moves: Generator<Move, Result, ClusterView>,
-  isQuick: boolean,
 ): Promise<Result | null> {
   let move = moves.next();
-  for (let count = 0; move.done !== true; count += 1) {
-    const before = viewOf(cluster);
+  for (; move.done !== true; move = moves.next(viewOf(cluster))) {
     await executeMove(cluster, move.value);
-    await waitForViewChange(cluster, before);
-    const pauseFactor = Math.min(1, FULL_PAUSE_STEPS / (count + 1)) ** 2;
-    const { speed, frozen } = viewOf(cluster);
-    const pauseMs = STEP_MS * pauseFactor * Math.min(1, DEFAULT_SPEED / speed);
-    if (!isQuick && frozen && pauseMs > PAUSE_MS_MIN) await wait(pauseMs);
     if (cluster.signal.aborted) return null;
-    move = moves.next(viewOf(cluster));
   }
   return move.value;
 }

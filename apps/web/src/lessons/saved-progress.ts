@@ -1,5 +1,12 @@
 /** Saves lesson progress in session storage, so that it survives a reload. */
-import type { Lesson, Progress } from "@raftarium/lessons";
+import {
+  NEW_ATTEMPT,
+  type Attempt,
+  type Lesson,
+  type Names,
+  type Progress,
+  type StepResult,
+} from "@raftarium/lessons";
 import { isReload } from "../sources/saved-run.ts";
 import { whenReady, type Simulation } from "../sources/simulation.ts";
 import { readSessionStorage, writeSessionStorage } from "../state/browser-storage.ts";
@@ -15,9 +22,13 @@ interface SavedProgress extends Pick<Progress, "at" | "names"> {
   readonly address: string;
   readonly begunUs: number;
   readonly startUs: number;
-  readonly seen: readonly (Pick<Progress["seen"][number], "text" | "pieces"> & {
+  readonly seen: readonly (Pick<StepResult, "text" | "pieces"> & {
     readonly atUs: number;
+    readonly names?: Names;
   })[];
+  /** Older versions saved neither this field, the next one, nor the names of each step. */
+  readonly attempt?: Attempt;
+  readonly branchIds?: readonly number[];
 }
 
 /**
@@ -26,14 +37,19 @@ interface SavedProgress extends Pick<Progress, "at" | "names"> {
  */
 let savedJson = isReload() ? readSessionStorage(KEY) : null;
 
-export function saveProgress({ at, names, begun, start, seen }: Progress): void {
+export function saveProgress(
+  { at, names, begun, start, results, attempt }: Progress,
+  branchIds: readonly number[],
+): void {
   const saved: SavedProgress = {
     address: location.href,
     at,
     names,
     begunUs: begun.timeUs,
     startUs: start.timeUs,
-    seen: seen.map(({ text, pieces, view }) => ({ text, pieces, atUs: view.timeUs })),
+    seen: results.map(({ view, ...result }) => ({ ...result, atUs: view.timeUs })),
+    attempt,
+    branchIds,
   };
   writeSessionStorage(KEY, JSON.stringify(saved));
 }
@@ -43,17 +59,26 @@ export async function restoreProgress(
   lesson: Lesson,
   { timeline }: Pick<LessonCluster, "timeline">,
   simulation: Simulation | null,
-): Promise<Progress | null> {
+): Promise<{ readonly progress: Progress; readonly branchIds: readonly number[] } | null> {
   const text = savedJson;
   savedJson = null;
   const saved = text === null ? null : (JSON.parse(text) as SavedProgress);
   if (saved?.address !== location.href) return null;
   if (simulation !== null) await whenReady(simulation);
-  const { at, names, begunUs, startUs } = saved;
+  const { at, names, begunUs, startUs, attempt = NEW_ATTEMPT, branchIds = [] } = saved;
   const [begun, start] = [await viewAt(timeline, begunUs), await viewAt(timeline, startUs)];
-  const seen = [];
-  for (const { text: seenText, pieces, atUs } of saved.seen) {
-    seen.push({ text: seenText, pieces, view: await viewAt(timeline, atUs) });
+  const results = [];
+  for (const { atUs, ...result } of saved.seen) {
+    results.push({ names, ...result, view: await viewAt(timeline, atUs) });
   }
-  return { lesson, at, names, begun, start, seen };
+  const progress = {
+    lesson,
+    at,
+    names,
+    begun,
+    start,
+    results,
+    attempt: { ...attempt, waiting: null },
+  };
+  return { progress, branchIds };
 }

@@ -1,13 +1,24 @@
 /** Brings the cluster into the state in which a lesson starts. */
-import { begin, setUp, type Lesson, type Progress } from "@raftarium/lessons";
+import {
+  begin,
+  doItForMe,
+  nextStep,
+  setUp,
+  stepOf,
+  stepsBefore,
+  updateProgress,
+  type Lesson,
+  type Progress,
+} from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
 import { REQUEST_DEFAULTS } from "../commands/types.ts";
 import { resetAllActions } from "../commands/reset-faults.ts";
 import { whenReady, type Simulation } from "../sources/simulation.ts";
 import { wait } from "../state/wait.ts";
-import { executeMoves, viewOf, type LessonCluster } from "./moves.ts";
+import { executeMove, executeMoves, viewOf, type LessonCluster } from "./moves.ts";
 
 const POLL_MS = 50;
+const REPLAYS_MAX = 5;
 
 /**
  * Sets up a lesson and returns its initial progress, or null if aborted. Throws an error with a
@@ -20,14 +31,50 @@ export async function setUpLesson(
 ): Promise<Progress | null> {
   if (simulation !== null) {
     await whenReady(simulation);
-    await cluster.commands().freeze();
+    await cluster.commands.freeze();
     const names = await simulation.arrange(lesson.name);
-    return executeMoves(cluster, begin(lesson, { view: viewOf(cluster), names }), true);
+    return executeMoves(cluster, begin(lesson, { view: viewOf(cluster), names }));
   }
   await resetCluster(cluster, lesson);
-  const commands = cluster.commands();
+  const { commands } = cluster;
   await (lesson.frozen ? commands.freeze() : commands.thaw());
-  return executeMoves(cluster, setUp(lesson, viewOf(cluster)), true);
+  return executeMoves(cluster, setUp(lesson, viewOf(cluster)));
+}
+
+/**
+ * Brings real processes, which cannot be rewound, to the start of the current step of `target` by
+ * setting the lesson up again and performing the steps that lead there. Returns null if aborted.
+ */
+export async function replayLesson(
+  cluster: LessonCluster,
+  target: Progress,
+  attemptsLeft = REPLAYS_MAX,
+): Promise<Progress | null> {
+  if (attemptsLeft === 0) {
+    throw new Error("The earlier steps could not be repeated. Restart the lesson to try again.");
+  }
+  const first = await setUpLesson(cluster, target.lesson, null);
+  if (first === null) return null;
+  let progress = first;
+  const current = () => {
+    const view = viewOf(cluster);
+    progress = updateProgress(progress, view);
+    return { progress, view };
+  };
+  while (progress.at < stepsBefore(target)) {
+    for (const move of doItForMe(current)) {
+      // An unplanned election can spoil a step at any time.
+      if (move.kind === "restart" || move.kind === "next") {
+        return replayLesson(cluster, target, attemptsLeft - 1);
+      }
+      await executeMove(cluster, move);
+      if (cluster.signal.aborted) return null;
+    }
+    if (stepOf(progress).freezes === true) await executeMove(cluster, { kind: "freeze" });
+    progress = nextStep(progress);
+  }
+  // The lesson's names may refer to different nodes now.
+  return { ...target, names: { ...target.names, ...progress.names }, start: viewOf(cluster) };
 }
 
 /**
@@ -35,16 +82,14 @@ export async function setUpLesson(
  */
 async function resetCluster(cluster: LessonCluster, lesson: Lesson): Promise<void> {
   if (lesson.onlySimulated !== undefined) {
-    throw new Error(
-      `Real processes can't do this lesson. ${lesson.onlySimulated} Take it on a simulated cluster, below.`,
-    );
+    throw new Error(`This lesson needs a simulated cluster. ${lesson.onlySimulated}`);
   }
   const view = await firstView(cluster);
-  const commands = cluster.commands();
+  const { commands } = cluster;
   if (view.nodes.length !== lesson.nodes) {
     throw new Error(
-      `This lesson takes ${lesson.nodes} nodes, and here are ${view.nodes.length}: start a cluster ` +
-        `with --nodes ${lesson.nodes}, or take the simulated one.`,
+      `This lesson needs ${lesson.nodes} nodes, but the cluster has ${view.nodes.length}. Start one ` +
+        `with --nodes ${lesson.nodes}, or run the lesson on a simulated cluster.`,
     );
   }
   await commands.thaw();
@@ -58,8 +103,10 @@ async function resetCluster(cluster: LessonCluster, lesson: Lesson): Promise<voi
 
 /** Returns the keys that a lesson writes, which may remain from an earlier run. */
 function keysOf({ steps, question }: Lesson): ReadonlySet<string> {
-  const actions = [...steps, question].flatMap(({ doIt = [] }) => doIt);
-  return new Set(actions.flatMap((action) => (action.kind === "put" ? [action.key] : [])));
+  const tasks = [...steps, question].flatMap((step) => step.tasks);
+  return new Set(
+    tasks.flatMap(({ request }) => (request?.operation === "put" ? [request.key] : [])),
+  );
 }
 
 /**

@@ -1,114 +1,63 @@
-/** Conditions on the client requests that were sent during the current step. */
+/** Conditions on client requests. A task binds the request that it asks for to a name. */
 import { hasProcess, nodeById, type RequestOutcome, type RequestView } from "@raftarium/observer";
-import { any, holds, bindName, type Condition, type ConditionContext } from "../condition.ts";
-import { idOf, bindingOf, type NodeRef } from "../names.ts";
+import { bindName, holds, type Condition, type ConditionContext } from "../condition.ts";
+import { bindingOf, type LessonContext } from "../names.ts";
 
-/** Selects requests. An omitted field matches any value. */
-interface RequestFilter {
-  /** The value of a put. */
-  readonly value?: string;
-  /** The node that received the request. */
-  readonly to?: NodeRef;
-  readonly as?: string;
+/** Returns false for the requests with which long-lived clients maintain leases and locks. */
+function isFromClientForm({ write, key, intent }: RequestView): boolean {
+  if (!write) return key !== undefined;
+  const { leaseId = "0", conditional = false } = intent ?? {};
+  return leaseId === "0" && !conditional;
 }
 
-interface FinishedRequestFilter extends RequestFilter {
-  /** The expected outcome. Defaults to "ok". */
-  readonly outcome?: RequestOutcome;
-  /** Whether the read must have returned a stale value. */
-  readonly stale?: boolean;
+/** Returns the requests that the user sent during the current step, oldest first. */
+export function requestsOfStep({ view, start }: ConditionContext): readonly RequestView[] {
+  return [...view.requests.values()].filter(
+    (request) => !start.requests.has(request.requestId) && isFromClientForm(request),
+  );
 }
-
-type Operation = "put" | "get";
 
 /**
  * Returns a request's outcome. If its node exited without responding, a write is "unknown" and a
  * read is "failed".
  */
-function outcomeOf(
-  { outcome, nodeId, write }: RequestView,
-  { view }: ConditionContext,
+export function outcomeOf(
+  { outcome, nodeId, write, abandoned }: RequestView,
+  { view }: LessonContext,
 ): RequestOutcome | null {
   const node = nodeById(view, nodeId);
-  if (outcome !== null || node === undefined || hasProcess(node)) return outcome;
+  const hasExited = abandoned === true || (node !== undefined && !hasProcess(node));
+  if (outcome !== null || !hasExited) return outcome;
   return write ? "unknown" : "failed";
 }
 
-function matchesFilter(
-  request: RequestView,
-  operation: Operation,
-  key: string,
-  filter: RequestFilter,
-): boolean {
-  if (!request.write) return operation === "get" && request.key === key;
-  const write = request.intent?.writes[0];
-  const isPut = operation === "put" && write?.key === key && !write.deletes;
-  return isPut && (filter.value === undefined || filter.value === write.value);
+function requestOf(name: string, { view, names }: LessonContext): RequestView | undefined {
+  return view.requests.get(bindingOf(name, "request", names).requestId);
 }
 
-function newest(
-  operation: Operation,
-  key: string,
-  filter: RequestFilter,
-  predicate: (request: RequestView, outcome: RequestOutcome | null) => boolean,
-): Condition {
-  return (context) => {
-    const request = [...context.view.requests.values()].findLast(
-      (each) =>
-        !context.start.requests.has(each.requestId) &&
-        (filter.to === undefined || idOf(filter.to, context) === each.nodeId) &&
-        matchesFilter(each, operation, key, filter) &&
-        predicate(each, outcomeOf(each, context)),
-    );
-    return bindName(request && { kind: "request", requestId: request.requestId }, filter.as);
-  };
-}
-
-/** Holds if a matching request is in flight. */
-export function inFlight(operation: Operation, key: string, filter: RequestFilter = {}): Condition {
-  return newest(operation, key, filter, (_, outcome) => outcome === null);
-}
-
-export function finished(
-  operation: Operation,
-  key: string,
-  filter: FinishedRequestFilter = {},
-): Condition {
-  const { outcome = "ok", stale } = filter;
-  return newest(operation, key, filter, (request, found) => {
-    return found === outcome && (stale === undefined || stale === (request.stale !== undefined));
-  });
+export function succeeded(name: string): Condition {
+  return holds((context) => requestOf(name, context)?.outcome === "ok");
 }
 
 /** Holds if the named request has finished or can no longer receive a response. */
 export function settled(name: string): Condition {
   return holds((context) => {
-    const request = context.view.requests.get(bindingOf(name, "request", context.names).requestId);
+    const request = requestOf(name, context);
     return request === undefined || outcomeOf(request, context) !== null;
   });
 }
 
-/**
- * Holds if a request with this operation, key and value was sent during the lesson step and has not
- * failed. Binds the request to the name `asked`. A read counts only while it is in flight, because
- * a later read may return a different value.
- */
-export function alreadySent(operation: Operation, key: string, value: string): Condition {
-  const filter = { as: "asked", ...(operation === "put" && { value }) };
-  const same = newest(operation, key, filter, ({ write }, outcome) => {
-    return outcome === null || (write && outcome !== "failed");
-  });
-  return operation === "put" ? any(same, openingSession) : same;
+/** Holds if the named get returned a value that had already been replaced. */
+export function wasStale(name: string): Condition {
+  return holds((context) => requestOf(name, context)?.stale !== undefined);
 }
 
-/**
- * Holds while a request to open a session is in flight. An exactly-once write waits for that
- * request.
- */
-const openingSession: Condition = ({ view, start }) => {
-  const opening = [...view.requests.values()].findLast(
-    ({ requestId, write, intent, outcome }) =>
-      write && !intent?.writes.length && outcome === null && !start.requests.has(requestId),
-  );
-  return bindName(opening && { kind: "request", requestId: opening.requestId }, "asked");
-};
+/** Holds if a put to `key` from this step is in flight. Binds it to `as`. */
+export function putInFlight(key: string, as: string): Condition {
+  return (context) => {
+    const request = requestsOfStep(context).findLast(
+      (each) => each.intent?.writes[0]?.key === key && outcomeOf(each, context) === null,
+    );
+    return bindName(request && { kind: "request", requestId: request.requestId }, as);
+  };
+}

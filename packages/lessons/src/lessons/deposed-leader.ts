@@ -1,79 +1,96 @@
 /** A lesson on why a stale leader from an earlier term cannot commit writes. */
-import { all } from "../condition.ts";
-import { appended, has, stores } from "../conditions/logs.ts";
-import { converged, cutOff, follows, health, leader } from "../conditions/nodes.ts";
-import { inFlight, settled } from "../conditions/requests.ts";
-import { freeze, heal, partition, pause, put, resume, thaw } from "../actions.ts";
-import { when, type Lesson } from "../lesson.ts";
+import { all, any } from "../condition.ts";
+import { appended, has } from "../conditions/logs.ts";
+import {
+  converged,
+  follows,
+  health,
+  leader,
+  noLeader,
+  role,
+  twoLeaders,
+} from "../conditions/nodes.ts";
+import { settled, succeeded } from "../conditions/requests.ts";
+import { need, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { isolate, pause, reconnect, resume } from "../tasks/faults.ts";
+import { put } from "../tasks/requests.ts";
+import { freeze, stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
 
-export const twoLeaders: Lesson = {
+export const staleLeaderLesson: Lesson = {
   name: "two-leaders",
-  title: "A leader wakes up",
-  idea: "'There is never more than one leader.' Here are two.",
+  title: "Stale leaders",
+  idea: "Two nodes can both believe that they lead. Why is that safe?",
+  reading: "Raft paper, section 5.1",
   minutes: 3,
   nodes: 5,
   seed: 42,
   frozen: true,
   steps: [
     {
-      title: "It stops in the middle of a thought",
+      title: "Pause the leader",
       text:
-        "Time is frozen. Isolate node {leader}, and pause it, by its menu. It isn't dead: a virtual " +
-        "machine that is moved elsewhere may stop like this, for seconds. Unfreeze, and see what the others do.",
-      until: all(
-        health("leader", "paused"),
-        cutOff("leader"),
-        leader({ not: ["leader"], as: "heir" }),
-      ),
-      seen:
-        "They heard nothing, and chose node {heir}, in {heir.term}. Now two nodes hold themselves to be " +
-        "the leader. Node {leader} stopped in {leader.term}, and no time has passed for it.",
-      doIt: [partition(["leader"]), pause("leader"), thaw],
+        "Time is frozen. A process can stop for seconds without crashing, for example while " +
+        "its virtual machine is migrated.",
+      tasks: [isolate("leader"), pause("leader"), unfreeze, waitUntil("another node leads")],
+      until: all(leader({ not: ["leader"], as: "heir" }), twoLeaders),
+      requires: [
+        need(
+          any(
+            role("leader", { node: "leader" }),
+            twoLeaders,
+            all(health("leader", "paused"), noLeader),
+          ),
+          "Node {leader} lost its leadership before you paused it.",
+        ),
+      ],
+      result:
+        "Node {heir} leads {heir.term}. Node {leader} is a **stale leader**: no time has " +
+        "passed for it, so it still believes that it leads {leader.term}.",
     },
     {
-      title: "Give it something to do",
-      text:
-        "Freeze. Resume node {leader}, and ask it, node {leader} and no other, to put " +
-        "`fruit = fig`. Will it take the order?",
-      until: all(
-        inFlight("put", "fruit", { to: "leader", as: "order" }),
-        appended("leader", "fruit", "fig"),
-        has("leader", "fig"),
-      ),
-      seen:
-        "It did: the fig is in its log, at index {fig}. It can't know better yet. But that is {fig.copies} " +
-        "disk of {nodes}, and to call it done it needs {majority}.",
-      doIt: [freeze, resume("leader"), put("fruit", "fig", { to: "leader" })],
+      title: "Send it a write",
+      text: "Will the stale leader accept a write?",
+      tasks: [freeze, resume("leader"), put("fruit", "fig", { to: "leader", as: "order" })],
+      until: all(appended("leader", "fruit", "fig", "fig"), has("leader", "fig")),
+      requires: [
+        need(
+          twoLeaders,
+          "Node {leader} has already stepped down. Freeze time before you resume it.",
+        ),
+      ],
+      freezes: true,
+      result:
+        "Node {leader} appended the fig at index {fig}. But the entry is on {fig.copies} of " +
+        "{nodes} disks, and committing it takes {majority}.",
     },
     {
-      title: "No node listens",
-      text:
-        "Heal the links, and hold N, which steps on and on. Watch the colours: node {leader} speaks in " +
-        "{leader.term}, the others live in {heir.term}.",
+      title: "Reconnect it",
+      text: "Watch the colours: node {leader} is in {leader.term}, and the others are in {heir.term}.",
+      tasks: [reconnect("leader"), stepUntil("it follows node {heir}")],
       until: follows("leader", "heir"),
-      seen:
-        "One message of {heir.term} was enough: node {leader} follows node {heir}. There may be two " +
-        "leaders, but never two in one term, and only the later one finds a majority that listens.",
-      doIt: [heal],
+      requires: [stillLeads("heir")],
+      result:
+        "Node {leader} saw {heir.term} and follows node {heir}. Two leaders can exist at " +
+        "once, but never in the same term, and a quorum rejects the AppendEntries of the " +
+        "older one.",
     },
   ],
   question: {
-    title: "What became of the fig?",
-    text: "The client still waits for its answer. Unfreeze.",
+    title: "What happened to the write?",
+    text: "The client that sent the fig needs a response.",
+    tasks: [unfreeze, waitUntil("the logs agree")],
     until: all(settled("order"), converged),
-    seen: [
+    result: [
       when(
-        stores("heir", "fruit", "fig"),
-        "It was done after all, by the other leader. Node {leader} found something else at index " +
-          "{fig} of its log, knew that its own line had never counted, and passed the order on: node " +
-          "{heir} put it at index {order.index}.",
+        succeeded("order"),
+        "The new leader committed it. Node {leader} saw that its entry at index {fig} had " +
+          "been replaced, so it could safely forward the write. The fig is now at index " +
+          "{order.index}.",
       ),
-      when(
-        leader(),
-        "It was not done, and no node said that it was. Node {leader}'s line at index {fig} had never " +
-          "counted.",
+      otherwise(
+        "The entry at index {fig} was replaced. It was never committed, and no node told the " +
+          "client that it was.",
       ),
     ],
-    doIt: [thaw],
   },
 };

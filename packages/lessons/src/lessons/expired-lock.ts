@@ -1,58 +1,69 @@
 /** A lesson on lease expiry, and on why a lock needs a fencing token. */
-import { all } from "../condition.ts";
+import { any, not } from "../condition.ts";
 import { hasLock, waitsForLock } from "../conditions/clients.ts";
 import { health } from "../conditions/nodes.ts";
-import { finished } from "../conditions/requests.ts";
-import { crash, pauseClient, put, run, takeLock } from "../actions.ts";
-import type { Lesson } from "../lesson.ts";
+import { succeeded } from "../conditions/requests.ts";
+import { need, type Lesson } from "../lesson.ts";
+import { client } from "../setup.ts";
+import { crash } from "../tasks/faults.ts";
+import { put } from "../tasks/requests.ts";
+import { unfreeze, waitUntil } from "../tasks/time.ts";
 
-export const aLockThatExpired: Lesson = {
+/** Runs in real time, so that the countdown of the lease matches the user's clock. */
+export const locksLesson: Lesson = {
   name: "a-lock-that-expired",
-  title: "A lock that expired",
-  idea: "Two programs take turns. Then both believe that it is theirs.",
+  title: "Locks, leases and fencing tokens",
+  idea: "Two programs share a lock. Then both believe that they hold it.",
   minutes: 4,
   nodes: 5,
   seed: 42,
+  frozen: true,
+  speed: 1,
   setUp: [
-    takeLock("first", "job", "a"),
-    run(hasLock("first", "job")),
-    takeLock("second", "job", "b"),
-    run(waitsForLock("second", "job")),
-    pauseClient("first"),
+    client("Alice", "lock", { key: "job", to: "a", until: hasLock("Alice", "job") }),
+    client("Bob", "lock", { key: "job", to: "b", until: waitsForLock("Bob", "job") }),
+    client("Alice", "pause"),
   ],
   steps: [
     {
-      title: "A client falls asleep",
+      title: "Let the lease expire",
       text:
-        "A client called first has the lock `job`, and second waits behind it. A lock rests on a lease: its " +
-        "holder renews it all the time, or it ends after two seconds. First has just stopped, as a program " +
-        "does whose computer is too busy. Let time run; 'real time' is beside Freeze.",
-      until: hasLock("second", "job"),
-      seen:
-        "The lease was not renewed, so the leader ended it, and the lock went with it. Second has it now. " +
-        "First knows nothing of this: it sleeps.",
+        "Alice holds the lock `job`, and Bob is waiting for it. The lock is attached to a " +
+        "**lease**, which expires 2 seconds after its last renewal. Alice's process has just " +
+        "stalled. This lesson runs in real time.",
+      tasks: [unfreeze, waitUntil("Alice's lease expires")],
+      until: hasLock("Bob", "job"),
+      result:
+        "The leader revoked the expired lease, which released the lock. Bob holds it now, and " +
+        "Alice does not know.",
     },
     {
-      title: "It wakes up",
-      text:
-        "Now you are first. For you no time has passed, and you still believe that the lock is yours. Finish " +
-        "your work: put `report = old`.",
-      until: finished("put", "report"),
-      seen:
-        "It was written, though second has the lock. A put does not ask who has which lock. So a lock alone " +
-        "does not keep two apart. What helps is a number that grows with each holder, the fencing token: " +
-        "both send it with what they write, and the service that stores the report rejects a lower one than the last.",
-      doIt: [put("report", "old")],
+      title: "Wake up as Alice",
+      text: "You are Alice. You still believe that you hold the lock, so you finish your work.",
+      tasks: [put("report", "old", { as: "report" })],
+      until: succeeded("report"),
+      result:
+        "The write succeeded although Bob holds the lock, because a put does not check locks. " +
+        "The remedy is a **fencing token**: a number that grows with each holder, such as the " +
+        "lock key's revision. The storage rejects any write whose token is lower than the " +
+        "last one.",
     },
   ],
   question: {
     from: 0,
-    title: "What if the leader crashes meanwhile?",
-    text: "First sleeps, and its lease is running out. Crash node {leader}. When does second get the lock?",
-    until: all(health("leader", "crashed"), hasLock("second", "job")),
-    seen:
-      "Later. A new leader does not know how long first has been silent, so it gives each lease its whole " +
-      "time again. A lease may last longer than it says, and is never cut short.",
-    doIt: [crash("leader")],
+    title: "What if the leader crashes in the meantime?",
+    text: "You are back at the start, with Alice stalled. When does Bob get the lock?",
+    tasks: [crash("leader"), unfreeze, waitUntil("Bob gets the lock")],
+    until: hasLock("Bob", "job"),
+    requires: [
+      need(
+        any(health("leader", "crashed"), not(hasLock("Bob", "job"))),
+        "Alice's lease expired before node {leader} crashed.",
+      ),
+    ],
+    result:
+      "Later than before. The new leader does not know when Alice last renewed, so it " +
+      "restarts the full 2 seconds of every lease. A lease can last longer than promised, " +
+      "but it never expires early.",
   },
 };

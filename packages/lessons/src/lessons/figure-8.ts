@@ -1,112 +1,166 @@
 /** A lesson on why a leader must not commit entries from earlier terms by counting replicas. */
 import { DEFAULT_TIMING } from "@raftarium/faults";
-import { all } from "../condition.ts";
-import { appended, committed, has, onMajority } from "../conditions/logs.ts";
-import { converged, cutOff, health, isolated, leader } from "../conditions/nodes.ts";
-import { crash, heal, partition, put, restart, run, setTiming, thaw } from "../actions.ts";
-import { when, type Lesson } from "../lesson.ts";
+import { all, any, holds, not } from "../condition.ts";
+import {
+  appended,
+  committed,
+  has,
+  onMajority,
+  replicatedBy,
+  truncated,
+} from "../conditions/logs.ts";
+import { converged, leader } from "../conditions/nodes.ts";
+import { need, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { setTiming } from "../setup.ts";
+import { crash, isolate, partition, reconnect, restart } from "../tasks/faults.ts";
+import { put } from "../tasks/requests.ts";
+import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
+
+const ONE_ENTRY_PER_MESSAGE = { ...DEFAULT_TIMING, entriesPerAppendMax: 1 };
+
+/** The tasks that let the node with the plum run for election against the remaining two nodes. */
+const REPLACE_PEAR_HOLDERS = [
+  crash("leader"),
+  crash("a"),
+  restart("rival"),
+  reconnect("rival"),
+  unfreeze,
+  waitUntil("the logs agree"),
+];
 
 /**
  * Follows Figure 8 of the Raft paper (section 5.4.2). As in the figure, each message carries one
  * entry.
  */
-export const figure8: Lesson = {
+export const figure8Lesson: Lesson = {
   name: "figure-8",
-  title: "On a majority, and lost",
-  idea: "'What is on a majority of disks is committed.' Watch it disappear.",
+  title: "Figure 8: on a quorum, but not committed",
+  idea: "An entry is on a majority of the disks. Watch it disappear anyway.",
+  reading: "Raft paper, section 5.4.2 and Figure 8",
   minutes: 6,
   nodes: 5,
   seed: 42,
   frozen: true,
-  onlySimulated: "It hangs on single messages, and on the very moment between two of them.",
-  setUp: [setTiming({ ...DEFAULT_TIMING, entriesPerAppendMax: 1 })],
+  needsExactWrites: true,
+  onlySimulated: "The lesson depends on the exact order of individual messages.",
+  setUp: [setTiming(ONE_ENTRY_PER_MESSAGE)],
   steps: [
     {
-      title: "A pear on two disks",
-      text:
-        "Time is frozen. Drag a line right across the stage, so that nodes {leader} and {a} are apart from " +
-        "the other three. Ask node {leader} to put `fruit = pear`, and step until node {a} has it.",
-      until: all(cutOff("leader", "a"), appended("leader", "fruit", "pear"), has("a", "pear")),
-      seen:
-        "Nodes {pear.holders} have the pear, at index {pear}. Two of five are no majority, and no client " +
-        "got an answer. The number in its corner, and its colour, say {pear.term}: a line keeps the term in " +
-        "which it was written.",
-      doIt: [partition(["leader", "a"]), put("fruit", "pear", { to: "leader" })],
-    },
-    {
-      title: "Another leader",
-      text: "The other three hear no leader. Hold N, which steps on and on, until one of them leads.",
-      until: leader({ not: ["leader", "a"], as: "rival" }),
-      seen: "Three are a majority: node {rival} leads {rival.term}. It has sent nothing yet, so don't step on.",
-    },
-    {
-      title: "A plum on one disk",
-      text:
-        "Isolate node {rival}, by its menu: now it alone is cut off, and the other four hear each other " +
-        "again. Ask it to put `fruit = plum`, and then crash it.",
-      until: all(
-        isolated("rival"),
-        appended("rival", "fruit", "plum"),
-        has("rival", "plum"),
-        health("rival", "crashed"),
-      ),
-      seen:
-        "Look at index {pear}. Nodes {pear.holders} have the pear there, of {pear.term}. Node {rival} has " +
-        "lines of {plum.term} on its disk: a no-op, with which each leader begins, and then the plum. They can't " +
-        "both stay. Remember that the plum's term is the later one.",
-      doIt: [partition(["rival"]), put("fruit", "plum", { to: "rival" }), crash("rival")],
-    },
-    {
-      title: "The pear reaches a majority",
-      text:
-        "The other four know nothing of a plum. Hold N until they have a leader, and the pear is on a third " +
-        "disk.",
-      until: all(onMajority("pear"), leader({ not: ["rival"], as: "again" })),
-      seen:
-        "Node {again} leads {again.term}, and has passed the old pear on. Nodes {pear.holders} have it: " +
-        "{pear.copies} of {nodes}, a majority. And yet its border is dashed: node {again} does not call it " +
-        "committed, and answers no client. Is it too careful? Don't step on.",
-    },
-    {
-      title: "And it is gone",
-      text:
-        "Crash nodes {leader} and {a}. Restart node {rival}, which has the plum on its disk, heal the links, " +
-        "and unfreeze. Three nodes run, and one of them has the pear.",
-      until: all(health("leader", "crashed"), health("a", "crashed"), converged),
-      seen: [
-        when(
-          leader({ node: "rival" }),
-          "Node {rival} won, and its lines replaced the pear. Even the node that had the pear voted for it: " +
-            "voters compare the last lines of two logs, and the later term wins, {plum.term} over " +
-            "{pear.term}. Had a client got the answer 'done' for the pear, it would have been a lie.",
-        ),
-        when(
-          leader(),
-          "The pear is still there: you went a few steps further, and that was enough to save it. The " +
-            "question shows why. To see it lost, begin the lesson again, and stop at the third disk.",
+      title: "Put a pear on two disks",
+      text: "Time is frozen. In this lesson, each AppendEntries carries one entry.",
+      tasks: [
+        partition,
+        put("fruit", "pear", { to: "leader", response: "none" }),
+        stepUntil("node {a} has the pear"),
+      ],
+      until: all(appended("leader", "fruit", "pear", "pear"), has("a", "pear")),
+      requires: [
+        stillLeads("leader"),
+        need(
+          not(any(...["b", "c", "d"].map((node) => appended(node, "fruit", "pear", "pear")))),
+          "The pear reached the other side before the partition.",
         ),
       ],
-      doIt: [crash("leader"), crash("a"), restart("rival"), heal, thaw],
+      freezes: true,
+      result:
+        "Nodes {pear.holders} have the pear at index {pear}, which is no quorum. An entry " +
+        "keeps the term in which it was created, here {pear.term}.",
+    },
+    {
+      title: "Elect another leader",
+      text: "The other three nodes receive no heartbeats.",
+      tasks: [stepUntil("one of them leads")],
+      until: leader({ not: ["leader", "a"], as: "rival" }),
+      freezes: true,
+      result:
+        "Node {rival} leads {rival.term}. Like every new leader, it appended an empty " +
+        "**no-op** entry. Do not step further: the no-op must not reach a follower.",
+    },
+    {
+      title: "Put a plum on one disk",
+      text: "Node {rival} accepts a write and crashes before it can replicate anything.",
+      tasks: [
+        isolate("rival"),
+        put("fruit", "plum", { to: "rival", response: "none" }),
+        crash("rival"),
+      ],
+      until: all(appended("rival", "fruit", "plum", "plum"), has("rival", "plum")),
+      requires: [
+        need(
+          not(replicatedBy("rival")),
+          "Time ran on, and node {rival} replicated its no-op. Isolate it while time is frozen.",
+        ),
+      ],
+      freezes: true,
+      result:
+        "The logs conflict at index {pear}. Nodes {pear.holders} have the pear from " +
+        "{pear.term}. Node {rival} has its no-op and the plum from the later {plum.term}.",
+    },
+    {
+      title: "Put the pear on a quorum",
+      text: "The four running nodes know nothing about the plum.",
+      tasks: [
+        reconnect("leader"),
+        reconnect("a"),
+        stepUntil("they have a leader and a third node has the pear"),
+      ],
+      until: all(onMajority("pear"), leader({ not: ["rival"], as: "again" })),
+      requires: [
+        need(
+          holds(({ view }) => view.timing?.entriesPerAppendMax === 1),
+          "The settings were reset, but this step needs one entry in each AppendEntries.",
+          {
+            label: "Restore the setting",
+            actions: [{ kind: "timing", timing: ONE_ENTRY_PER_MESSAGE }],
+          },
+        ),
+        need(
+          not(any(truncated("leader", "pear"), truncated("a", "pear"))),
+          "The pear has already been overwritten.",
+        ),
+        need(not(committed("pear")), "Time ran too far: the pear is already committed."),
+      ],
+      freezes: true,
+      result:
+        "Node {again} leads {again.term} and replicated the old pear. Nodes {pear.holders} " +
+        "have it, which is a quorum. Yet its border is still dashed: the leader has not " +
+        "advanced its commitIndex. Is it too cautious? Do not step further.",
+    },
+    {
+      title: "Overwrite the pear",
+      text: "Keep time frozen until the end of the list. One node with the pear stays up.",
+      tasks: REPLACE_PEAR_HOLDERS,
+      until: converged,
+      result: [
+        when(
+          truncated("rival", "pear"),
+          "Node {rival} won and overwrote the pear, although a quorum had it. Voters compare " +
+            "the terms of their last entries, and {plum.term} beats {pear.term}. Had the client " +
+            "been told that the pear was committed, that would have been false.",
+        ),
+        otherwise(
+          "The pear survived, because time ran on until the entry after it was replicated too. " +
+            "The question explains why. To see the pear lost, go back to step 4 and try it again.",
+        ),
+      ],
     },
   ],
   question: {
     from: 4,
-    title: "When is the pear safe, then?",
-    text:
-      "Back to the moment with a majority. Crash no node yet: step until the pear's border is solid. Only " +
-      "then crash nodes {leader} and {a}, restart node {rival}, heal the links, and unfreeze.",
-    until: all(
-      health("leader", "crashed"),
-      health("a", "crashed"),
-      committed("pear"),
-      converged,
-      leader({ as: "safe" }),
-    ),
-    seen:
-      "Node {safe} leads, and the pear stays. The line after it saved it, the no-op of {again.term}: once a " +
-      "majority ended with that, node {rival} and its {plum.term} could not win any more. Hence the rule: a " +
-      "leader counts copies only of lines of its own term. Once one of these is committed, so is all " +
-      "that stands before it.",
-    doIt: [run(committed("pear")), crash("leader"), crash("a"), restart("rival"), heal, thaw],
+    title: "When is the pear safe?",
+    text: "You are back at the moment when the pear reached a quorum. This time, wait a little.",
+    tasks: [stepUntil("the pear's border is solid", committed("pear")), ...REPLACE_PEAR_HOLDERS],
+    until: all(converged, leader({ as: "safe" })),
+    requires: [
+      need(
+        any(committed("pear"), leader({ node: "again" })),
+        "Node {again} lost its leadership before it committed the pear.",
+      ),
+    ],
+    result:
+      "Node {safe} leads, and the pear stays. Once the no-op from {again.term} was on a " +
+      "quorum, node {rival} with its {plum.term} could no longer win. Hence the rule: a " +
+      "leader counts replicas only for entries of its own term. Committing one commits " +
+      "every entry before it.",
   },
 };

@@ -1,37 +1,37 @@
 /** Lists all lessons in the order in which the web UI offers them. */
 import type { Lesson } from "../lesson.ts";
-import { aCrashedLeader } from "./leader-failure.ts";
-import { aLeader } from "./leader.ts";
-import { aSnapshot } from "./snapshots.ts";
-import { aLockThatExpired } from "./expired-lock.ts";
-import { aStaleRead } from "./stale-reads.ts";
-import { aWrite } from "./log-replication.ts";
-import { askFirst } from "./pre-vote.ts";
-import { figure8 } from "./figure-8.ts";
-import { howMany } from "./quorum.ts";
-import { logRepair } from "./log-repair.ts";
-import { missingNothing } from "./watches.ts";
-import { newMembers } from "./membership.ts";
-import { noAnswer } from "./unknown-outcome.ts";
-import { splitVote } from "./split-vote.ts";
-import { twoLeaders } from "./deposed-leader.ts";
-import { twoSides } from "./partition.ts";
+import { staleLeaderLesson } from "./deposed-leader.ts";
+import { locksLesson } from "./expired-lock.ts";
+import { figure8Lesson } from "./figure-8.ts";
+import { leaderLesson } from "./leader.ts";
+import { leaderElectionLesson } from "./leader-failure.ts";
+import { logRepairLesson } from "./log-repair.ts";
+import { logReplicationLesson } from "./log-replication.ts";
+import { membershipLesson } from "./membership.ts";
+import { partitionLesson } from "./partition.ts";
+import { preVoteLesson } from "./pre-vote.ts";
+import { quorumLesson } from "./quorum.ts";
+import { snapshotsLesson } from "./snapshots.ts";
+import { splitVoteLesson } from "./split-vote.ts";
+import { staleReadsLesson } from "./stale-reads.ts";
+import { unknownOutcomeLesson } from "./unknown-outcome.ts";
+import { watchesLesson } from "./watches.ts";
 
 export const LESSONS: readonly Lesson[] = [
-  aLeader,
-  aWrite,
-  howMany,
-  aCrashedLeader,
-  splitVote,
-  twoSides,
-  twoLeaders,
-  logRepair,
-  figure8,
-  askFirst,
-  aStaleRead,
-  aSnapshot,
-  newMembers,
-  noAnswer,
-  missingNothing,
-  aLockThatExpired,
+  leaderLesson,
+  logReplicationLesson,
+  quorumLesson,
+  leaderElectionLesson,
+  splitVoteLesson,
+  partitionLesson,
+  staleLeaderLesson,
+  logRepairLesson,
+  figure8Lesson,
+  preVoteLesson,
+  staleReadsLesson,
+  snapshotsLesson,
+  membershipLesson,
+  unknownOutcomeLesson,
+  watchesLesson,
+  locksLesson,
 ];

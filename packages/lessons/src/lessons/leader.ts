@@ -1,68 +1,73 @@
 /** A lesson on how the leader puts all writes into a single order. */
 import { all, isBound } from "../condition.ts";
 import { converged, leader, noLeader } from "../conditions/nodes.ts";
-import { finished, inFlight } from "../conditions/requests.ts";
-import { crash, freeze, put, thaw } from "../actions.ts";
-import { when, type Lesson } from "../lesson.ts";
+import { putInFlight, succeeded } from "../conditions/requests.ts";
+import { otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { crash } from "../tasks/faults.ts";
+import { put } from "../tasks/requests.ts";
+import { freeze, unfreeze, waitUntil } from "../tasks/time.ts";
 
-export const aLeader: Lesson = {
+export const leaderLesson: Lesson = {
   name: "a-leader",
-  title: "What a leader is for",
-  idea: "Five computers keep the same data. Why does one of them have the say?",
+  title: "Leaders and terms",
+  idea: "Five computers keep the same data. Why does one of them decide?",
+  reading: "Raft paper, section 5.1",
   minutes: 2,
   nodes: 5,
   seed: 42,
   steps: [
     {
-      title: "Ask any of them",
+      title: "Write to any node",
       text:
-        "These are five computers, called nodes. Each keeps a copy of the same data, so that it " +
-        "outlives any of them. In the client's form, choose to ask node {a}, and put `colour = red`.",
-      until: all(finished("put", "colour", { as: "first" }), converged),
-      seen:
-        "All five have it. But only one decided where it goes: node {leader}, the one with the rays. " +
-        "It leads, in {leader.term}: each time a node takes the lead a new term begins, and they are " +
-        "counted. It wrote the change into its list, the log, at place {first.index}, and the others " +
-        "copied that.",
-      doIt: [put("colour", "red", { to: "a" })],
+        "Each circle is a computer, called a node. All five keep a copy of the same data, so " +
+        "the data survives the failure of any one.",
+      tasks: [put("colour", "red", { to: "a", as: "red" }), waitUntil("every node has it")],
+      until: all(succeeded("red"), converged),
+      requires: [stillLeads("leader")],
+      result:
+        "Node {a} forwarded the write to node {leader}, the **leader**. The leader appended " +
+        "an **entry** to its **log** at index {red.index}, and the four **followers** copied " +
+        "it. Each leader rules for one numbered **term**; this is {leader.term}.",
     },
     {
-      title: "Two want different things",
-      text:
-        "Put `colour = green` at node {a}, and right after it `colour = blue` at node {b}. " +
-        "Which one holds?",
-      until: all(
-        finished("put", "colour", { to: "a", as: "one" }),
-        finished("put", "colour", { to: "b", as: "other" }),
-        converged,
-      ),
-      seen:
-        "Both went to node {leader}: {one} got index {one.index}, {other} index {other.index}. " +
-        "Every node does what the log says, in the order of the log, so the later one holds, and it " +
-        "holds everywhere. This one order is what a leader is for.",
-      doIt: [put("colour", "green", { to: "a" }), put("colour", "blue", { to: "b" })],
+      title: "Send conflicting writes",
+      text: "Two clients write different values through different nodes. Which value wins?",
+      tasks: [
+        put("colour", "green", { to: "a", as: "green" }),
+        put("colour", "blue", { to: "b", as: "blue", inAnyOrder: true }),
+        waitUntil("every node has both"),
+      ],
+      until: all(succeeded("green"), succeeded("blue"), converged),
+      requires: [stillLeads("leader")],
+      result:
+        "Both writes went to node {leader}, which gave green index {green.index} and blue " +
+        "index {blue.index}. Every node applies the entries in log order, so the later one " +
+        "wins everywhere. The leader exists to choose this order.",
     },
   ],
   question: {
     title: "What if there is no leader?",
-    text:
-      "Press 'Freeze': time stops, and no node notices anything before you are ready. Crash node " +
-      "{leader}, put `colour = black` at node {a}, and press 'Unfreeze'. What becomes of it?",
-    until: all(leader({ not: ["leader"], as: "heir" }), finished("put", "colour", { as: "late" })),
-    meanwhile: all(noLeader, inFlight("put", "colour", { as: "waiting" })),
-    seen: [
+    text: "While time is frozen, no node notices a crash. Click a node to open its menu.",
+    tasks: [
+      freeze,
+      crash("leader"),
+      put("colour", "black", { to: "a", as: "black" }),
+      unfreeze,
+      waitUntil("the write completes"),
+    ],
+    until: all(leader({ not: ["leader"], as: "heir" }), succeeded("black")),
+    meanwhile: all(noLeader, putInFlight("colour", "waiting")),
+    result: [
       when(
         isBound("waiting"),
-        "It waited. Four nodes were there, but no leader to append it to the log. Then they made node " +
-          "{heir} their leader, and the write got index {late.index}. With a new leader begins a new " +
-          "term: the circles say {heir.term} now.",
+        "The write waited, because only a leader can append it. The four remaining nodes " +
+          "elected node {heir} for {heir.term}, and the write got index " +
+          "{black.index}.",
       ),
-      when(
-        leader(),
-        "This one did not have to wait: when you asked, node {heir} led already, in {heir.term}. Try again, " +
-          "and freeze time first.",
+      otherwise(
+        "This write did not wait, because node {heir} already led {heir.term} when you sent " +
+          "it. To see a write wait, try again and freeze time first.",
       ),
     ],
-    doIt: [freeze, crash("leader"), put("colour", "black", { to: "a" }), thaw],
   },
 };

@@ -1,99 +1,111 @@
 /** A lesson on how a leader repairs follower logs that diverge from its own. */
-import { all } from "../condition.ts";
-import { appended, committed, has, stores, truncated } from "../conditions/logs.ts";
-import { cutOff, healed, health, leader, leaderContactExpired } from "../conditions/nodes.ts";
-import { inFlight, settled } from "../conditions/requests.ts";
-import { campaign, crash, heal, partition, put, restart, run, thaw } from "../actions.ts";
-import { when, type Lesson } from "../lesson.ts";
+import { all, any, not } from "../condition.ts";
+import { appended, committed, has, truncated } from "../conditions/logs.ts";
+import { leader } from "../conditions/nodes.ts";
+import { settled, succeeded } from "../conditions/requests.ts";
+import { need, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { crash, isolate, reconnect, restart, timeOut } from "../tasks/faults.ts";
+import { put } from "../tasks/requests.ts";
+import { freeze, unfreeze, waitUntil } from "../tasks/time.ts";
 
 const REPAIRED =
-  "Node {heir} took nothing back. It went back with each of them to the last line on which they agreed, " +
-  "and sent what comes after it: node {d} got what it lacked, and on node {leader} it took the place of " +
-  "the fig.";
+  "For each follower, node {heir} found the last entry on which their logs agree " +
+  "(**nextIndex** points just after it) and sent the rest. Node {d} got what it missed, " +
+  "and node {leader} lost its conflicting entry.";
 
 /**
  * Follows Figure 7 of the Raft paper: one follower is missing entries, and another has extra ones.
  */
-export const logRepair: Lesson = {
+export const logRepairLesson: Lesson = {
   name: "log-repair",
-  title: "Logs that differ",
-  idea: "One node missed something, another one wrote what no other node has. Who is right?",
+  title: "Log repair",
+  idea: "One node missed entries, and another has an entry that nobody else has. Whose log wins?",
+  reading: "Raft paper, sections 5.3 and 5.4.1, and Figure 7",
   minutes: 4,
   nodes: 5,
   seed: 42,
   frozen: true,
   steps: [
     {
-      title: "A line too many",
-      text:
-        "Time is frozen. Isolate node {leader}, by its menu. It has not noticed yet: ask it, and no " +
-        "other, to put `fruit = fig`. Look at the log below.",
-      until: all(
-        cutOff("leader"),
-        appended("leader", "fruit", "fig"),
-        inFlight("put", "fruit", { as: "order" }),
-      ),
-      seen: "Node {leader} has the fig at index {fig}, and can send it to no other node. The client waits.",
-      doIt: [partition(["leader"]), put("fruit", "fig", { to: "leader" })],
+      title: "Create an extra entry",
+      text: "Time is frozen, so the leader will not notice that it is cut off.",
+      tasks: [
+        isolate("leader"),
+        put("fruit", "fig", { to: "leader", as: "order", response: "none" }),
+      ],
+      until: appended("leader", "fruit", "fig", "fig"),
+      requires: [
+        stillLeads("leader"),
+        need(
+          not(any(...["a", "b", "c", "d"].map((node) => appended(node, "fruit", "fig", "fig")))),
+          "The fig reached a follower before node {leader} was isolated.",
+        ),
+      ],
+      result: "Node {leader} has the fig at index {fig} and cannot replicate it. The client waits.",
     },
     {
-      title: "A line too few",
-      text:
-        "Crash node {d}, and unfreeze. Three are left: wait until one of them leads, and ask it to put " +
-        "`drink = tea`.",
+      title: "Create a missing entry",
+      text: "The three remaining nodes are still a quorum.",
+      tasks: [
+        crash("d"),
+        unfreeze,
+        waitUntil("one of them leads", leader({ not: ["leader", "d"], as: "heir" })),
+        put("drink", "tea", { to: "any" }),
+      ],
       until: all(
-        health("d", "crashed"),
-        leader({ not: ["leader", "d"], as: "heir" }),
-        appended("heir", "drink", "tea"),
+        leader({ not: ["leader"], as: "heir" }),
+        appended("heir", "drink", "tea", "tea"),
         committed("tea", "heir"),
       ),
-      seen:
-        "Node {heir} leads {heir.term}, and nodes {tea.holders} have the tea. Compare the rows at index " +
-        "{fig}: node {leader} has a fig of {fig.term} there, three nodes have a line of {heir.term}, and " +
-        "node {d} has nothing.",
-      doIt: [
-        crash("d"),
-        thaw,
-        run(leader({ not: ["leader", "d"], as: "heir" })),
-        put("drink", "tea", { to: "heir" }),
-      ],
+      result:
+        "Nodes {tea.holders} have the tea, and node {d} missed it. Compare index {fig}: node " +
+        "{leader} has the fig from {fig.term} there, but node {heir} has an entry from a " +
+        "later term.",
     },
     {
-      title: "All together",
-      text: "Restart node {d}, and heal the links. Watch the two odd rows.",
+      title: "Bring both nodes back",
+      text: "Watch the log rows of nodes {d} and {leader}.",
+      tasks: [restart("d"), reconnect("leader"), waitUntil("the logs agree")],
       until: all(
-        healed,
         has("leader", "tea"),
         has("d", "tea"),
         truncated("leader", "fig"),
         settled("order"),
       ),
-      seen: [
+      requires: [stillLeads("heir")],
+      result: [
         when(
-          stores("heir", "fruit", "fig"),
-          `${REPAIRED} The client of the fig was still waiting: so it was written again, behind all the ` +
-            "others, at index {order.index}.",
+          succeeded("order"),
+          `${REPAIRED} The waiting fig was appended again, at index {order.index}.`,
         ),
-        when(healed, `${REPAIRED} No client had got the answer that the fig was done.`),
+        otherwise(`${REPAIRED} The fig had never been committed.`),
       ],
-      doIt: [restart("d"), heal],
     },
   ],
   question: {
     from: 2,
-    title: "What if the node without the tea led?",
-    text:
-      "Then the others would have to give up the tea, which is committed. Try it: crash node {heir}, " +
-      "restart node {d}, and when the others miss their leader, press 'Time out now' on node {d}.",
-    until: all(
-      health("d", "running"),
-      leader({ not: ["leader", "heir"], as: "third" }),
-      has("third", "tea"),
-    ),
-    seen:
-      "Node {third} leads, and has the tea. Node {d} can't win: no node votes for a candidate whose log " +
-      "ends before its own. What is committed is on a majority, every winner needs a majority, and " +
-      "the two always share a node.",
-    doIt: [crash("heir"), restart("d"), run(leaderContactExpired), campaign("d")],
+    title: "Could the node without the tea become leader?",
+    text: "You are back before the repair. As leader, node {d} would overwrite a committed entry.",
+    tasks: [
+      freeze,
+      crash("heir"),
+      restart("d"),
+      timeOut("d", "node {d}"),
+      unfreeze,
+      waitUntil("a node leads"),
+    ],
+    until: all(leader({ not: ["leader", "heir"], as: "third" }), has("third", "tea")),
+    result: [
+      when(
+        leader({ node: "d" }),
+        "Node {d} won, but only because it had already received the tea. Try again and " +
+          "crash node {heir} first to see it lose.",
+      ),
+      otherwise(
+        "Node {third} leads and has the tea. This is the **election restriction**: a node " +
+          "rejects a RequestVote from a candidate whose log is less up to date than its own. " +
+          "Every quorum includes a node with the tea, so a candidate without it cannot win.",
+      ),
+    ],
   },
 };

@@ -2,84 +2,101 @@
 import { all } from "../condition.ts";
 import { appended, committed, has, onMajority, stores } from "../conditions/logs.ts";
 import { leader } from "../conditions/nodes.ts";
-import { finished } from "../conditions/requests.ts";
-import { crash, get, put, run } from "../actions.ts";
-import { when, type Lesson } from "../lesson.ts";
+import { succeeded } from "../conditions/requests.ts";
+import { otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { crash } from "../tasks/faults.ts";
+import { get, put } from "../tasks/requests.ts";
+import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
 
-export const aWrite: Lesson = {
+export const logReplicationLesson: Lesson = {
   name: "a-write",
-  title: "A write, step by step",
-  idea: "When is a write done, and what can still undo it?",
+  title: "Log replication: a write, step by step",
+  idea: "When is a write complete, and what can still undo it?",
+  reading: "Raft paper, section 5.3",
   minutes: 4,
   nodes: 5,
   seed: 42,
   frozen: true,
   steps: [
     {
-      title: "Say something to the leader",
-      text: "Time is frozen. Node {leader} leads: it alone takes writes. Put `fruit = pear`.",
-      until: all(appended("leader", "fruit", "entry"), has("leader", "entry")),
-      seen:
-        "Node {leader} wrote it into its log at index {entry}, and has not answered yet. " +
-        "The dashed border says: not committed.",
-      doIt: [put("fruit", "pear", { to: "leader" })],
+      title: "Send a write",
+      text: "Time is frozen. Node {leader} is the leader, and only the leader appends writes.",
+      tasks: [put("fruit", "pear")],
+      until: all(appended("leader", "fruit", "pear", "entry"), has("leader", "entry")),
+      requires: [stillLeads("leader")],
+      freezes: true,
+      result:
+        "Node {leader} appended an entry at index {entry} and has not responded yet. The " +
+        "entry's border is dashed because it could still be lost.",
     },
     {
-      title: "It must not be the only one who knows",
-      text: "An AppendEntries message is on its way to each of the others. Press 'Step', or N, until two of them have arrived.",
+      title: "Replicate it",
+      text: "The leader has sent an **AppendEntries** message with the entry to each follower.",
+      tasks: [stepUntil("two of the messages have arrived")],
       until: onMajority("entry"),
-      seen:
-        "Nodes {entry.holders} have it on disk. That is {majority} of {nodes}, a majority: any " +
-        "{majority} nodes that meet later include one of these.",
+      requires: [stillLeads("leader")],
+      freezes: true,
+      result:
+        "Nodes {entry.holders} have the entry on disk. Any {majority} of {nodes} nodes are a " +
+        "majority, or **quorum**. Two quorums always share a node, so every future quorum " +
+        "includes a copy.",
     },
     {
-      title: "Now it is true",
-      text: "Node {leader} doesn't know that yet. Step on until the first answers are back.",
-      until: all(committed("entry", "leader"), stores("leader", "fruit", "pear")),
-      seen:
-        "The border turned solid: index {entry} is committed. From here on no crash can undo it, " +
-        "and only now does the client hear 'done'.",
+      title: "Commit it",
+      text: "The leader learns about the copies from the followers' replies.",
+      tasks: [stepUntil("two replies have reached node {leader}")],
+      until: committed("entry", "leader"),
+      requires: [stillLeads("leader")],
+      result:
+        "The border is solid: the entry is **committed**, and no crash can undo it. The " +
+        "leader advanced its **commitIndex** (the highest committed index) to include index " +
+        "{entry}. Only now does the client get its response.",
     },
     {
-      title: "Try to make it untrue",
-      text: "Crash node {leader}. Press 'Unfreeze': time runs. When another node leads, get `fruit` from any node.",
-      until: all(
-        leader({ not: ["leader"], as: "newLeader" }),
-        finished("get", "fruit"),
-        stores("newLeader", "fruit", "pear"),
-      ),
-      seen: "Node {newLeader} leads {newLeader.term}, and fruit is still pear.",
-      doIt: [
+      title: "Try to lose it",
+      text: "Does the entry survive the node that committed it?",
+      tasks: [
         crash("leader"),
-        run(leader({ not: ["leader"], as: "newLeader" })),
-        get("fruit", { to: "newLeader" }),
+        unfreeze,
+        waitUntil("another node leads", leader({ not: ["leader"], as: "newLeader" })),
+        get("fruit", { to: "any", as: "read" }),
+      ],
+      until: succeeded("read"),
+      result: [
+        when(
+          stores("newLeader", "fruit", "pear"),
+          "Node {newLeader} leads {newLeader.term}, and fruit is still pear.",
+        ),
+        otherwise(
+          "Node {newLeader} leads {newLeader.term} and has the entry at index {entry}. A later " +
+            "write of yours has replaced its value.",
+        ),
       ],
     },
   ],
   question: {
     from: 1,
-    title: "What if it had died right after step 1?",
-    text:
-      "Only node {leader} had the pear on disk then, and the client had heard nothing. You are back at that " +
-      "moment: crash it, unfreeze, and when another node leads, get `fruit`.",
-    until: all(leader({ not: ["leader"], as: "heir" }), finished("get", "fruit")),
-    seen: [
-      when(
-        stores("heir", "fruit", "pear"),
-        "Fruit is pear. The messages were on their way, and outlived the node that sent them; so " +
-          "node {heir} has index {entry}, and leads with it. Had they been lost, the pear would " +
-          "be lost, too. To a client, no answer means neither yes nor no.",
-      ),
-      when(
-        stores("heir", "fruit", null),
-        "There is no fruit: node {heir} never received it. No client got the answer 'done', so no guarantee " +
-          "is broken. To a client, no answer means neither yes nor no.",
-      ),
-    ],
-    doIt: [
+    title: "What if the leader had crashed after step 1?",
+    text: "You are back at that moment. The entry is not committed, and the client is waiting.",
+    tasks: [
       crash("leader"),
-      run(leader({ not: ["leader"], as: "heir" })),
-      get("fruit", { to: "heir" }),
+      unfreeze,
+      waitUntil("another node leads", leader({ not: ["leader"], as: "heir" })),
+      get("fruit", { to: "any", as: "read" }),
+    ],
+    until: succeeded("read"),
+    result: [
+      when(
+        has("heir", "entry"),
+        "The entry survived. The AppendEntries messages were already in flight and outlived " +
+          "their sender, so node {heir} has index {entry}. Had they been lost, the entry would " +
+          "be lost too. To a client, no response means neither yes nor no.",
+      ),
+      otherwise(
+        "The entry is lost, because node {heir} never received it. No client was told that it " +
+          "was committed, so no guarantee is broken. To a client, no response means neither yes " +
+          "nor no.",
+      ),
     ],
   },
 };

@@ -1,58 +1,67 @@
 /** A lesson on membership changes by joint consensus. */
-import { all } from "../condition.ts";
-import { health, joint, leader, voters } from "../conditions/nodes.ts";
-import { finished } from "../conditions/requests.ts";
-import { crash, put, restart, setVoters } from "../actions.ts";
-import type { Lesson } from "../lesson.ts";
+import { all, any } from "../condition.ts";
+import { joint, leader, voters } from "../conditions/nodes.ts";
+import { succeeded } from "../conditions/requests.ts";
+import { need, stillLeads, type Lesson } from "../lesson.ts";
+import { crash, demote, restart } from "../tasks/faults.ts";
+import { put } from "../tasks/requests.ts";
+import { unfreeze, waitUntil } from "../tasks/time.ts";
 
-export const newMembers: Lesson = {
+export const membershipLesson: Lesson = {
   name: "new-members",
-  title: "Who may vote, and since when",
-  idea: "The list of members changes while the cluster works. When does the new list hold?",
+  title: "Membership changes: joint consensus",
+  idea: "The set of voters changes while the cluster runs. When does the new set take over?",
+  reading: "Raft paper, section 6",
   minutes: 4,
   nodes: 5,
   seed: 42,
   steps: [
     {
-      title: "Three of five",
-      text: "Crash nodes {b} and {c}, and put `fruit = pear`.",
-      until: all(health("b", "crashed"), health("c", "crashed"), finished("put", "fruit")),
-      seen: "Nodes {leader}, {a} and {d} are a majority of five. Nothing is missing.",
-      doIt: [crash("b"), crash("c"), put("fruit", "pear")],
+      title: "Run with three of five",
+      text: "The set of voters is the cluster's **configuration**. It currently has five nodes.",
+      tasks: [crash("b"), crash("c"), put("fruit", "pear", { as: "pear" })],
+      until: succeeded("pear"),
+      requires: [stillLeads("leader")],
+      result: "Nodes {leader}, {a} and {d} are a quorum of five, so the write was committed.",
     },
     {
-      title: "Take a vote away",
-      text:
-        "From now on only four are to vote. In the menu of node {d}, choose 'Demote to learner'. Then " +
-        "look at the log.",
+      title: "Change the configuration",
+      text: "A **learner** receives the log, but it does not vote or count toward a quorum.",
+      tasks: [demote("d"), waitUntil("the followers have the new entry")],
       until: joint("leader", "a", "d"),
-      seen:
-        "It has begun, and doesn't end. Node {leader} wrote a line with both lists, the old five and the " +
-        "new four. As long as both hold, everything takes a majority of both: 3 of the five are there, " +
-        "but of the four only nodes {leader} and {a}. This is joint consensus.",
-      doIt: [setVoters("leader", "a", "b", "c")],
+      // The leader may step down as soon as it appends the joint entry, because it loses its quorum.
+      requires: [need(any(joint("leader"), leader({ node: "leader" })), stillLeads("leader").text)],
+      freezes: true,
+      result:
+        "Node {leader} appended an entry with both configurations, C-old,new. During this " +
+        "**joint consensus**, everything needs a quorum of each. Three of the old five are " +
+        "running, but only two of the new four, so the change is stuck.",
     },
     {
-      title: "Both agree",
-      text: "Restart node {b}: it belongs to both lists.",
+      title: "Reach both quorums",
+      text: "Time is frozen. Node {b} belongs to both configurations.",
+      tasks: [restart("b"), unfreeze, waitUntil("the change completes")],
       until: voters(4),
-      seen:
-        "Now there were 3 of the four as well. That committed the line with both lists, and the leader " +
-        "wrote another one, with the new list alone. There was no moment at which the old five could " +
-        "have decided one thing, and the new four another.",
-      doIt: [restart("b")],
+      result:
+        "Three of the new four committed the joint entry, and the leader then appended C-new " +
+        "alone. At no moment could the old and the new configuration have made different " +
+        "decisions.",
     },
   ],
   question: {
     from: 2,
-    title: "What if the leader dies half-way?",
-    text:
-      "Both lists hold, and nothing is decided. Crash node {leader}, which began it, and restart nodes " +
-      "{b} and {c}. Do five vote in the end, or four?",
+    title: "What if the leader crashes halfway?",
+    text: "You are back in joint consensus. Will the cluster end up with five voters or four?",
+    tasks: [
+      crash("leader"),
+      restart("b"),
+      restart("c"),
+      unfreeze,
+      waitUntil("the change completes"),
+    ],
     until: all(leader({ not: ["leader"], as: "heir" }), voters(4)),
-    seen:
-      "Four. The line with both lists was in the log of node {heir}, too, so it knew what had been " +
-      "begun, and finished it. Members change by the log, like everything else.",
-    doIt: [crash("leader"), restart("b"), restart("c")],
+    result:
+      "Four. Node {heir} had the joint entry in its log, so as the new leader it finished " +
+      "the change. The configuration is replicated through the log, like everything else.",
   },
 };

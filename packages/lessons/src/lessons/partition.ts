@@ -1,78 +1,76 @@
 /** A lesson on network partitions, in which only the majority side makes progress. */
 import { all, any, not } from "../condition.ts";
-import { stores } from "../conditions/logs.ts";
-import { converged, cutOff, healed, leader, noLeader, twoLeaders } from "../conditions/nodes.ts";
-import { finished, inFlight, settled } from "../conditions/requests.ts";
-import { heal, partition, put } from "../actions.ts";
-import { when, type Lesson } from "../lesson.ts";
+import { converged, cutOff, leader, noLeader, twoLeaders } from "../conditions/nodes.ts";
+import { settled, succeeded } from "../conditions/requests.ts";
+import { need, otherwise, when, type Lesson } from "../lesson.ts";
+import { healAll, isolate, partition } from "../tasks/faults.ts";
+import { put } from "../tasks/requests.ts";
+import { waitUntil } from "../tasks/time.ts";
 
-export const twoSides: Lesson = {
+const LEADS_UNTIL_CUT = need(
+  any(cutOff("leader", "a"), leader({ node: "leader" })),
+  "Node {leader} lost its leadership before the partition.",
+);
+
+export const partitionLesson: Lesson = {
   name: "two-sides",
-  title: "A minority and a majority",
-  idea: "The network breaks in two, and both sides are alive. Who may go on?",
+  title: "Network partitions",
+  idea: "The network splits in two, and both sides are running. Which side can continue?",
+  reading: "Raft paper, sections 5.2 and 5.3",
   minutes: 4,
   nodes: 5,
   seed: 42,
   steps: [
     {
-      title: "Cut the cluster in two",
-      text:
-        "Drag a line right across the stage, so that nodes {leader} and {a} are on one side, and {b}, {c} " +
-        "and {d} on the other. Wait until the three have a leader.",
-      until: all(cutOff("leader", "a"), leader({ not: ["leader", "a"], as: "heir" })),
-      seen:
-        "No node crashed. The three heard no leader, and three are a majority of five: node {heir} " +
-        "leads {heir.term}.",
-      doIt: [partition(["leader", "a"])],
+      title: "Split the network",
+      text: "A **partition** separates the leader and one follower from nodes {b}, {c} and {d}.",
+      tasks: [partition, waitUntil("the three nodes elect a leader")],
+      until: leader({ not: ["leader", "a"], as: "heir" }),
+      requires: [LEADS_UNTIL_CUT],
+      result:
+        "No node crashed, but three of them lost the leader's heartbeats. Three of five are a " +
+        "quorum, so node {heir} leads {heir.term}.",
     },
     {
       title: "Write on both sides",
-      text:
-        "Ask node {a} to put `drink = tea`, and node {heir} to put `fruit = pear`. Wait a little for " +
-        "both.",
-      until: all(
-        finished("put", "fruit", { as: "pear" }),
-        any(
-          inFlight("put", "drink", { as: "tea" }),
-          finished("put", "drink", { outcome: "unknown", as: "tea" }),
-        ),
-        not(twoLeaders),
-      ),
-      seen:
-        "The pear is committed at index {pear.index}. The tea got no answer: two nodes can't make a " +
-        "majority, whatever they do. Node {leader} has noticed that it hears too few, and leads no " +
-        "more.",
-      doIt: [put("drink", "tea", { to: "a" }), put("fruit", "pear", { to: "heir" })],
+      text: "Node {a} is on the minority side, and node {heir} is on the majority side.",
+      tasks: [
+        put("drink", "tea", { to: "a", as: "tea", response: "none" }),
+        put("fruit", "pear", { to: "heir", as: "pear", inAnyOrder: true }),
+        waitUntil("one of them completes"),
+      ],
+      until: all(succeeded("pear"), not(twoLeaders)),
+      result:
+        "The pear is committed at index {pear.index}. The tea is not, because two nodes are " +
+        "no quorum. Node {leader} noticed that too few followers respond, and stepped down.",
     },
     {
-      title: "Join them again",
-      text: "Heal the links, and watch the logs of nodes {leader} and {a}.",
-      until: all(healed, settled("tea"), converged),
-      seen: [
+      title: "Heal the partition",
+      text: "Watch the logs of nodes {leader} and {a}.",
+      tasks: [healAll, waitUntil("the logs agree")],
+      until: all(settled("tea"), converged, leader({ as: "heir" })),
+      result: [
         when(
-          stores("leader", "drink", null),
-          "Nodes {leader} and {a} follow node {heir}, and have the pear. There is no tea: whatever " +
-            "they had written without a majority gave way to what a majority has.",
+          succeeded("tea"),
+          "All nodes follow node {heir} and have the pear. The tea was still waiting at node " +
+            "{a}. It was committed only now, at index {tea.index}, by a leader with a quorum.",
         ),
-        when(
-          healed,
-          "Nodes {leader} and {a} follow node {heir}, and have the pear. The tea, still waiting at " +
-            "node {a}, got its place only now, at index {tea.index}: in the log of a leader with a majority.",
+        otherwise(
+          "All nodes follow node {heir} and have the pear. The client of the tea gave up " +
+            "without a response: a minority cannot commit anything.",
         ),
       ],
-      doIt: [heal],
     },
   ],
   question: {
     from: 0,
-    title: "What if no side has a majority?",
-    text:
-      "Whole again. Cut twice, into nodes {leader} and {a}, nodes {b} and {c}, and node {d} alone. " +
-      "Who leads after a while?",
-    until: all(cutOff("leader", "a"), cutOff("b", "c"), noLeader),
-    seen:
-      "No node, until two sides find each other again. All five nodes run, and the cluster says " +
-      "nothing: Raft would rather give no answer than two.",
-    doIt: [partition(["leader", "a"], ["b", "c"])],
+    title: "What if no side has a quorum?",
+    text: "You are back at the start. Split the cluster into three parts.",
+    tasks: [partition, isolate("d"), waitUntil("node {leader} steps down")],
+    until: noLeader,
+    requires: [LEADS_UNTIL_CUT],
+    result:
+      "All five nodes are running, but none can lead until two parts reconnect. Raft gives " +
+      "up availability rather than allow two different logs to be committed.",
   },
 };

@@ -1,63 +1,81 @@
 /** A lesson on how pre-vote keeps a rejoining node from disrupting the leader. */
 import { DEFAULT_TIMING } from "@raftarium/faults";
-import { all } from "../condition.ts";
-import { ahead, converged, cutOff, healed, leader, role } from "../conditions/nodes.ts";
-import { finished } from "../conditions/requests.ts";
-import { heal, partition, put, setTiming } from "../actions.ts";
-import { when, type Lesson } from "../lesson.ts";
+import { all, holds } from "../condition.ts";
+import { ahead, converged, follows, leader, role } from "../conditions/nodes.ts";
+import { succeeded } from "../conditions/requests.ts";
+import { need, stillLeads, type Lesson } from "../lesson.ts";
+import { setTiming } from "../setup.ts";
+import { enablePreVote, isolate, reconnect } from "../tasks/faults.ts";
+import { put } from "../tasks/requests.ts";
+import { waitUntil } from "../tasks/time.ts";
 
-export const askFirst: Lesson = {
+const WITHOUT_PRE_VOTE = { ...DEFAULT_TIMING, preVote: false };
+
+export const preVoteLesson: Lesson = {
   name: "ask-first",
-  title: "The one who comes back shouting",
-  idea: "One node with a broken cable can bring down a leader that works. How not to let it?",
+  title: "PreVote",
+  idea: "One node with a bad connection can depose a healthy leader. How is that prevented?",
+  reading: "Ongaro's thesis, section 9.6",
   minutes: 4,
   nodes: 5,
   seed: 42,
-  setUp: [setTiming({ ...DEFAULT_TIMING, preVote: false })],
+  setUp: [setTiming(WITHOUT_PRE_VOTE)],
   steps: [
     {
-      title: "Alone",
+      title: "Isolate a follower",
       text:
-        "A node that hears no leader stands for election, and each time begins a new term: that is the " +
-        "number in it. Isolate node {a}, put `fruit = pear`, and watch the number in node {a}.",
-      until: all(cutOff("a"), finished("put", "fruit"), ahead("a", "leader", 2)),
-      seen:
-        "It hears no leader, so it stands for election, gets no vote, and stands again: it is in {a.term} " +
-        "by now. The others are in {leader.term}. They write, and miss nothing.",
-      doIt: [partition(["a"]), put("fruit", "pear", { to: "leader" })],
+        "PreVote is off, as in the original paper. A node that times out becomes a candidate " +
+        "at once and increments its term.",
+      tasks: [
+        isolate("a"),
+        put("fruit", "pear", { as: "pear" }),
+        waitUntil("node {a} has timed out twice"),
+      ],
+      until: all(succeeded("pear"), ahead("a", "leader", 2)),
+      requires: [
+        stillLeads("leader"),
+        need(
+          holds(({ view }) => view.timing?.preVote === false),
+          "This step needs PreVote to be off.",
+          {
+            label: "Turn PreVote off",
+            actions: [{ kind: "timing", timing: WITHOUT_PRE_VOTE }],
+          },
+        ),
+      ],
+      result:
+        "Node {a} starts one election after another and gets no votes, so it has reached " +
+        "{a.term}. The others are still in {leader.term} and commit writes without it.",
     },
     {
-      title: "Back, with a later term",
-      text: "Heal the links. Node {leader} leads well. Does it go on leading?",
-      until: all(healed, ahead("leader", "a", 0), converged, leader({ as: "heir" })),
-      seen:
-        "No. Node {a} came with a later term, and a later term always wins: node {leader} had to step down, " +
-        "though nothing was wrong with it. No client could write until a new election. Now node {heir} leads " +
-        "{heir.term}.",
-      doIt: [heal],
+      title: "Reconnect it",
+      text: "Node {leader} is a healthy leader. Does it stay the leader?",
+      tasks: [reconnect("a"), waitUntil("all nodes agree on a leader")],
+      until: all(ahead("leader", "a", 0), converged, leader({ as: "heir" })),
+      result:
+        "Node {leader} saw the higher term of node {a} and had to step down, although nothing " +
+        "was wrong with it. No write could be committed until node {heir} won {heir.term}.",
     },
     {
-      title: "Ask first",
-      text: "Under 'Faults and settings', set 'PreVote' to 'on'. Then isolate node {a} once more.",
-      until: all(cutOff("a"), role("pre-candidate", { node: "a" })),
-      seen:
-        "It asks: would you vote for me? Only with a majority of 'yes' would it stand. No node answers, so " +
-        "it begins no term, and stays in {a.term}. This is called PreVote.",
-      doIt: [setTiming(DEFAULT_TIMING), partition(["a"])],
+      title: "Repeat it with PreVote",
+      text: "With PreVote, a node increments its term only if a quorum would vote for it.",
+      tasks: [enablePreVote, isolate("a"), waitUntil("node {a} times out")],
+      until: role("pre-candidate", { node: "a" }),
+      requires: [
+        stillLeads("heir"),
+        need(ahead("heir", "a", 0), "Node {a} started a new term before you turned PreVote on."),
+      ],
+      result: "Node {a} sends PreVote requests and gets no replies, so it stays in {a.term}.",
     },
   ],
   question: {
-    title: "And when it comes back?",
-    text: "Wait as long as you like, and heal the links. Who leads?",
-    until: all(healed, converged),
-    seen: [
-      when(
-        leader({ node: "heir" }),
-        "Node {heir}, still in {heir.term}. Node {a} has nothing to shout. And had it asked the others " +
-          "now, they would have refused: a node that hears a leader wants no other.",
-      ),
-      when(leader({ as: "other" }), "Node {other}, in {other.term}."),
-    ],
-    doIt: [heal],
+    title: "What happens when it comes back?",
+    text: "Wait as long as you like. Who leads afterwards?",
+    tasks: [reconnect("a"), waitUntil("all nodes agree on a leader")],
+    until: all(converged, follows("a", "heir")),
+    requires: [stillLeads("heir")],
+    result:
+      "Node {heir} still leads {heir.term}, because node {a} has no higher term to impose. " +
+      "Its PreVote cannot succeed either: a node that hears from a leader rejects it.",
   },
 };

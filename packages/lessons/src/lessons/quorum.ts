@@ -1,53 +1,67 @@
 /** A lesson on quorum sizes. */
-import { all, any } from "../condition.ts";
-import { health, noLeader, voters } from "../conditions/nodes.ts";
-import { finished, inFlight } from "../conditions/requests.ts";
-import { crash, put, removeNode, run } from "../actions.ts";
-import type { Lesson } from "../lesson.ts";
+import { all, holds } from "../condition.ts";
+import { noLeader, voters } from "../conditions/nodes.ts";
+import { succeeded } from "../conditions/requests.ts";
+import { stillLeads, type Lesson } from "../lesson.ts";
+import { crash, removeNode } from "../tasks/faults.ts";
+import { put } from "../tasks/requests.ts";
+import { waitUntil } from "../tasks/time.ts";
 
 /** Uses four nodes, which seem safer than three but tolerate no more failures. */
-export const howMany: Lesson = {
+export const quorumLesson: Lesson = {
   name: "how-many",
-  title: "How many must agree",
-  idea: "'Every node must agree, and an even number is safer.' Neither is so.",
+  title: "Quorums and cluster size",
+  idea: "Must every node agree? Are four nodes safer than three?",
+  reading: "Raft paper, sections 2 and 5.3",
   minutes: 3,
   nodes: 4,
   seed: 42,
   steps: [
     {
-      title: "'Every node must agree'",
-      text: "Four nodes. Crash node {a}, which does not lead, and put `fruit = pear`.",
-      until: all(health("a", "crashed"), finished("put", "fruit")),
-      seen:
-        "It is written, and node {a} knows nothing of it. If all had to agree, one dead node would " +
-        "stop everybody. More than half is enough, a majority: here {majority} of {nodes}.",
-      doIt: [crash("a"), put("fruit", "pear")],
+      title: "Lose one node of four",
+      text: "Node {a} is a follower. Click a node to open its menu.",
+      tasks: [crash("a"), put("fruit", "pear", { as: "pear" })],
+      until: succeeded("pear"),
+      requires: [stillLeads("leader")],
+      result:
+        "The write was committed although node {a} is down. If every node had to agree, one " +
+        "crash would stop the cluster. A quorum is enough: here {majority} of {nodes}.",
     },
     {
-      title: "Half is not more than half",
-      text: "Crash node {b} as well. Put `fruit = plum`, and wait a little.",
-      until: all(
-        health("b", "crashed"),
-        any(inFlight("put", "fruit"), finished("put", "fruit", { outcome: "unknown" })),
-        noLeader,
-      ),
-      seen:
-        "No 'done', and there is no leader any more. Nodes {leader} and {c} can't know that the other two " +
-        "are dead. They may be alive behind a broken cable; and if half were enough, both halves " +
-        "would decide, each for itself.",
-      doIt: [crash("b"), put("fruit", "plum")],
+      title: "Lose half of the nodes",
+      text: "Are two of four nodes enough?",
+      tasks: [
+        crash("b"),
+        put("fruit", "plum", { response: "none" }),
+        waitUntil("node {leader} steps down"),
+      ],
+      until: noLeader,
+      result:
+        "The write was not committed, and node {leader} stepped down. Nodes {leader} and {c} " +
+        "cannot tell a crash from a broken network. If half were a quorum, both halves could " +
+        "commit different entries.",
     },
   ],
   question: {
     from: 0,
-    title: "'Four are safer than three'?",
-    text:
-      "Four could spare one node. Begin again, and remove node {c} from the cluster, by its menu: " +
-      "three are left. Then crash node {a}, and put `fruit = fig`.",
-    until: all(voters(3), health("a", "crashed"), finished("put", "fruit")),
-    seen:
-      "Three can spare one, too: a majority of 3 is 2. The fourth node was one more to pay for, and " +
-      "one more that can fail. To spare two, take five. That is why clusters have 3 nodes, or 5.",
-    doIt: [removeNode("c"), run(voters(3)), crash("a"), put("fruit", "fig")],
+    title: "Are four nodes safer than three?",
+    text: "Four nodes tolerated one crash. You are back at the start; try it with three.",
+    tasks: [
+      removeNode("c"),
+      waitUntil(
+        "three nodes are left",
+        all(
+          voters(3),
+          holds(({ view }) => view.nodes.length === 3),
+        ),
+      ),
+      crash("a"),
+      put("fruit", "fig", { as: "fig" }),
+    ],
+    until: succeeded("fig"),
+    result:
+      "Three nodes also tolerate one crash, because their quorum is 2. The fourth node only " +
+      "added cost. Tolerating two crashes takes five nodes, which is why clusters have an " +
+      "odd size.",
   },
 };

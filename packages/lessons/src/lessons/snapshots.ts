@@ -1,58 +1,81 @@
 /** A lesson on log compaction, and on how a lagging follower catches up from a snapshot. */
-import { all } from "../condition.ts";
-import { caughtUp, compacted, installedSnapshot } from "../conditions/logs.ts";
-import { health, leader } from "../conditions/nodes.ts";
-import { finished } from "../conditions/requests.ts";
-import { crash, get, load, restart } from "../actions.ts";
-import { when, type Lesson } from "../lesson.ts";
+import { holds } from "../condition.ts";
+import { caughtUp, compactedPast, snapshotSentTo } from "../conditions/logs.ts";
+import { converged } from "../conditions/nodes.ts";
+import { succeeded, wasStale } from "../conditions/requests.ts";
+import { need, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { nodeOf } from "../names.ts";
+import { crash, restart, setLoad } from "../tasks/faults.ts";
+import { get } from "../tasks/requests.ts";
+import { freeze, stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
 
-export const aSnapshot: Lesson = {
+export const snapshotsLesson: Lesson = {
   name: "a-snapshot",
-  title: "Catching up without the log",
-  idea: "No log can grow for ever. What does a node get that needs what was thrown away?",
+  title: "Snapshots",
+  idea: "A log cannot grow forever. How does a node catch up on entries that were discarded?",
+  reading: "Raft paper, section 7",
   minutes: 3,
   nodes: 3,
   seed: 42,
-  onlySimulated:
-    "Real nodes cut their logs after 50,000 lines only; that would take too long here.",
+  onlySimulated: "Real nodes take a snapshot only after 50,000 entries, which would take too long.",
   steps: [
     {
-      title: "One is away, the others work",
-      text:
-        "Crash node {a}. Under 'Faults and settings', set the load to 20000 writes a second, and watch the " +
-        "log of node {leader}.",
-      until: all(health("a", "crashed"), compacted("leader")),
-      seen:
-        "When its log had grown long, node {leader} wrote down what all its lines had led to, as a " +
-        "snapshot, and threw old ones away. Node {a} has the log up to index {a.last}. The next line that it needs is not " +
-        "there any more.",
-      doIt: [crash("a"), load(20_000)],
+      title: "Grow the log",
+      text: "These nodes compact their logs every 2,000 entries. One of them will miss all of it.",
+      tasks: [
+        crash("a"),
+        { ...setLoad(20_000, "20000 a second"), isLatched: true },
+        waitUntil("node {leader} compacts its log", compactedPast("leader", "a")),
+        { ...setLoad(0, "none"), isOrdered: true },
+      ],
+      until: converged,
+      requires: [
+        stillLeads("leader"),
+        need(
+          holds((context) => (nodeOf("a", context)?.lastIndex ?? 0) < 1000),
+          "Node {a} received too many entries before it crashed.",
+        ),
+      ],
+      result:
+        "Node {leader} saved its state at index {leader.snapshot} as a **snapshot** and " +
+        "discarded the old entries. The log of node {a} ends at index {a.last}, and the entry " +
+        "that it needs next no longer exists.",
     },
     {
-      title: "It comes back",
-      text: "Set the load to none, and restart node {a}. Look for a message that is larger than the others.",
-      until: all(installedSnapshot("a"), caughtUp("a")),
-      seen:
-        "Node {leader} found that it could not go back far enough, and sent its snapshot instead: not " +
-        "what had happened, but what had come of it. After that the usual lines were enough, and node " +
-        "{a} is at index {a.last}.",
-      doIt: [load(0), restart("a")],
+      title: "Send the snapshot",
+      text: "The leader cannot repair this follower with AppendEntries.",
+      tasks: [freeze, restart("a"), stepUntil("node {leader} sends a new kind of message")],
+      until: snapshotSentTo("a"),
+      requires: [stillLeads("leader")],
+      freezes: true,
+      result:
+        "Node {leader} sent an **InstallSnapshot** message, drawn as a block. It contains the " +
+        "state at index {leader.snapshot} instead of the entries that produced it.",
+    },
+    {
+      title: "Catch up",
+      text: "Watch the log row of node {a}.",
+      tasks: [unfreeze, waitUntil("node {a} has caught up")],
+      until: caughtUp("a"),
+      result:
+        "Node {a} replaced its log with the snapshot of index {a.snapshot}. Ordinary " +
+        "AppendEntries messages then brought it to index {a.last}.",
     },
   ],
   question: {
-    title: "Does it lack anything?",
-    text:
-      "Node {a} never saw most of those writes. Get `load-1`, which was written again and again, from " +
-      "node {a}, and set 'Reads' to 'serializable'.",
-    until: finished("get", "load-1", { to: "a", as: "read" }),
-    seen: [
+    title: "Is the node missing anything?",
+    text: "Node {a} never saw most of those entries. The load wrote `load-1` again and again.",
+    tasks: [get("load-1", { to: "a", reads: "serializable", as: "read" })],
+    until: succeeded("read"),
+    result: [
       when(
-        finished("get", "load-1", { to: "a", stale: false }),
-        "It has the latest value, like everybody. How a value came about matters only as long as " +
-          "a node is still catching up.",
+        wasStale("read"),
+        "It returned an old value, because newer writes are still on their way.",
       ),
-      when(leader(), "An old value: it is still on its way. Ask again in a moment."),
+      otherwise(
+        "No. Its local copy has the latest value. Once entries are applied, a node needs only " +
+          "the resulting state.",
+      ),
     ],
-    doIt: [get("load-1", { to: "a", serializable: true })],
   },
 };

@@ -1,6 +1,7 @@
 /** A lesson on split votes and randomized election timeouts. */
-import { any } from "../condition.ts";
+import { any, not } from "../condition.ts";
 import {
+  campaigning,
   leader,
   noLeader,
   role,
@@ -8,79 +9,87 @@ import {
   twoCandidates,
   votesGiven,
 } from "../conditions/nodes.ts";
-import { crash, fireTimer, setTiming } from "../actions.ts";
-import { when, type Lesson } from "../lesson.ts";
+import { need, otherwise, when, type Lesson } from "../lesson.ts";
+import { crash, disableRandomTimeouts, timeOut } from "../tasks/faults.ts";
+import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
+
+const NO_WINNER_YET = need(noLeader, "A node won the election before the vote could split.");
 
 /**
- * Uses four nodes: after the leader crashes, a majority needs all three remaining votes, so two
+ * Uses four nodes: after the leader crashes, a quorum needs all three remaining votes, so two
  * candidates block each other.
  */
-export const splitVote: Lesson = {
+export const splitVoteLesson: Lesson = {
   name: "split-vote",
-  title: "Two candidates, no leader",
-  idea: "What if two nodes want to lead at the same moment?",
+  title: "Split votes and random timeouts",
+  idea: "What if two nodes become candidates at the same moment?",
+  reading: "Raft paper, section 5.2",
   minutes: 4,
   nodes: 4,
   seed: 42,
   frozen: true,
   steps: [
     {
-      title: "Take the leader away",
-      text:
-        "Crash node {leader}. The others only notice that it is quiet. The arc around each is what " +
-        "is left of its election timeout, and no two are the same. Hold N, which steps on and on, until one has run out.",
+      title: "Crash the leader",
+      text: "Time is frozen. Compare the arcs: each follower has its own election timeout.",
+      tasks: [crash("leader"), stepUntil("a timer expires")],
       until: role("pre-candidate", { as: "first" }),
-      seen:
-        "Node {first} has heard no leader for too long. Before it makes a fuss, it asks the others " +
-        "whether they would vote for it.",
-      doIt: [crash("leader")],
+      requires: [need(not(leader({ not: ["leader"] })), "The election is already over.")],
+      freezes: true,
+      result: "Node {first} timed out first and started a PreVote.",
     },
     {
-      title: "Wake another one",
-      text:
-        "What if one more had waited exactly as long? In the list of what is due, take another node's " +
-        "timer, and press 'now'. Then step until both ask for votes.",
+      title: "Create two candidates",
+      text: "What if another follower had drawn the same timeout? Start two elections at once.",
+      tasks: [
+        timeOut("first", "node {first}", role("candidate", { node: "first" })),
+        timeOut({ but: ["leader", "first"] }, "another follower", campaigning(2)),
+      ],
       until: twoCandidates("one", "other"),
-      seen: "Nodes {one} and {other} stand for election in {one.term}. Each voted for itself.",
-      doIt: [fireTimer({ but: ["leader", "first"] })],
+      requires: [NO_WINNER_YET],
+      freezes: true,
+      result: "Nodes {one} and {other} are both candidates in {one.term}. Each voted for itself.",
     },
     {
-      title: "Everybody has one vote a term",
-      text: "Who asks first gets it. Step until all votes have been counted.",
+      title: "Count the votes",
+      text: "A follower votes for the first candidate whose RequestVote reaches it.",
+      tasks: [stepUntil("all votes are counted")],
       until: votesGiven,
-      seen:
-        "Node {one} has {one.votes} of them, its own included, and node {other} has {other.votes}. " +
-        "A majority of {nodes} is {majority}. So {one.term} has no leader, and never will.",
+      requires: [need(noLeader, "The split vote is over, and a later election has a winner.")],
+      result:
+        "Node {one} got {one.votes} and node {other} got {other.votes} of the {majority} " +
+        "votes that a quorum needs. This is a **split vote**: {one.term} will never have a " +
+        "leader.",
     },
     {
-      title: "No repair is needed",
-      text: "Both wait again, each for a new time of its own, and who wakes first asks alone. Unfreeze.",
+      title: "Let them retry",
+      text: "Each node draws a new random timeout, so one of them probably starts alone.",
+      tasks: [unfreeze, waitUntil("a node leads")],
       until: leader({ as: "newLeader" }),
-      seen: "Node {newLeader} leads {newLeader.term}.",
+      result: "Node {newLeader} leads {newLeader.term}. Randomness alone resolved the tie.",
     },
   ],
   question: {
     from: 0,
-    title: "What if all were equally patient?",
-    text:
-      "Under 'Faults and settings', set 'Random range' to 0 ms: now all wait equally long. Crash " +
-      "node {leader}, and unfreeze. How many terms does it take?",
+    title: "What if the timeouts were not random?",
+    text: "You are back at the start. How many terms does an election take with equal timeouts?",
+    tasks: [
+      disableRandomTimeouts,
+      crash("leader"),
+      unfreeze,
+      waitUntil("a node leads, or term 5 begins"),
+    ],
     until: any(termAtLeast(5), leader({ not: ["leader"] })),
-    seen: [
-      when(
-        noLeader,
-        "It is {term}, and there is still no leader: they all wake together, and each votes for itself. " +
-          "Randomness in the timeout is not a flaw: it is what ends the quarrel.",
-      ),
+    result: [
       when(
         leader({ as: "heir" }),
-        "Node {heir} leads {heir.term}. This time small delays of the network were enough to " +
-          "part them; try again, and it may take ten terms. That is why each node picks a new random timeout each time.",
+        "Node {heir} leads {heir.term}. Small differences in timing broke the tie this time, " +
+          "but nothing guarantees that. This is why Raft randomizes the timeout.",
       ),
-    ],
-    doIt: [
-      setTiming({ heartbeatMs: 50, electionTimeoutMinMs: 300, electionTimeoutMaxMs: 300 }),
-      crash("leader"),
+      otherwise(
+        "It is {term}, and there is still no leader. The nodes time out together and split " +
+          "the vote every time. This is why Raft randomizes the timeout.",
+      ),
     ],
   },
 };

@@ -1,67 +1,91 @@
 /** A lesson on stale reads, and on how ReadIndex makes reads linearizable. */
-import { all } from "../condition.ts";
+import { all, any } from "../condition.ts";
 import { stores } from "../conditions/logs.ts";
 import { converged, cutOff, leader } from "../conditions/nodes.ts";
-import { finished, inFlight } from "../conditions/requests.ts";
-import { get, heal, partition, put, run } from "../actions.ts";
-import type { Lesson } from "../lesson.ts";
+import { succeeded, wasStale } from "../conditions/requests.ts";
+import { need, stillLeads, type Lesson } from "../lesson.ts";
+import { isolate, reconnect } from "../tasks/faults.ts";
+import { get, put } from "../tasks/requests.ts";
+import { waitUntil } from "../tasks/time.ts";
 
-export const aStaleRead: Lesson = {
+export const staleReadsLesson: Lesson = {
   name: "a-stale-read",
-  title: "An old answer",
-  idea: "'Any node returns the latest value.' Ask the wrong one.",
+  title: "Stale and linearizable reads",
+  idea: "Does every node return the latest value? Ask the wrong one.",
+  reading: "Raft paper, section 8",
   minutes: 4,
   nodes: 5,
   seed: 42,
-  setUp: [put("fruit", "pear"), run(all(stores("a", "fruit", "pear"), converged))],
+  setUp: [
+    { moves: put("fruit", "pear").moves, until: all(stores("a", "fruit", "pear"), converged) },
+  ],
   steps: [
     {
-      title: "One node misses something",
-      text: "Fruit is pear, everywhere. Isolate node {a}, and put `fruit = plum`.",
-      until: all(cutOff("a"), finished("put", "fruit", { as: "plum" })),
-      seen: "The client has its answer: done. Four nodes have the plum, and node {a} has not received it.",
-      doIt: [partition(["a"]), put("fruit", "plum")],
+      title: "Let a follower fall behind",
+      text: "On every node, `fruit` is `pear`.",
+      tasks: [isolate("a"), put("fruit", "plum", { as: "plum" })],
+      until: succeeded("plum"),
+      requires: [
+        stillLeads("leader"),
+        need(stores("a", "fruit", "pear"), "Node {a} received a write before you isolated it."),
+      ],
+      result:
+        "The plum is committed and the client has its response, but node {a} still has the pear.",
     },
     {
-      title: "Ask the one that missed it",
-      text:
-        "Get `fruit` from node {a}, and set 'Reads' to 'serializable': what that node has, and no " +
-        "questions asked.",
-      until: finished("get", "fruit", { to: "a", stale: true, as: "old" }),
-      seen:
-        "{old.read}. That is no lie: it is what node {a} has. But {old.committed} had been confirmed " +
-        "before you asked. This is a stale read, and nothing in the answer shows it.",
-      doIt: [get("fruit", { to: "a", serializable: true })],
+      title: "Read its local copy",
+      text: "A **serializable** read returns a node's own copy without contacting any other node.",
+      tasks: [get("fruit", { to: "a", reads: "serializable", as: "old" })],
+      until: wasStale("old"),
+      requires: [stillLeads("leader")],
+      result:
+        "Node {a} returned {old.read}, although {old.committed} was committed before you " +
+        "asked. This is a **stale read**, and nothing in the response reveals it.",
     },
     {
-      title: "Ask for the latest",
+      title: "Ask for the latest value",
       text:
-        "The same again, but 'linearizable'. There is no answer: node {a} would rather be silent than " +
-        "wrong. Heal the links.",
-      until: all(finished("get", "fruit", { to: "a", stale: false }), stores("a", "fruit", "plum")),
-      seen:
-        "Plum. Node {a} asked the leader how far the log is committed; the leader first made sure, by a " +
-        "round of heartbeats, that a majority still follows it; and node {a} answered once it had come " +
-        "as far itself. That is called ReadIndex, and it writes nothing.",
-      doIt: [get("fruit", { to: "a" }), run(inFlight("get", "fruit", { to: "a" })), heal],
+        "A **linearizable** read reflects every write that completed before it began. Node " +
+        "{a} cannot guarantee that while it is isolated, so the read waits.",
+      tasks: [
+        get("fruit", { to: "a", reads: "linearizable", as: "latest" }),
+        reconnect("a"),
+        waitUntil("the read completes"),
+      ],
+      until: succeeded("latest"),
+      requires: [stillLeads("leader")],
+      result:
+        "The read returned the latest value. Node {a} asked the leader for its commitIndex, " +
+        "the leader confirmed with a round of heartbeats that a quorum still follows it, and " +
+        "node {a} responded once it had applied that index. This is **ReadIndex**; it appends " +
+        "nothing to the log.",
     },
   ],
   question: {
     from: 0,
-    title: "What if you always ask the leader?",
-    text:
-      "Isolate node {leader}, the leader itself, and put `fruit = plum` at node {b} as soon as " +
-      "another node leads. Then get `fruit` from node {leader}, 'serializable'.",
-    until: finished("get", "fruit", { to: "leader", stale: true, as: "old" }),
-    seen:
-      "{old.read}, though it was {old.committed} by then. A leader that was replaced is the last to " +
-      "know. That is why even the leader asks a majority before it answers a read of the latest.",
-    doIt: [
-      partition(["leader"]),
-      run(leader({ not: ["leader"], as: "heir" })),
-      put("fruit", "plum", { to: "heir" }),
-      run(stores("heir", "fruit", "plum")),
-      get("fruit", { to: "leader", serializable: true }),
+    title: "Is the leader's local copy always current?",
+    text: "You are back at the start, and `fruit` is `pear` again.",
+    tasks: [
+      isolate("leader"),
+      waitUntil("another node leads", leader({ not: ["leader"], as: "heir" })),
+      put("fruit", "plum", { to: "b", as: "plum" }),
+      waitUntil("the put completes", succeeded("plum")),
+      get("fruit", { to: "leader", reads: "serializable", as: "old" }),
     ],
+    until: wasStale("old"),
+    requires: [
+      need(
+        any(cutOff("leader"), leader({ node: "leader" })),
+        "Node {leader} lost its leadership before you isolated it.",
+      ),
+      need(
+        stores("leader", "fruit", "pear"),
+        "Node {leader} received a write before you isolated it.",
+      ),
+    ],
+    result:
+      "No. Node {leader} returned {old.read}, although {old.committed} was committed. A " +
+      "deposed leader is the last to know, which is why even the leader needs a quorum for " +
+      "a linearizable read.",
   },
 };

@@ -1,127 +1,132 @@
 /** A lesson on writes with an unknown outcome, and on how sessions make retries safe. */
-import { all } from "../condition.ts";
+import { all, any, isBound, not } from "../condition.ts";
 import { appended, onMajority, stores } from "../conditions/logs.ts";
 import { health, leader } from "../conditions/nodes.ts";
-import { finished, inFlight, settled } from "../conditions/requests.ts";
-import { crash, freeze, get, partition, put, run, thaw } from "../actions.ts";
-import { when, type Lesson } from "../lesson.ts";
+import { settled, succeeded } from "../conditions/requests.ts";
+import { need, otherwise, stillLeads, when, type Lesson, type Requirement } from "../lesson.ts";
+import { crash, isolate } from "../tasks/faults.ts";
+import { get, put } from "../tasks/requests.ts";
+import { freeze, stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
 
-export const noAnswer: Lesson = {
+const RESPONDED = "Time ran on, and the client has already received its response.";
+
+function noResponseTo(request: string): Requirement {
+  return need(not(all(isBound(request), succeeded(request))), RESPONDED);
+}
+
+export const unknownOutcomeLesson: Lesson = {
   name: "no-answer",
-  title: "A write without an answer",
-  idea: "'No answer means that the write failed.' It may have been done all the same.",
+  title: "Unknown outcomes and client sessions",
+  idea: "A write gets no response. Did it fail, and is it safe to retry?",
+  reading: "Raft paper, section 8",
   minutes: 5,
   nodes: 5,
   seed: 42,
   frozen: true,
+  needsExactWrites: true,
   steps: [
     {
-      title: "Done, but not said",
-      text:
-        "Time is frozen. Ask node {leader} to put `fruit = pear`, and hold N, which steps on and on, " +
-        "until three disks have it.",
-      until: all(
-        inFlight("put", "fruit", { as: "pear" }),
-        appended("leader", "fruit", "entry"),
-        onMajority("entry"),
-      ),
-      seen: "Nodes {entry.holders} have it. That is a majority, but the client does not know it. Don't step on.",
-      doIt: [put("fruit", "pear", { to: "leader" })],
-    },
-    {
-      title: "The line goes dead",
-      text: "Crash node {leader}, before it can answer.",
-      until: all(health("leader", "crashed"), settled("pear")),
-      seen:
-        "The connection broke. That is all the client knows: its write may have been done, or not. The " +
-        "page calls that outcome unknown.",
-      doIt: [crash("leader")],
-    },
-    {
-      title: "Did it fail?",
-      text: "Unfreeze, wait until there is a leader, and get `fruit`.",
-      until: all(leader({ not: ["leader"], as: "heir" }), finished("get", "fruit")),
-      seen: [
-        when(
-          stores("heir", "fruit", "pear"),
-          "Pear. It had not failed: the others had it in their logs, and the next leader brought it to " +
-            "its end. A client that takes silence for a 'no' is wrong here.",
-        ),
-        when(
-          leader(),
-          "No pear: it had reached too few when node {leader} died. But it might have; and to the " +
-            "client both look the same.",
-        ),
+      title: "Replicate a write",
+      text: "Time is frozen.",
+      tasks: [
+        put("fruit", "pear", { to: "leader", as: "pear" }),
+        stepUntil("three nodes have the entry"),
       ],
-      doIt: [thaw, run(leader({ not: ["leader"], as: "heir" })), get("fruit")],
+      until: all(appended("leader", "fruit", "pear", "entry"), onMajority("entry")),
+      requires: [stillLeads("leader"), noResponseTo("pear")],
+      freezes: true,
+      result:
+        "Nodes {entry.holders} have the entry, but the client has no response yet. Do not " +
+        "step further.",
     },
     {
-      title: "Then send it again?",
-      text:
-        "Another client puts `fruit = plum`. Only then does your client, which still believes that it " +
-        "failed, send `fruit = pear` again. Put both, in this order.",
-      until: all(
-        finished("put", "fruit", { value: "plum" }),
-        finished("put", "fruit", { value: "pear" }),
-        stores("heir", "fruit", "pear"),
-      ),
-      seen:
-        "The plum is lost. It was overwritten by an order that had been applied before it, and was " +
-        "applied once more. So sending again is not safe, either.",
-      doIt: [put("fruit", "plum"), run(stores("heir", "fruit", "plum")), put("fruit", "pear")],
+      title: "Break the connection",
+      text: "The leader crashes before it can respond.",
+      tasks: [crash("leader")],
+      until: settled("pear"),
+      requires: [noResponseTo("pear")],
+      result:
+        "The client knows only that its connection broke. The write may or may not have taken " +
+        "effect: this is an **unknown outcome**.",
     },
     {
-      title: "With a number on it",
-      text: "Freeze. Set 'Retry' to 'on', and ask any node to put `fruit = fig`. Hold N until three disks have it.",
-      until: all(
-        inFlight("put", "fruit", { value: "fig", as: "fig" }),
-        appended("heir", "fruit", "line"),
-        onMajority("line"),
-      ),
-      seen: "With the fig the line holds whose write it is, and a number. The client has no answer yet.",
-      doIt: [freeze, put("fruit", "fig", { once: true })],
+      title: "Find out what happened",
+      text: "Did the write fail?",
+      tasks: [
+        unfreeze,
+        waitUntil("another node leads", leader({ not: ["leader"], as: "heir" })),
+        get("fruit", { to: "any", as: "read" }),
+      ],
+      until: succeeded("read"),
+      result:
+        "The write took effect. A quorum had the entry, so node {heir} committed it. A client " +
+        "that treats a missing response as a failure is wrong here.",
     },
     {
-      title: "The line goes dead again",
-      text: "Crash node {heir}, unfreeze, and do nothing.",
-      until: all(health("heir", "crashed"), leader({ not: ["leader", "heir"] }), settled("fig")),
-      seen:
-        "The client sent it again by itself, to node {fig.node}, and got its answer. Each write of a " +
-        "session has a number, and every node remembers which it has applied: a node that sees a number " +
-        "again repeats the answer, not the write.",
-      doIt: [crash("heir"), thaw],
+      title: "Retry it naively",
+      text: "Another client writes a plum. Then the first client, assuming a failure, retries.",
+      tasks: [
+        put("fruit", "plum", { to: "any", as: "plum" }),
+        waitUntil("the put completes", succeeded("plum")),
+        put("fruit", "pear", { to: "any", as: "retry" }),
+      ],
+      until: all(succeeded("retry"), stores("heir", "fruit", "pear")),
+      requires: [stillLeads("heir")],
+      result:
+        "The plum is lost. One write was applied twice, and its duplicate overwrote a later " +
+        "write. A naive retry is not safe either.",
+    },
+    {
+      title: "Use a session",
+      text: "In a **client session**, every write carries the client's id and a sequence number.",
+      tasks: [
+        freeze,
+        put("fruit", "fig", { to: "any", retry: true, as: "fig" }),
+        stepUntil("three nodes have the fig"),
+      ],
+      until: all(appended("heir", "fruit", "fig", "figEntry"), onMajority("figEntry")),
+      requires: [stillLeads("heir"), noResponseTo("fig")],
+      freezes: true,
+      result:
+        "The client opened a session and sent the fig. Nodes {figEntry.holders} have it, and " +
+        "again the client has no response yet.",
+    },
+    {
+      title: "Break the connection again",
+      text: "This time, the client retries by itself.",
+      tasks: [crash("heir"), unfreeze, waitUntil("the client gets its response")],
+      until: all(leader({ not: ["leader", "heir"] }), succeeded("fig")),
+      requires: [need(any(health("heir", "crashed"), not(succeeded("fig"))), RESPONDED)],
+      result:
+        "The client retried at node {fig.node} and got its response. Every node remembers " +
+        "which sequence numbers it has applied. For a duplicate, it repeats the response " +
+        "instead of the write.",
     },
   ],
   question: {
     from: 0,
-    title: "What if the pear had reached no follower?",
-    text:
-      "Back to the beginning. Isolate node {leader}, ask it to put `fruit = pear`, and crash it. " +
-      "To the client this looks the same as before. Wait for a leader, and get `fruit`.",
-    until: all(
-      finished("put", "fruit", { outcome: "unknown" }),
-      finished("get", "fruit"),
-      leader({ not: ["leader"], as: "next" }),
-    ),
-    seen: [
+    title: "What if the write had reached no follower?",
+    text: "You are back at the start. To the client, this failure looks the same as the first one.",
+    tasks: [
+      isolate("leader"),
+      put("fruit", "pear", { to: "leader", retry: false, response: "none" }),
+      crash("leader"),
+      unfreeze,
+      waitUntil("another node leads", leader({ not: ["leader"], as: "next" })),
+      get("fruit", { to: "any", as: "read" }),
+    ],
+    until: succeeded("read"),
+    result: [
       when(
         stores("next", "fruit", null),
-        "There is none. This time silence did mean no, and the client could not know. Only the " +
-          "cluster knows; a session is how to ask it without doing harm.",
+        "The key does not exist: this time the write failed. The client cannot tell the two " +
+          "cases apart, and with a session it does not need to.",
       ),
-      when(
-        leader(),
-        "There is fruit: it had got through before you cut the links. The client could not know. Only " +
-          "the cluster knows; a session is how to ask it without doing harm.",
+      otherwise(
+        "The key exists, because a write reached the followers before you isolated the " +
+          "leader. The client cannot tell the two cases apart, and with a session it does not " +
+          "need to.",
       ),
-    ],
-    doIt: [
-      partition(["leader"]),
-      put("fruit", "pear", { to: "leader" }),
-      crash("leader"),
-      thaw,
-      run(leader({ not: ["leader"], as: "next" })),
-      get("fruit", { to: "next" }),
     ],
   },
 };

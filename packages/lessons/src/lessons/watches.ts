@@ -1,57 +1,63 @@
 /** A lesson on how a watch resumes from a revision after its node crashes. */
 import { all } from "../condition.ts";
 import { receivedEvent, watching } from "../conditions/clients.ts";
-import { health } from "../conditions/nodes.ts";
-import { crash, put, restart, run, watch } from "../actions.ts";
-import type { Lesson } from "../lesson.ts";
+import { type Lesson } from "../lesson.ts";
+import { client } from "../setup.ts";
+import { crash, crashAll, restartAll } from "../tasks/faults.ts";
+import { put } from "../tasks/requests.ts";
+import { waitUntil } from "../tasks/time.ts";
 
-export const missingNothing: Lesson = {
+export const watchesLesson: Lesson = {
   name: "missing-nothing",
-  title: "Missing nothing",
-  idea: "A program wants to be notified of every change. Then the node that reports them dies.",
+  title: "Watches and revisions",
+  idea: "A program must see every change to a key. What if its node crashes?",
   minutes: 3,
   nodes: 5,
   seed: 42,
-  setUp: [watch("reader", "fruit", "a"), run(watching("reader", { at: "a" }))],
+  setUp: [
+    client("reader", "watch", { key: "fruit", to: "a", until: watching("reader", { at: "a" }) }),
+  ],
   steps: [
     {
-      title: "A client watches",
+      title: "Change a watched key",
       text:
-        "A client called reader watches `fruit` at node {a}. It does not ask again and again: the node sends " +
-        "it each change. Put `fruit = pear`, at any node.",
+        "The client named reader has a **watch** on `fruit` at node {a}. It does not poll: " +
+        "the node sends it every change.",
+      tasks: [put("fruit", "pear"), waitUntil("the reader receives the change")],
       until: receivedEvent("reader", "fruit", "pear", "sender"),
-      seen:
-        "Node {sender} sent it the pear as soon as it had applied the write itself. With each change comes " +
-        "its revision, a number that is the same on all nodes. The reader remembers the last one.",
-      doIt: [put("fruit", "pear")],
+      result:
+        "Node {sender} sent the event as soon as it applied the entry. Each event carries a " +
+        "**revision**, which counts the changes to the store and is the same on every node. " +
+        "The reader remembers the last one.",
     },
     {
-      title: "Its node dies",
-      text: "Crash node {a}, and put `fruit = plum`.",
+      title: "Crash the reader's node",
+      text: "Does the reader miss a change while it is disconnected?",
+      tasks: [crash("sender"), put("fruit", "plum"), waitUntil("the reader receives the change")],
       until: all(
-        health("a", "crashed"),
         receivedEvent("reader", "fruit", "plum"),
-        watching("reader", { not: ["a"], as: "next" }),
+        watching("reader", { not: ["sender"], as: "next" }),
       ),
-      seen:
-        "Its connection broke, so the reader went to node {next}, and said from which revision on it wants " +
-        "to hear. Every node keeps the history of the keys, so it does not matter which one it asks, or " +
-        "whether the plum came before it got there.",
-      doIt: [crash("a"), put("fruit", "plum")],
+      result:
+        "The reader reconnected to node {next} and resumed after its last revision. Every " +
+        "node keeps the history of the keys, so it does not matter whether the plum was " +
+        "committed before the reader got there.",
     },
   ],
   question: {
     from: 1,
-    title: "What if all nodes crash?",
-    text: "Crash every node. Then restart them all, and put `fruit = plum`.",
-    until: all(receivedEvent("reader", "fruit", "plum"), watching("reader", { as: "next" })),
-    seen:
-      "Node {next} sent it the plum. History is made from the log, and the log is on disk: the revisions " +
-      "are the same as before. Only what is older than a node keeps is gone, and then the node says so.",
-    doIt: [
-      ...["a", "b", "c", "d", "leader"].map((node) => crash(node)),
-      ...["a", "b", "c", "d", "leader"].map((node) => restart(node)),
+    title: "What if every node crashes?",
+    text: "You are back before the crash.",
+    tasks: [
+      crashAll,
+      restartAll,
       put("fruit", "plum"),
+      waitUntil("the reader receives the change"),
     ],
+    until: all(receivedEvent("reader", "fruit", "plum"), watching("reader", { as: "next" })),
+    result:
+      "Node {next} sent the plum. The nodes rebuilt the history from their disks, with the " +
+      "same revisions as before. A watch fails only if its revision has been compacted, and " +
+      "then the client gets an error.",
   },
 };

@@ -1,2 +1,3 @@
-/** Test helpers that run lessons in the simulator with 'Do it for me'. */
+/** Test helpers that take lessons in the simulator. */
 export { playLesson, type PlayedStep } from "./play.ts";
+export { Student } from "./student.ts";

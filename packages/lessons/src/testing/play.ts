@@ -1,5 +1,5 @@
 /**
- * Runs a lesson from its first step through its question by clicking only 'Next', on a simulated
+ * Runs a lesson from its first step through its question with 'Do it for me', on a simulated
  * cluster with any seed. A step that does not complete is reported as a bug in the lesson.
  */
 import type { Lesson } from "../lesson.ts";
@@ -10,7 +10,7 @@ import { Student } from "./student.ts";
 export interface PlayedStep {
   readonly title: string;
   readonly text: string;
-  readonly seen: string;
+  readonly result: string;
 }
 
 /** Runs a lesson. If a step fails, throws an error that names the seed, the step and the reason. */
@@ -24,11 +24,12 @@ export function playLesson(lesson: Lesson, seed: number): readonly PlayedStep[] 
       if (student.isDone)
         throw new Error("expected the step to need an action, but the step is already complete");
       const { text } = student;
-      student.next();
+      student.doItForMe();
+      if (student.restarts > 0) throw new Error("expected the step to complete without a restart");
       const [violation] = student.view.violations;
       if (violation !== undefined)
         throw new Error(`an invariant was violated: ${violation.explanation}`);
-      return { title, text, seen: student.seen };
+      return { title, text, result: student.result };
     });
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);

@@ -1,261 +1,151 @@
 /**
- * A simulated user who takes a lesson in tests. The user drives the same simulation session as the
- * web UI's controls (the request form, the menus, Step, Freeze and rewinding), and can click 'Next'
- * to complete a step automatically.
+ * A simulated user who takes a lesson in tests. It drives the same simulation session as the web
+ * UI, and reacts to progress as the UI's lesson controller does.
  */
-import { DEFAULT_TIMING, type ClientRequest, type ClusterAction } from "@raftarium/faults";
+import type { ClusterAction } from "@raftarium/faults";
 import type { ClusterView } from "@raftarium/observer";
 import { SessionDriver } from "@raftarium/simulator/testing";
-import type { LessonAction } from "../actions.ts";
-import { doItForMe, setUp, type Move } from "../autoplay.ts";
+import { doItForMe, type AutoplayMove } from "../autoplay.ts";
 import type { Lesson } from "../lesson.ts";
 import {
-  nextStep,
+  branchesOff,
+  checklistOf,
   isStepComplete,
-  updateProgress,
-  questionFrom,
+  nextStep,
+  obstacleOf,
+  restartStep,
   stepOf,
   textOf,
-  tryQuestion,
+  updateProgress,
   type Progress,
 } from "../progress.ts";
-import type { Names } from "../names.ts";
+import { setUp } from "../setup.ts";
 import { plainText } from "../template.ts";
 
 /** The simulation speed, which is low enough for transient states to be observed. */
 const SPEED = 1 / 5;
 const FRAME_S = 0.02;
-/** The maximum time to wait for a condition, in cluster time. */
-const WAIT_S_MAX = 15;
-const STEPS_MAX = 1500;
-
-const NEEDS_TIME: readonly ClusterAction["kind"][] = [
-  "remove-node",
-  "set-voters",
-  "wipe",
-  "add-node",
-];
-
-interface ClientResponse {
-  readonly outcome: string;
-  readonly value: string | null;
-}
+const MOVES_MAX = 10_000;
 
 export class Student {
-  readonly #person = new SessionDriver();
+  readonly #driver = new SessionDriver();
   /** The progress through the lesson, or null during setup. */
-  #currentProgress: Progress | null = null;
-  /**
-   * The lesson names that the simulated student's `run` actions have bound during this lesson step.
-   */
-  #boundNames: Names = {};
-  #calls = 0;
-  /** The puts that were sent during this step, manually or by 'Next'. */
-  #writes: (readonly [id: number, description: string])[] = [];
-  /**
-   * The cluster view at the past time that the student is looking at, or null if the present is
-   * shown.
-   */
-  #past: ClusterView | null = null;
+  #progress: Progress | null = null;
+  #lastId = 0;
+  /** The number of times that a step was restarted, not counting the rewind to a question. */
+  restarts = 0;
 
   constructor(lesson: Lesson, seed = lesson.seed) {
-    this.#person.begin({ seed, nodeCount: lesson.nodes, actions: [] }, "leader", {
+    this.#driver.begin({ seed, nodeCount: lesson.nodes, actions: [] }, "leader", {
       speed: SPEED,
       frozen: true,
     });
-    this.#currentProgress = this.#runMoves(setUp(lesson, this.view));
-    this.#updateProgress();
+    const moves = setUp(lesson, this.view);
+    let move = moves.next();
+    for (; move.done !== true; move = moves.next(this.view)) this.perform(move.value);
+    this.#progress = updateProgress(move.value, this.view);
   }
 
-  get #progress(): Progress {
-    if (this.#currentProgress === null) throw new Error("expected the lesson to be set up");
-    return this.#currentProgress;
+  get progress(): Progress {
+    if (this.#progress === null) throw new Error("expected the lesson to be set up");
+    return this.#progress;
   }
 
   get view(): ClusterView {
-    return this.#past ?? this.#person.view;
+    return this.#driver.view;
   }
 
   get isDone(): boolean {
-    return isStepComplete(this.#progress);
+    return isStepComplete(this.progress);
+  }
+
+  /** The explanation and the checklist of the current step. */
+  get text(): string {
+    const items = checklistOf(this.progress).map(({ text }) => `- ${plainText(text)}`);
+    return [plainText(textOf(this.progress)), ...items].join("\n");
   }
 
   /** The result text of the current step, or an empty string if the step is incomplete. */
-  get seen(): string {
-    const { seen, at } = this.#progress;
-    return plainText(seen[at]?.pieces ?? []);
+  get result(): string {
+    const { results, at } = this.progress;
+    return plainText(results[at]?.pieces ?? []);
   }
 
-  get writes(): readonly string[] {
-    return this.#writes
-      .filter(([id]) => this.#responseTo(id)?.outcome !== "failed")
-      .map(([, description]) => description);
+  /** The explanation of what is in the way, or an empty string if nothing is. */
+  get obstacle(): string {
+    return plainText(obstacleOf(this.progress)?.text ?? []);
   }
 
-  #responseTo(id: number): ClientResponse | undefined {
-    return (this.#person.response(id) as { readonly answer: ClientResponse } | undefined)?.answer;
+  #update(): void {
+    if (this.#progress === null || this.isDone) return;
+    this.#progress = updateProgress(this.#progress, this.view);
+    if (this.isDone && stepOf(this.#progress).freezes === true) this.#setSpeed({ frozen: true });
   }
 
-  /** The instructions of the current step. */
-  get text(): string {
-    return plainText(textOf(this.#progress));
+  #setSpeed(change: { readonly speed?: number; readonly frozen?: boolean }): void {
+    const { speed, frozen } = this.view;
+    this.#driver.send({ kind: "speed", speed: { speed, frozen, ...change } });
+    this.#update();
   }
 
-  get title(): string {
-    return stepOf(this.#progress).title;
-  }
-
-  #updateProgress(): void {
-    if (this.#past === null && this.#currentProgress !== null) {
-      this.#currentProgress = updateProgress(this.#currentProgress, this.#person.view);
-    }
-  }
-
-  #setFrozen(frozen: boolean): void {
-    this.#leavePast();
-    this.#person.send({ kind: "speed", speed: { speed: SPEED, frozen } });
-    this.#updateProgress();
-  }
-
-  /**
-   * If a past time is being shown, branches the simulation from that time, as the web UI does when
-   * the user acts in the past.
-   */
-  #leavePast(): void {
-    if (this.#past === null) return;
-    const { timeUs, speed, frozen } = this.#past;
-    this.#past = null;
-    this.#person.send({ kind: "part", shownUs: timeUs, speed: { speed, frozen } });
-  }
-
-  #act(action: ClusterAction): void {
-    // The node menu does not offer these actions while time is frozen.
-    if (this.view.frozen && NEEDS_TIME.includes(action.kind)) return;
-    if (action.kind === "heal") this.#undoTiming();
-    this.#leavePast();
+  act(action: ClusterAction): void {
     // Wait one UI frame, because a real user cannot perform two actions in the same frame.
-    this.#person.wait(FRAME_S);
-    this.#calls += 1;
-    const id = this.#calls;
-    if (action.kind !== "request") this.#person.send({ kind: "act", id, action });
+    this.wait(FRAME_S);
+    this.#lastId += 1;
+    const id = this.#lastId;
+    if (action.kind !== "request") this.#driver.send({ kind: "act", id, action });
     else {
-      const request: ClientRequest = { ...action.request, requestId: `by-hand-${id}` };
-      this.#person.send({ kind: "ask", id, request });
-      if (request.operation === "put") this.#writes.push([id, `${request.key} = ${request.value}`]);
+      const request = { ...action.request, requestId: `student-${id}` };
+      this.#driver.send({ kind: "ask", id, request });
     }
-    this.#updateProgress();
-  }
-
-  /** Restores the default timing, as the 'Heal all' button does. */
-  #undoTiming(): void {
-    if (this.view.timing !== undefined) this.#act({ kind: "timing", timing: DEFAULT_TIMING });
-  }
-
-  /** Advances by one UI frame, or by one step if time is frozen. */
-  #advance(): void {
-    if (this.view.frozen) this.#act({ kind: "step", step: { what: "next" } });
-    else this.wait(FRAME_S);
+    this.#update();
   }
 
   /** Waits for the given number of wall-clock seconds. */
   wait(seconds: number): void {
     for (let frame = 0; frame < seconds / FRAME_S; frame += 1) {
-      this.#person.wait(FRAME_S);
-      this.#updateProgress();
+      this.#driver.wait(FRAME_S);
+      this.#update();
     }
   }
 
-  /**
-   * Performs the actions in order. For a `run` action, steps or waits until its condition holds.
-   */
-  perform(actions: readonly LessonAction[]): void {
-    const { start } = this.#progress;
-    for (const next of actions) {
-      const now = () => ({
-        view: this.view,
-        names: { ...this.#progress.names, ...this.#boundNames },
-      });
-      if (next.kind === "run") {
-        this.#advanceUntil(() => {
-          const names = next.until({ ...now(), start });
-          this.#boundNames = { ...this.#boundNames, ...names };
-          return names !== null;
-        });
-      } else if ("action" in next) this.#act(next.action(now()));
-      else this.#setFrozen(next.kind === "freeze");
-    }
+  perform(move: AutoplayMove): void {
+    if (move.kind === "act") this.act(move.action);
+    else if (move.kind === "speed") this.#setSpeed({ speed: move.speed });
+    else if (move.kind === "next") this.next();
+    else if (move.kind === "restart") {
+      this.restarts += 1;
+      this.#rewind();
+    } else if (move.kind === "freeze" || move.kind === "thaw") {
+      this.#setSpeed({ frozen: move.kind === "freeze" });
+    } else if (move.kind === "time" && this.view.frozen) {
+      this.act({ kind: "step", step: { what: "next" } });
+    } else this.wait(FRAME_S);
   }
 
-  #advanceUntil(predicate: () => boolean): boolean {
-    for (let count = 0; count < STEPS_MAX && !predicate(); count += 1) {
-      if (!this.view.frozen && count * FRAME_S * SPEED > WAIT_S_MAX) break;
-      this.#advance();
-    }
-    return predicate();
+  #rewind(): void {
+    const restarted = restartStep(this.progress);
+    const { timeUs: shownUs, frozen } = restarted.start;
+    this.#driver.send({ kind: "part", shownUs, speed: { speed: this.view.speed, frozen } });
+    while (this.#driver.session.advance());
+    this.#progress = restarted;
+    this.#update();
   }
 
-  /** Steps or waits until the current step is complete. Returns false on timeout. */
-  waitForCompletion(): boolean {
-    return this.#advanceUntil(() => this.isDone);
-  }
-
-  /**
-   * Clicks 'Next', which completes the current step if necessary and otherwise moves to the next
-   * step.
-   */
+  /** Moves on from a completed step. */
   next(): void {
-    if (!this.isDone) {
-      this.#runMoves(doItForMe(this.#progress, this.view));
-      this.#updateProgress();
-      return;
-    }
-    const next = nextStep(this.#progress);
-    this.#currentProgress = next;
-    this.#boundNames = {};
-    this.#writes = [];
-    const isQuestion = next.at === next.lesson.steps.length;
-    if (!isQuestion || isStepComplete(next)) return this.#updateProgress();
-    this.#past = questionFrom(next);
-    this.#currentProgress = updateProgress(tryQuestion(next, this.view), this.view);
+    this.#progress = nextStep(this.progress);
+    if (branchesOff(this.#progress)) this.#rewind();
+    else this.#update();
   }
 
-  #runMoves<Result>(moves: Generator<Move, Result, ClusterView>): Result {
-    let move = moves.next();
-    for (let count = 0; move.done !== true; count += 1) {
-      if (count > 2 * STEPS_MAX) throw new Error("expected the step to complete, but it did not");
-      const { value } = move;
-      if (value.kind === "act") this.#act(value.action);
-      else if (value.kind === "back") {
-        this.#past = this.#progress.start;
-        this.#writes = [];
-      } else if (value.kind === "time") this.#advance();
-      else this.#setFrozen(value.kind === "freeze");
-      move = moves.next(this.view);
+  /** Clicks 'Do it for me' and returns the moves that it made. */
+  doItForMe(): readonly AutoplayMove[] {
+    const moves: AutoplayMove[] = [];
+    for (const move of doItForMe(() => this)) {
+      if (moves.push(move) > MOVES_MAX) throw new Error("expected the step to complete");
+      this.perform(move);
     }
-    return move.value;
-  }
-
-  /** Reads a key with a linearizable get, letting time run until the cluster responds. */
-  readKey(key: string): string | null {
-    this.#setFrozen(false);
-    this.#calls += 1;
-    const id = this.#calls;
-    const request: ClientRequest = {
-      operation: "get",
-      key,
-      value: "",
-      nodeId: null,
-      serializable: false,
-      once: false,
-      requestId: `look-${id}`,
-      timeoutMs: 10_000,
-    };
-    this.#person.send({ kind: "ask", id, request });
-    for (let count = 0; count < STEPS_MAX && this.#responseTo(id) === undefined; count += 1) {
-      this.#person.wait(FRAME_S);
-    }
-    const response = this.#responseTo(id);
-    if (response?.outcome !== "ok") throw new Error(`expected a response to 'get ${key}'`);
-    return response.value;
+    return moves;
   }
 }

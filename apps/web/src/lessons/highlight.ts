@@ -1,0 +1,119 @@
+/**
+ * Highlights the control that a lesson's next task needs, and brings it into view. A control takes
+ * part by having its label in a `data-control` attribute.
+ */
+import type { Control, FormRequest } from "@raftarium/lessons";
+import { useEffect, useRef, type RefObject } from "react";
+import { sheets } from "../panels/sheets.ts";
+
+/** How often to look for controls that have appeared or changed, such as the items of a menu. */
+const POLL_MS = 100;
+/** The space to leave around a control that is scrolled into view. */
+const MARGIN_PX = 14;
+
+function find(label: string): HTMLElement | null {
+  return document.querySelector(`[data-control="${label}"]`);
+}
+
+/** Returns the form's controls that do not have the wanted value yet, and then its button. */
+function formControlsOf(request: FormRequest): readonly (HTMLElement | null)[] {
+  const isPut = request.operation === "put";
+  const fields = [
+    ["Key", request.key],
+    ["Value", isPut ? request.value : null],
+    ["Endpoint", String(request.nodeId ?? "")],
+    ["Reads", isPut ? null : request.serializable ? "local" : "latest"],
+    ["Retry", isPut ? (request.once ? "exactly once" : "sent once") : null],
+  ] as const;
+  const unset = fields.flatMap(([label, wanted]) => {
+    const element = find(label);
+    const input = element?.querySelector("select") ?? (element as HTMLInputElement | null);
+    return wanted === null || input?.value === wanted ? [] : [element];
+  });
+  return [...unset, find(isPut ? "Put" : "Get")];
+}
+
+function elementsOf(control: Control): readonly (HTMLElement | null)[] {
+  switch (control.kind) {
+    case "menu": {
+      const node = find(`Node ${control.nodeId}`);
+      return [node?.ariaExpanded === "true" ? (find(control.item) ?? node) : node];
+    }
+    case "button":
+      return [find(control.name) ?? (control.name === "Freeze" ? find("Unfreeze") : null)];
+    case "setting":
+      return [find(control.name) ?? find("Faults and settings")];
+    case "request":
+      return formControlsOf(control.request);
+  }
+}
+
+/** Scrolls the element out from under the lesson, which covers the top or bottom of its area. */
+function scrollIntoView(element: HTMLElement, lesson: HTMLElement): void {
+  const isSheet = getComputedStyle(lesson).position === "fixed";
+  const { top, height } = lesson.getBoundingClientRect();
+  const isBelow = !isSheet && lesson.parentElement?.contains(element) === true;
+  element.style.scrollMarginTop = `${(isBelow ? height : 0) + MARGIN_PX}px`;
+  element.style.scrollMarginBottom = `${(isSheet ? innerHeight - top : 0) + MARGIN_PX}px`;
+  element.scrollIntoView({ block: "nearest" });
+}
+
+/** Highlights the control until the returned function is called. */
+function highlight(control: Control, lesson: HTMLElement): () => void {
+  let marked: readonly HTMLElement[] = [];
+  const mark = (elements: readonly HTMLElement[]): void => {
+    for (const element of marked) element.toggleAttribute("data-highlight", false);
+    for (const element of elements) element.toggleAttribute("data-highlight", true);
+    marked = elements;
+  };
+  const update = (): void => {
+    const elements = elementsOf(control).filter((element) => element !== null);
+    // Scroll only for new controls, so that the user can scroll away to look at something else.
+    const added = elements.filter((element) => !marked.includes(element));
+    for (const element of added) {
+      const disclosure = element.closest("details");
+      if (disclosure !== null) disclosure.open = true;
+    }
+    mark(elements);
+    for (const element of added) {
+      // Show a node together with the rest of the cluster. A menu positions itself.
+      const stage = element.closest<HTMLElement>(".stage");
+      if (stage !== null) scrollIntoView(stage, lesson);
+      if (element.closest("[role=menu]") === null) scrollIntoView(element, lesson);
+    }
+  };
+  update();
+  const timer = setInterval(update, POLL_MS);
+  return () => {
+    clearInterval(timer);
+    mark([]);
+  };
+}
+
+/**
+ * Highlights `control`, and opens or closes the 'Faults and settings' panel as needed.
+ * @param isActing true while the user works on a step, even if there is only something to wait for.
+ */
+export function useHighlight(
+  control: Control | null,
+  isActing: boolean,
+  lesson: RefObject<HTMLElement | null>,
+): void {
+  // Compare controls by value, because each update of the progress creates a new object.
+  const json = JSON.stringify(control);
+  const hasOpenedPanel = useRef(false);
+  useEffect(() => {
+    const current = JSON.parse(json) as Control | null;
+    if (current?.kind === "setting") {
+      hasOpenedPanel.current = true;
+      sheets.change({ networkOpen: true });
+    } else if (current?.kind === "request" || (hasOpenedPanel.current && (current || !isActing))) {
+      // The panel replaces the client form.
+      hasOpenedPanel.current = false;
+      sheets.change({ networkOpen: false });
+    }
+    return current === null || lesson.current === null
+      ? undefined
+      : highlight(current, lesson.current);
+  }, [json, isActing, lesson]);
+}

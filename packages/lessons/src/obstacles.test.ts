@@ -1,0 +1,126 @@
+/** Tests the explanations that a lesson gives when a step cannot complete, and its ways out. */
+import { CUT, NO_LINK_FAULT } from "@raftarium/faults";
+import { expect, test } from "vitest";
+import { LESSONS } from "./lessons/index.ts";
+import { checklistOf } from "./progress.ts";
+import { Student } from "./testing/student.ts";
+
+/** With their own seeds, the lessons start with node 2 as the leader and node 3 as `a`. */
+function start(name: string, stepsDone = 0): Student {
+  const student = new Student(LESSONS.find((lesson) => lesson.name === name)!);
+  for (let step = 0; step < stepsDone; step += 1) {
+    student.doItForMe();
+    student.next();
+  }
+  return student;
+}
+
+function put(student: Student, key: string, value: string, nodeId: number | null): void {
+  const options = { serializable: false, once: false, requestId: "", timeoutMs: 5000 };
+  student.act({ kind: "request", request: { operation: "put", key, value, nodeId, ...options } });
+}
+
+const checksOf = ({ progress }: Student) => checklistOf(progress).map(({ isDone }) => isDone);
+
+test.each([
+  [
+    "color",
+    "red",
+    3,
+    "You used the key color, but this step needs colour. Correct it and send it again.",
+  ],
+  [
+    "colour",
+    "red ",
+    3,
+    "You used the value red␣, but this step needs red. Correct it and send it again.",
+  ],
+  [
+    "{leader}`",
+    "red",
+    3,
+    "You used the key {leader}', but this step needs colour. Correct it and send it again.",
+  ],
+  ["colour", "red", 1, "Your put went to node 1. Set Endpoint to node 3 and send it again."],
+])("a put of '%s' = '%s' at node %i is explained until it is corrected", (key, value, at, text) => {
+  const student = start("a-leader");
+  put(student, key, value, at);
+  student.wait(1);
+  expect(student.obstacle).toBe(text);
+  put(student, "colour", "red", 3);
+  expect(student.obstacle).toBe("");
+  student.wait(1);
+  expect(student.isDone).toBe(true);
+});
+
+test("a put that completed before the crash that should precede it does not count", () => {
+  const student = start("how-many");
+  put(student, "fruit", "pear", null);
+  student.wait(1);
+  student.act({ kind: "crash", nodeId: 3 });
+  expect(student.obstacle).toContain("Your put came too early.");
+  expect(checksOf(student)).toEqual([true, false]);
+});
+
+test("a task is unchecked again when the user undoes it", () => {
+  const student = start("how-many");
+  student.act({ kind: "crash", nodeId: 3 });
+  expect(student.progress.attempt.control?.kind).toBe("request");
+  student.act({ kind: "restart", nodeId: 3 });
+  expect(checksOf(student)).toEqual([false, false]);
+  expect(student.progress.attempt.control).toEqual({ kind: "menu", nodeId: 3, item: "Crash" });
+});
+
+test("crashing the wrong node is explained, with a fix", () => {
+  const student = start("how-many");
+  student.act({ kind: "crash", nodeId: 1 });
+  expect(student.progress.attempt.obstacle).toEqual({
+    text: "Node 1 is crashed, but this step needs it running.",
+    wayOut: { label: "Restart node 1", actions: [{ kind: "restart", nodeId: 1 }] },
+  });
+});
+
+test("a stray cut is named, and 'Do it for me' reconnects it without a rewind", () => {
+  const student = start("figure-8");
+  student.act({ kind: "link", link: { ...CUT, source: 3, target: 2 } });
+  expect(student.obstacle).toBe("This step needs the link 2–3 connected.");
+  student.doItForMe();
+  expect([student.isDone, student.restarts]).toEqual([true, 0]);
+});
+
+test("'Do it for me' rewinds a step whose moment has passed", () => {
+  const student = start("no-answer", 1);
+  student.perform({ kind: "thaw" });
+  student.wait(1);
+  expect(student.obstacle).toContain("the client has already received its response");
+  student.doItForMe();
+  expect([student.isDone, student.restarts]).toEqual([true, 1]);
+});
+
+test("a step that stays incomplete for an unforeseen reason says so after a while", () => {
+  const student = start("a-leader");
+  student.act({ kind: "link", link: { ...NO_LINK_FAULT, source: 2, target: 1, dropRate: 1 } });
+  put(student, "colour", "red", 3);
+  student.wait(10);
+  expect(student.obstacle).toBe("");
+  student.wait(15);
+  expect(student.obstacle).toBe(
+    "This step should have completed by now. Probably a link is slow or lossy.",
+  );
+});
+
+test("the lock lesson runs in real time, and keeps the user's speed in its question", () => {
+  const student = start("a-lock-that-expired", 1);
+  expect(student.view.speed).toBe(1);
+  student.perform({ kind: "speed", speed: 0.5 });
+  student.doItForMe();
+  student.next();
+  expect(student.view).toMatchObject({ speed: 0.5, frozen: true });
+});
+
+test("the snapshot lesson stops while InstallSnapshot is in flight", () => {
+  const student = start("a-snapshot", 2);
+  const inFlight = [...student.view.messages.values()].filter(({ end }) => end === null);
+  expect(inFlight.map(({ message }) => message.kind)).toContain("snapshot");
+  expect(student.view.frozen).toBe(true);
+});

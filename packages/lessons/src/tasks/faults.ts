@@ -1,0 +1,207 @@
+/** Tasks that act on nodes, links, membership and settings. */
+import { CUT, DEFAULT_TIMING, type ClusterAction, type RaftTiming } from "@raftarium/faults";
+import { endedTermOf, hasProcess, isCampaigning, leaderOf } from "@raftarium/observer";
+import type { NodeId } from "@raftarium/raft";
+import { holds, type Condition } from "../condition.ts";
+import { cutOff, healed, health } from "../conditions/nodes.ts";
+import { idOf, nodeOf, type LessonContext, type NodeRef } from "../names.ts";
+import { act, type Task } from "../task.ts";
+
+/** Builds a task that the user performs with an item of a node's menu. */
+function menuTask(
+  node: NodeRef,
+  item: string,
+  text: string,
+  isDone: Condition,
+  actionOf: (nodeId: NodeId, context: LessonContext) => ClusterAction,
+): Task {
+  return {
+    text,
+    isDone,
+    moves: (context) => [act(actionOf(idOf(node, context), context))],
+    control: (context) => ({ kind: "menu", nodeId: idOf(node, context), item }),
+  };
+}
+
+function processTask(
+  kind: "crash" | "restart" | "pause" | "resume",
+  item: string,
+  node: string,
+  isDone: Condition,
+): Task {
+  return menuTask(node, item, `${item} node {${node}}.`, isDone, (nodeId) => ({ kind, nodeId }));
+}
+
+export const crash = (node: string): Task =>
+  processTask("crash", "Crash", node, health(node, "crashed"));
+export const restart = (node: string): Task =>
+  processTask("restart", "Restart", node, health(node, "running"));
+export const pause = (node: string): Task =>
+  processTask("pause", "Pause", node, health(node, "paused"));
+export const resume = (node: string): Task =>
+  processTask("resume", "Resume", node, health(node, "running"));
+
+/** Builds a task that crashes or restarts every node. */
+function everyNodeTask(kind: "crash" | "restart", item: string): Task {
+  const remaining = ({ view }: LessonContext): readonly NodeId[] =>
+    view.nodes.filter((node) => hasProcess(node) === (kind === "crash")).map((node) => node.nodeId);
+  return {
+    text: `${item} every node.`,
+    isDone: holds((context) => remaining(context).length === 0),
+    moves: (context) => remaining(context).map((nodeId) => act({ kind, nodeId })),
+    control(context) {
+      const [nodeId] = remaining(context);
+      return nodeId === undefined ? null : { kind: "menu", nodeId, item };
+    },
+  };
+}
+
+export const crashAll: Task = { ...everyNodeTask("crash", "Crash"), isLatched: true };
+export const restartAll: Task = { ...everyNodeTask("restart", "Restart"), isOrdered: true };
+
+/** Returns the action that cuts every link between `group` and the other nodes. */
+function cutAround(group: readonly NodeId[], { view }: LessonContext): ClusterAction {
+  const others = view.nodes.map(({ nodeId }) => nodeId).filter((id) => !group.includes(id));
+  const links = group.flatMap((inside) =>
+    others.flatMap((outside) => [
+      { ...CUT, source: inside, target: outside },
+      { ...CUT, source: outside, target: inside },
+    ]),
+  );
+  return { kind: "links", links };
+}
+
+export function isolate(node: string): Task {
+  return menuTask(node, "Isolate", `Isolate node {${node}}.`, cutOff(node), (nodeId, context) =>
+    cutAround([nodeId], context),
+  );
+}
+
+export function reconnect(node: string): Task {
+  const cutLinksOf = (context: LessonContext) =>
+    [...context.view.links.values()].filter(
+      ({ cut, source, target }) => cut && [source, target].includes(idOf(node, context)),
+    );
+  const isDone = holds((context) => cutLinksOf(context).length === 0);
+  return menuTask(node, "Reconnect", `Reconnect node {${node}}.`, isDone, (_, context) => ({
+    kind: "links",
+    links: cutLinksOf(context).map((link) => ({ ...link, cut: false, messageKinds: [] })),
+  }));
+}
+
+/** Separates the leader and its neighbour `a` from the rest, as the Partition button does. */
+export const partition: Task = {
+  text: "Press Partition, or drag a line that separates nodes {leader} and {a} from the rest.",
+  isDone: cutOff("leader", "a"),
+  moves: (context) => [act(cutAround([idOf("leader", context), idOf("a", context)], context))],
+  control: () => ({ kind: "button", name: "Partition" }),
+};
+
+export const healAll: Task = {
+  text: "Press Heal all.",
+  isDone: healed,
+  moves: () => [act({ kind: "heal" })],
+  control: () => ({ kind: "button", name: "Heal all" }),
+};
+
+/** Makes a node start an election. `name` describes the node in the instruction. */
+export function timeOut(node: NodeRef, name: string, isDone?: Condition): Task {
+  const item = "Time out now";
+  const campaigns = holds((context) => {
+    const found = nodeOf(node, context);
+    return found?.health === "running" && isCampaigning(found);
+  });
+  const text = `In the menu of ${name}, choose ${item}.`;
+  const task = menuTask(node, item, text, isDone ?? campaigns, (nodeId, { view }) =>
+    view.frozen && endedTermOf(view.nodes) === null
+      ? { kind: "step", step: { what: "fire-timer", nodeId } }
+      : { kind: "campaign", nodeId },
+  );
+  return { ...task, isOptional: true, isLatched: true, isOrdered: true };
+}
+
+function votersOf({ view }: LessonContext): readonly NodeId[] | undefined {
+  return leaderOf(view)?.configuration.voters;
+}
+
+function membershipTask(
+  node: string,
+  item: string,
+  actionOf: Parameters<typeof menuTask>[4],
+): Task {
+  const isDone = holds((context) =>
+    context.view.nodes.some(
+      ({ configuration }) => !configuration.voters.includes(idOf(node, context)),
+    ),
+  );
+  const text = `In the menu of node {${node}}, choose ${item}.`;
+  return { ...menuTask(node, item, text, isDone, actionOf), isLatched: true };
+}
+
+export function removeNode(node: string): Task {
+  return membershipTask(node, "Remove from the cluster", (nodeId) => ({
+    kind: "remove-node",
+    nodeId,
+  }));
+}
+
+export function demote(node: string): Task {
+  return membershipTask(node, "Demote to learner", (nodeId, context) => ({
+    kind: "set-voters",
+    nodeIds: (votersOf(context) ?? []).filter((id) => id !== nodeId),
+  }));
+}
+
+/** Builds a task that sets the dropdown `name` to `value`, which the UI displays as `label`. */
+function settingTask(
+  [name, value, label]: readonly [name: string, value: number, label: string],
+  isDone: Condition,
+  actionOf: (context: LessonContext) => ClusterAction,
+): Task {
+  return {
+    text: `In Faults and settings, set ${name} to ${label}.`,
+    isDone,
+    moves: (context) => [act(actionOf(context))],
+    control: () => ({ kind: "setting", name, value }),
+  };
+}
+
+function timingOf({ view }: LessonContext): RaftTiming {
+  return view.timing ?? DEFAULT_TIMING;
+}
+
+export const enablePreVote: Task = settingTask(
+  ["PreVote", 1, "on"],
+  holds((context) => timingOf(context).preVote !== false),
+  (context) => {
+    const { preVote: _preVote, ...timing } = timingOf(context);
+    return { kind: "timing", timing };
+  },
+);
+
+export const disableRandomTimeouts: Task = settingTask(
+  ["Random range", 0, "0 ms"],
+  holds((context) => {
+    const { electionTimeoutMinMs, electionTimeoutMaxMs } = timingOf(context);
+    return electionTimeoutMinMs === electionTimeoutMaxMs;
+  }),
+  (context) => {
+    const timing = timingOf(context);
+    return {
+      kind: "timing",
+      timing: { ...timing, electionTimeoutMaxMs: timing.electionTimeoutMinMs },
+    };
+  },
+);
+
+/** Sets the rate of background writes. Any higher rate also counts, unless the rate is 0. */
+export function setLoad(requestsPerSecond: number, label: string): Task {
+  const isDone = holds(({ view }) => {
+    const rate = view.load?.requestsPerSecond ?? 0;
+    return requestsPerSecond === 0 ? rate === 0 : rate >= requestsPerSecond;
+  });
+  return settingTask(["Writes", requestsPerSecond, label], isDone, () => ({
+    kind: "load",
+    requestsPerSecond,
+  }));
+}

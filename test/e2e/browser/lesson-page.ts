@@ -1,0 +1,92 @@
+/**
+ * Follows a lesson in the browser by reading its checklist, and checks that each control that it
+ * needs is highlighted and can be reached without scrolling.
+ */
+import type { Locator, Page } from "playwright-core";
+
+/** Waits until the control is not covered or outside the viewport, and then returns it. */
+async function inView(control: Locator, isHighlighted = true): Promise<Locator> {
+  const target = isHighlighted ? control.and(control.page().locator("[data-highlight]")) : control;
+  await control.page().waitForFunction(
+    (element) => {
+      const { x, y, width, height } = element!.getBoundingClientRect();
+      return element!.contains(
+        element!.ownerDocument.elementFromPoint(x + width / 2, y + height / 2),
+      );
+    },
+    await target.elementHandle(),
+  );
+  return control;
+}
+
+/** Activates a button, with the mouse or with the keyboard. */
+type Press = (control: Locator) => Promise<void>;
+
+async function sendRequest(page: Page, item: string, press: Press): Promise<void> {
+  const [, verb = "", key = "", value] = /^(Put|Get) ([\w-]+)(?: = (\w+))?/u.exec(item) ?? [];
+  const form = page.getByRole("form", { name: "Client" });
+  const button = await inView(form.getByRole("button", { name: verb, exact: true }));
+  await (await inView(form.getByLabel("Key"), false)).fill(key);
+  if (value !== undefined) await form.getByLabel("Value").fill(value);
+  for (const [, name = "", choice = ""] of item.matchAll(/(\w+): (node \d|\w+)/gu)) {
+    const select = await inView(form.getByLabel(name, { exact: true }), false);
+    const options = await select.locator("option").allTextContents();
+    await select.selectOption({ index: options.findIndex((text) => text.startsWith(choice)) });
+  }
+  await press(button);
+}
+
+async function chooseFromMenu(page: Page, node: Locator, item: string, press: Press) {
+  await press(await inView(node));
+  await press(await inView(page.getByRole("menuitem", { name: item })));
+}
+
+/** Performs one checklist item, or one repetition of it. Neither waits nor steps. */
+async function perform(page: Page, item: string, press: Press): Promise<void> {
+  const [, name, value] = /set (.+) to (.+)\.$/u.exec(item) ?? [];
+  const [, button] = /^Press (Step|Freeze|Unfreeze|Partition|Heal all)/u.exec(item) ?? [];
+  const [, verb] = /^(\w+) (?:every )?node/u.exec(item) ?? /choose (.+)\.$/u.exec(item) ?? [];
+  if (/^(Put|Get) /u.test(item)) await sendRequest(page, item, press);
+  else if (name !== undefined && value !== undefined) {
+    await (await inView(page.locator(`[data-control="${name}"]`))).selectOption({ label: value });
+  } else if (button !== undefined) {
+    const control = await inView(page.getByRole("button", { name: button, exact: true }));
+    if (button !== "Step") await press(control);
+  } else if (verb !== undefined) {
+    const [, id] = /node (\d)/u.exec(item) ?? [];
+    const nodes = page.getByRole("button", { name: new RegExp(`^Node ${id ?? "\\d"},`, "u") });
+    await chooseFromMenu(page, nodes.and(page.locator("[data-highlight]")), verb, press);
+  }
+}
+
+/** Holds N until the checklist item is no longer the current one. */
+async function holdN(page: Page, current: Locator): Promise<void> {
+  while ((await current.count()) > 0) await page.keyboard.down("n");
+  await page.keyboard.up("n");
+}
+
+/** Follows the open lesson to the end of its question, and returns the result of each step. */
+export async function followLesson(
+  page: Page,
+  press: Press = (control) => control.click(),
+): Promise<readonly string[]> {
+  const lesson = page.getByRole("region", { name: "Lesson" });
+  const next = lesson.getByRole("button", { name: "Next", exact: true });
+  const result = lesson.locator(".step-result");
+  const current = lesson.locator("[aria-current=step]");
+  const results: string[] = [];
+  for (;;) {
+    await lesson.getByRole("img", { name: `Step ${results.length + 1} of` }).waitFor();
+    for (;;) {
+      const [item] = await current.allInnerTexts();
+      if (item === undefined) break;
+      const thisItem = current.filter({ hasText: item });
+      await perform(page, item.trim(), press);
+      if (item.includes("hold N")) await holdN(page, thisItem);
+      if (!item.includes("every node.")) await thisItem.waitFor({ state: "detached" });
+    }
+    results.push(await result.innerText());
+    if ((await next.count()) === 0) return results;
+    await press(await inView(next, false));
+  }
+}
