@@ -45,7 +45,8 @@ function Term({ definition: { term, meaning, source }, isTabStop, children }: Te
       aria-describedby={isOpen ? id : undefined}
       onFocus={open}
       onBlur={() => setOpen(false)}
-      onPointerEnter={open}
+      // Text that appears under a resting pointer must not open a tooltip that covers a button.
+      onPointerMove={open}
       onPointerLeave={({ pointerType }) => {
         // A finger leaves as soon as it is lifted, so a tap elsewhere closes the tooltip instead.
         if (pointerType !== "touch") closing.current = setTimeout(() => setOpen(false), LINGER_MS);
