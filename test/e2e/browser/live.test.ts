@@ -140,6 +140,6 @@ test("a lesson runs to completion on real processes", async () => {
     isOver = (await button("Next").count()) === 0;
     if (!isOver) await button("Next").click();
   }
-  expect(await lesson.innerText()).toContain("To a client, no answer means neither yes nor no.");
+  expect(await lesson.innerText()).toContain("To a client, no response means neither yes nor no.");
   expect(await page.getByText("Real processes").count()).toBe(1);
 });
