@@ -43,7 +43,7 @@ const errorOf = (call: Promise<unknown>): Promise<ServiceError> =>
     (error: unknown) => error as ServiceError,
   );
 
-test("uncompressed calls take the fast path, compressed calls go to grpc-js, and both get the same response", async () => {
+test("calls take the fast path with any compression, and a request may not expand beyond the size limit", async () => {
   const usedGrpcJs: boolean[] = [];
   const { dial } = await serve((call, done) => {
     usedGrpcJs.push(call.constructor.name === "GrpcJsCall");
@@ -54,13 +54,17 @@ test("uncompressed calls take the fast path, compressed calls go to grpc-js, and
   });
   const metadata = new Metadata();
   metadata.set("raftarium-session", "7");
-  for (const options of [{}, { "grpc.default_compression_algorithm": 2 }]) {
+  for (const options of [0, 1, 2].map((id) => ({ "grpc.default_compression_algorithm": id }))) {
     const settings = { metadata, deadline: Date.now() + 60_000 };
     const request = { key, value: new Uint8Array(500) };
     const response = await callUnary(dial(options), KV.method.put, request, settings);
     expect(response.header?.revision).toBe(500n);
+    const large = callUnary(dial(options), KV.method.put, { key, value: new Uint8Array(50_000) });
+    await expect(large).rejects.toMatchObject({
+      details: expect.stringContaining("larger than") as string,
+    });
   }
-  expect(usedGrpcJs).toEqual([false, true]);
+  expect(usedGrpcJs).toEqual([false, false, false]);
 });
 
 test("a call does not close until the client has read its response", async () => {

@@ -1,7 +1,7 @@
 /**
- * The fast path for uncompressed unary calls, served directly on node:http2. For every call,
+ * The fast path for unary calls, served directly on node:http2. For every call,
  * grpc-js creates a stream, a timer, interceptors and copies of all headers, which our services do
- * not need. Skipping them roughly halves the cost of a call. Compressed requests, streaming calls
+ * not need. Skipping them roughly halves the cost of a call. Streaming calls
  * and unknown methods fall back to grpc-js.
  */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
@@ -12,19 +12,27 @@ import { Chunks } from "@raftarium/protocol/chunks";
 import type { Call, Caller, ClientCertificate } from "./call.ts";
 import { connectionOf, type Connection } from "./connection.ts";
 import { parseDeadline } from "./deadline.ts";
+import { DECOMPRESSORS, type Decompressor } from "./decoding/compression.ts";
+import { rejection } from "./decoding/limits.ts";
 import {
   PREFIX_BYTES,
   sendChunkedResponse,
   sendResponse,
   refuseStream,
+  takeCompressedStreams,
   takeStreams,
 } from "./http2-streams.ts";
-import { BUDGETED_BYTES_MIN, type BudgetedRequest, type RequestBudget } from "./request-budget.ts";
+import {
+  BUDGETED_BYTES_MIN,
+  type BudgetedRequest,
+  type RequestBudget,
+  type Reservation,
+} from "./request-budget.ts";
 import type { UnaryMethod } from "./service.ts";
 import { StatusError } from "./status-error.ts";
 
 /**
- * Serves uncompressed calls of the given unary methods directly on node:http2, bypassing grpc-js.
+ * Serves calls of the given unary methods directly on node:http2, bypassing grpc-js.
  * The preconditions of `takeStreams` also apply here.
  * @returns a function that returns the number of calls in flight.
  */
@@ -34,12 +42,13 @@ export function serveUnaryFastPath(
   messageBytesMax: number,
   budget: RequestBudget,
 ): () => number {
+  const limits = { messageBytesMax, budget };
   let openCount = 0;
-  takeStreams(server, (stream, headers) => {
+  const take = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders): boolean => {
     const method = methods.get(headers[":path"] ?? "");
     if (method === undefined) return false;
-    const call = new FastPathCall(method, stream, headers);
-    stream.on("data", (bytes: Buffer) => call.receive(bytes, messageBytesMax, budget));
+    const call = new FastPathCall(method, stream, headers, limits);
+    stream.on("data", (bytes: Buffer) => call.receive(bytes));
     stream.on("end", () => call.handle());
     // An error is always followed by the "close" event, so it needs no handling of its own.
     stream.on("error", ignore);
@@ -48,8 +57,18 @@ export function serveUnaryFastPath(
       openCount -= 1;
     });
     return true;
-  });
+  };
+  takeStreams(server, take);
+  takeCompressedStreams(
+    server,
+    (stream, headers) => DECOMPRESSORS.has(headers["grpc-encoding"]) && take(stream, headers),
+  );
   return () => openCount;
+}
+
+interface Limits {
+  readonly messageBytesMax: number;
+  readonly budget: RequestBudget;
 }
 
 const ignore = (): void => undefined;
@@ -66,6 +85,10 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
   readonly #method: UnaryMethod;
   readonly #headers: IncomingHttpHeaders;
   readonly #connection: Connection;
+  readonly #limits: Limits;
+  #reservation: Reservation | null = null;
+  /** Decompresses and serves a compressed request. It is set while that request waits for the budget. */
+  #serveCompressed: (() => void) | null = null;
   /** The first bytes received, including the length prefix. Usually this is the whole message. */
   #head = EMPTY;
   #rest: Buffer[] | null = null;
@@ -83,14 +106,21 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
    */
   #flushListeners: (() => void)[] | null = null;
 
-  constructor(method: UnaryMethod, stream: ServerHttp2Stream, headers: IncomingHttpHeaders) {
+  constructor(
+    method: UnaryMethod,
+    stream: ServerHttp2Stream,
+    headers: IncomingHttpHeaders,
+    limits: Limits,
+  ) {
+    this.#limits = limits;
     this.#method = method;
     this.stream = stream;
     this.#headers = headers;
     this.#connection = connectionOf(stream.session);
   }
 
-  receive(bytes: Buffer, messageBytesMax: number, budget: RequestBudget): void {
+  receive(bytes: Buffer): void {
+    const { messageBytesMax } = this.#limits;
     this.receivedBytes += bytes.length;
     const hadPrefix = this.#head.length >= PREFIX_BYTES;
     if (hadPrefix) (this.#rest ??= []).push(bytes);
@@ -102,13 +132,16 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
       this.#discardAndReject(new StatusError(Status.RESOURCE_EXHAUSTED, text));
     } else if (this.receivedBytes > PREFIX_BYTES + length) {
       this.#discardAndReject(this.#framingError());
-    } else if (!hadPrefix && length >= BUDGETED_BYTES_MIN) this.#reserve(budget, length);
+    } else if (!hadPrefix && length >= BUDGETED_BYTES_MIN) this.#reserve(length);
   }
 
-  #reserve(budget: RequestBudget, length: number): void {
+  #reserve(length: number): void {
     if (this.cancelled) return;
+    const { budget } = this.#limits;
+    if (this.#reservation !== null) budget.release(this.#reservation);
     const reservation = budget.reserve(this.peer, PREFIX_BYTES + length, this);
     if (reservation instanceof StatusError) return this.#discardAndReject(reservation);
+    this.#reservation = reservation;
     this.stream.once("close", () => budget.release(reservation));
     if (reservation.state !== "waiting") return;
     this.#isWaiting = true;
@@ -132,18 +165,53 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
   handle(): void {
     this.#endedWhileWaiting = this.#isWaiting;
     if (this.responded || this.cancelled || this.#isWaiting) return;
+    if (this.#serveCompressed !== null) return this.#serveCompressed();
     const bytes = this.#rest === null ? this.#head : Buffer.concat([this.#head, ...this.#rest]);
     this.#head = EMPTY;
     this.#rest = null;
+    const decompressor =
+      bytes[0] === 1 ? DECOMPRESSORS.get(this.#headers["grpc-encoding"]) : undefined;
     if (
       bytes.length < PREFIX_BYTES ||
-      bytes[0] !== 0 ||
+      (bytes[0] !== 0 && decompressor === undefined) ||
       bytes.length !== PREFIX_BYTES + bytes.readUInt32BE(1)
     ) {
       this.#reject(this.#framingError());
       return;
     }
-    this.request = this.#method.read(bytes.subarray(PREFIX_BYTES));
+    if (decompressor === undefined) this.#serve(bytes.subarray(PREFIX_BYTES));
+    else this.#admitCompressed(bytes.subarray(PREFIX_BYTES), decompressor);
+  }
+
+  /** Reserves the decompressed size of a request, and decompresses it once the budget allows. */
+  #admitCompressed(compressed: Buffer, decompressor: Decompressor): void {
+    const { messageBytesMax } = this.#limits;
+    const maxOutputLength = Math.min(messageBytesMax, decompressor.bytesMaxOf(compressed) + 1);
+    this.#serveCompressed = () => {
+      let message: Buffer;
+      try {
+        message = decompressor.decompress(compressed, { maxOutputLength });
+      } catch (error) {
+        return this.#reject(
+          (error as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE"
+            ? rejection(
+                `Received message that decompresses to a size larger than ${maxOutputLength}`,
+                Status.RESOURCE_EXHAUSTED,
+              )
+            : rejection(
+                `cannot decompress the request: ${(error as Error).message}`,
+                Status.INTERNAL,
+              ),
+        );
+      }
+      this.#serve(message);
+    };
+    if (maxOutputLength >= BUDGETED_BYTES_MIN) this.#reserve(maxOutputLength);
+    this.handle();
+  }
+
+  #serve(message: Buffer): void {
+    this.request = this.#method.read(message);
     this.#method.handle(this, (error, response) => {
       if (error === null) this.#respond(response);
       else this.#reject(error);

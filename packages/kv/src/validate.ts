@@ -33,6 +33,8 @@ export function validate(
   }
   const error = validateOperation(request, limits.txnOperationsMax);
   if (error !== null) return error;
+  if (request.kind === "txn" && (hasDuplicates(request.success) || hasDuplicates(request.failure)))
+    return ERRORS.duplicateKey;
   return sizeOf(request) > limits.requestBytesMax ? ERRORS.requestTooLarge : null;
 }
 
@@ -52,9 +54,7 @@ function validateTxn(txn: TxnRequest, operationsMax: number): KvFailure | null {
   if (operations > operationsMax) return ERRORS.tooManyOperations;
   if (compare.some(({ key }) => key.length === 0)) return ERRORS.emptyKey;
   const left = operationsMax - operations;
-  const error = validateBranch(success, left) ?? validateBranch(failure, left);
-  if (error !== null) return error;
-  return hasDuplicates(success) || hasDuplicates(failure) ? ERRORS.duplicateKey : null;
+  return validateBranch(success, left) ?? validateBranch(failure, left);
 }
 
 function validateBranch(branch: readonly Operation[], operationsMax: number): KvFailure | null {
@@ -111,10 +111,10 @@ interface WriteSet {
 }
 
 /**
- * Returns true if a branch writes a key twice. Nested txns have already been checked individually.
+ * Returns true if a branch writes a key twice, at any depth.
  */
 function hasDuplicates(branch: readonly Operation[]): boolean {
-  return branch.length > 1 && writeSetOf(branch, false) === null;
+  return (branch.length > 1 || branch[0]?.kind === "txn") && writeSetOf(branch, false) === null;
 }
 
 /**

@@ -318,7 +318,7 @@ async function prepare(method: DescMethod): Promise<object> {
 
 const TRANSPORTS: Readonly<Record<string, (credential: Credential) => Send>> = {
   "gRPC, on the fast path where there is one": (credential) => byGrpc(primary, credential),
-  "compressed gRPC, which grpc-js serves": (credential) => byGrpc(primary, credential, true),
+  "compressed gRPC": (credential) => byGrpc(primary, credential, true),
   JSON: (credential) => byJson(primary, credential),
   "a follower that forwards on the peer stream": (credential) => byGrpc(streamFollower, credential),
   "a follower that forwards by gRPC calls": (credential) => byGrpc(callFollower, credential),

@@ -20,9 +20,12 @@ import { InnerCall } from "../rpc/inner-call.ts";
 import type { Reads } from "../rpc/reads.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import type { WriteKind, Writes } from "../rpc/writes.ts";
+import type { StorageQuota } from "./quota.ts";
 
 /** The minimum TTL in seconds, as in etcd. A shorter lease would not survive a leader change. */
 const TTL_SECONDS_MIN = 2;
+/** A keep-alive stream is not read while this many of its renewals have no response sent yet. */
+const OPEN_RENEWALS_MAX = 512;
 const describeList = (): string => "list the leases";
 const NO_COMMAND = new Uint8Array(0);
 
@@ -32,6 +35,7 @@ export interface LeaseServiceParts {
   readonly headers: ResponseHeaders;
   readonly reads: Reads;
   readonly writes: Writes;
+  readonly quota: StorageQuota;
 }
 
 export class LeaseService {
@@ -80,7 +84,9 @@ export class LeaseService {
         const precheck = (): StatusError | null =>
           checkLeaseSupport(parts.hosted, parts.host) ??
           (id < 0n ? checkNegativeIdSupport(parts.hosted, parts.host) : null);
-        writes.write({ ...kind, precheck }, encodeCommand(command), call, done);
+        const admit: typeof kind.admit = (_call, onOutcome) =>
+          parts.quota.admit(machine.costOf(command), call, onOutcome);
+        writes.write({ ...kind, precheck, admit }, encodeCommand(command), call, done);
       },
       leaseRevoke: (call, done) => {
         const command = { kind: "lease-revoke", id: call.request.ID } as const;
@@ -191,17 +197,21 @@ export class LeaseService {
     const endIfDone = (): void => {
       if (hasClientEnded && openCount === 0) call.end();
     };
+    const onSent = (): void => {
+      openCount -= 1;
+      if (openCount === OPEN_RENEWALS_MAX / 2) setImmediate(() => call.resume());
+      endIfDone();
+    };
     call.onRequest(({ ID }) => {
       openCount += 1;
+      if (openCount >= OPEN_RENEWALS_MAX) call.pause();
       const request = create(LeaseKeepAliveRequestSchema, { ID });
       const inner = new InnerCall(request, call);
       this.renewals.renew(inner, (error, response) => {
-        openCount -= 1;
         inner.end();
         if (call.cancelled) return;
-        if (error === null) call.write(response as never);
+        if (error === null) call.write(response as never, onSent);
         else call.end(error);
-        endIfDone();
       });
     });
     call.onRequestsEnd(() => {

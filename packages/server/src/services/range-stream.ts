@@ -67,7 +67,15 @@ async function send(call: Call, range: MethodHandler<typeof KV.method.range>): P
   let keys = Math.min(FIRST_CHUNK_KEYS, wanted);
   while (!call.cancelled) {
     const chunkRequest = { ...call.request, key, revision, serializable, limit: BigInt(keys) };
-    const found = await callInternally(KV.method.range, range, chunkRequest, call);
+    let found: RangeResponse;
+    try {
+      found = await callInternally(KV.method.range, range, chunkRequest, call);
+    } catch (error) {
+      // The values are larger than expected, so the chunk does not fit in the memory for responses.
+      if (keys === 1 || toStatusError(error).code !== Status.RESOURCE_EXHAUSTED) throw error;
+      keys = Math.ceil(keys / 10);
+      continue;
+    }
     header ??= found.header;
     const { kvs, more, count } = found;
     const total = BigInt(sent) + count;
