@@ -29,6 +29,8 @@ public class See {
     }
     public void sent(Object to, Object message) { print("send", Map.of("to", to, "message", message)); }
     public void got(Object from, Object message) { print("got", Map.of("from", from, "message", message)); }
+    /** Marks the node as stopped. Whatever it prints afterwards is not held against it. */
+    public void stop() { print("stop"); }
 
     @SafeVarargs private void print(String kind, Map<String, Object>... parts) {
         Map<String, Object> event = new TreeMap<>(Map.of("raft", kind, "node", node, "life", life, "us", Duration.between(Instant.EPOCH, Instant.now()).toNanos() / 1000));

@@ -3,47 +3,78 @@ package raft // Use your own package. Logs the events of one Raft node. Usage: g
 import (
 	"encoding/json"
 	"fmt"
-	"math/rand"
 	"os"
 	"reflect"
+	"regexp"
+	"runtime/debug"
+	"sync/atomic"
 	"time"
 )
 
+// See prints the events of one start of a node. It compiles with Go 1.15 and newer.
 type See struct {
-	node, life, last any
-	log              []any
+	node       interface{}
+	life, last string
+	first      int
+	log        []interface{}
 }
 
+type seeEvent map[string]interface{}
+
+var (
+	seeStarts int64
+	seeCaller = regexp.MustCompile(`(?s)^goroutine (\d+).*\.(Test\w*)([.(])[^\n]*\n[^\n]*\ntesting\.tRunner\(`)
+)
+
 // NewSee must be called at each start of a node. peers is the node names, or their count if they are 0, 1, 2...
-func NewSee(node, peers any) *See {
-	s := &See{node: node, life: rand.Int()}
-	s.print("start", map[string]any{"peers": peers})
+func NewSee(node, peers interface{}) *See {
+	s := &See{node: node, life: fmt.Sprintf("%x-%d", time.Now().UnixNano(), atomic.AddInt64(&seeStarts, 1))}
+	event := seeEvent{"peers": peers}
+	// The stack names the test, which keeps parallel tests apart. A subtest is identified by its goroutine.
+	if caller := seeCaller.FindStringSubmatch(string(debug.Stack())); caller != nil {
+		if event["run"] = caller[2]; caller[3] == "." {
+			event["run"] = caller[2] + "/#" + caller[1]
+		}
+	}
+	s.print("start", event)
 	return s
 }
 
 // State must be called before each mu.Unlock(). commit counts the committed entries; first is the 1-based index of log[0].
-func (s *See) State(role, term, vote, commit any, first int, log any) {
-	state := map[string]any{"role": fmt.Sprint(role), "term": term, "vote": vote, "commit": commit, "first": first}
-	last, now, from := fmt.Sprint(state), make([]any, first), first
-	for i := range reflect.ValueOf(log).Len() {
-		now = append(now, reflect.ValueOf(log).Index(i).Interface())
+func (s *See) State(role, term, vote, commit interface{}, first int, log interface{}) {
+	state := seeEvent{"role": fmt.Sprint(role), "term": term, "vote": vote, "commit": commit, "first": first}
+	entries := reflect.ValueOf(log)
+	now := make([]interface{}, entries.Len())
+	for i := range now {
+		now[i] = entries.Index(i).Interface()
 	}
-	for from < min(len(now), len(s.log)) && reflect.DeepEqual(now[from], s.log[from]) {
-		from++
+	text, _ := json.Marshal(state)
+	same, offset := 0, first-s.first
+	for offset >= 0 && same < len(now) && offset+same < len(s.log) && reflect.DeepEqual(now[same], s.log[offset+same]) {
+		same++
 	}
-	if from < max(len(now), len(s.log)) { // print only the log suffix that changed
-		state["from"], state["log"] = from, now[from:]
-	} else if last == s.last {
+	if s.last == "" || same < len(now) || offset+same < len(s.log) { // print only the log suffix that changed
+		state["from"], state["log"] = first+same, now[same:]
+	} else if string(text) == s.last {
 		return
 	}
-	s.last, s.log = last, now
+	s.last, s.first, s.log = string(text), first, now
 	s.print("state", state)
 }
-func (s *See) Sent(to, m any)  { s.print("send", map[string]any{"to": to, "message": m}) }
-func (s *See) Got(from, m any) { s.print("got", map[string]any{"from": from, "message": m}) }
-func (s *See) print(kind string, event map[string]any) {
-	event["raft"], event["node"], event["life"], event["us"] = kind, s.node, s.life, time.Now().UnixMicro()
-	if err := json.NewEncoder(os.Stdout).Encode(event); err != nil {
-		fmt.Println("see:", err)
+
+// Sent and Got take a request or a reply. They and Stop need no lock.
+func (s *See) Sent(to, m interface{})  { s.print("send", seeEvent{"to": to, "message": m}) }
+func (s *See) Got(from, m interface{}) { s.print("got", seeEvent{"from": from, "message": m}) }
+
+// Stop marks the node as killed. Whatever it prints afterwards is not held against it.
+func (s *See) Stop() { s.print("stop", seeEvent{}) }
+
+func (s *See) print(kind string, event seeEvent) {
+	event["node"], event["life"], event["us"] = s.node, s.life, time.Now().UnixNano()/1000
+	text, err := json.Marshal(event)
+	if err != nil {
+		kind = "error"
+		text, _ = json.Marshal(seeEvent{"error": err.Error()})
 	}
+	fmt.Fprintf(os.Stdout, `{"raft":%q,%s`+"\n", kind, text[1:])
 }

@@ -33,7 +33,9 @@ public:
     std::vector<std::string> now(first);
     for (const auto &entry : entries) {
       std::ostringstream text;
-      text << '[' << read(entry).first << ',' << std::quoted(read(entry).second) << ']', now.push_back(text.str());
+      std::string command(read(entry).second);
+      std::replace_if(command.begin(), command.end(), [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');
+      text << '[' << read(entry).first << ',' << std::quoted(command) << ']', now.push_back(text.str());
     }
     size_t from = first;
     while (from < std::min(now.size(), log.size()) && now[from] == log[from]) from++;
@@ -46,4 +48,6 @@ public:
   // Pass a message as field names and values: see.sent(1, "term", args.term, "candidateId", args.candidateId, "lastLogIndex", args.lastLogIndex)
   template <class... Fields> void sent(long to, const Fields &...all) const { print("send", json("to", to, "message", "{" + json(all...).substr(1) + "}")); }
   template <class... Fields> void got(long from, const Fields &...all) const { print("got", json("from", from, "message", "{" + json(all...).substr(1) + "}")); }
+  // Marks the node as stopped. Whatever it prints afterwards is not held against it.
+  void stop() const { print("stop", ""); }
 };

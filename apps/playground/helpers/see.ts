@@ -39,5 +39,7 @@ export function createSee(node: Name, peers: number | readonly Name[], nowUs = c
     },
     sent: (to: Name, message: object) => print("send", { to, message }),
     got: (from: Name, message: object) => print("got", { from, message }),
+    /** Marks the node as stopped. Whatever it prints afterwards is not held against it. */
+    stop: () => print("stop", {}),
   };
 }

@@ -2,7 +2,9 @@
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { LINE_LENGTH_MAX } from "./line-splitter.ts";
+import { createReader } from "./reader.ts";
 import { PrintedCluster, runsOf } from "./testing/cluster.ts";
+import { verdictOf } from "./verdict.ts";
 
 function cluster(): PrintedCluster {
   const printed = new PrintedCluster();
@@ -70,8 +72,8 @@ test("skipped lines are counted by reason, with the first line number", () => {
   printed.lines.push('{"raft":"state","node":0,"te{"raft":"stop","node":1}rm":4}');
   printed.print("state", 0, { role: "Boss", term: 1 });
   printed.print("guess", 0, {});
-  expect(runsOf(printed.text)[0]?.skipped).toEqual([
-    { reason: "a truncated event", count: 2, firstLine: 3 },
+  expect(runsOf(printed.text)[0]?.skipped).toMatchObject([
+    { reason: "a truncated or malformed event", count: 2, firstLine: 3, excerpt: printed.lines[2] },
     { reason: "a state event with an unknown role", count: 1, firstLine: printed.lines.length - 1 },
     { reason: "an event of an unknown kind", count: 1, firstLine: printed.lines.length },
   ]);
@@ -85,23 +87,81 @@ test("an event is recognized after a container prefix or among other text", () =
   expect(run?.printedCount).toBe(Math.floor(lines.length / 2));
 });
 
-test("events from a replaced incarnation of a node are skipped", () => {
-  const printed = new PrintedCluster();
-  const print = (life: string, raft: string, more: object) =>
-    printed.print(raft, 1, { life, ...more });
-  const follower = { role: "Follower", term: 1, commit: 0 };
-  print("a", "start", { peers: 3 });
-  print("a", "state", follower);
-  print("b", "start", { peers: 3 });
-  print("b", "state", { ...follower, vote: 0 });
-  print("a", "state", { ...follower, term: 9, role: "Leader" });
-  const [run] = runsOf(printed.text);
-  expect(run?.skipped).toMatchObject([{ reason: "an event from a replaced node", count: 1 }]);
-  expect(run?.findings).toEqual([]);
+test("extreme numbers in otherwise valid events neither throw nor make the reader loop", () => {
+  const number = fc.constantFrom(-404, -1, 0, 1, 2, 3, 2 ** 31, 2 ** 53 - 1, 0.5, "2");
+  const node = fc.nat(2);
+  const optional = { requiredKeys: [] };
+  const state = fc.record(
+    {
+      role: fc.constantFrom("leader", "follower", "candidate", "dead"),
+      term: number,
+      vote: number,
+      commit: number,
+      first: number,
+      from: number,
+      log: fc.array(fc.tuple(number, node), { maxLength: 3 }),
+    },
+    optional,
+  );
+  const names = ["term", "prevLogIndex", "prevLogTerm", "lastLogIndex", "lastLogTerm", "entries"];
+  const more = ["leaderCommit", "lastIncludedIndex", "matchIndex", "success", "voteGranted"];
+  const message = fc.dictionary(fc.constantFrom(...names, ...more), number, { maxKeys: 4 });
+  const event = fc.oneof(
+    fc.record({ raft: fc.constantFrom("start", "stop"), node, peers: number }),
+    fc.tuple(node, state).map(([id, fields]) => ({ raft: "state", node: id, ...fields })),
+    fc.record({ raft: fc.constantFrom("send", "got"), node, to: node, from: node, message }),
+  );
+  fc.assert(
+    fc.property(fc.array(event, { maxLength: 40, size: "max" }), (events) => {
+      const text = events.map((each) => JSON.stringify(each)).join("\n");
+      expect(runsOf(`${cluster().text}${text}`)).toHaveLength(1);
+    }),
+    { numRuns: 300 },
+  );
 });
 
-test("a line of several megabytes is skipped without slowing the reader down", () => {
-  const braces = '{"'.repeat(LINE_LENGTH_MAX / 2);
-  const text = `${cluster().text}${braces}"raft"\n${cluster().text}`;
-  expect(runsOf(text)[0]?.skipped).toMatchObject([{ reason: "a truncated event" }]);
+test("a run with a state event cut at any position is inconclusive", () => {
+  const { lines } = cluster();
+  const at = lines.findLastIndex((line) => line.includes('"log":[[1'));
+  const line = lines[at] ?? "";
+  for (let length = '{"raft":'.length; length < line.length; length += 1) {
+    const text = lines.with(at, line.slice(0, length)).join("\n");
+    expect(verdictOf(runsOf(text)), line.slice(0, length)).toBe("inconclusive");
+  }
+});
+
+test.each([
+  ["before the first run", (text: string) => `{"raft":"start","no\n${text}`],
+  ["after the last run", (text: string) => `${text}--- PASS: TestOne (0s)\n{"raft":"sta\n`],
+  ["that lost its raft field", (text: string) => `${text}{"commit":0,"life":17,"no\n`],
+  ["printed as a Python dictionary", (text: string) => `${text}{'raft': 'state', 'node': 0}\n`],
+])("an unreadable event %s makes the result inconclusive", (_, spoil) => {
+  expect(verdictOf(runsOf(spoil(cluster().text)))).toBe("inconclusive");
+});
+
+test("other output that mentions raft is not mistaken for an event", () => {
+  const noise = ['n1 | {"logger":"raft","msg":"hello"}', 'config: {"raft": {"tick": 10}}', "ok"];
+  const { lines } = cluster();
+  expect(verdictOf(runsOf(lines.toSpliced(8, 0, ...noise).join("\n")))).toBe("no violation");
+});
+
+test("output without any state is inconclusive", () => {
+  expect(verdictOf(runsOf('{"raft":"start","node":0,"peers":3}\n'))).toBe("inconclusive");
+});
+
+// With quadratic time, each of these lines would take hours.
+test.each(['{"raft":', '{"', '{"a":{"raft":"state"', "a > ", "0 at term ", '"raft":  '])(
+  "a line that repeats %j for megabytes is read in linear time",
+  (unit) => {
+    const line = `${unit.repeat(LINE_LENGTH_MAX / 2 / unit.length)}{"raft":"sta STARTED`;
+    expect(verdictOf(runsOf(`${cluster().text}${line}\n`))).toBe("inconclusive");
+  },
+);
+
+test("an event in the dropped middle of an overlong line makes the result inconclusive", () => {
+  const reader = createReader();
+  const chunks = ["x".repeat(LINE_LENGTH_MAX), '{"raft":"stop","node":0}', "x\n"];
+  for (const chunk of [cluster().text, ...chunks]) reader.read(chunk);
+  reader.end();
+  expect(verdictOf(reader.runs())).toBe("inconclusive");
 });

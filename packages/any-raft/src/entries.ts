@@ -2,8 +2,11 @@
 import { isFields } from "./events.ts";
 import { byNormalizedName, integerOf, textOf } from "./fields.ts";
 import type { PrintedEntry } from "./printed-log.ts";
+import type { Vocabulary } from "./vocabulary.ts";
 
 const COMMANDS = ["command", "cmd", "data", "op", "value"];
+/** Fields that say where an entry is or what a node has done with it, rather than what it is. */
+const METADATA = /^(?:term|(?:log)?(?:index|idx)|(?:is)?(?:committed|applied))$/;
 /** Longest description that fits in the log table of the web UI. */
 const DESCRIPTION_MAX = 200;
 
@@ -12,41 +15,21 @@ function describeCommand(value: unknown): string {
   return text.length <= DESCRIPTION_MAX ? text : `${text.slice(0, DESCRIPTION_MAX)}…`;
 }
 
-export function parseEntry(value: unknown): PrintedEntry {
+/** Parses an entry. Its term is 0 if none was printed, as in the placeholder at index 0. */
+export function parseEntry(value: unknown, vocabulary: Vocabulary): PrintedEntry {
   if (Array.isArray(value)) {
-    const [term, command] = value as readonly unknown[];
+    const [term, ...rest] = value as readonly unknown[];
+    const command = rest.length > 1 ? rest : rest[0];
     return { term: integerOf(term) ?? 0, description: describeCommand(command) };
   }
   if (!isFields(value)) return { term: integerOf(value) ?? 0, description: "" };
-  const fields = byNormalizedName(value);
+  const fields = vocabulary.message(value);
   const name = COMMANDS.find((each) => fields.has(each));
-  const command = name === undefined ? payloadOf(fields) : fields.get(name);
+  const command = name === undefined ? payloadOf(byNormalizedName(value)) : fields.get(name);
   return { term: integerOf(fields.get("term")) ?? 0, description: describeCommand(command) };
 }
 
-/** Returns all fields of an entry except its term and index. */
 function payloadOf(fields: ReadonlyMap<string, unknown>): unknown {
-  const rest = [...fields].filter(([name]) => name !== "term" && name !== "index");
+  const rest = [...fields].filter(([name]) => !METADATA.test(name));
   return rest.length === 0 ? undefined : Object.fromEntries(rest);
-}
-
-export interface PrintedChange {
-  /** Index of the first entry in the log, or null if unknown. */
-  readonly first: number | null;
-  /** Index from which `entries` replaces the log, or null if the log is unchanged. */
-  readonly from: number | null;
-  readonly entries: readonly PrintedEntry[];
-}
-
-/** Extracts the log change from a `state` event. */
-export function parseLogChange(event: Readonly<Record<string, unknown>>): PrintedChange {
-  const { log } = event;
-  const first = integerOf(event["first"]);
-  if (!Array.isArray(log)) return { first, from: null, entries: [] };
-  const from = integerOf(event["from"]) ?? first ?? 1;
-  const entries = log.map(parseEntry);
-  // Drop the sentinel entry that some programs keep at index 0.
-  if (from < 1)
-    return { first: first === null ? null : 1, from: 1, entries: entries.slice(1 - from) };
-  return { first, from, entries };
 }

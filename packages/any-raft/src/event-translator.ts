@@ -1,157 +1,178 @@
 /** Translates the events that the nodes of one run print into observations. */
-import type { MessageId, NodeView, ObservationBody } from "@raftarium/observer";
+import type { NodeView, ObservationBody } from "@raftarium/observer";
 import { BLANK_NODE } from "@raftarium/observer";
-import type { NodeId } from "@raftarium/raft";
-import { parseLogChange, type PrintedChange } from "./entries.ts";
-import { isFields, type Fields } from "./events.ts";
+import type { LogIndex, NodeId, Term } from "@raftarium/raft";
+import type { Fields } from "./events.ts";
 import { integerOf, nameOf } from "./fields.ts";
-import { InFlightMessages } from "./in-flight.ts";
-import { completeResponse, countsFromZero, summaryOf } from "./messages.ts";
-import { NODES_MAX, type NodeNames } from "./node-names.ts";
-import { newNodeState, parseRole, type NodeState } from "./node-state.ts";
-import type { PrintedLog } from "./printed-log.ts";
+import { IndexConventions, type PrintedChange } from "./index-conventions.ts";
+import { Membership, isAddress, peerList } from "./membership.ts";
+import type { NodeNames } from "./node-names.ts";
+import { newNodeState, type NodeState } from "./node-state.ts";
+import { isSameEntry, type LogChange, type PrintedLog } from "./printed-log.ts";
+import { parseMessage, type PrintedMessage } from "./rpc/messages.ts";
+import { RpcTracker, type Delivery } from "./rpc/rpc-tracker.ts";
+import type { Compaction, Step } from "./rules/rule.ts";
+import { SKIPS, type Skip } from "./skips.ts";
+import { parseState, type PrintedState } from "./state-event.ts";
+import type { Vocabulary } from "./vocabulary.ts";
 
-/** The reason for skipping an event, or null if the event was used. */
-export type SkipReason = string | null;
-
-/** Receives the observations of each node, in order. */
-export type Emit = (node: NodeState, body: ObservationBody) => void;
+export interface TranslatorOutput {
+  /** Receives the observations of each node, in order. */
+  readonly emit: (node: NodeState, body: ObservationBody) => void;
+  /** Receives each state change and message, after its observations. */
+  readonly step: (step: Step) => void;
+}
 
 /** Placeholder for process details, which programs do not print. */
 const NO_PROCESS = { pid: 0, address: "", cause: "", lastWords: "" };
+const NO_CHANGE: LogChange = { removed: [], appended: [] };
+/**
+ * A stopped node that receives this many requests has been resumed. A killed instance only finishes
+ * the few requests that had already reached it.
+ */
+const RESUMED_AFTER_REQUESTS = 30;
 
 export class EventTranslator {
+  readonly membership: Membership;
+  readonly conventions = new IndexConventions();
+  /** The current incarnation of each node. */
+  readonly nodes = new Map<NodeId, NodeState>();
   readonly #names: NodeNames;
-  readonly #emit: Emit;
-  readonly #nodes = new Map<NodeId, NodeState>();
-  readonly #inFlight = new InFlightMessages();
-  #messageCount = 0;
-  #voters: readonly NodeId[] = [];
-  /**
-   * The offset of the program's log indexes from Raft's: -1 if the program counts from 0, otherwise
-   * 0.
-   */
-  #base = 0;
+  readonly #vocabulary: Vocabulary;
+  readonly #emit: TranslatorOutput["emit"];
+  readonly #step: TranslatorOutput["step"];
+  readonly #rpcs = new RpcTracker(this.conventions);
+  /** The last incarnation of each node that printed its state before the current one. */
+  readonly #previous = new Map<NodeId, NodeState>();
+  #hasRoles = false;
   #nowUs = 0;
 
-  constructor(names: NodeNames, emit: Emit) {
+  constructor(names: NodeNames, vocabulary: Vocabulary, output: TranslatorOutput) {
     this.#names = names;
-    this.#emit = emit;
+    this.#vocabulary = vocabulary;
+    this.#emit = output.emit;
+    this.#step = output.step;
+    this.membership = new Membership(names);
   }
 
-  /** True if the program's messages use zero-based log indexes. */
-  get countsFromZero(): boolean {
-    return this.#base < 0;
-  }
-
-  take(event: Fields, nowUs: number): SkipReason {
+  /** Processes an event. Returns the reason for skipping it, or null if it was used. */
+  take(event: Fields, nowUs: number): Skip | null {
     this.#nowUs = nowUs;
     const name = nameOf(event["node"]);
-    if (name === null) return "an event without a node";
-    if (event["raft"] === "start") this.#registerPeers(name, event["peers"]);
-    const nodeId = this.#names.idOf(name);
-    if (nodeId === null) return "too many nodes";
-    const node = this.#stateOf(nodeId);
+    if (name === null) return SKIPS.noNode;
+    const { raft, peers, address } = event;
+    if (raft === "alias") {
+      this.#names.addAlias(name, nameOf(address) ?? name);
+      return null;
+    }
+    if (raft === "start") this.membership.start(name, peers, nameOf(address));
+    const nodeId = this.membership.printerId(name);
+    if (nodeId === null) return SKIPS.tooManyNodes;
+    let node = this.#stateOf(nodeId);
     const incarnationId = nameOf(event["life"]);
-    if (incarnationId !== null && node.endedIncarnations.has(incarnationId))
-      return "an event from a replaced node";
-    const isStart = event["raft"] === "start" && !hasJustStarted(node);
-    if (isStart || (incarnationId !== null && incarnationId !== node.incarnationId))
-      this.#startIncarnation(node, incarnationId);
+    const isStart = raft === "start" && !hasJustStarted(node, event);
+    if (isStart || (incarnationId !== null && incarnationId !== node.incarnationId)) {
+      node = this.#startIncarnation(node, incarnationId);
+    }
+    return this.#dispatch(node, event);
+  }
+
+  #dispatch(node: NodeState, event: Fields): Skip | null {
     switch (event["raft"]) {
       case "start":
+        // Nodes that list their peers by address learn of each other only as they start.
+        for (const other of this.nodes.values()) {
+          if (other.voters.length < this.membership.voters.length) this.#updateVoters(other);
+        }
         return null;
       case "state":
         return this.#takeState(node, event);
       case "send":
-        return this.#takeSend(node, event);
       case "got":
-        return this.#takeGot(node, event);
+        return this.#takeMessage(node, event);
       case "stop":
         this.#stop(node);
         return null;
       case "applied":
         return this.#takeApplied(node, event);
       case "members":
-        return this.#changeMembers(node, event);
+        this.#changeMembers(node, event);
+        return null;
       case "follows":
         return this.#follow(node, event);
       case "voted":
         return this.#vote(node, event);
       default:
-        return "an event of an unknown kind";
+        return SKIPS.unknownKind;
     }
   }
 
-  /** Returns a node's current log, or null if the node has printed no state. */
+  /** Returns a node's current log, or null if the node has not printed it. */
   logOf(nodeId: NodeId): PrintedLog | null {
-    const node = this.#nodes.get(nodeId);
-    return node?.isKnown === true ? node.log : null;
-  }
-
-  #registerPeers(name: string, peers: unknown): void {
-    const others = peerNames(name, peers);
-    this.#names.register([name, ...others]);
-    const voters = [name, ...others].flatMap((voter) => this.#names.knownId(voter) ?? []);
-    this.#voters = [...new Set(voters)].toSorted((a, b) => a - b);
+    const log = this.nodes.get(nodeId)?.log;
+    return log?.isKnown === true ? log : null;
   }
 
   #stateOf(nodeId: NodeId): NodeState {
-    let node = this.#nodes.get(nodeId);
+    let node = this.nodes.get(nodeId);
     if (node === undefined) {
-      node = newNodeState(nodeId);
-      this.#nodes.set(nodeId, node);
+      node = newNodeState(nodeId, 0, null);
+      this.nodes.set(nodeId, node);
     }
     return node;
   }
 
-  #startIncarnation(node: NodeState, incarnationId: string | null): void {
-    if (node.incarnationId !== null) node.endedIncarnations.add(node.incarnationId);
-    const { nodeId, incarnation, endedIncarnations, isStopped } = node;
-    Object.assign(node, newNodeState(nodeId), {
-      incarnation: incarnation + 1,
-      endedIncarnations,
-      incarnationId,
-    });
-    if (isStopped) this.#emit(node, { kind: "health-changed", health: "running", ...NO_PROCESS });
+  #startIncarnation(old: NodeState, incarnationId: string | null): NodeState {
+    const node = newNodeState(old.nodeId, old.incarnation + 1, incarnationId);
+    this.nodes.set(node.nodeId, node);
+    if (old.isKnown) this.#previous.set(node.nodeId, old);
+    if (old.isStopped)
+      this.#emit(node, { kind: "health-changed", health: "running", ...NO_PROCESS });
+    return node;
   }
 
   #stop(node: NodeState): void {
     if (node.isStopped) return;
     node.isStopped = true;
+    node.requestsSinceStop = 0;
     this.#emit(node, { kind: "health-changed", health: "stopped", ...NO_PROCESS });
   }
 
-  #takeApplied(node: NodeState, event: Fields): SkipReason {
+  #resume(node: NodeState): void {
+    node.isStopped = false;
+    this.#emit(node, { kind: "health-changed", health: "running", ...NO_PROCESS });
+    if (node.isKnown) this.#emit(node, { kind: "node-view", view: viewOf(node) });
+  }
+
+  #takeApplied(node: NodeState, event: Fields): Skip | null {
     const appliedIndex = integerOf(event["index"]);
-    if (appliedIndex === null) return "an applied command without an index";
+    if (appliedIndex === null) return SKIPS.noAppliedIndex;
     if (node.isKnown) this.#emit(node, { kind: "applied", appliedIndex, rows: [] });
     return null;
   }
 
-  #changeMembers(node: NodeState, { peers }: Fields): SkipReason {
-    const names = Array.isArray(peers) ? peers.map(nameOf).filter((name) => name !== null) : [];
-    this.#names.register(names);
-    const voters = names
-      .flatMap((name) => this.#names.knownId(name) ?? [])
-      .toSorted((a, b) => a - b);
-    this.#voters = voters.length > 0 ? voters : this.#voters;
-    if (!node.isKnown || voters.join() === node.voters.join()) return null;
+  #changeMembers(node: NodeState, { peers }: Fields): void {
+    this.membership.change(peerList(peers) ?? []);
+    this.#updateVoters(node);
+  }
+
+  #updateVoters(node: NodeState): void {
+    const { voters } = this.membership;
+    if (!node.isKnown || voters.join() === node.voters.join()) return;
     node.voters = voters;
     const configuration = { ...BLANK_NODE.configuration, voters };
     const { lastIndex: index } = node.log;
     this.#emit(node, { kind: "configuration-changed", configuration, index, committed: true });
-    return null;
   }
 
   /**
    * Handles a `follows` event, which exists because some libraries log a node's leader but not the
    * message that announced that leader.
    */
-  #follow(node: NodeState, event: Fields): SkipReason {
+  #follow(node: NodeState, event: Fields): Skip | null {
     const leaderId = this.#names.idOf(nameOf(event["leader"]) ?? "");
     const term = integerOf(event["term"]) ?? node.term;
-    if (leaderId === null) return "a leader without a name";
+    if (leaderId === null) return SKIPS.tooManyNodes;
     node.lastLeader = { leaderId, term };
     if (node.isKnown && term >= node.term && leaderId !== node.nodeId) {
       const votedFor = term === node.term ? node.votedFor : null;
@@ -164,7 +185,7 @@ export class EventTranslator {
    * Handles a `voted` event, which exists because some libraries log a vote only on the candidate,
    * not on the voter.
    */
-  #vote(node: NodeState, event: Fields): SkipReason {
+  #vote(node: NodeState, event: Fields): null {
     const votedFor = this.#names.idOf(nameOf(event["vote"]) ?? "");
     const term = integerOf(event["term"]) ?? 0;
     const isNew = term > node.term || (term === node.term && node.votedFor === null);
@@ -172,40 +193,71 @@ export class EventTranslator {
     return null;
   }
 
-  #takeState(node: NodeState, event: Fields): SkipReason {
-    const role = "role" in event ? parseRole(event["role"]) : node.role;
-    const term = "term" in event ? integerOf(event["term"]) : node.term;
-    if (role === null) return "a state event with an unknown role";
-    if (term === null || term < 0) return "a state event without a term";
-    // If the event omits the vote, the previous vote is kept while the term is unchanged.
-    const kept = term === node.term ? node.votedFor : null;
-    const next = {
-      role: role === "stopped" ? "follower" : role,
-      term,
-      votedFor: "vote" in event ? this.#names.knownId(nameOf(event["vote"])) : kept,
-    } as const;
-    if ("peers" in event) this.#changeMembers(node, event);
-    const commitIndex = Math.max(0, integerOf(event["commit"]) ?? node.commitIndex);
-    if (node.isKnown) {
-      this.#changeRole(node, next);
-      this.#changeLog(node, parseLogChange(event));
-      if (commitIndex !== node.commitIndex) {
-        node.commitIndex = commitIndex;
-        this.#emit(node, { kind: "commit-advanced", commitIndex });
-      }
-    } else {
-      const { first, from, entries } = parseLogChange(event);
-      Object.assign(node, next, { isKnown: true, commitIndex, voters: this.#voters });
-      if (role === "leader") node.leaderId = node.nodeId;
-      node.log.beginAt(first ?? from ?? 1);
-      if (from !== null) node.log.replace(from, entries);
-      this.#emit(node, { kind: "node-view", view: this.#viewOf(node) });
+  #takeState(node: NodeState, event: Fields): Skip | null {
+    const state = parseState(event, this.#vocabulary, this.conventions);
+    if ("reason" in state) return state;
+    const { role = node.role, term = node.term } = state;
+    this.#hasRoles ||= state.role !== undefined;
+    if (!this.#hasRoles && state.term !== undefined && term > 0) return SKIPS.unknownRole;
+    if (role === "leader" && state.term === undefined && !node.isTermKnown) return SKIPS.noTerm;
+    if (role === "stopped" && node.isKnown) {
+      this.#stop(node);
+      return null;
     }
+    if ("peers" in event && Array.isArray(event["peers"])) this.#changeMembers(node, event);
+    node.isTermKnown ||= state.term !== undefined;
+    const votedFor = this.#voteOf(node, state, term);
+    const next = { role: role === "stopped" ? "follower" : role, term, votedFor } as const;
+    if (node.isKnown) this.#changeState(node, next, state);
+    else this.#firstState(node, next, state);
+    node.inbox.settle(node.log);
     if (role === "stopped") this.#stop(node);
     return null;
   }
 
-  #changeRole(node: NodeState, next: Pick<NodeState, "role" | "term" | "votedFor">): void {
+  /** Returns the vote in a state. An unknown vote keeps its value while the term is unchanged. */
+  #voteOf(node: NodeState, { vote }: PrintedState, term: Term): NodeId | null {
+    const votedFor = this.#names.knownId(vote ?? null);
+    // Numbers that are not nodes, such as -1, mean no vote. Other names could be anyone's.
+    node.isVoteKnown = vote === null || votedFor !== null || Number.isFinite(Number(vote));
+    if (!node.isVoteKnown) return term === node.term ? node.votedFor : null;
+    // There is no election in term 0, so a vote there is only the zero value of the field.
+    return term === 0 ? null : votedFor;
+  }
+
+  #firstState(node: NodeState, next: RoleChange, state: PrintedState): void {
+    const { first, from, entries } = state.log;
+    const { log } = node;
+    Object.assign(node, next, { isKnown: true, voters: this.membership.voters });
+    if (next.role === "leader") node.leaderId = node.nodeId;
+    // The helpers always print `first`, and omit a log that is empty.
+    log.isKnown ||= first !== null || from !== null;
+    log.beginAt(Math.max(first ?? 1, from ?? 1), 0);
+    if (from !== null) log.replace(from, entries);
+    node.commitIndex = this.#commitOf(node, state);
+    this.#emit(node, { kind: "node-view", view: viewOf(node) });
+    this.#step({ kind: "started", node, previous: this.#previous.get(node.nodeId) ?? null });
+  }
+
+  #commitOf({ log, commitIndex }: NodeState, { commit }: PrintedState): LogIndex {
+    if (commit === undefined) return commitIndex;
+    return this.conventions.commit(commit, log.isKnown ? log.lastIndex : null);
+  }
+
+  #changeState(node: NodeState, next: RoleChange, state: PrintedState): void {
+    const { role, term, votedFor, commitIndex, log } = node;
+    const before = { role, term, votedFor, commitIndex, end: log.isKnown ? log.end : null };
+    this.#changeRole(node, next);
+    const compaction = this.#compact(node, state.log);
+    const { removed, appended } = this.#changeLog(node, state.log, compaction);
+    node.commitIndex = this.#commitOf(node, state);
+    if (node.commitIndex !== commitIndex) {
+      this.#emit(node, { kind: "commit-advanced", commitIndex: node.commitIndex });
+    }
+    this.#step({ kind: "changed", node, before, removed, appended, compaction });
+  }
+
+  #changeRole(node: NodeState, next: RoleChange): void {
     const { nodeId, lastLeader } = node;
     const isLeaderKnown = lastLeader !== null && lastLeader.term === next.term;
     const leaderId = next.role === "leader" ? nodeId : isLeaderKnown ? lastLeader.leaderId : null;
@@ -224,115 +276,112 @@ export class EventTranslator {
     this.#emit(node, { kind: "role-changed", role, term, votedFor, leaderId, reason: "" });
   }
 
-  #changeLog(node: NodeState, { first, from, entries }: PrintedChange): void {
+  /** Moves the start of the log if the state says so. */
+  #compact(node: NodeState, { first, from }: PrintedChange): Compaction | null {
     const { log } = node;
-    if (first !== null && first > log.firstIndex) this.#compact(node, first);
-    // Some of the program's output is missing, so treat the log entries that were never seen as
-    // compacted.
-    else if (from !== null && from > log.lastIndex + 1) this.#compact(node, from);
-    if (from === null) return;
-    const { truncatedFrom, appended } = log.replace(from, entries);
-    if (truncatedFrom !== null) {
-      this.#emit(node, { kind: "log-truncated", fromIndex: truncatedFrom });
+    // If output is missing, treat the entries that were never printed as compacted.
+    const isGap = from !== null && from > Math.max(log.lastIndex + 1, first ?? 0);
+    const firstIndex = isGap ? from : (first ?? 0);
+    if (firstIndex <= log.firstIndex) return null;
+    const throughIndex = firstIndex - 1;
+    const lastEntry = log.entryAt(throughIndex);
+    const isLocal = this.#isCommittedEntry(node, throughIndex);
+    const received = node.inbox
+      .unsettled()
+      .findLast(({ rpc, summary }) => rpc === "snapshot" && summary.prevLogIndex === throughIndex);
+    const snapshotTerm = isLocal ? log.termAt(throughIndex) : (received?.summary.prevLogTerm ?? 0);
+    log.beginAt(firstIndex, snapshotTerm);
+    if (!isLocal) {
+      const peerId = node.lastLeader?.leaderId ?? node.nodeId;
+      const transfer = { snapshotIndex: throughIndex, offset: 0, done: true } as const;
+      this.#emit(node, { kind: "snapshot-transfer", direction: "receiving", peerId, ...transfer });
     }
-    if (appended.length === 0) return;
-    this.#emit(node, { kind: "log-appended", entries: appended });
-    const durableIndex = log.lastIndex;
-    this.#emit(node, { kind: "durable-advanced", durableIndex, lastSyncUs: 0, diskBytes: 0 });
+    const snapshot = { snapshotIndex: throughIndex, snapshotTerm };
+    this.#emit(node, { kind: "log-compacted", throughIndex, ...snapshot });
+    return { throughIndex, lastEntry, isLocal, isGap };
   }
 
   /**
-   * Records that a snapshot covers the entries before `first`. If the log did not reach that far,
-   * the snapshot must have come from a leader.
+   * Returns true if the node's own entry at `index` is known to be the committed one. Otherwise a
+   * snapshot through that index comes from a leader, and may replace a conflicting log.
    */
-  #compact(node: NodeState, first: number): void {
-    const { log, nodeId, lastLeader } = node;
-    const throughIndex = first - 1;
-    const snapshotTerm = log.termAt(throughIndex);
-    if (throughIndex > log.lastIndex) {
-      const peerId = lastLeader?.leaderId ?? nodeId;
-      const transfer = { snapshotIndex: throughIndex, offset: 0, done: true } as const;
-      this.#emit(node, {
-        kind: "snapshot-transfer",
-        direction: "receiving",
-        peerId,
-        ...transfer,
-      });
+  #isCommittedEntry(node: NodeState, index: LogIndex): boolean {
+    const entry = node.log.entryAt(index);
+    if (entry === undefined) return false;
+    if (node.role === "leader") return true;
+    return [...this.nodes.values()].some(
+      ({ commitIndex, log }) => commitIndex >= index && isSameEntry(log.entryAt(index), entry),
+    );
+  }
+
+  #changeLog(node: NodeState, change: PrintedChange, compaction: Compaction | null): LogChange {
+    const { log } = node;
+    log.isKnown ||= change.from !== null;
+    const difference = change.from === null ? NO_CHANGE : log.replace(change.from, change.entries);
+    const [firstRemoved] = difference.removed;
+    if (firstRemoved !== undefined) {
+      this.#emit(node, { kind: "log-truncated", fromIndex: firstRemoved.index });
     }
-    log.beginAt(first);
-    const snapshot = { snapshotIndex: throughIndex, snapshotTerm };
-    this.#emit(node, { kind: "log-compacted", throughIndex, ...snapshot });
+    // An installed snapshot has replaced the whole log, so the remaining entries are new.
+    const entries = compaction?.isLocal === false ? log.views() : difference.appended;
+    if (entries.length === 0) return difference;
+    this.#emit(node, { kind: "log-appended", entries });
+    const durableIndex = log.lastIndex;
+    this.#emit(node, { kind: "durable-advanced", durableIndex, lastSyncUs: 0, diskBytes: 0 });
+    return difference;
   }
 
-  #viewOf(node: NodeState): NodeView {
-    const { nodeId, incarnation, role, term, votedFor, leaderId, commitIndex, log } = node;
-    const configuration = { ...BLANK_NODE.configuration, voters: node.voters };
-    return {
-      ...BLANK_NODE,
-      nodeId,
-      incarnation,
-      role,
-      term,
-      votedFor,
-      leaderId,
-      commitIndex,
-      configuration,
-      durableIndex: log.lastIndex,
-      lastIndex: log.lastIndex,
-      firstIndex: log.firstIndex,
-      snapshotIndex: log.firstIndex - 1,
-      entries: log.views(),
-    };
-  }
-
-  #messageOf(event: Fields) {
-    const { message } = event;
-    if (!isFields(message)) return null;
-    if (this.#base === 0 && countsFromZero(message)) this.#base = -1;
-    return summaryOf(message, this.#base);
-  }
-
-  #takeSend(node: NodeState, event: Fields): SkipReason {
-    const target = this.#names.idOf(nameOf(event["to"]) ?? "");
-    if (target === null) return "a message without a recipient";
-    const summary = this.#messageOf(event);
-    if (summary === null) return NOT_A_RAFT_MESSAGE;
-    const message = completeResponse(summary, node.requests.get(target));
-    const id = this.#newId(node);
-    const source = node.nodeId;
-    this.#inFlight.add({ source, target, message: summary }, { id, sentAtUs: this.#nowUs });
-    this.#emit(node, { kind: "message-sent", id, target, message });
+  #takeMessage(node: NodeState, event: Fields): Skip | null {
+    const message = parseMessage(event["message"], this.#vocabulary);
+    if (message === null || "reason" in message) return message;
+    const isSent = event["raft"] === "send";
+    const name = nameOf(event[isSent ? "to" : "from"]);
+    if (name === null) return SKIPS.noPeer;
+    const peerId = this.membership.peerId(name);
+    if (peerId === null) {
+      if (!isAddress(name)) return SKIPS.tooManyNodes;
+      // A message to a node that has not started yet is lost anyway.
+      return isSent && this.membership.isAwaitingNodes ? null : SKIPS.unknownAddress;
+    }
+    const peer = this.#stateOf(peerId);
+    if (isSent) {
+      const sending = this.#rpcs.send(node, peer, message, this.#nowUs);
+      const { id, summary } = sending;
+      if (sending.rpc === "vote" && !summary.reply) this.#inferEmptyLog(node, message);
+      this.#emit(node, { kind: "message-sent", id, target: peerId, message: summary });
+      this.#step({ kind: "sent", node, peer, ...sending });
+    } else {
+      const delivery = this.#rpcs.receive(node, peer, message, this.#nowUs);
+      this.#receive(node, peerId, delivery);
+      this.#step({ kind: "received", node, peer, ...delivery });
+    }
     return null;
   }
 
-  #newId({ nodeId, incarnation }: NodeState): MessageId {
-    this.#messageCount += 1;
-    return { source: nodeId, incarnation, sequence: this.#messageCount };
+  /**
+   * Takes a candidate's word that its log is empty. That stays valid only if changes would be
+   * printed, so another node must have printed its log.
+   */
+  #inferEmptyLog({ log, isKnown }: NodeState, { index, logTerm }: PrintedMessage): void {
+    if (log.isKnown || !isKnown || (index ?? 1) > 0 || (logTerm ?? 1) > 0) return;
+    log.isKnown = [...this.nodes.values()].some((other) => other.log.isKnown);
   }
 
-  #takeGot(node: NodeState, event: Fields): SkipReason {
-    const source = this.#names.idOf(nameOf(event["from"]) ?? "");
-    if (source === null) return "a message without a sender";
-    const message = this.#messageOf(event);
-    if (message === null) return NOT_A_RAFT_MESSAGE;
-    const link = { source, target: node.nodeId, message };
-    const sent = this.#inFlight.take(link, this.#nowUs) ?? {
-      id: this.#newId(this.#stateOf(source)),
-      sentAtUs: this.#nowUs,
-    };
-    this.#emit(node, { kind: "message-received", target: node.nodeId, message, ...sent });
-    if (!message.reply) node.requests.set(source, message);
-    const { kind, reply, term, success } = message;
-    if (!reply && (kind === "append" || kind === "heartbeat" || kind === "snapshot")) {
+  #receive(node: NodeState, source: NodeId, { id, sentAtUs, rpc, summary }: Delivery): void {
+    const { reply, term, success } = summary;
+    if (node.isStopped && !reply) node.requestsSinceStop += 1;
+    if (node.isStopped && node.requestsSinceStop >= RESUMED_AFTER_REQUESTS) this.#resume(node);
+    const target = node.nodeId;
+    this.#emit(node, { kind: "message-received", id, sentAtUs, target, message: summary });
+    if (!reply && (rpc === "append" || rpc === "snapshot") && term >= node.term) {
       node.lastLeader = { leaderId: source, term };
       if (term === node.term && node.isKnown && node.role === "follower") {
         this.#changeRole(node, node);
       }
     }
     const isVoteResponse =
-      kind === "vote" && reply && node.role === "candidate" && term <= node.term;
+      rpc === "vote" && reply && node.role === "candidate" && term <= node.term;
     if (isVoteResponse) this.#countVote(node, source, success);
-    return null;
   }
 
   #countVote(node: NodeState, voter: NodeId, isGranted: boolean): void {
@@ -344,31 +393,34 @@ export class EventTranslator {
   }
 }
 
+type RoleChange = Pick<NodeState, "role" | "term" | "votedFor">;
+
+function viewOf(node: NodeState): NodeView {
+  const { nodeId, incarnation, role, term, votedFor, leaderId, commitIndex, log } = node;
+  const configuration = { ...BLANK_NODE.configuration, voters: node.voters };
+  return {
+    ...BLANK_NODE,
+    nodeId,
+    incarnation,
+    role,
+    term,
+    votedFor,
+    leaderId,
+    commitIndex,
+    configuration,
+    durableIndex: log.lastIndex,
+    lastIndex: log.lastIndex,
+    firstIndex: log.firstIndex,
+    snapshotIndex: log.firstIndex - 1,
+    entries: log.views(),
+  };
+}
+
 /**
  * Returns true if the node has only just logged its initial state. Some libraries log that state
  * before they log the node's start.
  */
-function hasJustStarted({
-  incarnation,
-  incarnationId,
-  isKnown,
-  role,
-  sequence,
-}: NodeState): boolean {
-  return (
-    incarnation === 0 && incarnationId === null && isKnown && role === "follower" && sequence <= 3
-  );
-}
-
-const NOT_A_RAFT_MESSAGE = "a message that is not a Raft RPC";
-
-/**
- * Returns the names in a `peers` field, which is either a list of names or the cluster size. With a
- * size, the nodes are named 0, 1, 2… or 1, 2, 3…
- */
-function peerNames(own: string, peers: unknown): readonly string[] {
-  if (Array.isArray(peers)) return peers.map(nameOf).filter((name) => name !== null);
-  const count = integerOf(peers) ?? 0;
-  const first = Number(own) >= count ? 1 : 0;
-  return Array.from({ length: Math.min(count, NODES_MAX) }, (_, at) => String(at + first));
+function hasJustStarted(node: NodeState, { library }: Fields): boolean {
+  const { incarnation, isKnown, role, sequence } = node;
+  return library === true && incarnation === 0 && isKnown && role === "follower" && sequence <= 3;
 }

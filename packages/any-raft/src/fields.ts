@@ -5,7 +5,7 @@ const normalizedNames = new Map<string, string>();
 /** Size limit of the name cache. A real program uses only a few dozen field names. */
 const NAMES_MAX = 10_000;
 
-function normalizeName(name: string): string {
+export function normalizeName(name: string): string {
   let normalized = normalizedNames.get(name);
   if (normalized === undefined) {
     normalized = name.toLowerCase().replaceAll(/[^a-z0-9]/g, "");
@@ -25,14 +25,38 @@ export function integerOf(value: unknown): number | null {
   return Number.isSafeInteger(Number(value)) ? Number(value) : null;
 }
 
+/** Returns a boolean given as JSON, as text in any case, or as 0 or 1. */
+export function booleanOf(value: unknown): boolean | null {
+  if (typeof value === "boolean") return value;
+  if (value === 0 || value === 1) return value === 1;
+  if (typeof value !== "string" || !/^(?:true|false)$/i.test(value)) return null;
+  return value.toLowerCase() === "true";
+}
+
 /** Returns a node name given as a number or a non-empty string, or null for any other value. */
 export function nameOf(value: unknown): string | null {
   if (typeof value === "number") return String(value);
   return typeof value === "string" && value !== "" ? value : null;
 }
 
-/** Formats an entry's command as text. */
+/**
+ * Formats a command as text that is equal on all nodes: keys are sorted, and the memory addresses
+ * in Python's default representation are removed.
+ */
 export function textOf(value: unknown): string {
-  if (typeof value === "string") return value;
-  return value === undefined ? "" : JSON.stringify(value);
+  const text = typeof value === "string" ? value : toSortedJson(value, 0);
+  return text.includes(" at 0x") ? text.replaceAll(/ at 0x[0-9a-f]+>/gi, ">") : text;
+}
+
+/** Deeper values are omitted, so that no input can overflow the stack. */
+const DEPTH_MAX = 32;
+
+function toSortedJson(value: unknown, depth: number): string {
+  if (typeof value !== "object" || value === null) return JSON.stringify(value) ?? "";
+  if (depth >= DEPTH_MAX) return "…";
+  if (Array.isArray(value)) return `[${value.map((item) => toSortedJson(item, depth + 1)).join()}]`;
+  const fields = Object.entries(value).map(
+    ([name, field]) => `${JSON.stringify(name)}:${toSortedJson(field, depth + 1)}`,
+  );
+  return `{${fields.toSorted().join()}}`;
 }

@@ -2,6 +2,7 @@
 
 /** Bounds the memory used by an unterminated line. Real events are far shorter. */
 export const LINE_LENGTH_MAX = 4_000_000;
+const DROPPED = '…"raft":…';
 
 export class LineSplitter {
   #partial: string[] = [];
@@ -20,6 +21,10 @@ export class LineSplitter {
     }
     if (from === text.length) return;
     if (this.#partialLength < LINE_LENGTH_MAX) this.#partial.push(text.slice(from));
+    // Keep a trace of dropped events, so that the reader reports them as truncated.
+    else if (this.#partial.at(-1) !== DROPPED && text.includes('"raft"', from)) {
+      this.#partial.push(DROPPED);
+    }
     this.#partialLength += text.length - from;
   }
 

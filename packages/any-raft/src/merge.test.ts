@@ -40,6 +40,7 @@ test.each([
   const [run, ...others] = reader.runs();
   expect(others).toEqual([]);
   expect(run?.findings.map(({ sentence }) => spansToText(sentence))).toEqual([
+    expect.stringMatching(/^Node 1 votes for node 0 in term 2, although/),
     "Node 0 leads term 2 without index 1, which was committed in term 1. " +
       "Node 1 voted for it although its log is more up to date.",
   ]);

@@ -8,6 +8,7 @@ import { isFields, splitLine, type Fields } from "./events.ts";
 import { byNormalizedName, integerOf, nameOf } from "./fields.ts";
 import { parseTimestamp } from "./libraries/timestamp.ts";
 import { readEtcdLine } from "./libraries/etcd-log.ts";
+import { LIBRARY_LINE_LENGTH_MAX } from "./libraries/library-logs.ts";
 
 export interface MergedLine {
   readonly line: string;
@@ -79,7 +80,8 @@ export class Merger {
     if (source === undefined || source.isOver) return;
     source.count += 1;
     const own = splitLine(line).events;
-    const events = own.length > 0 ? own : (readEtcdLine(line) ?? []);
+    const events =
+      own.length > 0 ? own : (readEtcdLine(line.slice(0, LIBRARY_LINE_LENGTH_MAX)) ?? []);
     const printedUs = integerOf(own[0]?.["us"]) ?? tracedUs(line) ?? parseTimestamp(line);
     source.lastUs = printedUs ?? source.lastUs;
     source.waiting.push({ line, number: source.count, us: source.lastUs, events });

@@ -1,42 +1,53 @@
-/** The state of one node, reconstructed from the events that it has printed so far. */
-import type { MessageSummary } from "@raftarium/observer";
-import type { NodeId, Role, Term } from "@raftarium/raft";
+/** The state of one incarnation of a node, reconstructed from the events that it has printed. */
+import type { LogIndex, NodeId, Role, Term } from "@raftarium/raft";
 import { PrintedLog } from "./printed-log.ts";
+import { Inbox } from "./rpc/inbox.ts";
 
 export interface NodeState {
   readonly nodeId: NodeId;
-  incarnation: number;
+  readonly incarnation: number;
   /** The program's own id for this incarnation (the `life` field), or null if it prints none. */
-  incarnationId: string | null;
-  readonly endedIncarnations: Set<string>;
+  readonly incarnationId: string | null;
+  /** The number of observations of this incarnation. */
   sequence: number;
   /** False until the node has printed a `state` event in this incarnation. */
   isKnown: boolean;
+  /** False until the term is printed. Until then, `term` is 0. */
+  isTermKnown: boolean;
+  /** False if the last `state` event did not say whether or how the node has voted. */
+  isVoteKnown: boolean;
   isStopped: boolean;
+  /** The number of requests that the node has received since it was stopped. */
+  requestsSinceStop: number;
   role: Role;
   term: Term;
   votedFor: NodeId | null;
   leaderId: NodeId | null;
-  commitIndex: number;
+  commitIndex: LogIndex;
   voters: readonly NodeId[];
-  log: PrintedLog;
+  readonly log: PrintedLog;
+  readonly inbox: Inbox;
   /** The leader that the node was last seen to follow, and that leader's term. */
   lastLeader: { readonly leaderId: NodeId; readonly term: Term } | null;
   granted: NodeId[];
   rejected: NodeId[];
-  /** The last request received from each peer. See `completeResponse`. */
-  readonly requests: Map<NodeId, MessageSummary>;
 }
 
-export function newNodeState(nodeId: NodeId): NodeState {
+export function newNodeState(
+  nodeId: NodeId,
+  incarnation: number,
+  incarnationId: string | null,
+): NodeState {
   return {
     nodeId,
-    incarnation: 0,
-    incarnationId: null,
-    endedIncarnations: new Set(),
+    incarnation,
+    incarnationId,
     sequence: 0,
     isKnown: false,
+    isTermKnown: false,
+    isVoteKnown: false,
     isStopped: false,
+    requestsSinceStop: 0,
     role: "follower",
     term: 0,
     votedFor: null,
@@ -44,28 +55,9 @@ export function newNodeState(nodeId: NodeId): NodeState {
     commitIndex: 0,
     voters: [],
     log: new PrintedLog(),
+    inbox: new Inbox(),
     lastLeader: null,
     granted: [],
     rejected: [],
-    requests: new Map(),
   };
-}
-
-const ROLES: Readonly<Record<string, Role | "stopped">> = {
-  follower: "follower",
-  precandidate: "pre-candidate",
-  candidate: "candidate",
-  leader: "leader",
-  learner: "learner",
-  dead: "stopped",
-  killed: "stopped",
-  shutdown: "stopped",
-  stopped: "stopped",
-};
-
-/** Parses a role name, or returns null if it is not recognized. */
-export function parseRole(value: unknown): Role | "stopped" | null {
-  if (typeof value !== "string") return null;
-  const normalized = value.toLowerCase().replaceAll(/[^a-z]/g, "");
-  return ROLES[normalized] ?? ROLES[normalized.replace(/^(state|role)/, "")] ?? null;
 }

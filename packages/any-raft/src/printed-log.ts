@@ -7,26 +7,55 @@ export interface PrintedEntry {
   readonly description: string;
 }
 
+/** The last entry of a log, which determines how up to date the log is (section 5.4.1). */
+export interface LogEnd {
+  readonly index: LogIndex;
+  /** The term of that entry, or 0 if it is unknown or the log is empty. */
+  readonly term: Term;
+}
+
 export interface LogChange {
-  /** Index of the first entry that was removed, or null if none was. */
-  readonly truncatedFrom: LogIndex | null;
+  /** The entries that were deleted or overwritten. */
+  readonly removed: readonly EntryView[];
   readonly appended: readonly EntryView[];
 }
 
+export function isSameEntry(one?: PrintedEntry, other?: PrintedEntry): boolean {
+  return one?.term === other?.term && one?.description === other?.description;
+}
+
 export class PrintedLog {
+  /** False until the program prints the log. An unknown log looks empty, but may not be. */
+  isKnown = false;
   /** Index of the first entry. Earlier entries are in a snapshot, or unknown. */
   firstIndex: LogIndex = 1;
   /** The value of `lastIndex` before the most recent `replace`. */
   lastIndexBefore: LogIndex = 0;
+  /** The term of the entry before `firstIndex`, or 0 if it is unknown. */
+  #snapshotTerm: Term = 0;
   #entries: PrintedEntry[] = [];
 
   get lastIndex(): LogIndex {
     return this.firstIndex + this.#entries.length - 1;
   }
 
+  get end(): LogEnd {
+    return { index: this.lastIndex, term: this.termAt(this.lastIndex) };
+  }
+
+  entryAt(index: LogIndex): PrintedEntry | undefined {
+    return this.#entries[index - this.firstIndex];
+  }
+
   /** Returns the term of the entry at an index, or 0 if it is unknown. */
   termAt(index: LogIndex): Term {
-    return this.#entries[index - this.firstIndex]?.term ?? 0;
+    return index === this.firstIndex - 1 ? this.#snapshotTerm : (this.entryAt(index)?.term ?? 0);
+  }
+
+  /** Returns false only if the log provably lacks an entry. A `term` of 0 matches any term. */
+  mayContain(index: LogIndex, term: Term): boolean {
+    if (!this.isKnown || index < this.firstIndex) return true;
+    return index <= this.lastIndex && (term <= 0 || this.termAt(index) === term);
   }
 
   views(): readonly EntryView[] {
@@ -39,27 +68,25 @@ export class PrintedLog {
       const known = this.firstIndex - from;
       return this.replace(this.firstIndex, entries.slice(known));
     }
-    const { lastIndex } = this;
-    this.lastIndexBefore = lastIndex;
+    this.lastIndexBefore = this.lastIndex;
     let same = 0;
-    for (; same < entries.length && from + same <= lastIndex; same += 1) {
-      const [ours, theirs] = [this.#entries[from + same - this.firstIndex], entries[same]];
-      if (ours?.term !== theirs?.term || ours?.description !== theirs?.description) break;
-    }
+    while (same < entries.length && isSameEntry(this.entryAt(from + same), entries[same]))
+      same += 1;
     const differsFrom = from + same;
-    this.#entries.length = differsFrom - this.firstIndex;
+    const removed = this.#entries.splice(differsFrom - this.firstIndex);
     const added = entries.slice(same);
     for (const entry of added) this.#entries.push(entry);
     return {
-      truncatedFrom: differsFrom <= lastIndex ? differsFrom : null,
+      removed: removed.map((entry, at) => viewOf(entry, differsFrom + at)),
       appended: added.map((entry, at) => viewOf(entry, differsFrom + at)),
     };
   }
 
-  /** Discards the entries before `firstIndex`. */
-  beginAt(firstIndex: LogIndex): void {
+  /** Discards the entries before `firstIndex`. The last of them has `snapshotTerm`, if known. */
+  beginAt(firstIndex: LogIndex, snapshotTerm: Term): void {
     this.#entries = this.#entries.slice(Math.max(0, firstIndex - this.firstIndex));
     this.firstIndex = firstIndex;
+    this.#snapshotTerm = snapshotTerm;
   }
 }
 

@@ -1,6 +1,6 @@
 /** Removes events from a program's output, leaving the text that is meant for people. */
 import { splitLine } from "./events.ts";
-import { parseGoTestEvent } from "./go-test-json.ts";
+import { parseGoTestEvent } from "./runs/go-test-json.ts";
 
 /** Returns a line without its events, or null if nothing else remains. */
 export function withoutEvents(line: string): string | null {

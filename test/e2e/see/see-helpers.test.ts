@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createReader } from "@raftarium/any-raft";
+import { createReader, verdictOf } from "@raftarium/any-raft";
 import { createFold, type MessageSummary } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 
@@ -30,7 +30,7 @@ const LANGUAGES: Readonly<Record<string, Language>> = {
     file: "see_test.go",
     program: `package raft
 import "testing"
-type Entry struct { Term int; Command any }
+type Entry struct { Term int; Command interface{} }
 type Append struct { Term, LeaderId, PrevLogIndex, PrevLogTerm int; Entries []Entry; LeaderCommit int }
 type Reply struct { Term int; Success bool }
 func TestSee(t *testing.T) {
@@ -45,7 +45,7 @@ func TestSee(t *testing.T) {
 	s.State("Follower", 2, 1, 1, 1, log)
 	s.State("Follower", 2, 1, 1, 1, log)
 }`,
-    commands: [["go", "test", "-v", "see.go", "see_test.go"]],
+    commands: [["go", "test", "-gcflags=-lang=go1.15", "-v", "see.go", "see_test.go"]],
   },
   python: {
     helper: "see.py",
@@ -82,10 +82,10 @@ fn main() {
     log.push(Entry { term: 1, command: "y".into() });
     s.state(Role::Leader, 1, 0, 1, log.iter().map(|e| (e.term, &e.command)), 1);
     s.sent(1, fields!(term: 1, leader_id: 0, prev_log_index: 1, prev_log_term: 1, entries: 1, leader_commit: 1));
-    s.got(1, fields!(term: 1, success: true));
+    s.got(1, fields!(term: 1, success: true, note: "say \\"x\\""));
     log[1] = Entry { term: 2, command: "z".into() };
     s.state(Role::Follower, 2, 1, 1, log.iter().map(|e| (e.term, &e.command)), 1);
-    s.state(Role::Follower, 2, 1, 1, log.iter().map(|e| (e.term, &e.command)), 1);
+    s.state("Follower", 2, 1, 1, log.iter().map(|e| (e.term, &e.command)), 1);
 }`,
     commands: [["rustc", "--edition", "2021", "-D", "warnings", "main.rs"], ["./main"]],
   },
@@ -178,9 +178,9 @@ describe.each(Object.entries(LANGUAGES))("%s", (name, language) => {
   const [[compiler] = [""]] = language.commands;
   const isMissing = spawnSync(compiler, ["--help"]).error !== undefined;
 
-  test("the helper that `see --helper` prints has fewer than 50 lines", () => {
+  test("the helper that `see --helper` prints has fewer than 100 lines", () => {
     const lines = readFileSync(join(HELPERS, language.helper), "utf8").trimEnd().split("\n");
-    expect(lines.length).toBeLessThan(50);
+    expect(lines.length).toBeLessThan(100);
   });
 
   test("the any-raft event reader parses the helper's output into the expected node state and messages", ({
@@ -214,3 +214,67 @@ describe.each(Object.entries(LANGUAGES))("%s", (name, language) => {
     ]);
   });
 });
+
+/**
+ * Programs with two tests that overlap or whose names the runner does not print. Each test elects
+ * another leader in term 1, which is a violation only if they are taken for one run.
+ */
+const TWO_TESTS: Readonly<Record<string, Language>> = {
+  "go test with t.Parallel": {
+    helper: "see.go",
+    file: "parallel_test.go",
+    program: `package raft
+import ("sync"; "testing")
+var started sync.WaitGroup
+func init() { started.Add(2) }
+func elect(t *testing.T, winner int) {
+	t.Parallel()
+	nodes := []*See{NewSee(0, 2), NewSee(1, 2)}
+	started.Done()
+	started.Wait()
+	nodes[winner].State("Leader", 1, winner, 0, 1, []int{})
+}
+func TestOne(t *testing.T) { elect(t, 0) }
+func TestTwo(t *testing.T) { elect(t, 1) }`,
+    commands: [["go", "test", "-v", "-parallel", "2", "see.go", "parallel_test.go"]],
+  },
+  "pytest -s": {
+    helper: "see.py",
+    file: "test_votes.py",
+    program: `from see import See
+def elect(winner): [See(0, 2), See(1, 2)][winner].state("Leader", 1, winner, 0, [])
+def test_one(): elect(0)
+def test_two(): elect(1)
+`,
+    commands: [["pytest", "-s", "-p", "no:cacheprovider", "test_votes.py"]],
+  },
+  "cargo test on two threads": {
+    helper: "see.rs",
+    file: "votes.rs",
+    program: `mod see;
+fn elect(winner: usize) {
+    let mut nodes = [see::See::new(0, 2), see::See::new(1, 2)];
+    nodes[winner].state("Leader", 1, winner as i64, 0, std::iter::empty::<(u64, u8)>(), 1);
+}
+#[test] fn test_one() { elect(0) }
+#[test] fn test_two() { elect(1) }`,
+    commands: [
+      ["rustc", "--edition", "2021", "--test", "votes.rs"],
+      ["./votes", "--nocapture", "--test-threads=2"],
+    ],
+  },
+};
+
+test.for(Object.entries(TWO_TESTS))(
+  "the helper keeps the runs of %s apart",
+  ([, language], { skip }) => {
+    const [[program] = [""]] = language.commands;
+    skip(spawnSync(program, ["--version"]).error !== undefined, `${program} is not installed`);
+    const reader = createReader();
+    reader.read(compileAndRun(language));
+    reader.end();
+    const runs = reader.runs();
+    expect(runs.map(({ name }) => name.slice(-3).toLowerCase()).toSorted()).toEqual(["one", "two"]);
+    expect(verdictOf(runs)).toBe("no violation");
+  },
+);

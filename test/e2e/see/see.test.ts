@@ -7,6 +7,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
 import { end, eventually, run } from "../processes/spawn.ts";
 
@@ -18,9 +19,10 @@ const leaderEvent = (node: number, term: number): string =>
 const GOOD = `=== RUN   TestGood\n${leaderEvent(0, 1)}${leaderEvent(1, 2)}my own words\n--- PASS: TestGood (0.01s)\n`;
 const BAD = `=== RUN   TestBad\n${leaderEvent(0, 1)}${leaderEvent(1, 1)}--- FAIL: TestBad (0.01s)\n`;
 
-async function see(input: string, ...args: readonly string[]) {
+async function see(input: string | Uint8Array, ...args: readonly string[]) {
   const child = spawn(process.execPath, [program, ...args], { stdio: ["pipe", "pipe", "pipe"] });
-  child.stdin.end(input);
+  // The command stops reading when it refuses its input.
+  child.stdin.on("error", () => {}).end(input);
   const ended = new Promise<number | null>((resolve) => child.once("exit", resolve));
   const [out, err] = await Promise.all([text(child.stdout), text(child.stderr)]);
   return { code: await ended, out, err };
@@ -44,6 +46,20 @@ test("see rejects a binary file, even one of unbounded length", async () => {
     code: 64,
     err: "cannot read /dev/zero: expected a text file, got binary data\n",
   });
+  const bytes = Uint8Array.from({ length: 1 << 20 }, (_, at) => 1 + (at % 255));
+  expect(await see(bytes, "--check")).toMatchObject({
+    code: 64,
+    err: "cannot read standard input: expected a text file, got binary data\n",
+  });
+});
+
+test("see --check exits with 2 and names the first skipped line, until --map explains it", async () => {
+  const file = join(directory, "numbered-roles.log.gz");
+  writeFileSync(file, gzipSync(BAD.replaceAll('"Leader"', "2")));
+  const unread = await see("", "--check", file);
+  expect(unread.out).toMatch(/unknown role \(2 times, first in line 2\)\n +> \{"raft".*\n.*--map/);
+  expect(unread.code).toBe(2);
+  expect(await see("", "--check", "--map", "2=leader", file)).toMatchObject({ code: 1 });
 });
 
 test("the `see` command rejects a missing input file and an unknown --helper language, and prints the helper source for Go", async () => {

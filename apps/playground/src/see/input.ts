@@ -1,43 +1,80 @@
 /** Reads and decodes the input of `raftarium see`, from files or standard input. */
 import { createReadStream } from "node:fs";
-import type { Readable } from "node:stream";
+import { Readable, pipeline } from "node:stream";
+import { createGunzip } from "node:zlib";
 import type { Reader } from "@raftarium/any-raft";
 import { encodingOf } from "@raftarium/protocol/file-text";
 
-/** Thrown when an input file cannot be read as text. */
+/** Thrown when the input cannot be read as text. */
 export class UnreadableError extends Error {
   override readonly name = "UnreadableError";
 }
 
-/** Returns a streaming text decoder that detects the encoding from the first bytes. */
-export function createDecoder(): (chunk: Uint8Array, isLast?: boolean) => string {
-  let decoder: InstanceType<typeof TextDecoder> | null = null;
-  return (chunk, isLast = false) => {
-    if (decoder === null && chunk.length > 0) decoder = new TextDecoder(encodingOf(chunk));
-    return decoder?.decode(chunk, { stream: !isLast }) ?? "";
-  };
+/** The number of leading characters of a chunk that decide whether it is text. */
+const SAMPLE_LENGTH = 1000;
+/**
+ * Binary data after the start of the input is tolerated up to this many consecutive bytes, since a
+ * power loss can leave NULs in a log, and a program may print a snapshot.
+ */
+const BINARY_BYTES_MAX = 16 * 1024 * 1024;
+// oxlint-disable-next-line no-control-regex -- control characters are what distinguishes binary data
+const CONTROL_CHARACTER = /[\0-\x06\x0e-\x1a\x1c-\x1f]/g;
+
+/** One random byte in ten is a control character, which text in any encoding hardly contains. */
+function isBinary(text: string): boolean {
+  const sample = text.slice(0, SAMPLE_LENGTH);
+  const shareOf = (pattern: RegExp): number => (sample.match(pattern)?.length ?? 0) / sample.length;
+  return shareOf(CONTROL_CHARACTER) > 0.05 || shareOf(/\ufffd/g) > 0.9;
 }
 
 /**
- * A NUL within this many leading characters marks a binary file. Later NULs are allowed, since a
- * power loss can leave them in a log.
+ * Returns a streaming text decoder that detects the encoding from the first bytes. The decoder
+ * throws an UnreadableError for binary data.
  */
-const BINARY_CHECK_LENGTH = 1000;
+export function createDecoder(name: string): (chunk: Uint8Array, isLast?: boolean) => string {
+  let decoder: InstanceType<typeof TextDecoder> | null = null;
+  let binaryBytes = 0;
+  return (chunk, isLast = false) => {
+    const isFirst = decoder === null;
+    if (isFirst && chunk.length > 0) decoder = new TextDecoder(encodingOf(chunk));
+    const text = decoder?.decode(chunk, { stream: !isLast }) ?? "";
+    binaryBytes = isBinary(text) ? binaryBytes + chunk.length : 0;
+    const beginsAsBinary =
+      isFirst && (binaryBytes > 0 || text.slice(0, SAMPLE_LENGTH).includes("\0"));
+    if (beginsAsBinary || binaryBytes > BINARY_BYTES_MAX) {
+      throw new UnreadableError(`cannot read ${name}: expected a text file, got binary data`);
+    }
+    return text;
+  };
+}
+
+/** Yields a file's bytes in chunks, decompressed if it is a gzip file. */
+export async function* readBytes(file: string): AsyncGenerator<Buffer> {
+  const chunks: AsyncIterableIterator<Buffer> = createReadStream(file)[Symbol.asyncIterator]();
+  const first = await chunks.next();
+  if (first.done === true) return;
+  async function* all(head: Buffer): AsyncGenerator<Buffer> {
+    yield head;
+    yield* chunks;
+  }
+  const isGzip = first.value[0] === 0x1f && first.value[1] === 0x8b;
+  const bytes = all(first.value);
+  try {
+    // A failure destroys the last stream of the pipeline, whose iterator then throws.
+    yield* isGzip ? pipeline(Readable.from(bytes), createGunzip(), () => {}) : bytes;
+  } finally {
+    await chunks.return?.();
+  }
+}
 
 /** Yields a file's text in chunks. @throws UnreadableError */
 async function* readText(file: string): AsyncGenerator<string> {
-  const decode = createDecoder();
-  let isFirstChunk = true;
+  const decode = createDecoder(file);
   try {
-    for await (const chunk of createReadStream(file)) {
-      const text = decode(chunk as Buffer);
-      const isText = !isFirstChunk || !text.slice(0, BINARY_CHECK_LENGTH).includes("\0");
-      if (!isText) throw new Error("binary data");
-      isFirstChunk = false;
-      yield text;
-    }
+    for await (const chunk of readBytes(file)) yield decode(chunk);
     yield decode(new Uint8Array(), true);
   } catch (error) {
+    if (error instanceof UnreadableError) throw error;
     const { code, message } = error as NodeJS.ErrnoException;
     const got = code === "ENOENT" ? "no such file" : code === "EISDIR" ? "a directory" : message;
     throw new UnreadableError(`cannot read ${file}: expected a text file, got ${got}`, {
@@ -47,12 +84,18 @@ async function* readText(file: string): AsyncGenerator<string> {
 }
 
 /**
- * Feeds the files to `reader` chunk by chunk on demand, so that no file is held in memory. @throws
- * UnreadableError
+ * Feeds the files to `reader` chunk by chunk on demand, so that no file is held in memory, until
+ * they end or `signal` aborts.
+ *
+ * @throws UnreadableError
  */
-export async function readFilesInto(reader: Reader, files: readonly string[]): Promise<void> {
+export async function readFilesInto(
+  reader: Reader,
+  files: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
   const texts = files.map(readText);
-  for (let source = reader.wants(); source !== null; source = reader.wants()) {
+  for (let source = reader.wants(); source !== null && !signal.aborted; source = reader.wants()) {
     const chunk = await texts[source]?.next();
     if (chunk === undefined || chunk.done === true) reader.end(source);
     else reader.read(chunk.value, source);

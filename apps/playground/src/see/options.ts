@@ -1,5 +1,6 @@
 /** Parses the command line of `raftarium see`. */
-import type { Command } from "commander";
+import { parseMappings, type NameMappings } from "@raftarium/any-raft";
+import { InvalidArgumentError, type Command } from "commander";
 import {
   PORT_MAX,
   defineCommand,
@@ -14,6 +15,8 @@ export interface SeeOptions {
   /** The web UI's port, or null for any free port. */
   readonly port: number | null;
   readonly helper: string | null;
+  /** The program's own names for fields and roles. */
+  readonly map: NameMappings;
 }
 
 const EXAMPLES = `
@@ -22,12 +25,22 @@ Examples:
   raftarium see run.log
   raftarium see node1.log node2.log node3.log
   raftarium see --check run.log
+  raftarium see --map yes=success,0=follower,1=candidate,2=leader run.log
   raftarium see --helper go > see.go
 
 Exit codes with --check:
-  0   no Raft invariant was violated
-  1   an invariant was violated
+  0   no invariant or rule of Raft was violated
+  1   an invariant or rule was violated
+  2   inconclusive: events were skipped, or runs could not be told apart
   64  the input could not be read`;
+
+function addMappings(text: string, earlier: NameMappings = {}): NameMappings {
+  try {
+    return { ...earlier, ...parseMappings(text) };
+  } catch (error) {
+    throw new InvalidArgumentError((error as Error).message);
+  }
+}
 
 /** Defines the arguments and options of `raftarium see`. */
 export function createCommand(): Command {
@@ -44,6 +57,11 @@ export function createCommand(): Command {
       integerParser(0, PORT_MAX),
     )
     .option(
+      "--map <name=meaning,...>",
+      "read your own name for a field or role as one of Figure 2, such as ack=success or 2=leader",
+      addMappings,
+    )
+    .option(
       "--helper <language>",
       "print the logging helper to add to your program: go, python, rust, java, c++ or typescript",
     )
@@ -53,7 +71,7 @@ export function createCommand(): Command {
 /** @throws CommanderError after printing the help text or a usage error. */
 export function parseOptions(args: readonly string[]): SeeOptions {
   const command = createCommand();
-  const flags = parseArguments<Partial<Pick<SeeOptions, "check" | "port" | "helper">>>(
+  const flags = parseArguments<Partial<Pick<SeeOptions, "check" | "port" | "helper" | "map">>>(
     command,
     args,
   );
@@ -65,5 +83,6 @@ export function parseOptions(args: readonly string[]): SeeOptions {
     check: flags.check ?? false,
     port: flags.port ?? null,
     helper: flags.helper ?? null,
+    map: flags.map ?? {},
   };
 }

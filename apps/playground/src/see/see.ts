@@ -9,7 +9,7 @@ import { setTimeout } from "node:timers/promises";
 import {
   LineSplitter,
   createReader,
-  mainFinding,
+  verdictOf,
   withoutEvents,
   type Reader,
   type Run,
@@ -21,7 +21,7 @@ import { createOutputBuffer } from "./output-buffer.ts";
 import { parseOptions, type SeeOptions } from "./options.ts";
 import { UnreadableError, createDecoder, readFilesInto, readInput } from "./input.ts";
 import { serve, type Output, type SeeServer } from "./server.ts";
-import { formatTable } from "./table.ts";
+import { formatSkipped, formatTable } from "./table.ts";
 
 export interface SeeAssets {
   /** Returns the built web UI. */
@@ -31,6 +31,7 @@ export interface SeeAssets {
 }
 
 const EXIT_VIOLATION = 1;
+const EXIT_INCONCLUSIVE = 2;
 const EXIT_USAGE = 64;
 /** The conventional shell exit code for SIGINT. */
 const EXIT_INTERRUPTED = 130;
@@ -107,7 +108,7 @@ class SeeCommand {
     this.#options = options;
     this.#assets = assets;
     this.#isPiped = options.files.includes(STDIN);
-    this.#reader = createReader({ sources: options.files.length });
+    this.#reader = createReader({ sources: options.files.length, names: options.map });
     this.#outputs = options.files.map((file) => (file === STDIN ? this.#buffer : file));
   }
 
@@ -117,14 +118,15 @@ class SeeCommand {
     onLauncherExit(end);
     const serving = this.#options.check ? null : this.#serve();
     if (this.#isPiped) await this.#readStandardInput();
-    else await readFilesInto(this.#reader, this.#options.files);
+    else await readFilesInto(this.#reader, this.#options.files, this.#shutdown.signal);
     this.#reader.end();
     this.#buffer.end();
     const runs = this.#reader.runs();
     if (runs.length === 0) {
-      printLine(process.stderr, NO_EVENTS_MESSAGE);
+      const skipped = formatSkipped(this.#reader.skippedOutsideRuns(), this.#options.files);
+      printLine(process.stderr, [NO_EVENTS_MESSAGE, ...skipped].join("\n"));
       await (await serving)?.close();
-      return EXIT_USAGE;
+      return this.#shutdown.signal.aborted ? EXIT_INTERRUPTED : EXIT_USAGE;
     }
     const server = await serving;
     this.#print(runs, server);
@@ -135,16 +137,17 @@ class SeeCommand {
   }
 
   #exitCode(runs: readonly Run[]): number {
-    const hasViolation = runs.some((run) => mainFinding(run)?.kind === "promise");
-    if (hasViolation) return EXIT_VIOLATION;
-    return this.#shutdown.signal.aborted ? EXIT_INTERRUPTED : 0;
+    const verdict = verdictOf(runs);
+    if (verdict === "violation") return EXIT_VIOLATION;
+    if (this.#shutdown.signal.aborted) return EXIT_INTERRUPTED;
+    return verdict === "inconclusive" ? EXIT_INCONCLUSIVE : 0;
   }
 
   /** Starts the web UI's server. On failure, prints the reason and returns null. */
   async #serve(): Promise<SeeServer | null> {
     try {
       const page = await this.#assets.page();
-      const server = await serve(this.#options.port ?? 0, this.#outputs, page);
+      const server = await serve(this.#options.port ?? 0, this.#outputs, this.#options.map, page);
       if (this.#isPiped) {
         printLine(process.stderr, `Raftarium shows this at ${server.address}`);
       }
@@ -157,7 +160,7 @@ class SeeCommand {
 
   async #readStandardInput(): Promise<void> {
     const { stdout, stdin } = process;
-    const decode = createDecoder();
+    const decode = createDecoder("standard input");
     const terminalLines = stdout.isTTY ? new LineSplitter(printWithoutEvents) : null;
     await readInput(stdin, this.#shutdown.signal, async (chunk) => {
       const text = decode(chunk);
@@ -175,7 +178,9 @@ class SeeCommand {
   #print(runs: readonly Run[], server: SeeServer | null): void {
     const isColoured = process.stdout.isTTY && process.stdout.hasColors();
     const addressOf = server === null ? null : server.addressOf;
-    process.stdout.write(`\n${formatTable(runs, { isColoured, addressOf })}\n`);
+    process.stdout.write(
+      `\n${formatTable(runs, { isColoured, addressOf, files: this.#options.files })}\n`,
+    );
   }
 
   /**

@@ -1,9 +1,11 @@
 /** The loopback-only HTTP server of `raftarium see`, which serves the web UI and the input logs. */
-import { createReadStream } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { pipeline } from "node:stream";
+import { formatMappings, type NameMappings } from "@raftarium/any-raft";
 import { checkOrigin } from "../http/origin-guard.ts";
 import { listenOnLocalhost } from "../http/localhost.ts";
 import type { WebUi } from "../gateway.ts";
+import { readBytes } from "./input.ts";
 import type { OutputBuffer } from "./output-buffer.ts";
 
 /** One input of the `see` command: a file path, or the buffered standard input. */
@@ -24,6 +26,7 @@ const PATH = "/output/";
 export async function serve(
   port: number,
   outputs: readonly Output[],
+  names: NameMappings,
   webUi: WebUi,
 ): Promise<SeeServer> {
   let wasOpened = false;
@@ -44,13 +47,16 @@ export async function serve(
     wasOpened = true;
     if (typeof output !== "string") return output.serve(request, response);
     response.writeHead(200, { "content-type": "text/plain", "cache-control": "no-store" });
-    createReadStream(output)
-      .on("error", () => response.destroy())
-      .pipe(response);
+    // A failure destroys the response, which the web UI reports.
+    pipeline(readBytes(output), response, () => {});
   }
   server.on("request", handleRequest);
 
-  const query = outputs.map((_, at) => `output=${PATH}${at}`).join("&");
+  const mappings = formatMappings(names);
+  const query = [
+    ...outputs.map((_, at) => `output=${PATH}${at}`),
+    ...(mappings === "" ? [] : [`map=${encodeURIComponent(mappings)}`]),
+  ].join("&");
   const address = `http://localhost:${listener.port}/?${query}`;
   return {
     address,

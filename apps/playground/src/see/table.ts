@@ -2,7 +2,14 @@
  * Formats the runs as a terminal table, with each test's own result and the problems found in it.
  */
 import { styleText } from "node:util";
-import type { Finding, Run, SkippedLines } from "@raftarium/any-raft";
+import {
+  RULES,
+  mainFinding,
+  verdictOf,
+  type Finding,
+  type Run,
+  type SkippedLines,
+} from "@raftarium/any-raft";
 import { sanitizeOutput } from "@raftarium/system";
 import { spansToText } from "@raftarium/narration";
 
@@ -10,19 +17,24 @@ export interface TableOptions {
   readonly isColoured: boolean;
   /** Returns the web UI's URL for a moment in a run. Null if the web UI is not served. */
   readonly addressOf: ((runId: number, atSeconds: number | null) => string) | null;
+  /** The names of the input files. */
+  readonly files: readonly string[];
 }
 
 /** If there are more runs than this, those without problems are summarized in one line. */
 const ROWS_MAX = 50;
 const NAME_MAX = 60;
+const STEPS_MAX = 8;
+const ZERO_BASED =
+  "The program counts log indexes from 0. They are shown from 1, as in the Raft paper.";
 
 /** Escapes terminal control characters in untrusted text. */
 function escapeControls(text: string): string {
   return sanitizeOutput(text, { isTTY: true });
 }
 
-function isClean({ outcome, findings }: Run): boolean {
-  return outcome !== "failed" && findings.length === 0;
+function isClean({ outcome, findings, skipped }: Run): boolean {
+  return outcome !== "failed" && findings.length === 0 && skipped.length === 0;
 }
 
 function nameOf(run: Run): string {
@@ -53,23 +65,59 @@ function wrapped(text: string): readonly string[] {
   return lines;
 }
 
-/** Sums the skipped lines of all runs by reason. */
-function skippedIn(runs: readonly Run[]): readonly SkippedLines[] {
+function indented(text: string): readonly string[] {
+  return wrapped(escapeControls(text)).map((line) => `  ${line}`);
+}
+
+/** Lists the skipped lines by reason, each with its first line and with what to change. */
+export function formatSkipped(all: readonly SkippedLines[], files: readonly string[]): string[] {
   const byReason = new Map<string, SkippedLines>();
-  for (const skipped of runs.flatMap((run) => run.skipped)) {
-    const { reason, firstLine, count } = byReason.get(skipped.reason) ?? { ...skipped, count: 0 };
-    byReason.set(reason, { reason, firstLine, count: count + skipped.count });
+  for (const skipped of all) {
+    const first = byReason.get(skipped.reason) ?? { ...skipped, count: 0 };
+    byReason.set(skipped.reason, { ...first, count: first.count + skipped.count });
   }
-  return [...byReason.values()];
+  const sorted = [...byReason.values()].toSorted((a, b) => a.firstLine - b.firstLine);
+  return sorted.flatMap(({ reason, advice, count, firstLine, source, excerpt }) => {
+    const times = count === 1 ? "" : `${count} times, first `;
+    const file = files.length > 1 ? ` of ${escapeControls(files[source] ?? "")}` : "";
+    const where = `${times}in line ${firstLine}${file}`;
+    return [`skipped: ${reason} (${where})`, `  > ${escapeControls(excerpt)}`, ...indented(advice)];
+  });
+}
+
+type Paint = (style: Parameters<typeof styleText>[0], text: string) => string;
+
+/** Formats the rule that a finding breaks, the events that led to it, and its usual cause. */
+function explain(run: Run, finding: Finding, hasSteps: boolean): readonly string[] {
+  const { name, promise, section, steps, cause } = finding;
+  const stepLines = (hasSteps ? steps.slice(-STEPS_MAX) : []).map(({ atUs, words }) => {
+    return `    ${secondsInto(run, atUs).toFixed(3)} s  ${escapeControls(spansToText(words))}`;
+  });
+  const source = section === null ? "" : ` (section ${section})`;
+  const statement = hasSteps || name in RULES ? indented(`Rule${source}: ${promise}`) : [];
+  return [...stepLines, ...statement, ...(cause === "" ? [] : indented(cause))];
+}
+
+function formatVerdict(runs: readonly Run[], { files }: TableOptions, paint: Paint): string[] {
+  const skipped = runs.flatMap((run) => run.skipped);
+  const lines = formatSkipped(skipped, files);
+  if (runs.some((run) => run.countsFromZero && !isClean(run))) {
+    lines.unshift(paint("dim", ZERO_BASED));
+  }
+  if (verdictOf(runs) !== "inconclusive") return lines;
+  const why =
+    skipped.length > 0
+      ? "no violation was found, but part of the output could not be checked"
+      : "no node printed a state event, so nothing was checked";
+  return [...lines, paint("yellow", `inconclusive: ${why}`)];
 }
 
 export function formatTable(runs: readonly Run[], options: TableOptions): string {
-  const paint = (style: Parameters<typeof styleText>[0], text: string): string =>
+  const paint: Paint = (style, text) =>
     options.isColoured ? styleText(style, text, { validateStream: false }) : text;
-  const dimmed = (line: string): string => paint("dim", `  ${line}`);
   const shown = runs.length <= ROWS_MAX ? runs : runs.filter((run) => !isClean(run));
-  const width = Math.max(3, ...shown.map((run) => nameOf(run).length));
-  /** The causes of findings that were already printed, so that each is printed only once. */
+  const width = shown.reduce((widest, run) => Math.max(widest, nameOf(run).length), 3);
+  /** The causes of findings that were already explained, so that each is explained only once. */
   const causes = new Set<string>();
   const lines = [paint("dim", `${"run".padEnd(width)}  result  findings`)];
   for (const run of shown) {
@@ -77,27 +125,25 @@ export function formatTable(runs: readonly Run[], options: TableOptions): string
     const coloured = run.outcome === "failed" ? paint("red", result) : result;
     const findings = firstOfEach(run.findings);
     const head = `${nameOf(run).padEnd(width)}  ${coloured}`;
-    const known = run.known.logs ? "" : paint("dim", "  only elections were logged");
-    if (findings.length === 0) lines.push(`${head}${known}`.trimEnd());
+    const known =
+      run.known.logs || !run.isChecked ? "" : paint("dim", "  only elections were logged");
+    const note = run.skipped.length > 0 ? paint("yellow", "  inconclusive") : known;
+    if (findings.length === 0) lines.push(`${head}${note}`.trimEnd());
     for (const [at, finding] of findings.entries()) {
       const seconds = secondsInto(run, finding.atUs);
       const title = `${finding.name} at ${seconds.toFixed(3)} s`;
       const named = finding.kind === "promise" ? paint("red", title) : paint("yellow", title);
       lines.push(`${at === 0 ? head : " ".repeat(width + 8)}  ${named}`);
-      lines.push(
-        ...wrapped(escapeControls(spansToText(finding.sentence))).map((line) => `  ${line}`),
-      );
-      const { cause } = finding;
-      if (cause !== "" && !causes.has(cause)) lines.push(...wrapped(cause).map(dimmed));
-      causes.add(cause);
+      lines.push(...indented(spansToText(finding.sentence)));
+      if (!causes.has(finding.cause)) {
+        const isMain = finding === mainFinding(run);
+        lines.push(...explain(run, finding, isMain).map((line) => paint("dim", line)));
+      }
+      causes.add(finding.cause);
       if (options.addressOf !== null) lines.push(`  ${options.addressOf(run.id, seconds)}`);
     }
   }
   const cleanCount = runs.length - shown.length;
   if (cleanCount > 0) lines.push(`${cleanCount} more runs had no problems`);
-  for (const { reason, count, firstLine } of skippedIn(runs)) {
-    const times = count === 1 ? "" : `${count} times, first `;
-    lines.push(paint("dim", `skipped: ${reason} (${times}in line ${firstLine})`));
-  }
-  return lines.join("\n");
+  return [...lines, ...formatVerdict(runs, options, paint)].join("\n");
 }

@@ -1,5 +1,5 @@
 /** Formats times, counts, findings and messages for `raftarium see`. */
-import type { Finding, Run } from "@raftarium/any-raft";
+import { RULES, type Finding, type Run } from "@raftarium/any-raft";
 import { capitalised } from "@raftarium/narration";
 import type { ReferencedMessage } from "./run-collector.ts";
 import { hasViolation } from "./output-controller.ts";
@@ -10,7 +10,8 @@ export function formatRunTime(us: number): string {
 }
 
 export function findingTitle({ kind, name }: Finding): string {
-  return kind === "promise" ? `${capitalised(name)} is broken` : capitalised(name);
+  if (kind !== "promise") return capitalised(name);
+  return name in RULES ? "A rule of Raft is broken" : `${capitalised(name)} is broken`;
 }
 
 export function countsOf(runs: readonly Run[]) {

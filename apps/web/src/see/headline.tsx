@@ -2,7 +2,7 @@
  * The headline of the displayed run. A violation is shown in red, and its suspected cause in the
  * normal text colour.
  */
-import { mainFinding } from "@raftarium/any-raft";
+import { mainFinding, type Run } from "@raftarium/any-raft";
 import { spansToText } from "@raftarium/narration";
 import { RichText } from "../ui/rich-text.tsx";
 import { useOutput } from "./context.ts";
@@ -15,7 +15,7 @@ export function OutputHeadline() {
   if (run === undefined || finding === null) {
     return (
       <p className="output-sentence" role="status">
-        {problem ?? headlineWithoutFinding(runs.length, isReading, run?.name ?? "")}
+        {problem ?? headlineWithoutFinding(runs.length, isReading, run)}
       </p>
     );
   }
@@ -30,10 +30,17 @@ export function OutputHeadline() {
   );
 }
 
-function headlineWithoutFinding(runCount: number, isReading: boolean, name: string): string {
+function headlineWithoutFinding(runCount: number, isReading: boolean, run?: Run): string {
   if (runCount === 0) {
     return isReading ? "Reading what was printed…" : "See your own Raft, in any language.";
   }
-  const where = name === "" ? "" : ` in ${name}`;
+  const where = run === undefined || run.name === "" ? "" : ` in ${run.name}`;
+  const [skipped] = run?.skipped ?? [];
+  if (skipped !== undefined) {
+    return `Inconclusive${where}. Line ${skipped.firstLine}: ${skipped.reason}. ${skipped.advice}`;
+  }
+  if (run?.isChecked === false && !isReading) {
+    return `Inconclusive${where}. No node printed a state event, so nothing was checked.`;
+  }
   return `No Raft invariant was violated${where}${isReading ? " so far" : ""}.`;
 }

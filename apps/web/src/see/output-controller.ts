@@ -55,13 +55,14 @@ export function hasViolation(run: Run): boolean {
 
 /**
  * Returns the most relevant run. In order of preference, that is a run with a violation, a run with
- * any finding, a failed test, or the first run.
+ * any finding, a failed test, an inconclusive run, or the first run.
  */
 function mostRelevantRun(runs: readonly Run[]): Run | undefined {
   return (
     runs.find(hasViolation) ??
     runs.find(({ findings }) => findings.length > 0) ??
     runs.find(({ outcome }) => outcome === "failed") ??
+    runs.find(({ skipped }) => skipped.length > 0) ??
     runs[0]
   );
 }
@@ -137,7 +138,7 @@ export class OutputController {
   }
 
   async #readAll(): Promise<void> {
-    const reader = createReader({ sources: this.#output.parts.length });
+    const reader = createReader({ sources: this.#output.parts.length, names: this.#output.names });
     const startedMs = performance.now();
     // Only output that is read from a URL can keep growing, so a file is never treated as a stream.
     const isStreaming = this.#output.addresses.length > 0;
@@ -198,10 +199,15 @@ export class OutputController {
     const reader = createReader({
       only: run.id,
       sources: this.#output.parts.length,
+      names: this.#output.names,
       onObservation: (observation) => batch.push(observation),
       onPrinted: (line) => opened.addPrintedLine(line),
     });
-    const now = (): Run => reader.runs()[run.id - 1] ?? run;
+    // Only the first reading has seen the other runs, which may show that this one is inconclusive.
+    const now = (): Run => {
+      const summary = this.state.get().runs[run.id - 1];
+      return summary?.isOver === true ? summary : (reader.runs()[run.id - 1] ?? run);
+    };
     const append = createAppender(recording, signal, SLICE_MS);
     const take = async (): Promise<void> => {
       const observations = isWhole ? withLosses(batch) : batch;

@@ -2,7 +2,7 @@
  * Provides a program's output from a file, pasted text or streaming URLs. The output can be read
  * repeatedly.
  */
-import type { Reader } from "@raftarium/any-raft";
+import type { NameMappings, Reader } from "@raftarium/any-raft";
 import { encodingOf } from "@raftarium/protocol/file-text";
 import { decompressedStream } from "@raftarium/recording/gzip";
 
@@ -11,6 +11,8 @@ export interface ProgramOutput {
   readonly name: string;
   /** The URLs of the output. Empty for a local file. */
   readonly addresses: readonly string[];
+  /** The program's own names for fields and roles, from the `--map` option. */
+  readonly names: NameMappings;
   /**
    * One function per output stream, which opens that stream from its start. There is usually a
    * single stream, or one per node.
@@ -19,7 +21,7 @@ export interface ProgramOutput {
 }
 
 export function outputFromFile(file: Blob, name: string): ProgramOutput {
-  return { name, addresses: [], parts: [() => decompressedStream(file)] };
+  return { name, addresses: [], names: {}, parts: [() => decompressedStream(file)] };
 }
 
 async function fetchStream(
@@ -34,9 +36,9 @@ async function fetchStream(
   );
 }
 
-export function outputFromUrls(addresses: readonly string[]): ProgramOutput {
+export function outputFromUrls(addresses: readonly string[], names: NameMappings): ProgramOutput {
   const parts = addresses.map((address) => (signal: AbortSignal) => fetchStream(address, signal));
-  return { name: "", addresses, parts };
+  return { name: "", addresses, names, parts };
 }
 
 /**

@@ -33,6 +33,9 @@ function RunLine({ run }: { readonly run: Run }) {
         <span className="run-outcome" data-outcome={run.outcome}>
           {run.outcome === null ? "" : OUTCOMES[run.outcome]}
         </span>
+        {finding === null && run.skipped.length > 0 ? (
+          <span className="run-finding">inconclusive</span>
+        ) : null}
         {finding === null ? null : (
           <span className={finding.kind === "promise" ? "run-finding broken" : "run-finding"}>
             {finding.name}, {formatRunTime(at)}
@@ -48,7 +51,8 @@ export function RunsPanel() {
   const [all, setAll] = useState(false);
   const { passed, failed, broken } = countsOf(runs);
   const notable = runs.filter(
-    (run) => run.id === runId || run.findings.length > 0 || run.outcome === "failed",
+    (run) =>
+      run.id === runId || run.findings.length + run.skipped.length > 0 || run.outcome === "failed",
   );
   const isShort = all || runs.length <= ALL_MAX;
   const shown = (isShort ? runs : notable).slice(0, SHOWN_MAX);

@@ -1,4 +1,5 @@
 /** The `Source` for the output of a third-party Raft implementation. */
+import { formatMappings, parseMappings, type NameMappings } from "@raftarium/any-raft";
 import { recordedCommands } from "../commands/types.ts";
 import type { Source } from "../sources/source.ts";
 import { OutputController, type InitialSelection } from "./output-controller.ts";
@@ -23,7 +24,9 @@ export function createOutputSource(
       const runId = output?.state.get().runId ?? null;
       if (runId === null || programOutput.addresses.length === 0) return null;
       const outputs = programOutput.addresses.map((address) => ["output", address]);
-      return new URLSearchParams([...outputs, ["run", String(runId)], ["at", atSeconds]]);
+      const mappings = formatMappings(programOutput.names);
+      const map = mappings === "" ? [] : [["map", mappings]];
+      return new URLSearchParams([...outputs, ...map, ["run", String(runId)], ["at", atSeconds]]);
     },
     Page: () => (output === null ? null : <OutputPage output={output} />),
   };
@@ -34,13 +37,25 @@ function numberIn(parameters: URLSearchParams, name: string): number | null {
   return text === null || !Number.isFinite(Number(text)) ? null : Number(text);
 }
 
+/** Ignores invalid mappings. The lines that needed them are then reported as skipped. */
+function mappingsIn(parameters: URLSearchParams): NameMappings {
+  try {
+    return parseMappings(parameters.get("map") ?? "");
+  } catch {
+    return {};
+  }
+}
+
 /**
  * Creates the source from a URL that `raftarium see` opens, such as
  * `?output=ADDRESS&run=3&at=1.1433`.
  */
 export function outputSourceFromUrl(parameters: URLSearchParams): Source {
   return createOutputSource(
-    outputFromUrls(parameters.getAll("output").filter((address) => address !== "")),
+    outputFromUrls(
+      parameters.getAll("output").filter((address) => address !== ""),
+      mappingsIn(parameters),
+    ),
     {
       runId: numberIn(parameters, "run"),
       atSeconds: numberIn(parameters, "at"),

@@ -194,11 +194,11 @@ export function TracePanel() {
   useLetters(finding, opened?.hasClients === true);
   if (opened === null) return <p className="empty">Being read…</p>;
   const showsPrinted = wantsPrinted && opened.printed.length > 0;
-  const view = chosen === null || (chosen === "why" && finding === null) ? null : chosen;
-  const shown = view ?? (finding === null ? "all" : "why");
-  const names = (Object.keys(VIEWS) as ViewName[]).filter(
-    (name) => name !== "why" || finding !== null,
-  );
+  // Without a chain of events, the explanation is shown above the whole trace instead.
+  const hasChain = finding !== null && finding.steps.length > 0;
+  const view = chosen === "why" && !hasChain ? null : chosen;
+  const shown = view ?? (hasChain ? "why" : "all");
+  const names = (Object.keys(VIEWS) as ViewName[]).filter((name) => name !== "why" || hasChain);
   return (
     <section className="happened" aria-label="What happened">
       <div className="happened-head">
@@ -224,7 +224,10 @@ export function TracePanel() {
         ) : shown === "why" && finding !== null ? (
           <Steps opened={opened} finding={finding} showsPrinted={showsPrinted} />
         ) : (
-          <AllEvents opened={opened} showsPrinted={showsPrinted} />
+          <>
+            {finding === null || hasChain ? null : <Explanation finding={finding} />}
+            <AllEvents opened={opened} showsPrinted={showsPrinted} />
+          </>
         )}
       </div>
     </section>

@@ -5,9 +5,12 @@ import { richText } from "@raftarium/narration";
 import type { Explanation } from "../explain/causes.ts";
 import type { NodeFormatter } from "../explain/format.ts";
 
-interface AppliedCommand {
+export interface AppliedCommand {
   readonly nodeId: NodeId;
-  readonly command: string;
+  readonly incarnation: number;
+  readonly index: LogIndex;
+  /** Null if the command was not printed. */
+  readonly command: string | null;
 }
 
 /**
@@ -24,35 +27,28 @@ const CAUSE = {
 
 export class AppliedCommands {
   readonly #byIndex = new Map<LogIndex, AppliedCommand>();
-  readonly #lastIndex = new Map<NodeId, LogIndex>();
-
-  /** Resets a node's applied index, because a restarted state machine may replay the log. */
-  restarted(nodeId: NodeId): void {
-    this.#lastIndex.delete(nodeId);
-  }
+  readonly #last = new Map<NodeId, AppliedCommand>();
 
   /** Records an applied command. Returns the violation that it causes, or null. */
-  take(
-    nodeId: NodeId,
-    index: LogIndex,
-    command: string,
-    naming: NodeFormatter,
-  ): Explanation | null {
-    const lastIndex = this.#lastIndex.get(nodeId) ?? 0;
-    this.#lastIndex.set(nodeId, Math.max(lastIndex, index));
-    if (index <= lastIndex) {
-      const sentence = richText`${naming.Node(nodeId)} applies index ${index} after index ${lastIndex}.`;
+  take(applied: AppliedCommand, naming: NodeFormatter): Explanation | null {
+    const { nodeId, incarnation, index, command } = applied;
+    const last = this.#last.get(nodeId);
+    // A restarted state machine may replay the log.
+    if (last?.incarnation === incarnation && index <= last.index) {
+      const sentence = richText`${naming.Node(nodeId)} applies index ${index} after index ${last.index}.`;
       return { sentence, steps: [], ...CAUSE };
     }
+    this.#last.set(nodeId, applied);
+    if (command === null) return null;
     const before = this.#byIndex.get(index);
     if (before === undefined) {
-      this.#byIndex.set(index, { nodeId, command });
+      this.#byIndex.set(index, applied);
       dropOldest(this.#byIndex, REMEMBERED_MAX);
       return null;
     }
     if (before.command === command) return null;
     const other = naming.node(before.nodeId);
-    const sentence = richText`${naming.Node(nodeId)} applies ${command} at index ${index}, where ${other} has applied ${before.command}.`;
+    const sentence = richText`${naming.Node(nodeId)} applies ${command} at index ${index}, where ${other} has applied ${before.command ?? ""}.`;
     return { sentence, steps: [], ...CAUSE };
   }
 }

@@ -4,6 +4,7 @@ import { richText } from "@raftarium/narration";
 import type { Explanation } from "../explain/causes.ts";
 import type { Fields } from "../events.ts";
 import { nameOf, textOf } from "../fields.ts";
+import { SKIPS, type Skip } from "../skips.ts";
 
 /** Limit on the history's length. Checking a longer history could take minutes. */
 export const OPERATIONS_MAX = 20_000;
@@ -55,24 +56,30 @@ export class ClientHistory {
   /** Pending calls, keyed by client name and by the call id that concurrent calls carry. */
   readonly #open = new Map<string, PendingCall>();
   readonly #done: Operation[] = [];
+  /** False once an event was skipped. The missing operation could explain any response. */
+  #isComplete = true;
 
   /** Records a `call` or `return` event. Returns the reason for skipping it, or null. */
-  take(event: Fields, atUs: number): string | null {
+  take(event: Fields, atUs: number): Skip | null {
+    const skip = this.#take(event, atUs);
+    this.#isComplete &&= skip === null;
+    return skip;
+  }
+
+  #take(event: Fields, atUs: number): Skip | null {
     const name = nameOf(event["client"]);
-    if (name === null) return "a client without a name";
-    if (this.#done.length + this.#open.size >= OPERATIONS_MAX) {
-      return `more than ${OPERATIONS_MAX} client calls in one run`;
-    }
+    if (name === null) return SKIPS.noClient;
+    if (this.#done.length + this.#open.size >= OPERATIONS_MAX) return SKIPS.longHistory;
     const key = `${name} ${nameOf(event["id"]) ?? ""}`;
     if (event["raft"] === "call") {
       const client = this.#clients.get(name) ?? this.#clients.size + 1;
       this.#clients.set(name, client);
       this.#finish(this.#open.get(key), {}, null);
       this.#open.set(key, { client, fields: event, call: atUs });
-      return actionOf(event) === null ? "a call that is not put, get, delete or cas" : null;
+      return actionOf(event) === null ? SKIPS.unknownCall : null;
     }
     const pending = this.#open.get(key);
-    if (pending === undefined) return "a return without a matching call";
+    if (pending === undefined) return SKIPS.unmatchedReturn;
     this.#open.delete(key);
     this.#finish(pending, event, atUs);
     return null;
@@ -88,13 +95,13 @@ export class ClientHistory {
     if (action !== null) this.#done.push({ client, action, call, return: returnedUs, outcome });
   }
 
-  /** Returns the violation, or null if the history is linearizable or the check is inconclusive. */
-  check(): (Explanation & { readonly atUs: number }) | null {
+  /** Returns the violation, the reason why the check is inconclusive, or null if it finds nothing. */
+  check(): (Explanation & { readonly atUs: number }) | Skip | null {
     for (const pending of this.#open.values()) this.#finish(pending, {}, null);
     this.#open.clear();
-    if (this.#done.length === 0) return null;
+    if (this.#done.length === 0 || !this.#isComplete) return null;
     const { verdict, sentence, window } = checkLinearizable(this.#done, { budget: BUDGET });
-    if (verdict !== "illegal") return null;
+    if (verdict !== "illegal") return verdict === "unknown" ? SKIPS.longHistory : null;
     const atUs = Math.max(...window.map((operation) => operation.return ?? operation.call));
     return {
       atUs,

@@ -22,7 +22,7 @@ export const CAUSES = {
   majority: {
     section: "5.3",
     cause:
-      "How does the leader count replicas? More than half of all nodes must have the entry, counting the leader itself once.",
+      "How does the leader count replicas? More than half of all nodes must have the entry, counting the leader itself once. After a success, matchIndex is prevLogIndex + len(entries) of that request, not the end of the leader's log.",
     lessonId: "how-many",
   },
   staleAppendTruncates: {
@@ -76,6 +76,41 @@ export const CAUSES = {
     section: "5.3",
     cause: "Is commitIndex set to leaderCommit even if that is lower? It must never decrease.",
     lessonId: "a-write",
+  },
+  staleRequest: {
+    section: "5.1",
+    cause: "Does the handler reject a request first if its term is lower than currentTerm?",
+    lessonId: "two-leaders",
+  },
+  logNotPersisted: {
+    section: null,
+    cause:
+      "Is the log written to stable storage after every change, also when the leader appends a client's command, and is it restored at startup?",
+    lessonId: "a-crashed-leader",
+  },
+  snapshotIndex: {
+    section: "7",
+    cause:
+      "Is there an off-by-one error at the snapshot's last included index? The log continues at lastIncludedIndex + 1. Check the conversion between log indexes and positions in the array, and the value that you print as the first index.",
+    lessonId: null,
+  },
+  snapshotTerm: {
+    section: "7",
+    cause:
+      "Is lastIncludedTerm read from the entry at the last included index, before the log is trimmed and the offset changes?",
+    lessonId: null,
+  },
+  snapshotDiscardsLog: {
+    section: "7",
+    cause:
+      "Does InstallSnapshot keep the entries after the last included index if the log has that entry, and ignore a snapshot that is older than commitIndex (Figure 13)?",
+    lessonId: null,
+  },
+  snapshotProgress: {
+    section: "7",
+    cause:
+      "After InstallSnapshot, does the leader set nextIndex to lastIncludedIndex + 1, and does the follower accept lastIncludedIndex and lastIncludedTerm as prevLogIndex and prevLogTerm?",
+    lessonId: null,
   },
   unknown: { section: null, cause: "", lessonId: null },
 } as const satisfies Record<string, Cause>;

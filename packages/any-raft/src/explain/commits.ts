@@ -9,9 +9,10 @@ import {
   type Commit,
   type Truncation,
   type GrantedVote,
+  type Stored,
 } from "./timeline.ts";
 import { CAUSES, type Cause, type Explanation } from "./causes.ts";
-import { formatLogEnd, type NodeFormatter } from "./format.ts";
+import { formatIndexes, formatLogEnd, type NodeFormatter } from "./format.ts";
 
 type FactsOf<Kind extends ViolationFacts["kind"]> = Extract<ViolationFacts, { kind: Kind }>;
 
@@ -22,6 +23,12 @@ export function commitStep(commit: Commit, naming: NodeFormatter): FindingStep {
       ? "."
       : `: ${naming.nodes(holders)} ${holders.length === 1 ? "has" : "have"} it.`;
   const words = richText`${naming.Node(nodeId)} commits index ${index} in ${plainTerm(inTerm)}${have}`;
+  return { atUs, nodeId, words, ...(messageId !== null && { messageId }) };
+}
+
+export function storedStep(stored: Stored, naming: NodeFormatter): FindingStep {
+  const { atUs, nodeId, fromIndex, end, messageId } = stored;
+  const words = richText`${naming.Node(nodeId)} stores ${formatIndexes(fromIndex, end.index)}. Its log ${formatLogEnd(end)}.`;
   return { atUs, nodeId, words, ...(messageId !== null && { messageId }) };
 }
 
@@ -89,8 +96,7 @@ function truncationStep(
   { atUs, nodeId, fromIndex, throughIndex, by }: Truncation,
   naming: NodeFormatter,
 ): FindingStep {
-  const range =
-    fromIndex === throughIndex ? `index ${fromIndex}` : `indexes ${fromIndex} to ${throughIndex}`;
+  const range = formatIndexes(fromIndex, throughIndex);
   const trigger = by === null ? "" : ` after a message from ${naming.node(by.sourceId)}`;
   const words = richText`${naming.Node(nodeId)} deletes ${range}${trigger}.`;
   return { atUs, nodeId, words, ...(by !== null && { messageId: by.messageId }) };

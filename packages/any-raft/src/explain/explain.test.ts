@@ -1,10 +1,14 @@
 /** Tests the description and the suggested cause for each kind of invariant violation. */
 import { spansToText } from "@raftarium/narration";
 import { expect, test } from "vitest";
+import { RULES } from "../rules/rule.ts";
 import type { Finding } from "../run.ts";
 import { PrintedCluster } from "../testing/cluster.ts";
 
-const findings = ({ runs }: PrintedCluster): readonly Finding[] => runs[0]?.findings ?? [];
+/** Returns the violated invariants. `../rules/rules.test.ts` covers the rules that precede them. */
+function findings({ runs }: PrintedCluster): readonly Finding[] {
+  return runs[0]?.findings.filter(({ name }) => !(name in RULES)) ?? [];
+}
 
 function summary({ name, section, sentence, steps }: Finding) {
   return [

@@ -1,8 +1,8 @@
 /** Formats node names and log positions for explanations. */
 import { formatList } from "@raftarium/observer";
-import type { NodeId } from "@raftarium/raft";
+import type { LogIndex, NodeId } from "@raftarium/raft";
 import { plainTerm, richText, type TextSpan } from "@raftarium/narration";
-import type { LogEnd } from "./timeline.ts";
+import type { LogEnd } from "../printed-log.ts";
 
 /** Formats nodes with the names that the program gave them. */
 export interface NodeFormatter {
@@ -31,4 +31,9 @@ export function formatLogEnd({ index, term }: LogEnd): readonly TextSpan[] {
   return term === 0
     ? richText`ends at index ${index}`
     : richText`ends at index ${index}, of ${plainTerm(term)}`;
+}
+
+/** Formats a range of the log: "index 3", or "indexes 3 to 5". */
+export function formatIndexes(from: LogIndex, through: LogIndex): string {
+  return from >= through ? `index ${through}` : `indexes ${from} to ${through}`;
 }

@@ -1,13 +1,7 @@
 /** Records the elections, commits and log truncations of a run, to explain later violations. */
 import type { BodyOf, MessageId, MessageSummary, Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import type { PrintedLog } from "../printed-log.ts";
-
-/** The last entry of a log, which determines how up to date the log is (section 5.4.1). */
-export interface LogEnd {
-  readonly index: LogIndex;
-  readonly term: Term;
-}
+import type { LogEnd, PrintedLog } from "../printed-log.ts";
 
 interface NodeEvent {
   readonly atUs: number;
@@ -55,6 +49,14 @@ export interface Truncation extends NodeEvent {
   readonly by: Append | null;
 }
 
+/** Entries that a node added to its log. */
+export interface Stored extends NodeEvent {
+  readonly fromIndex: LogIndex;
+  readonly end: LogEnd;
+  /** The AppendEntries that delivered them, or null if it is unknown. */
+  readonly messageId: MessageId | null;
+}
+
 /** Maximum length of each list of records in the run's history. */
 const RECORDS_MAX = 400;
 
@@ -70,6 +72,10 @@ export class Timeline {
   readonly truncations: Truncation[] = [];
   readonly starts: NodeEvent[] = [];
   readonly lastAppend = new Map<NodeId, Append>();
+  readonly lastStored = new Map<NodeId, Stored>();
+  /** The index of the snapshot that each node has received since its last AppendEntries. */
+  readonly lastSnapshot = new Map<NodeId, LogIndex>();
+  readonly #stored: Stored[] = [];
   /** The last non-empty AppendEntries that each node received. */
   readonly #lastEntries = new Map<NodeId, Append>();
   readonly #logOf: (nodeId: NodeId) => PrintedLog | null;
@@ -104,6 +110,8 @@ export class Timeline {
         return this.#sent(event, body);
       case "message-received":
         return this.#received(event, body);
+      case "log-appended":
+        return this.#appended(event, body);
       case "log-truncated": {
         const log = this.#logOf(nodeId);
         const by = this.lastAppend.get(nodeId) ?? null;
@@ -134,6 +142,24 @@ export class Timeline {
     return { index: log.lastIndex, term: log.termAt(log.lastIndex) };
   }
 
+  #appended(event: NodeEvent, { entries }: BodyOf<"log-appended">): void {
+    const [first, last] = [entries[0], entries.at(-1)];
+    if (first === undefined || last === undefined) return;
+    const messageId = this.#deliveringMessage(last.index, [event.nodeId]);
+    const end = { index: last.index, term: last.term };
+    const stored = { ...event, fromIndex: first.index, end, messageId };
+    this.lastStored.set(event.nodeId, stored);
+    remember(this.#stored, stored);
+  }
+
+  /** Returns when a node last stored an entry at `index`. */
+  storedBefore(nodeId: NodeId, index: LogIndex): Stored | undefined {
+    return this.#stored.findLast(
+      (stored) =>
+        stored.nodeId === nodeId && stored.fromIndex <= index && index <= stored.end.index,
+    );
+  }
+
   #sent(event: NodeEvent, { id: messageId, target, message }: BodyOf<"message-sent">): void {
     const { kind, reply, success, term: ofTerm, prevLogIndex, prevLogTerm } = message;
     if (kind !== "vote") return;
@@ -155,7 +181,9 @@ export class Timeline {
 
   #received(event: NodeEvent, { id, message }: BodyOf<"message-received">): void {
     const { kind, reply, prevLogIndex } = message;
+    if (!reply && kind === "snapshot") this.lastSnapshot.set(event.nodeId, prevLogIndex);
     if (reply || (kind !== "append" && kind !== "heartbeat")) return;
+    this.lastSnapshot.delete(event.nodeId);
     const previousTerm = this.#logOf(event.nodeId)?.termAt(prevLogIndex) ?? 0;
     const append = { ...event, sourceId: id.source, message, messageId: id, previousTerm };
     this.lastAppend.set(event.nodeId, append);

@@ -6,7 +6,7 @@ import type { Fields } from "../events.ts";
 
 type MatchParser = (match: readonly string[]) => readonly Fields[];
 
-const ID = "([0-9a-f]+)";
+const ID = "([0-9a-f]{1,16})";
 const LOG = String.raw`\[logterm: (\d+), index: (\d+)(?:, vote: [0-9a-f]+)?\]`;
 const VOTE = "(Msg(?:Pre)?Vote)";
 
@@ -46,6 +46,13 @@ function voteReceived(isGranted: boolean): MatchParser {
   };
 }
 
+/** Returns the ids in a configuration, which older releases print in decimal. */
+function votersOf(node: string, list: string): readonly string[] {
+  const ids = list.split(" ").filter((id) => id !== "");
+  if (ids.includes(node) || !ids.every((id) => /^\d{1,20}$/.test(id))) return ids;
+  return ids.map((id) => BigInt(id).toString(16));
+}
+
 const RULES: readonly (readonly [RegExp, MatchParser])[] = [
   [
     new RegExp(`${ID} became (follower|pre-candidate|candidate|leader) at term (\\d+)`),
@@ -68,7 +75,7 @@ const RULES: readonly (readonly [RegExp, MatchParser])[] = [
   ],
   [new RegExp(`${ID} received ${VOTE}Resp from ${ID} at term (\\d+)`), voteReceived(true)],
   [
-    new RegExp(`newRaft ${ID} \\[peers: \\[(.*?)\\], term: (\\d+)`),
+    new RegExp(`newRaft ${ID} \\[peers: \\[([0-9a-f,]*)\\], term: (\\d+)`),
     ([node = "", peers = "", term = ""]) => [
       { raft: "start", node, peers: peers.split(",").filter((peer) => peer !== "") },
       state(node, "follower", term),
@@ -76,9 +83,7 @@ const RULES: readonly (readonly [RegExp, MatchParser])[] = [
   ],
   [
     new RegExp(`${ID} switched to configuration voters=\\(([0-9a-f ]*)\\)`),
-    ([node = "", voters = ""]) => [
-      { raft: "members", node, peers: voters.split(" ").filter((voter) => voter !== "") },
-    ],
+    ([node = "", voters = ""]) => [{ raft: "members", node, peers: votersOf(node, voters) }],
   ],
   [
     new RegExp(

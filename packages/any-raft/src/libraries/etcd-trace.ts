@@ -12,6 +12,9 @@ const REQUESTS: Readonly<Record<string, string>> = {
   MsgHeartbeat: "append",
 };
 
+/** A log that grows by more than this in one step is taken to have installed a snapshot. */
+const INFERRED_ENTRIES_MAX = 100_000;
+
 interface TracedLog {
   /** Index of the first entry whose term is known. */
   readonly first: number;
@@ -76,7 +79,8 @@ export class EtcdTraceParser {
   #inferLogChange(node: string, event: Fields): Fields {
     const length = integerOf(event["log"]) ?? 0;
     const known = this.#logs.get(node);
-    if (known === undefined) {
+    const growth = known === undefined ? Infinity : length - known.first - known.terms.length;
+    if (known === undefined || growth > INFERRED_ENTRIES_MAX) {
       this.#logs.set(node, { first: length + 1, terms: [] });
       return { first: length + 1 };
     }

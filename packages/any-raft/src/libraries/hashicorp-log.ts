@@ -37,12 +37,18 @@ function parseLogRecord(line: string): LogRecord | null {
 const SERVER = /Suffrage:(\w+) ID:(\S+) Address:([^}\s]+)/g;
 const NODE = /^Node at (\S+) \[/;
 
+function ownAddressIn({ message, values }: LogRecord): string | null {
+  if (!message.startsWith("entering ")) return null;
+  const description = nameOf(values["node"] ?? values["follower"] ?? values["leader"]);
+  return NODE.exec(description ?? "")?.[1] ?? null;
+}
+
 /** Stateful parser for the lines of one node's log file. */
 export class HashicorpLogParser {
-  readonly #idByAddress = new Map<string, string>();
   #voters: readonly string[] = [];
-  /** Name of the node that wrote the file, or null until a line identifies it. */
-  #node: string | null = null;
+  /** The id and the address of the node that wrote the file, each null until a line reveals it. */
+  #id: string | null = null;
+  #address: string | null = null;
   #isStarted = false;
   #term = 0;
 
@@ -52,37 +58,46 @@ export class HashicorpLogParser {
     const record = parseLogRecord(line);
     if (record === null) return null;
     const { message, values } = record;
-    this.#updateTermAndNode(record);
-    if (message === "initial configuration") {
-      const servers = [...(nameOf(values["servers"]) ?? "").matchAll(SERVER)];
-      for (const [, , id = "", address = ""] of servers) this.#idByAddress.set(address, id);
+    const address = ownAddressIn(record);
+    if (address !== null && address !== (this.#address ?? address)) return [{ raft: "shared" }];
+    this.#address ??= address;
+    this.#term = integerOf(values["term"]) ?? this.#term;
+    if (message.endsWith("voting for self")) this.#id ??= nameOf(values["id"]);
+    const servers = [...(nameOf(values["servers"]) ?? "").matchAll(SERVER)];
+    if (servers.length > 0) {
       this.#voters = servers
         .filter(([, suffrage]) => suffrage === "Voter")
         .map(([, , id]) => id ?? "");
     }
-    const node = this.#node;
-    if (node === null) return [];
+    // Lines name a node by its id or by its address, and only some of them give both.
+    const aliases = [
+      ...servers.map(([, , id, at]) => [id, at]),
+      [this.#id, this.#address],
+      [values["from"], values["address"]],
+      [values["leader-id"], values["leader-address"] ?? values["leader"]],
+      [values["last-leader-id"], values["last-leader-addr"]],
+    ]
+      .filter((pair) => pair.every((name) => nameOf(name) !== null))
+      .map(([id, at]) => ({ raft: "alias", node: id, address: at }));
+    const node = this.#id ?? this.#address;
+    if (node === null) return aliases;
     const events = this.#eventsOf(node, record);
-    if (this.#isStarted) return events;
+    if (this.#isStarted) return [...aliases, ...events];
     this.#isStarted = true;
     const state = { raft: "state", node, role: "follower", term: 0 };
-    return [{ raft: "start", node, peers: this.#voters }, state, ...events];
+    return [...aliases, { raft: "start", node }, ...this.#members(node), state, ...events];
   }
 
-  #updateTermAndNode({ message, values }: LogRecord): void {
-    const term = integerOf(values["term"]);
-    if (term !== null) this.#term = term;
-    if (message.endsWith("voting for self")) this.#node ??= nameOf(values["id"]);
-    for (const name of ["node", "follower", "leader"]) {
-      const [, address] = NODE.exec(nameOf(values[name]) ?? "") ?? [];
-      if (address !== undefined) this.#node ??= this.#idByAddress.get(address) ?? address;
-    }
+  #members(node: string): readonly Fields[] {
+    return this.#voters.length === 0 ? [] : [{ raft: "members", node, peers: this.#voters }];
   }
 
   #eventsOf(node: string, { message, values }: LogRecord): readonly Fields[] {
     const term = this.#term;
     const from = nameOf(values["from"]) ?? "";
     switch (message) {
+      case "initial configuration":
+        return this.#members(node);
       case "entering follower state": {
         const leader = nameOf(values["leader-id"]);
         const state = { raft: "state", node, role: "follower" };

@@ -120,3 +120,29 @@ test("timestamps are parsed with and without a time zone", () => {
   );
   expect(parseTimestamp("nothing")).toBeNull();
 });
+
+test("an etcd node that restarts is not accused of losing the vote that it does not log", () => {
+  const restart =
+    "newRaft 2 [peers: [1,2], term: 2, commit: 3, applied: 0, lastindex: 4, lastterm: 2]";
+  expect(read([...ETCD, restart].join("\n")).run.findings).toEqual([]);
+});
+
+test("decimal ids in an etcd configuration name the same nodes as hexadecimal ones", () => {
+  const { run } = read(
+    "1a became follower at term 1\n1a switched to configuration voters=(26 43)\n",
+  );
+  expect(run.nodes.map(({ name }) => name)).toEqual(["1a", "2b"]);
+});
+
+test("a hashicorp/raft node that is first known by its address is one node", () => {
+  const log = (...texts: readonly string[]) =>
+    texts.map((text) => `[INFO]  raft: ${text}\n`).join("");
+  const follower = (port: number) =>
+    `entering follower state: follower="Node at h:${port} [Follower]"`;
+  const { run } = read(
+    log(follower(1), "voting for self: term=2 id=a", "asking for vote: term=2 from=b address=h:2"),
+    log(follower(2)),
+  );
+  expect(run.nodes.map(({ name }) => name)).toEqual(["a", "b"]);
+  expect(read(log(follower(1), follower(2))).run.skipped).toHaveLength(1);
+});

@@ -13,6 +13,13 @@ export interface LibraryLine {
 
 const SECOND_US = 1_000_000;
 const LINE_US = 1000;
+/** The libraries log no longer lines about elections. The limit bounds the cost of the patterns. */
+export const LIBRARY_LINE_LENGTH_MAX = 4000;
+
+/** Marks an event as derived from a library's log, which omits much of what the rules need. */
+function markAsInferred(event: Fields): Fields {
+  return { ...event, library: true };
+}
 
 /** Parses the library log lines of one source, which may be the log file of a single node. */
 export class LibraryLogParser {
@@ -32,8 +39,9 @@ export class LibraryLogParser {
   /** Returns the events in a line, or null if no supported library wrote it. */
   read(line: string): LibraryLine | null {
     const traced = this.#traced.read(line);
-    if (traced !== null) return { events: traced, isHumanReadable: false };
-    const events = readEtcdLine(line) ?? this.#hashicorp.read(line);
+    if (traced !== null) return { events: traced.map(markAsInferred), isHumanReadable: false };
+    if (line.length > LIBRARY_LINE_LENGTH_MAX) return null;
+    const events = (readEtcdLine(line) ?? this.#hashicorp.read(line))?.map(markAsInferred) ?? null;
     if (events === null) return null;
     const us = this.#timeOf(line);
     return {

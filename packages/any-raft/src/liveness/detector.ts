@@ -1,19 +1,21 @@
 /** The interface and helpers shared by the detectors of liveness problems. */
 import type { Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import type { LogEnd } from "../explain/timeline.ts";
 import type { NodeFormatter } from "../explain/format.ts";
+import type { LogEnd } from "../printed-log.ts";
 import type { Finding, LivenessProblem } from "../run.ts";
 
 export type DetectedProblem = Pick<
   Finding,
   "nodeIds" | "sentence" | "section" | "cause" | "lessonId" | "promise"
-> & { readonly name: LivenessProblem };
+> &
+  Partial<Pick<Finding, "steps" | "atUs">> & { readonly name: LivenessProblem };
 
 /** The data about a run that detectors need in addition to its observations. */
 export interface DetectorContext {
   readonly naming: NodeFormatter;
-  readonly endOf: (nodeId: NodeId) => LogEnd;
+  /** Returns the end of a node's log, or null if it was not printed. */
+  readonly endOf: (nodeId: NodeId) => LogEnd | null;
   /** Returns the first index of a node's log that is not covered by a snapshot. */
   readonly firstIndexOf: (nodeId: NodeId) => LogIndex;
   readonly nodeCount: () => number;

@@ -112,7 +112,8 @@ export class FailedElections implements Detector {
     if (message.success) return;
     const reason = this.#rejectionReason(voterId, target, request, message.term);
     const hasLeader = reason === "no-reason" && this.#hasRecentLeader(voterId, atUs);
-    if (!hasLeader) attempt.rejections.push({ voterId, candidateId: target, reason });
+    if (reason !== null && !hasLeader)
+      attempt.rejections.push({ voterId, candidateId: target, reason });
   }
 
   /**
@@ -127,7 +128,7 @@ export class FailedElections implements Detector {
     candidateId: NodeId,
     request: MessageSummary,
     term: Term,
-  ): RejectionReason {
+  ): RejectionReason | null {
     if (term > request.term) return "later-term";
     const known = this.#voterStates.get(voterId);
     const { votedFor } = known ?? { votedFor: null };
@@ -136,8 +137,8 @@ export class FailedElections implements Detector {
     }
     const end = this.#context.endOf(voterId);
     const theirs = { index: request.prevLogIndex, term: request.prevLogTerm };
-    const isUnknown = end.index > 0 && end.term === 0;
-    return isUnknown || !isUpToDate(theirs, end) ? "longer-log" : "no-reason";
+    if (end === null || (end.index > 0 && end.term === 0)) return null;
+    return isUpToDate(theirs, end) ? "no-reason" : "longer-log";
   }
 
   #diagnose(): DetectedProblem | null {

@@ -1,4 +1,4 @@
-/** Detects a leader that sends no heartbeats, and a follower that a leader never catches up. */
+/** Detects leaders that send no heartbeats, never catch a follower up, or fail to step down. */
 import type { BodyOf, Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { plainTerm, richText } from "@raftarium/narration";
@@ -180,6 +180,48 @@ export class LeftBehind implements Detector {
       cause: "Does the leader decrement nextIndex and retry when AppendEntries is rejected?",
       lessonId: "log-repair",
       promise: "A leader eventually replicates its log to every follower that responds.",
+    };
+  }
+}
+
+const IGNORED_REPLIES_MAX = 5;
+
+/** Detects a leader that keeps sending requests after replies have told it of a later term. */
+export class StaleLeaders implements Detector {
+  readonly #context: DetectorContext;
+  /** For each leader, the last reply of a later term, and how many it has ignored before. */
+  readonly #leaders = new Map<NodeId, { term: Term; laterTerm: Term | null; count: number }>();
+
+  constructor(context: DetectorContext) {
+    this.#context = context;
+  }
+
+  take({ nodeId, body }: Observation): DetectedProblem | null {
+    if (body.kind === "role-changed" && body.role === "leader") {
+      this.#leaders.set(nodeId, { term: body.term, laterTerm: null, count: 0 });
+    } else if (["role-changed", "node-view", "health-changed"].includes(body.kind)) {
+      this.#leaders.delete(nodeId);
+    }
+    const leader = this.#leaders.get(nodeId);
+    if (leader === undefined || !("message" in body)) return null;
+    const { kind, reply, term } = body.message;
+    if (kind !== "append" && kind !== "heartbeat") return null;
+    if (body.kind === "message-received" && reply && term > leader.term) leader.laterTerm = term;
+    const { laterTerm } = leader;
+    if (body.kind !== "message-sent" || reply || laterTerm === null) return null;
+    leader.laterTerm = null;
+    leader.count += 1;
+    if (leader.count !== IGNORED_REPLIES_MAX) return null;
+    return {
+      name: "stale leader",
+      nodeIds: [nodeId],
+      sentence: richText`${this.#context.naming.Node(nodeId)} still sends AppendEntries in ${plainTerm(leader.term)}, although ${leader.count} replies have told it of a later term, most recently ${plainTerm(laterTerm)}.`,
+      section: "5.1",
+      cause:
+        "Does the leader compare the term of every reply with its own, and step down if it is higher?",
+      lessonId: "two-leaders",
+      promise:
+        "Figure 2, All Servers: a node that sees a later term adopts it and becomes a follower.",
     };
   }
 }

@@ -104,3 +104,49 @@ test("a node that stops printing is reported as silent, unless the test passes",
   reader.read(`=== RUN   TestOne\n${cluster.text}--- PASS: TestOne (2.0s)\n`);
   expect(reader.runs()[0]?.findings).toEqual([]);
 });
+
+test.each([
+  [
+    1,
+    [expect.stringMatching(/^slow backtracking: .* by one entry .* 30 rejections and no success/)],
+  ],
+  [10, []],
+])(
+  "a leader that lowers nextIndex by %i for each rejection has the problems %j",
+  (step, expected) => {
+    const cluster = new PrintedCluster();
+    cluster.state(0, { term: 1, log: Array.from({ length: 400 }, () => [1, "x"] as const) });
+    cluster.elect(0, 2, [1]);
+    for (let times = 0; times < 30; times += 1) {
+      cluster.send(0, 1, {
+        Term: 2,
+        PrevLogIndex: 400 - times * step,
+        PrevLogTerm: 1,
+        Entries: [],
+      });
+      cluster.send(1, 0, { Term: 2, Success: false });
+    }
+    expect(problems(cluster)).toEqual(expected);
+  },
+);
+
+test("a snapshot that is sent again after each reply is reported", () => {
+  const cluster = new PrintedCluster();
+  cluster.elect(0, 1, [1]);
+  for (let times = 0; times < 25; times += 1) {
+    cluster.send(0, 1, { Term: 1, LastIncludedIndex: 9, LastIncludedTerm: 1 });
+    cluster.send(1, 0, { Term: 1 });
+  }
+  expect(problems(cluster)).toEqual([expect.stringMatching(/^repeated snapshot: .* index 9 /)]);
+});
+
+test("a leader that ignores the later term in replies is reported", () => {
+  const cluster = new PrintedCluster();
+  cluster.elect(0, 1, [1]);
+  cluster.elect(1, 2, [2]);
+  for (let times = 0; times < 6; times += 1) {
+    cluster.send(0, 1, { Term: 1, PrevLogIndex: 0, PrevLogTerm: 0, Entries: [] });
+    cluster.send(1, 0, { Term: 2, Success: false });
+  }
+  expect(problems(cluster)).toEqual([expect.stringMatching(/^stale leader: Node 0 still sends/)]);
+});

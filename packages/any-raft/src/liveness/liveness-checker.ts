@@ -1,7 +1,8 @@
 /** Runs all liveness detectors, and reports each kind of problem at most once per run. */
 import type { Observation } from "@raftarium/observer";
+import { RepeatedSnapshots, SlowBacktracking } from "./backtracking.ts";
 import { FailedElections } from "./elections.ts";
-import { LeftBehind, SilentLeaders } from "./leaders.ts";
+import { LeftBehind, SilentLeaders, StaleLeaders } from "./leaders.ts";
 import { RunawayTerm, SilentNodes } from "./nodes.ts";
 import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
 
@@ -10,7 +11,16 @@ export class LivenessChecker {
   readonly #reported = new Set<string>();
 
   constructor(context: DetectorContext) {
-    const kinds = [FailedElections, SilentLeaders, LeftBehind, RunawayTerm, SilentNodes];
+    const kinds = [
+      FailedElections,
+      SilentLeaders,
+      StaleLeaders,
+      LeftBehind,
+      SlowBacktracking,
+      RepeatedSnapshots,
+      RunawayTerm,
+      SilentNodes,
+    ];
     this.#detectors = kinds.map((Kind) => new Kind(context));
   }
 

@@ -1,5 +1,5 @@
 /** Test helper that generates the output of a small cluster, with one method per node action. */
-import { createReader } from "../reader.ts";
+import { createReader, type ReaderOptions } from "../reader.ts";
 import type { Run } from "../run.ts";
 
 type Log = readonly (readonly [term: number, command: string])[];
@@ -13,8 +13,8 @@ interface State {
 }
 
 /** Reads a complete text and returns its runs. */
-export function runsOf(text: string): readonly Run[] {
-  const reader = createReader();
+export function runsOf(text: string, options: Partial<ReaderOptions> = {}): readonly Run[] {
+  const reader = createReader(options);
   reader.read(text);
   reader.end();
   return reader.runs();
@@ -50,7 +50,7 @@ export class PrintedCluster {
     this.print("start", node, { peers });
     const blank = { role: "Follower", term: 0, vote: -1, commit: 0, log: [] };
     this.#states.set(node, blank);
-    this.state(node, state);
+    this.state(node, { log: [], ...state });
   }
 
   /** Prints a `state` event. Omitted fields keep their previous values. */

@@ -2,7 +2,7 @@
  * Recognizes the lines with which test runners report the start and outcome of a test: go test,
  * pytest, cargo, JUnit, googletest and others.
  */
-import type { Run } from "./run.ts";
+import type { Run } from "../run.ts";
 
 type Outcome = Run["outcome"];
 
@@ -14,7 +14,9 @@ export type TestMarker =
   /** Supplies the name of a test that started without one. */
   | { readonly does: "name"; readonly name: string }
   /** A test ends. A null name refers to the running test. */
-  | { readonly does: "end"; readonly name: string | null; readonly outcome: Outcome };
+  | { readonly does: "end"; readonly name: string | null; readonly outcome: Outcome }
+  /** A word such as `ok`, which is an outcome only if the start of a test was announced. */
+  | { readonly does: "result"; readonly outcome: Outcome };
 
 interface Rule {
   /** Group 1 captures the test name. In an `end` rule, the unnamed group captures the outcome. */
@@ -49,7 +51,7 @@ const RULES: readonly Rule[] = [
     pattern: /^test (?<name>\S+)(?: - should panic)? \.\.\. (ok|FAILED|ignored)$/,
   },
   { substring: "test ", does: "begin", pattern: /^test (\S+)(?: - should panic)? \.\.\. / },
-  { substring: "", does: "end", pattern: /^(ok|FAIL|ERROR)$/ },
+  { substring: "", does: "result", pattern: /^(ok|FAIL|ERROR)$/ },
   // Lines printed by Python's `unittest -v`.
   { substring: ") ... ", does: "begin", pattern: /^\w+ \((\S+)\) \.\.\. / },
   { substring: " stdout ----", does: "in", pattern: /^---- (\S+) stdout ----$/ },
@@ -72,12 +74,16 @@ const RULES: readonly Rule[] = [
   { substring: "stdout | ", does: "in", pattern: /^stdout \| (.+)$/ },
 ];
 
+/** Only the start of a line is searched, because some patterns take quadratic time. */
+const MARKER_LENGTH_MAX = 500;
+
 const FAILED = /^(FAIL|FAILED|ERROR|panic|not ok|Tests run: .*(Failures|Errors): [1-9])/;
 
 /**
  * Returns the test marker in a line, or null. The test's own output may follow on the same line.
  */
-export function parseTestMarker(line: string): TestMarker | null {
+export function parseTestMarker(text: string): TestMarker | null {
+  const line = text.slice(0, MARKER_LENGTH_MAX);
   const rule = RULES.find(
     ({ substring: has, pattern }) => line.includes(has) && pattern.test(line),
   );
@@ -85,10 +91,10 @@ export function parseTestMarker(line: string): TestMarker | null {
   const { does, pattern } = rule;
   const found = pattern.exec(line);
   const { name } = found?.groups ?? {};
-  if (does !== "end") return { does, name: found?.[1] ?? "" };
+  if (does !== "end" && does !== "result") return { does, name: found?.[1] ?? "" };
   const captures = (found ?? []).slice(1).filter((group) => group !== undefined && group !== name);
   const outcome = FAILED.test(captures[0] ?? "") ? "failed" : "passed";
-  return { does, name: name ?? null, outcome };
+  return does === "end" ? { does, name: name ?? null, outcome } : { does, outcome };
 }
 
 /** Compares test names, which a runner may spell differently in its results and its output. */

@@ -1,6 +1,6 @@
 /** Tests how the output of each supported test runner is divided into runs. */
 import { expect, test } from "vitest";
-import { PrintedCluster, runsOf } from "./testing/cluster.ts";
+import { PrintedCluster, runsOf } from "../testing/cluster.ts";
 
 function nodes(count = 3): string {
   const cluster = new PrintedCluster(count);

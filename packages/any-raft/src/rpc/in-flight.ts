@@ -1,16 +1,19 @@
 /** Matches each received message to its send event, since programs print no message ids. */
 import { dropOldest, type MessageId, type MessageSummary } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
+import type { PrintedMessage, Rpc } from "./messages.ts";
 
 export interface SentMessage {
   readonly id: MessageId;
   readonly sentAtUs: number;
+  readonly rpc: Rpc;
+  readonly summary: MessageSummary;
 }
 
 export interface Link {
   readonly source: NodeId;
   readonly target: NodeId;
-  readonly message: MessageSummary;
+  readonly message: PrintedMessage;
 }
 
 /** Maximum number of identical undelivered messages that are remembered. */
@@ -20,10 +23,11 @@ const KEYS_MAX = 20_000;
 const LOSS_TIMEOUT_FACTOR = 8;
 const LOSS_TIMEOUT_US_MIN = 50_000;
 
+/** Treats absent values as defaults, because only one side of a link may omit them. */
 function keyOf({ source, target, message }: Link): string {
-  const { kind, reply, term, success, prevLogIndex, prevLogTerm, entryCount } = message;
-  const rest = [term, success, prevLogIndex, prevLogTerm, entryCount, message.leaderCommit];
-  return `${source}>${target} ${kind} ${reply} ${rest.join(" ")}`;
+  const { term, success, index, logTerm, entryCount, leaderCommit, matchIndex } = message;
+  const values = [term, success, index, logTerm, entryCount, leaderCommit, matchIndex];
+  return `${source}>${target} ${values.map(Number).join(" ")}`;
 }
 
 export class InFlightMessages {
@@ -46,15 +50,20 @@ export class InFlightMessages {
    */
   take(link: Link, atUs: number): SentMessage | null {
     const key = keyOf(link);
-    const identical = this.#sent.get(key);
-    if (identical === undefined) return null;
+    const all = this.#sent.get(key) ?? [];
+    const { rpc, isReply } = link.message;
+    const identical = all.filter(
+      (sent) =>
+        sent.rpc === (rpc ?? sent.rpc) && sent.summary.reply === (isReply ?? sent.summary.reply),
+    );
     const sinceUs =
       atUs - Math.max(LOSS_TIMEOUT_US_MIN, this.#averageLatencyUs * LOSS_TIMEOUT_FACTOR);
-    const found = identical.findIndex(({ sentAtUs }) => sentAtUs >= sinceUs);
-    const at = found === -1 ? identical.length - 1 : found;
-    const [sent] = identical.splice(0, at + 1).slice(-1);
-    if (identical.length === 0) this.#sent.delete(key);
+    const sent = identical.find(({ sentAtUs }) => sentAtUs >= sinceUs) ?? identical.at(-1);
     if (sent === undefined) return null;
+    const gone = new Set(identical.slice(0, identical.indexOf(sent) + 1));
+    const left = all.filter((other) => !gone.has(other));
+    if (left.length === 0) this.#sent.delete(key);
+    else this.#sent.set(key, left);
     this.#averageLatencyUs += (atUs - sent.sentAtUs - this.#averageLatencyUs) / 16;
     return sent;
   }

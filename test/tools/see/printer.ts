@@ -38,8 +38,14 @@ function fieldsOf(message: MessageSummary, source: number): object {
       return { term, leaderId: source, prevLogIndex, prevLogTerm, entries, leaderCommit };
     }
     case "snapshot":
-      if (reply) return { term, type: "InstallSnapshotReply" };
-      return { term, leaderId: source, lastIncludedIndex: prevLogIndex };
+      if (reply) return { term, success, type: "InstallSnapshotReply" };
+      return {
+        term,
+        leaderId: source,
+        lastIncludedIndex: prevLogIndex,
+        lastIncludedTerm: prevLogTerm,
+        offset: message.offset,
+      };
     default:
       return { term, type: reply ? `${kind}Reply` : kind };
   }
@@ -87,6 +93,8 @@ export class Printer {
         node.isChanged = true;
         node.commit = body.commitIndex;
         return;
+      case "configuration-changed":
+        return this.#printMembers(nodeId, body.configuration);
       case "message-sent":
         this.end();
         return this.#printEvent("send", nodeId, {
@@ -125,6 +133,10 @@ export class Printer {
     node.changedFrom = Infinity;
   }
 
+  #printMembers(nodeId: number, { voters }: NodeView["configuration"]): void {
+    this.#printEvent("members", nodeId, { peers: voters });
+  }
+
   #printEvent(raft: string, node: number, more: object): void {
     this.#print(JSON.stringify({ raft, node, us: this.#nowUs, ...more }));
   }
@@ -136,6 +148,7 @@ export class Printer {
         peers: this.#nodeIds.filter((other) => other !== nodeId),
       });
     }
+    this.#printMembers(nodeId, view.configuration);
     const first = entries[0]?.index ?? lastIndex + 1;
     const log = entries.map(({ term: of, description }): Entry => [of, description]);
     const node = { incarnation, role, term, vote, commit, first, log };

@@ -2,8 +2,8 @@
  * Extracts the original output from `go test -json`, which wraps each line, or each chunk of a long
  * line, in a JSON object.
  */
-import { isFields } from "./events.ts";
-import { LineSplitter } from "./line-splitter.ts";
+import { isFields } from "../events.ts";
+import { LineSplitter } from "../line-splitter.ts";
 
 /** Receives an unwrapped line and the name of the test that printed it, or null. */
 export type LineListener = (line: string, test: string | null) => void;

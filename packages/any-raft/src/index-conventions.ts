@@ -1,0 +1,86 @@
+/**
+ * Detects how a program numbers its log, and converts its indexes to those of Figure 2. The log,
+ * the commit index and the messages are detected separately, because programs mix conventions.
+ */
+import type { LogIndex } from "@raftarium/raft";
+import type { PrintedEntry } from "./printed-log.ts";
+
+export interface PrintedChange {
+  /** Index of the first entry in the log, or null if unknown. */
+  readonly first: LogIndex | null;
+  /** Index from which `entries` replaces the log, or null if the log is unchanged. */
+  readonly from: LogIndex | null;
+  readonly entries: readonly PrintedEntry[];
+}
+
+export class IndexConventions {
+  /** Added to `first` and `from`. */
+  #logShift = 0;
+  /** True if the printed log begins with a placeholder for index 0 or for the snapshot. */
+  #hasPlaceholder = false;
+  #isLogSettled = false;
+  #commitShift = 0;
+  #isCommitSettled = false;
+  /** Added to the indexes in messages. Null until the output reveals it. */
+  #messageShift: number | null = null;
+
+  get countsFromZero(): boolean {
+    return this.#messageShift === 1 || this.#commitShift === 1 || this.#logShift === 1;
+  }
+
+  /** Converts the log fields of a `state` event. `entries` is null if the event has no log. */
+  log(
+    first: number | null,
+    from: number | null,
+    entries: readonly PrintedEntry[] | null,
+  ): PrintedChange {
+    if (!this.#isLogSettled) this.#detectLog(first, from ?? first ?? 1, entries?.[0]);
+    const begin = first === null ? 0 : first + this.#logShift;
+    const realFirst = Math.max(1, begin + Number(this.#hasPlaceholder));
+    const change = { first: first === null ? null : realFirst, from: null, entries: [] };
+    if (entries === null) return change;
+    const at = from === null ? begin : from + this.#logShift;
+    const isWhole = from === null && first === null;
+    const skipped = isWhole ? Number(this.#hasPlaceholder) : Math.max(0, realFirst - at);
+    return { ...change, from: Math.max(at, realFirst), entries: entries.slice(skipped) };
+  }
+
+  #detectLog(first: number | null, from: number, entry: PrintedEntry | undefined): void {
+    if (entry === undefined) {
+      if (first === 0) this.#logShift = 1;
+      return;
+    }
+    this.#isLogSettled = true;
+    // No leader creates entries in term 0, so such an entry is a placeholder.
+    this.#hasPlaceholder = entry.term <= 0 && from <= 1;
+    if (this.#hasPlaceholder) this.#logShift = -from;
+    else if (from === 0) this.#logShift = 1;
+  }
+
+  /**
+   * Converts a commit index.
+   * @param lastIndex the end of the node's log, or null if it is unknown.
+   */
+  commit(printed: number, lastIndex: LogIndex | null): LogIndex {
+    if (!this.#isCommitSettled && printed === -1) this.#commitShift = 1;
+    else if (!this.#isCommitSettled && this.#commitShift === 1) {
+      this.#isCommitSettled = true;
+      // Some programs count from 1 and merely initialize commitIndex to -1.
+      const isBeyondLog = lastIndex !== null && printed + 1 > lastIndex;
+      if (this.#messageShift === 0 || isBeyondLog) this.#commitShift = 0;
+    }
+    return Math.max(0, printed + this.#commitShift);
+  }
+
+  /** Compares the `lastLogIndex` of a RequestVote with the end of the candidate's printed log. */
+  calibrate(printed: number, lastIndex: LogIndex): void {
+    const shift = lastIndex - printed;
+    if (shift === 0 || shift === 1) this.#messageShift ??= shift;
+  }
+
+  /** Converts an index in a message. The result is negative for a value such as -404. */
+  message(printed: number): number {
+    if (printed === -1) this.#messageShift ??= 1;
+    return printed + (this.#messageShift ?? this.#commitShift);
+  }
+}

@@ -1,0 +1,131 @@
+/** Recognizes a program's Raft messages by their type or by the field names of Figure 2. */
+import type { MessageKind } from "@raftarium/observer";
+import { isFields, tryParseObject, type Fields } from "../events.ts";
+import { booleanOf, integerOf, normalizeName } from "../fields.ts";
+import { SKIPS, type Skip } from "../skips.ts";
+import type { Vocabulary } from "../vocabulary.ts";
+
+/** An RPC. A heartbeat is an `append` without entries. */
+export type Rpc = Exclude<MessageKind, "heartbeat">;
+
+/**
+ * A message as it was printed. Null means that a value is absent: it was not printed, or protobuf
+ * omitted it because it has the default value. Indexes are in the program's own numbering.
+ */
+export interface PrintedMessage {
+  readonly rpc: Rpc | null;
+  readonly isReply: boolean | null;
+  readonly term: number | null;
+  readonly success: boolean | null;
+  /** The prevLogIndex, lastLogIndex or lastIncludedIndex. */
+  readonly index: number | null;
+  /** The term that belongs to `index`. */
+  readonly logTerm: number | null;
+  readonly entryCount: number | null;
+  readonly leaderCommit: number | null;
+  readonly matchIndex: number | null;
+  readonly offset: number | null;
+}
+
+type NormalizedFields = ReadonlyMap<string, unknown>;
+type Shape = Pick<PrintedMessage, "rpc" | "isReply">;
+
+const RPC_NAMES: readonly (readonly [RegExp, Rpc])[] = [
+  [/prevote/, "pre-vote"],
+  [/vote/, "vote"],
+  [/snap/, "snapshot"],
+  [/append|heartbeat|^msgapp/, "append"],
+  [/timeoutnow|transfer/, "transfer"],
+  [/readindex/, "read-index"],
+];
+
+/** The fields that a rejection may have when protobuf has omitted its false `success`. */
+const REJECTION_FIELDS = /^(?:term|from|to|src|dest|source|target|x?len)$|(?:id|index|term)$/;
+
+function shapeOfType(type: string): Shape | null {
+  const name = normalizeName(type.slice(0, 100));
+  const rpc = RPC_NAMES.find(([pattern]) => pattern.test(name))?.[1];
+  if (rpc === undefined) return null;
+  if (/(?:res|resp|response|reply|result|ack|ok|granted)$/.test(name))
+    return { rpc, isReply: true };
+  return { rpc, isReply: null };
+}
+
+function shapeOfFields(fields: NormalizedFields, success: boolean | null): Shape | null {
+  const has = (...names: readonly string[]): boolean => names.some((name) => fields.has(name));
+  if (has("entries") && has("leadercommit")) return { rpc: "append", isReply: false };
+  if (has("votegranted")) return { rpc: "vote", isReply: true };
+  if (success !== null) return { rpc: null, isReply: true };
+  if (has("lastincludedindex", "lastincludedterm")) return { rpc: "snapshot", isReply: false };
+  if (has("entries", "prevlogindex", "prevlogterm", "leadercommit")) {
+    return { rpc: "append", isReply: false };
+  }
+  if (has("candidateid", "lastlogterm")) return { rpc: "vote", isReply: false };
+  const isBare = [...fields].every(
+    ([name, value]) => REJECTION_FIELDS.test(name) && typeof value !== "boolean",
+  );
+  return isBare ? { rpc: null, isReply: null } : null;
+}
+
+/** Merges the body of an envelope, `{type, body: {…}}` or `{AppendEntries: {…}}`, into it. */
+function unwrap(message: Fields): Fields {
+  if (!Object.values(message).some(isFields)) return message;
+  const inner = Object.entries(message).filter(([, value]) => isFields(value));
+  const [[name, body] = ["", null]] = inner;
+  if (inner.length !== 1 || !isFields(body)) return message;
+  const { [name]: _, ...envelope } = message;
+  if (/^(?:body|payload|args|params|msg|message|rpc)$/i.test(name)) return { ...envelope, ...body };
+  const isVariant = shapeOfType(name) !== null && !/^snapshot$/i.test(name);
+  return isVariant ? { type: name, ...envelope, ...body } : message;
+}
+
+function successOf(fields: NormalizedFields): boolean | null {
+  const reject = booleanOf(fields.get("reject"));
+  const flag = fields.get("votegranted") ?? fields.get("success") ?? fields.get("vote");
+  const success = typeof flag === "number" && fields.has("vote") ? null : booleanOf(flag);
+  return success ?? (reject === null ? null : !reject);
+}
+
+function entryCountOf(fields: NormalizedFields): number | null {
+  const entries = fields.get("entries");
+  if (Array.isArray(entries)) return entries.length;
+  if (entries === null || isFields(entries)) return entries === null ? 0 : 1;
+  const count = integerOf(entries);
+  return count === null || count < 0 ? null : count;
+}
+
+/** Parses a message. Returns null if the user has excluded it, or why it cannot be read. */
+export function parseMessage(value: unknown, vocabulary: Vocabulary): PrintedMessage | Skip | null {
+  const message = typeof value === "string" ? tryParseObject(value) : value;
+  if (!isFields(message))
+    return typeof value === "string" ? SKIPS.textMessage : SKIPS.unknownMessage;
+  const fields = vocabulary.message(unwrap(message));
+  const type = fields.get("type");
+  if (fields.has("ignore") || (typeof type === "string" && vocabulary.isIgnored(type))) return null;
+  const success = successOf(fields);
+  const named = typeof type === "string" ? shapeOfType(type) : null;
+  const inferred = shapeOfFields(fields, success);
+  const integer = (...names: readonly string[]): number | null =>
+    names.reduce<number | null>((found, name) => found ?? integerOf(fields.get(name)), null);
+  const rpc = named?.rpc ?? inferred?.rpc ?? null;
+  const isReply = named?.isReply ?? inferred?.isReply ?? null;
+  const term = integer("term");
+  const isUnreadable =
+    (named ?? inferred) === null ||
+    (isReply === false && term === null) ||
+    (fields.has("entries") && entryCountOf(fields) === null) ||
+    (success === null && (fields.has("votegranted") || fields.has("success")));
+  if (isUnreadable) return SKIPS.unknownMessage;
+  return {
+    rpc: booleanOf(fields.get("prevote")) === true ? "pre-vote" : rpc,
+    isReply,
+    term,
+    success,
+    index: integer("prevlogindex", "lastlogindex", "lastincludedindex"),
+    logTerm: integer("prevlogterm", "lastlogterm", "lastincludedterm"),
+    entryCount: entryCountOf(fields),
+    leaderCommit: integer("leadercommit"),
+    matchIndex: integer("matchindex"),
+    offset: integer("offset"),
+  };
+}

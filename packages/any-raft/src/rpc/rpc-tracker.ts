@@ -1,0 +1,156 @@
+/**
+ * Completes printed messages from their context: pairs replies with requests and deliveries with
+ * sends, and infers the kind of a message whose fields do not reveal it.
+ */
+import { BLANK_SUMMARY, type MessageId, type MessageSummary } from "@raftarium/observer";
+import type { IndexConventions } from "../index-conventions.ts";
+import type { NodeState } from "../node-state.ts";
+import { InFlightMessages, type SentMessage } from "./in-flight.ts";
+import { lastIndexIn, type Request } from "./inbox.ts";
+import type { PrintedMessage, Rpc } from "./messages.ts";
+
+export interface Sending extends SentMessage {
+  /** For a reply, all requests that it may answer. */
+  readonly candidates: readonly Request[];
+  /** For a reply, the one of `candidates` that claims the least about the sender. */
+  readonly request: Request | undefined;
+}
+
+export interface Delivery extends SentMessage {
+  /** True if the sender printed the message, too. */
+  readonly isMatched: boolean;
+}
+
+export class RpcTracker {
+  readonly #conventions: IndexConventions;
+  readonly #inFlight = new InFlightMessages();
+  #messageCount = 0;
+  /** True once a leader has sent a log position that contradicts its own printed log. */
+  #isNumberingUnknown = false;
+  #printsEntries = false;
+  /** True if vote replies have a field of their own, so that `success` never means a vote. */
+  #printsVoteGranted = false;
+  /** The last request that each node sent to each peer. */
+  readonly #lastRequests = new Map<string, Rpc>();
+
+  constructor(conventions: IndexConventions) {
+    this.#conventions = conventions;
+  }
+
+  send(node: NodeState, target: NodeState, message: PrintedMessage, atUs: number): Sending {
+    const pending = this.#answerable(node, target, message);
+    const isReply = message.isReply ?? (pending.length > 0 || node.role === "follower");
+    const rpc = message.rpc ?? (isReply ? (pending[0]?.rpc ?? "append") : requestRpcOf(node));
+    if (!isReply) {
+      this.#lastRequests.set(`${node.nodeId}>${target.nodeId}`, rpc);
+      this.#verifyNumbering(node, rpc, message);
+    }
+    const candidates = isReply ? pending : [];
+    const sameRpc = candidates.filter((request) => request.rpc === rpc);
+    const request = node.inbox.answer(sameRpc, message.success === true);
+    const summary = this.#summarize(message, rpc, isReply, request);
+    const sent = { id: this.#newId(node), sentAtUs: atUs, rpc, summary };
+    this.#inFlight.add({ source: node.nodeId, target: target.nodeId, message }, sent);
+    return { ...sent, candidates, request };
+  }
+
+  receive(node: NodeState, source: NodeState, message: PrintedMessage, atUs: number): Delivery {
+    const link = { source: source.nodeId, target: node.nodeId, message };
+    const sent = this.#inFlight.take(link, atUs);
+    const delivery = sent ?? this.#unmatched(node, source, message, atUs);
+    const { rpc, id, sentAtUs, summary } = delivery;
+    if (!summary.reply && rpc !== "transfer") {
+      const { term, votedFor, log } = node;
+      const request = {
+        rpc,
+        id,
+        sentAtUs,
+        atUs,
+        summary,
+        hasPosition: this.#hasPosition(message),
+        hasEntryCount: this.#printsEntries,
+        receiver: { term, votedFor, end: log.isKnown ? log.end : null },
+        mayMatch: false,
+      };
+      node.inbox.add(request, log);
+    }
+    return { ...delivery, isMatched: sent !== null };
+  }
+
+  #unmatched(node: NodeState, source: NodeState, message: PrintedMessage, atUs: number) {
+    const asked = this.#lastRequests.get(`${node.nodeId}>${source.nodeId}`);
+    const isReply = message.isReply ?? (asked !== undefined && node.role !== "follower");
+    const replyRpc = this.#printsVoteGranted && message.success !== null ? "append" : asked;
+    const rpc = message.rpc ?? (isReply ? (replyRpc ?? requestRpcOf(node)) : requestRpcOf(source));
+    const summary = this.#summarize(message, rpc, isReply, undefined);
+    return { id: this.#newId(source), sentAtUs: atUs, rpc, summary };
+  }
+
+  /** Returns the pending requests that a message may be the reply to. */
+  #answerable(node: NodeState, target: NodeState, message: PrintedMessage): readonly Request[] {
+    const excludesVotes = this.#printsVoteGranted && message.success !== null;
+    return node.inbox.pendingFrom(target.nodeId).filter(({ rpc }) => {
+      if (message.rpc !== null) return rpc === message.rpc;
+      return !excludesVotes || (rpc !== "vote" && rpc !== "pre-vote");
+    });
+  }
+
+  /** Compares the position in a request with the sender's log, to learn or doubt the numbering. */
+  #verifyNumbering({ log, role, term }: NodeState, rpc: Rpc, message: PrintedMessage): void {
+    if (!log.isKnown || message.index === null) return;
+    if (rpc === "vote" || rpc === "pre-vote") {
+      this.#conventions.calibrate(message.index, log.lastIndex);
+    } else if (rpc === "append" && role === "leader" && term === message.term) {
+      const index = this.#conventions.message(message.index);
+      this.#isNumberingUnknown ||= index > 0 && !log.mayContain(index, message.logTerm ?? 0);
+    }
+  }
+
+  #hasPosition({ index, logTerm }: PrintedMessage): boolean {
+    if (this.#isNumberingUnknown || (index ?? logTerm) === null) return false;
+    return this.#conventions.message(index ?? 0) >= 0;
+  }
+
+  #summarize(
+    message: PrintedMessage,
+    rpc: Rpc,
+    reply: boolean,
+    request: Request | undefined,
+  ): MessageSummary {
+    const index = (printed: number | null): number =>
+      printed === null ? 0 : Math.max(0, this.#conventions.message(printed));
+    const term = Math.max(0, message.term ?? request?.summary.term ?? 0);
+    const common = { ...BLANK_SUMMARY, kind: rpc, reply, term, offset: message.offset ?? 0 };
+    if (!reply) {
+      this.#printsEntries ||= message.entryCount !== null;
+      const entryCount = message.entryCount ?? 0;
+      return {
+        ...common,
+        kind: rpc === "append" && entryCount === 0 ? "heartbeat" : rpc,
+        prevLogIndex: index(message.index ?? ((message.logTerm ?? 0) > 0 ? 0 : null)),
+        prevLogTerm: Math.max(0, message.logTerm ?? 0),
+        entryCount,
+        leaderCommit: index(message.leaderCommit),
+      };
+    }
+    this.#printsVoteGranted ||= message.rpc === "vote" && message.success !== null;
+    // The reply to InstallSnapshot has only a term.
+    const success = message.success ?? (rpc === "snapshot" && term === request?.summary.term);
+    // Many programs omit the match index, because the leader can derive it from what it sent.
+    const covered = request === undefined ? Infinity : lastIndexIn(request);
+    const derived = rpc === "append" && success && covered !== Infinity ? covered : 0;
+    const hasMatchIndex = message.matchIndex !== null && message.matchIndex >= 0;
+    const matchIndex = hasMatchIndex ? index(message.matchIndex) : derived;
+    return { ...common, kind: request?.summary.kind ?? rpc, success, matchIndex };
+  }
+
+  #newId({ nodeId, incarnation }: NodeState): MessageId {
+    this.#messageCount += 1;
+    return { source: nodeId, incarnation, sequence: this.#messageCount };
+  }
+}
+
+/** Returns the request that a node in its current role sends. */
+function requestRpcOf({ role }: NodeState): Rpc {
+  return role === "leader" ? "append" : "vote";
+}

@@ -1,0 +1,118 @@
+/** Checks the commit rule: a majority has stored the entry, and it is of the leader's own term. */
+import { plainTerm, richText } from "@raftarium/narration";
+import type { LogIndex, NodeId, Term } from "@raftarium/raft";
+import { CAUSES } from "../explain/causes.ts";
+import { storedStep } from "../explain/commits.ts";
+import type { NodeState } from "../node-state.ts";
+import type { FindingStep } from "../run.ts";
+import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
+import type { Changed, Step } from "./rule.ts";
+import { electedSteps, inOrder } from "./steps.ts";
+
+/** A commit that was reported, and may yet be refuted by lines that arrive out of order. */
+interface ReportedCommit {
+  readonly index: LogIndex;
+  readonly term: Term;
+  readonly printedUs: number;
+  readonly lacking: Set<NodeId>;
+}
+
+export interface CommitContext extends RuleContext {
+  /** The current event's own timestamp, which is lower than `nowUs` if it was read late. */
+  readonly printedUs: () => number;
+  /** How far the clocks of two nodes may differ without being corrected. */
+  readonly skewUs: () => number;
+}
+
+const REPORTED_MAX = 100;
+
+export class CommitRules implements RuleCheck {
+  readonly #context: CommitContext;
+  readonly #reported: ReportedCommit[] = [];
+  /** The highest leaderCommit that each node has received. */
+  readonly #learned = new Map<NodeId, LogIndex>();
+
+  constructor(context: CommitContext) {
+    this.#context = context;
+  }
+
+  take(step: Step): BrokenRule | null {
+    const { node } = step;
+    const learned = this.#learned.get(node.nodeId) ?? 0;
+    if (step.kind === "received") {
+      this.#learned.set(node.nodeId, Math.max(learned, step.summary.leaderCommit));
+    }
+    if (step.kind !== "changed") return null;
+    const { history, printedUs, skewUs } = this.#context;
+    for (const commit of this.#reported) {
+      const isEarlier = printedUs() - skewUs() < commit.printedUs;
+      if (isEarlier && node.log.mayContain(commit.index, commit.term))
+        commit.lacking.delete(node.nodeId);
+    }
+    const term = node.log.termAt(node.commitIndex);
+    const known = Math.max(step.before.commitIndex, node.log.firstIndex - 1);
+    if (node.commitIndex <= known || term === 0) return null;
+    const isNew = node.commitIndex > history.commitIndex;
+    const broken = isNew ? this.#checkMajority(node, term) : null;
+    return broken ?? (node.commitIndex > learned ? this.#checkTerm(step, term) : null);
+  }
+
+  #checkMajority(node: NodeState, term: Term): BrokenRule | null {
+    const { history, membership, naming } = this.#context;
+    const { nodeId, commitIndex: index } = node;
+    const neverHad = (other: NodeId): boolean => history.neverHad(other, index, term);
+    if (!membership.hasNoMajorityWithout(neverHad)) return null;
+    const lacking = new Set(membership.voters.filter(neverHad));
+    const holders = membership.voters.filter((other) => !lacking.has(other));
+    if (this.#reported.length < REPORTED_MAX) {
+      this.#reported.push({ index, term, printedUs: this.#context.printedUs(), lacking });
+    }
+    const only =
+      holders.length === 1 && holders[0] === nodeId
+        ? "it has"
+        : `${naming.nodes(holders)} ${holders.length === 1 ? "has" : "have"}`;
+    const reported = lacking.size;
+    return {
+      ...rule("commit without a majority"),
+      nodeIds: [nodeId],
+      sentence: richText`${naming.Node(nodeId)} commits index ${index} in ${plainTerm(node.term)}, which only ${only}: ${holders.length} of ${membership.size} nodes is not a majority.`,
+      steps: this.#stepsOf(node, membership.voters),
+      ...(node.role === "follower" ? CAUSES.beyondAppend : CAUSES.majority),
+      isRefuted: () =>
+        lacking.size < reported && !membership.hasNoMajorityWithout((other) => lacking.has(other)),
+    };
+  }
+
+  #checkTerm({ node, before }: Changed, term: Term): BrokenRule | null {
+    const { history, membership, naming } = this.#context;
+    const { nodeId, commitIndex: index, log } = node;
+    const isLeader = node.role === "leader" && before.role !== "follower";
+    if (!isLeader || term >= node.term || membership.size === 1) return null;
+    // A leader may advance in small steps once a majority has an entry of its own term.
+    let own = index + 1;
+    while (own <= log.lastIndex && log.termAt(own) !== node.term) own += 1;
+    const neverHad = (other: NodeId): boolean => history.neverHad(other, own, node.term);
+    if (own <= log.lastIndex && !membership.hasNoMajorityWithout(neverHad)) return null;
+    const holders = membership.voters.filter((other) => !history.neverHad(other, index, term));
+    return {
+      ...rule("commit of an earlier term"),
+      nodeIds: [nodeId],
+      sentence: richText`${naming.Node(nodeId)} leads ${plainTerm(node.term)} and commits index ${index}, an entry of the earlier ${plainTerm(term)}, by counting replicas. No entry of its own term is on a majority yet, so the count does not prove that the entry is safe (Figure 8).`,
+      steps: this.#stepsOf(node, holders),
+      ...CAUSES.earlierTerm,
+    };
+  }
+
+  /** Lists the leader's election, and when each of `nodeIds` stored the entry or its last one. */
+  #stepsOf({ term, commitIndex }: NodeState, nodeIds: readonly NodeId[]): readonly FindingStep[] {
+    const { timeline, naming } = this.#context;
+    const stored = nodeIds.flatMap(
+      (nodeId) =>
+        timeline.storedBefore(nodeId, commitIndex) ?? timeline.lastStored.get(nodeId) ?? [],
+    );
+    return inOrder(
+      electedSteps(term, this.#context),
+      stored.map((each) => storedStep(each, naming)),
+    );
+  }
+}

@@ -1,0 +1,94 @@
+/** Remembers what the rules need to know about the past: leaders, commits and stored entries. */
+import { dropOldest } from "@raftarium/observer";
+import type { LogIndex, NodeId, Term } from "@raftarium/raft";
+import type { NodeState } from "../node-state.ts";
+import type { PrintedLog } from "../printed-log.ts";
+import { mayDeliver } from "../rpc/inbox.ts";
+import type { Step } from "./rule.ts";
+
+export interface Leadership {
+  readonly nodeId: NodeId;
+  readonly atUs: number;
+  /** The terms of the last entries that the leader had when it was elected, by index. */
+  readonly inherited: ReadonlyMap<LogIndex, Term>;
+}
+
+export const TERMS_MAX = 1000;
+const INHERITED_MAX = 1000;
+
+export class History {
+  /** The highest index that any node is known to have committed. */
+  commitIndex: LogIndex = 0;
+  readonly #nodes: ReadonlyMap<NodeId, NodeState>;
+  readonly #leaders = new Map<Term, Leadership>();
+  /** For each node, the highest index of each term that it has ever stored. */
+  readonly #stored = new Map<NodeId, Map<Term, LogIndex>>();
+  readonly #senders = new Set<NodeId>();
+  /** Nodes whose output is incomplete: a peer has received a message that they have not printed. */
+  readonly #lagging = new Set<NodeId>();
+
+  constructor(nodes: ReadonlyMap<NodeId, NodeState>) {
+    this.#nodes = nodes;
+  }
+
+  /** Records a step. Call this after the rules have checked it. */
+  take(step: Step, atUs: number): void {
+    const { node } = step;
+    const { nodeId, log } = node;
+    this.#lagging.delete(nodeId);
+    if (step.kind === "sent") this.#senders.add(nodeId);
+    if (step.kind === "received") {
+      const { peer, isMatched, summary } = step;
+      if (!isMatched && this.#senders.has(peer.nodeId)) this.#lagging.add(peer.nodeId);
+      this.commitIndex = Math.max(this.commitIndex, summary.leaderCommit);
+    }
+    if (step.kind === "sent" || step.kind === "received") return;
+    const stored = this.#stored.get(nodeId) ?? new Map<Term, LogIndex>();
+    this.#stored.set(nodeId, stored);
+    for (const { index, term } of step.kind === "started" ? log.views() : step.appended) {
+      stored.set(term, Math.max(index, stored.get(term) ?? 0));
+    }
+    dropOldest(stored, TERMS_MAX);
+    this.commitIndex = Math.max(this.commitIndex, node.commitIndex, log.firstIndex - 1);
+    if (node.role !== "leader" || this.#leaders.has(node.term)) return;
+    this.#leaders.set(node.term, { nodeId, atUs, inherited: lastTermsOf(log) });
+    dropOldest(this.#leaders, TERMS_MAX);
+  }
+
+  leaderOf(term: Term): Leadership | undefined {
+    return this.#leaders.get(term);
+  }
+
+  nodeOf(nodeId: NodeId): NodeState | undefined {
+    return this.#nodes.get(nodeId);
+  }
+
+  /** Returns true if the node's output is known to be behind that of its peers. */
+  isLagging(nodeId: NodeId): boolean {
+    return this.#lagging.has(nodeId);
+  }
+
+  /** Returns true if the output proves that a node does not have an entry now. */
+  lacks(nodeId: NodeId, index: LogIndex, term: Term): boolean {
+    const node = this.#nodes.get(nodeId);
+    if (node === undefined || node.log.mayContain(index, term) || this.isLagging(nodeId))
+      return false;
+    return !node.inbox
+      .unsettled()
+      .some((request) => request.mayMatch && mayDeliver(request, index));
+  }
+
+  /** Returns true if the output proves that a node has never had an entry. */
+  neverHad(nodeId: NodeId, index: LogIndex, term: Term): boolean {
+    return (this.#stored.get(nodeId)?.get(term) ?? 0) < index && this.lacks(nodeId, index, term);
+  }
+}
+
+function lastTermsOf(log: PrintedLog): ReadonlyMap<LogIndex, Term> {
+  const terms = new Map<LogIndex, Term>();
+  const count = Math.min(INHERITED_MAX, log.lastIndex - log.firstIndex + 1);
+  for (let back = 0; back < count; back += 1) {
+    terms.set(log.lastIndex - back, log.termAt(log.lastIndex - back));
+  }
+  return terms;
+}

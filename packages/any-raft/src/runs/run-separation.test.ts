@@ -1,0 +1,87 @@
+/** Tests that mixed runs are either told apart or reported as inconclusive. */
+import { expect, test } from "vitest";
+import { PrintedCluster, runsOf } from "../testing/cluster.ts";
+import { verdictOf } from "../verdict.ts";
+
+/** Returns the lines of a cluster in which `winner` leads term 1 and commits an entry. */
+function linesOf(winner: number, startFields: object = {}): readonly string[] {
+  const cluster = new PrintedCluster();
+  const others = [0, 1, 2].filter((node) => node !== winner);
+  cluster.elect(winner, 1, others);
+  cluster.replicate(winner, [[1, `x=${winner}`]], others);
+  return cluster.lines.map((line) => {
+    const event = JSON.parse(line) as { readonly raft: string };
+    return JSON.stringify({ ...event, life: winner, ...(event.raft === "start" && startFields) });
+  });
+}
+
+function interleave(one: readonly string[], other: readonly string[]): readonly string[] {
+  return one.flatMap((line, at) => [line, other[at] ?? ""]);
+}
+
+function resultOf(...lines: readonly string[]) {
+  const runs = runsOf(lines.join("\n"));
+  const reasons = runs.flatMap(({ skipped }) => skipped.map(({ reason }) => reason));
+  return [verdictOf(runs), runs.length, ...reasons].join("; ");
+}
+
+test("two tests that are not announced are inconclusive, not a restart", () => {
+  expect(resultOf(...linesOf(0), ...linesOf(1))).toMatch(/^inconclusive; 1; a new cluster starts/);
+});
+
+test("a violation before the second cluster starts is still reported", () => {
+  const second = '{"raft":"state","node":2,"role":"Leader","term":1,"vote":2}';
+  expect(resultOf(...linesOf(0), second, ...linesOf(1))).toMatch(/^violation/);
+});
+
+test("a whole cluster that restarts blank within a failed test has lost its state", () => {
+  const lines = ["=== RUN   TestPersist", ...linesOf(0), ...linesOf(1)];
+  expect(resultOf(...lines, "--- FAIL: TestPersist (1s)")).toBe("violation; 1");
+  expect(resultOf(...lines, "--- PASS: TestPersist (1s)")).toMatch(/^inconclusive/);
+});
+
+test("interleaved tests are inconclusive, unless their start events name the run", () => {
+  expect(resultOf(...interleave(linesOf(0), linesOf(1)))).toMatch(
+    /^inconclusive; 1; tests ran in parallel/,
+  );
+  const named = interleave(linesOf(0, { run: "one" }), linesOf(1, { run: "two" }));
+  expect(resultOf(...named)).toBe("no violation; 2");
+});
+
+test("a Go subtest that the helper identifies by its goroutine gets the announced name", () => {
+  const lines = [
+    "=== RUN   TestAll/a",
+    ...linesOf(0, { run: "TestAll/#7" }),
+    "--- FAIL: TestAll/a (1s)",
+  ];
+  expect(runsOf(lines.join("\n"))).toMatchObject([{ name: "TestAll/a", outcome: "failed" }]);
+});
+
+test("a replaced instance may time out once more, but a cluster must not outlive its test", () => {
+  const state = (role: string) =>
+    JSON.stringify({ raft: "state", node: 1, life: 0, role, term: 9 });
+  const restart = '{"raft":"start","node":1,"life":"new","peers":3}';
+  expect(resultOf(...linesOf(0), restart, state("Candidate"))).toBe("no violation; 1");
+  const ended = ["=== RUN   TestOne", ...linesOf(0), "--- PASS: TestOne (1s)"];
+  expect(resultOf(...ended, state("Candidate"))).toBe("no violation; 1");
+  expect(resultOf(...ended, state("Leader"))).toMatch(/^inconclusive; 1; an event from a run that/);
+});
+
+test("a cluster with other node names is not compared with the previous one", () => {
+  const cluster = (node: string, peers: readonly string[]) =>
+    [
+      { raft: "start", peers },
+      { raft: "state", role: "leader", term: 1 },
+    ].map((event) => JSON.stringify({ ...event, node }));
+  expect(resultOf(...cluster("a", ["b", "c"]), ...cluster("x", ["y", "z"]))).toMatch(
+    /^inconclusive/,
+  );
+});
+
+test("a cluster that is stopped before its first election has nothing to remember", () => {
+  const cluster = new PrintedCluster();
+  cluster.state(0, { role: "Candidate", term: 1, vote: 0 });
+  for (const node of [0, 1, 2]) cluster.print("stop", node, {});
+  for (const node of [0, 1, 2]) cluster.start(node);
+  expect(resultOf(...cluster.lines)).toBe("no violation; 1");
+});

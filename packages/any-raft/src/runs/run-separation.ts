@@ -1,0 +1,245 @@
+/**
+ * Tells the instances of a node apart, and detects when the events of several clusters have been
+ * mixed into one run. Checking such a run would report restarts and violations that never happened.
+ */
+import { dropOldest } from "@raftarium/observer";
+import type { Fields } from "../events.ts";
+import { integerOf, nameOf } from "../fields.ts";
+import { isAddress, peerList } from "../membership.ts";
+import { NODES_MAX } from "../node-names.ts";
+import { parseMessage } from "../rpc/messages.ts";
+import type { Run } from "../run.ts";
+import { SKIPS, type Skip } from "../skips.ts";
+import type { Vocabulary } from "../vocabulary.ts";
+
+/** Where an event is in the input. */
+export interface Position {
+  /** Counts the lines of all sources in the order in which they are read. */
+  readonly order: number;
+  readonly line: number;
+  readonly source: number;
+  readonly text: string;
+}
+
+/** The point from which the events of a run cannot be attributed to one cluster. */
+export interface Ambiguity {
+  readonly skip: Skip;
+  readonly position: Position;
+}
+
+/** One start of a node. It is retired when the node starts again or the run ends. */
+interface Instance {
+  readonly life: string | null;
+  term: number;
+  vote: string | null;
+  /** The term in which it was last a candidate or the leader. */
+  campaignTerm: number;
+  /** True once it has led a term or followed in one. A lone candidate has affected no other node. */
+  hasTakenPart: boolean;
+  hasState: boolean;
+  isStopped: boolean;
+  /** Where it was replaced, or null if it is the node's latest instance. */
+  replacedAt: Position | null;
+  /** True if it has printed an event since it was retired. */
+  hasOutlived: boolean;
+  /** The number of requests that it has received since it was retired, and the time of the first. */
+  requestCount: number;
+  firstRequestUs: number;
+}
+
+/** Consecutive restarts of nodes that show no trace of their earlier state. */
+interface BlankRestarts {
+  readonly position: Position;
+  /** The replaced instance of each node that has started since, or null for a new node. */
+  readonly replaced: Map<string, Instance | null>;
+  size: number;
+  hasState: boolean;
+}
+
+const RETIRED_MAX = 10_000;
+/**
+ * A killed instance still handles the requests that had already reached it. An instance that gets
+ * this many, or a few over this long a time, is still part of a cluster.
+ */
+const LIVE_REQUESTS = 30;
+const LIVE_REQUESTS_MIN = 3;
+const LIVE_US = 500_000;
+
+export function instanceKey({ node, life }: Fields): string | null {
+  const id = nameOf(life);
+  return id === null ? null : `${nameOf(node)} ${id}`;
+}
+
+export class RunSeparation {
+  readonly #vocabulary: Vocabulary;
+  readonly #current = new Map<string, Instance>();
+  readonly #replaced = new Map<string, Instance>();
+  readonly #members = new Set<string>();
+  #restarts: BlankRestarts | null = null;
+  /** The first time that all nodes restarted blank. */
+  #wipe: BlankRestarts | null = null;
+  #ambiguity: Ambiguity | null = null;
+
+  constructor(vocabulary: Vocabulary) {
+    this.#vocabulary = vocabulary;
+  }
+
+  /** Returns where two instances of one node were first running at once, or null. */
+  get parallelFrom(): Position | null {
+    return this.#ambiguity?.skip === SKIPS.parallelRuns ? this.#ambiguity.position : null;
+  }
+
+  /** Returns the earliest point from which the run is ambiguous, or null if there is none. */
+  ambiguity(isNamed: boolean, outcome: Run["outcome"]): Ambiguity | null {
+    const wipe = this.#completeRestarts();
+    if (wipe === null) return this.#ambiguity;
+    // A cluster without persistence looks like a new cluster. It is taken for the former only within
+    // a test that failed, or that stopped the nodes and has no outcome.
+    const wasStopped = [...wipe.replaced.values()].every((old) => old?.isStopped === true);
+    if (isNamed && (outcome === "failed" || (outcome === null && wasStopped)))
+      return this.#ambiguity;
+    const { skip, position } = this.#ambiguity ?? { skip: SKIPS.secondCluster, ...wipe };
+    return { skip, position: position.order < wipe.position.order ? position : wipe.position };
+  }
+
+  #completeRestarts(): BlankRestarts | null {
+    const open = this.#restarts;
+    if (this.#wipe !== null || open === null) return this.#wipe;
+    const isComplete = open.hasState && open.replaced.size >= open.size;
+    return isComplete && [...open.replaced.values()].some(mayBeConfused) ? open : null;
+  }
+
+  /** Tracks an event. Returns false if it comes from an instance that has been replaced. */
+  take(event: Fields, position: Position, atUs: number): boolean {
+    const name = nameOf(event["node"]);
+    if (name === null) return true;
+    const life = nameOf(event["life"]);
+    const replaced = this.#replaced.get(instanceKey(event) ?? "");
+    if (replaced !== undefined && event["raft"] !== "start") {
+      if (this.#isLive(replaced, event, atUs)) {
+        this.#mark(SKIPS.parallelRuns, replaced.replacedAt ?? position);
+      }
+      return false;
+    }
+    const known = this.#current.get(name);
+    const isNew = event["raft"] === "start" || (life !== null && life !== known?.life);
+    const instance = isNew || known === undefined ? this.#start(name, event, position) : known;
+    if (event["raft"] === "stop") instance.isStopped = true;
+    if (event["raft"] === "state") this.#takeState(name, instance, event);
+    return true;
+  }
+
+  /** Returns true if an event after the end of the run shows that its cluster is still running. */
+  isLiveAfterEnd(event: Fields, atUs: number): boolean {
+    const instance = this.#current.get(nameOf(event["node"]) ?? "");
+    return instance?.life === nameOf(event["life"]) && this.#isLive(instance, event, atUs);
+  }
+
+  #isLive(instance: Instance, event: Fields, atUs: number): boolean {
+    if (event["raft"] === "stop") instance.isStopped = true;
+    if (instance.isStopped) return false;
+    instance.hasOutlived = true;
+    if (event["raft"] === "state") {
+      // A killed instance can start an election, but it cannot win one.
+      const isLeader = this.#vocabulary.role(event["role"]) === "leader";
+      const isNewTerm = (integerOf(event["term"]) ?? 0) > instance.campaignTerm;
+      return isLeader && isNewTerm && this.#current.size > 1;
+    }
+    const message =
+      event["raft"] === "got" ? parseMessage(event["message"], this.#vocabulary) : null;
+    if (message === null || "reason" in message || message.isReply !== false) return false;
+    if (instance.requestCount === 0) instance.firstRequestUs = atUs;
+    instance.requestCount += 1;
+    const isLong = atUs - instance.firstRequestUs >= LIVE_US || this.#completeRestarts() !== null;
+    return instance.requestCount >= (isLong ? LIVE_REQUESTS_MIN : LIVE_REQUESTS);
+  }
+
+  #mark(skip: Skip, position: Position): void {
+    if (position.order < (this.#ambiguity?.position.order ?? Infinity)) {
+      this.#ambiguity = { skip, position };
+    }
+  }
+
+  #start(name: string, event: Fields, position: Position): Instance {
+    const old = this.#current.get(name);
+    const instance: Instance = {
+      life: nameOf(event["life"]),
+      term: 0,
+      vote: null,
+      campaignTerm: 0,
+      hasTakenPart: false,
+      hasState: false,
+      isStopped: false,
+      replacedAt: null,
+      hasOutlived: false,
+      requestCount: 0,
+      firstRequestUs: 0,
+    };
+    if (old !== undefined || this.#current.size < NODES_MAX) this.#current.set(name, instance);
+    const size = this.#takeMembers(name, event["peers"], position);
+    if (old !== undefined) {
+      old.replacedAt = position;
+      if (old.life !== null) this.#replaced.set(`${name} ${old.life}`, old);
+      dropOldest(this.#replaced, RETIRED_MAX);
+      if (this.#restarts?.replaced.has(name) === true) this.#endRestarts();
+      this.#restarts ??= { position, replaced: new Map(), size, hasState: false };
+    }
+    this.#replaced.delete(instanceKey(event) ?? "");
+    if (this.#restarts !== null && this.#current.has(name)) {
+      this.#restarts.replaced.set(name, old ?? null);
+      this.#restarts.size = size;
+    }
+    return instance;
+  }
+
+  #endRestarts(): void {
+    this.#wipe = this.#completeRestarts();
+    this.#restarts = null;
+  }
+
+  /** Detects a cluster that shares no node with the earlier ones. Returns the size of the cluster. */
+  #takeMembers(name: string, peers: unknown, position: Position): number {
+    const list = peerList(peers) ?? [];
+    const members = new Set([name, ...list]);
+    const isComparable = list.length > 0 && list.some(isAddress) === isAddress(name);
+    if (isComparable && this.#members.size < RETIRED_MAX) {
+      const isForeign = [...members].every((member) => !this.#members.has(member));
+      if (isForeign && this.#members.size > 1 && members.size > 2) {
+        this.#mark(SKIPS.secondCluster, position);
+      }
+      for (const member of members) this.#members.add(member);
+    }
+    return integerOf(peers) ?? (isComparable ? members.size : this.#current.size);
+  }
+
+  #takeState(name: string, instance: Instance, event: Fields): void {
+    const role = this.#vocabulary.role(event["role"]);
+    const isFirst = !instance.hasState;
+    instance.hasState = true;
+    instance.term = integerOf(event["term"]) ?? instance.term;
+    instance.vote = nameOf(event["vote"]);
+    if (role === "candidate" || role === "leader") instance.campaignTerm = instance.term;
+    instance.hasTakenPart ||= instance.term > 0 && (role === "leader" || role === "follower");
+    if (role === "stopped") instance.isStopped = true;
+    const restarts = this.#restarts;
+    if (restarts === null) return;
+    const old = restarts.replaced.get(name);
+    if (old === undefined) this.#endRestarts();
+    else if (isFirst && !isBlank(instance, old, event)) this.#restarts = null;
+    else restarts.hasState = true;
+  }
+}
+
+/** Returns true if an instance's first state could be that of a node in a new cluster. */
+function isBlank({ term, vote }: Instance, old: Instance | null, event: Fields): boolean {
+  if (term <= 0) return "term" in event;
+  const hasLog = Array.isArray(event["log"]) && event["log"].length > 0;
+  return term === 1 && !hasLog && (old === null || old.term !== 1 || old.vote !== vote);
+}
+
+/** Returns false if a replaced instance had no state to lose, and is known to have ended. */
+function mayBeConfused(old: Instance | null): boolean {
+  if (old === null) return false;
+  if (old.isStopped) return old.hasTakenPart;
+  return old.term > 0 || old.hasOutlived || old.life === null;
+}

@@ -1,0 +1,49 @@
+/** Parses and validates the fields of a `state` event. */
+import type { Role, Term } from "@raftarium/raft";
+import { parseEntry } from "./entries.ts";
+import type { Fields } from "./events.ts";
+import { integerOf, nameOf } from "./fields.ts";
+import type { IndexConventions, PrintedChange } from "./index-conventions.ts";
+import { SKIPS, type Skip } from "./skips.ts";
+import type { Vocabulary } from "./vocabulary.ts";
+
+/** The content of a `state` event. Undefined means that the value was not printed. */
+export interface PrintedState {
+  readonly role: Role | "stopped" | undefined;
+  readonly term: Term | undefined;
+  /** The candidate's name, or null for no vote. */
+  readonly vote: string | null | undefined;
+  /** The commit index in the program's own numbering. */
+  readonly commit: number | undefined;
+  readonly log: PrintedChange;
+}
+
+function parseVote(value: unknown): string | null | undefined {
+  if (value === null || value === false || value === "") return null;
+  const name = nameOf(value)?.replace(/^(?:Some\(|Optional\[)"?(.*?)"?[)\]]$/, "$1");
+  if (name === undefined) return undefined;
+  return /^(?:none|null|nil|<nil>|undefined|optional\.empty)$/i.test(name) ? null : name;
+}
+
+export function parseState(
+  event: Fields,
+  vocabulary: Vocabulary,
+  conventions: IndexConventions,
+): PrintedState | Skip {
+  const role = "role" in event ? vocabulary.role(event["role"]) : undefined;
+  if (role === null) return SKIPS.unknownRole;
+  const term = "term" in event ? integerOf(event["term"]) : undefined;
+  if (term === null || (term ?? 0) < -1) return SKIPS.noTerm;
+  const [commit, first, from] = ["commit", "first", "from"].map((name) =>
+    (event[name] ?? null) === null ? undefined : integerOf(event[name]),
+  );
+  if (commit === null || first === null || from === null) return SKIPS.badIndex;
+  // Go prints an empty slice as null.
+  const list = event["log"] === null ? [] : event["log"];
+  if (list !== undefined && !Array.isArray(list)) return SKIPS.badLog;
+  const entries = list?.map((entry) => parseEntry(entry, vocabulary)) ?? null;
+  const log = conventions.log(first ?? null, from ?? null, entries);
+  if (log.entries.some((entry) => entry.term <= 0)) return SKIPS.badLog;
+  const vote = parseVote(event["vote"]);
+  return { role, term: term === undefined ? term : Math.max(0, term), vote, commit, log };
+}

@@ -1,0 +1,63 @@
+/** Tests `raftarium see` against the simulator, for false alarms and for missed bugs. */
+import { mainFinding, verdictOf } from "@raftarium/any-raft";
+import { createObservationChecker } from "@raftarium/checker";
+import { spansToText } from "@raftarium/narration";
+import { simulate } from "@raftarium/simulator";
+import { loadMutant } from "../mutants/load.ts";
+import type { Mutant } from "../mutants/mutant.ts";
+import { nodeCountOf } from "../mutants/presets.ts";
+import { readBack } from "./read-back.ts";
+
+export const SECONDS = 5;
+
+/** Returns what `see` objects to in a seed of the correct implementation, or null if nothing. */
+export function falseAlarm(seed: number): string | null {
+  const { runs } = readBack({ seed, seconds: SECONDS });
+  const verdict = verdictOf(runs);
+  if (verdict === "no violation") return null;
+  const [finding] = runs.flatMap(({ findings }) => findings);
+  const [skipped] = runs.flatMap((run) => run.skipped);
+  return `${verdict}: ${finding === undefined ? skipped?.reason : spansToText(finding.sentence)}`;
+}
+
+export interface Detection {
+  /**
+   * - `found`: `see` reported a violation.
+   * - `hint`: `see` only explained the failed run with a liveness problem or a suspicion.
+   * - `missed`: the nodes' states violated an invariant, but `see` reported nothing.
+   * - `not in printed state`: only the simulator's other checks failed, such as those of reads.
+   * - `not triggered`: no seed failed.
+   */
+  readonly result: "found" | "hint" | "missed" | "not in printed state" | "not triggered";
+  readonly seed: number | null;
+  /** The name of the finding, or of the invariant that was violated. */
+  readonly name: string;
+}
+
+/** The search ends once this many seeds have failed without a violation in `see`. */
+const FAILED_SEEDS_MAX = 3;
+
+/** Prints and checks the seeds in which a mutant fails, until `see` reports a violation. */
+export async function detect(mutant: Mutant, seedsMax: number): Promise<Detection> {
+  using loaded = await loadMutant(mutant);
+  const overrides = mutant.preset ?? {};
+  const options = { seconds: SECONDS, overrides, sabotage: loaded.sabotage };
+  const failures: Detection[] = [];
+  for (let seed = 1; seed <= seedsMax && failures.length < FAILED_SEEDS_MAX; seed += 1) {
+    // A simulation without observations is much faster, so it selects the seeds.
+    const { violation } = simulate({ ...options, seed, nodeCount: nodeCountOf(seed, overrides) });
+    if (violation === null) continue;
+    // This checker sees the same states as the printer, so it decides what `see` could have found.
+    const checker = createObservationChecker({ restarts: true });
+    const { runs } = readBack({ ...options, seed, onOriginal: (each) => checker.observe(each) });
+    const [finding] = runs.flatMap((run) => mainFinding(run) ?? []);
+    if (finding?.kind === "promise") return { result: "found", seed, name: finding.name };
+    const [visible] = checker.violations;
+    if (visible !== undefined) failures.push({ result: "missed", seed, name: visible.invariant });
+    else if (finding !== undefined) failures.push({ result: "hint", seed, name: finding.name });
+    else failures.push({ result: "not in printed state", seed, name: violation.invariant });
+  }
+  const first = (wanted: Detection["result"]) => failures.find(({ result }) => result === wanted);
+  const untriggered = { result: "not triggered", seed: null, name: "" } as const;
+  return first("missed") ?? first("hint") ?? failures[0] ?? untriggered;
+}

@@ -1,0 +1,47 @@
+/** Runs a simulated cluster, prints it in the format of `raftarium see`, and checks that output. */
+import { createReader, type ReaderOptions, type Run } from "@raftarium/any-raft";
+import type { Observation } from "@raftarium/observer";
+import { observeRun, type Sabotage, type SimulationResult } from "@raftarium/simulator";
+import { nodeCountOf, type Preset } from "../mutants/presets.ts";
+import { Printer } from "./printer.ts";
+
+export interface ReadBackOptions {
+  readonly seed: number;
+  readonly seconds: number;
+  readonly overrides?: Preset;
+  readonly sabotage?: Sabotage;
+  /** Receives the simulator's own observations. */
+  readonly onOriginal?: (observation: Observation) => void;
+  readonly onLine?: (line: string) => void;
+  /** Receives the observations that the reader derives from the printed lines. */
+  readonly onRead?: ReaderOptions["onObservation"];
+}
+
+export interface ReadBack {
+  readonly runs: readonly Run[];
+  readonly simulation: SimulationResult;
+}
+
+export function readBack(options: ReadBackOptions): ReadBack {
+  const { seed, seconds, overrides = {}, sabotage = {}, onOriginal, onLine, onRead } = options;
+  const reader = createReader(onRead === undefined ? {} : { onObservation: onRead });
+  const nodeCount = nodeCountOf(seed, overrides);
+  const print = (line: string): void => {
+    onLine?.(line);
+    reader.read(`${line}\n`);
+  };
+  const printer = new Printer(nodeCount, print);
+  const simulation = observeRun(
+    { seed, nodeCount, seconds, overrides, sabotage, toTheEnd: true },
+    (observation) => {
+      onOriginal?.(observation);
+      printer.take(observation);
+    },
+  );
+  printer.end();
+  print(
+    JSON.stringify({ raft: "run", outcome: simulation.violation === null ? "passed" : "failed" }),
+  );
+  reader.end();
+  return { runs: reader.runs(), simulation };
+}
