@@ -54,12 +54,15 @@ describe("the encoding", () => {
       query: (state) => state.value,
     });
     fc.assert(
-      fc.property(fc.oneof(anyValue, fc.uint8Array()), (value) => {
-        const [first, second] = [box.create(), box.create()];
-        expect(decodeOutcome(first.apply(encodeValue(value), 1).result)).toEqual({ value });
-        restore(second, snapshotOf(first));
-        expect(decodeValue(second.query(encodeValue(undefined)))).toEqual(value);
-      }),
+      fc.property(
+        fc.oneof(anyValue, fc.uint8Array(), fc.string({ unit: "binary", size: "medium" })),
+        (value) => {
+          const [first, second] = [box.create(), box.create()];
+          expect(decodeOutcome(first.apply(encodeValue(value), 1).result)).toEqual({ value });
+          restore(second, snapshotOf(first));
+          expect(decodeValue(second.query(encodeValue(undefined)))).toEqual(value);
+        },
+      ),
     );
   });
 
