@@ -3,7 +3,9 @@ import { build, type Metafile } from "esbuild";
 import { buildTypes } from "./types.ts";
 
 const PURE = ["raft", "node", "checker", "simulator"];
-const FOR_NODE = ["client", "server"];
+const FOR_NODE = ["client"];
+/** programs.ts bundles the code of these libraries. */
+const WITH_PROGRAMS = ["server"];
 const sourceOf = (name: string): string => `apps/raftarium/libraries/${name}.ts`;
 
 /** The esbuild options shared by programs and libraries. */
@@ -24,7 +26,7 @@ export async function buildLibraries(root: string, outDir: string): Promise<Meta
     // environments.
     build({ ...shared, entryPoints: PURE.map(sourceOf), platform: "neutral", target: "es2023" }),
     build({ ...shared, entryPoints: FOR_NODE.map(sourceOf), platform: "node", target: "node22" }),
-    buildTypes(root, [...PURE, ...FOR_NODE], outDir),
+    buildTypes(root, [...PURE, ...FOR_NODE, ...WITH_PROGRAMS], outDir),
   ]);
   return [pure.metafile, forNode.metafile];
 }

@@ -8,6 +8,7 @@ import type { ProcessView } from "@raftarium/supervisor";
 /** The process details that a node reports about itself. */
 export interface ReportedProcess {
   readonly pid: number;
+  /** Empty if the node is embedded in another program. */
   readonly configFile: string;
 }
 
@@ -26,6 +27,7 @@ function commandOf(
   reported: ReportedProcess | null,
   isEtcd: boolean,
 ): string {
+  if (action === "start" && reported?.configFile === "") return "the program that embeds this node";
   if (action === "start" && isEtcd) return "etcd, with the same options as before";
   if (action === "start")
     return `raftarium node --config ${shellQuote(reported?.configFile ?? "FILE")}`;

@@ -37,7 +37,8 @@ function listenError(nodeId: number, action: string, address: string, error: Err
   const found = error.message.includes("EADDRINUSE")
     ? portInUseText(splitAddress(address).port)
     : `${error.message}; choose another address`;
-  return new Error(`cannot start node ${nodeId}: expected to ${action} ${address}, but ${found}`);
+  const message = `cannot start node ${nodeId}: expected to ${action} ${address}, but ${found}`;
+  return Object.assign(new Error(message), { code: (error as NodeJS.ErrnoException).code });
 }
 
 /**

@@ -133,6 +133,11 @@ function metadataOf(call: Call): RequestMetadata {
   };
 }
 
+/** A call from the node's own process. It can tell whether its request may have taken effect. */
+export interface TrackingCall extends Call {
+  track(request: Request): void;
+}
+
 /** A unary call from a client, from its arrival until its response. */
 export class Request extends OpenRequest<StatusError> {
   declare readonly requests: Requests;
@@ -146,6 +151,7 @@ export class Request extends OpenRequest<StatusError> {
     this.#method = method;
     this.#call = call;
     this.#done = done;
+    (call as Partial<TrackingCall>).track?.(this);
   }
 
   /** Identifies the client's connection. */

@@ -8,23 +8,31 @@ export type Guard = <Args extends unknown[]>(
   callback: (...args: Args) => void,
 ) => (...args: Args) => void;
 
+export interface ErrorBoundary {
+  readonly guard: Guard;
+  /** Makes all guarded callbacks do nothing from now on. */
+  readonly halt: () => void;
+}
+
 /**
- * Returns a function that wraps a callback. After the first error, no wrapped callback runs, because
- * the node's state is then undefined. Without `onError`, callbacks are not wrapped.
+ * The first error halts the boundary, because the node's state is then undefined. Without `onError`,
+ * callbacks are not wrapped.
  */
-export function createGuard(onError: ((error: unknown) => void) | undefined): Guard {
-  if (onError === undefined) return (callback) => callback;
-  let hasFailed = false;
-  return (callback) =>
-    (...args) => {
-      if (hasFailed) return;
+export function createErrorBoundary(onError?: (error: unknown) => void): ErrorBoundary {
+  let isHalted = false;
+  const guard: Guard = (callback) => {
+    if (onError === undefined) return callback;
+    return (...args) => {
+      if (isHalted) return;
       try {
         callback(...args);
       } catch (error) {
-        hasFailed = true;
+        isHalted = true;
         onError(error);
       }
     };
+  };
+  return { guard, halt: () => void (isHalted = true) };
 }
 
 export function withGuardedCallbacks(storage: Storage, guard: Guard): Storage {

@@ -1,0 +1,42 @@
+/** The error with which the methods of an embedded node reject. */
+
+/**
+ * - `rejected`: the state machine threw; `cause` has the name, message and code of its error
+ * - `invalid`: an argument cannot be encoded, is too large, or does not fit this node
+ * - `refused`: the cluster does not allow the request in its current state
+ * - `no-leader`: no leader was elected or reachable before the timeout
+ * - `timeout`: the request reached a leader, but no response arrived in time
+ * - `aborted`: the signal was aborted; `cause` is its reason
+ * - `overloaded`: too many writes are pending, or the disks are full
+ * - `stopped`: this node has stopped; after a failure, `cause` is that failure
+ */
+export type RaftErrorCode =
+  | "rejected"
+  | "invalid"
+  | "refused"
+  | "no-leader"
+  | "timeout"
+  | "aborted"
+  | "overloaded"
+  | "stopped";
+
+export class RaftError extends Error {
+  override readonly name = "RaftError";
+  readonly code: RaftErrorCode;
+  /**
+   * `failed` means that the request has not taken effect and never will, so it is safe to repeat.
+   * `unknown` means that it may have taken effect or may still do so.
+   */
+  readonly outcome: "failed" | "unknown";
+
+  constructor(
+    code: RaftErrorCode,
+    outcome: "failed" | "unknown",
+    message: string,
+    options?: { readonly cause?: unknown },
+  ) {
+    super(message, options);
+    this.code = code;
+    this.outcome = outcome;
+  }
+}

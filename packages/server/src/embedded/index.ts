@@ -1,0 +1,68 @@
+/**
+ * Embedded nodes, which the package publishes as `raftarium/server`. The server's code is loaded on
+ * first use, so a module that only defines a state machine stays cheap to import.
+ */
+import type { StateMachineDefinition } from "@raftarium/node/machine";
+import type { ByteNode, ByteStateMachine, ClusterOptions, EmbeddedNode } from "./api.ts";
+import type { KvNode, NodeOptions, TestCluster } from "./api.ts";
+
+export type * from "./api.ts";
+export { RaftError, type RaftErrorCode } from "./errors.ts";
+
+/**
+ * Starts a node in this process. It resolves once the node is listening, which may be before a
+ * leader exists. The node keeps the process alive until it is stopped.
+ *
+ *     const node = await startNode({ id: 1, listen, peers, dataDir, stateMachine: counter });
+ *     await node.propose({ add: 2 });
+ *     await node.stop();
+ *
+ * It rejects, and leaves nothing open, if an option is invalid or the port or the data directory is
+ * in use.
+ */
+export function startNode<State extends object, Command, Result, Query, Answer>(
+  options: NodeOptions & {
+    readonly stateMachine: StateMachineDefinition<State, Command, Result, Query, Answer>;
+  },
+): Promise<EmbeddedNode<Command, Result, Query, Answer>>;
+/** Starts a node of a byte-level state machine. */
+export function startNode(
+  options: NodeOptions & { readonly stateMachine: ByteStateMachine },
+): Promise<ByteNode>;
+/** Starts a node of the key-value store, which serves etcd's API. */
+export function startNode(
+  options: NodeOptions & { readonly stateMachine?: "kv" | undefined },
+): Promise<KvNode>;
+/** Starts a node of the state machine that the module at this path exports. */
+export function startNode(
+  options: NodeOptions & { readonly stateMachine: string },
+): Promise<EmbeddedNode>;
+export async function startNode(options: NodeOptions): Promise<unknown> {
+  const { HostedNode } = await import("./node.ts");
+  return HostedNode.start(options);
+}
+
+/**
+ * Starts a cluster for a test, and resolves once it has a leader.
+ *
+ *     await using cluster = await startCluster({ nodes: 3, stateMachine: counter });
+ *     await cluster.crash(await cluster.leader());
+ *     await cluster.nodes[0].propose({ add: 2 });
+ */
+export function startCluster<State extends object, Command, Result, Query, Answer>(
+  options: ClusterOptions & {
+    readonly stateMachine: StateMachineDefinition<State, Command, Result, Query, Answer>;
+  },
+): Promise<TestCluster<EmbeddedNode<Command, Result, Query, Answer>>>;
+/** Starts a test cluster of a byte-level state machine. */
+export function startCluster(
+  options: ClusterOptions & { readonly stateMachine: ByteStateMachine },
+): Promise<TestCluster<ByteNode>>;
+/** Starts a test cluster of the key-value store. Any etcd client can connect to its `endpoints`. */
+export function startCluster(
+  options?: ClusterOptions & { readonly stateMachine?: "kv" | undefined },
+): Promise<TestCluster<KvNode>>;
+export async function startCluster(options?: ClusterOptions): Promise<unknown> {
+  const { LocalCluster } = await import("./cluster.ts");
+  return LocalCluster.start(options);
+}

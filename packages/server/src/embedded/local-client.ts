@@ -1,0 +1,467 @@
+/**
+ * Runs a host program's requests through the handlers that serve remote clients, without a socket.
+ * It adds what a client library would: waiting for a leader, retries, sessions, timeouts and signals.
+ */
+import { create, fromBinary } from "@bufbuild/protobuf";
+import type {
+  DescMessage,
+  DescMethodUnary,
+  MessageInitShape,
+  MessageShape,
+} from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import { encodeResponse, type StatusError } from "@raftarium/grpc";
+import { RETRY_MS, loggedCommand, type NodeApi, type ProposalOutcome } from "@raftarium/node";
+import { ANSWERED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
+import { SessionService, StateMachineService } from "@raftarium/protocol/machine";
+import {
+  TEXT,
+  exclusionErrorOf,
+  failureOf,
+  indeterminateErrorOf,
+  outcomeOf,
+  reasonOf,
+  requestEndOf,
+} from "../base/errors.ts";
+import type { NodeConfig } from "../config/load.ts";
+import { NOT_IN_SYNC } from "../services/member-change.ts";
+import type { RunningServer } from "../start.ts";
+import type { RequestOptions } from "./api.ts";
+import { RaftError, type RaftErrorCode } from "./errors.ts";
+import { LocalCall, type Attempt, type Headers } from "./local-call.ts";
+import { SessionPool, type Slot } from "./session-pool.ts";
+
+/**
+ * - `proposal`: a command, which a session makes safe to repeat if it is forwarded
+ * - `write`: a write that is repeated only after a definite failure
+ * - `read`: a request that needs a leader and is always safe to repeat
+ * - `local`: a read of this node's own state
+ */
+export type RequestKind = "proposal" | "write" | "read" | "local";
+
+export interface LocalRequest<I extends DescMessage, O extends DescMessage> {
+  readonly kind: RequestKind;
+  /** Completes the phrase "cannot …" in errors. */
+  readonly action: string;
+  readonly method: DescMethodUnary<I, O>;
+  readonly message: MessageInitShape<I>;
+  readonly headers?: Headers;
+}
+
+interface Operation {
+  readonly request: LocalRequest<DescMessage, DescMessage>;
+  readonly resolve: (response: never) => void;
+  readonly reject: (error: RaftError) => void;
+  readonly startedMs: number;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal | undefined;
+  /** The current attempt, or null while the operation waits. */
+  call: Attempt | null;
+  /** The term in which the current attempt began. */
+  term: number;
+  slot: Slot | null;
+  isAdmitted: boolean;
+  /** True if an earlier attempt may have taken effect. */
+  isDoubtful: boolean;
+  lastError: StatusError | null;
+}
+
+const NO_HEADERS: Headers = {};
+/** Further proposals wait in the node, so that a burst does not delay heartbeats. */
+const PROPOSALS_IN_FLIGHT_MAX = 4096;
+const LOCAL_WRITE = { isWrite: true, forwardedBy: null };
+
+export class LocalClient {
+  readonly #node: NodeApi<never>;
+  readonly #server: RunningServer;
+  readonly #timeoutMs: number;
+  readonly #bytesMax: number;
+  readonly #operations = new Set<Operation>();
+  /** The operations that wait for a leader or a session, in the order of their arrival. */
+  readonly #waiting = new Set<Operation>();
+  /** The operations that wait for the timer after a failed attempt. */
+  readonly #pausing = new Set<Operation>();
+  /** One listener for each signal, because Node.js warns about more than ten. */
+  readonly #signals = new Map<AbortSignal, { operations: Set<Operation>; onAbort: () => void }>();
+  readonly #sessions = new SessionPool();
+  #isOpeningSession = false;
+  #isStarting = false;
+  /** The number and the total size of the proposals that were admitted and have not ended. */
+  #admittedCount = 0;
+  #admittedBytes = 0;
+  /** Checks deadlines and starts retries. It runs only while there are operations. */
+  #timer: NodeJS.Timeout | null = null;
+  /** The options for the errors of all further requests, once the node is stopping. */
+  #stopped: ErrorOptions | null = null;
+
+  constructor(server: RunningServer, { timing, limits }: NodeConfig) {
+    this.#node = server.node;
+    this.#server = server;
+    this.#timeoutMs = timing.requestTimeoutMs;
+    this.#bytesMax = limits.inflightRequestBytesMax;
+  }
+
+  get pendingCount(): number {
+    return this.#operations.size;
+  }
+
+  /** Resolves with the response, or rejects with a RaftError. */
+  call<I extends DescMessage, O extends DescMessage>(
+    request: LocalRequest<I, O>,
+    options: RequestOptions = {},
+  ): Promise<MessageShape<O>> {
+    return new Promise((resolve, reject) => {
+      const { signal, timeoutMs = this.#timeoutMs } = options;
+      checkTimeout(request.action, timeoutMs);
+      if (this.#stopped !== null) throw errorOf(request.action, "stopped", false, this.#stopped);
+      if (signal?.aborted === true) {
+        throw errorOf(request.action, "aborted", false, { cause: signal.reason });
+      }
+      this.#add(request, resolve, reject, timeoutMs, signal);
+    });
+  }
+
+  /**
+   * Starts the operations that waited for a leader. Attempts at an earlier leader are repeated,
+   * because the connection to a paused or partitioned node stays open.
+   */
+  leaderChanged(): void {
+    const { leaderId, term } = this.#node.basicStatus();
+    if (leaderId === null) return;
+    for (const operation of this.#operations) {
+      if (operation.call === null || operation.term === term) continue;
+      if (!isRepeatable(operation)) continue;
+      this.#withdraw(operation);
+      this.#attempt(operation);
+    }
+    this.#startWaiting();
+  }
+
+  /** Rejects all further requests. Pending ones continue. */
+  refuseNew(options: ErrorOptions): void {
+    this.#stopped = options;
+  }
+
+  /** Rejects all pending and further requests. */
+  close(options: ErrorOptions): void {
+    this.#stopped = options;
+    this.#waiting.clear();
+    for (const operation of this.#operations) this.#abandon(operation, "stopped", options);
+    if (this.#timer !== null) clearInterval(this.#timer);
+  }
+
+  #add(
+    request: Operation["request"],
+    resolve: Operation["resolve"],
+    reject: Operation["reject"],
+    timeoutMs: number,
+    signal?: AbortSignal,
+  ): void {
+    const operation: Operation = {
+      request,
+      resolve,
+      reject,
+      startedMs: performance.now(),
+      timeoutMs,
+      signal,
+      call: null,
+      term: 0,
+      slot: null,
+      isAdmitted: false,
+      isDoubtful: false,
+      lastError: null,
+    };
+    if (signal !== undefined) this.#listen(signal, operation);
+    this.#operations.add(operation);
+    this.#timer ??= setInterval(() => this.#onTimer(), RETRY_MS);
+    // Only proposals keep their order, so that a read does not wait for a session.
+    const mustQueue = request.kind === "proposal" && this.#waiting.size > 0;
+    if (mustQueue || !this.#tryStart(operation)) this.#waiting.add(operation);
+  }
+
+  #listen(signal: AbortSignal, operation: Operation): void {
+    const known = this.#signals.get(signal);
+    if (known !== undefined) return void known.operations.add(operation);
+    const operations = new Set([operation]);
+    const onAbort = (): void => {
+      for (const each of operations) this.#abandon(each, "aborted", { cause: signal.reason });
+    };
+    signal.addEventListener("abort", onAbort);
+    this.#signals.set(signal, { operations, onAbort });
+  }
+
+  #onTimer(): void {
+    const nowMs = performance.now();
+    const isAnyWaiting = this.#waiting.size + this.#pausing.size > 0;
+    const exclusion = isAnyWaiting ? exclusionErrorOf(this.#node) : null;
+    for (const operation of this.#operations) {
+      if (nowMs - operation.startedMs >= operation.timeoutMs) this.#expire(operation);
+      else if (exclusion !== null && operation.call === null) this.#fail(operation, exclusion);
+    }
+    const due = Array.from(this.#pausing);
+    this.#pausing.clear();
+    for (const operation of due) if (!this.#tryStart(operation)) this.#pausing.add(operation);
+    this.#startWaiting();
+    if (this.#operations.size > 0) return;
+    clearInterval(this.#timer!);
+    this.#timer = null;
+  }
+
+  #startWaiting(): void {
+    // A handler may respond before it returns, which leads back here.
+    if (this.#isStarting) return;
+    this.#isStarting = true;
+    for (const operation of this.#waiting) {
+      if (!this.#tryStart(operation)) break;
+      this.#waiting.delete(operation);
+    }
+    this.#isStarting = false;
+  }
+
+  /** Returns false if the operation has to wait for a leader, a session or earlier proposals. */
+  #tryStart(operation: Operation): boolean {
+    const { kind } = operation.request;
+    const { leaderId, role } = this.#node.basicStatus();
+    if (kind !== "local" && leaderId === null) return false;
+    if (kind === "proposal" && operation.slot === null) {
+      if (!this.#admit(operation)) return false;
+      // Observers see only the requests that pass through a handler.
+      if (role === "leader" && !this.#server.host.observing()) {
+        this.#proposeDirectly(operation);
+        return true;
+      }
+      operation.slot = this.#sessions.take();
+      if (operation.slot === null) {
+        this.#openSession();
+        return false;
+      }
+    }
+    this.#attempt(operation);
+    return true;
+  }
+
+  #admit(operation: Operation): boolean {
+    if (operation.isAdmitted) return true;
+    if (this.#admittedCount >= PROPOSALS_IN_FLIGHT_MAX) return false;
+    if (this.#admittedBytes >= this.#bytesMax) return false;
+    operation.isAdmitted = true;
+    this.#admittedCount += 1;
+    this.#admittedBytes += commandOf(operation).length;
+    return true;
+  }
+
+  #openSession(): void {
+    if (this.#isOpeningSession || this.#sessions.isFull) return;
+    this.#isOpeningSession = true;
+    const method = SessionService.method.openSession;
+    const onOpened = ({ session }: { session: bigint }): void => {
+      this.#isOpeningSession = false;
+      this.#sessions.add(Number(session));
+      this.#startWaiting();
+    };
+    // A timeout is left to the proposals, which have their own.
+    const onError = (error: RaftError): void => {
+      this.#isOpeningSession = false;
+      if (error.code !== "overloaded" && error.code !== "refused") return;
+      for (const operation of [...this.#pausing, ...this.#waiting]) {
+        if (operation.request.kind !== "proposal" || operation.slot !== null) continue;
+        this.#end(operation);
+        operation.reject(error);
+      }
+    };
+    // Repeating this request is harmless: an unused session is eventually evicted.
+    const request = { kind: "read", action: "propose", method, message: {} } as const;
+    this.#add(request, onOpened, onError, this.#timeoutMs);
+  }
+
+  #attempt(operation: Operation): void {
+    const { request, slot } = operation;
+    operation.term = this.#node.basicStatus().term;
+    const { method } = request;
+    const headers = slot === null ? (request.headers ?? NO_HEADERS) : headersOf(slot);
+    const call = new LocalCall(create(method.input, request.message), headers);
+    operation.call = call;
+    const path = `/${method.parent.typeName}/${method.name}`;
+    this.#server.clients.unaryMethods.get(path)!.handle(call, (error, response) => {
+      if (operation.call !== call) return;
+      operation.call = null;
+      call.end();
+      if (error !== null) return this.#onError(operation, error);
+      const bytes = encodeResponse(method.output, response as never);
+      this.#succeed(operation, fromBinary(method.output, bytes));
+    });
+  }
+
+  /**
+   * Fast path: the leader proposes without a call or an encoded response. It needs no session, because
+   * its own log tells it whether the entry was applied.
+   */
+  #proposeDirectly(operation: Operation): void {
+    const attempt: Attempt = { isInFlight: true, end: ignore };
+    operation.call = attempt;
+    this.#node.propose(loggedCommand(commandOf(operation), null), (outcome) => {
+      if (operation.call !== attempt) return;
+      operation.call = null;
+      const error = errorOfOutcome(outcome);
+      const seconds = (performance.now() - operation.startedMs) / 1000;
+      const code = error === null ? "OK" : Status[error.code];
+      this.#server.host.requestEnded?.("Propose", code, seconds, LOCAL_WRITE);
+      if (error === null) this.#succeed(operation, outcome);
+      else this.#onError(operation, error);
+    });
+  }
+
+  #succeed(operation: Operation, response: object): void {
+    this.#end(operation);
+    operation.resolve(response as never);
+    if (this.#waiting.size > 0) this.#startWaiting();
+  }
+
+  #onError(operation: Operation, error: StatusError): void {
+    const { request, slot } = operation;
+    const isEvicted = reasonOf(error) === "session-not-open";
+    if (slot !== null && (isEvicted || error.details === TEXT.answerForgotten)) {
+      if (isEvicted) this.#sessions.remove(slot);
+      // This attempt was not applied, but only the lost cache could tell whether an earlier one was.
+      if (operation.isDoubtful) return this.#fail(operation, error);
+      this.#sessions.release(slot);
+      operation.slot = null;
+      return void this.#pausing.add(operation);
+    }
+    const isWrite = request.kind === "proposal" || request.kind === "write";
+    operation.isDoubtful ||= isWrite && outcomeOf(error) === "unknown";
+    const mayRepeat = isRepeatable(operation) || !operation.isDoubtful;
+    if (!mayRepeat || !isTemporary(error)) return this.#fail(operation, error);
+    operation.lastError = error;
+    this.#pausing.add(operation);
+  }
+
+  /** Ends the current attempt without waiting for its response. */
+  #withdraw(operation: Operation): void {
+    const { call, request } = operation;
+    operation.call = null;
+    operation.isDoubtful ||= request.kind !== "read" && call?.isInFlight === true;
+    call?.end();
+  }
+
+  #expire(operation: Operation): void {
+    this.#withdraw(operation);
+    const { lastError, isDoubtful } = operation;
+    if (isDoubtful) this.#abandon(operation, "timeout");
+    else if (lastError !== null && !isAboutLeader(lastError)) this.#fail(operation, lastError);
+    else this.#abandon(operation, this.#isQueued(operation) ? "overloaded" : "no-leader");
+  }
+
+  /** Returns true if a proposal waits only for earlier ones. */
+  #isQueued({ request, isAdmitted }: Operation): boolean {
+    return request.kind === "proposal" && !isAdmitted && this.#node.basicStatus().leaderId !== null;
+  }
+
+  #abandon(operation: Operation, code: keyof typeof REASONS, options?: ErrorOptions): void {
+    this.#withdraw(operation);
+    this.#end(operation);
+    operation.reject(errorOf(operation.request.action, code, operation.isDoubtful, options));
+  }
+
+  #fail(operation: Operation, error: StatusError): void {
+    this.#end(operation);
+    const { request, isDoubtful } = operation;
+    const message = `cannot ${request.action}: ${requestEndOf(error).detail}`;
+    const code = codeOf(error, request.method);
+    operation.reject(new RaftError(code, isDoubtful ? "unknown" : "failed", message));
+  }
+
+  #end(operation: Operation): void {
+    const { slot, signal } = operation;
+    this.#operations.delete(operation);
+    this.#waiting.delete(operation);
+    this.#pausing.delete(operation);
+    if (slot !== null) this.#sessions.release(slot);
+    if (operation.isAdmitted) {
+      this.#admittedCount -= 1;
+      this.#admittedBytes -= commandOf(operation).length;
+    }
+    if (signal === undefined) return;
+    const { operations, onAbort } = this.#signals.get(signal)!;
+    operations.delete(operation);
+    if (operations.size > 0) return;
+    this.#signals.delete(signal);
+    signal.removeEventListener("abort", onAbort);
+  }
+}
+
+/** Returns true if the operation may be repeated although an attempt may have taken effect. */
+function isRepeatable({ request, slot }: Operation): boolean {
+  return request.kind === "read" || request.kind === "local" || slot !== null;
+}
+
+function commandOf({ request }: Operation): Uint8Array {
+  return (request.message as { command: Uint8Array }).command;
+}
+
+function ignore(): void {}
+
+/** Returns the error that the Propose handler would send, or null if the command was applied. */
+function errorOfOutcome(outcome: ProposalOutcome<unknown>): StatusError | null {
+  switch (outcome.kind) {
+    case "applied":
+      return null;
+    case "refused":
+      return failureOf(outcome.reason);
+    case "superseded":
+      return failureOf("leader-changed");
+    case "unknown":
+      return indeterminateErrorOf("leader-failed");
+  }
+}
+
+function headersOf({ session, sequence, answeredThrough }: Slot): Headers {
+  return {
+    [SESSION_HEADER]: String(session),
+    [SEQUENCE_HEADER]: String(sequence),
+    [ANSWERED_HEADER]: String(answeredThrough),
+  };
+}
+
+function isTemporary(error: StatusError): boolean {
+  if (error.code === Status.UNAVAILABLE) return reasonOf(error) !== "removed";
+  return error.details === TEXT.tooManyRequests || error.details === NOT_IN_SYNC;
+}
+
+function isAboutLeader({ details }: StatusError): boolean {
+  const texts: string[] = [TEXT.noLeader, TEXT.notLeader, TEXT.leaderChanged, TEXT.timedOut];
+  return texts.includes(details);
+}
+
+function codeOf(error: StatusError, method: DescMethodUnary): RaftErrorCode {
+  if (error.code === Status.RESOURCE_EXHAUSTED) return "overloaded";
+  if (error.code !== Status.INVALID_ARGUMENT) {
+    return outcomeOf(error) === "unknown" ? "timeout" : "refused";
+  }
+  return method === StateMachineService.method.query ? "rejected" : "invalid";
+}
+
+const REASONS = {
+  "no-leader": "no leader was reachable in time; check that a majority of the nodes is running",
+  timeout: "no response arrived in time",
+  aborted: "the signal was aborted",
+  overloaded: "earlier proposals did not complete in time; propose fewer at once",
+  stopped: "the node has stopped",
+} as const;
+
+export function errorOf(
+  action: string,
+  code: keyof typeof REASONS,
+  isDoubtful: boolean,
+  options?: ErrorOptions,
+): RaftError {
+  const warning = isDoubtful ? "; the request may still take effect" : "";
+  const message = `cannot ${action}: ${REASONS[code]}${warning}`;
+  return new RaftError(code, isDoubtful ? "unknown" : "failed", message, options);
+}
+
+export function checkTimeout(action: string, timeoutMs: unknown): void {
+  if (typeof timeoutMs === "number" && timeoutMs > 0) return;
+  const message = `cannot ${action}: expected timeoutMs to be above 0, got ${String(timeoutMs)}`;
+  throw new RaftError("invalid", "failed", message);
+}

@@ -1,0 +1,289 @@
+/** Tests embedded nodes and test clusters on real sockets and disks. */
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { connect } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { connectNodes } from "@raftarium/client/connect";
+import type { StateMachine } from "@raftarium/node";
+import { defineStateMachine } from "@raftarium/node/machine";
+import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
+import type { NodeConfig } from "../config/load.ts";
+import { RaftError, startCluster, startNode, type NodeOptions } from "./index.ts";
+
+const counter = defineStateMachine({
+  name: "counter",
+  initial: () => ({ total: 0 }),
+  apply(state, command: { add: number }) {
+    state.total += command.add;
+    if (state.total < 0) throw Object.assign(new RangeError("overdrawn"), { code: "E_FUNDS" });
+    return state.total;
+  },
+  query: (state) => state.total,
+});
+
+/** No request times out because the host is slow. */
+const timing = { requestTimeoutMs: 120_000 };
+
+/** Returns the options of a single node that is alone in its cluster. */
+function alone(): NodeOptions {
+  const dataDir = mkdtempSync(join(tmpdir(), "raftarium-embedded-"));
+  onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
+  return {
+    id: 1,
+    listen: "127.0.0.1:0",
+    peers: [{ id: 1, address: "127.0.0.1:0" }],
+    dataDir,
+    timing,
+  };
+}
+
+const errorOf = (promise: Promise<unknown>): Promise<RaftError> =>
+  promise.then(
+    (value) => expect.fail(`expected an error, got ${String(value)}`),
+    (error: RaftError) => error,
+  );
+
+test("the type of the options has every key of the configuration file", () => {
+  type Missing<Config, Options> = Exclude<keyof NonNullable<Config>, keyof NonNullable<Options>>;
+  type Section = "timing" | "limits" | "features" | "tls" | "peerTls" | "jwt" | "attach";
+  type MissingInSections = { [Key in Section]: Missing<NodeConfig[Key], NodeOptions[Key]> };
+  expectTypeOf<Missing<NodeConfig, NodeOptions>>().toEqualTypeOf<"stateMachine">();
+  expectTypeOf<MissingInSections[Section]>().toBeNever();
+});
+
+describe("a single node", () => {
+  test("it applies proposals made before the election, and keeps its state across a restart", async () => {
+    const options = { ...alone(), stateMachine: counter, limits: { snapshotEntries: 100 } };
+    await using first = await startNode(options);
+    expectTypeOf<(typeof first)["propose"]>().parameter(0).toEqualTypeOf<{ add: number }>();
+    expectTypeOf<(typeof first)["query"]>().returns.resolves.toEqualTypeOf<number>();
+    const totals = Array.from({ length: 5000 }, (_, at) => at + 1);
+    const { signal } = new AbortController();
+    expect(await Promise.all(totals.map(() => first.propose({ add: 1 }, { signal })))).toEqual(
+      totals,
+    );
+    await first.stop();
+    await using second = await startNode(options);
+    expect(await second.query()).toBe(5000);
+  });
+
+  test("a command that throws or cannot be sent fails and changes nothing", async () => {
+    await using node = await startNode({ ...alone(), stateMachine: counter });
+    const applied = vi.fn();
+    node.on("applied", applied);
+    const rejected = await errorOf(node.propose({ add: -1 }));
+    expect(rejected).toBeInstanceOf(RaftError);
+    expect(rejected).toMatchObject({ code: "rejected", outcome: "failed" });
+    expect(rejected.cause).toMatchObject({
+      name: "RangeError",
+      message: "overdrawn",
+      code: "E_FUNDS",
+    });
+    for (const add of [() => 1, "x".repeat(2 ** 21)]) {
+      const error = await errorOf(node.propose({ add } as never));
+      expect(error).toMatchObject({ code: "invalid", outcome: "failed" });
+    }
+    expect(await node.propose({ add: 2 })).toBe(2);
+    expect(applied.mock.calls).toEqual([
+      [{ index: expect.any(Number), command: { add: 2 }, result: 2 }],
+    ]);
+  });
+
+  test("a burst of large commands waits in the node, and keeps its order", async () => {
+    const limits = { inflightRequestBytesMax: 65_536, uncommittedBytesMax: 250_000 };
+    await using node = await startNode({ ...alone(), stateMachine: counter, limits });
+    const totals = Array.from({ length: 60 }, (_, at) => at + 1);
+    const commands = totals.map((at) => ({ add: 1, padding: "x".repeat((at % 3) * 50_000) }));
+    expect(await Promise.all(commands.map((command) => node.propose(command)))).toEqual(totals);
+  });
+
+  test("a proposal without a leader fails definitely on a timeout, an abort or a stop", async () => {
+    await using node = await startNode({ ...alone(), join: true, stateMachine: counter });
+    const controller = new AbortController();
+    const propose = (options = {}) => errorOf(node.propose({ add: 1 }, options));
+    const errors = [propose({ timeoutMs: 1 }), propose({ signal: controller.signal }), propose()];
+    controller.abort("enough");
+    await errors[0];
+    await node.stop();
+    expect(await Promise.all([...errors, propose()])).toMatchObject([
+      { outcome: "failed", code: "no-leader" },
+      { outcome: "failed", code: "aborted", cause: "enough" },
+      { outcome: "failed", code: "stopped" },
+      { outcome: "failed", code: "stopped" },
+    ]);
+  });
+
+  test("a start that fails releases what it had opened", async () => {
+    const [taken, free] = [alone(), alone()];
+    await using node = await startNode({ ...taken, stateMachine: counter });
+    await node.propose({ add: 1 });
+    await expect(startNode(taken)).rejects.toThrow("give this node a directory of its own");
+    await expect(startNode({ ...free, listen: node.address })).rejects.toHaveProperty(
+      "code",
+      "EADDRINUSE",
+    );
+    await expect(startNode({ ...free, id: 1n, datadir: "" } as never)).rejects.toThrow(
+      /id: expected a whole number .* got 1n\n.*Did you mean dataDir/,
+    );
+    await node.stop();
+    await expect(startNode(taken)).rejects.toThrow("custom:counter");
+    await (await startNode(free)).stop();
+    await (await startNode({ ...taken, stateMachine: counter })).stop();
+  });
+
+  test("stop closes a connection that has sent nothing", async () => {
+    await using node = await startNode(alone());
+    const socket = connect(Number(node.address.split(":")[1]), "127.0.0.1");
+    const closed = new Promise((resolve) => socket.on("error", () => {}).once("close", resolve));
+    await once(socket, "connect");
+    await node.stop();
+    await closed;
+    expect(node.status()).toMatchObject({ state: "stopped", isLeader: false });
+  });
+
+  test("a blocked event loop is reported", async () => {
+    const logger = { info() {}, warn: vi.fn(), error() {} };
+    await using node = await startNode({ ...alone(), logger });
+    const stall = new Promise<{ durationMs: number }>((resolve) => node.once("stall", resolve));
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 310);
+    expect((await stall).durationMs).toBeGreaterThanOrEqual(300);
+    expect(logger.warn).toHaveBeenCalledWith(
+      expect.objectContaining({ nodeId: 1 }),
+      expect.stringContaining("the event loop was blocked"),
+    );
+  });
+
+  test("a disk failure stops the node and is reported", async () => {
+    const options = { ...alone(), stateMachine: counter, limits: { snapshotEntries: 10 } };
+    await using node = await startNode(options);
+    const failure = new Promise<RaftError>((resolve) => node.once("error", resolve));
+    await node.propose({ add: 1 });
+    rmSync(options.dataDir, { recursive: true, maxRetries: 10 });
+    const error = await errorOf(
+      (async () => {
+        for (;;) await node.propose({ add: 1 });
+      })(),
+    );
+    expect(error).toMatchObject({ code: "stopped", cause: await failure });
+    expect((await failure).message).toContain("ENOENT");
+    expect(node.status().state).toBe("failed");
+  });
+
+  test("a byte-level state machine that throws stops only its node", async () => {
+    const create = (): StateMachine => ({
+      ...counter.create(),
+      apply: (command) =>
+        command.length > 0 ? { result: command, changes: [] } : expect.fail("bug"),
+    });
+    await using node = await startNode({ ...alone(), stateMachine: { name: "bytes", create } });
+    expect(await node.propose(Uint8Array.of(0, 1))).toEqual(Uint8Array.of(0, 1));
+    const error = await errorOf(node.propose(new Uint8Array(0)));
+    expect(error).toMatchObject({
+      code: "stopped",
+      outcome: "unknown",
+      cause: { cause: { message: "bug" } },
+    });
+  });
+});
+
+describe("a test cluster", () => {
+  test("every proposal is applied exactly once while leaders crash and are partitioned", async () => {
+    await using cluster = await startCluster({ stateMachine: counter, timing });
+    const results: number[] = [];
+    for (const fault of ["crash", "partition"]) {
+      const leader = await cluster.leader();
+      const followers = cluster.nodes.filter((node) => node !== leader);
+      const applied = new Promise((resolve) => leader.once("applied", resolve));
+      const proposals = followers.flatMap((node) =>
+        Array.from({ length: 300 }, () => node.propose({ add: 1 })),
+      );
+      // The leader has now applied proposals whose results will never reach their proposers.
+      await applied;
+      if (fault === "crash") await cluster.crash(leader);
+      else cluster.partition([leader]);
+      results.push(...(await Promise.all(proposals)));
+      cluster.heal();
+      await cluster.restart(leader);
+    }
+    expect(results.toSorted((a, b) => a - b)).toEqual(
+      Array.from({ length: 1200 }, (_, at) => at + 1),
+    );
+    expect(await Promise.all(cluster.nodes.map((node) => node.query()))).toEqual([
+      1200, 1200, 1200,
+    ]);
+  });
+
+  // With these timeouts, only a leadership transfer can change the leader.
+  const stable = { ...timing, electionTimeoutMinMs: 60_000, electionTimeoutMaxMs: 90_000 };
+
+  test("an isolated leader reports unknown outcomes, and answers only serializable queries", async () => {
+    await using cluster = await startCluster({ stateMachine: counter, timing: stable });
+    const leader = await cluster.leader();
+    await leader.propose({ add: 1 });
+    cluster.partition([leader]);
+    const brief = { timeoutMs: 50 };
+    expect(await errorOf(leader.propose({ add: 1 }, brief))).toMatchObject({
+      code: "timeout",
+      outcome: "unknown",
+    });
+    expect(await errorOf(leader.query(undefined, brief))).toMatchObject({ outcome: "failed" });
+    expect(await leader.query(undefined, { serializable: true })).toBe(1);
+  });
+
+  test("a leader that stops hands leadership over", async () => {
+    await using cluster = await startCluster({ stateMachine: counter, timing: stable });
+    await (await cluster.leader()).transferLeadership(2);
+    await cluster.node(2).propose({ add: 1 });
+    await Promise.all(cluster.nodes.map((node) => node.query()));
+    const next = new Promise((resolve) => {
+      cluster
+        .node(3)
+        .on(
+          "leadership",
+          ({ leaderId }) => leaderId !== null && leaderId !== 2 && resolve(leaderId),
+        );
+    });
+    await cluster.node(2).stop();
+    expect((await cluster.leader()).id).toBe(await next);
+  });
+
+  test("a node joins as a learner, is promoted and is removed", async () => {
+    await using cluster = await startCluster({
+      nodes: 1,
+      stateMachine: counter,
+      timing: stable,
+      cluster: "c",
+    });
+    const first = cluster.node(1);
+    await first.propose({ add: 7 });
+    const peers = [{ id: 1, address: first.address }];
+    await using second = await startNode({
+      ...alone(),
+      id: 2,
+      cluster: "c",
+      join: true,
+      timing: stable,
+      peers,
+      stateMachine: counter,
+    });
+    const membership = vi.fn();
+    first.on("membership", (members) => membership(members.map(({ isLearner }) => isLearner)));
+    await first.addLearner({ id: 2, address: second.address });
+    await second.promote(2);
+    expect(await second.propose({ add: 1 })).toBe(8);
+    expect(await errorOf(first.removeMember(9))).toMatchObject({
+      code: "refused",
+      outcome: "failed",
+    });
+    await first.removeMember(2);
+    expect(membership.mock.calls.flat()).toEqual([[false, true], [false, false], [false]]);
+  });
+
+  test("without a state machine, it serves etcd's API", async () => {
+    await using cluster = await startCluster({ timing });
+    const { client, close } = connectNodes(cluster.endpoints, { timeoutMs: 120_000 });
+    onTestFinished(close);
+    expect(await client.range({ key: Uint8Array.of(1) })).toMatchObject({ outcome: "ok" });
+  });
+});

@@ -1,0 +1,107 @@
+/** Converts the options of `startNode` to a configuration, a state machine and a log. */
+import { resolve } from "node:path";
+import type { StateMachine } from "@raftarium/node";
+import {
+  formatValue,
+  isStateMachineDefinition,
+  isStateMachineName,
+  readStateMachineModule,
+} from "@raftarium/node/machine";
+import type { Log } from "../base/logger.ts";
+import { validateConfig, type NodeConfig } from "../config/load.ts";
+import { checkCertificates } from "../net/tls-certificates.ts";
+import { importCustomMachine, type CustomMachine } from "../runtime/state-machine-loader.ts";
+import type { Logger } from "./api.ts";
+
+/** Takes the place of a file name in errors. Relative paths start at the working directory. */
+const SOURCE = "the options of startNode";
+
+export interface ResolvedOptions {
+  readonly config: NodeConfig;
+  /** Null for the key-value store. */
+  readonly custom: CustomMachine | null;
+  readonly log: Log;
+}
+
+/** @throws Error that names every invalid option */
+export async function resolveOptions(options: unknown): Promise<ResolvedOptions> {
+  if (typeof options !== "object" || options === null) {
+    throw new TypeError(`startNode: expected an object of options, got ${formatValue(options)}`);
+  }
+  const { logger, stateMachine = "kv", cluster = "default", ...settings } = options as Fields;
+  const path = typeof stateMachine === "string" ? stateMachine : "kv";
+  const loaded = validateConfig({ ...settings, cluster, stateMachine: path }, SOURCE);
+  const { config, warnings } = checkCertificates(loaded);
+  const log = logTo(logger, config);
+  for (const warning of warnings) log.warn(warning);
+  const custom =
+    typeof stateMachine !== "string"
+      ? createMachine(stateMachine)
+      : path === "kv"
+        ? null
+        : await importCustomMachine(config.stateMachine, SOURCE);
+  return {
+    config: {
+      ...config,
+      timing: withQuietHeartbeat(config.timing, settings["timing"]),
+      // The host program may change its working directory later.
+      dataDir: resolve(config.dataDir),
+      stateMachine: path === "kv" && custom !== null ? `"${custom.name}"` : config.stateMachine,
+    },
+    custom,
+    log,
+  };
+}
+
+type Fields = Record<string, unknown>;
+
+/** Heartbeats are most of an idle node's CPU time, which an embedded node takes from its host. */
+const QUIET_HEARTBEAT_MS = 100;
+
+/** Lengthens the default heartbeat interval, provided that three still fit in an election timeout. */
+function withQuietHeartbeat(timing: NodeConfig["timing"], given: unknown): NodeConfig["timing"] {
+  const isDefault = ((given as Fields | null | undefined)?.["heartbeatMs"] ?? null) === null;
+  return isDefault && timing.electionTimeoutMinMs >= 3 * QUIET_HEARTBEAT_MS
+    ? { ...timing, heartbeatMs: QUIET_HEARTBEAT_MS }
+    : timing;
+}
+
+function createMachine(given: unknown): CustomMachine {
+  const { name, create } = (given ?? {}) as { name?: unknown; create?: () => StateMachine };
+  if (!isStateMachineName(name) || typeof create !== "function") {
+    throw new TypeError(
+      "stateMachine: expected the result of defineStateMachine, or { name, create } for a " +
+        `byte-level state machine, got ${typeof given === "function" ? "a function" : formatValue(given)}`,
+    );
+  }
+  const machine = readStateMachineModule({ default: create.bind(given) }, `"${name}"`).create();
+  return { machine, name, isDefined: isStateMachineDefinition(given) };
+}
+
+const LEVELS = ["trace", "debug", "info", "warn", "error", "silent"];
+const METHODS = ["info", "warn", "error"] as const;
+
+function logTo(logger: unknown, { id, log }: NodeConfig): Log {
+  const missing = METHODS.filter((name) => typeof (logger as Fields | null)?.[name] !== "function");
+  if (logger !== undefined && missing.length > 0) {
+    throw new TypeError(
+      `logger: expected an object with the methods ${METHODS.join(", ")}, such as console; ` +
+        `it lacks ${missing.join(", ")}`,
+    );
+  }
+  const writer = (level: keyof Logger) => {
+    if (logger === undefined || LEVELS.indexOf(level) < LEVELS.indexOf(log.level)) return ignore;
+    return (first: unknown, message = ""): void => {
+      const [fields, text] = typeof first === "string" ? [{}, first] : [first as object, message];
+      try {
+        (logger as Logger)[level]({ nodeId: id, ...fields }, text);
+      } catch {
+        // A failure to log must not stop the node.
+      }
+    };
+  };
+  const error = writer("error");
+  return { debug: ignore, info: writer("info"), warn: writer("warn"), error, fatal: error };
+}
+
+function ignore(): void {}
