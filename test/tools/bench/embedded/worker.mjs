@@ -1,0 +1,49 @@
+/**
+ * A host program with one embedded node: `worker.mjs LIBRARY ID ADDRESSES DIRECTORY`. For each `Load` on
+ * standard input, it proposes commands and then prints a `Report`, both as JSON lines (see measure.ts).
+ */
+import { createInterface } from "node:readline";
+
+const [library, id, addresses, dataDir] = process.argv.slice(2);
+const baselineBytes = process.memoryUsage.rss();
+const { defineStateMachine, startNode } = await import(library);
+
+const stateMachine = defineStateMachine({
+  name: "bench",
+  initial: () => ({ total: 0 }),
+  apply: (state, command) => (state.total += command.data.length),
+});
+const peers = addresses.split(",").map((address, at) => ({ id: at + 1, address }));
+const listen = peers[Number(id) - 1].address;
+const node = await startNode({ id: Number(id), listen, peers, dataDir, stateMachine });
+
+async function run({ inFlight, seconds, commandBytes }) {
+  const data = "x".repeat(commandBytes - JSON.stringify({ data: "" }).length);
+  const latencies = [];
+  const beginMs = performance.now();
+  const propose = async () => {
+    for (let sentMs = performance.now(); sentMs < beginMs + seconds * 1000;) {
+      await node.propose({ data });
+      const nowMs = performance.now();
+      latencies.push(nowMs - sentMs);
+      sentMs = nowMs;
+    }
+  };
+  const ends = await Promise.allSettled(Array.from({ length: inFlight }, propose));
+  const elapsedMs = performance.now() - beginMs;
+  const sorted = Float64Array.from(latencies).toSorted();
+  return {
+    isLeader: node.status().isLeader,
+    count: sorted.length,
+    errors: ends.filter(({ status }) => status === "rejected").length,
+    seconds: elapsedMs / 1000,
+    p50Ms: sorted[Math.floor(sorted.length / 2)],
+    p99Ms: sorted[Math.floor(sorted.length * 0.99)],
+    addedMb: (process.memoryUsage.rss() - baselineBytes) / 2 ** 20,
+  };
+}
+
+for await (const line of createInterface({ input: process.stdin })) {
+  process.stdout.write(`${JSON.stringify(await run(JSON.parse(line)))}\n`);
+}
+await node.stop();
