@@ -1,0 +1,68 @@
+/** One of the three HTTP servers of a replicated job queue: `node server.mjs ID [BASE_PORT]`. */
+import { createServer } from "node:http";
+import { RaftError, startNode } from "raftarium/server";
+import queue from "./queue.mjs";
+
+const BODY_CHARACTERS_MAX = 64 * 1024;
+const id = Number(process.argv[2]);
+const basePort = Number(process.argv[3] ?? 7300);
+const raftAddress = (nodeId) => `127.0.0.1:${basePort + 3 + nodeId}`;
+
+const node = await startNode({
+  id,
+  listen: raftAddress(id),
+  peers: [1, 2, 3].map((peerId) => ({ id: peerId, address: raftAddress(peerId) })),
+  dataDir: `job-queue-data/${id}`,
+  stateMachine: queue,
+});
+node.on("leadership", ({ leaderId }) => console.log(`the leader is ${leaderId ?? "unknown"}`));
+node.on("error", (error) => {
+  console.error(error.message);
+  process.exit(1);
+});
+
+/** Returns the status and the body of the response. */
+async function route(request) {
+  // Browsers add this header, so no web page can use the queue.
+  if (request.headers.origin !== undefined) return [403, { error: "web pages are not allowed" }];
+  const [, collection, jobId] = request.url.split("/");
+  switch (`${request.method} /${collection}${jobId ? "/ID" : ""}`) {
+    case "GET /jobs":
+      return [200, await node.query()];
+    case "PUT /jobs/ID": {
+      let payload = "";
+      for await (const text of request.setEncoding("utf8")) {
+        payload += text;
+        if (payload.length > BODY_CHARACTERS_MAX) return [413, { error: "the job is too large" }];
+      }
+      return [200, await node.propose({ type: "add", id: jobId, payload })];
+    }
+    case "POST /take":
+      return [200, await node.propose({ type: "take", nowMs: Date.now() })];
+    case "DELETE /jobs/ID":
+      return [200, await node.propose({ type: "finish", id: jobId })];
+    default:
+      return [404, { error: "expected GET /jobs, PUT /jobs/ID, POST /take or DELETE /jobs/ID" }];
+  }
+}
+
+function failure(error) {
+  if (!(error instanceof RaftError)) return [500, { error: error.message }];
+  // `outcome` tells the client whether the request may have taken effect.
+  return [error.code === "rejected" ? 409 : 503, { error: error.message, outcome: error.outcome }];
+}
+
+async function respond(request, response) {
+  const [status, body] = await route(request).catch(failure);
+  response.writeHead(status, { "content-type": "application/json" });
+  response.end(`${JSON.stringify(body)}\n`);
+}
+
+const server = createServer((request, response) => void respond(request, response));
+server.listen(basePort + id, "127.0.0.1", () => {
+  console.log(`listening on http://127.0.0.1:${basePort + id}`);
+});
+
+for (const signal of ["SIGINT", "SIGTERM"]) {
+  process.once(signal, () => server.close(() => void node.stop()));
+}
