@@ -10,7 +10,7 @@ import {
   type Lesson,
   type Progress,
 } from "@raftarium/lessons";
-import type { ClusterView } from "@raftarium/observer";
+import { customMachineOf, type ClusterView } from "@raftarium/observer";
 import { REQUEST_DEFAULTS } from "../commands/types.ts";
 import { resetAllActions } from "../commands/reset-faults.ts";
 import { whenReady, type Simulation } from "../sources/simulation.ts";
@@ -86,6 +86,12 @@ async function resetCluster(cluster: LessonCluster, lesson: Lesson): Promise<voi
   }
   const view = await firstView(cluster);
   const { commands } = cluster;
+  if (customMachineOf(view) !== undefined) {
+    throw new Error(
+      "This lesson needs the key-value store, but the cluster runs a custom state machine. Run " +
+        "the lesson on a simulated cluster.",
+    );
+  }
   if (view.nodes.length !== lesson.nodes) {
     throw new Error(
       `This lesson needs ${lesson.nodes} nodes, but the cluster has ${view.nodes.length}. Start one ` +
