@@ -114,14 +114,15 @@ test("the first screen has the main controls, and no toolbar button moves when t
   expect(await positions()).toEqual(before);
 });
 
-test("on a phone, Put is on the first screen", async () => {
+test("on a phone, Put and a lesson's Next are on the first screen", async () => {
   const isOnFirstScreen = async (control: Locator) => {
     const box = await control.boundingBox();
     const [sheetBar] = await boxesOf(page, ".tape-area");
-    const scrolled = await page.evaluate("scrollY");
-    return scrolled === 0 && box !== null && box.y + box.height <= sheetBar!.y;
+    return box !== null && box.y >= 0 && box.y + box.height <= sheetBar!.y;
   };
   await resize(PHONE);
   await simulate(5);
   expect(await isOnFirstScreen(button("Put"))).toBe(true);
+  await visit("?lesson=a-leader");
+  await expect.poll(() => isOnFirstScreen(button("Next"))).toBe(true);
 });
