@@ -2,7 +2,7 @@
  * Builds the contents of the published package: programs, libraries, the web UI and license
  * notices.
  */
-import { cpSync, existsSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildWebUi } from "@raftarium/app-playground/web-ui/build-page";
 import { buildLibraries } from "./libraries.ts";
@@ -17,6 +17,11 @@ export async function buildPackage(root: string, outDir: string): Promise<void> 
     buildLibraries(root, join(outDir, "lib")),
     buildWebUi(root, join(outDir, "page")),
   ]);
+  // The web UI loads its workers only on demand, so their compressed copies are not worth their size.
+  const assets = join(outDir, "page/assets");
+  for (const name of readdirSync(assets)) {
+    if (/-worker-.*\.gz$/.test(name)) rmSync(join(assets, name));
+  }
   const helpers = join(root, "apps/playground/helpers");
   if (existsSync(helpers)) cpSync(helpers, join(outDir, "helpers"), { recursive: true });
   const bundled = [programs, ...libraries].flatMap(({ inputs }) =>
