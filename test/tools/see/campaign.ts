@@ -37,6 +37,9 @@ export interface Detection {
 /** The search ends once this many seeds have failed without a violation in `see`. */
 const FAILED_SEEDS_MAX = 3;
 
+/** A run that violates one of these may flood the network, so it is not continued. */
+const LIVENESS: ReadonlySet<string> = new Set(["no time lost", "progress", "convergence"]);
+
 /** Prints and checks the seeds in which a mutant fails, until `see` reports a violation. */
 export async function detect(mutant: Mutant, seedsMax: number): Promise<Detection> {
   using loaded = await loadMutant(mutant);
@@ -49,7 +52,13 @@ export async function detect(mutant: Mutant, seedsMax: number): Promise<Detectio
     if (violation === null) continue;
     // This checker sees the same states as the printer, so it decides what `see` could have found.
     const checker = createObservationChecker({ restarts: true });
-    const { runs } = readBack({ ...options, seed, onOriginal: (each) => checker.observe(each) });
+    const toTheEnd = !LIVENESS.has(violation.invariant);
+    const { runs } = readBack({
+      ...options,
+      seed,
+      toTheEnd,
+      onOriginal: (each) => checker.observe(each),
+    });
     const [finding] = runs.flatMap((run) => mainFinding(run) ?? []);
     if (finding?.kind === "promise") return { result: "found", seed, name: finding.name };
     const [visible] = checker.violations;

@@ -10,6 +10,8 @@ export interface ReadBackOptions {
   readonly seconds: number;
   readonly overrides?: Preset;
   readonly sabotage?: Sabotage;
+  /** False to end the run at the simulator's first violation. Defaults to true. */
+  readonly toTheEnd?: boolean;
   /** Receives the simulator's own observations. */
   readonly onOriginal?: (observation: Observation) => void;
   readonly onLine?: (line: string) => void;
@@ -32,7 +34,7 @@ export function readBack(options: ReadBackOptions): ReadBack {
   };
   const printer = new Printer(nodeCount, print);
   const simulation = observeRun(
-    { seed, nodeCount, seconds, overrides, sabotage, toTheEnd: true },
+    { seed, nodeCount, seconds, overrides, sabotage, toTheEnd: options.toTheEnd ?? true },
     (observation) => {
       onOriginal?.(observation);
       printer.take(observation);
