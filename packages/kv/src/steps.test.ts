@@ -181,3 +181,22 @@ test("a snapshot yields between chunks while it skips keys that are newer than t
   expect(output.length).toBeGreaterThan(3);
   expect(Buffer.concat(output)).toEqual(Buffer.concat(before));
 });
+
+test("revoking a lease sorts its keys over several steps, and deletes them in key order", () => {
+  const machine = createKv();
+  machine.apply(encodeCommand({ kind: "lease-grant", id: 1n, ttl: 60 }), 1);
+  for (let at = 0; at < KEYS; at += 1) {
+    const key = bytesOf(nameOfKey((at * 7) % KEYS));
+    machine.apply(encodeCommand({ kind: "put", key, value: key, lease: 1n }), 1);
+  }
+  const deleted: string[] = [];
+  const watches = machine.watches(runToCompletion);
+  const add = ({ key }: { key: Uint8Array }): void => void deleted.push(nameOf(key));
+  watches.open(ALL, { isFull: false, add, flush() {}, compacted() {}, synced() {} });
+  const steps = machine.applyInSteps(encodeCommand({ kind: "lease-revoke", id: 1n }), 1)!;
+  steps.next();
+  expect(machine.stats().versionCount).toBe(KEYS);
+  runToCompletion(steps);
+  watches.advance();
+  expect(deleted).toEqual(Array.from({ length: KEYS }, (_, at) => nameOfKey(at)));
+});

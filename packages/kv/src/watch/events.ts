@@ -176,7 +176,7 @@ function* visitManyEvents(
     if (wants(key)) {
       const versions = history.versionsAt(nameOf(key), revision);
       for (const { order } of versions.length === 0 ? [{ order: 0 }] : versions) {
-        const value = writer.u32(order).raw(key).take();
+        const value = writer.u32(swapBytes(order)).raw(key).take();
         sortKeys.add({ key, value, createRevision: 0, modRevision: 0, version: 0 });
         budget.spend(READ_WORK);
       }
@@ -185,11 +185,17 @@ function* visitManyEvents(
   }
   for (const index of yield* sortKeys.sortedIndexes(Infinity, "value", 1, budget)) {
     const { value } = sortKeys.at(index);
-    const [key, order] = [value.slice(ORDER_BYTES), new ByteReader(value).u32()];
+    const [key, order] = [value.slice(ORDER_BYTES), swapBytes(new ByteReader(value).u32())];
     const versions = history.versionsAt(nameOf(key), revision);
     const version = versions.find((each) => each.order === order);
     take(version === undefined ? deletionOf(key, revision) : eventOf(version));
     budget.spend(READ_WORK);
     if (budget.isDue) yield* budget.rest();
   }
+}
+
+/** Converts a 32-bit number between little-endian and big-endian, which sorts bytewise. */
+function swapBytes(value: number): number {
+  const [low, high] = [value & 0xffff, value >>> 16];
+  return ((low << 24) | ((low >>> 8) << 16) | ((high & 0xff) << 8) | (high >>> 8)) >>> 0;
 }
