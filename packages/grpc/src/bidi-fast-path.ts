@@ -212,6 +212,7 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
       },
       resume: () => void this.#stream.resume(),
       reject: (error) => this.end(error),
+      abort: () => this.abort(),
     });
     if (reservation instanceof StatusError) this.end(reservation);
     else this.#reservation = reservation;

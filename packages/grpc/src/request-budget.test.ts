@@ -1,11 +1,14 @@
 /** Tests the admission of request bodies, by itself and on a gRPC server. */
-import { Client, credentials } from "@grpc/grpc-js";
-import { KV } from "@raftarium/protocol/etcd";
+import { EventEmitter, once } from "node:events";
+import { connect } from "node:http2";
+import { create, toBinary } from "@bufbuild/protobuf";
+import { Client, credentials, status } from "@grpc/grpc-js";
+import { KV, PutRequestSchema } from "@raftarium/protocol/etcd";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CHECK_INTERVAL_MS, RequestBudget, type Reservation } from "./request-budget.ts";
 import { callUnary } from "./service.ts";
 import { StatusError } from "./status-error.ts";
-import { servePuts } from "./testing/servers.ts";
+import { servePuts, type Put } from "./testing/servers.ts";
 
 /** Creates a budget of 100 bytes. A request's connection is the first letter of its name. */
 function createBudget() {
@@ -22,6 +25,7 @@ function createBudget() {
         receivedBytes,
         resume: () => void events.push(name),
         reject: () => void events.push(`${name} rejected`),
+        abort: () => void events.push(`${name} aborted`),
       };
       const reservation = budget.reserve(name.charAt(0), bytes, request);
       if (reservation instanceof StatusError) return request.reject();
@@ -90,6 +94,67 @@ test("stalled uploads are rejected once they hold eight times the budget", () =>
   send("c1", 100);
   vi.advanceTimersByTime(4 * CHECK_INTERVAL_MS);
   expect(events()).toEqual(["a1", "b1", "b1 rejected", "c1"]);
+});
+
+test("complete requests that never end are aborted once they hold eight times the budget", () => {
+  const { send, events } = createBudget();
+  send("a1", 800);
+  send("b1", 100);
+  send("c1", 100);
+  vi.advanceTimersByTime(11 * CHECK_INTERVAL_MS);
+  expect(events()).toEqual(["a1", "b1"]);
+  vi.advanceTimersByTime(CHECK_INTERVAL_MS);
+  expect(events()).toEqual(["b1 aborted", "c1"]);
+});
+
+/** Starts a server whose budget is full of overdue requests, and whose checks `check` runs. */
+async function serveOverloaded(put: Put) {
+  vi.useFakeTimers({ toFake: ["setTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const { address, budget } = await servePuts(put, {}, { messageBytesMax: 10_000 });
+  const reserve = (peer: string, bytes: number) =>
+    budget.reserve(peer, bytes, { receivedBytes: 0, resume() {}, reject() {}, abort() {} });
+  const check = (count: number) => void vi.advanceTimersByTime(count * CHECK_INTERVAL_MS);
+  reserve("stalled", 8000);
+  const waiting = reserve("other", 1000) as Reservation;
+  check(2);
+  budget.release(waiting);
+  return { address, check, reserve };
+}
+
+test("a compressed write that is being served is never reported as failed", async () => {
+  const served = new EventEmitter();
+  const { address, check, reserve } = await serveOverloaded(() => void served.emit("put"));
+  const gzip = { "grpc.default_compression_algorithm": 2 };
+  const client = new Client(address, credentials.createInsecure(), gzip);
+  onTestFinished(() => client.close());
+  const put = callUnary(client, KV.method.put, { value: new Uint8Array(5000) });
+  await once(served, "put");
+  reserve("other", 1000);
+  check(6);
+  await expect(put).rejects.toMatchObject({ code: status.CANCELLED });
+});
+
+test("a client that does not read its responses cannot hold the budget", async () => {
+  const { address, check, reserve } = await serveOverloaded((_call, done) => done(null, {}));
+  const session = connect(`http://${address}`, { settings: { initialWindowSize: 0 } });
+  onTestFinished(() => session.destroy());
+  await once(session, "localSettings");
+  const headers = { ":method": "POST", ":path": "/etcdserverpb.KV/Put" };
+  const stream = session.request({ ...headers, "content-type": "application/grpc" });
+  const message = toBinary(
+    PutRequestSchema,
+    create(PutRequestSchema, { value: Buffer.alloc(5000) }),
+  );
+  const prefix = Buffer.alloc(5);
+  prefix.writeUInt32BE(message.length, 1);
+  await once(stream.end(Buffer.concat([prefix, message])), "response");
+  const other = reserve("other", 1000);
+  check(5);
+  expect(other).toMatchObject({ state: "waiting" });
+  check(1);
+  expect(other).toMatchObject({ state: "admitted" });
+  await once(stream.resume(), "close");
 });
 
 test.each([2000, 300_000])(

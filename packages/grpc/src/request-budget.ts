@@ -13,7 +13,7 @@ export const BUDGETED_BYTES_MIN = 1024;
 const WAITING_BYTES_MAX = 128 * 1024;
 /** Waiting requests may buffer this multiple of the budget. Further ones are rejected. */
 const WAITING_FACTOR = 16;
-/** Overdue requests may hold this multiple of the budget. Further incomplete ones are rejected. */
+/** Overdue requests may hold this multiple of the budget. Further ones are ended. */
 const OVERDUE_FACTOR = 8;
 /** The interval at which reservations are checked while requests wait. */
 export const CHECK_INTERVAL_MS = 1000;
@@ -26,11 +26,14 @@ const CHECKS_MAX = 5;
 
 /** The transport's side of a request. */
 export interface BudgetedRequest {
-  /** The number of bytes of the body that have been read. */
+  /** The number of bytes of the body that have been read. It may be Infinity once all were read. */
   readonly receivedBytes: number;
   /** Continues to read a body that had to wait. */
   resume(): void;
+  /** Fails a request whose body is incomplete, and which therefore has no effect. */
   reject(error: StatusError): void;
+  /** Resets the call of a complete request, which may have taken effect. */
+  abort(): void;
 }
 
 export interface Reservation {
@@ -190,8 +193,10 @@ export class RequestBudget {
       this.#overdueBytes += bytes;
       this.#admitted.delete(reservation);
       this.#admittedBytes -= bytes;
-    } else if (!isComplete) {
-      request.reject(tooManyRequests());
+    } else {
+      // A waiting lock or an unread response may never end, and would block all other requests.
+      if (isComplete) request.abort();
+      else request.reject(tooManyRequests());
       this.release(reservation);
     }
   }

@@ -4,6 +4,7 @@
  * not need. Skipping them roughly halves the cost of a call. Streaming calls
  * and unknown methods fall back to grpc-js.
  */
+import { constants } from "node:http2";
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { Metadata, status as Status, type Server } from "@grpc/grpc-js";
 import { LOG_INDEX_HEADER } from "@raftarium/protocol/headers";
@@ -158,6 +159,10 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
     this.#discardAndReject(error);
   }
 
+  abort(): void {
+    this.stream.close(constants.NGHTTP2_CANCEL);
+  }
+
   /**
    * Decodes the request and runs the handler. Called when the client has closed its side of the
    * stream.
@@ -206,6 +211,8 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
       }
       this.#serve(message);
     };
+    // The reservation is larger than the body, which must not make the body look incomplete.
+    this.receivedBytes = Infinity;
     if (maxOutputLength >= BUDGETED_BYTES_MIN) this.#reserve(maxOutputLength);
     this.handle();
   }

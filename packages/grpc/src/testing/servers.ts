@@ -27,14 +27,15 @@ export async function servePuts(
   put: Put,
   options: ServerOptions = {},
   { messageBytesMax = 1000, budgetBytes = 1000 } = {},
-): Promise<{ readonly server: Server; readonly address: string }> {
+): Promise<{ readonly server: Server; readonly address: string; readonly budget: RequestBudget }> {
   const other = put as never;
   const others = { range: other, rangeStream: other, deleteRange: other, txn: other };
   const handlers = { put, ...others, compact: other };
   const server = new Server({ "grpc.enable_channelz": 0, ...options });
   addHandlers(server, KV, handlers);
   const methods = unaryMethods(KV, handlers).map((method) => [method.path, method] as const);
-  serveUnaryFastPath(server, new Map(methods), messageBytesMax, new RequestBudget(budgetBytes));
+  const budget = new RequestBudget(budgetBytes);
+  serveUnaryFastPath(server, new Map(methods), messageBytesMax, budget);
   onTestFinished(() => server.forceShutdown());
-  return { server, address: await bind(server) };
+  return { server, address: await bind(server), budget };
 }

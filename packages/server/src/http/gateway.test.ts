@@ -4,14 +4,14 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer, request as send } from "node:http";
 import { connect as connectHttp2, constants } from "node:http2";
-import { connect } from "node:net";
+import { connect, createServer as createTcpServer } from "node:net";
 import { Server } from "@grpc/grpc-js";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parseAllDocuments } from "yaml";
 import type { ServiceHost } from "../services/index.ts";
 import { serveScriptedNode } from "../testing/scripted-node.ts";
 import { Gateway } from "./gateway.ts";
-import { serveHttp2Requests } from "./connections.ts";
+import { HttpConnections, serveHttp2Requests } from "./connections.ts";
 
 /** A response's status, and as much of its body as was read. */
 type HttpResult = readonly [status: number, text: string];
@@ -70,7 +70,7 @@ test.each([
     };
     const { node, request } = await serve({ backpressureLimits });
     const { budget } = node.services.jsonCalls;
-    const other = { receivedBytes: 100_000, resume: () => undefined, reject: () => undefined };
+    const other = { receivedBytes: 100_000, resume() {}, reject() {}, abort() {} };
     const held = budget.reserve("another client", 100_000, other) as never;
     const reserve = vi.spyOn(budget, "reserve");
     const large = request(
@@ -86,6 +86,22 @@ test.each([
     await expect.poll(() => reserve.mock.results[0]?.value).toMatchObject({ state: "released" });
   },
 );
+
+test("pipelined requests release their memory when the client disconnects before their turn", async () => {
+  const { node, gateway } = await serve();
+  const connections = new HttpConnections(gateway.handle);
+  const server = createTcpServer((accepted) => connections.accept(accepted));
+  onTestFinished(() => void server.close());
+  const reserve = vi.spyOn(node.services.jsonCalls.budget, "reserve");
+  const states = () => reserve.mock.results.map(({ value }) => (value as { state: string }).state);
+  const socket = connect(await listen(server), "127.0.0.1").resume();
+  const body = JSON.stringify({ create_request: { key: "A".repeat(2000) } });
+  const head = `POST /v3/watch HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: ${body.length}`;
+  socket.write(`${head}\r\n\r\n${body}`.repeat(3));
+  await expect.poll(states).toEqual(["admitted", "admitted", "admitted"]);
+  socket.destroy();
+  await expect.poll(states).toEqual(["released", "released", "released"]);
+});
 
 test("JSON requests keep 64-bit lease ids exact, and one body can carry several stream messages", async () => {
   const { request } = await serve();
