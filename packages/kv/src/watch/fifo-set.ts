@@ -19,6 +19,10 @@ export class FifoSet<Item> {
     if (this.#items.delete(item)) this.#iterator = null;
   }
 
+  [Symbol.iterator](): Iterator<Item> {
+    return this.#items.values();
+  }
+
   shift(): Item | undefined {
     if (this.#items.size === 0) return undefined;
     const item = (this.#iterator ??= this.#items.values()).next().value as Item;

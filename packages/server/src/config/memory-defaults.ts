@@ -1,4 +1,4 @@
-/** Derives the default limits on stored data and responses from the memory that the process may use. */
+/** Derives the default limits on stored data, responses and watches from the memory that the process may use. */
 import { getHeapStatistics } from "node:v8";
 import { memoryLimitBytes } from "@raftarium/system";
 
@@ -6,6 +6,7 @@ const MIB = 1024 * 1024;
 /** The memory for the runtime, for requests and responses in transit, and for the sessions' cache. */
 const RESERVED_BYTES = 160 * MIB;
 const QUOTA_BYTES_MIN = 16 * MIB;
+const WATCH_BYTES_MAX = 256 * MIB;
 /** The share of V8's heap limit for the store's objects. The garbage collector needs the rest. */
 const HEAP_SHARE = 0.4;
 
@@ -20,4 +21,9 @@ export function defaultQuotaBytes(memoryBytes = memoryLimitBytes()): number {
 
 export function heapQuotaBytes(): number {
   return getHeapStatistics().heap_size_limit * HEAP_SHARE;
+}
+
+/** Returns 256 MiB, or a quarter of the memory if that is less. Watches must also fit in the heap. */
+export function defaultWatchBytes(memoryBytes = memoryLimitBytes()): number {
+  return Math.floor(Math.min(WATCH_BYTES_MAX, memoryBytes / 4, heapQuotaBytes()));
 }

@@ -71,6 +71,24 @@ test("a small event is sent while other streams of its connection are stalled", 
   expect(other.sentCount).toBe(1);
 });
 
+test("a stream whose client reads keeps receiving events beside stalled streams of its connection", () => {
+  const { backpressure, open } = setUp();
+  for (const stream of times(20, () => open("client"))) stream.send(LARGE);
+  const healthy = open("client");
+  healthy.send(new Chunks([new Uint8Array(100)]));
+  for (const bytes of [100, 5000, 300_000]) {
+    healthy.send(new Chunks([new Uint8Array(bytes)]));
+    healthy.read();
+    vi.advanceTimersByTime(1000);
+  }
+  expect(healthy.sentCount).toBe(4);
+  // Streams that only seem healthy leave part of the connection's limit to its requests.
+  for (const stream of times(100, () => open("client")))
+    stream.send(new Chunks([new Uint8Array(300_000)]));
+  vi.advanceTimersByTime(1000);
+  expect(backpressure.bytesOf("client")).toBeLessThan(6.5 * MIB);
+});
+
 test("busy streams do not starve a waiting stream of their connection", () => {
   const { open } = setUp();
   const busy = times(4, () => open("client"));

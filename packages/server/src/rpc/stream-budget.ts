@@ -20,6 +20,13 @@ const STREAM_SHARE_MIN = 0.125;
  * the ordinary events of other streams on their connection.
  */
 const ALWAYS_ADMITTED_BYTES = 4 * 1024;
+/**
+ * The share of a connection's limit up to which its streams without unread responses may still send
+ * one response per poll, because stalled streams may never free the rest.
+ */
+const IDLE_STREAM_SHARE = 0.75;
+/** The largest response for that share. It holds a batch of ordinary events from the history. */
+const IDLE_RESPONSE_BYTES_MAX = 512 * 1024;
 /** The approximate memory of a buffered response, excluding its bytes. */
 const RESPONSE_OVERHEAD_BYTES = 1024;
 /** A chunk of at least this size counts once against the node's limit, however many streams send it. */
@@ -108,6 +115,13 @@ export class StreamBudget {
     return bytes + moreBytes < limit * STREAM_SHARE && this.#backpressure.bytesOf(peer) < limit;
   }
 
+  #fitsIdle({ connection, unreadCount }: StreamAccount, bytes: number, moreBytes = 0): boolean {
+    if (unreadCount > 0 || bytes > IDLE_RESPONSE_BYTES_MAX) return false;
+    if (bytes <= ALWAYS_ADMITTED_BYTES) return true;
+    const limit = this.#backpressure.connectionBytesMax * IDLE_STREAM_SHARE;
+    return this.#backpressure.bytesOf(connection.peer) + moreBytes < limit;
+  }
+
   #hasNodeCapacity(moreBytes = 0): boolean {
     const { unsentBytesMax } = this.#backpressure.limits;
     const share = this.#backpressure.bytes < unsentBytesMax ? STREAM_SHARE : STREAM_SHARE_MIN;
@@ -122,7 +136,9 @@ export class StreamBudget {
   admit(stream: StreamAccount, bytes: number, isResumed: boolean): boolean {
     const { connection } = stream;
     if (bytes <= ALWAYS_ADMITTED_BYTES && stream.unreadCount === 0) return true;
-    if (this.hasCapacity(connection) && (isResumed || connection.waiting.size === 0)) {
+    const hasCapacity =
+      this.hasCapacity(connection) || (isResumed && this.#fitsIdle(stream, bytes));
+    if (hasCapacity && (isResumed || connection.waiting.size === 0)) {
       if (bytes <= SMALL_BYTES_MAX) return true;
       if (this.#hasNodeCapacity() && (isResumed || !this.#isContended)) return true;
       this.#isContended = true;
@@ -195,8 +211,28 @@ export class StreamBudget {
       this.#isPolling = false;
       if (this.#isContended) this.#abortStalled();
       this.#wake();
+      this.#wakeIdle();
       if (this.#waiting.size > 0) this.#pollSoon();
     }, POLL_INTERVAL_MS).unref();
+  }
+
+  /** Resumes the streams whose clients have read everything, on connections that are over their limit. */
+  #wakeIdle(): void {
+    const resumed: StreamAccount[] = [];
+    for (const connection of this.#waiting) {
+      if (this.hasCapacity(connection)) continue;
+      let bytes = 0;
+      for (const stream of connection.waiting) {
+        if (resumed.length === RESUMED_PER_TURN_MAX) break;
+        if (!this.#fitsIdle(stream, stream.wantedBytes, bytes)) continue;
+        resumed.push(stream);
+        bytes += stream.wantedBytes;
+      }
+    }
+    for (const stream of resumed) {
+      stream.connection.waiting.delete(stream);
+      stream.resume();
+    }
   }
 
   #abortStalled(): void {
