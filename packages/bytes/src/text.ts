@@ -59,8 +59,9 @@ export function bytesOf(text: string): Uint8Array {
     bytes[length] = byte;
     length += 1;
   };
-  for (const character of text) {
-    const point = character.codePointAt(0) as number;
+  for (let at = 0; at < text.length; at += 1) {
+    const point = text.codePointAt(at) as number;
+    if (point > 0xffff) at += 1;
     const safe = point >= 0xd800 && point <= 0xdfff ? 0xfffd : point;
     if (safe < 0x80) add(safe);
     else {
@@ -79,13 +80,22 @@ export function bytesOf(text: string): Uint8Array {
   return bytes.slice(0, length);
 }
 
+/** The number of UTF-16 code units that are converted to a string at a time. */
+const DECODED_CODES_MAX = 4096;
+
 /** Decodes UTF-8 without escaping or truncation. An invalid byte becomes U+FFFD. */
 export function decodedText(bytes: Uint8Array): string {
   let text = "";
+  // Appending single characters would make V8 retain a 32-byte node for each of them.
   for (let at = 0; at < bytes.length;) {
-    const point = codePointAt(bytes, at);
-    text += point < 0 ? "\ufffd" : String.fromCodePoint(point);
-    at += point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x10000 ? 3 : 4;
+    const codes: number[] = [];
+    while (at < bytes.length && codes.length < DECODED_CODES_MAX) {
+      const point = codePointAt(bytes, at);
+      if (point < 0x10000) codes.push(point < 0 ? 0xfffd : point);
+      else codes.push(0xd7c0 + (point >> 10), 0xdc00 + (point & 0x3ff));
+      at += point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x10000 ? 3 : 4;
+    }
+    text += String.fromCharCode.apply(null, codes);
   }
   return text;
 }
