@@ -122,17 +122,22 @@ export class Writes {
   /**
    * Executes a write. If another node is the leader, the call's original request is forwarded to
    * it.
+   *
+   * @param command the command, or a function that encodes it, which spares a follower that work
    */
   write<I extends DescMessage, O extends DescMessage>(
     kind: WriteKind<I, O>,
-    command: Uint8Array,
+    command: Uint8Array | (() => Uint8Array),
     call: Call<MessageShape<I>>,
     done: Respond<MessageInitShape<O>>,
   ): void {
     const request = new Request(this.#requests, kind.method, call, done);
+    let encoded = command;
+    const encode = (): Uint8Array =>
+      (encoded = typeof encoded === "function" ? encoded() : encoded);
     request.start(() => {
-      const intent = kind.intent?.(command);
-      const description = { description: kind.describe(command), write: true };
+      const intent = kind.intent?.(encode());
+      const description = { description: kind.describe(encode()), write: true };
       return intent === undefined ? description : { ...description, intent };
     });
     if (request.finished) return;
@@ -148,15 +153,17 @@ export class Writes {
     }
     const { principal } = request;
     if (principal instanceof StatusError) return request.fail(principal);
-    const signed =
-      kind.isForSessions === true
-        ? command
-        : this.#requests.authenticator.attachPrincipal(principal, command);
-    const logged = kind.takesSession === true ? loggedCommand(signed, position) : signed;
     const usesSession = kind.isForSessions === true || position !== null;
     const owner = usesSession && typeof principal === "object" ? principal.name : "";
+    const toLogged = (): Uint8Array => {
+      const signed =
+        kind.isForSessions === true
+          ? encode()
+          : this.#requests.authenticator.attachPrincipal(principal, encode());
+      return ownedBy(owner, kind.takesSession === true ? loggedCommand(signed, position) : signed);
+    };
     const isLarge = kind.mayHaveLargeResponse?.(call.request) === true;
-    const write = this.#writeOf(kind, ownedBy(owner, logged), call, request, isLarge, principal);
+    const write = this.#writeOf(kind, toLogged, call, request, isLarge, principal);
     if (isLarge) request.whenWritable(() => this.dispatcher.write(write));
     else this.dispatcher.write(write);
   }
@@ -172,7 +179,7 @@ export class Writes {
 
   #writeOf<I extends DescMessage, O extends DescMessage>(
     kind: WriteKind<I, O>,
-    command: Uint8Array,
+    toLogged: () => Uint8Array,
     call: Call<MessageShape<I>>,
     request: Request,
     isLarge: boolean,
@@ -192,7 +199,7 @@ export class Writes {
       propose: (done) => {
         const admitted = kind.precheck?.(message) ?? kind.admit?.(call, done) ?? done;
         if (admitted instanceof StatusError) request.fail(admitted);
-        else if (kind.propose === undefined) this.#node.propose(command, admitted, onAccepted);
+        else if (kind.propose === undefined) this.#node.propose(toLogged(), admitted, onAccepted);
         else kind.propose(admitted, onAccepted, () => request.over);
       },
       respondApplied({ result, index, term }) {

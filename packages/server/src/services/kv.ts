@@ -107,7 +107,7 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
       const request = putFromWire(call.request);
       if (!accepted(KV.method.put, request, call, done)) return;
       const { key, value, prevKv, ignoreValue, ignoreLease, lease = 0n } = request;
-      const command =
+      const command = (): Uint8Array =>
         lease === 0n
           ? encodePut(key, value, prevKv, ignoreValue, ignoreLease)
           : encodeCommand(request);
