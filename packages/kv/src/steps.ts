@@ -110,6 +110,13 @@ export function* sortIndexes(
   return from;
 }
 
+/** Returns a sorted copy of the names. */
+export function* sortNames(names: readonly string[]): Steps<string[]> {
+  const compare = (left: number, right: number): number => (names[left]! < names[right]! ? -1 : 1);
+  const order = yield* sortIndexes(names.length, compare, new WorkBudget());
+  return Array.from(order, (index) => names[index]!);
+}
+
 /** Merges two adjacent sorted runs of at most `length` items each. */
 function* merge(
   from: Uint32Array,

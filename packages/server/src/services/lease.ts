@@ -6,18 +6,27 @@ import { randomBytes } from "node:crypto";
 import { create, type DescMessage, type DescMethodUnary } from "@bufbuild/protobuf";
 import type { MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
-import { Lessor, type GuardedRequest, encodeCommand, validate, type KvResult } from "@raftarium/kv";
-import { confirmLeadership } from "@raftarium/node";
+import {
+  Lessor,
+  type GuardedRequest,
+  encodeCommand,
+  sortNames,
+  validate,
+  type KvResult,
+} from "@raftarium/kv";
+import { confirmLeadership, type NodeId, type Steps } from "@raftarium/node";
 import { Lease, LeaseKeepAliveRequestSchema } from "@raftarium/protocol/etcd";
 import type { LeaseKeepAliveRequest } from "@raftarium/protocol/etcd";
-import type { ServiceHandlers, StatusError, BidiStreamCall, Call } from "@raftarium/grpc";
+import type { Chunks, ServiceHandlers, StatusError, BidiStreamCall, Call } from "@raftarium/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { RenewalService } from "@raftarium/protocol/machine";
 import { clientOf } from "../rpc/client-info.ts";
 import { failed, kvFailure } from "../base/errors.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
 import { InnerCall } from "../rpc/inner-call.ts";
+import { encodeListResponse } from "../rpc/list-response.ts";
 import type { Reads } from "../rpc/reads.ts";
+import { setHeaderMemberId } from "../rpc/request.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import type { WriteKind, Writes } from "../rpc/writes.ts";
 import type { StorageQuota } from "./quota.ts";
@@ -56,7 +65,7 @@ export class LeaseService {
       method.leaseTimeToLive,
       "get the TTL of",
       ({ ID, keys }) => (keys ? { kind: "lease-keys", id: ID } : { kind: "user" }),
-      (request) => this.#timeToLive(request.ID, request.keys),
+      (request, _call, contactedId) => this.#timeToLive(request.ID, request.keys, contactedId),
     );
     const renew = this.#leaderOnly(
       RenewalService.method.renew,
@@ -93,12 +102,18 @@ export class LeaseService {
         const kind = this.#kind(method.leaseRevoke, (header) => ({ header }));
         writes.write(kind, encodeCommand(command), call, done);
       },
-      leaseTimeToLive: (call, done) => writes.write(timeToLive(call), NO_COMMAND, call, done),
+      leaseTimeToLive: (call, done) => {
+        const kind = { ...timeToLive(call), mayHaveLargeResponse: () => call.request.keys };
+        writes.write(kind, NO_COMMAND, call, done);
+      },
       leaseLeases: (call, done) => {
-        const execute = () => ({
-          header: this.#header(),
-          leases: [...machine.leases().all()].map(({ id }) => ({ ID: id })),
-        });
+        const execute = () =>
+          encodeListResponse(
+            method.leaseLeases.output,
+            { header: this.#header() },
+            [...machine.leases().all()],
+            (leases) => ({ leases: leases.map(({ id }) => ({ ID: id })) }),
+          );
         reads.read(
           {
             method: method.leaseLeases,
@@ -160,7 +175,11 @@ export class LeaseService {
     method: DescMethodUnary<I, O>,
     verb: string,
     permission: (request: MessageShape<I>) => GuardedRequest,
-    toResponse: (request: MessageShape<I>, call: Call) => MessageInitShape<O>,
+    toResponse: (
+      request: MessageShape<I>,
+      call: Call,
+      contactedId: NodeId | null,
+    ) => MessageInitShape<O> | Steps<Chunks>,
   ) {
     const { node } = this.#parts.hosted;
     return (call: Call<MessageShape<I>>): WriteKind<I, O> => ({
@@ -170,25 +189,27 @@ export class LeaseService {
       intent: () => ({ writes: [], conditional: false, leaseId: leaseIdOf(call) }),
       isIdempotent: true,
       propose: (done) => confirmLeadership(node, done),
-      toResponse: () => {
+      toResponse: (_result, _index, _term, contactedId) => {
         this.#expireLeases();
-        return toResponse(call.request, call);
+        return toResponse(call.request, call, contactedId);
       },
     });
   }
 
-  #timeToLive(id: bigint, withKeys: boolean) {
+  #timeToLive(id: bigint, withKeys: boolean, contactedId: NodeId | null) {
     const remainingSeconds = this.lessor.left(id);
     const lease = this.#parts.hosted.machine.leases().get(id);
     if (remainingSeconds === null || lease === undefined)
       return { header: this.#header(), ID: id, TTL: -1n };
-    return {
+    const response = {
       header: this.#header(),
       ID: id,
       TTL: BigInt(Math.floor(remainingSeconds)),
       grantedTTL: BigInt(lease.ttl),
-      keys: withKeys ? [...lease.keys].toSorted().map((name) => Buffer.from(name, "latin1")) : [],
     };
+    if (!withKeys) return response;
+    if (contactedId !== null) setHeaderMemberId(response, contactedId);
+    return withLeaseKeys(response, [...lease.keys]);
   }
 
   #keepAlive(call: BidiStreamCall<LeaseKeepAliveRequest>): void {
@@ -250,6 +271,16 @@ function checkNegativeIdSupport({ machine }: HostedKv, host: ServiceHost): Statu
     "raftarium: the first lease with a negative id needs the support of every member, which is " +
     `not confirmed for ${nodes}: start or upgrade each of these members, or use a positive id`;
   return failed(Status.UNAVAILABLE, text);
+}
+
+function* withLeaseKeys(
+  response: MessageInitShape<typeof Lease.method.leaseTimeToLive.output>,
+  names: readonly string[],
+): Steps<Chunks> {
+  const { output } = Lease.method.leaseTimeToLive;
+  return yield* encodeListResponse(output, response, yield* sortNames(names), (slice) => ({
+    keys: slice.map((name) => Buffer.from(name, "latin1")),
+  }));
 }
 
 function leaseIdOf({ request }: Call): string {
