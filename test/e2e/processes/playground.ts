@@ -94,7 +94,13 @@ export async function startPlayground(args: readonly string[] = []): Promise<Pla
   const port = String(await freePortsInARow(PORT_COUNT));
   const main = join(root, "apps/playground/src/main.ts");
   // Give the playground its own session, like a terminal, so that tests do not starve its nodes.
-  const running = run(process.execPath, [main, "--port", port, ...args], undefined, undefined, true);
+  const running = run(
+    process.execPath,
+    [main, "--port", port, ...args],
+    undefined,
+    undefined,
+    true,
+  );
   const playground = await playgroundOf(running);
   return {
     ...playground,

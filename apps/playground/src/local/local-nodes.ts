@@ -48,7 +48,15 @@ export async function prepareLocalNodes(
     path: directory.path,
     create(stream) {
       const nodes = directory.nodes().map(specOf);
-      const cluster = createCluster({ nodes, stream, speed, isSpeedDefault, leaseReads, keepRunning, buggy });
+      const cluster = createCluster({
+        nodes,
+        stream,
+        speed,
+        isSpeedDefault,
+        leaseReads,
+        keepRunning,
+        buggy,
+      });
       const membership = createMembership({ cluster, stream, directory, specOf });
       const known = stream.when((view) => {
         return view.nodes.filter((node) => node.known).length === nodes.length;
