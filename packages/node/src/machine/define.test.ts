@@ -77,6 +77,17 @@ describe("the encoding", () => {
     );
   });
 
+  test.each([1n, undefined, NaN, new Date(0), new Map([[1, 1n]])])(
+    "the deepest value that can be encoded can also be decoded: %#",
+    (leaf) => {
+      let bytes = encodeValue(leaf);
+      expect(() => {
+        for (let value: unknown = [leaf]; ; value = [value]) bytes = encodeValue(value);
+      }).toThrow("at most 200 levels");
+      expect(encodeValue(decodeValue(bytes))).toEqual(bytes);
+    },
+  );
+
   const circular: unknown[] = [];
   circular.push(circular);
   test.each([
