@@ -74,7 +74,7 @@ function adviceFor(owner: MachineIdentity): string {
   if (owner === "kv") return "set stateMachine to kv";
   if (owner === "custom") return "set stateMachine to the module that wrote the data";
   const name = owner.slice("custom:".length);
-  return `set stateMachine to the module that exports stateMachineName = "${name}"`;
+  return `set stateMachine to the module that exports stateMachineName = "${name}" or to the definition with that name`;
 }
 
 /**

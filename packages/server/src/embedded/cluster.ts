@@ -8,7 +8,7 @@ import { waitUntil } from "../base/clock.ts";
 import { listenForConnections } from "../net/port.ts";
 import type { ClusterOptions, NodeOrId, RequestOptions, TestCluster } from "./api.ts";
 import { RaftError } from "./errors.ts";
-import { checkTimeout, errorOf } from "./local-client.ts";
+import { checkOptions, errorOf } from "./local-client.ts";
 import { HostedNode } from "./node.ts";
 
 const NODES_MAX = 15;
@@ -75,12 +75,10 @@ export class LocalCluster implements TestCluster<HostedNode> {
     throw new RaftError("invalid", "failed", message);
   }
 
-  async leader({
-    signal,
-    timeoutMs = LEADER_TIMEOUT_MS,
-  }: RequestOptions = {}): Promise<HostedNode> {
+  async leader(options: RequestOptions = {}): Promise<HostedNode> {
     const action = "find the leader";
-    checkTimeout(action, timeoutMs);
+    checkOptions(action, options);
+    const { signal, timeoutMs = LEADER_TIMEOUT_MS } = options;
     const isOver = (): boolean => signal?.aborted === true || this.#stopped !== null;
     await waitUntil(() => isOver() || this.#leader() !== undefined, performance.now() + timeoutMs);
     if (signal?.aborted === true) throw errorOf(action, "aborted", false, { cause: signal.reason });

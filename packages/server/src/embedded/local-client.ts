@@ -12,6 +12,7 @@ import type {
 import { status as Status } from "@grpc/grpc-js";
 import { encodeResponse, type StatusError } from "@raftarium/grpc";
 import { RETRY_MS, loggedCommand, type NodeApi, type ProposalOutcome } from "@raftarium/node";
+import { formatValue } from "@raftarium/node/machine";
 import { ANSWERED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
 import { SessionService, StateMachineService } from "@raftarium/protocol/machine";
 import {
@@ -111,8 +112,8 @@ export class LocalClient {
     options: RequestOptions = {},
   ): Promise<MessageShape<O>> {
     return new Promise((resolve, reject) => {
+      checkOptions(request.action, options);
       const { signal, timeoutMs = this.#timeoutMs } = options;
-      checkTimeout(request.action, timeoutMs);
       if (this.#stopped !== null) throw errorOf(request.action, "stopped", false, this.#stopped);
       if (signal?.aborted === true) {
         throw errorOf(request.action, "aborted", false, { cause: signal.reason });
@@ -240,10 +241,13 @@ export class LocalClient {
     return true;
   }
 
+  get #isFull(): boolean {
+    return this.#admittedCount >= PROPOSALS_IN_FLIGHT_MAX || this.#admittedBytes >= this.#bytesMax;
+  }
+
   #admit(operation: Operation): boolean {
     if (operation.isAdmitted) return true;
-    if (this.#admittedCount >= PROPOSALS_IN_FLIGHT_MAX) return false;
-    if (this.#admittedBytes >= this.#bytesMax) return false;
+    if (this.#isFull) return false;
     operation.isAdmitted = true;
     this.#admittedCount += 1;
     this.#admittedBytes += commandOf(operation).length;
@@ -354,7 +358,8 @@ export class LocalClient {
 
   /** Returns true if a proposal waits only for earlier ones. */
   #isQueued({ request, isAdmitted }: Operation): boolean {
-    return request.kind === "proposal" && !isAdmitted && this.#node.basicStatus().leaderId !== null;
+    const hasLeader = this.#node.basicStatus().leaderId !== null;
+    return request.kind === "proposal" && !isAdmitted && this.#isFull && hasLeader;
   }
 
   #abandon(operation: Operation, code: keyof typeof REASONS, options?: ErrorOptions): void {
@@ -460,8 +465,23 @@ export function errorOf(
   return new RaftError(code, isDoubtful ? "unknown" : "failed", message, options);
 }
 
-export function checkTimeout(action: string, timeoutMs: unknown): void {
-  if (typeof timeoutMs === "number" && timeoutMs > 0) return;
-  const message = `cannot ${action}: expected timeoutMs to be above 0, got ${String(timeoutMs)}`;
-  throw new RaftError("invalid", "failed", message);
+/** @throws RaftError if the options are invalid. Call it before the request can take effect. */
+export function checkOptions(action: string, options: unknown): void {
+  const problem = problemOf(options);
+  if (problem !== null) throw new RaftError("invalid", "failed", `cannot ${action}: ${problem}`);
+}
+
+function problemOf(options: unknown): string | null {
+  if (typeof options !== "object" || options === null) {
+    return `expected options such as { timeoutMs: 5000 }, got ${formatValue(options)}`;
+  }
+  const { signal, timeoutMs } = options as RequestOptions;
+  if (timeoutMs !== undefined && !(typeof timeoutMs === "number" && timeoutMs > 0)) {
+    return `expected timeoutMs to be a number above 0, got ${formatValue(timeoutMs)}`;
+  }
+  // `instanceof` would refuse a signal from a test runner's realm.
+  if (signal !== undefined && typeof signal?.addEventListener !== "function") {
+    return `expected signal to be an AbortSignal, got ${formatValue(signal)}`;
+  }
+  return null;
 }

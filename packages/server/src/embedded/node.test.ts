@@ -170,6 +170,15 @@ describe("a single node", () => {
     expect(node.status().state).toBe("failed");
   });
 
+  test("a node that failed remains failed if its error listener stops it", async () => {
+    const create = (): StateMachine => ({ ...counter.create(), apply: () => expect.fail("bug") });
+    await using node = await startNode({ ...alone(), stateMachine: { name: "bytes", create } });
+    const stopped = new Promise((resolve) => node.once("error", () => resolve(node.stop())));
+    await errorOf(node.propose(Uint8Array.of(1)));
+    await stopped;
+    expect(node.status().state).toBe("failed");
+  });
+
   test("a byte-level state machine that throws stops only its node", async () => {
     const create = (): StateMachine => ({
       ...counter.create(),
@@ -229,6 +238,38 @@ describe("a test cluster", () => {
     });
     expect(await errorOf(leader.query(undefined, brief))).toMatchObject({ outcome: "failed" });
     expect(await leader.query(undefined, { serializable: true })).toBe(1);
+  });
+
+  test("a request with invalid options fails before it takes effect", async () => {
+    await using cluster = await startCluster({ stateMachine: counter, timing: stable });
+    const leader = await cluster.leader();
+    const { term } = leader.status();
+    for (const options of [{ timeoutMs: 0 }, { signal: new AbortController() }, 5000] as never[]) {
+      const requests = [
+        leader.transferLeadership(2, options),
+        leader.propose({ add: 1 }, options),
+        leader.query(undefined, options),
+        cluster.leader(options),
+      ];
+      for (const error of await Promise.all(requests.map(errorOf))) {
+        expect(error).toMatchObject({ code: "invalid", outcome: "failed" });
+      }
+    }
+    expect(await leader.propose({ add: 1 })).toBe(1);
+    expect(leader.status()).toMatchObject({ isLeader: true, term });
+  });
+
+  test("proposals at an isolated follower report that no leader is reachable", async () => {
+    await using cluster = await startCluster({ stateMachine: counter, timing: stable });
+    const follower = cluster.node(2);
+    await follower.waitForLeader();
+    cluster.partition([follower]);
+    // The second proposal waits behind the first, which waits for a session.
+    const propose = (timeoutMs: number) => errorOf(follower.propose({ add: 1 }, { timeoutMs }));
+    const errors = [propose(200), propose(1)];
+    for (const error of await Promise.all(errors)) {
+      expect(error).toMatchObject({ code: "no-leader", outcome: "failed" });
+    }
   });
 
   test("a leader that stops hands leadership over", async () => {
