@@ -39,3 +39,30 @@ test("lock fails if its lease was not renewed in time, even though its key still
   await vi.advanceTimersByTimeAsync(5000);
   expect(await locking).toMatchObject({ outcome: "failed", code: "aborted" });
 });
+
+/** Returns a fake client that responds to the methods in `outcomes` with these, and otherwise succeeds. */
+function clientWith(outcomes: Record<string, string>): RaftClient {
+  const value = { ID: 1n, TTL: 2n, key: new Uint8Array(), kvs: [{ createRevision: 7n }] };
+  const call = async ({ localName }: { localName: string }) => ({
+    outcome: outcomes[localName] ?? "ok",
+    value,
+  });
+  return { call } as unknown as RaftClient;
+}
+
+test.each([
+  ["ok", "failed"],
+  ["unknown", "unknown"],
+])(
+  "if lock times out and revoking its lease is %s, the outcome is %s",
+  async (leaseRevoke, outcome) => {
+    const client = clientWith({ lock: "unknown", leaseRevoke });
+    expect(await lock(client, new Uint8Array(), { timeoutMs: 1 })).toMatchObject({ outcome });
+  },
+);
+
+test("the timeout of lock does not limit how long the lock is held", async () => {
+  const locked = await lock(clientWith({}), new Uint8Array(), { timeoutMs: 100 });
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(locked).toMatchObject({ outcome: "ok", value: { lost: { aborted: false } } });
+});
