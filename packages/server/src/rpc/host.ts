@@ -21,6 +21,8 @@ export interface HostedCustom {
   /** The module's `stateMachineName` export, if it has one. */
   readonly name?: string | undefined;
   readonly machine: StateMachine;
+  /** True if `defineStateMachine` made it, so that its bytes are encoded values. */
+  readonly isDefined: boolean;
   readonly node: NodeApi<Uint8Array | SessionNotice>;
   readonly commandBytesMax: number;
 }

@@ -5,7 +5,7 @@ import type { NodeApi, SessionNotice, StateMachine } from "@raftarium/node";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { expect, test } from "vitest";
 import { withSafeDescribe } from "../runtime/state-machine-loader.ts";
-import { stateMachineService } from "./state-machine.ts";
+import { describeQuery, stateMachineService } from "./state-machine.ts";
 import { Reads } from "../rpc/reads.ts";
 import { Requests } from "../rpc/request.ts";
 import { Authenticator } from "../auth/principals.ts";
@@ -80,4 +80,14 @@ test("a command that makes describe throw is described by its length", () => {
   });
   expect(machine.describe(Uint8Array.of(1, 2))).toBe("0 rows, 1 2");
   expect(machine.describe(new Uint8Array(0))).toBe("0 bytes");
+});
+
+test.each([
+  ["", true, "query"],
+  ['{"id":{"$bigint":"7"}}', true, "query {id: 7n}"],
+  ["{", true, "query of 1 bytes"],
+  ["total", false, 'query "total"'],
+  ["1".repeat(5000), true, "query of 5000 bytes"],
+])("a query is described by its contents, or else by its size: %#", (text, isDefined, expected) => {
+  expect(describeQuery(Buffer.from(text), isDefined)).toBe(expected);
 });

@@ -4,6 +4,7 @@
  */
 import { status as Status } from "@grpc/grpc-js";
 import type { Steps } from "@raftarium/node";
+import { decodeValue, formatValue } from "@raftarium/node/machine";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { toStatusError } from "@raftarium/grpc";
 import type { ServiceHandlers, StatusError } from "@raftarium/grpc";
@@ -14,8 +15,23 @@ import type { WriteKind, Writes } from "../rpc/writes.ts";
 
 type Propose = typeof StateMachineService.method.propose;
 
+/** Larger queries are not decoded, which bounds the cost of describing one. */
+const DESCRIBED_BYTES_MAX = 4096;
+
+/** Returns the text of a query for observers, such as `query {id: 7}`. */
+export function describeQuery(question: Uint8Array, isDefined: boolean): string {
+  if (question.length === 0) return "query";
+  const bySize = `query of ${question.length} bytes`;
+  if (question.length > DESCRIBED_BYTES_MAX) return bySize;
+  try {
+    return `query ${formatValue(isDefined ? decodeValue(question) : Buffer.from(question).toString())}`;
+  } catch {
+    return bySize;
+  }
+}
+
 export function stateMachineService(
-  { machine, commandBytesMax }: HostedCustom,
+  { machine, isDefined, commandBytesMax }: HostedCustom,
   reads: Reads,
   writes: Writes,
 ): ServiceHandlers<typeof StateMachineService> {
@@ -38,7 +54,7 @@ export function stateMachineService(
     },
     query(call, done) {
       const { question, serializable } = call.request;
-      const describe = (): string => `answer a query of ${question.length} bytes`;
+      const describe = (): string => describeQuery(question, isDefined);
       const execute = function* (): Steps<{ answer: Uint8Array } | StatusError> {
         try {
           const steps = machine.queryInSteps?.(question) ?? null;
