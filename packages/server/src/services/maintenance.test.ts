@@ -4,8 +4,9 @@ import { bytesOf, encodePut } from "@raftarium/kv";
 import { AlarmRequest_AlarmAction, AlarmType, KV, Maintenance } from "@raftarium/protocol/etcd";
 import type { SnapshotResponse } from "@raftarium/protocol/etcd";
 import { callServerStream, callUnary } from "@raftarium/grpc";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
+import { STREAMS_MAX } from "./snapshot-stream.ts";
 
 test("Status reports the version, leader, Raft position and database size", async () => {
   await using node = await serveScriptedNode(2);
@@ -59,6 +60,24 @@ test("MoveLeader succeeds only on the leader and only with a voter as the target
   await move(1n);
   expect(node.leaderId).toBe(1);
   expect(await rejectionOf(move(3n))).toBe("FAILED_PRECONDITION, failed: etcdserver: not leader");
+});
+
+test("a snapshot stream beyond the limit starts when an earlier one ends", async () => {
+  await using node = await serveScriptedNode(2);
+  const { client, machine } = node;
+  for (let count = 0; count < 20; count++) {
+    machine.apply(encodePut(bytesOf(`key ${count}`), new Uint8Array(300_000)), 1);
+  }
+  const started = vi.spyOn(machine, "snapshot");
+  const streams = Array.from({ length: STREAMS_MAX + 1 }, () =>
+    callServerStream(client, Maintenance.method.snapshot, {}).on("error", () => undefined),
+  );
+  // The server handles the calls of a connection in order, so it has seen all streams by now.
+  await callUnary(client, Maintenance.method.status, {});
+  await expect.poll(() => started.mock.calls.length).toBe(STREAMS_MAX);
+  streams[0]!.cancel();
+  await expect.poll(() => started.mock.calls.length).toBe(STREAMS_MAX + 1);
+  for (const stream of streams) stream.cancel();
 });
 
 test("cancelling a snapshot stream releases the history that it pinned", async () => {

@@ -14,7 +14,7 @@ import { TEXT, failed, kvFailure } from "../base/errors.ts";
 import type { Hosted } from "../rpc/host.ts";
 import type { Reads } from "../rpc/reads.ts";
 import { unexpectedAddressText } from "../base/membership.ts";
-import { streamSnapshot } from "./snapshot-stream.ts";
+import { snapshotHandler } from "./snapshot-stream.ts";
 import { diagnoseLocally } from "./diagnosis.ts";
 
 const CLUSTER_VERSION = API_VERSION.replace(/\.\d+$/, "");
@@ -46,10 +46,12 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
     hashKV(call, done) {
       reads.read(hashRead(parts, hashKV, Number(call.request.revision)), call, done);
     },
-    snapshot(call) {
-      const { clusterName } = host;
-      streamSnapshot(call, { clusterName, hosted, headers, version: API_VERSION });
-    },
+    snapshot: snapshotHandler({
+      clusterName: host.clusterName,
+      hosted,
+      headers,
+      version: API_VERSION,
+    }),
     downgrade(call, done) {
       const { action, version } = call.request;
       // A downgrade is never in progress, so cancelling one always succeeds.

@@ -22,6 +22,8 @@ type SnapshotCall = ServerStreamCall<
  * this long.
  */
 const IDLE_TIMEOUT_MS = 60_000;
+/** The limit on concurrent snapshots, each of which buffers chunks of several megabytes. */
+export const STREAMS_MAX = 4;
 
 export interface SnapshotSource {
   readonly clusterName: string;
@@ -30,14 +32,37 @@ export interface SnapshotSource {
   readonly version: string;
 }
 
-export function streamSnapshot(call: SnapshotCall, source: SnapshotSource): void {
-  const { hosted } = source;
-  hosted.node.atRest(() => {
-    if (!call.cancelled) send(call, source);
-  });
+/** Returns the handler of the method. Calls beyond `STREAMS_MAX` wait in the order of arrival. */
+export function snapshotHandler(source: SnapshotSource): (call: SnapshotCall) => void {
+  const active = new Set<SnapshotCall>();
+  const waiting = new Set<SnapshotCall>();
+  const startWaiting = (): void => {
+    for (const call of waiting) {
+      if (active.size >= STREAMS_MAX) return;
+      waiting.delete(call);
+      active.add(call);
+      source.hosted.node.atRest(() => {
+        if (!call.cancelled) send(call, source, () => finish(call));
+      });
+    }
+  };
+  const finish = (call: SnapshotCall): void => {
+    waiting.delete(call);
+    if (active.delete(call)) startWaiting();
+  };
+  return (call) => {
+    if (call.cancelled) return;
+    waiting.add(call);
+    call.onClose(() => finish(call));
+    startWaiting();
+  };
 }
 
-function send(call: SnapshotCall, { clusterName, hosted, headers, version }: SnapshotSource): void {
+function send(
+  call: SnapshotCall,
+  { clusterName, hosted, headers, version }: SnapshotSource,
+  onDone: () => void,
+): void {
   const { kind, machine } = hosted;
   const revision = kind === "kv" ? machine.stats().revision : 0;
   const header = headerToWire(revision, headers.now());
@@ -64,14 +89,18 @@ function send(call: SnapshotCall, { clusterName, hosted, headers, version }: Sna
       const text =
         "raftarium: the snapshot was aborted, because the client has not read from it for a minute";
       call.end(failed(Status.DEADLINE_EXCEEDED, text));
+      // The call closes only if the client reads again, which it may never do.
+      release();
     }, IDLE_TIMEOUT_MS).unref();
     // Yield to the event loop between chunks.
     const remainingBytes = BigInt(isLast ? 0 : leftBytes);
     call.write({ header, remainingBytes, blob, version }, () => void setImmediate(next));
   };
-  call.onClose(() => {
+  const release = (): void => {
     clearTimeout(idleTimer);
     chunks.return(undefined);
-  });
+    onDone();
+  };
+  call.onClose(release);
   next();
 }
