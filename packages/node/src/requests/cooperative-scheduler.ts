@@ -70,12 +70,22 @@ export class CooperativeScheduler {
     this.#scheduleTurn();
   }
 
-  #runTimed(runStep: RunStep): boolean {
+  /** Runs one step now, or returns null if this turn's time is used up. */
+  stepIfTimeLeft<Result>(steps: Steps<Result>): IteratorResult<undefined, Result> | null {
+    if (this.#usedMs >= TURN_MS_MAX) return null;
+    const step = this.#runTimed(() => steps.next());
+    if (this.#usedMs > 0) this.#scheduleTurn();
+    return step;
+  }
+
+  #runTimed<Result>(runStep: () => Result): Result {
     const startedMs = this.#ports.nowMs();
+    const usedMs = this.#usedMs;
     try {
       return runStep();
     } finally {
-      this.#usedMs += this.#ports.nowMs() - startedMs;
+      // A step may run another one, whose time must not count twice.
+      this.#usedMs = usedMs + this.#ports.nowMs() - startedMs;
     }
   }
 

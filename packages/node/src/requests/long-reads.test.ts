@@ -38,6 +38,7 @@ function setUp() {
     reads: new LongReads(new CooperativeScheduler({ nowMs: () => nowMs, soon })),
     steps,
     run,
+    nowMs: () => nowMs,
   };
 }
 
@@ -54,6 +55,20 @@ test("an event loop turn starts only as many waiting reads as the concurrency li
   }
   expect(run().longestMs).toBeLessThan(10);
   expect(completed.size).toBe(100);
+});
+
+test("the first steps of many reads that arrive together are spread over several turns", () => {
+  const { reads, steps, run, nowMs } = setUp();
+  let completed = 0;
+  for (let count = 0; count < 100; count += 1) {
+    reads.read(
+      request,
+      () => steps(1),
+      () => (completed += 1),
+    );
+  }
+  expect(Math.max(nowMs(), run().longestMs)).toBeLessThan(10);
+  expect(completed).toBe(100);
 });
 
 test("waiting reads whose requests have ended are never started", () => {
@@ -74,7 +89,7 @@ test("waiting reads whose requests have ended are never started", () => {
   canceled.over = true;
   begun = 0;
   run();
-  expect({ begun, completed }).toEqual({ begun: 1, completed: 2 });
+  expect({ begun, completed }).toEqual({ begun: 2, completed: 2 });
 });
 
 test("many short waiting reads are spread over several turns", () => {

@@ -40,7 +40,13 @@ export class LongReads {
     if (request.over) return;
     const steps = execute();
     if (!isSteps<Response>(steps)) return respond(steps);
-    const first = steps.next();
+    // One confirmed read index can release thousands of reads at once, so first steps count too.
+    const first = this.#scheduler.stepIfTimeLeft(steps);
+    if (first === null) {
+      steps.return(undefined as never);
+      const retry = (): void => request.whenWritable(() => this.read(request, execute, respond));
+      return this.#scheduler.later(retry);
+    }
     if (first.done === true) return respond(first.value);
     const { client } = request;
     const hasFreeSlot = this.#clients.size < CONCURRENT_READS_MAX && !this.#clients.has(client);
