@@ -15,6 +15,8 @@ import { frameFromWire } from "./peer/frame.ts";
 import { messageOf } from "./testing/wire.ts";
 
 const RUNS = Number(process.env["FUZZ_RUNS"] ?? 1000);
+/** Only a campaign uses a random seed, so that the ordinary test run is reproducible. */
+const SEED = process.env["FUZZ_RUNS"] === undefined ? { seed: 707_291_294 } : {};
 
 /** A field on the wire. `padding` adds redundant bytes to its tag, its varint or its length. */
 interface WireField {
@@ -143,7 +145,7 @@ test.each([
       const generated = fromBinary<DescMessage>(desc, input);
       expect(decoded).toEqual(desc === FrameSchema ? frameFromWire(generated as never) : generated);
     });
-    fc.assert(property, { numRuns: RUNS });
+    fc.assert(property, { numRuns: RUNS, ...SEED });
     expect(decodedCount).toBeGreaterThan(0);
   },
 );

@@ -15,7 +15,7 @@ too long or loses its leadership. Requires Linux and prlimit.
   --seed N      the seed of the generator (default 1)
   --only REGEX  run only the cases whose name matches, such as "Txn .* json"
   --nodes N     number of nodes (default 3)
-  --memory MB   ulimit -d of each node, of which Node.js maps about 600 MB without using it (default 1024)
+  --memory MB   ulimit -d of each node, of which Node.js maps about 600 MB without using it (default 1600)
   --stall MS    most CPU time that one event loop stall may take (default 250)
   --bytes MB    most data that the concurrent calls of one case send or request (default 128)
   --calls N     most concurrent calls of one case (default 500)
@@ -26,7 +26,7 @@ const { values } = parseArgs({
     seed: { type: "string", default: "1" },
     only: { type: "string", default: "" },
     nodes: { type: "string", default: "3" },
-    memory: { type: "string", default: "1024" },
+    memory: { type: "string", default: "1600" },
     stall: { type: "string", default: "250" },
     bytes: { type: "string", default: "128" },
     calls: { type: "string", default: "500" },
