@@ -160,7 +160,7 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
 
     await goBackTo(page, `${dead} was killed`);
     await expect.poll(() => leaderName(page)).toBe("");
-    const requests = due.getByRole("button", { name: `${winner}'s request for a pre-vote` });
+    const requests = due.getByRole("button", { name: `PreVote ${winner.replace("Node ", "")} →` });
     // Two quick clicks on Step must create only one branch of the simulation: the first click
     // creates the branch and the second continues it.
     const branches = page.getByRole("list", { name: "Futures" }).getByRole("listitem");
