@@ -71,7 +71,8 @@ function isOnlyRenewing({ requests }: ClusterView): boolean {
 
 export const logDescribers: Describers = {
   "durable-advanced"({ nodeId, body: { durableIndex }, node, view }) {
-    const from = (node?.durableIndex ?? 0) + 1;
+    // A node never stores the entries that an installed snapshot covers.
+    const from = Math.max((node?.durableIndex ?? 0) + 1, node?.firstIndex ?? 1);
     if (node === undefined || from > durableIndex) return null;
     const term = entryAt(node, durableIndex)?.term;
     // Nodes that store the entry after it was committed get a separate line.

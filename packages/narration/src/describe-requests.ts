@@ -14,7 +14,16 @@ type RequestSummary = Pick<RequestView, "description" | "intent">;
  * the server's description.
  */
 export function requestText(request: RequestSummary): string {
-  return sanitizeForDisplay(textOf(request));
+  return commandText(textOf(request));
+}
+
+/**
+ * Prepares a node's description of a command for display. Nodes keep the wording "end lease",
+ * because the safety checks compare descriptions, also between nodes of different versions.
+ */
+export function commandText(description: string): string {
+  const isRevoke = description.startsWith("end lease ") && !description.includes("=");
+  return sanitizeForDisplay(isRevoke ? description.replace("end", "revoke") : description);
 }
 
 function textOf({ description, intent }: RequestSummary): string {

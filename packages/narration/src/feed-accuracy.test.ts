@@ -201,3 +201,13 @@ test("replicas of an entry are counted among the voters of the configuration at 
   change(2, [1, 2, 4, 5], { votersOutgoing: [1, 2, 3] });
   expect(copies(4)).toBe("3 of 4, and 3 of 3");
 });
+
+test("a follower that installs a snapshot is not said to store the entries that it covers", () => {
+  const { emit, texts } = createFeedFixture();
+  const transfer = { direction: "receiving", peerId: 1, snapshotIndex: 9, offset: 20 } as const;
+  emit(5, { kind: "snapshot-transfer", ...transfer, done: true });
+  emit(5, durable(9));
+  emit(5, write(10, 1));
+  emit(5, durable(10));
+  expect(texts()).toEqual(["Node 5 stored index 10"]);
+});

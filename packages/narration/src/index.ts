@@ -2,7 +2,7 @@
 
 export { createFeed, type FeedLine } from "./feed.ts";
 export { describeObservation } from "./describe.ts";
-export { requestText } from "./describe-requests.ts";
+export { commandText, requestText } from "./describe-requests.ts";
 export { plainTerm, richText, strong, spansToText, type TextSpan } from "./spans.ts";
 export { messageText } from "./describe-messages.ts";
 export { dueText } from "./due-text.ts";
@@ -12,6 +12,7 @@ export {
   isLeaseMaintenance,
   contenderName,
   programKey,
+  programName,
   programsOf,
   type Program,
   type ProgramName,

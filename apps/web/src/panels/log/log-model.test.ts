@@ -60,6 +60,15 @@ describe("log table", () => {
     expect(table.rows.map((row) => row.snapshotTo)).toEqual([9, 11]);
   });
 
+  test("an installed snapshot replaces the follower's log", () => {
+    const transfer = { direction: "receiving", peerId: 1, snapshotIndex: 9, offset: 20 } as const;
+    const view = clusterOf(
+      [{ entries: entries(1, 14) }, { entries: entries(1, 2) }],
+      [[2, { kind: "snapshot-transfer", ...transfer, done: true }]],
+    );
+    expect(logTableOf(view).rows[1]).toMatchObject({ snapshotTo: 9, node: { entries: [] } });
+  });
+
   test("entries that are too old to appear in observations are not shown as part of a snapshot", () => {
     const view = clusterOf([{ entries: entries(101, 300), firstIndex: 1, lastIndex: 300 }]);
     const [row] = logTableOf(view).rows;
@@ -100,10 +109,14 @@ test("a log entry's table cell shows its key and value, and truncates both if th
   const key = "late/545a284c554cbb37";
   const description = `txn if create(${key})=0: ${key}=, get late/*; else get late/545a28…`;
   const intent = { ...intentTo(key, ""), conditional: true };
-  expect(cellText({ ...entry(1, 1, description), intent }, 13)).toBe("if late…bb37=");
+  expect(cellText({ ...entry(1, 1, description), intent }, 13)).toBe("txn late…bb37");
   expect(text("del fruit")).toBe("del fruit");
   expect(text("del fruit bowl")).toBe("del f…bowl");
   expect(text("=")).toBe("=");
+  expect(text("grant lease 3c94e273 for 10 s")).toBe("grant …73");
+  expect(text("end lease 1")).toBe("revoke 1");
+  expect(cellText(entry(1, 1, "end lease 3c94e273"), 18)).toBe("revoke lease …e273");
+  expect(cellText(entry(1, 1, "end lease 1=a"), 18)).toBe("end lease 1=a");
   expect(cellText({ ...entry(1), kind: "no-op" }, 10)).toBe("no-op");
   expect(cellText({ ...entry(1, 1, "+6"), kind: "configuration" }, 10)).toBe("+6");
 });

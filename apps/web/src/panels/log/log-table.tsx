@@ -22,7 +22,7 @@ import { ACTIVE_ID, Head, Row, TIP_ID, type VisibleRange } from "./log-row.tsx";
 import { cellWidthFor, hasLegend, sizesFor, type LogSizes } from "./log-sizes.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
 import { useEarlierEntries } from "./use-earlier-entries.ts";
-import { scrollByWheel, useLogScrolling } from "./use-log-scrolling.ts";
+import { NAME_WIDTH, scrollByWheel, useLogScrolling } from "./use-log-scrolling.ts";
 
 function entryRefOf(target: EventTarget): EntryRef | null {
   const cell = target instanceof Element ? target.closest<HTMLElement>("[data-index]") : null;
@@ -115,11 +115,10 @@ function CommitLine({ table, visibleRange, sizes, cellWidth }: CommitLineProps) 
 
 function Legend({ table: { rows } }: { readonly table: LogTable }) {
   const isProbing = rows.some(({ sending }) => sending === "probe");
-  const hasSnapshot = rows.some(({ node }) => node.firstIndex > 1 && !node.program);
   return (
     <p className="log-legend">
-      <span>solid: committed</span> <span>dashed: not yet</span> <span>dot: match index</span>{" "}
-      <span>arrow: next index</span> {hasSnapshot ? <span>hatched: snapshot</span> : null}{" "}
+      <span>solid: committed</span> <span>dashed: uncommitted</span> <span>dot: matchIndex</span>{" "}
+      <span>arrow: nextIndex</span>{" "}
       {isProbing ? <span>probe: finds where the logs agree</span> : null}
     </p>
   );
@@ -128,8 +127,10 @@ function Legend({ table: { rows } }: { readonly table: LogTable }) {
 function variables(
   { headHeight, rowHeight, cellHeight }: LogSizes,
   cellWidth: number,
+  nameWidth: number,
 ): CSSProperties {
   return {
+    "--name-width": `${nameWidth}px`,
     "--head-height": `${headHeight}px`,
     "--row-height": `${rowHeight}px`,
     "--cell-height": `${cellHeight}px`,
@@ -151,7 +152,12 @@ function printableTable(table: LogTable): LogTable {
 function printLayout({ firstIndex, lastIndex }: LogTable) {
   const columns = lastIndex - firstIndex + 1;
   const cellWidth = cellWidthFor(columns, PRINT_WIDTH);
-  return { visibleRange: { from: firstIndex, to: lastIndex }, columns, cellWidth };
+  return {
+    visibleRange: { from: firstIndex, to: lastIndex },
+    columns,
+    cellWidth,
+    nameWidth: NAME_WIDTH,
+  };
 }
 
 /** Tracks which cell of the log table is selected by keyboard, and which one shows its tooltip. */
@@ -212,8 +218,8 @@ export function LogGrid() {
   }, [view, printing]);
   const { scroller, attachScroller, onScroll, goNewest, reveal, ...scrolled } =
     useLogScrolling(table);
-  const { following, nameWidth, height } = scrolled;
-  const { visibleRange, columns, cellWidth } = printing ? printLayout(table) : scrolled;
+  const { following, height } = scrolled;
+  const { visibleRange, columns, cellWidth, nameWidth } = printing ? printLayout(table) : scrolled;
   const shown = useEarlierEntries(view, visibleRange);
   const { active, hovered, handlers } = useCellSelection(table, reveal);
   const rowCount = table.rows.length;
@@ -250,7 +256,10 @@ export function LogGrid() {
         <div
           className="log-inner"
           role="presentation"
-          style={{ ...variables(sizes, cellWidth), width: nameWidth + columns * cellWidth }}
+          style={{
+            ...variables(sizes, cellWidth, nameWidth),
+            width: nameWidth + columns * cellWidth,
+          }}
         >
           <Head
             left={left}
