@@ -109,3 +109,22 @@ test("the row for unidentified clients disappears a few seconds after their last
   expect(namesAt(1_000_000)).toEqual(["This page", "Other clients"]);
   expect(namesAt(10_000_000)).toEqual(["This page"]);
 });
+
+test("a program that keeps a lease without keys alive has a row of its own", () => {
+  const client = { agent: "grpc-go/1.79.1", address: "127.0.0.1:5000" };
+  const lease = {
+    leaseId: "3c94e273",
+    ttlMs: 10_000,
+    leftMs: 10_000,
+    client,
+    keys: [],
+    keyCount: 0,
+  };
+  const changed = { kind: "leases-changed", leases: [lease], otherCount: 0, expired: [] } as const;
+  const view = clusterOf(3, [[1, changed]]);
+  const { layout } = sceneOf(view, view.timeUs, SIZE, OPTIONS).stage;
+  expect(clientsOf(view, view.timeUs, layout).rows[1]).toMatchObject({
+    name: "A Go program",
+    state: "lease …e273, 10 s left",
+  });
+});
