@@ -1,5 +1,6 @@
 /** The root component: a grid that holds the bars, the cluster diagram and the panels. */
 import { BottomPanels } from "./panels/bottom.tsx";
+import { useBriefFirstScreen } from "./panels/first-screen.ts";
 import { SidePanels } from "./panels/side.tsx";
 import { TapePanel } from "./panels/tape/tape.tsx";
 import { ErrorBoundary } from "./ui/error-boundary.tsx";
@@ -18,8 +19,13 @@ const Help = lazyComponent(() => import("./shell/help.tsx"));
 export function App() {
   const helpOpen = useSelector(ui, (state) => state.helpOpen);
   const recorded = useTimeline((state) => state.connection.state === "recorded");
+  const isBrief = useBriefFirstScreen();
   return (
-    <div className="page" data-only-shown={FRAMED && recorded ? "" : undefined}>
+    <div
+      className="page"
+      data-brief={isBrief ? "" : undefined}
+      data-only-shown={FRAMED && recorded ? "" : undefined}
+    >
       <ErrorBoundary>
         <TopBar />
         <Toolbar />

@@ -114,6 +114,20 @@ test("the first screen has the main controls, and no toolbar button moves when t
   expect(await positions()).toEqual(before);
 });
 
+test("the first screen has at most 20 controls, and the More menu reveals the others", async () => {
+  await simulate(5);
+  const controls = page
+    .locator("button, a[href], input, select, summary, [role=slider]")
+    .and(page.locator(":not(.node-button, time *)"))
+    .filter({ visible: true });
+  expect(await controls.count()).toBeLessThanOrEqual(20);
+  await button("More").click();
+  await page.getByRole("menuitem", { name: "Show all controls" }).click();
+  await page.getByRole("tab", { name: "Store" }).waitFor();
+  await page.getByRole("slider", { name: "Moment shown" }).waitFor();
+  await page.getByText("Options", { exact: true }).waitFor();
+});
+
 test("on a phone, Put and a lesson's Next are on the first screen", async () => {
   const isOnFirstScreen = async (control: Locator) => {
     const box = await control.boundingBox();

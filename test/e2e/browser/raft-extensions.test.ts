@@ -34,6 +34,8 @@ test("stopping the leader transfers leadership, and the web UI reports a gracefu
 
 test("an exactly-once write is retried across a leader crash and applied only once", async () => {
   const leader = await playground.leader();
+  // The options appear with the first request.
+  await page.getByRole("button", { name: "Get", exact: true }).click();
   await page.getByText("Options", { exact: true }).click();
   await page.getByLabel("Retry").selectOption("exactly once");
   await page.getByLabel("Key", { exact: true }).fill("once");

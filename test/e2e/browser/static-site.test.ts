@@ -330,6 +330,8 @@ test("a panel whose code fails to load shows an error and can be retried while t
   page.setDefaultTimeout(ACTION_TIMEOUT_MS);
   await page.goto(url);
   await leader(page).first().waitFor();
+  await page.getByRole("button", { name: "Put", exact: true }).click();
+  await page.getByRole("tab", { name: "Time" }).waitFor();
   await page.route("**/*", (route) => route.abort());
   await page.getByRole("tab", { name: "Time" }).click();
   const failed = page.getByRole("alert").filter({ hasText: "could not be loaded" });

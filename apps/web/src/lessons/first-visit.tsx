@@ -1,5 +1,4 @@
 /** A one-line banner that offers the first lesson to first-time visitors. */
-import { useState } from "react";
 import { readLocalStorage, writeLocalStorage } from "../state/browser-storage.ts";
 import { useCommands } from "../state/hooks.ts";
 import { LessonLink } from "./lesson-link.tsx";
@@ -15,15 +14,11 @@ const isFirstVisit =
 
 export function FirstVisit() {
   const { unavailable } = useCommands();
-  const [isVisible, setVisible] = useState(isFirstVisit);
-  if (!isVisible || unavailable !== null) return null;
+  if (!isFirstVisit || unavailable !== null) return null;
   return (
     <p className="first-visit">
       New to Raft? <LessonLink name="a-leader">Leaders and terms</LessonLink>
       <span> · 2 min</span>
-      <button type="button" aria-label="No lesson now" onClick={() => setVisible(false)}>
-        ×
-      </button>
     </p>
   );
 }

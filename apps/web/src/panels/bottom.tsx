@@ -21,7 +21,7 @@ export function BottomPanels() {
   const ActivePanel = PANELS[tab];
   return (
     <Tabs
-      label="Logs, stores or time"
+      label="Log, store or time diagram"
       tabs={LOG_TABS}
       shown={tab}
       onShow={(next) => sheets.change({ tab: next })}

@@ -23,6 +23,8 @@ interface SheetState {
   readonly tab: (typeof LOG_TABS)[number][0];
   /** True if the request list replaces the event feed. */
   readonly requestsOpen: boolean;
+  /** True while the first screen omits the controls that a newcomer does not need yet. */
+  readonly isBrief: boolean;
 }
 
 export const sheets = createStore<SheetState>({
@@ -32,6 +34,7 @@ export const sheets = createStore<SheetState>({
   connectOpen: false,
   tab: "log",
   requestsOpen: false,
+  isBrief: true,
 });
 
 // Expose the state as attributes of the root element, so that CSS can change the grid without a

@@ -29,7 +29,7 @@ function Partition() {
     <ActionButton
       label="Partition"
       title="Cuts the network in two, with the leader on the smaller side"
-      reason={commands.unavailable ?? (isAlone ? "It takes two nodes." : null)}
+      reason={commands.unavailable ?? (isAlone ? "A partition needs at least two nodes." : null)}
       onClick={() => {
         const groups = halvesOf(timeline.getState().view);
         reportResult(commands.act({ kind: "partition", groups }));
@@ -58,7 +58,7 @@ function HealAll() {
 
 export function FaultButtons() {
   return (
-    <div className="together" role="group" aria-label="Break and repair">
+    <div className="together" role="group" aria-label="Faults">
       <CrashLeader />
       <Partition />
       <HealAll />

@@ -1,4 +1,6 @@
 /** The More menu: help, tools that few users need, and the other data sources. */
+import { showAllControls } from "../panels/first-screen.ts";
+import { sheets } from "../panels/sheets.ts";
 import { useServices, useStore } from "../state/hooks.ts";
 import { seekTo } from "../state/seek.ts";
 import type { Simulation } from "../sources/simulation.ts";
@@ -41,6 +43,9 @@ function MoreItems({ anchor, onClose }: OpenMenuProps) {
   const hold = () => seekTo(timeline, timeline.getState().nowUs - 1);
   const items: readonly Item[] = [
     { name: "Help and glossary", hint: "?", run: openHelp },
+    ...(sheets.get().isBrief
+      ? [{ name: "Show all controls", hint: "", run: showAllControls }]
+      : []),
     { name: "Click to crash", hint: hammer ? "on (K)" : "K", run: toggleHammer },
     ...(live ? [{ name: "Hold the view", hint: "the cluster runs on", run: hold }] : []),
     // In a high-contrast theme, the system controls the colours.

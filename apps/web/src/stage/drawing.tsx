@@ -21,7 +21,7 @@ function describeLink({ a, b, cutAb, cutBa, labels }: LinkMark): string {
   if (cutAb && cutBa) parts.unshift("cut");
   else if (cutAb) parts.unshift(`cut from ${a} to ${b}`);
   else if (cutBa) parts.unshift(`cut from ${b} to ${a}`);
-  return parts.length === 0 ? "whole" : parts.join("; ");
+  return parts.length === 0 ? "connected" : parts.join("; ");
 }
 
 interface LinkProps {

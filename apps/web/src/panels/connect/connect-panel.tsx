@@ -148,7 +148,7 @@ export default function ConnectPanel() {
       {isSimulated || isRecorded ? (
         <p>
           {isSimulated
-            ? "This cluster lives in your browser, where no other program can reach it. "
+            ? "This cluster runs in your browser, where no other program can reach it. "
             : "This is a recording: there is nothing to connect to. "}
           <RealClusterLink />
         </p>

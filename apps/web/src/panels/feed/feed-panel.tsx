@@ -1,13 +1,13 @@
 /** The event feed ('What happened'), newest first. Clicking a line seeks to its time. */
 import { spansToText, type FeedLine } from "@raftarium/narration";
-import type { ClusterNode, ClusterView } from "@raftarium/observer";
+import { leaderOf, type ClusterView } from "@raftarium/observer";
 import { memo, useState, type KeyboardEvent } from "react";
 import { TextButton } from "../../ui/button.tsx";
 import { lazyComponent } from "../../ui/lazy-component.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { RichText } from "../../ui/rich-text.tsx";
 import { nextEvent, seekTo } from "../../state/seek.ts";
-import { useThrottledView, useServices, useTimeline } from "../../state/hooks.ts";
+import { useThrottledView, useSelector, useServices, useTimeline } from "../../state/hooks.ts";
 import { MomentLine } from "../moment-line.tsx";
 import { sheets } from "../sheets.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
@@ -29,28 +29,13 @@ const INITIAL_LINES = 120;
 /** The number of lines shown while the cluster has only started. */
 const BRIEF_LINES = 2;
 
-function isMilestone({ tone, routine, nodeIds }: FeedLine): boolean {
-  return tone !== "quiet" && routine !== true && nodeIds.length > 0;
-}
-
-/** Returns true if a node has failed, or has more than the first leader's two entries. */
-function isPastStartup({ health, term, lastIndex }: ClusterNode): boolean {
-  return !["running", "starting"].includes(health) || term > 1 || lastIndex > 2;
-}
-
-/** Returns true if anything has happened other than the first election and the first commits. */
-function isEventful({ nodes, requests, links, frozen }: ClusterView): boolean {
-  const isCut = [...links.values()].some(({ cut }) => cut);
-  return frozen || isCut || requests.size > 0 || nodes.some(isPastStartup);
-}
-
-/**
- * Keeps the first screen short: the feed is brief until something happens or the user expands it.
- */
-function useBrief(view: ClusterView): readonly [isBrief: boolean, expand: () => void] {
-  const [isExpanded, setExpanded] = useState(false);
-  if (!isExpanded && isEventful(view)) setExpanded(true);
-  return [!isExpanded, () => setExpanded(true)];
+/** Returns true for the lines that tell how the leader was elected. */
+function isMilestone({ routine, nodeIds }: FeedLine, view: ClusterView): boolean {
+  return (
+    routine !== true &&
+    nodeIds.length === 1 &&
+    nodeIds[0] === (leaderOf(view)?.nodeId ?? nodeIds[0])
+  );
 }
 
 function FeedControls(props: Readonly<{ heartbeats: boolean; onToggle: () => void }>) {
@@ -91,9 +76,9 @@ export function FeedPanel() {
   const [announcement, setAnnouncement] = useState("");
   const ofKind = lines.filter((line) => heartbeats || line.tone !== "heartbeat");
   const past = ofKind.filter((line) => line.atUs <= untilUs);
-  const [isBrief, expand] = useBrief(view);
+  const isBrief = useSelector(sheets, (state) => state.isBrief);
   const shown = isBrief
-    ? past.filter(isMilestone).slice(0, BRIEF_LINES)
+    ? past.filter((line) => line.tone !== "quiet" && isMilestone(line, view)).slice(0, BRIEF_LINES)
     : past.slice(0, all ? undefined : INITIAL_LINES);
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key !== "ArrowUp" && event.key !== "ArrowDown") return;
@@ -103,9 +88,7 @@ export function FeedPanel() {
     seekTo(timeline, line.atUs);
     setAnnouncement(spansToText(line.words));
   };
-  const controls = isBrief ? (
-    <TextButton onClick={expand}>Show all</TextButton>
-  ) : (
+  const controls = isBrief ? null : (
     <FeedControls heartbeats={heartbeats} onToggle={() => setHeartbeats(!heartbeats)} />
   );
   return (

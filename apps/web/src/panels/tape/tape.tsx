@@ -138,6 +138,7 @@ export function TapePanel() {
   return (
     <div className="tape">
       <SheetBar />
+      <p className="tape-hint">Put a key or crash the leader, then replay it here.</p>
       <div className="tape-line">
         <PlayButton {...tape} />
         <time className="tape-clock">{formatClock(shownUs - startUs)}</time>
