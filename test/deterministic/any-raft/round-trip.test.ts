@@ -49,6 +49,12 @@ describe("correct implementation", () => {
 });
 
 describe("mutated implementation", () => {
+  test("a seed ends as failed when it has used up its budget of events", () => {
+    const { runs, simulation } = readBack({ seed: 1, seconds: SECONDS, eventsMax: 500 });
+    expect(simulation).toMatchObject({ eventCount: 500, violation: { invariant: "progress" } });
+    expect(runs).toMatchObject([{ outcome: "failed" }]);
+  });
+
   test.each([
     "votes are given without looking at the candidate's log",
     "a node votes for two candidates in one term",

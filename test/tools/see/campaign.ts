@@ -40,11 +40,18 @@ const FAILED_SEEDS_MAX = 3;
 /** A run that violates one of these may flood the network, so it is not continued. */
 const LIVENESS: ReadonlySet<string> = new Set(["no time lost", "progress", "convergence"]);
 
+/** The budget of each seed of a mutant. The correct implementation needs far fewer events. */
+export const EVENTS_MAX = 50_000;
+
 /** Prints and checks the seeds in which a mutant fails, until `see` reports a violation. */
-export async function detect(mutant: Mutant, seedsMax: number): Promise<Detection> {
+export async function detect(
+  mutant: Mutant,
+  seedsMax: number,
+  eventsMax = EVENTS_MAX,
+): Promise<Detection> {
   using loaded = await loadMutant(mutant);
   const overrides = mutant.preset ?? {};
-  const options = { seconds: SECONDS, overrides, sabotage: loaded.sabotage };
+  const options = { seconds: SECONDS, overrides, sabotage: loaded.sabotage, eventsMax };
   const failures: Detection[] = [];
   for (let seed = 1; seed <= seedsMax && failures.length < FAILED_SEEDS_MAX; seed += 1) {
     // A simulation without observations is much faster, so it selects the seeds.

@@ -2,7 +2,7 @@
 import { parseArgs } from "node:util";
 import { print, runCommand, wholeNumber } from "../../support/command.ts";
 import { MUTANTS } from "../mutants/mutants.ts";
-import { SECONDS, detect, falseAlarm } from "./campaign.ts";
+import { EVENTS_MAX, SECONDS, detect, falseAlarm } from "./campaign.ts";
 import { readBack } from "./read-back.ts";
 
 const USAGE = `usage: pnpm see:campaign [options]
@@ -14,6 +14,7 @@ shows in the printed state.
   --seeds N      seeds of the correct implementation (default 1000)
   --seed S       the first of those seeds (default 1)
   --bug-seeds N  seeds for each planted bug, at most (default 40; 0 skips the bugs)
+  --events N     simulator events for each seed of a bug, at most (default ${EVENTS_MAX})
   --only TEXT    run only the bugs whose description contains TEXT
   --print        print the output of the first seed instead, to pipe it into 'pnpm see'
   --help         show this help
@@ -28,6 +29,7 @@ function readOptions(args: readonly string[]) {
       seeds: { type: "string", default: "1000" },
       seed: { type: "string", default: "1" },
       "bug-seeds": { type: "string", default: "40" },
+      events: { type: "string", default: String(EVENTS_MAX) },
       only: { type: "string", default: "" },
       print: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
@@ -45,6 +47,7 @@ function readOptions(args: readonly string[]) {
     seedCount: wholeNumber("--seeds", values.seeds, 0),
     firstSeed: wholeNumber("--seed", values.seed, 1),
     bugSeeds: wholeNumber("--bug-seeds", values["bug-seeds"], 0),
+    eventsMax: wholeNumber("--events", values.events, 1),
     bugs,
   };
 }
@@ -64,12 +67,12 @@ function countFalseAlarms({ firstSeed, seedCount }: Options): number {
   return count;
 }
 
-async function countMissedBugs({ bugs, bugSeeds }: Options): Promise<number> {
+async function countMissedBugs({ bugs, bugSeeds, eventsMax }: Options): Promise<number> {
   if (bugSeeds === 0) return 0;
   print("\n| bug | result | seed | finding or invariant |\n| --- | --- | --- | --- |");
   const counts = new Map<string, number>();
   for (const mutant of bugs) {
-    const { result, seed, name } = await detect(mutant, bugSeeds);
+    const { result, seed, name } = await detect(mutant, bugSeeds, eventsMax);
     counts.set(result, (counts.get(result) ?? 0) + 1);
     print(`| ${mutant.bug} | ${result} | ${seed ?? ""} | ${name} |`);
   }

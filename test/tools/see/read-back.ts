@@ -12,6 +12,8 @@ export interface ReadBackOptions {
   readonly sabotage?: Sabotage;
   /** False to end the run at the simulator's first violation. Defaults to true. */
   readonly toTheEnd?: boolean;
+  /** Ends the run as failed after this many simulator events. Defaults to no limit. */
+  readonly eventsMax?: number;
   /** Receives the simulator's own observations. */
   readonly onOriginal?: (observation: Observation) => void;
   readonly onLine?: (line: string) => void;
@@ -26,6 +28,7 @@ export interface ReadBack {
 
 export function readBack(options: ReadBackOptions): ReadBack {
   const { seed, seconds, overrides = {}, sabotage = {}, onOriginal, onLine, onRead } = options;
+  const { toTheEnd = true, eventsMax = Infinity } = options;
   const reader = createReader(onRead === undefined ? {} : { onObservation: onRead });
   const nodeCount = nodeCountOf(seed, overrides);
   const print = (line: string): void => {
@@ -34,7 +37,7 @@ export function readBack(options: ReadBackOptions): ReadBack {
   };
   const printer = new Printer(nodeCount, print);
   const simulation = observeRun(
-    { seed, nodeCount, seconds, overrides, sabotage, toTheEnd: options.toTheEnd ?? true },
+    { seed, nodeCount, seconds, overrides, sabotage, toTheEnd, eventsMax },
     (observation) => {
       onOriginal?.(observation);
       printer.take(observation);
