@@ -47,3 +47,30 @@ test.each([
   // Clock skew must not appear as idle time in the run.
   expect((run?.lastUs ?? 0) - (run?.firstUs ?? 0)).toBeLessThan(1_000_000);
 });
+
+test.each([
+  ["its address and a skewed clock", true, 5_000_000],
+  ["only the addresses of its peers", false, 0],
+])("requests to addresses are merged in order if each node prints %s", (_, hasOwn, skewUs) => {
+  const cluster = new PrintedCluster();
+  cluster.elect(2, 1, [0, 1]);
+  cluster.replicate(2, [[1, "x=1"]], [0, 1]);
+  const addresses = [0, 1, 2].map((node) => `localhost:${5000 + node}`);
+  const texts = split(cluster, [skewUs, skewUs, 0]).map((text, node) => {
+    const peers = JSON.stringify(addresses.toSpliced(node, 1));
+    const own = hasOwn ? `,"address":"${addresses[node]}"` : "";
+    return text
+      .replace('"peers":3', `"peers":${peers}${own}`)
+      .replaceAll(/"(to|from)":([01]),"message"/g, '"$1":"localhost:500$2","message"');
+  });
+  const received: number[] = [];
+  const reader = createReader({
+    sources: 3,
+    onObservation({ body }) {
+      if (body.kind === "message-received") received.push(Number(body.message.reply));
+    },
+  });
+  feed(reader, texts);
+  expect(reader.runs()).toMatchObject([{ findings: [], skipped: [] }]);
+  expect(received).toEqual([0, 1, 0, 1, 0, 1, 0, 1]);
+});

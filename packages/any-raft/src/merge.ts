@@ -9,6 +9,7 @@ import { byNormalizedName, integerOf, nameOf } from "./fields.ts";
 import { parseTimestamp } from "./libraries/timestamp.ts";
 import { readEtcdLine } from "./libraries/etcd-log.ts";
 import { LIBRARY_LINE_LENGTH_MAX } from "./libraries/library-logs.ts";
+import { isAddress } from "./membership.ts";
 
 export interface MergedLine {
   readonly line: string;
@@ -36,15 +37,8 @@ interface Source {
   isOver: boolean;
 }
 
-/** Returns a key for the sender, receiver and term of a message, such as "a>b 3". */
-function linkOf({ raft, node, to, from, message }: Fields): string | null {
-  if (!isFields(message) || (raft !== "send" && raft !== "got")) return null;
-  const [source, target] = raft === "send" ? [node, to] : [from, node];
-  const term = integerOf(byNormalizedName(message).get("term")) ?? 0;
-  return `${nameOf(source)}>${nameOf(target)} ${term}`;
-}
-
 const LINKS_MAX = 100_000;
+const NAMES_MAX = 10_000;
 /** Number of lines buffered from each source to estimate clock skew before merging starts. */
 const SKEW_SAMPLE_LINES = 5000;
 
@@ -55,6 +49,10 @@ export class Merger {
   readonly #inFlight = new Map<string, number>();
   /** Nodes that have printed a `send` event. */
   readonly #senders = new Set<string>();
+  /** Nodes that have sent to an address of no known node, so that their sends cannot be matched. */
+  readonly #unmatchedSenders = new Set<string>();
+  /** The nodes that have printed an event, by name and by address. */
+  readonly #nodes = new Map<string, string>();
   #nowUs = -Infinity;
   /** False while lines are still being buffered to estimate clock skew. */
   #isMerging = false;
@@ -82,6 +80,7 @@ export class Merger {
     const own = splitLine(line).events;
     const events =
       own.length > 0 ? own : (readEtcdLine(line.slice(0, LIBRARY_LINE_LENGTH_MAX)) ?? []);
+    for (const event of own) this.#learnNames(event);
     const printedUs = integerOf(own[0]?.["us"]) ?? tracedUs(line) ?? parseTimestamp(line);
     source.lastUs = printedUs ?? source.lastUs;
     source.waiting.push({ line, number: source.count, us: source.lastUs, events });
@@ -94,6 +93,34 @@ export class Merger {
     this.#drain();
   }
 
+  #learnNames({ raft, node, address }: Fields): void {
+    const name = nameOf(node);
+    if (name === null || this.#nodes.size >= NAMES_MAX) return;
+    this.#nodes.set(name, name);
+    if (raft === "start") this.#nodes.set(nameOf(address) ?? name, name);
+  }
+
+  /** Returns the name of the node that a name or an address refers to. */
+  #resolve(value: unknown): string {
+    const name = nameOf(value) ?? "";
+    return this.#nodes.get(name) ?? name;
+  }
+
+  /** Returns a key for the sender, receiver and term of a message, such as "a>b 3". */
+  #linkOf({ raft, node, to, from, message }: Fields): string | null {
+    if (!isFields(message) || (raft !== "send" && raft !== "got")) return null;
+    const [source, target] = raft === "send" ? [node, to] : [from, node];
+    const term = integerOf(byNormalizedName(message).get("term")) ?? 0;
+    return `${this.#resolve(source)}>${this.#resolve(target)} ${term}`;
+  }
+
+  #linkTimestampsOf({ us, events }: BufferedLine): readonly LinkTimestamp[] {
+    return events.flatMap((event) => {
+      const link = this.#linkOf(event);
+      return link === null ? [] : [{ link, isSent: event["raft"] === "send", us }];
+    });
+  }
+
   #drain(): void {
     if (!this.#isMerging) {
       if (
@@ -102,7 +129,7 @@ export class Merger {
         return;
       this.#isMerging = true;
       const shifts = clockOffsets(
-        this.#sources.map(({ waiting }) => waiting.flatMap(linkTimestampsOf)),
+        this.#sources.map(({ waiting }) => waiting.flatMap((line) => this.#linkTimestampsOf(line))),
       );
       for (const [at, source] of this.#sources.entries()) source.shiftUs = shifts[at] ?? 0;
     }
@@ -125,8 +152,10 @@ export class Merger {
 
   #isTooEarly({ events }: BufferedLine): boolean {
     return events.some((event) => {
-      const link = event["raft"] === "got" ? linkOf(event) : null;
-      const isPrinted = link !== null && this.#senders.has(nameOf(event["from"]) ?? "");
+      const link = event["raft"] === "got" ? this.#linkOf(event) : null;
+      const from = this.#resolve(event["from"]);
+      const isPrinted =
+        link !== null && this.#senders.has(from) && !this.#unmatchedSenders.has(from);
       return isPrinted && (this.#inFlight.get(link) ?? 0) === 0;
     });
   }
@@ -145,10 +174,12 @@ export class Merger {
   }
 
   #trackMessage(event: Fields): void {
-    const link = linkOf(event);
+    const link = this.#linkOf(event);
     if (link === null) return;
     const isSent = event["raft"] === "send";
-    if (isSent) this.#senders.add(nameOf(event["node"]) ?? "");
+    const [node, to] = [this.#resolve(event["node"]), this.#resolve(event["to"])];
+    if (isSent) this.#senders.add(node);
+    if (isSent && isAddress(to) && !this.#nodes.has(to)) this.#unmatchedSenders.add(node);
     const open = (this.#inFlight.get(link) ?? 0) + (isSent ? 1 : -1);
     if (open > 0) this.#inFlight.set(link, open);
     else this.#inFlight.delete(link);
@@ -162,13 +193,6 @@ function bufferedCount({ waiting, from }: Source): number {
 
 function isEmpty(source: Source): boolean {
   return bufferedCount(source) === 0;
-}
-
-function linkTimestampsOf({ us, events }: BufferedLine): readonly LinkTimestamp[] {
-  return events.flatMap((event) => {
-    const link = linkOf(event);
-    return link === null ? [] : [{ link, isSent: event["raft"] === "send", us }];
-  });
 }
 
 function headOf({ waiting, from }: Source): BufferedLine {
