@@ -40,6 +40,24 @@ test("a whole cluster that restarts blank within a failed test has lost its stat
   expect(resultOf(...lines, "--- PASS: TestPersist (1s)")).toMatch(/^inconclusive/);
 });
 
+test("a unit test that creates its only node twice is inconclusive, not a restart", () => {
+  const round = (life: number) =>
+    [
+      { raft: "start", peers: 3, run: "votes" },
+      { raft: "state", role: "follower", term: 0, vote: -1 },
+      { raft: "got", from: 2, message: { term: 1, candidateId: 2 } },
+      { raft: "state", role: "follower", term: 1, vote: 2 },
+      { raft: "send", to: 2, message: { term: 1, voteGranted: true } },
+    ].map((event) => JSON.stringify({ ...event, node: 1, life }));
+  expect(resultOf(...round(1), ...round(2))).toMatch(/^inconclusive; 1; a new cluster starts/);
+});
+
+test("a run event separates two clusters of one test that the helper has named", () => {
+  const [one, other] = [linesOf(0, { run: "table" }), linesOf(1, { run: "table" })];
+  expect(resultOf(...one, ...other)).toMatch(/^inconclusive/);
+  expect(resultOf(...one, '{"raft":"run"}', ...other)).toBe("no violation; 2");
+});
+
 test("interleaved tests are inconclusive, unless their start events name the run", () => {
   expect(resultOf(...interleave(linesOf(0), linesOf(1)))).toMatch(
     /^inconclusive; 1; tests ran in parallel/,
