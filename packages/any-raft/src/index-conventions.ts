@@ -28,6 +28,14 @@ export class IndexConventions {
     return this.#messageShift === 1 || this.#commitShift === 1 || this.#logShift === 1;
   }
 
+  /**
+   * True if messages count from 0 but the commit index does not start at -1. It may then be either
+   * a count or a zero-based index, and is taken as the former, which claims one entry less.
+   */
+  get mayUnderstateCommit(): boolean {
+    return this.#messageShift === 1 && this.#commitShift === 0;
+  }
+
   /** Converts the log fields of a `state` event. `entries` is null if the event has no log. */
   log(
     first: number | null,

@@ -14,6 +14,8 @@ export interface Sending extends SentMessage {
   readonly candidates: readonly Request[];
   /** For a reply, the one of `candidates` that claims the least about the sender. */
   readonly request: Request | undefined;
+  /** True if `summary.prevLogIndex` was printed, in a numbering that is understood. */
+  readonly hasPosition: boolean;
 }
 
 export interface Delivery extends SentMessage {
@@ -51,7 +53,7 @@ export class RpcTracker {
     const summary = this.#summarize(message, rpc, isReply, request);
     const sent = { id: this.#newId(node), sentAtUs: atUs, rpc, summary };
     this.#inFlight.add({ source: node.nodeId, target: target.nodeId, message }, sent);
-    return { ...sent, candidates, request };
+    return { ...sent, candidates, request, hasPosition: this.#hasPosition(message) };
   }
 
   receive(node: NodeState, source: NodeState, message: PrintedMessage, atUs: number): Delivery {

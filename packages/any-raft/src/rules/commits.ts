@@ -22,6 +22,8 @@ export interface CommitContext extends RuleContext {
   readonly printedUs: () => number;
   /** How far the clocks of two nodes may differ without being corrected. */
   readonly skewUs: () => number;
+  /** Returns true if the program may have committed one entry more than its state is read as. */
+  readonly mayUnderstateCommit: () => boolean;
 }
 
 const REPORTED_MAX = 100;
@@ -88,6 +90,7 @@ export class CommitRules implements RuleCheck {
     const { nodeId, commitIndex: index, log } = node;
     const isLeader = node.role === "leader" && before.role !== "follower";
     if (!isLeader || term >= node.term || membership.size === 1) return null;
+    if (this.#context.mayUnderstateCommit() && log.termAt(index + 1) === node.term) return null;
     // A leader may advance in small steps once a majority has an entry of its own term.
     let own = index + 1;
     while (own <= log.lastIndex && log.termAt(own) !== node.term) own += 1;

@@ -1,6 +1,7 @@
 /** Runs the checks for the rules of Figure 2 on each step of a run. */
 import { AppendRules } from "./appends.ts";
 import { CommitRules, type CommitContext } from "./commits.ts";
+import { FollowerCommitRules } from "./follower-commits.ts";
 import { RestartRules } from "./restarts.ts";
 import type { BrokenRule, RuleCheck, Step } from "./rule.ts";
 import { SnapshotRules } from "./snapshots.ts";
@@ -13,7 +14,14 @@ export class RuleChecker {
   constructor(context: CommitContext) {
     this.#context = context;
     // One mistake can break several rules, so the more specific checks come first.
-    const kinds = [RestartRules, SnapshotRules, VoteRules, AppendRules, CommitRules];
+    const kinds = [
+      RestartRules,
+      SnapshotRules,
+      VoteRules,
+      AppendRules,
+      CommitRules,
+      FollowerCommitRules,
+    ];
     this.#checks = kinds.map((Kind) => new Kind(context));
   }
 

@@ -26,6 +26,8 @@ export const RULES = {
     "Figure 2, Leaders: a leader commits an entry only when a majority has stored it.",
   "commit of an earlier term":
     "Figure 2, Leaders: a leader counts replicas only for an entry of its current term.",
+  "commit of an unverified entry":
+    "Figure 2, AppendEntries: a follower sets commitIndex to the minimum of leaderCommit and the index of the last new entry.",
   "restart without committed entries":
     "Figure 2, Persistent state: the log is on stable storage, so committed entries survive a restart.",
   "wrong snapshot index":

@@ -74,6 +74,68 @@ describe("commits", () => {
     covered.state(1, { commit: 1 });
     expect(first(covered)).toBeNull();
   });
+
+  test("a commit index that may be zero-based is not taken for a commit of an earlier term", () => {
+    const cluster = new PrintedCluster();
+    cluster.send(0, 1, { term: 1, candidateId: 0, lastLogIndex: -1, lastLogTerm: 0 }, false);
+    cluster.elect(0, 1, [1, 2]);
+    for (const node of [0, 1]) cluster.state(node, { log: [A] });
+    cluster.elect(1, 2, [2]);
+    cluster.state(1, { log: [A, C] });
+    cluster.state(1, { commit: 1 });
+    expect(first(cluster)).toBeNull();
+  });
+});
+
+describe("a follower's commits", () => {
+  /** Node 1 leads term 2 and has committed everything. Node 0 has the entries of term 1. */
+  function inherited(): PrintedCluster {
+    const cluster = led([A, B]);
+    cluster.print("start", 0, { peers: 3 });
+    cluster.state(0, { role: "Follower", commit: 0, log: [A, B] });
+    cluster.elect(1, 2, [2]);
+    cluster.replicate(1, [A, B, C], [2]);
+    return cluster;
+  }
+
+  function commitAfter(cluster: PrintedCluster, request: object, commit: number): void {
+    cluster.send(1, 0, { ...request, leaderCommit: 3 });
+    cluster.send(0, 1, { term: 2, success: true });
+    cluster.state(0, { term: 2, vote: -1, commit });
+  }
+
+  test("a commit beyond the request's last entry is reported although the logs match", () => {
+    const cluster = inherited();
+    commitAfter(cluster, append(2, 1, 1), 2);
+    expect(first(cluster)).toBe(
+      "commit of an unverified entry: Node 0 commits index 2, an entry of term 1, although its log " +
+        "is known to match that of the leader of term 2 only through index 1.",
+    );
+  });
+
+  test("a follower may commit what an earlier request of the same term has verified", () => {
+    const cluster = inherited();
+    commitAfter(cluster, append(2, 2, 1), 0);
+    commitAfter(cluster, append(2, 0, 0), 2);
+    expect(first(cluster)).toBeNull();
+  });
+
+  test("a follower may commit entries of several requests before it replies to any", () => {
+    const cluster = led();
+    cluster.state(1, { log: [A, B] });
+    cluster.elect(1, 2, [0, 2]);
+    cluster.replicate(1, [A, B, C], [2]);
+    for (const request of [append(2, 0, 0, 1), append(2, 1, 1, 1)])
+      cluster.send(1, 0, { ...request, leaderCommit: 3 });
+    cluster.state(0, { log: [A, B], commit: 2 });
+    expect(first(cluster)).toBeNull();
+  });
+
+  test("a commit after a heartbeat without a position is not judged", () => {
+    const cluster = inherited();
+    commitAfter(cluster, { term: 2 }, 2);
+    expect(first(cluster)).toBeNull();
+  });
 });
 
 describe("votes", () => {
@@ -247,10 +309,14 @@ describe("snapshots", () => {
     );
   });
 
-  test("a snapshot with the wrong last included term is reported", () => {
+  test.each([
+    { term: 1, lastIncludedIndex: 1, lastIncludedTerm: 7 },
+    { term: 1, lastIncludedLogIndex: 1, lastIncludedLogTerm: 7 },
+    append(1, 1, 7),
+  ])("the wrong last included term in %j is reported", (request) => {
     const cluster = led([A]);
     cluster.print("state", 0, { first: 2 });
-    cluster.send(0, 2, { term: 1, lastIncludedIndex: 1, lastIncludedTerm: 7 });
+    cluster.send(0, 2, request);
     expect(first(cluster)).toMatch(
       /^wrong snapshot index: .* but its entry at that index was of term 1/,
     );

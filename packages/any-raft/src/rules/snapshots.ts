@@ -23,12 +23,18 @@ export class SnapshotRules implements RuleCheck {
     return this.#compacted(step, compaction) ?? this.#installed(step, compaction);
   }
 
-  #sent({ node, rpc, summary }: Sent): BrokenRule | null {
+  /** Detects a request that has the wrong term for a snapshot's last included entry. */
+  #sent({ node, rpc, summary, hasPosition }: Sent): BrokenRule | null {
     const { reply, prevLogIndex: index, prevLogTerm: term } = summary;
     const own = node.log.termAt(index);
-    if (rpc !== "snapshot" || reply || term === 0 || own === 0 || own === term) return null;
+    if (reply || term === 0 || own === 0 || own === term) return null;
+    const isAtSnapshot = rpc === "append" && hasPosition && index === node.log.firstIndex - 1;
+    if (rpc !== "snapshot" && !isAtSnapshot) return null;
     if (node.role !== "leader" || node.term !== summary.term) return null;
-    const sentence = richText`${this.#context.naming.Node(node.nodeId)} sends a snapshot with last included index ${index} and last included ${plainTerm(term)}, but its entry at that index was of ${plainTerm(own)}.`;
+    const request = isAtSnapshot
+      ? richText`AppendEntries with prevLogIndex ${index}, where its snapshot ends, and prevLogTerm ${term}`
+      : richText`a snapshot with last included index ${index} and last included ${plainTerm(term)}`;
+    const sentence = richText`${this.#context.naming.Node(node.nodeId)} sends ${request}, but its entry at that index was of ${plainTerm(own)}.`;
     return mistake(
       node.nodeId,
       sentence,
