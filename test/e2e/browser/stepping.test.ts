@@ -140,9 +140,10 @@ test("one panel sets network, disk, timing and load options, and Heal all resets
 });
 
 test("two nodes that campaign simultaneously after a leader crash become candidates in the same term", async () => {
-  for (const { id, health } of await playground.nodes()) {
-    if (health !== "HEALTH_RUNNING") await playground.call("RestartNode", { nodeId: id });
-  }
+  // The node that the previous test's Heal all restarted may still be starting.
+  await expect
+    .poll(async () => (await playground.nodes()).every(({ health }) => health === "HEALTH_RUNNING"))
+    .toBe(true);
   const oldLeader = await playground.leader();
   const others = (await playground.nodes()).map(({ id }) => id).filter((id) => id !== oldLeader.id);
   for (const id of others) await node(id, "follower, .*running").waitFor();
