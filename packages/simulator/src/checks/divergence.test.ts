@@ -89,7 +89,8 @@ test(
     const crashes = { kind: "crash", intervalUs: 900_000, durationUs: 50_000 } as const;
     const overrides = { ...snapshots, clientCount: 2, restUs: 200_000, faults: [crashes] };
     let explanation = "";
-    for (let seed = 1; seed <= 30 && explanation === ""; seed += 1) {
+    // With some seeds, a read exposes the bug before the run ends.
+    for (let seed = 1; seed <= 30 && !explanation.includes("diverges"); seed += 1) {
       const options = { seed, nodeCount: 3, seconds: 6, overrides };
       const { violation } = simulate({ ...options, sabotage: { createKv: createCompactingKv } });
       explanation = violation?.explanation ?? "";
