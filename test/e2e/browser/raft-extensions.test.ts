@@ -85,9 +85,9 @@ test("the web UI names both majorities during joint consensus", async () => {
   await playground.call("SetSpeed", { speed: 1 });
   await expect.poll(() => statusLine().innerText()).not.toContain("Joint");
   const members = page.locator(".facts .wide");
-  await expect.poll(() => members.innerText()).toBe("members 1, 2, 3, 4");
+  await expect.poll(() => members.innerText()).toBe("configuration voters 1, 2, 3, 4");
   expect(await runCli("member", "remove", "4")).toMatchObject({ exitCode: 0 });
-  await expect.poll(() => members.innerText()).toBe("members 1, 2, 3");
+  await expect.poll(() => members.innerText()).toBe("configuration voters 1, 2, 3");
 });
 
 test("the web UI shows a lock's holder and waiter, and reports the handover on release", async () => {
@@ -123,5 +123,7 @@ test("the node menu demotes a voter through joint consensus and promotes it agai
   await node(other, "learner, term \\d+, running").waitFor();
   await clickNodeMenuItem(other, "Promote to voter");
   await node(other, "follower, term \\d+, running").waitFor();
-  await expect.poll(() => page.locator(".facts .wide").innerText()).toBe("members 1, 2, 3");
+  await expect
+    .poll(() => page.locator(".facts .wide").innerText())
+    .toBe("configuration voters 1, 2, 3");
 });
