@@ -57,6 +57,13 @@ class WatchStream {
     await expect.poll(() => this.#pendingCount, { interval: 2 }).toBe(0);
   }
 
+  async waitForEventOfLastWatch(): Promise<void> {
+    const { watchId, from } = this.last!;
+    await expect
+      .poll(() => this.received.get(watchId)!.length, { interval: 2 })
+      .toBeGreaterThan(from + 1);
+  }
+
   isOpen(watchId: bigint): boolean {
     const entries = (this.received.get(watchId) ?? []) as {
       created?: boolean;
@@ -166,20 +173,21 @@ test.skipIf(!isEtcdInstalled)(title, async () => {
     const jsonWatches: [NonNullable<WatchStream["last"]>, JsonWatch][] = [];
     const expectSameEvents = () =>
       expect.poll(() => ours.received, { interval: 5 }).toEqual(theirs.received);
+    // Both servers deliver events asynchronously, and a compaction or a cancellation drops those
+    // that are still pending. Once a new watch on a past revision has its event, all have caught up.
+    const catchUp = async (): Promise<void> => {
+      await Promise.all(
+        [both.theirs, both.ours].map((client) => sendKvRequest(client, MARKER_PUT)),
+      );
+      const value = { key: MARKER_PUT.key, startRevision: BigInt(await newestRevision()) };
+      await send({ case: "createRequest", value });
+      for (const stream of [theirs, ours]) await stream.waitForEventOfLastWatch();
+      await expectSameEvents();
+    };
     for (const step of sequence) {
       if (step.do === "write") {
         if (crashesEtcd(step.command, both.theirMinor)) continue;
-        // etcd syncs all lagging watches together every 100 ms. So before compacting, create one
-        // more watch on a past revision: once that watch receives its event, all watches have
-        // caught up.
-        if (step.command.kind === "compact") {
-          await Promise.all(
-            [both.theirs, both.ours].map((client) => sendKvRequest(client, MARKER_PUT)),
-          );
-          const value = { key: MARKER_PUT.key, startRevision: BigInt(await newestRevision()) };
-          await send({ case: "createRequest", value });
-          await expectSameEvents();
-        }
+        if (step.command.kind === "compact") await catchUp();
         await Promise.all([
           sendKvRequest(both.theirs, step.command),
           sendKvRequest(both.ours, step.command),
@@ -190,6 +198,7 @@ test.skipIf(!isEtcdInstalled)(title, async () => {
       // compacted.
       await expectSameEvents();
       if (step.do === "cancel") {
+        if (theirs.isOpen(step.id)) await catchUp();
         if (theirs.isOpen(step.id)) {
           await send({ case: "cancelRequest", value: { watchId: step.id } });
         }
