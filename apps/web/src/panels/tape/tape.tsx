@@ -138,7 +138,9 @@ export function TapePanel() {
   return (
     <div className="tape">
       <SheetBar />
-      <p className="tape-hint">Put a key or crash the leader, then replay it here.</p>
+      {!isThirdPartyCluster() && (
+        <p className="tape-hint">Put a key or crash the leader, then replay it here.</p>
+      )}
       <div className="tape-line">
         <PlayButton {...tape} />
         <time className="tape-clock">{formatClock(shownUs - startUs)}</time>
