@@ -60,10 +60,10 @@ describe("a core that grants votes without checking the candidate's log", () => 
   let replay: string;
 
   beforeAll(() => {
-    result = run(BUG, `--seeds ${SEEDS} --nodes 3 --seconds 4 --jobs 2 --explain`);
+    result = run(BUG, `--seeds ${SEEDS} --nodes 3 --seconds 5 --jobs 2 --explain`);
     const failed = [...result.output.matchAll(/^seed (\d+) violates /gm)].map(([, each]) => each!);
     seed = failed.toSorted((left, right) => Number(left) - Number(right))[0] ?? "none";
-    replay = `--seed ${seed} --nodes 3 --seconds 4 --explain`;
+    replay = `--seed ${seed} --nodes 3 --seconds 5 --explain`;
   }, 60_000);
 
   test("simulate exits with 1 and reports each failing seed with its invariant, time and replay command", () => {
@@ -91,7 +91,7 @@ describe("a core that grants votes without checking the candidate's log", () => 
     );
     expect(Number(left)).toBeLessThan(Number(before));
     const story = result.output.slice(
-      result.output.indexOf(`\nSeed ${seed}, 4 s, with a fixed fault schedule`),
+      result.output.indexOf(`\nSeed ${seed}, 5 s, with a fixed fault schedule`),
     );
     const [invariant = "", explanation = ""] = capture(story, /SIM {5}(.+?): (.+)\n\nnode 1: /);
     expectViolation(story, invariant, explanation);
@@ -121,7 +121,7 @@ describe("a core that grants votes without checking the candidate's log", () => 
     expect(whole.exitCode).toBe(1);
     expect(whole.output).toContain(`${line}\n`);
     expect(whole.output).not.toContain("shrunk in");
-    expect(whole.output).toContain(`\nSeed ${seed}, 4 s\n`);
+    expect(whole.output).toContain(`\nSeed ${seed}, 5 s\n`);
     expect(whole.output).toContain("Enabled faults: ");
     expectViolation(whole.output.slice(whole.output.indexOf("\nSeed ")), invariant, explanation);
   });

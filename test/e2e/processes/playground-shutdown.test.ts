@@ -123,8 +123,8 @@ test("the playground reports a web UI or node port that is in use, and suggests 
   await new Promise((resolve) => void server.close(resolve));
 });
 
-test("the playground reports an invalid flag value and exits with code 1", async () => {
+test("the playground reports an invalid flag value and exits with code 64", async () => {
   const playground = run(process.execPath, [main, "--nodes", "12"]);
-  expect(await playground.ended).toBe(1);
+  expect(await playground.ended).toBe(64);
   expect(playground.output()).toContain("Expected a whole number from 1 to 9, got '12'.");
 });
