@@ -2,10 +2,10 @@
 import { customMachineOf } from "@raftarium/observer";
 import { useMemo, useState } from "react";
 import { createMachineSender, validateInput } from "../../commands/machine-client.ts";
-import { useCommands, useStore, useTimeline } from "../../state/hooks.ts";
-import { Button, TextButton } from "../../ui/button.tsx";
-import { sheets } from "../sheets.ts";
+import { useCommands, useTimeline } from "../../state/hooks.ts";
+import { Button } from "../../ui/button.tsx";
 import { admitRequest } from "./client-model.ts";
+import { ClientHeader } from "./client-header.tsx";
 import { Result } from "./client-result.tsx";
 import { RequestOptions } from "./request-options.tsx";
 import { useRequests, type RequestSettings } from "./use-requests.ts";
@@ -24,7 +24,6 @@ export default function MachinePanel() {
   const name = useTimeline(({ view }) => customMachineOf(view)?.name ?? "");
   const usesJson = useTimeline(({ view }) => customMachineOf(view)?.usesJson === true);
   const { unavailable } = useCommands();
-  const { connectOpen } = useStore(sheets);
   const sender = useMemo(() => createMachineSender({ usesJson }), [usesJson]);
   const { requests, send, stop, moveToTop } = useRequests(sender);
   const [choice, setChoice] = useState(DEFAULT_CHOICE);
@@ -59,16 +58,7 @@ export default function MachinePanel() {
       aria-label="Client"
       onSubmit={(event) => event.preventDefault()}
     >
-      <header>
-        <h2 className="panel-title">Client</h2>
-        <TextButton
-          id="connect-button"
-          aria-expanded={connectOpen}
-          onClick={() => sheets.change({ connectOpen: !connectOpen })}
-        >
-          Connect your program
-        </TextButton>
-      </header>
+      <ClientHeader />
       {ROWS.map(({ kind, label, button }) => (
         <div className="machine-row" key={kind}>
           <label>

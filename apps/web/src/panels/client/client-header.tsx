@@ -1,0 +1,20 @@
+/** The heading of the client form, with the button that opens "Connect your program". */
+import { useSelector } from "../../state/hooks.ts";
+import { TextButton } from "../../ui/button.tsx";
+import { sheets } from "../sheets.ts";
+
+export function ClientHeader() {
+  const connectOpen = useSelector(sheets, (state) => state.connectOpen);
+  return (
+    <header>
+      <h2 className="panel-title">Client</h2>
+      <TextButton
+        id="connect-button"
+        aria-expanded={connectOpen}
+        onClick={() => sheets.change({ connectOpen: !connectOpen })}
+      >
+        Connect your program
+      </TextButton>
+    </header>
+  );
+}
