@@ -110,10 +110,18 @@ export function* sortIndexes(
   return from;
 }
 
+/** Returns the indexes of distinct names in sorted order. */
+export function orderOfNames(names: readonly string[], budget: WorkBudget): Steps<Uint32Array> {
+  return sortIndexes(
+    names.length,
+    (left, right) => (names[left]! < names[right]! ? -1 : 1),
+    budget,
+  );
+}
+
 /** Returns a sorted copy of the names. */
 export function* sortNames(names: readonly string[]): Steps<string[]> {
-  const compare = (left: number, right: number): number => (names[left]! < names[right]! ? -1 : 1);
-  const order = yield* sortIndexes(names.length, compare, new WorkBudget());
+  const order = yield* orderOfNames(names, new WorkBudget());
   return Array.from(order, (index) => names[index]!);
 }
 
