@@ -121,7 +121,7 @@ test("timestamps are parsed with and without a time zone", () => {
   expect(parseTimestamp("nothing")).toBeNull();
 });
 
-test("an etcd node that restarts is not accused of losing the vote that it does not log", () => {
+test("an etcd node that restarts causes no violation for losing the vote that it does not log", () => {
   const restart =
     "newRaft 2 [peers: [1,2], term: 2, commit: 3, applied: 0, lastindex: 4, lastterm: 2]";
   expect(read([...ETCD, restart].join("\n")).run.findings).toEqual([]);

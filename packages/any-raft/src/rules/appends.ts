@@ -25,9 +25,9 @@ export class AppendRules implements RuleCheck {
   }
 
   #replied({ node, summary, rpc, request, candidates }: Sent): BrokenRule | null {
-    const isJudged =
+    const isCheckable =
       summary.success && (rpc === "append" || rpc === "vote") && node.inbox.isComplete;
-    if (!isJudged || request === undefined || this.#reported.has(request)) return null;
+    if (!isCheckable || request === undefined || this.#reported.has(request)) return null;
     if (candidates.every(isStale)) return this.#stale(node, request);
     if (candidates.some((other) => other.mayMatch && !isStale(other)) || isStale(request))
       return null;

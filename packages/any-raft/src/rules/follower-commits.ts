@@ -9,7 +9,7 @@ import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.
 import type { Changed, Step } from "./rule.ts";
 import { inOrder, requestSteps } from "./steps.ts";
 
-/** What a follower has been told by the leader of one term. */
+/** A follower's replication state under the leader of one term. */
 interface Replication {
   readonly term: Term;
   /** The highest index through which a request may have passed the consistency check. */

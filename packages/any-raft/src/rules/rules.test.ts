@@ -131,7 +131,7 @@ describe("a follower's commits", () => {
     expect(first(cluster)).toBeNull();
   });
 
-  test("a commit after a heartbeat without a position is not judged", () => {
+  test("a commit after a heartbeat without a position is not checked", () => {
     const cluster = inherited();
     commitAfter(cluster, { term: 2 }, 2);
     expect(first(cluster)).toBeNull();
@@ -196,7 +196,7 @@ describe("AppendEntries", () => {
     expect(first(cluster)).toBeNull();
   });
 
-  test("positions that contradict the leader's own log are not judged", () => {
+  test("positions that contradict the leader's own log are not checked", () => {
     const cluster = led([A]);
     cluster.send(0, 1, append(1, 2, 1));
     cluster.send(1, 0, { term: 1, success: true });
