@@ -1,7 +1,7 @@
 /**
  * A distributed lock. Start this in two terminals: the second waits until the first exits. The
  * fencing token increases with each holder, so the protected resource should reject any token lower
- * than one it has seen. Requires the `raftarium` package (docs/package.md).
+ * than one it has seen. Requires the `raftarium` package (docs/getting-started/install.md).
  */
 import { setTimeout } from "node:timers/promises";
 import { bytesOf, connectNodes, lock } from "raftarium/client";

@@ -1,4 +1,4 @@
-/** Tests every installation method in docs/package.md, each in a separate project. */
+/** Tests every installation method in docs/getting-started/install.md, each in a separate project. */
 import { execFileSync } from "node:child_process";
 import { createServer } from "node:http";
 import { join } from "node:path";

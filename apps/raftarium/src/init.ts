@@ -44,7 +44,10 @@ export function createInitCommand(): Command {
       "configure one node on each of these hosts (A,B,C), all on the same port, and generate a " +
         "token for attaching the web UI",
     )
-    .option("--tls", "with --hosts: enable TLS using A.crt, A.key and ca.crt (docs/security.md)")
+    .option(
+      "--tls",
+      "with --hosts: enable TLS using A.crt, A.key and ca.crt (docs/guides/tls-and-auth.md)",
+    )
     .option(
       "--control",
       "with --hosts: allow the web UI to cut links, and to slow down or freeze time",

@@ -98,8 +98,8 @@ try {
   await createHistory(playground);
   await injectFaults(playground, page);
   for (const [scheme, file] of [
-    ["dark", "page-dark.png"],
-    ["light", "page-light.png"],
+    ["dark", "images/web-ui-dark.png"],
+    ["light", "images/web-ui-light.png"],
   ] as const) {
     await page.emulateMedia({ colorScheme: scheme });
     // The theme transition starts after a short delay. Wait until no CSS transition has run for 200

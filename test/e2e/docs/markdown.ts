@@ -17,7 +17,7 @@ import { join } from "node:path";
 export const root = join(import.meta.dirname, "../../..");
 
 export interface Block {
-  /** The file and line of the block, such as `docs/membership.md:47`. */
+  /** The file and line of the block, such as `docs/guides/membership.md:47`. */
   readonly location: string;
   readonly language: string;
   readonly annotations: ReadonlyMap<string, string>;

@@ -1,7 +1,7 @@
 /**
  * A state machine of one's own: counters with names. A command is a line of text, `add apples 3`;
  * its result is the new number, or a line that begins with `cannot`. A question is a name; the
- * answer is its number. See docs/state-machine.md.
+ * answer is its number. See docs/guides/custom-state-machine.md.
  */
 import type { Applied, StateMachine } from "../../../packages/node/src/ports.ts";
 

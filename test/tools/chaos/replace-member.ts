@@ -1,4 +1,4 @@
-/** Replaces a member that lost its data directory, as an operator would (docs/membership.md). */
+/** Replaces a member that lost its data directory, as an operator would (docs/guides/membership.md). */
 import { setTimeout as pause } from "node:timers/promises";
 import type { RaftClient } from "@raftarium/client";
 import type { ChaosNode, Peer } from "./node.ts";

@@ -93,7 +93,7 @@ export function createCommand(): Command {
     )
     .option(
       "--state-machine <module>",
-      "run your own state machine instead of the key-value store (docs/testing-a-state-machine.md)",
+      "run your own state machine instead of the key-value store (docs/guides/test-a-state-machine.md)",
     )
     .option(
       "--lease-reads",

@@ -9,7 +9,7 @@ export interface CertificateKeyPair {
 
 export interface TestAuthority {
   readonly file: string;
-  /** Issues a node certificate. `node` and `client` follow the instructions in docs/security.md. */
+  /** Issues a node certificate. `node` and `client` follow the instructions in docs/guides/tls-and-auth.md. */
   node(name: string, names?: string): CertificateKeyPair;
   client(name: string): CertificateKeyPair;
   /** Issues a certificate with exactly these extensions, in OpenSSL's syntax. */

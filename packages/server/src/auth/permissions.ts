@@ -1,6 +1,6 @@
 /**
  * The RBAC requirement of each RPC method when auth is enabled, as documented in
- * docs/client-api.md. A method that is missing here is a compile error, and a missing service
+ * docs/reference/api.md. A method that is missing here is a compile error, and a missing service
  * cannot be served.
  */
 import type { DescMethod, DescService, MessageShape } from "@bufbuild/protobuf";

@@ -96,7 +96,8 @@ export function explainEtcdFlags(
     return advice === null ? [] : [`  --${name}: ${advice}`];
   });
   if (lines.length === 0) return null;
-  const heading = "expected settings in --config FILE (docs/configuration.md), got flags of etcd:";
+  const heading =
+    "expected settings in --config FILE (docs/reference/configuration.md), got flags of etcd:";
   return [heading, ...new Set(lines)].join("\n");
 }
 
@@ -109,7 +110,8 @@ export function warningsForEtcdVariables(variables: NodeJS.ProcessEnv): string[]
     )
     .map(([name]) => {
       const flag = name.slice("ETCD_".length).toLowerCase().replaceAll("_", "-");
-      const advice = adviceForEtcdFlag(flag) ?? "see docs/configuration.md for its settings";
+      const advice =
+        adviceForEtcdFlag(flag) ?? "see docs/reference/configuration.md for its settings";
       return `${name} is ignored, because a node does not read etcd's environment variables: ${advice}`;
     })
     .toSorted();
