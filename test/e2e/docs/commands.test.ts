@@ -25,7 +25,7 @@ function missingProgram(block: Block): string | undefined {
     .map((command) => command.split(" ")[0] ?? "")
     .find(
       (program) =>
-        !["pnpm", "npx"].includes(program) &&
+        !["pnpm", "npx", "raftarium"].includes(program) &&
         spawnSync("sh", ["-c", `command -v ${program}`]).status !== 0,
     );
   return missing && `${missing} is not installed`;

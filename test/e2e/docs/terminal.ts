@@ -1,6 +1,7 @@
 /**
  * Runs commands as a reader of the docs would, in a private checkout and a network namespace in
- * which all ports are free. `pnpm` and `npx` are replaced with stubs that skip package resolution.
+ * which all ports are free. `pnpm` and `npx` are replaced with stubs that skip package resolution,
+ * and `raftarium` runs from the checkout's sources.
  */
 import {
   chmodSync,
@@ -38,6 +39,7 @@ export class Terminals {
     mkdirSync(join(folder, ".bin"));
     writeProgram(join(folder, ".bin/pnpm"), pnpmScript());
     writeProgram(join(folder, ".bin/npx"), 'shift 2; exec pnpm "$@"');
+    writeProgram(join(folder, ".bin/raftarium"), 'exec pnpm raftarium "$@"');
     return new Terminals(folder, await openNamespace());
   }
 
