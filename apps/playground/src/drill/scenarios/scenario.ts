@@ -1,0 +1,129 @@
+/** The contract between the drill's run loop and its scenarios. */
+import type { Playground } from "../../playground.ts";
+
+/** The program under test. The run loop owns its process. */
+export interface Program {
+  /** Describes how the process ended, such as "exit code 1" or "SIGSEGV". Null while it runs. */
+  exit(): string | null;
+  /** Stops the process if it is running, and starts it again. Resolves once it was spawned. */
+  restart(): Promise<void>;
+  /** Suspends the process and its children with SIGSTOP. */
+  pause(): void;
+  /** Continues the process and its children with SIGCONT. */
+  resume(): void;
+  /**
+   * Returns the CPU time that the process and its children have used, or null if the platform does
+   * not report it. It reveals a busy loop that sends no requests.
+   */
+  cpuMs?(): number | null;
+}
+
+export interface DrillContext {
+  /** A ready playground that runs at real time. */
+  readonly playground: Playground;
+  readonly program: Program;
+  /** Reports what the drill is doing, such as "waiting for services/orders/1 to return". */
+  readonly progress: (text: string) => void;
+  /** Aborts the drill. Pending calls then reject with the signal's reason. */
+  readonly signal: AbortSignal;
+  /** How long the program may take to recover after a fault has ended. The default is 35 s. */
+  readonly recoveryMs?: number | undefined;
+  /** False if the drill must not write keys, so that all changes come from `--load`. */
+  readonly writesProbes?: boolean | undefined;
+}
+
+/** What the drill learned about the program. Keys and ranges are display text. */
+export interface Profile {
+  /** The user agents of the program's clients. */
+  readonly agents: readonly string[];
+  /** The language that the user agents suggest, such as "Go". Null if it is unknown. */
+  readonly language: string | null;
+  /** The watched keys and ranges, such as `orders/*`. */
+  readonly watches: readonly string[];
+  readonly leases: readonly {
+    readonly ttlMs: number;
+    /** False if the program has not renewed the lease, which is then meant to expire. */
+    readonly isRenewed: boolean;
+    readonly keys: readonly string[];
+  }[];
+  /** The names of the locks and elections that the program holds or waits for. */
+  readonly locks: readonly string[];
+  readonly readCount: number;
+  readonly writeCount: number;
+}
+
+/** The result of waiting for a program that was just started. */
+export type Startup =
+  | { readonly state: "steady"; readonly profile: Profile }
+  | { readonly state: "exited"; readonly exit: string }
+  | { readonly state: "not-connected"; readonly waitedMs: number };
+
+export type FindingKind =
+  | "registration-lost"
+  | "watch-not-resumed"
+  | "compaction-ignored"
+  | "events-skipped"
+  | "busy-loop"
+  | "no-failover"
+  | "stale-on-isolated-node"
+  | "write-without-lock"
+  | "write-repeated"
+  | "exited";
+
+export interface Finding {
+  readonly kind: FindingKind;
+  readonly severity: "failure" | "warning";
+  /** The id of the client, or empty if the finding concerns the whole program. */
+  readonly client: string;
+  /** One line for the report's table. */
+  readonly summary: string;
+  /** The facts that support the finding, as sentences in chronological order. */
+  readonly evidence: readonly string[];
+  /** How long the program was given to react. */
+  readonly waitedMs: number;
+  /** The usual fix, in the program's language if that is known. */
+  readonly fix: string;
+  /** The moment that shows the problem, on the clock of the observations. */
+  readonly atUs: number;
+}
+
+export interface ScenarioResult {
+  readonly status: "ok" | "warn" | "fail" | "not-exercised" | "inconclusive";
+  /** Why the scenario was not exercised or is inconclusive. Otherwise empty, or a remark. */
+  readonly reason: string;
+  /** What was done, with its actual figures, such as "cut off for 14 s". */
+  readonly title: string;
+  /** The time from the fault until the program worked again. Null if it is unknown or never did. */
+  readonly outageMs: number | null;
+  /** The findings, which were also emitted as observations. */
+  readonly findings: readonly Finding[];
+  /** True if the program exited or is damaged, and must be restarted before the next scenario. */
+  readonly needsRestart: boolean;
+  /** The start of the scenario, on the clock of the observations. */
+  readonly startedUs: number;
+  readonly durationMs: number;
+}
+
+export interface Scenario {
+  /** The name for `--only`. */
+  readonly name: string;
+  /** The label in the report's table. */
+  readonly title: string;
+  /** One sentence for `--help` and the manual. */
+  readonly description: string;
+}
+
+/**
+ * Runs scenarios against one program. Create it before the program starts, so that it sees every
+ * request, and call one method at a time.
+ */
+export interface Drill {
+  /**
+   * Waits until the program has connected and its watches and leases have stopped changing. Call it
+   * after every start of the program: it forgets the previous process.
+   */
+  waitUntilSteady(connectTimeoutMs: number): Promise<Startup>;
+  /** Runs a scenario, and then removes its faults. Rejects only if the drill is aborted. */
+  run(scenario: Scenario): Promise<ScenarioResult>;
+  close(): void;
+}
