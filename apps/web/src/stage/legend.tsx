@@ -11,6 +11,7 @@ const SHAPES: readonly GlyphMeaning[] = [
   [{ kind: "heartbeat" }, "heartbeat"],
   [{ kind: "vote" }, "RequestVote"],
   [{ kind: "pre-vote" }, "PreVote"],
+  [{ kind: "snapshot" }, "InstallSnapshot"],
   [{ kind: "heartbeat", reply: true }, "reply"],
 ];
 
