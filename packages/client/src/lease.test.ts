@@ -61,6 +61,13 @@ test.each([
   },
 );
 
+test("a held lock reports the key and the create revision that a fenced write compares", async () => {
+  const key = Uint8Array.of(1, 2);
+  const value = { ID: 1n, TTL: 2n, key, kvs: [{ key, createRevision: 7n }] };
+  const client = { call: async () => ({ outcome: "ok", value }) } as unknown as RaftClient;
+  expect(await lock(client, Uint8Array.of(1))).toMatchObject({ value: { key, fence: 7n } });
+});
+
 test("the timeout of lock does not limit how long the lock is held", async () => {
   const locked = await lock(clientWith({}), new Uint8Array(), { timeoutMs: 100 });
   await vi.advanceTimersByTimeAsync(60_000);

@@ -35,7 +35,7 @@ function scripted(...nodes: readonly Responses[]) {
     });
     return { name: `node ${at + 1}`, transport };
   });
-  return { client: createRaftClient({ endpoints }), starts };
+  return { client: createRaftClient({ endpoints }), endpoints, starts };
 }
 
 async function take(changes: AsyncIterable<Change>, count: number): Promise<bigint[]> {
@@ -52,6 +52,24 @@ test("a watch resumes at the next node after the last revision that it received"
   );
   expect(await take(watch(client, { key }), 3)).toEqual([9n, 9n, 12n]);
   expect(starts).toEqual([0n, 8n, 10n]);
+});
+
+test("a watch leaves a node that has no leader", async () => {
+  const isolated = createRouterTransport(({ service }) => {
+    service(Watch, {
+      async *watch(_requests, { requestHeader }) {
+        yield { created: true };
+        // Like etcd, the node ends only the streams that require a leader.
+        if (requestHeader.get("hasleader") !== "true") await new Promise(() => {});
+        throw new ConnectError("etcdserver: no leader", Code.Unavailable);
+      },
+    });
+  });
+  const { endpoints } = scripted([{ created: true }, { events: [put(4n)] }]);
+  const client = createRaftClient({
+    endpoints: [{ name: "isolated", transport: isolated }, ...endpoints],
+  });
+  expect(await take(watch(client, { key, fromRevision: 3n }), 1)).toEqual([4n]);
 });
 
 test("a watch throws on compaction and on errors that are not retryable", async () => {
