@@ -1,0 +1,25 @@
+/** Tests that the campaign accepts only the results that prove something. */
+import { expect, test } from "vitest";
+import { tally, type Report } from "./tally.ts";
+
+const clean: Report = { scenarios: [{ status: "ok" }], findings: [] };
+const failed: Report = { ...clean, findings: [{ kind: "busy-loop", severity: "failure" }] };
+const warned: Report = { ...clean, findings: [{ kind: "exited", severity: "warning" }] };
+const inconclusive: Report = { ...clean, scenarios: [{ status: "inconclusive" }] };
+
+test("a correct variant may cause warnings, but no failure and no inconclusive run", () => {
+  expect(tally(null, [clean, warned])).toMatchObject({
+    isExpected: true,
+    otherKinds: new Map([["exited", 1]]),
+  });
+  expect(tally(null, [clean, failed])).toMatchObject({ isExpected: false, failureCount: 1 });
+  expect(tally(null, [inconclusive, null])).toMatchObject({
+    isExpected: false,
+    inconclusiveCount: 2,
+  });
+});
+
+test("a bug counts as found only if every run reports its kind", () => {
+  expect(tally("busy-loop", [failed, failed])).toMatchObject({ isExpected: true, failureCount: 0 });
+  expect(tally("busy-loop", [failed, warned])).toMatchObject({ isExpected: false, foundCount: 1 });
+});
