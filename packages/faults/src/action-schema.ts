@@ -4,6 +4,7 @@
  */
 import type { DiskFault, LinkView, RaftTiming } from "@raftarium/observer";
 import * as z from "zod/mini";
+import { CLIENT_FAULTS, type ClientFaultAction } from "./client-faults.ts";
 import { MESSAGE_KINDS } from "./link.ts";
 import { NODE_ACTIONS, type NodeActionKind } from "./node-actions.ts";
 
@@ -113,6 +114,18 @@ export const action = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("load"), requestsPerSecond: amount }),
   z.object({ kind: z.literal("request"), request }),
   z.object({ kind: z.literal("client"), client }),
+  /** Injects a fault into the connections of the client with this id or name. */
+  z.object({
+    kind: z.literal("client-fault"),
+    clientId: z.string(),
+    fault: z.enum(Object.keys(CLIENT_FAULTS) as ClientFaultAction[]),
+  }),
+  /** Names a client. An empty name removes its name. */
+  z.object({ kind: z.literal("name-client"), clientId: z.string(), name: z.string() }),
+  /** Revokes the lease with this hexadecimal id. */
+  z.object({ kind: z.literal("revoke-lease"), leaseId: z.string() }),
+  /** Discards the key-value history before `revision`, or before the current one if it is 0. */
+  z.object({ kind: z.literal("compact"), revision: count }),
   z.object({ kind: z.literal("step"), step }),
 ]);
 

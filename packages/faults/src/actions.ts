@@ -12,6 +12,7 @@ import type {
   LongLivedClient,
   Step,
 } from "./action.ts";
+import { CLIENT_FAULTS } from "./client-faults.ts";
 import { throwFaultError } from "./fault-error.ts";
 import {
   isFaulty,
@@ -45,6 +46,10 @@ export const CLOCK_RATE_MIN = 0.01;
 export const CLOCK_RATE_MAX = 100;
 export const REQUESTS_PER_SECOND_MAX = 100_000;
 const REQUEST_ID = /^[\w.-]{1,100}$/u;
+
+const CLIENT_ID_LENGTH_MAX = 200;
+const CLIENT_NAME = /^[^\p{C}]{0,60}$/u;
+const LEASE_ID = /^[\da-f]{1,16}$/iu;
 
 const noValidation = (): void => undefined;
 
@@ -151,6 +156,38 @@ const ACTIONS = {
     },
     check: ({ client }, nodeIds) => validateClient(client, nodeIds),
   },
+  "client-fault": {
+    call: "setClientFault",
+    describe: ({ clientId, fault }) => CLIENT_FAULTS[fault].replace("%", () => clientId),
+    check: ({ clientId }) => validateClientId("set a client's fault", clientId),
+  },
+  "name-client": {
+    call: "nameClient",
+    describe: ({ clientId, name }) =>
+      name === "" ? `remove the name of ${clientId}` : `give ${clientId} the name ${name}`,
+    check({ clientId, name }) {
+      validateClientId("name a client", clientId);
+      if (CLIENT_NAME.test(name)) return;
+      throwFaultError("name a client", "at most 60 printable characters", JSON.stringify(name));
+    },
+  },
+  "revoke-lease": {
+    call: "revokeLease",
+    describe: ({ leaseId }) => `revoke lease ${leaseId}`,
+    check({ leaseId }) {
+      if (LEASE_ID.test(leaseId)) return;
+      throwFaultError("revoke a lease", "an id of 1 to 16 hexadecimal digits", leaseId || "none");
+    },
+  },
+  compact: {
+    call: "compact",
+    describe: ({ revision }) =>
+      revision === 0 ? "compact the history" : `compact the history at revision ${revision}`,
+    check({ revision }) {
+      if (Number.isSafeInteger(revision) && revision >= 0) return;
+      throwFaultError("compact the history", "a revision of 0 or more", revision);
+    },
+  },
   step: {
     call: "step",
     describe({ step }) {
@@ -212,6 +249,12 @@ function validateClient(
     throwFaultError(what, "a name of 1 to 100 letters, digits, dots and dashes", name);
   if ((does === "watch" || does === "lock") && key === "") throwFaultError(what, "a key", "none");
   if (nodeId !== null) validateNodeId(what, nodeId, nodeIds);
+}
+
+function validateClientId(what: string, clientId: string): void {
+  if (clientId.length > 0 && clientId.length <= CLIENT_ID_LENGTH_MAX) return;
+  const expected = `a client id or name of 1 to ${CLIENT_ID_LENGTH_MAX} characters`;
+  throwFaultError(what, expected, `${clientId.length} characters`);
 }
 
 function validateStep(step: Step, nodeIds: readonly NodeId[]): void {

@@ -9,6 +9,7 @@
 import type { NodeId } from "@raftarium/raft";
 import type { Observation, ObservationKind } from "./observation.ts";
 import { beginIncarnation, foldNode, newNode, type Mutable, type NodeDraft } from "./node-fold.ts";
+import { foldClients } from "./client-fold.ts";
 import { Flights } from "./flights.ts";
 import { leasesFrom } from "./locks.ts";
 import { Requests } from "./requests.ts";
@@ -128,6 +129,7 @@ export class Fold {
     if (isUnseenSend(observation)) return;
     const current = this.#drafts.get(nodeId)?.incarnation ?? 0;
     if (incarnation < current) return;
+    foldClients(this.#view, observation);
     if (body.kind === "node-removed") {
       this.#drafts.delete(nodeId);
       this.#owned.delete(nodeId);
@@ -170,6 +172,7 @@ export class Fold {
 
   #applyToCluster(observation: Observation): void {
     const { body } = observation;
+    foldClients(this.#view, observation);
     if (body.kind === "links-changed") {
       this.#view.links = linksByKey(body.links);
     } else if (body.kind === "speed-changed") {

@@ -6,6 +6,7 @@
  * snapshots, so `===` detects changes.
  */
 import type { Configuration, LogIndex, NodeId, Term } from "@raftarium/raft";
+import type { ClientFinding, ClientState, OutputLine } from "./client-observation.ts";
 import type { EntryView, NodeView } from "./node-view.ts";
 import type {
   BodyOf,
@@ -236,6 +237,12 @@ export interface ClusterView {
   readonly leases?: LeasesView;
   /** The newest few watch notifications, oldest first. Omitted if there have been none. */
   readonly notified?: readonly NotifiedView[];
+  /** The clients that the nodes have identified, oldest first. Omitted if there have been none. */
+  readonly clients?: readonly ClientState[];
+  /** The newest findings about clients, oldest first. Omitted if there have been none. */
+  readonly findings?: readonly ClientFinding[];
+  /** The newest lines of output of programs under test, oldest first. Omitted if there are none. */
+  readonly output?: readonly (OutputLine & { readonly atUs: number })[];
   readonly violations: readonly ViolationView[];
   /**
    * The numbers of messages that were received, dropped and omitted since the start of the fold.

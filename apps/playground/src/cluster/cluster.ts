@@ -3,11 +3,12 @@
  */
 import { endedTermOf } from "@raftarium/observer";
 import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/supervisor";
-import { createConnections } from "./connections.ts";
+import { createConnections, type Connections } from "./connections.ts";
 import type { AttachedHooks } from "./processes.ts";
 import { awaitNodeCall, failedPrecondition } from "../base/errors.ts";
 import { createSettings } from "./settings.ts";
 import { createStepping } from "./stepping.ts";
+import { createStoreActions } from "./store-actions.ts";
 import type { TimeOptions } from "./time-settings.ts";
 
 export interface ClusterOptions extends TimeOptions {
@@ -83,6 +84,7 @@ export function createCluster(options: ClusterOptions) {
     route: connections.route,
     leader: connections.leader,
     setLeaving: connections.setDraining,
+    ...createStoreActions(connections),
     ...createStepping({ connections, stream, isFrozen: settings.frozen }),
     /** Starts all nodes. Rejects if any of them fails to start. */
     async start(): Promise<void> {
@@ -98,6 +100,30 @@ export function createCluster(options: ClusterOptions) {
       connections.setDraining(nodeId, true);
       await supervisor.stop(nodeId).finally(() => connections.setDraining(nodeId, false));
     },
+    ...createLeadershipActions(connections, options),
+    /** Registers a node without starting it. `restart` starts it. */
+    add: (spec: NodeSpec) => supervisor.add(spec),
+    /** Stops a node's process and unregisters the node. */
+    async remove(nodeId: number): Promise<void> {
+      const { health, incarnation } = supervisor.view(nodeId);
+      if (health === "running") await supervisor.stop(nodeId);
+      else if (health === "paused" || health === "starting") await supervisor.crash(nodeId);
+      supervisor.remove(nodeId);
+      connections.close(nodeId);
+      settings.forget(nodeId);
+      stream.emit(nodeId, incarnation, { kind: "node-removed" });
+    },
+    process: (nodeId: number) => supervisor.view(nodeId),
+    processes: () => supervisor.views(),
+    async close(): Promise<void> {
+      for (const { nodeId } of supervisor.views()) connections.close(nodeId);
+      await supervisor.close();
+    },
+  };
+}
+
+function createLeadershipActions(connections: Connections, { stream, attached }: ClusterOptions) {
+  return {
     /** Fires a node's election timer immediately. */
     campaign: async (nodeId: number): Promise<void> => {
       const { control } = connections.require(nodeId, "time out");
@@ -117,24 +143,6 @@ export function createCluster(options: ClusterOptions) {
       const { control } = connections.require(leaderId, "call");
       const response = control.transferLeadership({ nodeId: BigInt(nodeId) });
       await awaitNodeCall(leaderId, "transfer leadership", response);
-    },
-    /** Registers a node without starting it. `restart` starts it. */
-    add: (spec: NodeSpec) => supervisor.add(spec),
-    /** Stops a node's process and unregisters the node. */
-    async remove(nodeId: number): Promise<void> {
-      const { health, incarnation } = supervisor.view(nodeId);
-      if (health === "running") await supervisor.stop(nodeId);
-      else if (health === "paused" || health === "starting") await supervisor.crash(nodeId);
-      supervisor.remove(nodeId);
-      connections.close(nodeId);
-      settings.forget(nodeId);
-      stream.emit(nodeId, incarnation, { kind: "node-removed" });
-    },
-    process: (nodeId: number) => supervisor.view(nodeId),
-    processes: () => supervisor.views(),
-    async close(): Promise<void> {
-      for (const { nodeId } of supervisor.views()) connections.close(nodeId);
-      await supervisor.close();
     },
   };
 }

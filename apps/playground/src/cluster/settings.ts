@@ -1,5 +1,5 @@
 /**
- * Holds the current speed, freeze state, and link, disk and clock faults. Each node receives them
+ * Holds the current speed, freeze state, and link, disk, clock and client faults. Each node receives them
  * on every change, and before it may send messages after starting or resuming.
  */
 import { ConnectError } from "@connectrpc/connect";
@@ -11,7 +11,8 @@ import {
   type Fault,
   type LinkView,
 } from "@raftarium/faults";
-import { linkToWire } from "@raftarium/protocol";
+import { clientSettingsToWire, linkToWire } from "@raftarium/protocol";
+import { createClientSettings } from "./client-settings.ts";
 import { createConfigSync } from "./config-sync.ts";
 import type { Connections } from "./connections.ts";
 import type { NodeLink } from "./node-link.ts";
@@ -41,28 +42,26 @@ export function createSettings(
   const nodeIds = () => supervisor.views().map(({ nodeId }) => nodeId);
   const links = createLinkTable(nodeIds);
   const hostFaults = createHostFaults(supervisor, stream);
-  const configuredLinks = new WeakSet<NodeLink>();
   const { isUsed, requireControl } = createControl(options, nodeIds);
 
   const configure = createConfigSync({
     linkTo: (nodeId) => (isUsed() ? connections.to(nodeId) : undefined),
-    async send(nodeId, link) {
+    send(nodeId, link): Promise<void> {
       const timing = time.timing();
-      const wire = {
+      return sendSettings(link, {
         speed: time.speed(),
         frozen: time.frozen(),
         ...(timing !== null && { timing }),
         links: links.links().flatMap((each) => (each.target === nodeId ? linkToWire(each) : [])),
         ...hostFaults.of(nodeId),
-      };
-      const callOptions = configuredLinks.has(link) ? {} : { timeoutMs: FIRST_CONFIGURE_MS_MAX };
-      await link.control.configure(wire, callOptions);
-      configuredLinks.add(link);
+        clients: clients.faults().map(clientSettingsToWire),
+      });
     },
   });
 
   const configureAll = (...groups: readonly (readonly number[])[]) =>
     configureInOrder(groups, configure, connections);
+  const clients = createClientSettings({ ...options, connections, nodeIds, configureAll });
 
   /**
    * Changes to the time settings go to all nodes at once, so that no node appears unresponsive to
@@ -80,6 +79,7 @@ export function createSettings(
     },
   );
 
+  const healAll = () => [links, clients].forEach((faults) => faults.heal());
   const announceLinks = () => stream.emit(0, 1, { kind: "links-changed", links: links.links() });
 
   /**
@@ -110,7 +110,9 @@ export function createSettings(
     },
     partition: (groups: readonly (readonly number[])[]) =>
       changeLinks(groups.flat(), () => links.partition(groups)),
-    heal: () => changeLinks([], () => links.heal()),
+    /** Ends the faults of all links and clients. */
+    heal: () => changeLinks([], healAll),
+    ...clients.actions,
     links: () => links.links(),
     /** Sets a disk or clock fault on one node. */
     setHostFault,
@@ -129,6 +131,17 @@ export function createSettings(
       announceLinks();
     },
   };
+}
+
+const configuredLinks = new WeakSet<NodeLink>();
+
+async function sendSettings(
+  link: NodeLink,
+  wire: Parameters<NodeLink["control"]["configure"]>[0],
+): Promise<void> {
+  const callOptions = configuredLinks.has(link) ? {} : { timeoutMs: FIRST_CONFIGURE_MS_MAX };
+  await link.control.configure(wire, callOptions);
+  configuredLinks.add(link);
 }
 
 /**

@@ -9,7 +9,7 @@ import { nodeViewFromWire, nodeViewToWire } from "@raftarium/protocol";
 
 /**
  * Returns observations that rebuild `view` when applied to an empty state. They cover the speed,
- * links, invariant violations, watches and leases, and each node's health, state, connections and
+ * links, invariant violations, watches, leases, clients and findings, and each node's health, state, connections and
  * pending messages.
  */
 export function stateAsObservations(
@@ -63,6 +63,12 @@ export function stateAsObservations(
     const { nodeId, atUs, ...leases } = view.leases;
     const body = { kind: "leases-changed", ...leases, expired: [] } as const;
     state.push({ ...nodeOf(nodeId), timeUs: atUs, body });
+  }
+  if (view.clients !== undefined) {
+    state.push(ofCluster({ kind: "clients-view", clients: view.clients }));
+  }
+  for (const finding of view.findings ?? []) {
+    state.push(ofCluster({ kind: "client-finding", finding }));
   }
   for (const flight of view.messages.values()) {
     const { id, source, target, message, sentAtUs, dueAtUs, held, leftUs, endedAtUs } = flight;

@@ -1,12 +1,14 @@
 /** Converts fault actions to RPCs on a live cluster, for the web UI and the command-line client. */
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
-import { rpcNameOf, type RpcAction, type LongLivedClient } from "@raftarium/faults";
+import { rpcNameOf, type ActionOf, type RpcAction, type LongLivedClient } from "@raftarium/faults";
 import type { RunCondition } from "@raftarium/observer";
 import { MembershipService } from "../gen/raftarium/machine/v1/machine_pb.ts";
 import {
   PlaygroundService,
   RunUntilRequestSchema,
+  SetClientFaultRequestSchema,
   SetClientRequestSchema,
+  type SetClientFaultRequest,
   type RunUntilRequest,
   type SetClientRequest,
 } from "../gen/raftarium/playground/v1/playground_pb.ts";
@@ -58,3 +60,8 @@ export const [runUntilToWire, runUntilFromWire] = mirror.both<
   { readonly condition: RunCondition },
   RunUntilRequest
 >(RunUntilRequestSchema);
+
+export const [, clientFaultFromWire] = mirror.both<
+  Omit<ActionOf<"client-fault">, "kind">,
+  SetClientFaultRequest
+>(SetClientFaultRequestSchema);

@@ -125,6 +125,7 @@ define(StateMachineService, { propose: "root", query: "root" });
 define(ObserverService, { observe: "root", getProcess: "root" });
 define(NodeControlService, {
   configure: "root",
+  resetClient: "root",
   step: "root",
   campaign: "root",
   transferLeadership: "root",

@@ -1,0 +1,109 @@
+/** Holds the names and faults of clients, and sends the faults to the nodes' client gates. */
+import { validateAction, type ClientFaultAction } from "@raftarium/faults";
+import type { ClientSettings, Observation } from "@raftarium/observer";
+import { awaitNodeCall, failedPrecondition, invalidArgument } from "../base/errors.ts";
+import type { ObservationStream } from "../observations/observation-stream.ts";
+import type { Connections } from "./connections.ts";
+
+/** The maximum number of clients that have a name or a fault. */
+const CLIENTS_MAX = 64;
+/** The id of a process, which may get a name or a fault before it has connected. */
+const PROCESS_ID = /^pid-[1-9]\d*$/u;
+
+interface ClientSettingsParts {
+  readonly stream: Pick<ObservationStream, "emit" | "view" | "onChange">;
+  readonly connections: Pick<Connections, "to">;
+  readonly nodeIds: () => readonly number[];
+  /** Sends the settings to one group of nodes after another. */
+  readonly configureAll: (...groups: readonly (readonly number[])[]) => Promise<void>;
+  /** Set for attached nodes, which have no client gate. */
+  readonly attached?: object;
+}
+
+export function createClientSettings(parts: ClientSettingsParts) {
+  const { stream, connections, nodeIds, configureAll } = parts;
+  const byId = new Map<string, ClientSettings>();
+  const announce = (): void =>
+    stream.emit(0, 1, { kind: "client-settings-changed", clients: [...byId.values()] });
+
+  /** Returns the settings of the client with this id or name. Throws if there is no such client. */
+  function find(idOrName: string): ClientSettings {
+    const named =
+      byId.get(idOrName) ?? [...byId.values()].findLast(({ name }) => name === idOrName);
+    if (named !== undefined) return named;
+    const ids = (stream.view().clients ?? []).map(({ id }) => id);
+    if (ids.includes(idOrName) || PROCESS_ID.test(idOrName))
+      return { clientId: idOrName, name: "" };
+    const known = ids.length === 0 ? "no client has connected" : `the ids are ${ids.join(", ")}`;
+    throw invalidArgument(`expected the id or name of a client, got ${idOrName}; ${known}`);
+  }
+
+  function store(settings: ClientSettings): void {
+    const { clientId, name, fault } = settings;
+    if (!byId.has(clientId) && byId.size >= CLIENTS_MAX) {
+      const oldest = [...byId.values()].find((each) => each.fault === undefined);
+      if (oldest === undefined) {
+        throw failedPrecondition(
+          `expected at most ${CLIENTS_MAX} clients with faults; restore one of them first`,
+        );
+      }
+      byId.delete(oldest.clientId);
+    }
+    if (name === "" && fault === undefined) byId.delete(clientId);
+    else byId.set(clientId, settings);
+    announce();
+  }
+
+  async function reset(clientId: string): Promise<void> {
+    stream.emit(0, 1, { kind: "client-reset", clientId });
+    const resetAt = async (nodeId: number): Promise<void> => {
+      const control = connections.to(nodeId)?.control;
+      if (control === undefined) return;
+      await awaitNodeCall(nodeId, "reset a client", control.resetClient({ clientId }));
+    };
+    await Promise.all(nodeIds().map(resetAt));
+  }
+
+  /** Ends a fault that loses one response, once a node reports that it has lost one. */
+  function endLoss({ nodeId, body }: Observation): void {
+    if (body.kind !== "client-event") return;
+    if (body.event.kind !== "write" || body.event.response !== "lost") return;
+    const settings = byId.get(body.clientId);
+    if (settings?.fault !== "lose-response" && settings?.fault !== "lose-txn-response") return;
+    store({ clientId: settings.clientId, name: settings.name });
+    // The reporting node resets the connection when it learns that the fault has ended. It learns
+    // that last, so that no other node loses the response to the client's retry.
+    const others = nodeIds().filter((each) => each !== nodeId);
+    configureAll(others, [nodeId]).catch(() => {});
+  }
+  stream.onChange((_view, observations) => observations.forEach(endLoss));
+
+  return {
+    faults: (): ClientSettings[] => [...byId.values()].filter(({ fault }) => fault !== undefined),
+    actions: {
+      /** Replaces a client's fault, ends it, or resets the client's connections and keeps it. */
+      setClientFault: async (idOrName: string, fault: ClientFaultAction): Promise<void> => {
+        validateAction({ kind: "client-fault", clientId: idOrName, fault }, []);
+        if (parts.attached !== undefined) {
+          throw failedPrecondition(
+            "cannot set a client's fault: expected nodes that the playground started, found attached nodes",
+          );
+        }
+        const { clientId, name } = find(idOrName);
+        if (fault === "reset") return reset(clientId);
+        store({ clientId, name, ...(fault !== "restore" && { fault }) });
+        await configureAll(nodeIds());
+      },
+      /** Names a client. If several clients have one name, the name refers to the newest of them. */
+      nameClient: (idOrName: string, name: string): void => {
+        validateAction({ kind: "name-client", clientId: idOrName, name }, []);
+        store({ ...find(idOrName), name });
+      },
+    },
+    /** Ends all faults. The caller sends the settings to the nodes. */
+    heal(): void {
+      const faulty = [...byId.values()].filter(({ fault }) => fault !== undefined);
+      for (const { clientId, name } of faulty) store({ clientId, name });
+    },
+  };
+}
