@@ -1,10 +1,10 @@
 /** Formats the text and JSON output of `raftarium simulate`. */
-import { COMMAND_COUNTS, explain, listFaults, shrink } from "@raftarium/simulator";
-import type { ShrinkResult, SimulationOptions } from "@raftarium/simulator";
+import { COMMAND_COUNTS, listFaults } from "@raftarium/simulator";
 import { shellQuote } from "@raftarium/system/command-line";
-import { nodeCountOf } from "./options.ts";
+import type { OverBudget } from "./budget.ts";
+import type { Inspection, Shrunk } from "./inspect.ts";
 import type { Options } from "./options.ts";
-import type { MachineOption, SeedResult } from "./run-seed.ts";
+import type { SeedResult } from "./run-seed.ts";
 import type { ShardSpec } from "./shard.ts";
 
 const FAILURES_REPORTED_MAX = 5;
@@ -36,11 +36,18 @@ export function emptySummary() {
     /** Number of histories for which the linearizability search exceeded its budget. */
     linearizabilityUnknown: 0,
     faults: {} as Record<string, number>,
+    /** The seeds that exceeded a budget. They count in `seeds` and `failed`, and nowhere else. */
+    overBudget: [] as OverBudget[],
   };
 }
 
-export function addToSummary(summary: Summary, result: SeedResult): void {
+export function addToSummary(summary: Summary, result: SeedResult | OverBudget): void {
   summary.seeds += 1;
+  if ("budget" in result) {
+    summary.failed += 1;
+    summary.overBudget.push(result);
+    return;
+  }
   if (result.violation !== null) summary.failed += 1;
   summary.simulatedSeconds += result.simulatedUs / 1_000_000;
   summary.events += result.eventCount;
@@ -56,15 +63,32 @@ export function addToSummary(summary: Summary, result: SeedResult): void {
 
 /** Formats a one-line progress report with an estimate of the remaining time. */
 export function formatProgress(
-  { seedCount }: Options,
+  { seedCount, minutes, isOpenEnded }: Options,
   { seeds, failed, simulatedSeconds }: Summary,
   elapsedMs: number,
 ): string {
   const rate = (simulatedSeconds / elapsedMs) * 1000;
-  const leftSeconds = ((seedCount - seeds) / seeds) * (elapsedMs / 1000);
+  const leftSeconds = Math.min(
+    ((seedCount - seeds) / seeds) * (elapsedMs / 1000),
+    Math.max(0, (minutes ?? Infinity) * 60 - elapsedMs / 1000),
+  );
   return (
-    `${seeds} of ${seedCount} seeds, ${failed} failed, ${rate.toFixed(0)} simulated seconds ` +
-    `per second, about ${leftSeconds.toFixed(0)} s remaining`
+    `${seeds}${isOpenEnded ? "" : ` of ${seedCount}`} seeds, ${failed} failed, ` +
+    `${rate.toFixed(0)} simulated seconds per second` +
+    (Number.isFinite(leftSeconds) ? `, about ${leftSeconds.toFixed(0)} s remaining` : "")
+  );
+}
+
+/** Formats a seed that exceeded a budget. Returns null beyond the limit on reported failures. */
+export function formatOverBudget(
+  options: Options,
+  result: OverBudget,
+  reportedCount: number,
+): string | null {
+  if (reportedCount > FAILURES_REPORTED_MAX) return null;
+  return (
+    `seed ${result.seed} exceeds its budget of ${result.budget}: ${result.explanation}\n` +
+    `  replay: ${replayCommand(options, result)}`
   );
 }
 
@@ -87,7 +111,7 @@ export function formatFailure(
 }
 
 /** Returns the command that reproduces the failure on any host. */
-export function replayCommand(options: Options, { seed, nodeCount }: Failure): string {
+export function replayCommand(options: Options, { seed, nodeCount }: Failure | OverBudget): string {
   return `${commandOf(options)} --seed ${seed} --nodes ${nodeCount} --seconds ${options.seconds} --explain`;
 }
 
@@ -133,10 +157,15 @@ export function formatSummary(
   const faults = Object.entries(summary.faults)
     .toSorted(([left], [right]) => (left < right ? -1 : 1))
     .map(([kind, count]) => `    ${kind.padEnd(48)} ${count}`);
+  const { overBudget } = summary;
+  const failed = [...failures, ...overBudget];
   const undecided = summary.linearizabilityUnknown;
   return [
     `seeds ${firstSeed} to ${firstSeed + seedCount - 1}: ${summary.seeds} run, ` +
-      `${failures.length} failed${listSeeds(failures)}`,
+      `${failed.length} failed${listSeeds(failed)}`,
+    ...(overBudget.length === 0
+      ? []
+      : [`  ${overBudget.length} over budget${listSeeds(overBudget)}`]),
     `  simulated ${summary.simulatedSeconds.toFixed(0)} s in ${summary.wallSeconds.toFixed(1)} s ` +
       `(${rate.toFixed(0)} per second; ${ratePerCpu.toFixed(0)} per CPU second)`,
     `  events ${summary.events}, messages ${summary.messages}, committed ${summary.committed}`,
@@ -149,9 +178,12 @@ export function formatSummary(
   ].join("\n");
 }
 
-function listSeeds(failures: readonly Failure[]): string {
+function listSeeds(failures: readonly { readonly seed: number }[]): string {
   if (failures.length === 0) return "";
-  const seeds = failures.slice(0, 20).map(({ seed }) => seed);
+  const seeds = failures
+    .map(({ seed }) => seed)
+    .toSorted((left, right) => left - right)
+    .slice(0, 20);
   const more = failures.length - seeds.length;
   return `: ${seeds.join(", ")}${more === 0 ? "" : ` and ${more} more`}`;
 }
@@ -171,44 +203,9 @@ export function formatMissingShards(
   );
 }
 
-/** Details of the first failing seed, or of the last seed if none failed. */
-export interface FailureReport {
-  /** Options that reproduce the run, after shrinking if the run was shrunk. */
-  readonly run: SimulationOptions;
-  readonly shrunk: ShrinkResult | null;
-  /** The event trace, or null without `--explain`. */
-  readonly story: string | null;
-}
-
-export function reportFailure(
-  options: Options,
-  failure: Failure | null,
-  machine: MachineOption = {},
-): FailureReport {
-  const { firstSeed, seedCount, seconds } = options;
-  const isTerminal = process.stderr.isTTY;
-  const seed = failure?.seed ?? firstSeed + seedCount - 1;
-  const run: SimulationOptions = {
-    seed,
-    nodeCount: failure?.nodeCount ?? nodeCountOf(options.nodeCount, seed),
-    seconds,
-    ...machine,
-  };
-  const shrunk =
-    failure === null || options.whole
-      ? null
-      : shrink(run, ({ runCount, faults }) => {
-          if (!isTerminal) return;
-          process.stderr.write(`\rshrinking seed ${seed}: run ${runCount}, ${faults} faults `);
-        });
-  if (shrunk !== null && isTerminal) process.stderr.write("\r\u001B[K");
-  const smallest = shrunk?.options ?? run;
-  return { run: smallest, shrunk, story: options.explain ? explain(smallest) : null };
-}
-
 /** Summarizes the shrinking result. Lists the faults unless the event trace will list them. */
-export function formatShrinkResult(shrunk: ShrinkResult, hasTrace: boolean): string {
-  const { options, faultsBefore, needless, isSmallest, runCount } = shrunk;
+export function formatShrinkResult(shrunk: Shrunk, hasTrace: boolean): string {
+  const { options, faultsBefore, needless, isSmallest, isOverBudget, runCount } = shrunk;
   const { seed, schedule = [] } = options;
   const left = schedule.length;
   const needed =
@@ -218,6 +215,7 @@ export function formatShrinkResult(shrunk: ShrinkResult, hasTrace: boolean): str
         (isSmallest ? ", and none of them can be removed" : " or fewer");
   return [
     `seed ${seed} shrunk in ${runCount} runs: ${needed}`,
+    ...(isOverBudget ? ["  shrinking stopped because it had used up its budget"] : []),
     ...(needless.length === 0 ? [] : [`  it also fails without: ${needless.join(", ")}`]),
     ...(hasTrace ? [] : ["", listFaults(schedule)]),
     "",
@@ -228,11 +226,12 @@ export function toJsonReport(
   options: Options,
   summary: Summary,
   failures: readonly Failure[],
-  { shrunk, story }: Pick<FailureReport, "shrunk" | "story">,
+  { shrunk, story }: Inspection,
 ): unknown {
   return {
     run: options.run,
     ...summary,
+    overBudget: summary.overBudget.toSorted((left, right) => left.seed - right.seed),
     failures: failures.map((failure) => ({
       seed: failure.seed,
       nodeCount: failure.nodeCount,
@@ -250,6 +249,7 @@ export function toJsonReport(
             seed: shrunk.options.seed,
             runs: shrunk.runCount,
             isSmallest: shrunk.isSmallest,
+            isOverBudget: shrunk.isOverBudget,
             needless: shrunk.needless,
             faults: shrunk.options.schedule,
           },

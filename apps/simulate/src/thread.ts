@@ -1,18 +1,28 @@
-/** Worker thread that claims and runs seeds until none remain. */
+/** Worker thread that runs the tasks that it receives from `runner.ts`. */
+import { on } from "node:events";
 import { parentPort, workerData } from "node:worker_threads";
 import { enableCodeCache } from "@raftarium/system";
-import type { SharedState } from "./runner.ts";
+import type { Work } from "./run-seed.ts";
+import type { Reply, Task } from "./runner.ts";
 
 enableCodeCache();
 const { createSeedRunner } = await import("./run-seed.ts");
 
-const { work, next } = workerData as SharedState;
+const work = workerData as Work;
 const runSeed = createSeedRunner(work);
-for (;;) {
-  const offset = Atomics.add(next, 0, 1);
-  if (offset >= work.seedCount) break;
-  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- no browser's window
-  parentPort?.postMessage(await runSeed(offset));
+// oxlint-disable-next-line unicorn/require-post-message-target-origin -- no browser's window
+const reply = (message: Reply): void => parentPort!.postMessage(message);
+
+for await (const [task] of on(parentPort!, "message") as AsyncIterable<[Task]>) {
+  if (task.kind === "exit") break;
+  if (task.kind === "run") reply({ kind: "result", result: await runSeed(task.seed) });
+  else {
+    const { inspect } = await import("./inspect.ts");
+    const result = await inspect(work, task.request, (progress) =>
+      reply({ kind: "progress", progress }),
+    );
+    reply({ kind: "result", result });
+  }
 }
 // End this thread even if a user's module has left a timer running.
 process.exit();

@@ -25,7 +25,10 @@ function run(bug: string, args: string): CommandResult {
     { encoding: "utf8", env: { ...process.env, RAFTARIUM_BUG: bug } },
   );
   // Remove progress lines, which appear or not depending on the host's speed.
-  const errors = stderr.replaceAll(/^\d+ of \d+ seeds, .+\n?/gm, "");
+  const errors = stderr.replaceAll(
+    /^(\d+( of \d+)? seeds, |(shrinking|rerunning) seed \d+(: run |$)).*\n?/gm,
+    "",
+  );
   return { exitCode: status, output: stdout + errors };
 }
 
