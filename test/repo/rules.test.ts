@@ -1,11 +1,7 @@
-/**
- * Checks that the tests and scenarios listed in docs/proof/rules.md exist, and that
- * docs/proof/mutants.md lists every mutant.
- */
+/** Checks that the tests and scenarios listed in docs/proof/rules.md exist. */
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { MUTANTS } from "../tools/mutants/mutants.ts";
 
 const root = join(import.meta.dirname, "../..");
 const read = (file: string): string => readFileSync(join(root, file), "utf8");
@@ -64,9 +60,4 @@ test("rules.md names exactly the scenario files that exist", () => {
     .filter((file) => file.endsWith(".txt"))
     .map((file) => file.slice(0, -".txt".length));
   expect([...named].toSorted()).toEqual(files.toSorted());
-});
-
-test("mutants.md lists exactly the mutants that exist", () => {
-  const named = rowsOf(read("docs/proof/mutants.md")).map((row) => row["Bug"]);
-  expect(new Set(named)).toEqual(new Set(MUTANTS.map(({ bug }) => bug)));
 });

@@ -5,6 +5,9 @@ const EXIT_USAGE = 64;
 
 export const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
+/** Formats a row of a Markdown table. */
+export const row = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
+
 /**
  * Parses an option's value as an integer from `min` to `max`.
  * @throws Error with a message for the user if the value is invalid

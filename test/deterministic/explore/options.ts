@@ -109,7 +109,7 @@ function mutantOf(text: string): Mutant {
   if (mutant !== undefined) return mutant;
   throw new Error(
     `cannot find the mutant: expected part of the description of a core bug in ` +
-      `docs/proof/mutants.md, got "${text}"`,
+      `the output of pnpm mutants --list, got "${text}"`,
   );
 }
 

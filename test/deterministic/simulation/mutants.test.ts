@@ -121,7 +121,7 @@ test("--first, --count and --only select a subset of the mutants", () => {
 });
 
 test.each([
-  [["--only", "moon"], 'expected part of a description in docs/proof/mutants.md, got "moon"'],
+  [["--only", "moon"], 'expected part of a description that --list prints, got "moon"'],
   [["--first", "1000"], `cannot begin with bug 1000: expected 1 to ${MUTANTS.length}`],
   [["--count", "0"], 'cannot read --count: expected a whole number from 1, got "0"'],
 ])("the mutants command rejects %o with an error message", (args, message) => {

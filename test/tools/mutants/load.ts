@@ -33,17 +33,29 @@ export function patchSources(
   patches: readonly Patch[],
   title: string,
 ): void {
-  for (const { file, from, to } of patches) {
-    const path = join(src, file);
-    const parts = readFileSync(path, "utf8").split(from);
-    if (parts.length !== 2) {
-      throw new Error(
-        `cannot patch "${title}": expected ${file} of ${packageName} ` +
-          `to have this once, found it ${parts.length - 1} times: ${from}`,
-      );
-    }
-    writeFileSync(path, parts.join(to));
+  for (const patch of patches) {
+    const path = join(src, patch.file);
+    writeFileSync(path, applyPatch(readFileSync(path, "utf8"), patch, packageName, title));
   }
+}
+
+/**
+ * Returns the patched source of one file.
+ *
+ * @throws Error if the patch does not match exactly once.
+ */
+export function applyPatch(
+  source: string,
+  { file, from, to }: Patch,
+  packageName: string,
+  title: string,
+): string {
+  const parts = source.split(from);
+  if (parts.length === 2) return parts.join(to);
+  throw new Error(
+    `cannot patch "${title}": expected ${file} of ${packageName} ` +
+      `to have this once, found it ${parts.length - 1} times: ${from}`,
+  );
 }
 
 /**

@@ -2,7 +2,7 @@
  * The `pnpm mutants` command, which reports the checks that detect each mutant. See `options.ts`
  * for its flags.
  */
-import { print, runCommand } from "../../support/command.ts";
+import { print, row, runCommand } from "../../support/command.ts";
 import { findViolation } from "../../deterministic/explore/find-violation.ts";
 import { loadInspectableCore } from "../../deterministic/explore/inspectable-core.ts";
 import { loadMutant } from "./load.ts";
@@ -12,6 +12,7 @@ import { readOptions, USAGE } from "./options.ts";
 import type { Options } from "./options.ts";
 import { runOracles, ORACLES } from "./oracles.ts";
 import type { Limits, Verdicts } from "./oracles.ts";
+import { runOrdinarySeeds } from "./ordinary.ts";
 import { runUnitTests } from "./unit-tests.ts";
 
 const ORACLES_MS_MAX = 60_000;
@@ -22,6 +23,11 @@ const NOT_TRIED = "";
 await runCommand({ usage: USAGE, readOptions, run: main });
 
 async function main(options: Options): Promise<number> {
+  if (options.list) {
+    for (const { bug } of options.chosen) print(bug);
+    return 0;
+  }
+  if (options.ordinary) return runOrdinarySeeds(options);
   return options.noBug ? runWithoutBug(options) : runMutants(options);
 }
 
@@ -64,10 +70,6 @@ async function runMutants(options: Options): Promise<number> {
   const finders = options.simulationOnly ? "by simulation" : "by simulation or by tests";
   print(`${chosen.length - survivors} of ${chosen.length} found ${finders}.`);
   return survivors === 0 ? 0 : 1;
-}
-
-function row(cells: readonly string[]): string {
-  return `| ${cells.join(" | ")} |`;
 }
 
 /** Reports progress on stderr, so that stdout contains only the table. */

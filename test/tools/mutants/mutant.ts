@@ -9,14 +9,17 @@ export interface Patch {
   readonly to: string;
 }
 
-export interface Mutant {
+export interface Bug {
   /** A one-sentence description of the bug. */
   readonly bug: string;
+  readonly packageName: "raft" | "node" | "storage" | "kv";
+  readonly patches: readonly Patch[];
+}
+
+export interface Mutant extends Bug {
   /**
    * The simulator preset that exposes the bug quickly, or null if the simulation is not expected to
    * find it.
    */
   readonly preset: Preset | null;
-  readonly packageName: "raft" | "node" | "storage" | "kv";
-  readonly patches: readonly Patch[];
 }
