@@ -40,7 +40,7 @@ function clientSubcommand(name: string): Command {
   return command;
 }
 
-const COMMAND_FACTORIES: Readonly<Record<CommandName, () => Command>> = {
+export const COMMAND_FACTORIES: Readonly<Record<CommandName, () => Command>> = {
   start: createCommand,
   attach: createAttachCommand,
   agent: createAgentCommand,

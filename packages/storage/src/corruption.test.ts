@@ -188,7 +188,7 @@ describe("loss of a segment's durable tail", () => {
     }
   });
 
-  test("the procedure in docs/reference/file-formats.md salvages the entries before a corrupt frame", () => {
+  test("the procedure in docs/guides/troubleshooting.md salvages the entries before a corrupt frame", () => {
     const long = withCompactedLog();
     const names = segmentNames(long);
     const damaged = names[2]!;

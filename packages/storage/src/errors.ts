@@ -37,7 +37,7 @@ export interface StorageError {
 const REPLACE_MEMBER_ADVICE =
   "this node must not vote with this data: remove the data directory and add the node as a new member " +
   "with a new id; if no other node has the data, restore a copy of the whole directory, or see " +
-  "docs/reference/file-formats.md for how to salvage data";
+  "docs/guides/troubleshooting.md for how to salvage data";
 
 export function corruptLog(file: string, offset: number, reason: string): StorageError {
   const message =

@@ -15,7 +15,7 @@ import { serve } from "./server.ts";
  * large data directory.
  */
 const START_MS_MAX = 300_000;
-/** Node.js flags for a node process. See "Memory" in docs/reference/configuration.md. */
+/** Node.js flags for a node process. See "Memory" in docs/guides/troubleshooting.md. */
 const NODE_FLAGS = ["--max-semi-space-size=16", "--disable-warning=ExperimentalWarning"];
 
 /** Runs the agent until it receives a signal. `program` is the path of the node program. */

@@ -13,11 +13,11 @@ import { scanProtobuf } from "./protobuf-scanner.ts";
 /** A request of at most this size is cheap and cannot nest too deeply, so it needs no scan. */
 const UNSCANNED_BYTES_MAX = 192;
 /** A request with at most this many fields is decoded as soon as it arrives. */
-const IMMEDIATE_FIELDS_MAX = 128;
+export const IMMEDIATE_FIELDS_MAX = 128;
 /** No further queued request is decoded in a turn of the event loop once this many fields were. */
 const FIELDS_PER_TURN = 2048;
 /** The limit on the total size of the queued requests. */
-const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
+export const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Passed to the handler wrapper in place of a request that could not be decoded. */
 export class UndecodableRequest {

@@ -9,7 +9,7 @@ import { CostCounter, type RequestLimits } from "./limits.ts";
  * The maximum length of a number or an enum value, quoted or not. Converting a long string of digits
  * to a bigint takes more than linear time.
  */
-const SCALAR_LENGTH_MAX = 128;
+export const SCALAR_LENGTH_MAX = 128;
 /** A longer name is not the name of a field, even if each of its characters is escaped. */
 const NAME_LENGTH_MAX = 512;
 /** An integer with this many digits may exceed 2^53. */

@@ -12,7 +12,7 @@ import type { Alarm, AlarmRequest, AlarmType, Command, KvFailure, Operation } fr
 export const ALARM_TYPES: readonly AlarmType[] = ["no-space", "corrupt"];
 
 /** A client may name any member id, so the number of alarms needs a limit. */
-const ALARMS_MAX = 1024;
+export const ALARMS_MAX = 1024;
 
 export class Alarms {
   /** The active alarms, oldest first. */

@@ -14,9 +14,9 @@ const PAYLOAD_ALLOWANCE_BYTES = 512 * 1024;
  * The number of fields that any txn may have. Nesting multiplies the operations, so the length of
  * the lists alone does not bound the cost. 64 nested txns of 64 puts each have about half as many.
  */
-const TXN_FIELDS_MIN = 32_768;
+export const TXN_FIELDS_MIN = 32_768;
 /** A flat txn needs at most this many fields for a compare and two operations. */
-const FLAT_TXN_FIELDS_PER_OPERATION = 40;
+export const FLAT_TXN_FIELDS_PER_OPERATION = 40;
 
 export function requestLimitsOf(desc: DescMessage, hosted: Hosted): RequestLimits {
   const { requestBytesMax, txnOperationsMax } =

@@ -55,7 +55,7 @@ const UNSUPPORTED_HASH = failed(
  * The limit on users, roles and permissions together. A snapshot writes and reads them in one piece,
  * and an alarm does not stop them from growing.
  */
-const AUTH_STORE_BYTES_MAX = 32 * 1024 * 1024;
+export const AUTH_STORE_BYTES_MAX = 32 * 1024 * 1024;
 const AUTH_STORE_FULL = failed(
   Status.RESOURCE_EXHAUSTED,
   `raftarium: expected at most ${AUTH_STORE_BYTES_MAX} bytes of users, roles and permissions, got more; ` +

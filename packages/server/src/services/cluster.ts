@@ -162,7 +162,7 @@ export function memberOf(configuration: Configuration, id: bigint): NodeId {
 
 const URL_PATTERN = /^https?:\/\/([^/]+)\/?$/;
 /** The maximum number of peer URLs of one member. */
-const URLS_MAX = 16;
+export const URLS_MAX = 16;
 /** A placeholder id that no node has. */
 const NO_NODE = 0;
 const MOVE_ADVICE =

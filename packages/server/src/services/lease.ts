@@ -34,7 +34,7 @@ import type { StorageQuota } from "./quota.ts";
 /** The minimum TTL in seconds, as in etcd. A shorter lease would not survive a leader change. */
 const TTL_SECONDS_MIN = 2;
 /** A keep-alive stream is not read while this many of its renewals have no response sent yet. */
-const OPEN_RENEWALS_MAX = 512;
+export const OPEN_RENEWALS_MAX = 512;
 const describeList = (): string => "list the leases";
 const NO_COMMAND = new Uint8Array(0);
 

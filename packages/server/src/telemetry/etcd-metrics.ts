@@ -25,9 +25,9 @@ export function addEtcdMetrics(registry: Registry, sources: MetricSources): Requ
       () => Number(node.status().leaderId !== null),
     ],
     server_is_leader: ["1 while this node leads", () => Number(node.status().role === "leader")],
-    server_is_learner: ["1 while this node has no vote", () => Number(isLearner(node.status()))],
-    server_proposals_committed_total: ["Entries committed", () => node.status().commitIndex],
-    server_proposals_applied_total: ["Entries applied", () => node.status().appliedIndex],
+    server_is_learner: ["1 while this node is a learner", () => Number(isLearner(node.status()))],
+    server_proposals_committed_total: ["Commit index", () => node.status().commitIndex],
+    server_proposals_applied_total: ["Applied index", () => node.status().appliedIndex],
     mvcc_db_total_size_in_bytes: [
       "Size that counts against the quota",
       () => spaceOf(sources).size,
@@ -35,10 +35,10 @@ export function addEtcdMetrics(registry: Registry, sources: MetricSources): Requ
     server_quota_backend_bytes: ["Size at which writes are rejected", () => spaceOf(sources).quota],
     ...(hosted.kind === "kv" && {
       mvcc_db_total_size_in_use_in_bytes: [
-        "Keys, values and their history",
+        "Size of the keys, values, history, leases and users",
         () => hosted.machine.usage().bytes,
       ],
-      debugging_mvcc_current_revision: ["Newest revision", () => hosted.machine.stats().revision],
+      debugging_mvcc_current_revision: ["Latest revision", () => hosted.machine.stats().revision],
     }),
   };
   for (const [name, [help, read]] of Object.entries(gauges)) {
@@ -52,7 +52,7 @@ export function addEtcdMetrics(registry: Registry, sources: MetricSources): Requ
   addCounter(
     registry,
     "etcd_server_leader_changes_seen_total",
-    "Leaders that this node has learned of since it started",
+    "Terms whose leader this node has known since it started",
     () => sources.leaderChanges.count,
   );
   addDiskMetrics(registry, sources);
@@ -121,7 +121,7 @@ function addRequestMetrics(registry: Registry): RequestListener {
   const labelNames = ["grpc_type", "grpc_service", "grpc_method"];
   const handled = new Counter({
     name: "grpc_server_handled_total",
-    help: "Requests that ended, refused ones included",
+    help: "Finished unary requests, including rejected ones",
     labelNames: [...labelNames, "grpc_code"],
     registers,
   });
