@@ -13,6 +13,7 @@ const runProgram = createPrograms({
   start: () => import("@raftarium/app-playground/main"),
   attach: () => import("@raftarium/app-playground/attach-main"),
   agent: () => import("@raftarium/app-playground/agent/main"),
+  drill: () => import("@raftarium/app-playground/drill/main"),
   see: () => import("@raftarium/app-playground/see/main"),
 });
 

@@ -10,6 +10,7 @@ import { parseNodeOptions, restoreAsNodeArguments } from "@raftarium/app-node/op
 import { parseAgentOptions } from "@raftarium/app-playground/agent/options";
 import { parseAttachOptions } from "@raftarium/app-playground/attached/options";
 import { parseOptions as parseStart } from "@raftarium/app-playground/base/options";
+import { parseDrillOptions } from "@raftarium/app-playground/drill/options";
 import { parseOptions as parseSee } from "@raftarium/app-playground/see/options";
 import { readOptions as parseSimulate } from "@raftarium/app-simulate/options";
 import { parseArguments } from "@raftarium/system/command-line";
@@ -39,6 +40,7 @@ const runClient =
 
 const ROWS: Readonly<Record<CommandName, Row>> = {
   start: { parse: parseStart, parts: ["--nodes 3", "--port 0"] },
+  drill: { parse: parseDrillOptions, parts: ["--list", "--repeat 2"] },
   attach: { parse: parseAttachOptions, parts: ["127.0.0.1:7101", "--port 0"] },
   agent: { parse: parseAgentOptions, parts: ["node1.yaml", "--listen 127.0.0.1:7091"] },
   node: { parse: parseNodeOptions, parts: ["--config node1.yaml", "--check"] },

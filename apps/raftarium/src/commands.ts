@@ -7,6 +7,11 @@ export const COMMANDS = [
     description: "Start a local cluster and the web UI (default command)",
   },
   {
+    name: "drill",
+    usage: "-- COMMAND...",
+    description: "Find out how your program behaves when etcd fails",
+  },
+  {
     name: "attach",
     usage: "HOST:PORT",
     description: "Open the web UI for a running cluster, local or remote",

@@ -23,13 +23,16 @@ const { version, engines } = JSON.parse(
  */
 const nodeVersionMin = engines.node.replace(">=", "");
 
+// Under npx, `raftarium` is not on the user's PATH.
+const commandName = process.env["npm_command"] === "exec" ? "npx raftarium" : "raftarium";
+
 const runProgram = createPrograms({
-  // Under npx, `raftarium` is not on the user's PATH.
-  commandName: process.env["npm_command"] === "exec" ? "npx raftarium" : "raftarium",
+  commandName,
   nodeProgram: fileURLToPath(new URL("node.js", import.meta.url)),
   start: () => import("./start.ts"),
   attach: () => import("./attach.ts"),
   agent: () => import("./agent.ts"),
+  drill: async (args) => (await import("./drill.ts")).runDrill(args, commandName),
   see: () => import("./see.ts"),
 });
 

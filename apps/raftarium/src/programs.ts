@@ -6,7 +6,10 @@ import type { Invocation } from "./dispatch.ts";
 type Program = (args: readonly string[]) => Promise<unknown>;
 
 /** The parts that differ between the installed package and a source checkout. */
-export interface Distribution extends Record<"start" | "attach" | "agent" | "see", Program> {
+export interface Distribution extends Record<
+  "start" | "attach" | "agent" | "drill" | "see",
+  Program
+> {
   /** The name of the command in instructions that the user can copy. */
   readonly commandName: string;
   /** The path of the program that runs one node. */

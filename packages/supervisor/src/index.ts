@@ -19,3 +19,4 @@ export {
   type ProcessView,
   type Supervisor,
 } from "./supervisor.ts";
+export { startWatchdog } from "./watchdog.ts";

@@ -9,16 +9,19 @@ const RESTART_DELAY_MS = 50;
 /**
  * Starts the watchdog process. If it is killed, it is restarted and receives all tracked pids
  * again.
+ *
+ * @param args the script and its arguments, for a watchdog with the same protocol.
  */
-export function startWatchdog() {
-  const program = fileURLToPath(import.meta.resolve("./watchdog-main.ts"));
+export function startWatchdog(
+  args: readonly string[] = [fileURLToPath(import.meta.resolve("./watchdog-main.ts"))],
+) {
   const pids = new Set<number>();
   let closed = false;
   let child: ChildProcess | null = null;
 
   function start(): void {
     if (closed) return;
-    const started = spawn(process.execPath, [program], {
+    const started = spawn(process.execPath, args, {
       // A separate session shields the watchdog from signals to the terminal or the process group.
       detached: true,
       stdio: ["pipe", "ignore", "ignore"],

@@ -1,0 +1,143 @@
+/** Parses the command line of `raftarium drill`. */
+import { InvalidArgumentError, type Command } from "commander";
+import { NODES_MAX } from "@raftarium/faults";
+import {
+  PORT_MAX,
+  defineCommand,
+  integerParser,
+  parseArguments,
+} from "@raftarium/system/command-line";
+import { SCENARIOS, type Scenario } from "./scenarios/index.ts";
+
+/** The parsed command line. `createDrillCommand` describes each flag. */
+export interface DrillOptions {
+  /** The program and its arguments. Empty with `--list` or `--open`. */
+  readonly command: readonly string[];
+  readonly scenarios: readonly Scenario[];
+  readonly repeat: number;
+  readonly strict: boolean;
+  readonly nodes: number;
+  readonly port?: number;
+  readonly setup?: string;
+  readonly load?: string;
+  readonly probes: boolean;
+  /** In seconds. */
+  readonly connectTimeout: number;
+  /** In seconds. */
+  readonly wait: number;
+  readonly json?: string;
+  readonly junit?: string;
+  readonly recording?: string;
+  readonly verbose: boolean;
+  readonly list: boolean;
+  /** The recording to open, or true for that of the latest drill. */
+  readonly open?: string | true;
+}
+
+/** The file name that stands for standard output. */
+export const STDOUT = "-";
+
+/** The smallest cluster that survives the loss of a node. */
+const NODES_MIN = 3;
+const SECONDS_MAX = 3_600;
+const REPEAT_MAX = 1_000;
+
+const EXAMPLES = `
+The program finds the cluster in ETCD_ENDPOINTS and ETCDCTL_ENDPOINTS (host:port,...). In its
+arguments, {endpoints} is replaced by the same list, and {urls} by http://host:port,...
+
+Examples:
+  raftarium drill -- ./orders-service
+  raftarium drill -- java -jar orders.jar --etcd {urls}
+  raftarium drill --only cut-off --repeat 5 -- python3 worker.py
+  raftarium drill --port 2378 -- ./orders-service       # nodes at 127.0.0.1:2379 to 2381
+  raftarium drill --junit drill.xml --recording drill.jsonl.gz -- ./orders-service
+  raftarium drill --open drill.jsonl.gz
+
+Exit codes:
+  0   no failure was found
+  1   a failure was found, or a warning with --strict
+  2   inconclusive: the program did not start or connect, or a scenario had no result
+  64  invalid command line, or the program cannot be executed`;
+
+/** Defines the arguments and options of `raftarium drill`. */
+export function createDrillCommand(): Command {
+  const seconds = integerParser(1, SECONDS_MAX);
+  return defineCommand("raftarium drill")
+    .description(
+      "Run your program against a real etcd-compatible cluster, inject failures, and report how the\n" +
+        "program handles them.",
+    )
+    .usage("[options] -- <command...>")
+    .argument("[command...]", "the program and its arguments")
+    .passThroughOptions()
+    .option("--only <scenarios...>", "run only these scenarios", addScenarios)
+    .option("--list", "list the scenarios", false)
+    .option(
+      "--repeat <count>",
+      "run each scenario this many times",
+      integerParser(1, REPEAT_MAX),
+      1,
+    )
+    .option("--strict", "exit with 1 for warnings too", false)
+    .option("--setup <command>", "run this shell command once, before the program starts")
+    .option("--load <command>", "run this shell command repeatedly while the program runs")
+    .option("--no-probes", "do not write keys to test the program's watches; rely on --load")
+    .option("--connect-timeout <seconds>", "time for the program to connect", seconds, 30)
+    .option("--wait <seconds>", "time for the program to recover after a fault", seconds, 35)
+    .option(
+      "--nodes <count>",
+      `number of nodes (${NODES_MIN} to ${NODES_MAX})`,
+      integerParser(NODES_MIN, NODES_MAX),
+      NODES_MIN,
+    )
+    .option(
+      "--port <port>",
+      "port of the web UI; the nodes use the following ports (default: free ports)",
+      integerParser(0, PORT_MAX),
+    )
+    .option("--json <file>", "write the report as JSON (- for standard output)")
+    .option("--junit <file>", "write the report as JUnit XML (- for standard output)")
+    .option("--recording <file>", "save the recording here instead of in the data directory")
+    .option("--open [recording]", "serve a drill's recording in the web UI (default: the latest)")
+    .option("--verbose", "print the program's output", false)
+    .addHelpText("after", EXAMPLES);
+}
+
+function addScenarios(text: string, earlier: readonly Scenario[] = []): readonly Scenario[] {
+  const named = text.split(",").map((name) => {
+    const scenario = SCENARIOS.find((each) => each.name === name);
+    if (scenario !== undefined) return scenario;
+    const names = SCENARIOS.map((each) => each.name).join(", ");
+    throw new InvalidArgumentError(
+      `Expected one of ${names}, got '${name}'. Put -- before the program.`,
+    );
+  });
+  return [...new Set([...earlier, ...named])];
+}
+
+type Flags = Omit<DrillOptions, "command" | "scenarios"> & { readonly only?: readonly Scenario[] };
+
+/** @throws CommanderError after printing the help text or a usage error. */
+export function parseDrillOptions(args: readonly string[]): DrillOptions {
+  const command = createDrillCommand();
+  const { only = SCENARIOS, ...flags } = parseArguments<Flags>(command, args);
+  const runsProgram = !flags.list && flags.open === undefined;
+  if (runsProgram && (command.args[0] ?? "") === "") {
+    command.error("error: expected a program to test, such as: raftarium drill -- ./my-service");
+  }
+  if (flags.open !== undefined && command.args.length > 0) {
+    command.error("error: expected --open or a program, got both; run the drill first");
+  }
+  if (runsProgram && (flags.port ?? 0) + flags.nodes > PORT_MAX) {
+    command.error(
+      `error: expected a --port of at most ${PORT_MAX - flags.nodes}, got ${flags.port}`,
+    );
+  }
+  const files = [flags.json, flags.junit, flags.recording].filter((file) => file !== undefined);
+  if (new Set(files).size < files.length) {
+    command.error("error: expected different files for --json, --junit and --recording");
+  }
+  if (flags.recording === STDOUT) command.error("error: expected a file for --recording, got -");
+  return { ...flags, command: command.args, scenarios: only };
+}

@@ -1,0 +1,63 @@
+/** Tells the user's commands where the cluster is, and checks that a command can be executed. */
+import { accessSync, constants, statSync } from "node:fs";
+import { delimiter, resolve } from "node:path";
+import { OPERATOR_VARIABLE } from "@raftarium/protocol/headers";
+import { UsageError } from "@raftarium/system/command-line";
+
+const EXECUTABLE = "an executable";
+const MISSING = "no such file";
+
+/** Returns the environment of a command, given the nodes' `host:port` addresses. */
+export function environmentFor(
+  endpoints: readonly string[],
+  inherited: NodeJS.ProcessEnv = process.env,
+): NodeJS.ProcessEnv {
+  // The operator key would give the program rights that it does not have in production.
+  const { [OPERATOR_VARIABLE]: _, ...env } = inherited;
+  // gRPC libraries send even loopback connections to an HTTP proxy.
+  const hasProxy = Object.keys(env).some((name) => /^(https?|grpc|all)_proxy$/i.test(name));
+  const noProxy = [env["no_proxy"] ?? env["NO_PROXY"] ?? "", "127.0.0.1"].filter(Boolean).join(",");
+  return {
+    // Python buffers output to a pipe, which would give its lines the wrong timestamps.
+    PYTHONUNBUFFERED: "1",
+    ...env,
+    ...(hasProxy && noProxy !== "*,127.0.0.1" && { no_proxy: noProxy, NO_PROXY: noProxy }),
+    ETCD_ENDPOINTS: endpoints.join(","),
+    ETCDCTL_ENDPOINTS: endpoints.join(","),
+  };
+}
+
+/** Replaces `{endpoints}` and `{urls}` in an argument. */
+export function expandPlaceholders(argument: string, endpoints: readonly string[]): string {
+  return argument
+    .replaceAll("{endpoints}", endpoints.join(","))
+    .replaceAll("{urls}", endpoints.map((endpoint) => `http://${endpoint}`).join(","));
+}
+
+/** @throws UsageError unless `command` is an executable file, or the name of one on the PATH. */
+export function requireExecutable(command: string): void {
+  const isPath = command.includes("/");
+  const directories = isPath ? [""] : (process.env["PATH"] ?? "").split(delimiter);
+  if (directories.some((each) => kindOf(resolve(each, command)) === EXECUTABLE)) return;
+  const found = kindOf(command);
+  let problem = "expected a program of that name on the PATH, found none";
+  if (found === MISSING && /[ =]/.test(command)) {
+    problem = "expected a program, got a shell command; remove the quotes, or use sh -c";
+  } else if (isPath) problem = `expected an executable at ${resolve(command)}, got ${found}`;
+  else if (found === EXECUTABLE) problem += `; did you mean ./${command}?`;
+  throw new UsageError(`cannot run '${command}': ${problem}`);
+}
+
+function kindOf(path: string): string {
+  try {
+    if (statSync(path).isDirectory()) return "a directory";
+  } catch {
+    return MISSING;
+  }
+  try {
+    accessSync(path, constants.X_OK);
+    return EXECUTABLE;
+  } catch {
+    return "a file without execute permission; use chmod +x, or name its interpreter first";
+  }
+}

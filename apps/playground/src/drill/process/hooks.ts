@@ -1,0 +1,78 @@
+/** Runs the shell commands of `--setup` and `--load`. */
+import { setTimeout } from "node:timers/promises";
+import { nowUs } from "../../base/clock.ts";
+import type { Launcher } from "./launcher.ts";
+import { OutputLog } from "./output-log.ts";
+
+const SETUP_SECONDS_MAX = 120;
+const LOAD_PAUSE_MS = 1_000;
+const LONG_RUN_MS = 10_000;
+const EXCERPT_LINES = 10;
+
+export interface HookContext {
+  readonly launcher: Launcher;
+  readonly env: NodeJS.ProcessEnv;
+  readonly signal: AbortSignal;
+}
+
+/** A failure that keeps the drill from reaching a verdict, with the output that explains it. */
+export interface Problem {
+  readonly message: string;
+  readonly output: readonly string[];
+}
+
+/** Returns the last lines that a command has printed since `fromUs`. */
+export function lastLines(output: OutputLog, fromUs = 0): readonly string[] {
+  const lines = output.between(fromUs).slice(-EXCERPT_LINES);
+  return lines.map(({ text }) => text);
+}
+
+/** Runs the setup command to its end. Returns null if it succeeded. */
+export async function runSetup(command: string, context: HookContext): Promise<Problem | null> {
+  const { launcher, env, signal } = context;
+  const output = new OutputLog(nowUs);
+  const job = await launcher.start(["/bin/sh", "-c", command], env, output);
+  const timeout = setTimeout(SETUP_SECONDS_MAX * 1000, null, { signal, ref: false });
+  const exit = await Promise.race([job.exited, timeout]);
+  await job.stop();
+  if (exit?.code === 0) return null;
+  const message =
+    exit === null
+      ? `The --setup command did not finish within ${SETUP_SECONDS_MAX} s. Use --load for a command that keeps running.`
+      : `The --setup command failed (${exit.cause}).`;
+  return { message, output: lastLines(output) };
+}
+
+export interface Load {
+  /** Returns a problem if every run of the command has failed, so that there was no load. */
+  problem(): Problem | null;
+}
+
+/** Runs the load command repeatedly until `signal` aborts. Failures are normal during a fault. */
+export function startLoad(command: string, { launcher, env, signal }: HookContext): Load {
+  let failure: Problem | null = null;
+  let hasWorked = false;
+
+  async function repeat(): Promise<never> {
+    for (;;) {
+      const output = new OutputLog(nowUs);
+      const job = await launcher.start(["/bin/sh", "-c", command], env, output);
+      // A command that keeps running, such as a load generator, counts as working.
+      const longRun = globalThis.setTimeout(() => (hasWorked = true), LONG_RUN_MS).unref();
+      const { code, cause } = await job.exited;
+      clearTimeout(longRun);
+      await job.stop();
+      signal.throwIfAborted();
+      hasWorked ||= code === 0;
+      const message = `The --load command failed every time (${cause}).`;
+      failure = { message, output: lastLines(output) };
+      await setTimeout(LOAD_PAUSE_MS, null, { signal });
+    }
+  }
+  repeat().catch((error: Error) => {
+    if (signal.aborted) return;
+    hasWorked = false;
+    failure = { message: `The --load command could not be started: ${error.message}`, output: [] };
+  });
+  return { problem: () => (hasWorked ? null : failure) };
+}

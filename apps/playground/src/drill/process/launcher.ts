@@ -1,0 +1,105 @@
+/** Starts the user's commands so that none of their processes outlives the drill. */
+import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { fileURLToPath } from "node:url";
+import { startWatchdog } from "@raftarium/supervisor";
+import { sleep } from "../../base/clock.ts";
+import type { OutputLog } from "./output-log.ts";
+import { MARKER_VARIABLE, ProcessTree, ownStartTicks } from "./process-tree.ts";
+
+/** How long a command may take to exit after SIGTERM, before it gets SIGKILL. */
+const GRACE_MS = 3_000;
+/** How long to wait for killed processes to disappear, and then for the rest of their output. */
+const KILL_MS_MAX = 1_000;
+const POLL_MS = 50;
+
+export interface Exit {
+  /** The exit code, or null if a signal ended the process. */
+  readonly code: number | null;
+  /** A description such as "exit code 1" or "SIGSEGV". */
+  readonly cause: string;
+}
+
+/** One run of a command. */
+export interface Job {
+  readonly pid: number;
+  readonly tree: ProcessTree;
+  /** Resolves when the first process exits. Its descendants may still be running. */
+  readonly exited: Promise<Exit>;
+  /** Ends all processes with SIGTERM and then SIGKILL, and waits for their output. */
+  stop(): Promise<void>;
+}
+
+export interface Launcher {
+  /** Starts a command. Rejects with the system's error if it cannot be executed. */
+  start(argv: readonly string[], env: NodeJS.ProcessEnv, output: OutputLog): Promise<Job>;
+  /** Stops all jobs. Later calls to `start` reject. */
+  close(): Promise<void>;
+}
+
+export function createLauncher(): Launcher {
+  const drillId = randomUUID();
+  const program = fileURLToPath(import.meta.resolve("./watchdog-main.ts"));
+  const watchdog = startWatchdog([program, drillId, String(ownStartTicks())]);
+  const jobs = new Set<Job>();
+  let isClosed = false;
+
+  return {
+    async start([command = "", ...args], env, output) {
+      if (isClosed) throw new Error(`cannot start ${command}: the drill has ended`);
+      const marker = `${drillId}/${randomUUID()}`;
+      const child = spawn(command, args, {
+        // A session of its own keeps Ctrl-C from the command, and makes it a process group.
+        detached: true,
+        env: { ...env, [MARKER_VARIABLE]: marker },
+        // Standard input stays open, because some programs run until it ends.
+        stdio: ["pipe", "pipe", "pipe"],
+      });
+      const { pid } = child;
+      if (pid === undefined) throw (await once(child, "error"))[0];
+      watchdog.track(pid);
+      output.read(child.stdout, "stdout");
+      output.read(child.stderr, "stderr");
+      const closed = new Promise((resolve) => child.once("close", resolve));
+      const tree = new ProcessTree([pid], marker);
+
+      const stop = async (): Promise<void> => {
+        if (tree.signal("SIGTERM")) {
+          tree.signal("SIGCONT");
+          await waitUntilEmpty(tree, GRACE_MS);
+          tree.force("SIGKILL");
+          await waitUntilEmpty(tree, KILL_MS_MAX);
+        }
+        // A process that escaped from the tree could keep the pipes open forever.
+        await Promise.race([closed, sleep(KILL_MS_MAX)]);
+        for (const pipe of child.stdio) pipe?.destroy();
+        watchdog.untrack(pid);
+        jobs.delete(job);
+      };
+      let stopped: Promise<void> | undefined;
+      const job: Job = {
+        pid,
+        tree,
+        exited: new Promise((resolve) => {
+          child.once("exit", (code, signal) => {
+            resolve({ code, cause: signal ?? `exit code ${code}` });
+          });
+        }),
+        stop: () => (stopped ??= stop()),
+      };
+      jobs.add(job);
+      return job;
+    },
+    async close() {
+      isClosed = true;
+      await Promise.all([...jobs].map((job) => job.stop()));
+      watchdog.close();
+    },
+  };
+}
+
+async function waitUntilEmpty(tree: ProcessTree, timeoutMs: number): Promise<void> {
+  const deadlineMs = performance.now() + timeoutMs;
+  while (tree.pids().length > 0 && performance.now() < deadlineMs) await sleep(POLL_MS);
+}

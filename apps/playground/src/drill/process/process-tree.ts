@@ -1,0 +1,138 @@
+/**
+ * Finds and signals all processes that a command has started.
+ *
+ * The command runs in a process group of its own, which suffices for most programs. On Linux, the
+ * tree also includes processes that left the group, as daemons do: they are recognized by their
+ * parent, or by a marker in the environment that they inherited.
+ */
+import { readFileSync, readdirSync } from "node:fs";
+
+/** The environment variable that marks the processes of a tree. */
+export const MARKER_VARIABLE = "RAFTARIUM_DRILL_ID";
+
+/** The unit of CPU times in /proc, which is the same on every Linux host. */
+const MS_PER_TICK = 10;
+/** Limits how often `force` looks for processes that were forked meanwhile. */
+const KILL_ROUNDS_MAX = 20;
+
+interface ProcessEntry {
+  readonly pid: number;
+  readonly parentPid: number;
+  readonly sessionId: number;
+  /** The start time in ticks since boot. PIDs are reused, so it is part of the identity. */
+  readonly startTicks: number;
+  /** The CPU time of the process and of the children that it has waited for. */
+  readonly cpuTicks: number;
+}
+
+export class ProcessTree {
+  readonly #rootPids: readonly number[];
+  readonly #marker: string;
+  readonly #startTicksMin: number;
+  /** The start time of each member found earlier, which stays a member after its parent exits. */
+  #known = new Map<number, number>();
+
+  /**
+   * @param rootPids processes that were started in a session of their own.
+   * @param marker the start of the value of `MARKER_VARIABLE` in their environment.
+   * @param startTicksMin excludes older processes, whose environment is then never read.
+   */
+  constructor(rootPids: readonly number[], marker: string, startTicksMin = ownStartTicks()) {
+    this.#rootPids = rootPids;
+    this.#marker = `${MARKER_VARIABLE}=${marker}`;
+    this.#startTicksMin = startTicksMin;
+  }
+
+  /** Returns the ids of the running processes. Without /proc, returns only those of the roots. */
+  pids(): readonly number[] {
+    return this.#members()?.map(({ pid }) => pid) ?? this.#rootPids.filter((pid) => send(-pid, 0));
+  }
+
+  /** Returns the CPU time that the processes have used, or null without /proc. */
+  cpuMs(): number | null {
+    return this.#members()?.reduce((sum, { cpuTicks }) => sum + cpuTicks * MS_PER_TICK, 0) ?? null;
+  }
+
+  /** Sends a signal to each process once. Returns false if there is none. */
+  signal(name: NodeJS.Signals): boolean {
+    const targets = this.#members()?.map(({ pid }) => pid) ?? this.#rootPids.map((pid) => -pid);
+    return targets.filter((target) => send(target, name)).length > 0;
+  }
+
+  /** Sends a signal that cannot be handled, also to processes that are forked meanwhile. */
+  force(name: "SIGKILL" | "SIGSTOP"): void {
+    const signalled = new Set<number>();
+    for (let round = 0; round < KILL_ROUNDS_MAX; round += 1) {
+      // List the members first, because a killed parent no longer leads to its children.
+      const pids = this.pids().filter((pid) => !signalled.has(pid));
+      if (pids.length === 0) return;
+      for (const pid of this.#rootPids) send(-pid, name);
+      for (const pid of pids) {
+        send(pid, name);
+        signalled.add(pid);
+      }
+    }
+  }
+
+  #members(): readonly ProcessEntry[] | null {
+    if (process.platform !== "linux") return null;
+    const candidates = readdirSync("/proc")
+      .filter((name) => /^\d+$/.test(name))
+      .flatMap((name) => readEntry(Number(name)) ?? [])
+      .filter(({ startTicks }) => startTicks >= this.#startTicksMin);
+    const members = new Set(candidates.filter((entry) => this.#isMember(entry)));
+    // Iterating over a set also visits the elements that are added meanwhile.
+    for (const { pid } of members) {
+      for (const entry of candidates) if (entry.parentPid === pid) members.add(entry);
+    }
+    this.#known = new Map([...members].map(({ pid, startTicks }) => [pid, startTicks]));
+    return [...members];
+  }
+
+  #isMember({ pid, sessionId, startTicks }: ProcessEntry): boolean {
+    return (
+      this.#rootPids.includes(sessionId) ||
+      this.#known.get(pid) === startTicks ||
+      readProcFile(pid, "environ")?.includes(this.#marker) === true
+    );
+  }
+}
+
+/** Returns the start time of this process in ticks since boot, or 0 without /proc. */
+export function ownStartTicks(): number {
+  return readEntry(process.pid)?.startTicks ?? 0;
+}
+
+/** Parses /proc/PID/stat (see proc(5)). Returns null if the process has exited or is a zombie. */
+function readEntry(pid: number): ProcessEntry | null {
+  const stat = readProcFile(pid, "stat");
+  if (stat === null) return null;
+  // The second field is the program name in parentheses, which may contain any character.
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  if (fields[0] === "Z" || fields[0] === "X") return null;
+  return {
+    pid,
+    parentPid: Number(fields[1]),
+    sessionId: Number(fields[3]),
+    startTicks: Number(fields[19]),
+    cpuTicks: fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks), 0),
+  };
+}
+
+function readProcFile(pid: number, name: string): string | null {
+  try {
+    return readFileSync(`/proc/${pid}/${name}`, "latin1");
+  } catch {
+    // The process has exited, or belongs to another user.
+    return null;
+  }
+}
+
+/** Signals a process, or a process group if `target` is negative. Returns false on failure. */
+function send(target: number, signal: NodeJS.Signals | 0): boolean {
+  try {
+    return process.kill(target, signal);
+  } catch {
+    return false;
+  }
+}

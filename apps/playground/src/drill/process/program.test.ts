@@ -1,0 +1,149 @@
+/** Tests the program's process with real shell commands: exits, daemons, signals and environment. */
+import { readFileSync } from "node:fs";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { OPERATOR_VARIABLE } from "@raftarium/protocol/headers";
+import { nowUs } from "../../base/clock.ts";
+import { environmentFor, expandPlaceholders, requireExecutable } from "./environment.ts";
+import { runSetup, startLoad } from "./hooks.ts";
+import { createLauncher } from "./launcher.ts";
+import { OutputLog } from "./output-log.ts";
+import { ProgramProcess } from "./program.ts";
+
+function createContext() {
+  const launcher = createLauncher();
+  const controller = new AbortController();
+  onTestFinished(() => {
+    controller.abort();
+    return launcher.close();
+  });
+  return { launcher, env: process.env, signal: controller.signal };
+}
+
+async function start(script: string) {
+  const output = new OutputLog(nowUs);
+  const program = new ProgramProcess(
+    createContext().launcher,
+    ["sh", "-c", script],
+    process.env,
+    output,
+  );
+  await program.restart();
+  const texts = () => output.between(0).map(({ text }) => text);
+  /** Waits until the script has printed `count` pids, and returns them. */
+  async function printedPids(count: number): Promise<readonly number[]> {
+    await expect.poll(texts).toHaveLength(count);
+    return texts().map(Number);
+  }
+  return { program, texts, printedPids };
+}
+
+/** Returns the state letter of a process (see proc(5)), or null if it has exited. */
+function stateOf(pid: number): string | null {
+  try {
+    return /\) ([^ZX]) /.exec(readFileSync(`/proc/${pid}/stat`, "utf8"))?.[1] ?? null;
+  } catch {
+    return null;
+  }
+}
+
+describe.runIf(process.platform === "linux")("a program that forks", () => {
+  test("is paused, resumed and stopped with its descendants, also in other sessions", async () => {
+    const { program, printedPids } = await start(
+      [
+        "sleep 600 & echo $!",
+        // An orphan in another session is known only by its environment.
+        "(setsid sh -c 'echo $$; exec sleep 600' &)",
+        // A child without that environment is known only by its parent.
+        "env -i setsid sh -c 'echo $$; exec sleep 600' &",
+        "wait",
+      ].join("\n"),
+    );
+    const pids = await printedPids(3);
+    program.pause();
+    await expect.poll(() => pids.map(stateOf)).toEqual(["T", "T", "T"]);
+    program.resume();
+    await expect.poll(() => pids.map(stateOf)).toEqual(["S", "S", "S"]);
+    program.pause();
+    await program.stop();
+    expect(pids.map(stateOf)).toEqual([null, null, null]);
+  });
+
+  test("is killed if it ignores SIGTERM", async () => {
+    const { program, printedPids } = await start("trap '' TERM; sleep 600 & echo $!; wait");
+    const pids = await printedPids(1);
+    await program.stop();
+    expect(pids.map(stateOf)).toEqual([null]);
+  });
+
+  test("has exited when its first process fails, and its other processes are stopped", async () => {
+    const { program, printedPids } = await start("sleep 600 & echo $!; exit 3");
+    const pids = await printedPids(1);
+    await expect.poll(() => program.exit()).toBe("exit code 3");
+    await expect.poll(() => pids.map(stateOf)).toEqual([null]);
+  });
+
+  test("runs as long as the daemon that it started", async () => {
+    const { program, printedPids } = await start("sleep 600 & echo $!");
+    const pids = await printedPids(1);
+    await expect.poll(() => program.pids()).toEqual(pids);
+    expect(program.exit()).toBeNull();
+    process.kill(pids[0]!, "SIGKILL");
+    await expect.poll(() => program.exit()).toBe("its background processes ended");
+  });
+});
+
+test("a restart lets the old process shut down before the new one starts", async () => {
+  const { program, texts } = await start(
+    "trap 'echo bye; exit' TERM; echo hello; sleep 600 & wait",
+  );
+  await expect.poll(texts).toEqual(["hello"]);
+  await program.restart();
+  await expect.poll(texts).toEqual(["hello", "bye", "hello"]);
+  expect(program.exit()).toBeNull();
+});
+
+test("a failed setup command is reported with its output", async () => {
+  const context = createContext();
+  expect(await runSetup("true", context)).toBeNull();
+  expect(await runSetup("echo no table >&2; exit 4", context)).toEqual({
+    message: "The --setup command failed (exit code 4).",
+    output: ["no table"],
+  });
+});
+
+test("a load command is repeated, and is a problem until it has succeeded once", async () => {
+  const flag = `"\${TMPDIR:-/tmp}/drill-load-${process.pid}"`;
+  const load = startLoad(`rm ${flag} || { touch ${flag}; exit 7; }`, createContext());
+  await expect.poll(() => load.problem()?.message).toContain("failed every time (exit code 7)");
+  await expect.poll(() => load.problem()).toBeNull();
+});
+
+test("a command gets the endpoints, but neither the operator key nor a proxy for them", () => {
+  const endpoints = ["127.0.0.1:1", "127.0.0.1:2"];
+  const inherited = {
+    [OPERATOR_VARIABLE]: "key",
+    ETCD_ENDPOINTS: "other",
+    HTTPS_PROXY: "p",
+    NO_PROXY: "a",
+  };
+  const env = environmentFor(endpoints, inherited);
+  expect(env).toMatchObject({
+    ETCD_ENDPOINTS: "127.0.0.1:1,127.0.0.1:2",
+    ETCDCTL_ENDPOINTS: "127.0.0.1:1,127.0.0.1:2",
+    no_proxy: "a,127.0.0.1",
+  });
+  expect(env).not.toHaveProperty(OPERATOR_VARIABLE);
+  expect(expandPlaceholders("--a={endpoints} --b={urls}", endpoints)).toBe(
+    "--a=127.0.0.1:1,127.0.0.1:2 --b=http://127.0.0.1:1,http://127.0.0.1:2",
+  );
+});
+
+test.each([
+  ["no-such-program", "on the PATH, found none"],
+  ["./no-such-program", "got no such file"],
+  [import.meta.dirname, "got a directory"],
+  [import.meta.filename, "without execute permission"],
+  ["node ./service.mjs", "got a shell command"],
+])("the command %s is rejected: %s", (command, message) => {
+  expect(() => requireExecutable(command)).toThrow(message);
+});

@@ -1,0 +1,119 @@
+/** Saves a drill's recording, and serves it in the web UI so that the report's links open. */
+import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
+import { readFile, writeFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import { join } from "node:path";
+import type { ClientFinding } from "@raftarium/observer";
+import { RecordingError, openRecording, recordingFile } from "@raftarium/recording/file";
+import { UsageError } from "@raftarium/system/command-line";
+import type { WebUi } from "../gateway.ts";
+import { listenOnLocalhost, type Listener } from "../http/localhost.ts";
+import { checkOrigin } from "../http/origin-guard.ts";
+import type { ObservationStream } from "../observations/observation-stream.ts";
+import type { Finding } from "./scenarios/index.ts";
+
+/** The port of `--open`. It is fixed, so that a link in a report from CI works on any computer. */
+export const VIEWER_PORT = 7099;
+/** The number of recordings that are kept in the data directory. */
+const RECORDINGS_MAX = 10;
+const EXTENSION = ".jsonl.gz";
+
+/** The path names the run, so that a link never opens a moment of another recording. */
+const pathOf = (begunUs: number): string => `/recordings/${begunUs}${EXTENSION}`;
+
+const addressOf = (begunUs: number, port: number): string =>
+  `http://localhost:${port}/?recording=${pathOf(begunUs)}`;
+
+/**
+ * Returns a function that gives the URL of a finding, once the stream has recorded it. The web UI
+ * identifies a finding by its position among those of the recording.
+ */
+export function createLinker(stream: ObservationStream): (finding: Finding) => Promise<string> {
+  const recorded: ClientFinding[] = [];
+  stream.onChange((_view, observations) => {
+    for (const { body } of observations) {
+      if (body.kind === "client-finding") recorded.push(body.finding);
+    }
+  });
+  return async ({ kind, atUs, summary }) => {
+    await stream.caughtUp();
+    const index = recorded.findLastIndex(
+      (each) => each.kind === kind && each.atUs === atUs && each.summary === summary,
+    );
+    return `${addressOf(stream.begunUs, VIEWER_PORT)}&finding=${index === -1 ? kind : index + 1}`;
+  };
+}
+
+/** Returns the recordings in the data directory, oldest first. */
+function recordingsIn(directory: string): readonly string[] {
+  const names = existsSync(directory) ? readdirSync(directory) : [];
+  const recordings = names.filter((name) => name.endsWith(EXTENSION));
+  return recordings.toSorted().map((name) => join(directory, name));
+}
+
+/** Returns a path for a new recording in the data directory, and deletes the oldest ones. */
+export function nextRecordingPath(directory: string): string {
+  mkdirSync(directory, { recursive: true });
+  for (const old of recordingsIn(directory).slice(0, 1 - RECORDINGS_MAX)) {
+    rmSync(old, { force: true });
+  }
+  const time = new Date().toISOString().slice(0, 19).replaceAll(":", "");
+  return join(directory, `${time}-${process.pid}${EXTENSION}`);
+}
+
+/** @throws UsageError if there is none. */
+export function latestRecording(directory: string): string {
+  const latest = recordingsIn(directory).at(-1);
+  if (latest !== undefined) return latest;
+  throw new UsageError(
+    `expected a recording in ${directory}, found none; name one with --open FILE`,
+  );
+}
+
+export async function saveRecording(stream: ObservationStream, path: string): Promise<void> {
+  await stream.caughtUp();
+  const chunks = await stream.packed(stream.recordedCount());
+  await writeFile(path, await recordingFile(chunks, stream.begunUs));
+}
+
+export interface LoadedRecording {
+  readonly bytes: Uint8Array;
+  readonly begunUs: number;
+}
+
+/** @throws UsageError if the file is unreadable or is no recording. */
+export async function loadRecording(path: string): Promise<LoadedRecording> {
+  try {
+    const bytes = new Uint8Array(await readFile(path));
+    return { bytes, begunUs: (await openRecording(bytes)).begunUs ?? 0 };
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    const got = code === "ENOENT" ? "no such file" : code === "EISDIR" ? "a directory" : message;
+    const reason = error instanceof RecordingError ? message : `expected a recording, got ${got}`;
+    throw new UsageError(`cannot open ${path}: ${reason}`, { cause: error });
+  }
+}
+
+/** Serves the web UI and one recording on loopback. Port 0 picks a free port. */
+export async function serveRecording(
+  { bytes, begunUs }: LoadedRecording,
+  webUi: WebUi,
+  port: number,
+): Promise<Listener & { readonly address: string }> {
+  const server = createServer();
+  const listener = await listenOnLocalhost(server, port);
+  server.on("request", (request, response) => {
+    response.setHeader("x-content-type-options", "nosniff");
+    const respond = (status: number, type: string, body: string | Uint8Array) => {
+      response.writeHead(status, { "content-type": type, "cache-control": "no-store" }).end(body);
+    };
+    const reason = checkOrigin(request.headers, listener.port);
+    if (reason !== null) respond(403, "text/plain; charset=utf-8", `${reason}\n`);
+    else if (request.url === pathOf(begunUs)) respond(200, "application/gzip", bytes);
+    else if (request.url === "/") {
+      // Without a recording, the web UI would look for a live cluster.
+      response.writeHead(302, { location: `/?recording=${pathOf(begunUs)}&at=end` }).end();
+    } else webUi.handle(request, response);
+  });
+  return { ...listener, address: `${addressOf(begunUs, listener.port)}&at=end` };
+}

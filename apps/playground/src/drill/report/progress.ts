@@ -1,0 +1,150 @@
+/**
+ * Shows a drill while it runs. A terminal gets the table row by row, with the running scenario in
+ * its last line. A log gets a line for each step, and the table at the end.
+ */
+import type { Profile, Scenario } from "../scenarios/index.ts";
+import type { Row } from "./report.ts";
+import { Table, displayText, formatProfile, formatResult, type TextStyle } from "./text.ts";
+
+export interface Progress {
+  /** Prints a line that stays. */
+  note(text: string): void;
+  /** Reports what the drill is doing now. */
+  status(text: string): void;
+  profile(profile: Profile): void;
+  scenarioStarted(scenario: Scenario, run: number): void;
+  scenarioEnded(row: Row): void;
+  /** Completes the table. */
+  end(): void;
+}
+
+/** The part of a standard stream that the display uses. */
+export interface Screen {
+  readonly isTTY?: boolean;
+  readonly columns?: number;
+  hasColors?(): boolean;
+  write(text: string): unknown;
+}
+
+const COLUMNS_MAX = 120;
+const REDRAW_MS = 500;
+const CLEAR_LINE = "\r\u001b[2K";
+
+export function styleOf(screen: Screen): TextStyle {
+  const hasColors = screen.isTTY === true && screen.hasColors?.() === true;
+  // A terminal that was never given a size reports 0 columns.
+  return { hasColors, columns: Math.min(screen.columns || COLUMNS_MAX, COLUMNS_MAX) };
+}
+
+export function createProgress(
+  screen: Screen,
+  scenarios: readonly Scenario[],
+  repeat: number,
+): Progress {
+  const isLive = screen.isTTY === true && process.env["TERM"] !== "dumb";
+  return (isLive ? createLiveProgress : createLogProgress)(screen, scenarios, repeat);
+}
+
+function createLiveProgress(
+  screen: Screen,
+  scenarios: readonly Scenario[],
+  repeat: number,
+): Progress {
+  const style = styleOf(screen);
+  const table = new Table(
+    scenarios.map(({ title }) => title),
+    repeat,
+    style,
+  );
+  let running: { readonly title: string; readonly run: number; readonly sinceMs: number } | null =
+    null;
+  let status = "";
+  let hasHeader = false;
+  let hasEnded = false;
+
+  function draw(): void {
+    if (hasEnded) return;
+    const line =
+      running === null
+        ? `  ${displayText(status)}`.slice(0, style.columns - 1)
+        : table.running(running.title, running.run, performance.now() - running.sinceMs, status);
+    screen.write(CLEAR_LINE + line);
+  }
+  function print(text: string): void {
+    screen.write(`${CLEAR_LINE}${text}\n`);
+    draw();
+  }
+  function printHeader(): void {
+    if (!hasHeader) print(`\n${table.header()}`);
+    hasHeader = true;
+  }
+  const timer = setInterval(draw, REDRAW_MS).unref();
+
+  return {
+    note: (text) => print(displayText(text)),
+    status(text) {
+      status = text;
+      draw();
+    },
+    profile: (profile) => print(`\n${formatProfile(profile, style)}`),
+    scenarioStarted({ title }, run) {
+      printHeader();
+      running = { title, run, sinceMs: performance.now() };
+      status = "";
+      draw();
+    },
+    scenarioEnded(row) {
+      printHeader();
+      running = null;
+      status = "";
+      print(table.row(row));
+    },
+    end() {
+      clearInterval(timer);
+      hasEnded = true;
+      screen.write(CLEAR_LINE);
+    },
+  };
+}
+
+function createLogProgress(
+  screen: Screen,
+  scenarios: readonly Scenario[],
+  repeat: number,
+): Progress {
+  const style = styleOf(screen);
+  const print = (text: string): void => void screen.write(`${text}\n`);
+  const rows: Row[] = [];
+  const prefixOf = (name: string) => `[${rows.length + 1}/${scenarios.length * repeat}] ${name}: `;
+  let prefix = "";
+  let lastStep = "";
+
+  return {
+    note: (text) => print(displayText(text)),
+    status(text) {
+      // A step whose figures change, such as a countdown, is logged once.
+      const step = prefix + text.replace(/[\d.]+ s\b/g, "");
+      if (step !== lastStep) print(prefix + displayText(text));
+      lastStep = step;
+    },
+    profile: (profile) => print(`\n${formatProfile(profile, style)}\n`),
+    scenarioStarted({ name }) {
+      prefix = prefixOf(name);
+    },
+    scenarioEnded(row) {
+      prefix = prefixOf(row.name);
+      print(prefix + formatResult(row, prefix.length, style));
+      prefix = "";
+      rows.push(row);
+    },
+    end() {
+      if (rows.length === 0) return;
+      const table = new Table(
+        rows.map(({ title }) => title),
+        repeat,
+        style,
+      );
+      print(["", table.header(), ...rows.map((row) => table.row(row))].join("\n"));
+    },
+  };
+}

@@ -1,0 +1,89 @@
+/** The result of a drill. Its JSON form is public: see docs/reference/drill.md. */
+import type { Problem } from "../process/hooks.ts";
+import type { Finding, Profile, ScenarioResult } from "../scenarios/index.ts";
+
+export interface ReportedLine {
+  /** The time since the start of the recording. */
+  readonly atSeconds: number;
+  readonly stream: "stdout" | "stderr";
+  readonly text: string;
+}
+
+export interface ReportedFinding extends Omit<Finding, "atUs"> {
+  readonly scenario: string;
+  /** The repetition of the scenario, from 1. */
+  readonly run: number;
+  /** The time since the start of the recording. */
+  readonly atSeconds: number;
+  /** The link to that moment, which works while `raftarium drill --open` serves the recording. */
+  readonly url: string;
+  /** The program's output around that moment. */
+  readonly output: readonly ReportedLine[];
+}
+
+/** One run of one scenario. */
+export interface Row extends Pick<
+  ScenarioResult,
+  "status" | "reason" | "title" | "outageMs" | "durationMs"
+> {
+  readonly name: string;
+  readonly run: number;
+  readonly findings: readonly ReportedFinding[];
+}
+
+export interface Report {
+  /** The command as the user gave it, with its placeholders. */
+  readonly command: readonly string[];
+  readonly strict: boolean;
+  readonly repeat: number;
+  readonly startedAt: string;
+  readonly durationMs: number;
+  /** What the drill learned about the program, or null if it never became steady. */
+  readonly profile: Profile | null;
+  /** Failures outside the scenarios, each of which makes the drill inconclusive. */
+  readonly problems: readonly Problem[];
+  readonly rows: readonly Row[];
+  /** The absolute path of the recording, or null if none was saved. */
+  readonly recording: string | null;
+}
+
+export type Verdict = "passed" | "failed" | "inconclusive";
+
+export const EXIT_CODES: Readonly<Record<Verdict, number>> = {
+  passed: 0,
+  failed: 1,
+  inconclusive: 2,
+};
+
+export function isFailing({ severity }: ReportedFinding, strict: boolean): boolean {
+  return severity === "failure" || strict;
+}
+
+export function findingsOf({ rows }: Pick<Report, "rows">): readonly ReportedFinding[] {
+  return rows.flatMap(({ findings }) => findings);
+}
+
+/** A drill passes only if it exercised a scenario, and reached a result in all that it exercised. */
+export function verdictOf(report: Report): Verdict {
+  if (findingsOf(report).some((finding) => isFailing(finding, report.strict))) return "failed";
+  const exercised = report.rows.filter(({ status }) => status !== "not-exercised");
+  const isComplete = exercised.every(({ status }) => status !== "inconclusive");
+  return exercised.length > 0 && isComplete && report.problems.length === 0
+    ? "passed"
+    : "inconclusive";
+}
+
+export function formatJson(report: Report): string {
+  const { rows, ...rest } = report;
+  const json = {
+    version: 1,
+    verdict: verdictOf(report),
+    ...rest,
+    scenarios: rows.map(({ findings, ...row }) => ({
+      ...row,
+      kinds: findings.map(({ kind }) => kind),
+    })),
+    findings: findingsOf(report),
+  };
+  return `${JSON.stringify(json, null, 2)}\n`;
+}

@@ -1,0 +1,65 @@
+/** Tests when the run loop restarts the program, with a scripted drill. */
+import { expect, test } from "vitest";
+import { OutputLog } from "./process/output-log.ts";
+import { createProgress } from "./report/progress.ts";
+import { runScenarios, type Results } from "./run-loop.ts";
+import type { Profile, ScenarioResult } from "./scenarios/index.ts";
+
+/** Runs the scenarios "breaks" and "harmless" twice each. The program starts `startCount` times. */
+async function runLoop(startCount: number) {
+  const calls: string[] = [];
+  const results: Results = { profile: null, rows: [], problems: [] };
+  const scenarios = ["breaks", "harmless"].map((name) => ({ name, title: name, description: "" }));
+  const profile = { agents: [], watches: [], leases: [], locks: [] } as unknown as Profile;
+  await runScenarios(
+    {
+      drill: {
+        waitUntilSteady: async () =>
+          calls.filter((call) => call === "start").length <= startCount
+            ? { state: "steady", profile }
+            : { state: "exited", exit: "exit code 1" },
+        async run({ name }) {
+          calls.push(name);
+          const result = { title: name, status: "ok", reason: "", outageMs: null, findings: [] };
+          return { ...result, needsRestart: name === "breaks" } as unknown as ScenarioResult;
+        },
+        close() {},
+      },
+      program: {
+        exit: () => null,
+        restart: async () => void calls.push("start"),
+        stop: async () => {},
+        markSteady() {},
+      },
+      output: new OutputLog(() => 0),
+      progress: createProgress({ write() {} }, scenarios, 2),
+      scenarios,
+      repeat: 2,
+      connectTimeoutMs: 1,
+      begunUs: 0,
+      linkTo: async () => "",
+      nowUs: () => 0,
+      onSpawned: () => calls.push("load"),
+    },
+    results,
+  );
+  return { calls: calls.join(" "), ...results };
+}
+
+test("the program is restarted only after a scenario that broke it", async () => {
+  const { calls, problems } = await runLoop(Infinity);
+  expect(calls).toBe("start load breaks start breaks start harmless harmless");
+  expect(problems).toEqual([]);
+});
+
+test("the remaining scenarios are inconclusive if a restart fails", async () => {
+  const { calls, rows, problems } = await runLoop(1);
+  expect(calls).toBe("start load breaks start");
+  expect(rows.map(({ status }) => status)).toEqual([
+    "ok",
+    "inconclusive",
+    "inconclusive",
+    "inconclusive",
+  ]);
+  expect(problems).toMatchObject([{ message: expect.stringContaining("After a restart") }]);
+});

@@ -1,0 +1,141 @@
+/** Runs the scenarios against the program, and restarts the program where one of them broke it. */
+import { lastLines, type Problem } from "./process/hooks.ts";
+import type { OutputLog } from "./process/output-log.ts";
+import type { ProgramProcess } from "./process/program.ts";
+import type { Progress } from "./report/progress.ts";
+import type { ReportedFinding, ReportedLine, Row } from "./report/report.ts";
+import type { Drill, Finding, Profile, Scenario, ScenarioResult } from "./scenarios/index.ts";
+
+/** The results so far. The loop adds to them as it goes, so that an interrupted drill has them. */
+export interface Results {
+  profile: Profile | null;
+  readonly rows: Row[];
+  readonly problems: Problem[];
+}
+
+export interface RunLoopContext {
+  readonly drill: Drill;
+  readonly program: Pick<ProgramProcess, "exit" | "restart" | "stop" | "markSteady">;
+  readonly output: OutputLog;
+  readonly progress: Progress;
+  readonly scenarios: readonly Scenario[];
+  readonly repeat: number;
+  readonly connectTimeoutMs: number;
+  /** The start of the recording. */
+  readonly begunUs: number;
+  readonly linkTo: (finding: Finding) => Promise<string>;
+  readonly nowUs: () => number;
+  /** Called once the program was first spawned, since it may connect only when it gets load. */
+  readonly onSpawned: () => void;
+}
+
+/** The number of lines of output that a finding shows from before its moment, and from after it. */
+const LINES_BEFORE = 4;
+const LINES_AFTER = 6;
+
+export async function runScenarios(context: RunLoopContext, results: Results): Promise<void> {
+  const { drill, program, progress } = context;
+  if (!(await startProgram(context, results))) return;
+  let needsRestart = false;
+  let isBroken = false;
+  for (const scenario of context.scenarios) {
+    for (let run = 1; run <= context.repeat; run += 1) {
+      if (!isBroken && (needsRestart || program.exit() !== null)) {
+        isBroken = !(await startProgram(context, results));
+      }
+      let row = notRun(scenario, run);
+      if (!isBroken) {
+        progress.scenarioStarted(scenario, run);
+        const result = await drill.run(scenario);
+        needsRestart = result.needsRestart;
+        row = await rowOf(context, scenario, run, result);
+      }
+      results.rows.push(row);
+      progress.scenarioEnded(row);
+    }
+  }
+}
+
+/** Starts or restarts the program. Returns false after recording a problem. */
+async function startProgram(context: RunLoopContext, results: Results): Promise<boolean> {
+  const { drill, program, progress } = context;
+  const isFirst = results.profile === null;
+  progress.status(isFirst ? "starting the program" : "restarting the program");
+  await program.stop();
+  const startedUs = context.nowUs();
+  await program.restart();
+  if (isFirst) context.onSpawned();
+  const startup = await drill.waitUntilSteady(context.connectTimeoutMs);
+  if (startup.state === "steady") {
+    program.markSteady();
+    if (isFirst) progress.profile(startup.profile);
+    results.profile ??= startup.profile;
+    return true;
+  }
+  await program.stop();
+  const subject = isFirst ? "The program" : "After a restart, the program";
+  const message =
+    startup.state === "exited"
+      ? `${subject} ended during startup (${startup.exit}). The drill needs a program that keeps running.`
+      : `${subject} sent no request within ${context.connectTimeoutMs / 1000} s. ${isFirst ? CONNECTION_ADVICE : ""}`;
+  results.problems.push({ message: message.trim(), output: lastLines(context.output, startedUs) });
+  return false;
+}
+
+const CONNECTION_ADVICE =
+  "It must connect without TLS to the addresses in ETCD_ENDPOINTS, or to those that replace " +
+  "{endpoints} or {urls} in its arguments. Use --port if its addresses are fixed (--port 2378 puts " +
+  "node 1 at 127.0.0.1:2379), --connect-timeout if it starts slowly, or --load if it connects on demand.";
+
+function notRun({ name, title }: Scenario, run: number): Row {
+  const reason = "the program could not be restarted";
+  return {
+    name,
+    run,
+    title,
+    status: "inconclusive",
+    reason,
+    outageMs: null,
+    durationMs: 0,
+    findings: [],
+  };
+}
+
+async function rowOf(
+  context: RunLoopContext,
+  { name }: Scenario,
+  run: number,
+  result: ScenarioResult,
+): Promise<Row> {
+  const { begunUs, output, linkTo } = context;
+  const secondsAt = (timeUs: number): number => Math.round((timeUs - begunUs) / 1000) / 1000;
+
+  function outputAround(atUs: number): readonly ReportedLine[] {
+    const before = output.between(result.startedUs, atUs).slice(-LINES_BEFORE);
+    const after = output.between(atUs + 1).slice(0, LINES_AFTER);
+    return [...before, ...after].map(({ timeUs, ...line }) => ({
+      atSeconds: secondsAt(timeUs),
+      ...line,
+    }));
+  }
+  const urls = await Promise.all(result.findings.map(linkTo));
+  const reported = ({ atUs, ...finding }: Finding, index: number): ReportedFinding => ({
+    ...finding,
+    waitedMs: Math.round(finding.waitedMs),
+    scenario: name,
+    run,
+    atSeconds: secondsAt(atUs),
+    url: urls[index]!,
+    output: outputAround(atUs),
+  });
+  return {
+    name,
+    run,
+    title: result.title,
+    status: result.status,
+    reason: result.reason,
+    outageMs: result.outageMs === null ? null : Math.round(result.outageMs),
+    durationMs: Math.round(result.durationMs),
+    findings: result.findings.map(reported),
+  };
+}

@@ -1,0 +1,7 @@
+/** Runs `raftarium drill` with the prebuilt web UI and the bundled node program. */
+import { drill } from "@raftarium/app-playground/drill/command";
+import { packagedAssets } from "./assets.ts";
+
+export function runDrill(args: readonly string[], commandName: string): Promise<never> {
+  return drill(args, { commandName: `${commandName} drill`, assets: () => packagedAssets });
+}
