@@ -73,7 +73,7 @@ export const PROGRAMS: readonly Program[] = [
   },
   {
     name: "java",
-    ...withSwitch("compaction-ignored", "exited"),
+    ...withSwitch("watch-not-resumed", "compaction-ignored", "exited"),
     async build(directory) {
       await buildCopy(
         "java",

@@ -1,6 +1,7 @@
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.Watch;
+import io.etcd.jetcd.common.exception.CompactedException;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
@@ -69,15 +70,23 @@ public class Service {
     Watch.Listener listener =
         Watch.listener(
             response -> System.out.println("config/ changed at revision " + response.getHeader().getRevision()),
-            ended::complete,
-            () -> ended.complete("the watch was closed"));
+            error -> {
+              if (!isIgnored(error)) ended.complete(error);
+            });
     try (Watch.Watcher watcher = client.getWatchClient().watch(prefix, option, listener)) {
       Object reason = ended.get();
       if (bug.equals("exited")) System.exit(1);
-      // jetcd resumes a watch after a connection error, but not after a compaction.
-      if (bug.equals("compaction-ignored")) sleep(Long.MAX_VALUE);
       return reason;
     }
+  }
+
+  /** jetcd resumes a watch after a connection error, but not after "no leader" or a compaction. */
+  static boolean isIgnored(Throwable error) {
+    return switch (bug) {
+      case "watch-not-resumed" -> !(error instanceof CompactedException);
+      case "compaction-ignored" -> !String.valueOf(error.getMessage()).contains("no leader");
+      default -> false;
+    };
   }
 
   static <T> T await(CompletableFuture<T> response) throws Exception {
