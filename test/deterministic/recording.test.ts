@@ -223,7 +223,7 @@ describe("recording files", () => {
       "no text",
     );
     const historyLine = '{"client":1,"op":"put","key":"x","value":"1","call":10}\n';
-    expect(await rejectionMessageOf(bytesOf(historyLine))).toContain("raft-client check-history");
+    expect(await rejectionMessageOf(bytesOf(historyLine))).toContain("raftarium check-history");
     const header = '{"raftarium":"recording","version":7,"begunUs":1}\n';
     expect(await rejectionMessageOf(bytesOf(header + lines))).toContain(
       "format 7, which a newer Raftarium wrote",

@@ -3,7 +3,7 @@ import java.time.*;
 import java.util.*;
 import java.util.stream.*;
 
-/** Logs the events of one Raft node. Usage: mvn test | npx raftarium see */
+/** Logs the events of one Raft node. Usage: mvn test | raftarium see */
 public class See {
     private final Object node, life = System.nanoTime();
     private Map<String, Object> last;

@@ -1,4 +1,4 @@
-// Logs the events of one Raft node. Usage: ./my_test | npx raftarium see
+// Logs the events of one Raft node. Usage: ./my_test | raftarium see
 #pragma once
 #include <algorithm>
 #include <chrono>

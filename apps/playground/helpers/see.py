@@ -1,4 +1,4 @@
-"""Logs the events of one Raft node. Usage: pytest -v -s | npx raftarium see"""
+"""Logs the events of one Raft node. Usage: pytest -v -s | raftarium see"""
 import enum
 import json
 import os

@@ -1,4 +1,4 @@
-//! Logs the events of one Raft node. Usage: cargo test -- --nocapture | npx raftarium see
+//! Logs the events of one Raft node. Usage: cargo test -- --nocapture | raftarium see
 #![allow(dead_code)]
 use std::fmt::{Debug, Display};
 use std::sync::atomic::{AtomicUsize, Ordering};

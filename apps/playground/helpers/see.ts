@@ -1,4 +1,4 @@
-/** Logs the events of one Raft node. Usage: node my-test.ts | npx raftarium see */
+/** Logs the events of one Raft node. Usage: node my-test.ts | raftarium see */
 export type See = ReturnType<typeof createSee>;
 type Name = string | number;
 

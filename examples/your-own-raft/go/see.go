@@ -1,4 +1,4 @@
-package raft // Use your own package. Logs the events of one Raft node. Usage: go test -v ./... | npx raftarium see
+package raft // Use your own package. Logs the events of one Raft node. Usage: go test -v ./... | raftarium see
 
 import (
 	"encoding/json"

@@ -1,7 +1,7 @@
 /**
  * Runs the example Raft under faults:
  *
- *     node run.ts [--runs 20] [--seed 1] [--bug votes-blindly] | npx raftarium see
+ *     node run.ts [--runs 20] [--seed 1] [--bug votes-blindly] | raftarium see
  *
  * It proposes commands to every node that considers itself the leader, and crashes or partitions
  * one node at a time, usually one that has just accepted a command. The same seed always gives the

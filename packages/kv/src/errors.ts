@@ -83,7 +83,7 @@ export const REFUSALS = {
  */
 export const ADVICE: Readonly<Partial<Record<string, string>>> = {
   [ERRORS.emptyUser.message]:
-    "authentication is enabled; pass your credentials (raft-client and etcdctl: --user name:password)",
+    "authentication is enabled; pass your credentials (raftarium client and etcdctl: --user name:password)",
   [REFUSALS.noSpace]:
     "the store has reached its quota: delete keys, compact the history (etcdctl compact REVISION) " +
     "or raise limits.quotaBytes, and then run etcdctl alarm disarm",

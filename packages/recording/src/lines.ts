@@ -52,7 +52,7 @@ function describeUnknownFile(text: string): string {
   const [line = ""] = text.trimStart().split("\n", 1);
   const first = parseLine(line);
   if (first !== null && ("op" in first || "note" in first || "fault" in first)) {
-    return "a history of clients: raft-client check-history reads that";
+    return "a history of clients: raftarium check-history reads that";
   }
   return first === null ? "other text" : "other JSON";
 }

@@ -26,7 +26,7 @@ export function GettingStarted() {
         Let your program print what its nodes do, and this page draws it. A few lines to paste do
         that, for Go, Python, Rust, Java, C++ and TypeScript:
       </p>
-      <pre>npx raftarium see --helper go &gt; see.go</pre>
+      <pre>raftarium see --helper go &gt; see.go</pre>
       <p>Then give the page what a test printed. It stays in your browser.</p>
       <pre>go test -v ./... &gt; run.log</pre>
       <p>

@@ -36,7 +36,7 @@ export function membershipOf(status: Omit<MembershipStatus, "term" | "leaderId">
 /** Explains why a node is excluded from the cluster, and how to bring it back. */
 export function exclusionText(exclusion: Exclusion, id: NodeId): string {
   const rejoinAdvice =
-    `remove it (raft-client member remove ${id}), add its address again (member add), and start ` +
+    `remove it (raftarium client member remove ${id}), add its address again (member add), and start ` +
     "it with the assigned id, join: true, and an empty data directory";
   switch (exclusion) {
     case "forgotten":
@@ -68,7 +68,7 @@ export function unexpectedAddressText({
   return (
     `is excluded: the others expect node ${id} at ${expectedAt}, not here. If this is a copy of its ` +
     `data, stop it. To move node ${id} here, stop the process at the old address, and update the member ` +
-    `(raft-client member update ${id} ADDRESS); without a leader, correct its address in the configuration ` +
+    `(raftarium client member update ${id} ADDRESS); without a leader, correct its address in the configuration ` +
     "files of the other nodes, and restart them"
   );
 }

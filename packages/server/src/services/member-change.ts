@@ -208,7 +208,7 @@ function coreRejectionOf(change: ConfigurationChange): StatusError {
     case "move": {
       const { nodeId, address } = change;
       const text =
-        `cannot move node ${nodeId} to ${address}: either it is the leader (transfer leadership first: raft-client ` +
+        `cannot move node ${nodeId} to ${address}: either it is the leader (transfer leadership first: raftarium client ` +
         "move-leader), or another member has that address";
       return failed(Status.FAILED_PRECONDITION, text);
     }

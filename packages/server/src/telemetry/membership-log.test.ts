@@ -30,7 +30,7 @@ function without(id: number, status: Partial<Status> = {}): Status {
 test("an excluded node logs the reason and how to rejoin", () => {
   const [line] = logged({ ...FOLLOWER, exclusion: "forgotten" });
   expect(line).toContain("warn is excluded: the cluster knows node 3 by another data directory");
-  expect(line).toContain("raft-client member remove 3");
+  expect(line).toContain("raftarium client member remove 3");
 });
 
 /** Passes the statuses to a new log in order, and returns its lines as `level message {fields}`. */
