@@ -47,6 +47,15 @@ test("npm installs a working package from a git URL", async () => {
   await expectPlaygroundWorks(project);
 });
 
+test("npm installs the command globally from a git URL, and explains a missing --install-links", () => {
+  const project = createProject();
+  const install = ["install", "--global", "--prefix", project.path("global"), repository(project)];
+  expect(() => project.exec("npm", ...install)).toThrow("expected --install-links");
+  project.exec("npm", "uninstall", "--global", "--prefix", project.path("global"), "raftarium");
+  project.exec("npm", ...install, "--install-links");
+  expect(project.exec(project.path("global/bin/raftarium"), "--version")).toMatch(/^\d+\.\d+\.\d+/);
+});
+
 test("pnpm installs a working package from a git URL if the build is allowed", async () => {
   const project = createProject();
   const url = repository(project);

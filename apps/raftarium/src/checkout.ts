@@ -1,9 +1,8 @@
 /** The entry point of `pnpm raftarium`, which runs the subcommands from the sources of a checkout. */
 import { fileURLToPath } from "node:url";
-import { enableCodeCache } from "@raftarium/system";
+import { enableCodeCache, VERSION } from "@raftarium/system";
 import { selectCommand } from "./dispatch.ts";
 import { createPrograms } from "./programs.ts";
-import manifest from "../package.json" with { type: "json" };
 
 enableCodeCache();
 
@@ -17,5 +16,5 @@ const runProgram = createPrograms({
   see: () => import("@raftarium/app-playground/see/main"),
 });
 
-const invocation = selectCommand(process.argv.slice(2), manifest.version);
+const invocation = selectCommand(process.argv.slice(2), VERSION);
 if (invocation !== null) await runProgram(invocation);

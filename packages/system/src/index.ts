@@ -7,3 +7,4 @@ export { memoryLimitBytes } from "./memory-limit.ts";
 export { enableCodeCache } from "./compile-cache.ts";
 export { onLauncherExit } from "./launchers.ts";
 export { ignoreOutputErrors, sanitizeOutput, printLine } from "./output.ts";
+export { VERSION } from "./version.ts";
