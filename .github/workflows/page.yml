@@ -1,4 +1,4 @@
-# Publishes the web UI on GitHub Pages. One-time setup: under Settings > Pages, set Source to GitHub Actions.
+# Publishes the web UI and the manual on GitHub Pages. One-time setup: under Settings > Pages, set Source to GitHub Actions.
 name: Page
 
 on:
@@ -20,7 +20,7 @@ jobs:
       - uses: actions/checkout@v7.0.0
         with:
           persist-credentials: false
-      - run: npx --yes pnpm@12 build:static --out dist/site
+      - run: npx --yes pnpm@12 build:static --out dist/site --source-url "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/main"
       - uses: actions/upload-pages-artifact@v5.0.0
         with:
           path: dist/site

@@ -40,10 +40,11 @@ export interface Site {
   close(): void;
 }
 
-export async function buildSite(): Promise<Site> {
+export async function buildSite({ manual = false } = {}): Promise<Site> {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-public-"));
   const script = join(import.meta.dirname, "../../../apps/web/bin/build-static.ts");
-  const built = spawnSync(process.execPath, [script, "--out", directory], { encoding: "utf8" });
+  const args = [script, "--out", directory, ...(manual ? [] : ["--no-manual"])];
+  const built = spawnSync(process.execPath, args, { encoding: "utf8" });
   if (built.stderr !== "")
     throw new Error(`expected the static site to build, got: ${built.stderr}`);
   const server = await serve(directory);

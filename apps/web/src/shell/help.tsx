@@ -138,6 +138,7 @@ export default function Help() {
           </section>
         </div>
         <footer>
+          {import.meta.env["HAS_MANUAL"] === true ? <a href="manual/index.html">Manual</a> : null}
           <a href="?output">See your own Raft, from what it printed</a>
           <Button className="primary" onClick={() => dialog.current?.close()}>
             Close

@@ -1,0 +1,93 @@
+/**
+ * Builds the manual's website with VitePress. The generator is installed on demand in a temporary
+ * directory, because a dependency of the workspace would slow down the first `pnpm dev`.
+ */
+import { spawnSync } from "node:child_process";
+import {
+  cpSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { INDEX, PUBLISHED, rewriteLinks, sidebarOf, sitePathOf } from "./pages.ts";
+
+const ROOT = join(import.meta.dirname, "../../../..");
+const INSTALL = ["--yes", "pnpm@12", "install", "--frozen-lockfile", "--prefer-offline"];
+const INSTALL_TIMEOUT_MS = 120_000;
+
+/** The generator could not be installed, usually because the host is offline. */
+export class GeneratorUnavailableError extends Error {}
+
+export interface Manual extends Disposable {
+  /** The temporary directory with the built website, which works under any base path. */
+  readonly directory: string;
+}
+
+/** @param sourceUrl the URL of the repository's files, for links to source code. */
+export function buildManual(sourceUrl: string | null): Manual {
+  const project = realpathSync(mkdtempSync(join(tmpdir(), "raftarium-manual-")));
+  const remove = (): void => rmSync(project, { recursive: true, force: true });
+  try {
+    installGenerator(project);
+    writePages(join(project, "pages"), sourceUrl);
+    const program = join(project, "node_modules/vitepress/bin/vitepress.js");
+    const { status, stdout, stderr } = spawnSync(process.execPath, [program, "build", "pages"], {
+      cwd: project,
+      encoding: "utf8",
+    });
+    if (status !== 0) throw new Error(`expected VitePress to succeed, got:\n${stdout}${stderr}`);
+    return { directory: join(project, "pages/.vitepress/dist"), [Symbol.dispose]: remove };
+  } catch (error) {
+    remove();
+    throw error;
+  }
+}
+
+function installGenerator(project: string): void {
+  cpSync(join(import.meta.dirname, "generator"), project, { recursive: true });
+  const { status, stdout, stderr, error } = spawnSync("npx", INSTALL, {
+    cwd: project,
+    encoding: "utf8",
+    timeout: INSTALL_TIMEOUT_MS,
+  });
+  if (status === 0) return;
+  const reason = error?.message ?? `${stdout}${stderr}`.trim();
+  throw new GeneratorUnavailableError(`expected to install VitePress, got: ${reason}`);
+}
+
+function writePages(directory: string, sourceUrl: string | null): void {
+  const write = (path: string, content: string | Buffer): void => {
+    mkdirSync(dirname(join(directory, path)), { recursive: true });
+    writeFileSync(join(directory, path), content);
+  };
+  const published = new Set(globSync(PUBLISHED, { cwd: ROOT }));
+  for (const file of published) {
+    const content = readFileSync(join(ROOT, file));
+    const isPage = file.endsWith(".md");
+    write(
+      sitePathOf(file),
+      isPage ? rewriteLinks(file, content.toString(), published, sourceUrl) : content,
+    );
+  }
+  const config = {
+    title: "Raftarium manual",
+    description: "Raft in TypeScript: a visual playground, a library and testing tools",
+    base: "./",
+    // The guides link to the local playground.
+    ignoreDeadLinks: "localhostLinks",
+    // The pages are plain Markdown, in which <NAME> and {…} are text.
+    markdown: { html: false, attrs: { disable: true }, languageAlias: { jsonl: "json" } },
+    themeConfig: {
+      sidebar: sidebarOf(readFileSync(join(ROOT, INDEX), "utf8")),
+      search: { provider: "local" },
+      outline: [2, 3],
+    },
+  };
+  write(".vitepress/config.mjs", `export default ${JSON.stringify(config)};\n`);
+}

@@ -1,0 +1,63 @@
+/** Maps the repository's Markdown files to the pages and the navigation of the manual's website. */
+import { posix } from "node:path";
+
+/** The index of the manual. Its headings and links define the sidebar. */
+export const INDEX = "docs/README.md";
+
+/** The files that the website publishes, as glob patterns relative to the repository root. */
+export const PUBLISHED = [
+  "docs/**/*.{md,png,webp}",
+  "examples/*/README.md",
+  "{ARCHITECTURE,CHANGELOG,CONTRIBUTING,SECURITY}.md",
+];
+
+export interface SidebarSection {
+  readonly text: string;
+  readonly items: readonly { readonly text: string; readonly link: string }[];
+}
+
+/** Matches a fenced code block, which must stay unchanged, or a link with its text and target. */
+const CODE_OR_LINK = /^ *```[\s\S]*?^ *```$|(!?)\[((?:[^[\]]|\[[^\]]*\])*)\]\(([^)\s]+)\)/gm;
+
+/** Returns the path on the website of a file in the repository. */
+export function sitePathOf(file: string): string {
+  return file
+    .replace(/^docs\//, "")
+    .replace(/README\.md$/, "index.md")
+    .toLowerCase();
+}
+
+/**
+ * Rewrites the relative links of `file` for the website. A link to a file that is not published
+ * points to `sourceUrl`, or becomes plain text if that is null.
+ */
+export function rewriteLinks(
+  file: string,
+  markdown: string,
+  published: ReadonlySet<string>,
+  sourceUrl: string | null,
+): string {
+  return markdown.replaceAll(CODE_OR_LINK, (match, image: string, text: string, link?: string) => {
+    if (link === undefined || /^([a-z]+:|#)/.test(link)) return match;
+    const [path = "", anchor] = link.split("#");
+    const target = posix.join(posix.dirname(file), path);
+    const suffix = anchor === undefined ? "" : `#${anchor}`;
+    if (published.has(target)) {
+      const relative = posix.relative(posix.dirname(sitePathOf(file)), sitePathOf(target));
+      return `${image}[${text}](./${relative}${suffix})`;
+    }
+    return sourceUrl === null ? text : `[${text}](${new URL(target, sourceUrl).href}${suffix})`;
+  });
+}
+
+/** Returns a section for each second-level heading of the index, with the first link of each item. */
+export function sidebarOf(index: string): SidebarSection[] {
+  const [, ...sections] = index.split(/^## /m);
+  return sections.map((section) => ({
+    text: section.slice(0, section.indexOf("\n")),
+    items: [...section.matchAll(/^- \[(.+?)\]\((.+?)\)/gm)].map(([, text = "", link = ""]) => ({
+      text: text.replaceAll("`", ""),
+      link: `/${sitePathOf(posix.join(posix.dirname(INDEX), link))}`,
+    })),
+  }));
+}

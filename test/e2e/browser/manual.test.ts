@@ -1,0 +1,29 @@
+/** Tests the manual that `pnpm build:static` adds to the static site. */
+import { expect, onTestFinished, test } from "vitest";
+import { ACTION_TIMEOUT_MS, collectConsoleErrors, launch } from "./recorded-page.ts";
+import { buildSite } from "./static-site.ts";
+
+test("the help links to the manual, which has navigation and search under any base path", async () => {
+  const site = await buildSite({ manual: true });
+  onTestFinished(() => site.close());
+  const browser = await launch();
+  onTestFinished(() => browser.close());
+  const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
+  page.setDefaultTimeout(ACTION_TIMEOUT_MS);
+  const consoleErrors = collectConsoleErrors(page);
+  await page.goto(site.url);
+  await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
+  await page.keyboard.press("?");
+  await page.getByRole("link", { name: "Manual" }).click();
+
+  await page.getByRole("complementary").getByRole("link", { name: "Tutorial" }).click();
+  await page.getByRole("heading", { name: /^3\. Crash the leader/ }).waitFor();
+  await page.getByRole("main").getByRole("link", { name: "other settings" }).click();
+  await page.waitForURL(`${site.url}manual/reference/configuration.html`);
+
+  await page.getByRole("button", { name: /Search/ }).click();
+  await page.getByRole("searchbox").fill("Jepsen histories");
+  await page.getByRole("link", { name: /> Jepsen histories$/ }).click();
+  await page.waitForURL(`${site.url}manual/guides/check-a-history.html#jepsen-histories`);
+  expect(consoleErrors).toEqual([]);
+}, 300_000);
