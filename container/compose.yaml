@@ -1,4 +1,4 @@
-# A playground and a separate three-node cluster. See Containers in docs/getting-started/install.md.
+# A playground and a separate three-node cluster. See Containers in docs/guides/deploy.md.
 name: raftarium
 
 services:

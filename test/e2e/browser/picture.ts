@@ -1,15 +1,26 @@
 /**
- * `pnpm picture` takes the README's screenshots and the static site's link preview image from the
- * web UI of a running cluster.
+ * `pnpm picture` records the README's animation and the static site's link preview image from the
+ * web UI of a running cluster. It requires `img2webp`, which is part of libwebp.
  */
+import { execFile } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { chromium, type Page } from "playwright-core";
 import { startPlayground, type Playground } from "../processes/playground.ts";
 import { eventually } from "../processes/spawn.ts";
 import { installBrowser, findBrowser } from "./find-browser.ts";
 import { ACTION_TIMEOUT_MS, waitForAnimations } from "./recorded-page.ts";
 
-const SIZE = { width: 1440, height: 900 };
+const ROOT = join(import.meta.dirname, "../../..");
+const SIZE = { width: 1280, height: 800 };
+/** The cluster time between two frames of the animation. */
+const FRAME_US = 5000;
+/** The time for which a frame is shown. */
+const FRAME_MS = 70;
+/** The number of frames before the crash, and after the election. */
+const FRAMES_AROUND = 16;
 /** The standard size of a link preview image. */
 const PREVIEW_SIZE = { width: 1200, height: 630 };
 const WRITES = ["a=1", "b=7", "k=q", "a=2", "b=8", "z=0", "a=3", "fig=1", "b=9", "n=4"];
@@ -83,6 +94,39 @@ async function injectFaults(playground: Playground, page: Page): Promise<void> {
   });
 }
 
+/** Records a leader crash and the next election, and restarts the crashed node afterwards. */
+async function recordFailover(playground: Playground, page: Page, file: string): Promise<void> {
+  const directory = mkdtempSync(join(tmpdir(), "raftarium-frames-"));
+  const frames: string[] = [];
+  const capture = async (count: number): Promise<void> => {
+    for (let frame = 0; frame < count; frame++) {
+      const path = join(directory, `${frames.length}.png`);
+      await page.screenshot({ path });
+      frames.push(path);
+    }
+  };
+  try {
+    // Choose the speed at which consecutive screenshots are FRAME_US apart.
+    await playground.call("SetSpeed", { speed: 0.02 });
+    const startMs = performance.now();
+    await capture(FRAMES_AROUND);
+    const frameUs = ((performance.now() - startMs) * 1000) / frames.splice(0).length;
+    await playground.call("SetSpeed", { speed: FRAME_US / frameUs });
+    await capture(FRAMES_AROUND);
+    const { id } = await playground.leader();
+    await playground.call("CrashNode", { nodeId: id });
+    const newLeader = page.getByRole("button", { name: new RegExp(`^Node [^${id}], leader`) });
+    while ((await newLeader.count()) === 0) await capture(1);
+    await capture(FRAMES_AROUND);
+    const options = ["-lossy", "-q", "60", "-m", "4", "-d", String(FRAME_MS)];
+    await promisify(execFile)("img2webp", ["-min_size", ...options, ...frames, "-o", file]);
+    await playground.call("SetSpeed", { speed: 1 });
+    await playground.call("RestartNode", { nodeId: id });
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
 const browserPath = findBrowser() ?? (await installBrowser());
 if (browserPath === null) throw new Error("expected a Chromium: install one, or set CHROMIUM");
 const playground = await startPlayground(["--nodes", "5"]);
@@ -96,26 +140,11 @@ try {
   await page.goto(playground.url);
   await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
   await createHistory(playground);
+  await recordFailover(playground, page, join(ROOT, "docs/images/failover.webp"));
   await injectFaults(playground, page);
-  for (const [scheme, file] of [
-    ["dark", "images/web-ui-dark.png"],
-    ["light", "images/web-ui-light.png"],
-  ] as const) {
-    await page.emulateMedia({ colorScheme: scheme });
-    // The theme transition starts after a short delay. Wait until no CSS transition has run for 200
-    // ms.
-    await page.waitForFunction(`(() => {
-      const fading = document.getAnimations().some((moving) => moving instanceof CSSTransition);
-      if (fading || window.fadedTo !== "${scheme}") window.fadedAtMs = performance.now();
-      window.fadedTo = "${scheme}";
-      return performance.now() - window.fadedAtMs > 200;
-    })()`);
-    await page.screenshot({ path: join(import.meta.dirname, "../../../docs", file) });
-  }
-  await page.emulateMedia({ colorScheme: "dark" });
   await page.setViewportSize(PREVIEW_SIZE);
   await waitForAnimations(page);
-  await page.screenshot({ path: join(import.meta.dirname, "../../../apps/web/bin/preview.png") });
+  await page.screenshot({ path: join(ROOT, "apps/web/bin/preview.png") });
 } finally {
   await browser.close();
   await playground.close();

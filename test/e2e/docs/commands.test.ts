@@ -90,9 +90,9 @@ describe.each([...setups])("commands in the docs, with the background setup '%s'
 
   if (setup === "nodes") {
     networkTest(
-      "raft-client status lists exactly the three running nodes, and no other default endpoints",
+      "raftarium client status lists exactly the three running nodes, and no other default endpoints",
       async () => {
-        const [, ...rows] = (await terminals.exec("pnpm raft-client status")).trim().split("\n");
+        const [, ...rows] = (await terminals.exec("raftarium client status")).trim().split("\n");
         const endpoints = rows.map((row) => row.split(" ")[0]);
         expect(endpoints).toEqual(["127.0.0.1:7101", "127.0.0.1:7102", "127.0.0.1:7103"]);
       },

@@ -36,6 +36,8 @@ export class Terminals {
       // temporary folder.
       if (name !== ".raftarium") symlinkSync(join(root, name), join(folder, name));
     }
+    // The guides copy this example from the installed package.
+    symlinkSync(join(root, "examples/counter"), join(folder, "counter"));
     mkdirSync(join(folder, ".bin"));
     writeProgram(join(folder, ".bin/pnpm"), pnpmScript());
     writeProgram(join(folder, ".bin/npx"), 'shift 2; exec pnpm "$@"');

@@ -1,0 +1,39 @@
+/** Checks the structure of the manual, and the version that it names. */
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join, posix } from "node:path";
+import { expect, test } from "vitest";
+
+const root = join(import.meta.dirname, "../..");
+const read = (file: string): string => readFileSync(join(root, file), "utf8");
+const tracked = (...patterns: string[]): string[] =>
+  execFileSync("git", ["ls-files", ...patterns], { cwd: root, encoding: "utf8" })
+    .trim()
+    .split("\n");
+const { version } = JSON.parse(read("package.json")) as { version: string };
+
+/** Returns the matches of `pattern` in the files, each with the name of its file. */
+const matchesIn = (files: string[], pattern: RegExp): string[] =>
+  files.flatMap((file) => [...read(file).matchAll(pattern)].map(([text]) => `${file}: ${text}`));
+
+test("the index of the manual lists every page", () => {
+  const listed = [...read("docs/README.md").matchAll(/^- \[.+?\]\((.+?)\)/gm)].map(
+    ([, link = ""]) => posix.join("docs", link),
+  );
+  expect(tracked("docs/*/*.md").filter((page) => !listed.includes(page))).toEqual([]);
+});
+
+test("no document runs `npx raftarium`, which could fetch a foreign package", () => {
+  expect(matchesIn(tracked("*.md"), /npx raftarium.*/g)).toEqual([]);
+});
+
+test("only the root package.json defines a version", () => {
+  expect(matchesIn(tracked("*/package.json"), /^ {2}"version".*/gm)).toEqual([]);
+});
+
+test("the changelog and the install commands name the current version", () => {
+  expect(read("CHANGELOG.md")).toContain(`\n## ${version}\n`);
+  const tarballs = matchesIn(tracked("*.md"), /raftarium-\d[\d.]*\.tgz/g);
+  expect(tarballs).toContain(`README.md: raftarium-${version}.tgz`);
+  expect(tarballs.filter((match) => !match.endsWith(`-${version}.tgz`))).toEqual([]);
+});
