@@ -1,4 +1,4 @@
-/** Checks that the tests and scenarios listed in docs/proof/rules.md exist. */
+/** Checks that the tests and scenarios listed in test/rules.md exist. */
 import { existsSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -24,7 +24,7 @@ function rowsOf(markdown: string): Readonly<Record<string, string>>[] {
   return rows;
 }
 
-const rows = rowsOf(read("docs/proof/rules.md"));
+const rows = rowsOf(read("test/rules.md"));
 const scenariosOf = (row: Readonly<Record<string, string>>): string[] =>
   (row["scenario"] ?? row["scenarios"] ?? "").split(", ").filter((name) => name !== "");
 
@@ -47,7 +47,7 @@ test("every rule in rules.md names an existing test", () => {
   expect(missing).toEqual([]);
 });
 
-test("every capability in rules.md is covered by the web UI, a scenario, a process test and the simulation", () => {
+test("every capability in rules.md is covered by a scenario and a process test", () => {
   const capabilities = rows.filter((row) => row["capability"] !== undefined);
   expect(capabilities.length).toBeGreaterThan(10);
   const gaps = capabilities.filter((row) => Object.values(row).includes(""));

@@ -15,7 +15,7 @@ const ROOT = join(import.meta.dirname, "../../..");
 const CACHE_DIRECTORY = join(ROOT, ".stryker");
 const INCREMENTAL_FILE = join(CACHE_DIRECTORY, "known.json");
 /** The document that explains why each surviving mutant is not killed. */
-const DOCUMENT = join(ROOT, "docs/proof/stryker.md");
+const DOCUMENT = join(ROOT, "test/tools/stryker/survivors.md");
 /** These files contain only type declarations. */
 const NOT_MUTATED = ["types.ts", "messages.ts"];
 
@@ -28,8 +28,8 @@ async function main(options: Options): Promise<number> {
   const summary = summarize(readFileSync(INCREMENTAL_FILE, "utf8"), readFileSync(DOCUMENT, "utf8"));
   const { table, survivors, unexplained, outdated, score } = summary;
   print(`\n${table}\n\nSurvivors: ${survivors.length}`);
-  list("Not explained in docs/proof/stryker.md:", unexplained);
-  list("Explained in docs/proof/stryker.md, but no longer surviving:", outdated);
+  list("Not explained in test/tools/stryker/survivors.md:", unexplained);
+  list("Explained in test/tools/stryker/survivors.md, but no longer surviving:", outdated);
   return score >= SCORE_MIN && unexplained.length === 0 ? 0 : 1;
 }
 

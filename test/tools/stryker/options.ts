@@ -12,7 +12,7 @@ files. Results are cached in .stryker/ until the source or the tests change.
   --summary   print the cached results without running any tests
   --help      print this help
 
-Prints the mutation score of each file, and the survivors that docs/proof/stryker.md does not list.
+Prints the mutation score of each file, and the survivors that test/tools/stryker/survivors.md does not list.
 
 Exit code: 0 if at least 90 % of the mutants were killed and every survivor is listed, 1 otherwise,
 64 for invalid options.
