@@ -49,7 +49,7 @@ const REQUEST_ID = /^[\w.-]{1,100}$/u;
 
 const CLIENT_ID_LENGTH_MAX = 200;
 const CLIENT_NAME = /^[^\p{C}]{0,60}$/u;
-const LEASE_ID = /^[\da-f]{1,16}$/iu;
+const LEASE_ID = /^-?[\da-f]{1,16}$/iu;
 
 const noValidation = (): void => undefined;
 

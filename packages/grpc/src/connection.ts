@@ -17,6 +17,9 @@ const CONNECTION_WINDOW_BYTES = 1024 * 1024;
 /** Parsing a certificate takes longer than serving a request, so it is done once per connection. */
 const connections = new WeakMap<Http2Session, Connection>();
 
+/** The client addresses of sessions that run on a stream other than a socket. */
+export const relayedPeers = new WeakMap<Http2Session, string>();
+
 /**
  * Returns the cached client address and certificate of an HTTP/2 session. The first call also
  * widens the session's flow-control window, for which the grpc-js server has no option.
@@ -27,7 +30,8 @@ export function connectionOf(session: Http2Session | undefined): Connection {
   let connection = connections.get(session);
   if (connection === undefined) {
     if (session.destroyed) return CLOSED;
-    connection = describe(session.socket);
+    const peer = relayedPeers.get(session);
+    connection = peer === undefined ? describe(session.socket) : { peer, certificate: undefined };
     connections.set(session, connection);
     session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
   }

@@ -9,6 +9,7 @@ import {
   type Observation,
   type ObservationKind,
 } from "@raftarium/observer";
+import { clientDescribers } from "./describe-clients.ts";
 import { clusterDescribers } from "./describe-cluster.ts";
 import { detailDescribers } from "./describe-details.ts";
 import { logDescribers } from "./describe-log.ts";
@@ -23,6 +24,7 @@ const FEED_DESCRIBERS: Describers = {
   ...logDescribers,
   ...requestDescribers,
   ...programDescribers,
+  ...clientDescribers,
   ...clusterDescribers,
 };
 const ALL_DESCRIBERS: Describers = {

@@ -80,7 +80,7 @@ export interface KeyChange extends KeySpan {
 export interface RejectedCalls {
   /** The method, such as "Put" or "Watch". */
   readonly method: string;
-  /** The name of the gRPC status, such as "UNAVAILABLE", or "COMPACTED" for a compacted watch. */
+  /** The name of the gRPC status, such as "UNAVAILABLE". A watch may also be "COMPACTED" or "REFUSED". */
   readonly code: string;
   readonly count: number;
 }
@@ -123,8 +123,9 @@ export type ClientEvent =
   | (WatchRef & {
       readonly kind: "watch-ended";
       /**
-       * `client`: the client cancelled the watch. `closed`: the client closed the stream, or the
-       * connection broke. `server`: the node ended the watch or its stream, for `reason`.
+       * `client`: the client cancelled the watch. `closed`: the stream closed, and `reason` is
+       * "stream" if the client closed it, "connection" if it closed the whole connection, and
+       * "reset" if a fault did. `server`: the node ended the watch or its stream, for `reason`.
        */
       readonly cause: "client" | "closed" | "compacted" | "server";
       /** The revision in a compaction response, and otherwise 0. */

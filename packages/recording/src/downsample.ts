@@ -42,6 +42,7 @@ const HIGH_VOLUME_KINDS: ReadonlySet<ObservationKind> = new Set<ObservationKind>
   "request-finished",
   "requests-omitted",
   "watcher-notified",
+  "client-event",
 ]);
 
 const LINES_MAX = 100;

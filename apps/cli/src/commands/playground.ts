@@ -17,6 +17,7 @@ import { PlaygroundService, type GetClusterResponse } from "@raftarium/protocol/
 import type { Command } from "commander";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import type { RunCommand, Context } from "../context.ts";
+import { addClientFaultCommands } from "./client-faults.ts";
 import { parseChoice, parseDuration, parseIds, parseNumber, parseInteger, table } from "../text.ts";
 
 const { method } = PlaygroundService;
@@ -98,6 +99,8 @@ export function addPlaygroundCommands(program: Command, run: RunCommand): void {
     );
   program.commandsGroup("Playground network:");
   addLinkCommands(command, sendAction, run);
+  program.commandsGroup("Playground clients:");
+  addClientFaultCommands(program, run);
   program.commandsGroup("Playground time:");
   command("speed", "set the speed of cluster time (1 is real time, 0.05 is 20 times slower)")
     .argument(
@@ -175,7 +178,7 @@ function addLinkCommands(
       const done = `partitioned: ${groups.map((ids) => ids.join(",")).join(" | ")}`;
       return sendAction(callOf({ kind: "partition", groups }), done);
     });
-  command("heal", "heal all links").action(() =>
+  command("heal", "heal all links, and end the faults of all clients").action(() =>
     sendAction(callOf({ kind: "heal" }), "all links healed"),
   );
 }

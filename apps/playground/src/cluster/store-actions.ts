@@ -9,7 +9,8 @@ export function createStoreActions({ route }: Pick<Connections, "route">) {
     /** Revokes the lease with this hexadecimal id. */
     revokeLease: async (leaseId: string): Promise<void> => {
       validateAction({ kind: "revoke-lease", leaseId }, []);
-      const ID = BigInt.asIntN(64, BigInt(`0x${leaseId}`));
+      const magnitude = BigInt(`0x${leaseId.replace("-", "")}`);
+      const ID = BigInt.asIntN(64, leaseId.startsWith("-") ? -magnitude : magnitude);
       await createClient(Lease, route(null).transport).leaseRevoke({ ID });
     },
     /** Compacts the history at `revision`, or at the current one if it is 0. Returns the revision. */

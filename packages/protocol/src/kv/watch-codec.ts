@@ -90,6 +90,7 @@ export class WatchEventBatch {
   length = 0;
   /** The revision of the last event. */
   revision = 0;
+  count = 0;
   readonly #encoder: WatchResponseEncoder;
   readonly #withPrevious: boolean;
   readonly #chunks: Uint8Array[] = [];
@@ -109,6 +110,7 @@ export class WatchEventBatch {
     this.#unencoded.push(event);
     this.#unencodedBytes += bytes;
     this.length += bytes;
+    this.count += 1;
     this.revision = event.revision;
   }
 

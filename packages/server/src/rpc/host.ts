@@ -4,6 +4,7 @@ import type { ConnectionTimeouts, PeerTransport } from "@raftarium/transport";
 import type { KvLimits, KvMachine, KvResult } from "@raftarium/kv";
 import type { CallWithCredentials } from "../auth/principals.ts";
 import type { JwtProvider } from "../auth/jwt.ts";
+import type { ClientGate } from "../client-gate/gate.ts";
 import type { BackpressureLimits } from "./backpressure.ts";
 import type { WatchMemoryLimits } from "./watch-memory.ts";
 
@@ -58,6 +59,8 @@ export interface ServiceHost extends RequestHost {
    * access.
    */
   readonly operatorKey?: string | undefined;
+  /** Only a playground's nodes have a client gate. */
+  readonly clientGate?: Pick<ClientGate, "accept" | "wrap"> | undefined;
   /** Issues and verifies JWTs. Defaults to the cluster's built-in tokens. */
   readonly jwt?: JwtProvider | undefined;
   /**

@@ -142,7 +142,13 @@ export class WatchService {
 }
 
 type WatchResponseInit = MessageInitShape<typeof WatchResponseSchema>;
-type WatchCall = BidiStreamCall<WatchRequest, WatchResponseInit>;
+type WatchCall = BidiStreamCall<WatchRequest, WatchResponseInit> & Partial<WatchTap>;
+
+/** A call of the client gate, which learns of each response without having to decode it. */
+export interface WatchTap {
+  tapNotice(notice: WatchNotice): void;
+  tapEvents(watchId: bigint, revision: number, count: number, isFragment: boolean): void;
+}
 
 interface StreamParts extends WatchServiceParts {
   readonly watches: Watches;
@@ -254,11 +260,14 @@ function senderTo(
     refusal: (range: KeyRange) =>
       requests.authenticator.authorize(call, { kind: "range", ...range })?.details ?? null,
     begin: (withPrevious) => encoder.begin(withPrevious),
-    send({ revision, ...fields }: WatchNotice, onConsumed) {
+    send(notice: WatchNotice, onConsumed) {
+      call.tapNotice?.(notice);
+      const { revision, ...fields } = notice;
       const response = { header: headerToWire(revision, headers.now()), ...fields };
       write(encodeResponse(WatchResponseSchema, response), onConsumed);
     },
     sendEvents(watchId, events, isFragment, onConsumed) {
+      call.tapEvents?.(watchId, events.revision, events.count, isFragment);
       write(encoder.finish(events, watchId, headers.now(), isFragment), onConsumed);
     },
   };

@@ -1,0 +1,119 @@
+/** One connection at the client gate: its client, and what waits for its fault to end. */
+import type { Socket } from "node:net";
+import type { ClientFault, ClientIdentity } from "@raftarium/observer";
+import { GatedSocket } from "./gated-socket.ts";
+import type { ClientProcess } from "./process-lookup.ts";
+import type { ClientReporter } from "./reporter.ts";
+
+/** The maximum number of events that wait for held responses. Further ones are omitted. */
+const UNDELIVERED_MAX = 20_000;
+
+/** A client, on a connection that has carried one of its calls. */
+export interface Client {
+  readonly identity: ClientIdentity;
+  readonly reporter: ClientReporter;
+}
+
+export class ClientConnection {
+  readonly socket: GatedSocket;
+  /** The node's port. */
+  readonly localPort: number;
+  /** Null until the client's process or user agent is known. */
+  clientId: string | null = null;
+  client: Client | null = null;
+  /** The search for the client's process, once it has started. */
+  lookup: Promise<ClientProcess | null> | null = null;
+  isClosed = false;
+  wasReset = false;
+  readonly #tcp: Socket;
+  #fault: ClientFault | null = null;
+  /** True if a response was lost, so that nothing more may pass before the reset. */
+  #isDoomed = false;
+  #undelivered: (() => void)[] = [];
+  #hasDroppedEvents = false;
+  #settledListeners: (() => void)[] = [];
+  readonly #faultListeners = new Set<() => void>();
+
+  constructor(socket: Socket) {
+    this.socket = new GatedSocket(socket);
+    this.#tcp = socket;
+    this.localPort = socket.localPort ?? 0;
+    // This precedes the listener that closes the calls, which ask why they were closed.
+    socket.prependOnceListener("close", () => {
+      this.isClosed = true;
+      this.#undelivered = [];
+      this.#faultListeners.clear();
+      this.#notifySettled();
+    });
+  }
+
+  get fault(): ClientFault | null {
+    return this.#fault;
+  }
+
+  /** True if a response that is sent now reaches the client. */
+  get delivers(): boolean {
+    const isHeld = this.#fault === "cut" || this.#fault === "hold-responses";
+    return !isHeld && !this.#isDoomed && !this.isClosed && !this.wasReset;
+  }
+
+  setFault(fault: ClientFault | null): void {
+    if (fault === "refuse") return this.reset();
+    const hasChanged = fault !== this.#fault;
+    this.#fault = fault;
+    if (this.#isDoomed || this.wasReset) return;
+    if (this.delivers) this.#reportDelivered();
+    this.socket.setFlow(fault === "cut" ? "none" : this.delivers ? "both" : "requests");
+    if (!hasChanged) return;
+    const listeners = [...this.#faultListeners];
+    this.#faultListeners.clear();
+    for (const listener of listeners) listener();
+  }
+
+  /** Calls `listener` once, when the fault changes. Returns a function that removes the listener. */
+  onFaultChange(listener: () => void): () => void {
+    this.#faultListeners.add(listener);
+    return () => void this.#faultListeners.delete(listener);
+  }
+
+  onClose(listener: () => void): void {
+    this.#tcp.once("close", listener);
+  }
+
+  /** Silences the connection for good. The caller resets it later. */
+  doom(): void {
+    this.#isDoomed = true;
+    this.socket.setFlow("none");
+  }
+
+  reset(): void {
+    this.wasReset = true;
+    this.socket.reset();
+  }
+
+  /** Calls `report` when the responses so far pass the gate, and never if they are discarded. */
+  whenDelivered(report: () => void): void {
+    if (this.delivers) report();
+    else if (this.#undelivered.length >= UNDELIVERED_MAX) this.#hasDroppedEvents = true;
+    else if (!this.isClosed) this.#undelivered.push(report);
+  }
+
+  /** Calls `listener` when the responses so far have passed the gate or were discarded. */
+  whenSettled(listener: () => void): void {
+    if (this.delivers || this.isClosed) listener();
+    else this.#settledListeners.push(listener);
+  }
+
+  #reportDelivered(): void {
+    for (const report of this.#undelivered.splice(0)) report();
+    if (this.#hasDroppedEvents) {
+      for (const lost of ["watch", "read", "lease"] as const) this.client?.reporter.omit(lost);
+    }
+    this.#hasDroppedEvents = false;
+    this.#notifySettled();
+  }
+
+  #notifySettled(): void {
+    for (const listener of this.#settledListeners.splice(0)) listener();
+  }
+}

@@ -1,0 +1,237 @@
+/**
+ * The client gate, which only a playground's nodes have. It identifies each client, injects faults
+ * into its connections, and reports what it does.
+ *
+ *     serve(gate.accept(socket));                       // for every connection
+ *     addHandlers(server, KV, gate.wrap(KV, handlers)); // for every service
+ *     await gate.configure([{ clientId: "pid-812", name: "", fault: "cut" }]);
+ */
+import type { Socket } from "node:net";
+import type { Duplex } from "node:stream";
+import type { DescMethod, DescService } from "@bufbuild/protobuf";
+import { toStatusError } from "@raftarium/grpc";
+import type { BidiStreamCall, Call, Respond, ServiceHandlers } from "@raftarium/grpc";
+import { agentClientId, processClientId } from "@raftarium/observer";
+import type { ClientFault, ClientSettings, ObservationBody } from "@raftarium/observer";
+import { FORWARDED_HEADER, PLAYGROUND_AGENT } from "@raftarium/protocol/headers";
+import { clientOf, setClientId } from "../rpc/client-info.ts";
+import { ClientConnection, type Client } from "./connection.ts";
+import { ProcessLookup, type ClientProcess } from "./process-lookup.ts";
+import { ClientReporter } from "./reporter.ts";
+import { codeOf, tapStream } from "./stream-calls.ts";
+import { tapResponse } from "./unary-calls.ts";
+
+/**
+ * A restarted node must not serve a client that is cut off, so calls wait this long for the
+ * playground's first settings.
+ */
+const FIRST_SETTINGS_MS_MAX = 3000;
+/** A connection that lost a response is reset after this time, even if the fault has not ended. */
+const LOST_RESPONSE_MS_MAX = 2000;
+/** The number of clients whose rate limits are remembered. */
+const REPORTERS_MAX = 256;
+
+type Handler = (call: Call, done: Respond<unknown>) => void;
+
+export class ClientGate {
+  readonly #observe: (body: ObservationBody) => void;
+  readonly #lookup = new ProcessLookup(process.ppid);
+  /** The open connections, by `Caller.peer`. */
+  readonly #connections = new Map<string, ClientConnection>();
+  readonly #reporters = new Map<string, ClientReporter>();
+  #faults = new Map<string | null, ClientFault | undefined>();
+  /** For each client that has just lost a response, the function that resets that connection. */
+  readonly #losses = new Map<string, () => void>();
+  readonly #configured: Promise<void>;
+  #onConfigured!: () => void;
+  #streamCount = 0;
+
+  constructor(observe: (body: ObservationBody) => void) {
+    this.#observe = observe;
+    this.#configured = new Promise((resolve) => (this.#onConfigured = resolve));
+    setTimeout(this.#onConfigured, FIRST_SETTINGS_MS_MAX).unref();
+  }
+
+  /** Returns the stream that the node's servers use instead of the socket. */
+  accept(socket: Socket): Duplex {
+    const connection = new ClientConnection(socket);
+    const peer = `${connection.socket.remoteAddress}:${connection.socket.remotePort}`;
+    this.#connections.set(peer, connection);
+    socket.once("close", () => {
+      if (this.#connections.get(peer) === connection) this.#connections.delete(peer);
+    });
+    if (this.#faults.size > 0) {
+      // Not even the HTTP/2 handshake may succeed for a client that is cut off.
+      connection.socket.setFlow("none");
+      void this.#findProcess(connection).then(() => this.#applyFault(connection));
+    }
+    return connection.socket;
+  }
+
+  /** Replaces all faults. Resolves once they apply to every open connection. */
+  async configure(clients: readonly ClientSettings[]): Promise<void> {
+    const faulty = clients.filter(({ fault }) => fault !== undefined);
+    this.#faults = new Map(faulty.map(({ clientId, fault }) => [clientId, fault]));
+    this.#onConfigured();
+    for (const [clientId, reset] of this.#losses) if (!this.#isLosing(clientId)) reset();
+    const identified = [...this.#connections.values()].filter(({ clientId }) => clientId !== null);
+    for (const connection of identified) this.#applyFault(connection);
+    if (this.#faults.size > 0) await this.#identifyAll();
+  }
+
+  /** Resets the open connections of a client. */
+  async reset(clientId: string): Promise<void> {
+    const open = [...this.#connections.values()];
+    await this.#identifyAll();
+    for (const connection of open) if (connection.clientId === clientId) connection.reset();
+  }
+
+  /** Returns handlers that pass the calls of clients through the gate. */
+  wrap<S extends DescService>(service: S, handlers: ServiceHandlers<S>): ServiceHandlers<S> {
+    const byName = handlers as unknown as Record<string, Handler>;
+    const entries = service.methods.map((method): [string, Handler] => [
+      method.localName,
+      (call, done) => this.#admit(method, byName[method.localName]!, call, done),
+    ]);
+    return Object.fromEntries(entries) as unknown as ServiceHandlers<S>;
+  }
+
+  #admit(method: DescMethod, handle: Handler, call: Call, done: Respond<unknown>): void {
+    const { caller } = call;
+    const isExempt =
+      caller.header("user-agent") === PLAYGROUND_AGENT ||
+      caller.header(FORWARDED_HEADER) !== undefined;
+    const connection = isExempt ? undefined : this.#connections.get(caller.peer);
+    if (connection === undefined) return handle(call, done);
+    const serve = (client: Client): void => {
+      setClientId(caller, client.identity.id);
+      this.#serve(method, handle, call, done, connection, client);
+    };
+    if (connection.client !== null && connection.fault !== "cut") return serve(connection.client);
+    const requests = method.methodKind === "bidi_streaming" ? (call as BidiStreamCall) : null;
+    requests?.pause();
+    const serveUnlessCut = (client: Client): void => {
+      if (call.cancelled || connection.wasReset) return;
+      if (connection.fault === "cut") connection.onFaultChange(() => serveUnlessCut(client));
+      else {
+        serve(client);
+        requests?.resume();
+      }
+    };
+    void Promise.all([this.#findProcess(connection), this.#configured]).then(([found]) => {
+      if (!connection.isClosed) serveUnlessCut(this.#clientOf(connection, found, call));
+    });
+  }
+
+  #serve(
+    method: DescMethod,
+    handle: Handler,
+    call: Call,
+    done: Respond<unknown>,
+    connection: ClientConnection,
+    { identity: { id }, reporter }: Client,
+  ): void {
+    if (method.methodKind !== "unary") {
+      this.#streamCount += 1;
+      const streamId = this.#streamCount;
+      const stream = tapStream(call as BidiStreamCall, { method, connection, reporter, streamId });
+      try {
+        return handle(stream, done);
+      } catch (error) {
+        return stream.end(toStatusError(error));
+      }
+    }
+    const respond: Respond<unknown> = (error, response) => {
+      reporter.count(method.name, codeOf(error));
+      if (error === null) {
+        const lose = this.#losses.has(id) ? null : () => this.#loseResponse(id, connection);
+        tapResponse({ method, call, response, connection, reporter, lose });
+      }
+      done(error, response);
+    };
+    try {
+      handle(call, respond);
+    } catch (error) {
+      respond(toStatusError(error));
+    }
+  }
+
+  #isLosing(clientId: string): boolean {
+    return this.#faults.get(clientId)?.startsWith("lose-") === true;
+  }
+
+  /**
+   * Silences the connection, and resets it once the playground has ended the fault on all nodes. An
+   * earlier reset would let another node lose the response to the client's retry.
+   */
+  #loseResponse(clientId: string, connection: ClientConnection): void {
+    connection.doom();
+    const reset = (): void => {
+      clearTimeout(timer);
+      this.#losses.delete(clientId);
+      if (this.#isLosing(clientId)) this.#faults.delete(clientId);
+      connection.reset();
+      for (const each of this.#connections.values()) {
+        if (each.clientId === clientId) this.#applyFault(each);
+      }
+    };
+    const timer = setTimeout(reset, LOST_RESPONSE_MS_MAX).unref();
+    this.#losses.set(clientId, reset);
+  }
+
+  #applyFault(connection: ClientConnection): void {
+    connection.setFault(this.#faults.get(connection.clientId) ?? null);
+  }
+
+  /** Identifies the connections that have carried no call yet, such as a client's spare ones. */
+  async #identifyAll(): Promise<void> {
+    await Promise.all([...this.#connections.values()].map((each) => this.#findProcess(each)));
+  }
+
+  #findProcess(connection: ClientConnection): Promise<ClientProcess | null> {
+    const ports = { client: connection.socket.remotePort, server: connection.localPort };
+    return (connection.lookup ??= this.#lookup.find(ports).then((found) => {
+      if (found !== null) {
+        connection.clientId = processClientId(found.pid);
+        this.#applyFault(connection);
+      }
+      return found;
+    }));
+  }
+
+  /** Returns the connection's client. For its first call, identifies and reports the client. */
+  #clientOf(connection: ClientConnection, found: ClientProcess | null, call: Call): Client {
+    if (connection.client !== null) return connection.client;
+    const { address, agent } = clientOf(call);
+    const host = address.slice(0, address.lastIndexOf(":"));
+    const id = (connection.clientId ??= idOfAgent(host, agent));
+    const identity = { id, host, agent, pid: found?.pid ?? 0, command: found?.command ?? "" };
+    const reporter = this.#reporterOf(id);
+    connection.client = { identity, reporter };
+    this.#applyFault(connection);
+    if (!connection.wasReset && reporter.admits("connection")) {
+      reporter.report({ kind: "connected", address, client: identity });
+      connection.onClose(() =>
+        reporter.report({ kind: "disconnected", address, byGate: connection.wasReset }),
+      );
+    }
+    return connection.client;
+  }
+
+  #reporterOf(clientId: string): ClientReporter {
+    const reporter =
+      this.#reporters.get(clientId) ??
+      new ClientReporter((event) => this.#observe({ kind: "client-event", clientId, event }));
+    this.#reporters.delete(clientId);
+    this.#reporters.set(clientId, reporter);
+    const [leastRecentId] = this.#reporters.keys();
+    if (this.#reporters.size > REPORTERS_MAX) this.#reporters.delete(leastRecentId!);
+    return reporter;
+  }
+}
+
+/** The playground's own watch and lock clients have their names as ids, as in a simulation. */
+function idOfAgent(host: string, agent: string): string {
+  const [name = "", suffix] = agent.split(" ");
+  return suffix === PLAYGROUND_AGENT ? name : agentClientId(host, agent);
+}

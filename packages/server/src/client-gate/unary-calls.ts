@@ -1,0 +1,247 @@
+/** Turns the responses to a client's unary calls into events. */
+import { createHash } from "node:crypto";
+import { fromBinary } from "@bufbuild/protobuf";
+import type { DescMessage, DescMethod, MessageShape } from "@bufbuild/protobuf";
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
+import { Chunks, encodeRequest, encodeResponse, viewAsBuffer, type Call } from "@raftarium/grpc";
+import type { ClientEvent, ClientEventOf, KeyChange, KeySpan } from "@raftarium/observer";
+import { Election } from "@raftarium/protocol/election";
+import { KV, Lease, ResponseHeaderSchema } from "@raftarium/protocol/etcd";
+import type {
+  DeleteRangeRequest,
+  LeaseRevokeRequest,
+  PutRequest,
+  RangeRequest,
+  TxnRequest,
+  TxnResponse,
+} from "@raftarium/protocol/etcd";
+import { SESSION_HEADER } from "@raftarium/protocol/headers";
+import { Lock } from "@raftarium/protocol/lock";
+import type { ClientConnection } from "./connection.ts";
+import type { ClientReporter } from "./reporter.ts";
+
+/** The event of a call with a longer key, or with more keys in total, is omitted. */
+const KEY_BYTES_MAX = 1024;
+const EVENT_KEY_BYTES_MAX = 16 * 1024;
+/** The events of a larger response are omitted, because decoding it would stall the node. */
+const DECODED_BYTES_MAX = 1024 * 1024;
+const NO_END = new Uint8Array(0);
+
+export interface AnsweredCall {
+  readonly method: DescMethod;
+  readonly call: Call;
+  /** A message, or its encoding. */
+  readonly response: unknown;
+  readonly connection: ClientConnection;
+  readonly reporter: ClientReporter;
+  /** Loses this response. Null if the client has just lost one. */
+  readonly lose: (() => void) | null;
+}
+
+/** Reports a successful call. It must precede the response, which a fault may have to lose. */
+export function tapResponse(answered: AnsweredCall): void {
+  const { method, call, response, connection, reporter } = answered;
+  if (method === KV.method.range) {
+    if (call.cancelled) return;
+    const summary = summarizeRange(encodeResponse(method.output, response as never));
+    return reportRead(answered, call.request as RangeRequest, summary);
+  }
+  if (method === KV.method.put || method === KV.method.deleteRange || method === KV.method.txn) {
+    return tapWrite(answered);
+  }
+  if (call.cancelled) return;
+  const event = leaseEventOf(answered);
+  if (event === null) return;
+  connection.whenDelivered(() => {
+    if ("key" in event && event.key.length > KEY_BYTES_MAX) reporter.omit("lease");
+    else if (reporter.admits("lease")) reporter.report(event);
+  });
+}
+
+export function spanOf(range: { key: Uint8Array; rangeEnd?: Uint8Array }): KeySpan {
+  return { key: nameOf(range.key), rangeEnd: nameOf(range.rangeEnd ?? NO_END) };
+}
+
+export function isReportable(spans: readonly KeySpan[]): boolean {
+  const lengths = spans.flatMap(({ key, rangeEnd }) => [key.length, rangeEnd.length]);
+  const total = lengths.reduce((sum, length) => sum + length, 0);
+  return total <= EVENT_KEY_BYTES_MAX && lengths.every((length) => length <= KEY_BYTES_MAX);
+}
+
+/** Returns one character for each byte, and just enough of a long key to show that it is too long. */
+function nameOf(key: Uint8Array): string {
+  return viewAsBuffer(key).toString("latin1", 0, KEY_BYTES_MAX + 1);
+}
+
+function digestOf(bytes: Uint8Array): string {
+  return createHash("sha256").update(bytes).digest("hex").slice(0, 16);
+}
+
+function decode<D extends DescMessage>(desc: D, response: unknown): MessageShape<D> {
+  return fromBinary(desc, encodeResponse(desc, response as never));
+}
+
+export interface RangeSummary {
+  readonly revision: number;
+  readonly more: boolean;
+}
+
+/** Reads the header and `more` of an encoded RangeResponse, and skips its keys and values. */
+export function summarizeRange(encoded: Uint8Array): RangeSummary {
+  const { header, more } = KV.method.range.output.field;
+  const summary = { revision: 0, more: false };
+  for (const reader = new BinaryReader(encoded); reader.pos < reader.len;) {
+    const [number, type] = reader.tag();
+    if (number === more.number) summary.more = reader.bool();
+    else if (type === WireType.Varint) reader.uint64();
+    else if (number !== header.number) reader.bytes();
+    else summary.revision = Number(fromBinary(ResponseHeaderSchema, reader.bytes()).revision);
+  }
+  return summary;
+}
+
+export function reportRead(
+  { connection, reporter }: Pick<AnsweredCall, "connection" | "reporter">,
+  request: RangeRequest,
+  summary: RangeSummary,
+): void {
+  const { serializable, keysOnly, countOnly } = request;
+  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
+  const filters = [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision];
+  const partial = summary.more || keysOnly || countOnly || filters.some((bound) => bound > 0n);
+  const revision = request.revision > 0n ? Number(request.revision) : summary.revision;
+  const range = spanOf(request);
+  connection.whenDelivered(() => {
+    if (!isReportable([range])) reporter.omit("read");
+    else if (reporter.admits("read")) {
+      reporter.report({ kind: "read", range, revision, serializable, partial });
+    }
+  });
+}
+
+/** What a write did. */
+interface Effects {
+  readonly changes: KeyChange[];
+  readonly compared: KeySpan[];
+  succeeded: boolean;
+  revision: number;
+}
+
+function tapWrite(answered: AnsweredCall): void {
+  const { method, call, response, connection, reporter, lose } = answered;
+  const isTxn = method === KV.method.txn;
+  const isWrite = !isTxn || mayWrite(call.request as TxnRequest);
+  const isArmed =
+    lose !== null &&
+    !call.cancelled &&
+    (connection.fault === "lose-response" || (isTxn && connection.fault === "lose-txn-response"));
+  const isEncoded = response instanceof Chunks || response instanceof Uint8Array;
+  if (isEncoded && response.length > DECODED_BYTES_MAX) {
+    if (isTxn) reporter.omit("read");
+    if (isWrite) reporter.omit("write");
+    return;
+  }
+  const isAdmitted = isWrite && reporter.admits("write");
+  if (!isAdmitted && !isArmed && !isTxn) return;
+  const reads: (() => void)[] = [];
+  const effects = effectsOf(answered, (request, summary) =>
+    reads.push(() => reportRead(answered, request, summary)),
+  );
+  const isLost = isArmed && effects.changes.length > 0;
+  if (isLost) lose();
+  if (!call.cancelled) for (const report of reads) report();
+  if (!isAdmitted && !isLost) return;
+  const isComplete = isReportable([...effects.changes, ...effects.compared]);
+  if (!isComplete) reporter.omit("write");
+  // A lost response is always reported, because the playground then ends the fault.
+  if (!isComplete && !isLost) return;
+  const event: ClientEventOf<"write"> = {
+    kind: "write",
+    method: isTxn ? "txn" : method === KV.method.put ? "put" : "delete",
+    ...effects,
+    ...(!isComplete && { changes: [], compared: [] }),
+    digest: digestOf(encodeRequest(method.input, call.request as never)),
+    response: isLost ? "lost" : connection.delivers && !call.cancelled ? "sent" : "held",
+    inSession: call.caller.header(SESSION_HEADER) !== undefined,
+  };
+  reporter.report(event);
+}
+
+function mayWrite({ success, failure }: TxnRequest): boolean {
+  return [...success, ...failure].some(({ request }) =>
+    request.case === "requestTxn" ? mayWrite(request.value) : request.case !== "requestRange",
+  );
+}
+
+function effectsOf(
+  { method, call: { request }, response }: AnsweredCall,
+  onRead: (request: RangeRequest, summary: RangeSummary) => void,
+): Effects {
+  const effects: Effects = { changes: [], compared: [], succeeded: true, revision: 0 };
+  const put = ({ key, value, lease }: PutRequest): void => {
+    const leaseId = lease === 0n ? "" : lease.toString(16);
+    const valueDigest = digestOf(value);
+    effects.changes.push({ ...spanOf({ key }), deletes: false, leaseId, valueDigest });
+  };
+  const remove = (range: DeleteRangeRequest, deleted: bigint): void => {
+    if (deleted === 0n) return;
+    effects.changes.push({ ...spanOf(range), deletes: true, leaseId: "", valueDigest: "" });
+  };
+  const txn = (sent: TxnRequest, { succeeded, responses }: TxnResponse): void => {
+    for (const comparison of sent.compare) effects.compared.push(spanOf(comparison));
+    (succeeded ? sent.success : sent.failure).forEach(({ request: op }, at) => {
+      const result = responses[at]?.response;
+      if (op.case === "requestPut") put(op.value);
+      else if (op.case === "requestDeleteRange" && result?.case === "responseDeleteRange") {
+        remove(op.value, result.value.deleted);
+      } else if (op.case === "requestTxn" && result?.case === "responseTxn") {
+        txn(op.value, result.value);
+      } else if (op.case === "requestRange" && result?.case === "responseRange") {
+        const { header, more } = result.value;
+        onRead(op.value, { revision: Number(header?.revision ?? 0n) || effects.revision, more });
+      }
+    });
+  };
+  if (method === KV.method.put) {
+    effects.revision = Number(decode(KV.method.put.output, response).header?.revision ?? 0n);
+    put(request as PutRequest);
+  } else if (method === KV.method.deleteRange) {
+    const { header, deleted } = decode(KV.method.deleteRange.output, response);
+    effects.revision = Number(header?.revision ?? 0n);
+    remove(request as DeleteRangeRequest, deleted);
+  } else {
+    const decoded = decode(KV.method.txn.output, response);
+    effects.revision = Number(decoded.header?.revision ?? 0n);
+    effects.succeeded = decoded.succeeded;
+    txn(request as TxnRequest, decoded);
+  }
+  return effects;
+}
+
+function leaseEventOf({ method, call: { request }, response }: AnsweredCall): ClientEvent | null {
+  switch (method) {
+    case Lease.method.leaseGrant: {
+      const { ID, TTL } = decode(Lease.method.leaseGrant.output, response);
+      return { kind: "lease-granted", leaseId: ID.toString(16), ttlSeconds: Number(TTL) };
+    }
+    case Lease.method.leaseRevoke:
+      return { kind: "lease-revoked", leaseId: (request as LeaseRevokeRequest).ID.toString(16) };
+    case Lock.method.lock: {
+      const key = nameOf(decode(Lock.method.lock.output, response).key);
+      // The key ends with the lease's id, also if the node granted the lease itself.
+      return { kind: "lock-acquired", key, leaseId: key.slice(key.lastIndexOf("/") + 1) };
+    }
+    case Lock.method.unlock:
+      return { kind: "lock-released", key: nameOf((request as { key: Uint8Array }).key) };
+    case Election.method.campaign: {
+      const { key, lease } = decode(Election.method.campaign.output, response).leader!;
+      return { kind: "lock-acquired", key: nameOf(key), leaseId: lease.toString(16) };
+    }
+    case Election.method.resign: {
+      const { leader } = request as MessageShape<typeof Election.method.resign.input>;
+      return { kind: "lock-released", key: nameOf(leader!.key) };
+    }
+    default:
+      return null;
+  }
+}
