@@ -11,13 +11,14 @@ export interface OverBudget {
 
 /** Returns the number of events after which a run is stopped. */
 export function eventsMaxOf(seconds: number): number {
-  return Math.round(1_000_000 + 200_000 * seconds);
+  return Math.round(500_000 + 50_000 * seconds);
 }
 
 /**
  * Returns the default of `--watchdog`, in CPU seconds. It leaves enough time to use up the budget
  * of events, so that the watchdog stops only runs that are stuck within an event.
  */
-export function watchdogSecondsOf(seconds: number): number {
-  return Math.ceil(30 + 3 * seconds);
+export function watchdogSecondsOf(seconds: number, hasCustomMachine: boolean): number {
+  // The cost of a user's state machine is unknown.
+  return Math.ceil(20 + seconds) * (hasCustomMachine ? 3 : 1);
 }

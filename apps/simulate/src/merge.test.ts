@@ -141,3 +141,12 @@ test.each([
   expect(await merge([text])).toBe(64);
   expect(stderr).toContain(message);
 });
+
+test("--merge reports the seeds that exceeded a budget", async () => {
+  const [first = "", ...rest] = PARTS.map((args) => resultOf(args));
+  const overBudget = [{ seed: 2, nodeCount: 3, budget: "time", explanation: "it loops" }];
+  const stuck = JSON.stringify({ ...(JSON.parse(first) as object), failed: 1, overBudget });
+  expect(await merge([stuck, ...rest])).toBe(1);
+  expect(stdout).toContain("seed 2 exceeds its budget of time: it loops\n");
+  expect(stdout).toContain("10 run, 1 failed: 2\n  1 over budget: 2\n");
+});

@@ -42,6 +42,9 @@ test("shrinking reduces a failure to a minimal set of faults", { timeout: 120_00
   const shrunk = shrink(failing)!;
   expect(shrunk.result.violation?.invariant).toBe(before.violation?.invariant);
   expect(simulate(shrunk.options).violation).toEqual(shrunk.result.violation);
+  expect(shrunk.isOverBudget).toBe(false);
+  const cutShort = shrink(failing, undefined, before.eventCount + 1);
+  expect(cutShort).toMatchObject({ isOverBudget: true, isSmallest: false, runCount: 2 });
   const schedule = shrunk.options.schedule!;
   expect(schedule.length, schedule.map(describeFault).join()).toBeLessThan(4);
   expect(before.schedule.length).toBeGreaterThan(schedule.length);

@@ -1,0 +1,64 @@
+/** Tests that `pnpm simulate` ends whatever the code does, and `pnpm mutants --ordinary`. */
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import type { Bug } from "../../tools/mutants/mutant.ts";
+import { overlayOf, simulateWith } from "../../tools/mutants/ordinary.ts";
+
+const MUTANTS_MAIN = join(import.meta.dirname, "../../tools/mutants/main.ts");
+
+/** Returns a bug that runs `code` whenever a node is created. */
+function onStart(bug: string, code: string): Bug {
+  const from = "  const { snapshot } = ports.storage.recovered;";
+  return { bug, packageName: "node", patches: [{ file: "raft-node.ts", from, to: code + from }] };
+}
+
+const run = (bug: Bug, args: string) => simulateWith(overlayOf(bug), args.split(" "));
+
+test("the watchdog stops each seed that loops within an event, and the campaign goes on", () => {
+  const args = "--seeds 2 --jobs 1 --watchdog 1 --explain";
+  const { status, stdout, stderr } = run(onStart("loop", "for (;;);"), args);
+  expect(stdout).toMatch(
+    /^seed 2 exceeds its budget of time: .* 1 s, .*\n {2}replay: .*--seed 2 /m,
+  );
+  expect(stdout).toContain("seeds 1 to 2: 2 run, 2 failed: 1, 2\n  2 over budget: 1, 2\n");
+  expect(stderr).toContain("seed 1 has no trace or recording, because it does not end");
+  expect(status).toBe(1);
+}, 120_000);
+
+test("a seed that schedules tasks without end exceeds its budget of events", () => {
+  const flood = onStart("flood", "const again = () => ports.scheduler.defer(again); again();");
+  const { status, stdout } = run(flood, "--seeds 5 --jobs 1 --seconds 1 --bail --json");
+  expect(JSON.parse(stdout)).toMatchObject({
+    seeds: 1,
+    failed: 1,
+    failures: [],
+    overBudget: [
+      { seed: 1, budget: "events", explanation: expect.stringContaining("550000") as string },
+    ],
+  });
+  expect(status).toBe(1);
+}, 120_000);
+
+test("--minutes ends a campaign without --seeds, and reports the range that ran", () => {
+  const args = "--seed 7 --minutes 0.00001 --jobs 2 --seconds 1 --json";
+  const { status, stdout } = simulateWith(new Map(), args.split(" "));
+  expect(JSON.parse(stdout)).toMatchObject({ seeds: 2, run: { firstSeed: 7, seedCount: 2 } });
+  expect(status).toBe(0);
+}, 120_000);
+
+test("mutants --ordinary reports which bugs of a file are found", () => {
+  const directory = mkdtempSync(join(tmpdir(), "bugs-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, "bugs.json");
+  const bugs = [onStart("throws", "throw new Error();"), onStart("harmless", "")];
+  writeFileSync(file, JSON.stringify(bugs));
+  const args = [MUTANTS_MAIN, "--ordinary", "--bugs", file, "--seeds", "1"];
+  const { status, stdout } = spawnSync(process.execPath, args, { encoding: "utf8" });
+  expect(stdout).toMatch(/^\| throws \| 1 \| no crash of its own \| \d+\.\d \|$/m);
+  expect(stdout).toContain("| harmless | none of 1 |");
+  expect(stdout).toContain("1 of 2 found (50.0 %) by seeds 1 to 1");
+  expect(status).toBe(1);
+}, 120_000);
