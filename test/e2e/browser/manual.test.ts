@@ -17,9 +17,12 @@ test("the help links to the manual, which has navigation and search under any ba
   await page.getByRole("link", { name: "Manual" }).click();
 
   await page.getByRole("complementary").getByRole("link", { name: "Tutorial" }).click();
-  await page.getByRole("heading", { name: /^3\. Crash the leader/ }).waitFor();
+  // Links between pages use the anchors that GitHub generates.
+  await page.locator('h2[id="3-crash-the-leader"]').waitFor();
   await page.getByRole("main").getByRole("link", { name: "other settings" }).click();
   await page.waitForURL(`${site.url}manual/reference/configuration.html`);
+  await page.getByRole("heading", { level: 1, name: /^Configuration/ }).waitFor();
+  expect(await page.getByRole("main").textContent()).not.toContain("<!--");
 
   await page.getByRole("button", { name: /Search/ }).click();
   await page.getByRole("searchbox").fill("Jepsen histories");

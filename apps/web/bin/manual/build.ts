@@ -15,7 +15,15 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { INDEX, PUBLISHED, rewriteLinks, sidebarOf, sitePathOf } from "./pages.ts";
+import {
+  anchorOf,
+  INDEX,
+  PUBLISHED,
+  rewriteLinks,
+  sidebarOf,
+  sitePathOf,
+  withoutComments,
+} from "./pages.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
 const INSTALL = ["--yes", "pnpm@12", "install", "--frozen-lockfile", "--prefer-offline"];
@@ -72,7 +80,9 @@ function writePages(directory: string, sourceUrl: string | null): void {
     const isPage = file.endsWith(".md");
     write(
       sitePathOf(file),
-      isPage ? rewriteLinks(file, content.toString(), published, sourceUrl) : content,
+      isPage
+        ? rewriteLinks(file, withoutComments(content.toString()), published, sourceUrl)
+        : content,
     );
   }
   const config = {
@@ -89,5 +99,11 @@ function writePages(directory: string, sourceUrl: string | null): void {
       outline: [2, 3],
     },
   };
-  write(".vitepress/config.mjs", `export default ${JSON.stringify(config)};\n`);
+  write(
+    ".vitepress/config.mjs",
+    `const config = ${JSON.stringify(config)};
+config.markdown.anchor = { slugify: ${anchorOf.toString()} };
+export default config;
+`,
+  );
 }

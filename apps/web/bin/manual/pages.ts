@@ -50,6 +50,19 @@ export function rewriteLinks(
   });
 }
 
+/** Removes the HTML comments that mark generated sections. */
+export function withoutComments(markdown: string): string {
+  return markdown.replaceAll(/^<!--.*-->$/gm, "");
+}
+
+/** Returns the anchor that GitHub gives a heading, so that the same links work in both places. */
+export function anchorOf(heading: string): string {
+  return heading
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N} _-]/gu, "")
+    .replaceAll(" ", "-");
+}
+
 /** Returns a section for each second-level heading of the index, with the first link of each item. */
 export function sidebarOf(index: string): SidebarSection[] {
   const [, ...sections] = index.split(/^## /m);
