@@ -1,11 +1,69 @@
 /** The drill's scenarios, and the object that runs them. */
+import { nowUs } from "../../base/clock.ts";
+import {
+  CLUSTER_RESTART,
+  ISOLATED_NODE,
+  LEADER_CRASH,
+  NODE_DOWN,
+  NO_QUORUM,
+} from "./cluster-failures.ts";
+import {
+  COMPACTION,
+  DISCONNECT,
+  LOST_RESPONSE,
+  WRITE_BEFORE_WATCH,
+} from "./connection-failures.ts";
+import { CUT_OFF, LEASE_REVOKED, PAUSE } from "./lease-failures.ts";
+import { Prober } from "./probes.ts";
+import { Run, type DrillState, type Script } from "./run.ts";
 import type { Drill, DrillContext, Scenario } from "./scenario.ts";
+import { waitUntilSteady } from "./startup.ts";
+import { Subject } from "./subject.ts";
 
 export type * from "./scenario.ts";
 
-/** All scenarios, in the order of a default run. */
-export const SCENARIOS: readonly Scenario[] = [];
+const SCRIPTS: readonly Script[] = [
+  LEADER_CRASH,
+  NODE_DOWN,
+  ISOLATED_NODE,
+  NO_QUORUM,
+  CLUSTER_RESTART,
+  DISCONNECT,
+  COMPACTION,
+  LOST_RESPONSE,
+  LEASE_REVOKED,
+  CUT_OFF,
+  PAUSE,
+  WRITE_BEFORE_WATCH,
+];
 
-export function createDrill(_context: DrillContext): Drill {
-  throw new Error("cannot run a drill: no scenario is implemented yet");
+/** All scenarios, in the order of a default run. */
+export const SCENARIOS: readonly Scenario[] = SCRIPTS;
+
+export function createDrill(context: DrillContext): Drill {
+  const { playground } = context;
+  playground.stopLiveFindings();
+  const subject = new Subject(context);
+  const prober = new Prober(() => playground.cluster.route(null).transport);
+  const state: DrillState = { ...context, subject, prober, known: new Set() };
+  return {
+    waitUntilSteady: (connectTimeoutMs) => waitUntilSteady(context, subject, connectTimeoutMs),
+    async run({ name }) {
+      const script = SCRIPTS.find((each) => each.name === name);
+      if (script === undefined) throw new Error(`expected the name of a scenario, got ${name}`);
+      const model = subject.model();
+      if (model !== undefined) return new Run(state, model, script.title).execute(script);
+      return {
+        status: "inconclusive",
+        reason: "the program has made no call",
+        title: script.title,
+        outageMs: null,
+        findings: [],
+        needsRestart: true,
+        startedUs: nowUs(),
+        durationMs: 0,
+      };
+    },
+    close: () => subject.close(),
+  };
 }

@@ -1,10 +1,15 @@
 /** The contract between the drill's run loop and its scenarios. */
+import type { FindingKind } from "@raftarium/drill";
 import type { Playground } from "../../playground.ts";
 
 /** The program under test. The run loop owns its process. */
 export interface Program {
   /** Describes how the process ended, such as "exit code 1" or "SIGSEGV". Null while it runs. */
   exit(): string | null;
+  /** Returns the id of the process that was spawned last, or 0 before the first start. */
+  pid(): number;
+  /** Returns the ids of all of the program's processes, including daemons. */
+  pids(): readonly number[];
   /** Stops the process if it is running, and starts it again. Resolves once it was spawned. */
   restart(): Promise<void>;
   /** Suspends the process and its children with SIGSTOP. */
@@ -58,17 +63,7 @@ export type Startup =
   | { readonly state: "exited"; readonly exit: string }
   | { readonly state: "not-connected"; readonly waitedMs: number };
 
-export type FindingKind =
-  | "registration-lost"
-  | "watch-not-resumed"
-  | "compaction-ignored"
-  | "events-skipped"
-  | "busy-loop"
-  | "no-failover"
-  | "stale-on-isolated-node"
-  | "write-without-lock"
-  | "write-repeated"
-  | "exited";
+export type { FindingKind };
 
 export interface Finding {
   readonly kind: FindingKind;

@@ -1,0 +1,124 @@
+/** The scenarios in which nodes or the links between them fail. */
+import { SECOND_US, secondsText } from "@raftarium/drill";
+import { nowUs } from "../../base/clock.ts";
+import { NotExercised, type Run, type Script } from "./run.ts";
+
+/** Nodes end the streams that require a leader after about 5 s, and a busy loop needs 4 s to show. */
+const NO_QUORUM_US = 12 * SECOND_US;
+/** The longest isolation. A watch on the isolated node counts as stale before that. */
+const ISOLATION_US_MAX = 25 * SECOND_US;
+
+export function requireActivity({ model }: Run): void {
+  if (model.needsCluster(nowUs())) return;
+  throw new NotExercised("the program has no watch, and makes no regular calls; try --load");
+}
+
+export function requireWatch({ model }: Run): void {
+  if (model.watches.subscriptions().length === 0)
+    throw new NotExercised("the program has no watch");
+}
+
+function requireNodes(run: Run, count: number): void {
+  if (run.nodeIds().length >= count) return;
+  throw new NotExercised(`the scenario needs at least ${count} nodes`);
+}
+
+/** Returns the nodes that the program depends on, starting with those that serve its watches. */
+function usedNodeIds({ model: { watches, traffic } }: Run): readonly number[] {
+  const watching = watches.subscriptions().map(({ nodeId }) => nodeId);
+  const all = new Set([...watching, traffic.lastNodeId, ...traffic.connectedNodeIds()]);
+  return [...all].filter((nodeId) => nodeId !== 0);
+}
+
+export const LEADER_CRASH: Script = {
+  name: "leader-crash",
+  title: "the leader crashes",
+  description: "Kills the leader, and restarts it after the election.",
+  async play(run) {
+    requireNodes(run, 3);
+    requireActivity(run);
+    const leaderId = run.leaderId();
+    run.beginFault();
+    await run.cluster.crash(leaderId);
+    await run.awaitQuorum();
+    await run.probe();
+    await run.cluster.restart(leaderId);
+    await run.recover();
+  },
+};
+
+export const NODE_DOWN: Script = {
+  name: "node-down",
+  title: "its node stays down",
+  description: "Keeps each node that the program uses down until the program has moved to another.",
+  async play(run) {
+    requireNodes(run, 3);
+    requireActivity(run);
+    const done = new Set<number>();
+    const next = (): number | undefined => usedNodeIds(run).find((nodeId) => !done.has(nodeId));
+    for (let nodeId = next(); nodeId !== undefined && !run.isDecided; nodeId = next()) {
+      done.add(nodeId);
+      run.beginFault();
+      await run.cluster.crash(nodeId);
+      await run.awaitQuorum();
+      await run.probe();
+      await run.settle(() => run.model.traffic.hasMissedFailover);
+      const hasMissedFailover = run.model.traffic.hasMissedFailover;
+      await run.cluster.restart(nodeId);
+      if (hasMissedFailover) break;
+      await run.awaitAllNodes();
+    }
+    await run.recover();
+  },
+};
+
+export const ISOLATED_NODE: Script = {
+  name: "isolated-node",
+  title: "its node is isolated",
+  description: "Cuts the node that serves a watch off from the others, and changes a watched key.",
+  async play(run) {
+    requireNodes(run, 3);
+    requireWatch(run);
+    const nodeId = usedNodeIds(run)[0]!;
+    run.beginFault();
+    await run.cluster.partition([[nodeId], run.nodeIds().filter((each) => each !== nodeId)]);
+    await run.awaitQuorum();
+    await run.change();
+    await run.settle(() => run.has("stale-on-isolated-node"), ISOLATION_US_MAX);
+    await run.cluster.heal();
+    await run.recover();
+  },
+};
+
+export const NO_QUORUM: Script = {
+  name: "no-quorum",
+  title: `no quorum for ${secondsText(NO_QUORUM_US)}`,
+  description: "Cuts all links between the nodes, so that calls are rejected or time out.",
+  async play(run) {
+    requireNodes(run, 2);
+    requireActivity(run);
+    run.beginFault();
+    await run.cluster.partition(run.nodeIds().map((nodeId) => [nodeId]));
+    await run.hold("the cluster has no quorum", NO_QUORUM_US);
+    await run.cluster.heal();
+    await run.awaitQuorum();
+    await run.probe();
+    await run.recover();
+  },
+};
+
+export const CLUSTER_RESTART: Script = {
+  name: "cluster-restart",
+  title: "the cluster restarts",
+  description: "Kills all nodes and starts them again.",
+  async play(run) {
+    requireActivity(run);
+    run.beginFault();
+    await Promise.all(run.nodeIds().map(run.cluster.crash));
+    await run.hold("all nodes are down", SECOND_US);
+    await Promise.all(run.nodeIds().map(run.cluster.restart));
+    await run.awaitQuorum();
+    await run.probe();
+    await run.recover();
+  },
+};

@@ -1,0 +1,101 @@
+/** The scenarios in which the program's connections fail while the cluster keeps working. */
+import { SECOND_US, secondsText } from "@raftarium/drill";
+import { nowUs } from "../../base/clock.ts";
+import { requireActivity, requireWatch } from "./cluster-failures.ts";
+import { NotExercised, type Script } from "./run.ts";
+
+/** Long enough for three of gRPC's reconnection attempts to fail, and shorter than most leases. */
+const DISCONNECT_US = 4 * SECOND_US;
+/** The time to wait for a transaction if the program has sent one recently, and if it has not. */
+const TRANSACTION_US_MAX = 15 * SECOND_US;
+const FIRST_TRANSACTION_US_MAX = 3 * SECOND_US;
+const RECENT_US = 60 * SECOND_US;
+/** The time in which a library that retries a write has done so. */
+const RETRY_US = 4 * SECOND_US;
+const WATCH_REQUEST_US_MAX = 20 * SECOND_US;
+
+export const DISCONNECT: Script = {
+  name: "disconnect",
+  title: `disconnected for ${secondsText(DISCONNECT_US)}`,
+  description: "Resets the program's connections, refuses new ones, and changes a watched key.",
+  async play(run) {
+    requireActivity(run);
+    run.beginFault();
+    await run.setFault("refuse");
+    await run.probe();
+    await run.hold("the program's connections are refused", DISCONNECT_US);
+    await run.setFault("restore");
+    await run.recover();
+  },
+};
+
+export const COMPACTION: Script = {
+  name: "compaction",
+  title: "compaction while away",
+  description: "Withholds changes from the program, compacts them, and resets its connections.",
+  async play(run) {
+    requireWatch(run);
+    const { watches } = run.model;
+    const count = watches.compactionCount;
+    run.beginFault();
+    await run.setFault("hold-responses");
+    // A compaction keeps its own revision, so only the first of two changes is discarded.
+    await run.change();
+    await run.change();
+    await run.cluster.compact();
+    await run.setFault("reset");
+    await run.setFault("restore");
+    await run.recover();
+    if (watches.compactionCount === count) {
+      run.remark = "the program read the keys again, so it received no compaction error";
+    }
+  },
+};
+
+export const WRITE_BEFORE_WATCH: Script = {
+  name: "write-before-watch",
+  title: "a write precedes its watch",
+  description: "Restarts the program, and changes a key between its first read and its watch.",
+  async play(run) {
+    requireWatch(run);
+    const former = run.model;
+    const ranges = former.watches
+      .subscriptions()
+      .filter(({ range }) => former.watches.lastReadOf(range) !== undefined);
+    if (ranges.length === 0) throw new NotExercised("the program does not read what it watches");
+    await run.restartProgram("hold-watches");
+    const { watches } = run.model;
+    const isHeld = (): boolean => watches.heldCount > 0;
+    const wasHeld = await run.until("waiting for a watch request", isHeld, WATCH_REQUEST_US_MAX);
+    // The other watches of the program, and their reads, usually follow at once.
+    await run.hold("holding the program's watch requests", SECOND_US / 2);
+    const probeCount = await run.probe(ranges, former);
+    await run.setFault("restore");
+    await run.awaitSteady();
+    await run.recover();
+    run.clearOutage();
+    if (!wasHeld) throw new NotExercised("the restarted program's watch request was not held");
+    if (probeCount === 0) throw new NotExercised("the drill wrote no watched key");
+  },
+};
+
+export const LOST_RESPONSE: Script = {
+  name: "lost-response",
+  title: "the response to a write is lost",
+  description: "Lets a transaction commit, discards its response, and resets the connection.",
+  async play(run) {
+    const { writes } = run.model;
+    const count = writes.lostCount;
+    const isExpected = nowUs() - writes.transactionAtUs < RECENT_US;
+    const limitUs = isExpected ? TRANSACTION_US_MAX : FIRST_TRANSACTION_US_MAX;
+    await run.setFault("lose-txn-response");
+    if (!(await run.until("waiting for a transaction", () => writes.lostCount > count, limitUs))) {
+      throw new NotExercised("the program sent no transaction");
+    }
+    run.beginFault(writes.lostAtUs);
+    await run.setFault("restore");
+    await run.probe();
+    await run.hold("waiting for a retry of the transaction", RETRY_US);
+    await run.recover();
+  },
+};

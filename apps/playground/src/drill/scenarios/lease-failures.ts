@@ -1,0 +1,124 @@
+/** The scenarios in which the program loses its leases. */
+import { SECOND_US, renewalIntervalUs, secondsText, type Lease } from "@raftarium/drill";
+import { nowUs } from "../../base/clock.ts";
+import { NotExercised, type Run, type Script } from "./run.ts";
+
+/** The drill lets a lease with at most this TTL expire, and revokes a longer one. */
+const EXPIRED_TTL_US_MAX = 20 * SECOND_US;
+/** The TTL that determines the length of an outage if no lease is left to expire. */
+const DEFAULT_TTL_US = 10 * SECOND_US;
+/** An outage exceeds the TTL by this much, so that the program has tried to reconnect in vain. */
+const PAST_TTL_US = 4 * SECOND_US;
+/** A program notices a lost lease at its next renewal. By default the drill waits this long for it. */
+const INTERVAL_US_MAX = 60 * SECOND_US;
+const FIRST_RENEWAL_US_MAX = 30 * SECOND_US;
+
+/** Returns the leases whose loss the program can be expected to notice and repair. */
+function testableLeases(run: Run): readonly Lease[] {
+  const { leases } = run.model;
+  const intervalUsMax = Math.max(INTERVAL_US_MAX, run.recoveryUs);
+  return leases.maintained().filter((lease) => {
+    const keys = leases.registrations().filter((each) => each.lease === lease);
+    const onlyWaits = keys.length > 0 && keys.every(({ isWaiting }) => isWaiting);
+    return !onlyWaits && renewalIntervalUs(lease) <= intervalUsMax;
+  });
+}
+
+/** Returns the testable leases, after waiting for a first renewal. Throws if there are none. */
+async function requireLeases(run: Run): Promise<readonly Lease[]> {
+  const { leases } = run.model;
+  const mayBeRenewed = ({ isUsed, renewalCount, grantedAtUs, ttlUs }: Lease): boolean =>
+    isUsed && renewalCount === 0 && nowUs() - grantedAtUs < Math.min(ttlUs, FIRST_RENEWAL_US_MAX);
+  const isKnown = (): boolean =>
+    testableLeases(run).length > 0 || !leases.leases().some(mayBeRenewed);
+  await run.until("waiting for a lease to be renewed", isKnown, FIRST_RENEWAL_US_MAX);
+  const testable = testableLeases(run);
+  if (testable.length > 0) return testable;
+  const [maintained] = leases.maintained();
+  if (maintained === undefined) {
+    const hasKeys = leases.registrations().length > 0;
+    throw new NotExercised(
+      hasKeys ? "the program has not renewed its lease" : "the program has no leased key",
+    );
+  }
+  const intervalUs = renewalIntervalUs(maintained);
+  throw new NotExercised(
+    intervalUs > INTERVAL_US_MAX
+      ? `the program renews its lease only every ${secondsText(intervalUs)}; raise --wait to that`
+      : "the program only waits for a lock",
+  );
+}
+
+/** Returns the longest TTL among the leases that the drill lets expire. */
+function expiredTtlUs(leases: readonly Lease[]): number {
+  const ttls = leases.map(({ ttlUs }) => ttlUs).filter((ttlUs) => ttlUs <= EXPIRED_TTL_US_MAX);
+  return ttls.length === 0 ? DEFAULT_TTL_US : Math.max(...ttls);
+}
+
+async function revokeRemaining(run: Run, leases: readonly Lease[]): Promise<void> {
+  for (const { leaseId, end } of leases) if (end === null) await run.revoke(leaseId);
+}
+
+export const LEASE_REVOKED: Script = {
+  name: "lease-revoked",
+  title: "its lease is revoked",
+  description: "Revokes the leases that the program renews, which deletes their keys.",
+  async play(run) {
+    const leases = await requireLeases(run);
+    run.beginFault();
+    await revokeRemaining(run, leases);
+    await run.recover();
+  },
+};
+
+export const CUT_OFF: Script = {
+  name: "cut-off",
+  title: "cut off past its lease",
+  description:
+    "Drops the program's traffic until its leases have ended, and changes a watched key.",
+  async play(run) {
+    const hasWatch = run.model.watches.subscriptions().length > 0;
+    const leases = hasWatch ? testableLeases(run) : await requireLeases(run);
+    const durationUs = expiredTtlUs(leases) + PAST_TTL_US;
+    run.title = `cut off for ${secondsText(durationUs)}`;
+    run.beginFault();
+    await run.setFault("cut");
+    await run.probe();
+    await run.hold("the program is cut off", durationUs);
+    await revokeRemaining(run, leases);
+    await run.setFault("restore");
+    await run.recover();
+  },
+};
+
+export const PAUSE: Script = {
+  name: "pause",
+  title: "paused while it holds a lock",
+  description: "Suspends the program until it has lost its lock, and then lets it continue.",
+  async play(run) {
+    const { leases } = run.model;
+    if (leases.locks().length === 0) throw new NotExercised("the program takes no lock");
+    const testable = await requireLeases(run);
+    const held = (): readonly Lease[] =>
+      leases
+        .registrations()
+        .filter(
+          ({ lock, isWaiting, lease }) => lock !== null && !isWaiting && testable.includes(lease),
+        )
+        .map(({ lease }) => lease);
+    await run.until(
+      "waiting for the program to hold a lock",
+      () => held().length > 0,
+      DEFAULT_TTL_US,
+    );
+    const holding = held();
+    if (holding.length === 0) throw new NotExercised("the program did not hold a lock");
+    run.beginFault();
+    run.pauseProgram();
+    const hasEnded = (): boolean => holding.every(({ end }) => end !== null);
+    await run.until("the program is suspended", hasEnded, expiredTtlUs(holding) + SECOND_US);
+    await revokeRemaining(run, holding);
+    run.resumeProgram();
+    await run.recover();
+  },
+};

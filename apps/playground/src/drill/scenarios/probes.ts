@@ -1,0 +1,126 @@
+/**
+ * Makes changes in the ranges that the program watches. A probe rewrites an existing key with its
+ * own value and lease, so that a program that parses values sees nothing unusual. It creates a key
+ * only in an empty range.
+ */
+import { createClient, type Client, type Transport } from "@connectrpc/connect";
+import { contains, isQueueKey, keyBytes, overlaps, type WatchedRange } from "@raftarium/drill";
+import type { KeySpan } from "@raftarium/observer";
+import { KV } from "@raftarium/protocol/etcd";
+
+export interface Probe {
+  readonly key: string;
+  readonly revision: number;
+  readonly deletes: boolean;
+}
+
+/** The keys that a probe should avoid. */
+export interface ProtectedKeys {
+  /** The ranges of the program's locks, in which a probe could take or disturb the lock. */
+  readonly locks: readonly KeySpan[];
+  /** The keys that the program has leased. It may be unable to restore one that a probe created. */
+  readonly reserved: readonly KeySpan[];
+}
+
+export interface ExistingKey {
+  readonly key: string;
+  readonly isLeased: boolean;
+  readonly modRevision: number;
+}
+
+const PROBE_NAME = "raftarium-drill-probe";
+/** The value of a created key, which is valid JSON and YAML. */
+const PROBE_VALUE = keyBytes("{}");
+const CANDIDATES_MAX = 32;
+const CALL_OPTIONS = { timeoutMs: 10_000 };
+
+/**
+ * Chooses the key to rewrite or to create in a range. Returns null if no write is safe.
+ *
+ * @param existing the first keys of the range.
+ */
+export function chooseKey(
+  range: KeySpan,
+  existing: readonly ExistingKey[],
+  { locks, reserved }: ProtectedKeys,
+): { readonly key: string; readonly exists: boolean } | null {
+  const isLock = (key: string): boolean => locks.some((lock) => contains(lock, key));
+  const isContender = ({ key, isLeased }: ExistingKey): boolean =>
+    isLeased && isQueueKey({ key, rangeEnd: "" });
+  // Leased keys belong to running processes, so they come last. The least recently written key is
+  // the least likely to be in a compare-and-swap, and makes successive probes use different keys.
+  const rank = (each: ExistingKey): number => Number(each.isLeased) + Number(isContender(each));
+  const [best] = existing
+    .filter(({ key }) => !isLock(key))
+    .toSorted((a, b) => rank(a) - rank(b) || a.modRevision - b.modRevision);
+  if (best !== undefined) return { key: best.key, exists: true };
+  if (existing.length > 0 || reserved.some((each) => overlaps(each, range))) return null;
+  const prefix = range.key === "\0" ? "" : range.key;
+  const key = contains(range, prefix + PROBE_NAME) ? prefix + PROBE_NAME : range.key;
+  return key === "" ? null : { key, exists: false };
+}
+
+export class Prober {
+  readonly #transport: () => Transport;
+  /** The keys that probes have created, which are the only ones that they may delete. */
+  readonly #created = new Set<string>();
+  /** The values of keys that were rewritten, by range. A created key gets a value like theirs. */
+  readonly #values = new Map<string, Uint8Array>();
+
+  constructor(transport: () => Transport) {
+    this.#transport = transport;
+  }
+
+  /** Makes a change that a watch on the range reports. Returns no probe if that is not safe. */
+  async probe(watched: WatchedRange, avoided: ProtectedKeys): Promise<readonly Probe[]> {
+    const { range, noPut, noDelete } = watched;
+    if (noPut && noDelete) return [];
+    const kv = createClient(KV, this.#transport());
+    const span = { key: keyBytes(range.key || "\0"), rangeEnd: keyBytes(range.rangeEnd) };
+    const { kvs } = await kv.range(
+      { ...span, limit: BigInt(CANDIDATES_MAX), keysOnly: true },
+      CALL_OPTIONS,
+    );
+    const existing = kvs.map(({ key, lease, modRevision }) => ({
+      key: Buffer.from(key).toString("latin1"),
+      isLeased: lease !== 0n,
+      modRevision: Number(modRevision),
+    }));
+    const choice = chooseKey(range, existing, avoided);
+    if (choice === null) return [];
+    const { key, exists } = choice;
+    if (noPut && exists && !this.#created.has(key)) return [];
+    const revision = await this.#put(kv, range, key, exists);
+    if (revision === null) return [];
+    const put = { key, revision, deletes: false };
+    if (!noPut) return [put];
+    const { header, deleted } = await kv.deleteRange({ key: keyBytes(key) }, CALL_OPTIONS);
+    return deleted === 0n
+      ? [put]
+      : [put, { key, revision: Number(header!.revision), deletes: true }];
+  }
+
+  /** Returns the write's revision, or null if the key appeared or vanished in the meantime. */
+  async #put(
+    kv: Client<typeof KV>,
+    range: KeySpan,
+    name: string,
+    exists: boolean,
+  ): Promise<number | null> {
+    const key = keyBytes(name);
+    const value = exists
+      ? { key, ignoreValue: true, ignoreLease: true, prevKv: true }
+      : { key, value: this.#values.get(range.key) ?? PROBE_VALUE };
+    const put = [{ request: { case: "requestPut" as const, value } }];
+    // The default comparison is "version equals 0", which holds if the key does not exist.
+    const compare = [{ key, targetUnion: { case: "version" as const, value: 0n } }];
+    const branches = exists ? { failure: put } : { success: put };
+    const { succeeded, header, responses } = await kv.txn({ compare, ...branches }, CALL_OPTIONS);
+    if (succeeded === exists) return null;
+    const response = responses[0]?.response;
+    const previous = response?.case === "responsePut" ? response.value.prevKv : undefined;
+    if (previous === undefined) this.#created.add(name);
+    else this.#values.set(range.key, previous.value);
+    return Number(header!.revision);
+  }
+}

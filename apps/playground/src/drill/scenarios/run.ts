@@ -1,0 +1,448 @@
+/** One run of a scenario: the steps from which scenarios are built, and the run's result. */
+import { setTimeout as delay } from "node:timers/promises";
+import {
+  RECOVERY_US,
+  SECOND_US,
+  SEVERITIES,
+  exitDefect,
+  isDue,
+  secondsText,
+  type ClientModel,
+  type Concern,
+  type Defect,
+  type Doubt,
+  type Patience,
+  type WatchedRange,
+} from "@raftarium/drill";
+import type { ClientFaultAction } from "@raftarium/faults";
+import { Code, ConnectError } from "@connectrpc/connect";
+import { nowUs } from "../../base/clock.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import type { Prober, ProtectedKeys } from "./probes.ts";
+import type { DrillContext, Finding, Scenario, ScenarioResult } from "./scenario.ts";
+import { POLL_MS, waitUntilSteady } from "./startup.ts";
+import type { Subject } from "./subject.ts";
+
+export interface Script extends Scenario {
+  /** Injects the faults and waits for the program. The caller removes any faults that remain. */
+  readonly play: (run: Run) => Promise<void>;
+}
+
+/** The parts of a drill that outlive a scenario. */
+export interface DrillState extends DrillContext {
+  readonly subject: Subject;
+  readonly prober: Prober;
+  /** The ids of the concerns that were due in earlier scenarios. */
+  readonly known: Set<string>;
+}
+
+/** Ends a scenario that does not apply to the program. */
+export class NotExercised extends Error {}
+/** Ends a scenario because the program's process has ended. */
+class ProgramExited extends Error {}
+
+/** The time that the cluster has for an election or a restart, even on a busy host. */
+const CLUSTER_US_MAX = 60 * SECOND_US;
+/** The program has recovered once it has had no concern for this long. */
+const SETTLED_US = 0.4 * SECOND_US;
+/** The drill waits for the renewal of a lease with at most this TTL before it moves on. */
+const CONFIRMED_TTL_US_MAX = 30 * SECOND_US;
+const LOAD_US_MAX = 10 * SECOND_US;
+const PROBED_RANGES_MAX = 16;
+/** A process must be unable to work for this long before its CPU time counts against it. */
+const SPIN_US = 6 * SECOND_US;
+
+export class Run {
+  title: string;
+  /** A note for a result that is otherwise "ok". */
+  remark = "";
+  readonly cluster: Cluster;
+  readonly #state: DrillState;
+  readonly #patience: Patience;
+  readonly #startedUs = nowUs();
+  readonly #findings = new Map<string, Finding>();
+  readonly #doubts: Doubt[] = [];
+  #concerns: readonly Concern[] = [];
+  #model: ClientModel;
+  /** True if the program only polled when the scenario began. */
+  readonly #isPoller: boolean;
+  #faultAtUs = this.#startedUs;
+  #outageUs: number | null = null;
+  #sampledAtUs = 0;
+  #quorumAtUs = this.#startedUs;
+  /** True while the program is being restarted on purpose. */
+  #isRestarting = false;
+
+  constructor(state: DrillState, model: ClientModel, title: string) {
+    this.#state = state;
+    this.#model = model;
+    this.title = title;
+    this.cluster = state.playground.cluster;
+    const recoveryUs = state.recoveryMs === undefined ? RECOVERY_US : state.recoveryMs * 1000;
+    // A defect that is found during this scenario must not shorten its other waits.
+    this.#patience = { recoveryUs, known: new Set(state.known) };
+    const hasStreams = model.watches.subscriptions().length + model.leases.maintained().length > 0;
+    this.#isPoller = !hasStreams && model.needsCluster(this.#startedUs);
+  }
+
+  get model(): ClientModel {
+    return this.#model;
+  }
+
+  get recoveryUs(): number {
+    return this.#patience.recoveryUs;
+  }
+
+  /** True once the scenario has a finding, or a concern that it could not decide. */
+  get isDecided(): boolean {
+    return this.#findings.size + this.#doubts.length > 0;
+  }
+
+  has(kind: Finding["kind"]): boolean {
+    return [...this.#findings.values()].some((finding) => finding.kind === kind);
+  }
+
+  nodeIds(): readonly number[] {
+    return this.cluster.processes().map(({ nodeId }) => nodeId);
+  }
+
+  leaderId(): number {
+    return this.cluster.route(null).nodeId;
+  }
+
+  /** Marks the start of a failure, from which its outage is measured. */
+  beginFault(atUs = nowUs()): void {
+    this.#faultAtUs = atUs;
+    this.model.traffic.longestPauseUs = 0;
+  }
+
+  /** Discards the measured outage, for a scenario in which nothing fails. */
+  clearOutage(): void {
+    this.#outageUs = null;
+  }
+
+  setFault(fault: ClientFaultAction): Promise<void> {
+    return this.#state.subject.setFault(fault);
+  }
+
+  pauseProgram(): void {
+    this.model.isSuspended = true;
+    this.#state.program.pause();
+  }
+
+  resumeProgram(): void {
+    this.#state.program.resume();
+    this.model.isSuspended = false;
+  }
+
+  /** Restarts the program with a fault in place from its first call. */
+  async restartProgram(fault: ClientFaultAction): Promise<void> {
+    const { program, subject } = this.#state;
+    this.#isRestarting = true;
+    await program.restart();
+    program.pause();
+    await Promise.all([subject.setFault(fault), subject.revokeFormerLeases()]);
+    program.resume();
+    const isConnected = (): boolean => subject.model() !== undefined;
+    await this.require("the restarted program to connect", isConnected);
+    this.#model = subject.model()!;
+    this.#isRestarting = false;
+  }
+
+  async revoke(leaseId: string): Promise<void> {
+    await this.cluster.revokeLease(leaseId).catch((error: unknown) => {
+      if (ConnectError.from(error).code !== Code.NotFound) throw error;
+    });
+    this.#state.subject.detector.revoked(leaseId, nowUs());
+  }
+
+  /**
+   * Waits until `condition` holds, and collects the findings that become due meanwhile.
+   *
+   * @param activity the progress text, or a function that returns it.
+   * @returns false if `limitUs` passed first, on the detector's clock.
+   */
+  async until(
+    activity: string | (() => string),
+    condition: () => boolean,
+    limitUs: number,
+  ): Promise<boolean> {
+    const { subject, progress, signal, playground } = this.#state;
+    const { cluster } = subject.detector;
+    await playground.stream.caughtUp();
+    subject.advance();
+    const deadlineUs = cluster.now.clockUs + limitUs;
+    for (; ; await delay(POLL_MS)) {
+      signal.throwIfAborted();
+      this.#assess();
+      if (condition()) return true;
+      if (cluster.now.clockUs >= deadlineUs) return false;
+      progress(typeof activity === "string" ? activity : activity());
+    }
+  }
+
+  /** Keeps a fault in place for `durationUs`, or until it has produced a finding. */
+  async hold(activity: string, durationUs: number): Promise<void> {
+    const count = this.#findings.size;
+    await this.until(activity, () => this.#findings.size > count, durationUs);
+  }
+
+  /** Waits for a step of the plan, without which the scenario is inconclusive. */
+  async require(awaited: string, condition: () => boolean): Promise<void> {
+    if (await this.until(`waiting for ${awaited}`, condition, CLUSTER_US_MAX)) return;
+    throw new Error(`waited ${secondsText(CLUSTER_US_MAX)} in vain for ${awaited}`);
+  }
+
+  awaitQuorum(): Promise<void> {
+    return this.require("a leader", () => this.#state.subject.detector.cluster.hasQuorum);
+  }
+
+  awaitAllNodes(): Promise<void> {
+    return this.require("all nodes to follow the leader", () => this.#isClusterReady());
+  }
+
+  /** Waits for a restarted program to finish its startup. */
+  async awaitSteady(): Promise<void> {
+    await waitUntilSteady(this.#state, this.#state.subject, 0);
+    this.#assess();
+  }
+
+  /** Changes a key in each range. Returns the number of ranges in which that was possible. */
+  async probe(
+    ranges: readonly WatchedRange[] = this.model.watches.subscriptions(),
+    { leases }: ClientModel = this.model,
+  ): Promise<number> {
+    const { prober, subject, writesProbes = true } = this.#state;
+    if (!writesProbes) return 0;
+    const avoided: ProtectedKeys = { locks: leases.locks(), reserved: leases.reserved() };
+    let count = 0;
+    for (const watched of ranges.slice(0, PROBED_RANGES_MAX)) {
+      const sentUs = nowUs();
+      const probes = await prober.probe(watched, avoided).catch(async () => {
+        // A leader change can fail the first attempt.
+        await this.awaitQuorum();
+        return prober.probe(watched, avoided);
+      });
+      for (const { key, revision, deletes } of probes) {
+        subject.detector.probed(key, revision, deletes, sentUs);
+      }
+      if (probes.length > 0) count += 1;
+    }
+    return count;
+  }
+
+  /** Causes a change that the program must see, by a probe or by waiting for another writer. */
+  async change(): Promise<void> {
+    const { watches } = this.model;
+    const count = watches.changeCount;
+    if ((await this.probe()) > 0) return;
+    const hasChanged = (): boolean => watches.changeCount > count;
+    if (await this.until("waiting for a watched key to change", hasChanged, LOAD_US_MAX)) return;
+    throw new NotExercised(
+      "no watched key changed, and the drill wrote none; use --load to make changes",
+    );
+  }
+
+  /**
+   * Waits until the program has dealt with everything so far, or has run out of time to do so.
+   *
+   * @param isOver ends the wait early, as does `durationUsMax`.
+   */
+  async settle(isOver: () => boolean = () => false, durationUsMax = Infinity): Promise<void> {
+    const sinceUs = nowUs();
+    const { cluster } = this.#state.subject.detector;
+    const startedUs = cluster.now.clockUs;
+    let busyUs = startedUs - SETTLED_US / 2;
+    let activity = "waiting for the program to recover";
+    const isSettled = (): boolean => {
+      const { clockUs } = cluster.now;
+      const awaited = this.#awaited(sinceUs, clockUs - startedUs);
+      if (awaited !== null) [busyUs, activity] = [clockUs, `waiting for ${awaited}`];
+      if (nowUs() - this.#quorumAtUs > CLUSTER_US_MAX)
+        throw new Error("the cluster lost its leader");
+      return isOver() || clockUs - startedUs >= durationUsMax || clockUs - busyUs >= SETTLED_US;
+    };
+    // Each concern has its own deadline, so this limit is reached only if new ones keep arising.
+    const limitUs = 4 * this.recoveryUs + 2 * CLUSTER_US_MAX;
+    if (!(await this.until(() => activity, isSettled, limitUs))) {
+      throw new Error(`the program did not settle within ${secondsText(limitUs)}`);
+    }
+    this.#measureOutage();
+  }
+
+  /** Waits for the program to recover, and then verifies that new changes reach it. */
+  async recover(): Promise<void> {
+    await this.awaitQuorum();
+    await this.settle();
+    const outageUs = this.#outageUs;
+    // This probe comes last, because the read that it may cause would hide a skipped change.
+    if (!this.#isDamaged() && (await this.probe()) > 0) await this.settle();
+    this.#outageUs = outageUs;
+  }
+
+  /** Plays a script, removes its faults and returns the result. */
+  async execute({ play }: Script): Promise<ScenarioResult> {
+    const { signal, program } = this.#state;
+    let stop: unknown = null;
+    try {
+      await play(this);
+    } catch (error) {
+      stop = error;
+    }
+    signal.throwIfAborted();
+    if (program.exit() !== null) await this.#judgeExit();
+    try {
+      await this.#removeFaults();
+    } catch (error) {
+      signal.throwIfAborted();
+      stop = error;
+    }
+    const findings = [...this.#findings.values()];
+    const verdict = this.#verdict(findings, stop);
+    const isMeasured = verdict.status === "ok" || verdict.status === "warn";
+    return {
+      ...verdict,
+      title: this.title,
+      outageMs: isMeasured && this.#outageUs !== null ? this.#outageUs / 1000 : null,
+      findings,
+      needsRestart:
+        program.exit() !== null || this.#isDamaged() || verdict.status === "inconclusive",
+      startedUs: this.#startedUs,
+      durationMs: (nowUs() - this.#startedUs) / 1000,
+    };
+  }
+
+  #verdict(findings: readonly Finding[], stop: unknown): Pick<ScenarioResult, "status" | "reason"> {
+    if (findings.some(({ severity }) => severity === "failure"))
+      return { status: "fail", reason: "" };
+    const gap = this.#doubts.find(({ about }) => about === "facts");
+    const isPlanned =
+      stop === null || stop instanceof NotExercised || stop instanceof ProgramExited;
+    if (!isPlanned) return { status: "inconclusive", reason: ConnectError.from(stop).rawMessage };
+    if (gap !== undefined) return { status: "inconclusive", reason: gap.reason };
+    if (findings.length > 0) return { status: "warn", reason: "" };
+    const reason = stop instanceof NotExercised ? stop.message : this.#doubts[0]?.reason;
+    return reason === undefined
+      ? { status: "ok", reason: this.remark }
+      : { status: "not-exercised", reason };
+  }
+
+  #isDamaged(): boolean {
+    const hasFailed = [...this.#findings.values()].some(({ severity }) => severity === "failure");
+    return hasFailed || this.#doubts.length > 0;
+  }
+
+  /** Returns what the program has yet to do to show that it works, or null if there is nothing. */
+  #awaited(sinceUs: number, waitedUs: number): string | null {
+    const [concern] = this.#concerns;
+    if (concern !== undefined)
+      return `${concern.awaited} (${Math.floor(concern.waitedUs / SECOND_US)} s)`;
+    const { leases, traffic, writes } = this.model;
+    if (writes.hasPendingReport) return "the program's next write";
+    if (this.#isDamaged()) return null;
+    // A lease that is no longer renewed would otherwise expire during the next scenario.
+    const isUnconfirmed = leases.maintained().some(({ renewedAtUs, ttlUs }) => {
+      return renewedAtUs < sinceUs && ttlUs <= CONFIRMED_TTL_US_MAX && waitedUs < 2 * ttlUs;
+    });
+    if (isUnconfirmed) return "the program to renew its lease";
+    if (!this.#isPoller || traffic.servedAtUs >= sinceUs) return null;
+    if (waitedUs < this.recoveryUs + traffic.usualPauseUs) return "the program's next request";
+    const reason = `the program had called regularly, but made no successful call for ${secondsText(waitedUs)}`;
+    this.#doubts.push({ about: "facts", reason });
+    return null;
+  }
+
+  /** Turns the concerns that are due into findings. Throws if the program has exited. */
+  #assess(): void {
+    const { subject, program, known } = this.#state;
+    subject.advance();
+    if (subject.detector.cluster.hasQuorum) this.#quorumAtUs = nowUs();
+    if (program.exit() !== null) throw new ProgramExited();
+    if (this.#isRestarting) return;
+    const concerns = this.model.concerns(this.#patience);
+    this.#concerns = concerns.filter((concern) => !isDue(concern));
+    for (const concern of concerns.filter(isDue)) {
+      concern.dismiss();
+      known.add(concern.id);
+      if (concern.doubt === null) this.#report(concern.id, this.#withWaitNote(concern));
+      else this.#doubts.push(concern.doubt);
+    }
+    this.#sampleCpu();
+  }
+
+  #withWaitNote(concern: Concern): Defect {
+    const [id, severity] = [concern.id, SEVERITIES[concern.kind]];
+    const isShortened = concern.patienceUs > 0 && concern.patienceUs < this.recoveryUs;
+    if (severity !== "failure" || !isShortened || !this.#patience.known.has(id)) return concern;
+    const note = "The wait was shortened, because an earlier scenario had the same result.";
+    return { ...concern, evidence: [...concern.evidence, note] };
+  }
+
+  #sampleCpu(): void {
+    const atUs = nowUs();
+    if (atUs - this.#sampledAtUs < SECOND_US) return;
+    this.#sampledAtUs = atUs;
+    const cpuMs = this.#state.program.cpuMs?.() ?? null;
+    const defect = cpuMs === null ? null : this.model.spin.add({ atUs, cpuUs: cpuMs * 1000 });
+    const isStuck =
+      atUs - this.#quorumAtUs >= SPIN_US ||
+      this.#concerns.some(({ waitedUs }) => waitedUs >= SPIN_US);
+    if (defect !== null && isStuck && !this.has("busy-loop")) this.#report("busy-loop ", defect);
+  }
+
+  #report(id: string, defect: Defect): void {
+    if (this.#findings.has(id)) return;
+    const { subject, playground } = this.#state;
+    const finding = { ...this.model.findingOf(defect), clientId: subject.clientId() };
+    playground.stream.emit(0, 1, { kind: "client-finding", finding });
+    const { clientId: client, waitedUs, ...rest } = finding;
+    this.#findings.set(id, { ...rest, kind: defect.kind, client, waitedMs: waitedUs / 1000 });
+    if (defect.kind === "stale-on-isolated-node") this.#outageUs = waitedUs;
+  }
+
+  async #judgeExit(): Promise<void> {
+    const { program, playground } = this.#state;
+    const [cause, atUs] = [program.exit()!, nowUs()];
+    await playground.stream.caughtUp();
+    this.#outageUs = null;
+    // A defect that needs no waiting may have been the program's last act.
+    for (const concern of this.model.concerns(this.#patience)) {
+      if (concern.patienceUs === 0) this.#report(concern.id, concern);
+    }
+    const defect = exitDefect(this.model.leases, { cause, atUs, faultAtUs: this.#faultAtUs });
+    if (defect !== null) this.#report("exited", defect);
+    else
+      this.remark = `the program exited (${cause}) after it lost its lease, which needs a supervisor`;
+  }
+
+  #measureOutage(): void {
+    const { watches, leases, traffic } = this.model;
+    const recoveredUs = Math.max(watches.deliveredAtUs, leases.restoredAtUs) - this.#faultAtUs;
+    const { usualPauseUs, longestPauseUs } = traffic;
+    const pauseUs = usualPauseUs > 0 && longestPauseUs > 1.5 * usualPauseUs ? longestPauseUs : 0;
+    const outageUs = Math.max(recoveredUs, pauseUs, this.#outageUs ?? 0);
+    if (outageUs > 0) this.#outageUs = outageUs;
+  }
+
+  #isClusterReady(): boolean {
+    const { subject, playground } = this.#state;
+    const { nodes } = playground.stream.view();
+    const isLed = nodes.every(({ known, leaderId }) => known && leaderId !== null);
+    return isLed && subject.detector.cluster.isHealthy;
+  }
+
+  async #removeFaults(): Promise<void> {
+    const { subject, playground, signal } = this.#state;
+    this.resumeProgram();
+    await subject.setFault("restore");
+    await this.cluster.heal();
+    const down = this.cluster.processes().filter(({ health }) => health !== "running");
+    await Promise.all(down.map(({ nodeId }) => this.cluster.restart(nodeId)));
+    await playground.stream.caughtUp();
+    const deadlineUs = nowUs() + CLUSTER_US_MAX;
+    for (subject.advance(); !this.#isClusterReady(); subject.advance()) {
+      if (nowUs() > deadlineUs) throw new Error("the cluster did not recover from the scenario");
+      await delay(POLL_MS, undefined, { signal });
+    }
+  }
+}

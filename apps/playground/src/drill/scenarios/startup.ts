@@ -1,0 +1,60 @@
+/** Waits until a program that was just started has connected and has settled. */
+import { setTimeout as delay } from "node:timers/promises";
+import { SECOND_US, type ClientModel } from "@raftarium/drill";
+import type { DrillContext, Startup } from "./scenario.ts";
+import { profileOf, type Subject } from "./subject.ts";
+
+export const POLL_MS = 50;
+/** The program is steady once its watches, leases and locks have not changed for this long. */
+const QUIET_US = 3 * SECOND_US;
+/** A program that keeps changing them, or that seems idle, is tested as it is after this time. */
+const STARTUP_US_MAX = 25 * SECOND_US;
+/** The drill waits for the first renewal of a lease with at most this TTL. */
+const SHORT_TTL_US = 15 * SECOND_US;
+
+/** Returns a text that changes when the program adds a watch, a leased key or a lock. */
+function shapeOf({ watches, leases }: ClientModel): string {
+  return `${watches.subscriptions().length} ${leases.registrations().length} ${leases.locks().length}`;
+}
+
+function awaitsRenewal({ leases }: ClientModel, nowUs: number): boolean {
+  return leases.leases().some(({ renewalCount, ttlUs, grantedAtUs }) => {
+    return renewalCount === 0 && ttlUs <= SHORT_TTL_US && nowUs - grantedAtUs < ttlUs * 0.6;
+  });
+}
+
+export async function waitUntilSteady(
+  { program, progress, signal }: DrillContext,
+  subject: Subject,
+  connectTimeoutMs: number,
+): Promise<Startup> {
+  const { cluster } = subject.detector;
+  await subject.revokeFormerLeases();
+  subject.advance();
+  const startedUs = cluster.now.clockUs;
+  let connectedUs: number | null = null;
+  let changedUs = 0;
+  const shapes = new Set<string>();
+  for (; ; await delay(POLL_MS)) {
+    signal.throwIfAborted();
+    subject.advance();
+    const [exit, model, { clockUs, atUs }] = [program.exit(), subject.model(), cluster.now];
+    if (exit !== null) return { state: "exited", exit };
+    if (model === undefined) {
+      const waitedMs = (clockUs - startedUs) / 1000;
+      if (waitedMs >= connectTimeoutMs) return { state: "not-connected", waitedMs };
+      progress("waiting for the program to connect");
+      continue;
+    }
+    connectedUs ??= clockUs;
+    // A shape that recurs belongs to the program's routine, such as reopening a watch.
+    if (!shapes.has(shapeOf(model))) changedUs = clockUs;
+    shapes.add(shapeOf(model));
+    const isSteady =
+      clockUs - changedUs >= QUIET_US && model.needsCluster(atUs) && !awaitsRenewal(model, atUs);
+    if (isSteady || clockUs - connectedUs >= STARTUP_US_MAX) {
+      return { state: "steady", profile: profileOf(model) };
+    }
+    progress("learning the program's watches, leases and locks");
+  }
+}

@@ -1,0 +1,41 @@
+/** Runs the drill's detector on the programs that people connect themselves, and emits its findings. */
+import { readFileSync } from "node:fs";
+import { Detector, createLiveFindings } from "@raftarium/drill";
+import type { ObservationStream } from "./observation-stream.ts";
+
+const CHECK_MS = 250;
+
+/** Returns a function that stops the monitor. */
+export function monitorClients(
+  stream: Pick<ObservationStream, "onChange" | "emit" | "view">,
+  nowUs: () => number,
+): () => void {
+  const detector = new Detector();
+  const takeFindings = createLiveFindings(detector, isRunning);
+  let isStopped = false;
+  stream.onChange((view, observations) => {
+    if (isStopped) return;
+    for (const observation of observations) detector.observe(observation);
+    detector.advance(view, nowUs());
+  });
+  const timer = setInterval(() => {
+    detector.advance(stream.view(), nowUs());
+    for (const finding of takeFindings()) stream.emit(0, 1, { kind: "client-finding", finding });
+  }, CHECK_MS).unref();
+  return () => {
+    isStopped = true;
+    clearInterval(timer);
+  };
+}
+
+/** Returns true if the process exists. On Linux, it must also not be suspended or a zombie. */
+function isRunning(pid: number): boolean {
+  try {
+    if (process.platform !== "linux") return process.kill(pid, 0);
+    const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
+    // The state follows the command's name, which is in parentheses and may contain any character.
+    return "RSD".includes(stat.charAt(stat.lastIndexOf(")") + 2));
+  } catch {
+    return false;
+  }
+}

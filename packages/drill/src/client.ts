@@ -1,0 +1,236 @@
+/** The model of one client, which passes its events to the trackers and collects their concerns. */
+import {
+  dropOldest,
+  type ClientEvent,
+  type ClientEventClass,
+  type ClientFault,
+  type ClientFinding,
+  type ClientIdentity,
+} from "@raftarium/observer";
+import type { ClusterState } from "./cluster-state.ts";
+import {
+  SECOND_US,
+  SEVERITIES,
+  type Concern,
+  type Defect,
+  type Moment,
+  type Patience,
+  type Situation,
+} from "./concern.ts";
+import { fixFor, languageOf, type Language } from "./fixes.ts";
+import { isQueueKey } from "./keys.ts";
+import { LeaseTracker, renewalIntervalUs } from "./leases.ts";
+import { SpinDetector } from "./process.ts";
+import { TrafficTracker } from "./traffic.ts";
+import { WatchTracker, type Change, type NodeRef } from "./watches.ts";
+import { WriteTracker } from "./writes.ts";
+
+const AGENTS_MAX = 8;
+const INCIDENTS_MAX = 16;
+const QUEUE_WATCHES_MAX = 64;
+/** A client's reaction can still be due to a failure for this long after the failure has ended. */
+const AFTERMATH_US = 3 * SECOND_US;
+/**
+ * gRPC multiplies its reconnection delay by 1.6 with 20% of jitter, up to two minutes. The pending
+ * delay is therefore at most this fraction of the outage so far.
+ */
+const BACKOFF_FRACTION = 0.75;
+const BACKOFF_US_MAX = 144 * SECOND_US;
+/** A client is expected at another node if it usually calls at least this often. */
+const REGULAR_PAUSE_US_MAX = 12 * SECOND_US;
+
+export class ClientModel {
+  readonly id: string;
+  identity: ClientIdentity | null = null;
+  readonly agents = new Set<string>();
+  fault: ClientFault | undefined;
+  /** True while the owner of the client's process has suspended it. */
+  isSuspended = false;
+  readonly spin = new SpinDetector();
+  readonly watches = new WatchTracker();
+  readonly leases: LeaseTracker;
+  readonly writes = new WriteTracker((subject, defect) => this.#record(subject, defect));
+  readonly traffic = new TrafficTracker((subject, defect) => this.#record(subject, defect));
+  readonly #cluster: ClusterState;
+  readonly #history: () => readonly Change[];
+  /** The defects that need no waiting, by id. */
+  readonly #incidents = new Map<string, Defect>();
+  /** The lock key that each watch of a waiting contender follows. */
+  readonly #queueWatches = new Map<string, string>();
+  #disturbedAtUs = -Infinity;
+  /** The last period in which the cluster was not available to the client. */
+  #outage: { readonly from: Moment; readonly to: Moment };
+
+  /** @param history returns the recent changes of all clients. */
+  constructor(id: string, cluster: ClusterState, history: () => readonly Change[], now: Moment) {
+    this.id = id;
+    this.#cluster = cluster;
+    this.#history = () => history().filter(({ clientId }) => clientId !== id);
+    this.leases = new LeaseTracker(now.atUs);
+    this.#outage = { from: now, to: now };
+  }
+
+  get language(): Language | null {
+    return languageOf([...this.agents], this.identity?.command ?? "");
+  }
+
+  /** @param isNodeUp false if the event was reported by a process that has since exited. */
+  observe(node: NodeRef, event: ClientEvent, now: Moment, isNodeUp: boolean): void {
+    const { watches, leases, traffic } = this;
+    const isCall = !["disconnected", "watch-ended", "calls", "omitted"].includes(event.kind);
+    if (isCall && isNodeUp) traffic.heard(node.nodeId, now);
+    if (["read", "write", "lease-granted", "lease-renewed"].includes(event.kind)) {
+      traffic.served(now, this.#disturbedAtUs + AFTERMATH_US);
+    }
+    switch (event.kind) {
+      case "connected":
+        this.identity = event.client;
+        if (event.client.agent !== "") this.agents.add(event.client.agent);
+        dropOldest(this.agents, AGENTS_MAX);
+        if (isNodeUp) traffic.connected(node.nodeId, event.address, now);
+        return;
+      case "disconnected":
+        if (event.byGate) this.disturb(now);
+        return traffic.disconnected(node.nodeId, event.address);
+      case "watch-held":
+      case "watch-created":
+      case "watch-sent":
+      case "watch-ended":
+        return this.#observeWatch(node, event, now);
+      case "read":
+        traffic.readCount += 1;
+        return watches.read(event.range, event.revision, event.partial, now);
+      case "write":
+        this.writes.wrote(event, leases.registrations(), now);
+        leases.wrote(event, now);
+        // A client that overwrites or compares a key no longer depends on its earlier changes.
+        for (const range of [...event.changes, ...event.compared]) {
+          watches.read(range, event.revision, true, now);
+        }
+        for (const { key, rangeEnd } of leases.locks()) if (rangeEnd === "") watches.locked(key);
+        return;
+      case "lease-granted":
+        return void leases.granted(event.leaseId, event.ttlSeconds, now);
+      case "lease-renewed":
+        return leases.renewed(event, now, this.#disturbedAtUs + AFTERMATH_US);
+      case "lease-revoked":
+        return leases.revoked(event.leaseId, now);
+      case "lock-acquired":
+        return leases.acquired(event, now);
+      case "lock-released":
+        return leases.released(event.key);
+      case "calls":
+        leases.rejected(event, now);
+        return traffic.counted(event, now, watches.subscriptions().length + leases.leases().length);
+      case "omitted":
+        return this.gap([event.eventClass], now);
+    }
+  }
+
+  /** Records that events of these classes were not reported. */
+  gap(classes: readonly ClientEventClass[], now: Moment): void {
+    for (const eventClass of classes) {
+      if (eventClass === "watch" || eventClass === "read") this.watches.gap(eventClass, now);
+      else if (eventClass !== "connection") {
+        this.leases.gap(now);
+        this.writes.gap(now);
+      }
+    }
+  }
+
+  /** Records a failure that may explain why the client closes streams or misses renewals. */
+  disturb({ atUs }: Moment): void {
+    this.#disturbedAtUs = Math.max(this.#disturbedAtUs, atUs);
+  }
+
+  nodeExited(node: NodeRef, now: Moment): void {
+    this.disturb(now);
+    if (this.traffic.connectedNodeIds().includes(node.nodeId)) this.leases.nodeExited(now);
+    this.traffic.nodeExited(node.nodeId, now, this.needsCluster(now.atUs));
+    this.watches.nodeExited(node, now);
+  }
+
+  /** Returns true if the client has a watch or calls regularly, so that silence is a symptom. */
+  needsCluster(nowUs: number): boolean {
+    return (
+      this.watches.subscriptions().length > 0 ||
+      this.leases.maintained().some((lease) => renewalIntervalUs(lease) <= REGULAR_PAUSE_US_MAX) ||
+      this.traffic.isRegular(REGULAR_PAUSE_US_MAX, nowUs)
+    );
+  }
+
+  /** Follows the cluster's state. Call it after `ClusterState.advance`. */
+  advance(previous: Moment): void {
+    const { now, isHealthy, isServing } = this.#cluster;
+    const isImpaired = this.fault !== undefined || this.isSuspended;
+    if (!isHealthy || isImpaired) this.disturb(now);
+    const isWaitingForNode = this.traffic.isStranded && !isHealthy;
+    if (!isServing || isImpaired || isWaitingForNode) {
+      const continues = this.#outage.to.atUs >= previous.atUs;
+      this.#outage = { from: continues ? this.#outage.from : now, to: now };
+    }
+    this.writes.advance(now);
+  }
+
+  /** Returns what the client has yet to do, and the defects that were seen and not dismissed. */
+  concerns(patience: Patience): readonly Concern[] {
+    const cluster = this.#cluster;
+    const { from, to } = this.#outage;
+    const backoffUs = Math.min((to.atUs - from.atUs) * BACKOFF_FRACTION, BACKOFF_US_MAX);
+    const situation: Situation = {
+      ...patience,
+      now: cluster.now,
+      availableSinceUs: to.clockUs,
+      backoffUs: this.traffic.heardAtUs > to.atUs ? 0 : backoffUs,
+      isolatedUs: (nodeId) => (this.fault === undefined ? cluster.isolatedUs(nodeId) : 0),
+    };
+    const incidents = [...this.#incidents].map(([id, defect]): Concern => {
+      const dismiss = (): void => void this.#incidents.delete(id);
+      return { ...defect, id, awaited: "", patienceUs: 0, doubt: null, dismiss };
+    });
+    return [
+      ...incidents,
+      ...this.leases.concerns(situation, this.#disturbedAtUs),
+      ...this.watches.concerns(situation),
+      ...this.traffic.concerns(situation, (nodeId) => cluster.downUs(nodeId)),
+    ];
+  }
+
+  findingOf({ kind, summary, evidence, waitedUs, atUs }: Defect): ClientFinding {
+    const [severity, fix] = [SEVERITIES[kind], fixFor(kind, [...this.agents])];
+    const times = { waitedUs: Math.round(waitedUs), atUs: Math.round(atUs) };
+    return { kind, severity, clientId: this.id, summary, evidence, fix, ...times };
+  }
+
+  #observeWatch(
+    node: NodeRef,
+    event: Extract<ClientEvent, { kind: `watch-${string}` }>,
+    now: Moment,
+  ): void {
+    if (event.kind === "watch-held") {
+      this.watches.heldCount += 1;
+      return;
+    }
+    const key = `${node.nodeId} ${node.incarnation} ${event.streamId} ${event.watchId}`;
+    if (event.kind === "watch-created") {
+      this.watches.created(node, event, now, this.#history);
+      if (!isQueueKey(event.range)) return;
+      this.leases.watchesKey(event.range.key);
+      this.#queueWatches.set(key, event.range.key);
+      dropOldest(this.#queueWatches, QUEUE_WATCHES_MAX);
+    } else if (event.kind === "watch-sent") {
+      this.watches.sent(node, event, now);
+      const watched = this.#queueWatches.get(key);
+      if (watched !== undefined && event.eventCount > 0) this.leases.notifiedOf(watched);
+    } else {
+      const isDisturbed = this.fault !== undefined || now.atUs - this.#disturbedAtUs < AFTERMATH_US;
+      this.watches.ended(node, event, now, isDisturbed);
+    }
+  }
+
+  #record(subject: string, defect: Defect): void {
+    const id = `${defect.kind} ${subject}`;
+    if (!this.#incidents.has(id)) this.#incidents.set(id, defect);
+    dropOldest(this.#incidents, INCIDENTS_MAX);
+  }
+}

@@ -1,0 +1,109 @@
+/** Defines concerns, which become findings if a client does not resolve them in time. */
+
+export const SECOND_US = 1_000_000;
+/** The default time that a client has to recover. Some libraries check their state every 30 s. */
+export const RECOVERY_US = 35 * SECOND_US;
+
+/** The severity of each kind of finding. A warning depends on an intent that a server cannot see. */
+export const SEVERITIES = {
+  "registration-lost": "failure",
+  "watch-not-resumed": "failure",
+  "compaction-ignored": "failure",
+  "events-skipped": "failure",
+  "busy-loop": "failure",
+  "no-failover": "failure",
+  "stale-on-isolated-node": "warning",
+  "write-without-lock": "warning",
+  "write-repeated": "warning",
+  exited: "warning",
+} as const;
+
+export type FindingKind = keyof typeof SEVERITIES;
+
+export interface Moment {
+  /** The time on the clock of the observations. */
+  readonly atUs: number;
+  /**
+   * The time on the detector's clock, which measures how long a client has had to react. It stops
+   * while the cluster is frozen or the host stalls, and runs slower in slow motion.
+   */
+  readonly clockUs: number;
+}
+
+/** A reason why a concern must not become a finding. */
+export interface Doubt {
+  /** `facts`: observations are missing. `intent`: a correct client could behave the same way. */
+  readonly about: "facts" | "intent";
+  readonly reason: string;
+}
+
+/** The content of a finding, without what is derived from its kind and its client. */
+export interface Defect {
+  readonly kind: FindingKind;
+  readonly summary: string;
+  readonly evidence: readonly string[];
+  readonly atUs: number;
+  readonly waitedUs: number;
+}
+
+/** Something that a client has yet to do. It is due once `waitedUs` reaches `patienceUs`. */
+export interface Concern extends Defect {
+  /** Equal for concerns about the same defect, also after the client was restarted. */
+  readonly id: string;
+  /** Completes "waiting for …". */
+  readonly awaited: string;
+  readonly patienceUs: number;
+  readonly doubt: Doubt | null;
+  /** Stops tracking the concern. */
+  readonly dismiss: () => void;
+}
+
+/** Decides how long a client may take to recover. */
+export interface Patience {
+  readonly recoveryUs: number;
+  /** The ids of concerns that were due before, for which a shorter wait suffices. */
+  readonly known: ReadonlySet<string>;
+}
+
+/** The situation of one client, in which its concerns are assessed. */
+export interface Situation extends Patience {
+  readonly now: Moment;
+  /** The detector's time since which the cluster has been available to the client. */
+  readonly availableSinceUs: number;
+  /** The time that the client may still spend in its reconnection backoff. */
+  readonly backoffUs: number;
+  /** Returns how long a node has been paused or cut off from a working majority, or 0. */
+  readonly isolatedUs: (nodeId: number) => number;
+}
+
+const KNOWN_RECOVERY_US = 10 * SECOND_US;
+
+/** Returns how long to wait for the concern with this id. */
+export function patienceFor(id: string, { recoveryUs, known, backoffUs }: Situation): number {
+  const shortUs = Math.min(recoveryUs, KNOWN_RECOVERY_US);
+  return Math.max(known.has(id) ? shortUs : recoveryUs, shortUs + backoffUs);
+}
+
+/** Returns for how long the client has been able to react to something that happened at `since`. */
+export function waitedSince(since: Moment, { now, availableSinceUs }: Situation): number {
+  return Math.max(0, now.clockUs - Math.max(since.clockUs, availableSinceUs));
+}
+
+export function isDue({ waitedUs, patienceUs }: Concern): boolean {
+  return waitedUs >= patienceUs;
+}
+
+export function missingFacts(what: string): Doubt {
+  return { about: "facts", reason: `the nodes did not report all of the program's ${what}` };
+}
+
+/** Formats a duration, such as "0.6 s" or "35 s". */
+export function secondsText(us: number): string {
+  const seconds = us / SECOND_US;
+  return `${seconds < 10 ? Math.round(seconds * 10) / 10 : Math.round(seconds)} s`;
+}
+
+/** Formats a count with its noun, such as "1 change" or "3 changes". */
+export function countText(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}

@@ -1,0 +1,152 @@
+/** Builds a model of each client from a cluster's observations. */
+import {
+  dropOldest,
+  hasProcess,
+  isUnseenSend,
+  type BodyOf,
+  type ClientSettings,
+  type ClusterView,
+  type Observation,
+} from "@raftarium/observer";
+import { ClientModel } from "./client.ts";
+import { ClusterState } from "./cluster-state.ts";
+import type { Moment } from "./concern.ts";
+import type { Change } from "./watches.ts";
+
+const CLIENTS_MAX = 64;
+const HISTORY_MAX = 1024;
+
+export class Detector {
+  readonly cluster = new ClusterState();
+  /** The clients, least recently active first. */
+  readonly #clients = new Map<string, ClientModel>();
+  /** The recent changes, by revision and key. */
+  readonly #history = new Map<string, Change>();
+  /** The last incarnation of each node that has exited, and the moment of its exit. */
+  readonly #exits = new Map<number, { readonly incarnation: number; readonly at: Moment }>();
+  #settings: readonly ClientSettings[] = [];
+
+  clients(): readonly ClientModel[] {
+    return [...this.#clients.values()];
+  }
+
+  client(clientId: string): ClientModel | undefined {
+    return this.#clients.get(clientId);
+  }
+
+  /** Drops the model of a client whose process has ended. */
+  forget(clientId: string): void {
+    this.#clients.delete(clientId);
+  }
+
+  /** Advances the clock. Call it several times a second, and after each batch of observations. */
+  advance(view: ClusterView, nowUs: number): void {
+    const previous = this.cluster.now;
+    this.cluster.advance(view, nowUs);
+    for (const client of this.#clients.values()) client.advance(previous);
+  }
+
+  observe(observation: Observation): void {
+    const { nodeId, incarnation, timeUs, body } = observation;
+    const now = this.#momentAt(timeUs);
+    switch (body.kind) {
+      case "client-event":
+        return this.#observeClient(observation, body, now);
+      case "leases-changed":
+        for (const { leases } of this.#clients.values())
+          leases.listed(body, `${nodeId} ${incarnation}`, now);
+        return;
+      case "client-settings-changed":
+        this.#settings = body.clients;
+        for (const client of this.#clients.values()) this.#applySettings(client, now);
+        return;
+      case "client-reset":
+        return this.#clients.get(body.clientId)?.disturb(now);
+      case "health-changed":
+        if (hasProcess(body) || this.#exits.get(nodeId)?.incarnation === incarnation) return;
+        this.#exits.set(nodeId, { incarnation, at: now });
+        for (const client of this.#clients.values())
+          client.nodeExited({ nodeId, incarnation }, now);
+        return;
+      case "node-removed":
+        return void this.#exits.delete(nodeId);
+      case "gap":
+        if (isUnseenSend(observation)) return;
+        for (const client of this.#clients.values()) client.gap(["watch", "read", "write"], now);
+        return;
+      default:
+    }
+  }
+
+  /** Records a probe write that was sent at `atUs` and has committed. */
+  probed(key: string, revision: number, deletes: boolean, atUs: number): void {
+    this.#changed({ ...this.#momentAt(atUs), key, revision, deletes, clientId: null });
+  }
+
+  /** Records that a lease was revoked by someone other than its client. */
+  revoked(leaseId: string, atUs: number): void {
+    const now = this.#momentAt(atUs);
+    for (const { leases } of this.#clients.values()) leases.ended(leaseId, "was revoked", now);
+  }
+
+  #observeClient(
+    { nodeId, incarnation }: Observation,
+    { clientId, event }: BodyOf<"client-event">,
+    now: Moment,
+  ): void {
+    const client = this.#touch(clientId, now);
+    const exit = this.#exits.get(nodeId);
+    const isLate = exit !== undefined && incarnation <= exit.incarnation;
+    client.observe({ nodeId, incarnation }, event, now, !isLate);
+    if (isLate) client.watches.nodeExited({ nodeId, incarnation }, exit.at);
+    if (event.kind === "lease-revoked") this.revoked(event.leaseId, now.atUs);
+    if (event.kind !== "write") return;
+    for (const change of event.changes) {
+      // A range delete does not name its keys, so it is not known which watches it concerns.
+      const { key, rangeEnd, deletes } = change;
+      if (rangeEnd === "" && this.#history.has(`${event.revision} ${key}`)) continue;
+      if (rangeEnd === "")
+        this.#changed({ ...now, key, revision: event.revision, deletes, clientId });
+      for (const other of this.#clients.values())
+        if (other !== client) other.leases.takenOver(change);
+    }
+  }
+
+  #changed(change: Change): void {
+    const id = `${change.revision} ${change.key}`;
+    if (this.#history.has(id)) return;
+    this.#history.set(id, change);
+    dropOldest(this.#history, HISTORY_MAX);
+    for (const client of this.#clients.values()) {
+      if (client.id !== change.clientId) client.watches.changed(change);
+    }
+  }
+
+  /** Returns a client's model, and marks the client as the most recently active one. */
+  #touch(clientId: string, now: Moment): ClientModel {
+    let client = this.#clients.get(clientId);
+    if (client === undefined) {
+      client = new ClientModel(clientId, this.cluster, () => [...this.#history.values()], now);
+      this.#applySettings(client, now);
+    }
+    this.#clients.delete(clientId);
+    this.#clients.set(clientId, client);
+    if (this.#clients.size > CLIENTS_MAX) {
+      // Short-lived commands must not displace a quiet client that only watches.
+      const all = this.clients();
+      const idle = all.find((each) => each !== client && !each.needsCluster(now.atUs));
+      this.#clients.delete((idle ?? all[0]!).id);
+    }
+    return client;
+  }
+
+  #applySettings(client: ClientModel, now: Moment): void {
+    const fault = this.#settings.find(({ clientId }) => clientId === client.id)?.fault;
+    if (fault !== undefined || client.fault !== undefined) client.disturb(now);
+    client.fault = fault;
+  }
+
+  #momentAt(atUs: number): Moment {
+    return { atUs, clockUs: this.cluster.now.clockUs };
+  }
+}

@@ -1,0 +1,135 @@
+/**
+ * The usual fix for each kind of finding. The advice for a language names its common library:
+ * clientv3 (Go), jetcd (Java), and the two packages named etcd3 (Python and Node.js).
+ */
+import type { FindingKind } from "./concern.ts";
+
+export type Language = "Go" | "Java" | "Python" | "Node.js";
+
+/** For each language, the user agents of its gRPC libraries, of its HTTP clients, and its runtime. */
+const SIGNS: readonly (readonly [Language, grpc: RegExp, http: RegExp, command: RegExp])[] = [
+  ["Go", /\bgrpc-go\b/u, /\bGo-http-client\b/u, /^go$/u],
+  ["Java", /\bgrpc-java/u, /\bJava\b|\bApache-HttpClient\b/u, /^java$/u],
+  ["Python", /\bgrpc-python/u, /\bpython|\baiohttp\b/iu, /^python/u],
+  ["Node.js", /\bgrpc-node/u, /^node$|\bundici\b|\bconnect-es\b|\baxios\b/u, /^node/u],
+];
+
+/** Guesses a client's language from its user agents, or else from the name of its executable. */
+export function languageOf(agents: readonly string[], command: string): Language | null {
+  const byAgent = SIGNS.find(([, grpc, http]) =>
+    agents.some((it) => grpc.test(it) || http.test(it)),
+  );
+  return (byAgent ?? SIGNS.find(([, , , runtime]) => runtime.test(command)))?.[0] ?? null;
+}
+
+/** Returns true if the client uses a gRPC library, and so probably its language's etcd library. */
+function usesLibrary(agents: readonly string[]): boolean {
+  return SIGNS.some(([, grpc]) => agents.some((agent) => grpc.test(agent)));
+}
+
+interface Fix extends Readonly<Record<Language, string>> {
+  readonly general: string;
+  /** Advice for a client of the JSON API, or of an unknown library. */
+  readonly protocol: string;
+}
+
+const FIXES: Readonly<Record<FindingKind, Fix>> = {
+  "registration-lost": {
+    general:
+      "When the lease is lost, grant a new one, put the key again and renew it. Retry indefinitely, with backoff.",
+    protocol:
+      "Renewing a lost lease is not an error: the response has a TTL of 0, or none in JSON.",
+    Go: "The lease is lost when the `KeepAlive` channel or `Session.Done()` closes.",
+    Java: "Do this in both `onError` and `onCompleted` of the `keepAlive` observer.",
+    Python: "The lease is lost when `refresh()` raises an exception or returns a TTL of 0.",
+    "Node.js": "Do this in a handler for the lease's `lost` event.",
+  },
+  "watch-not-resumed": {
+    general: "Watch in a loop, and resume after the last revision that was received.",
+    protocol: "The watch has ended when its stream fails or closes, or a response has `canceled`.",
+    Go: "When the watch channel closes, call `Watch` again with `WithRev(last + 1)`.",
+    Java: "In the listener's `onError` and `onCompleted`, watch again with `withRevision(last + 1)`.",
+    Python: "Catch the exception, and watch again with `start_revision=last + 1`.",
+    "Node.js":
+      "The watcher reconnects by itself, but not after an `error` event: create a new one.",
+  },
+  "compaction-ignored": {
+    general:
+      "After a compaction, read the range again, replace the cache, and watch from the read's revision plus one.",
+    protocol: "A compacted watch receives a response with `canceled` and `compact_revision`.",
+    Go: "The watch response's `Err()` is `rpctypes.ErrCompacted`.",
+    Java: "The listener's `onError` receives a `CompactedException`.",
+    Python: "The watch raises `RevisionCompactedError`.",
+    "Node.js": "The watcher emits an `error` event.",
+  },
+  "events-skipped": {
+    general:
+      "Start each watch one revision after the last read or event, or read the range after the watch was created.",
+    protocol: "Set `start_revision` in the request; the read's revision is in its response header.",
+    Go: "Pass `clientv3.WithRev(response.Header.Revision + 1)`.",
+    Java: "Pass `WatchOption.builder().withRevision(revision + 1)`.",
+    Python: "Pass `start_revision=response.header.revision + 1`.",
+    "Node.js": "Call `startRevision()` on the watch builder.",
+  },
+  "busy-loop": {
+    general: "Wait between attempts, with exponential backoff and jitter.",
+    protocol:
+      "A node without a leader can reject a call at once, so a timeout does not slow a loop.",
+    Go: "Also check for a closed channel, from which a receive returns at once.",
+    Java: "Schedule the retry from `onError` instead of calling again at once.",
+    Python: "Call `time.sleep()` in the `except` branch.",
+    "Node.js": "Await a timer in the `catch` branch or the `error` handler.",
+  },
+  "no-failover": {
+    general:
+      "Give the client the addresses of all nodes, unless a load balancer is in front of them.",
+    protocol: "Try the next address when a connection fails.",
+    Go: "List them in `clientv3.Config.Endpoints`.",
+    Java: "Pass them to `Client.builder().endpoints()`.",
+    Python: "Create a client for the next address when a call fails.",
+    "Node.js": "List them in the `hosts` option.",
+  },
+  "stale-on-isolated-node": {
+    general: "Make the watch fail when its node has no leader, and then watch at another node.",
+    protocol:
+      "Send the metadata `hasleader: true` (in JSON, the header `Grpc-Metadata-Hasleader`), or read the range periodically with a deadline.",
+    Go: "Watch with `clientv3.WithRequireLeader(ctx)`, and set `DialKeepAliveTime`.",
+    Java: "Use `withRequireLeader(true)` in the `WatchOption`, and set `keepaliveTime`.",
+    Python: "Send the metadata `hasleader: true`, or read the range periodically with a timeout.",
+    "Node.js":
+      "Send the metadata `hasleader: true`, or read the range periodically with a deadline.",
+  },
+  "write-without-lock": {
+    general:
+      "If the lock protects this key, write it in a transaction that compares the create revision of the lock's key.",
+    protocol: "Pass that revision to other systems as a fencing token.",
+    Go: "Use `Txn(ctx).If(mutex.IsOwner())`.",
+    Java: "Use a `Cmp` with `CmpTarget.createRevision()`.",
+    Python: "Use `client.transactions.create(key) == revision`.",
+    "Node.js": 'Use `client.if(key, "Create", "==", revision)`.',
+  },
+  "write-repeated": {
+    general:
+      "Treat a write without a response as having an unknown outcome. Include a unique id, and read it back before you retry.",
+    protocol: "Also check whether the HTTP or gRPC library retries by itself.",
+    Go: "Do not wrap transactions in a generic retry loop.",
+    Java: "Upgrade jetcd, and avoid `withAutoRetry()`.",
+    Python: "Do not wrap transactions in a generic retry decorator.",
+    "Node.js": "The default `faultHandling.global` policy retries writes, so replace it.",
+  },
+  exited: {
+    general: "Unless a supervisor restarts the program, retry transient errors with backoff.",
+    protocol: "They are UNAVAILABLE (HTTP 503), timeouts and broken connections.",
+    Go: "Do not call `log.Fatal` for `codes.Unavailable`, `ErrNoLeader` or an exceeded deadline.",
+    Java: "Catch the `ExecutionException` of a call that failed with UNAVAILABLE.",
+    Python: "Catch `ConnectionFailedError` and `ConnectionTimeoutError`.",
+    "Node.js": "Catch rejected promises, and handle the `error` events of watchers.",
+  },
+};
+
+/** Returns the usual fix for a client with these user agents. */
+export function fixFor(kind: FindingKind, agents: readonly string[]): string {
+  const fix = FIXES[kind];
+  const language = usesLibrary(agents) ? languageOf(agents, "") : null;
+  return `${fix.general} ${language === null ? fix.protocol : `${language}: ${fix[language]}`}`;
+}

@@ -1,0 +1,17 @@
+/**
+ * Finds defects in how client programs handle failures.
+ *
+ * Pass every observation to a `Detector`, and call its `advance` several times a second. It keeps a
+ * `ClientModel` for each client, whose `concerns` list what the client has yet to do, such as
+ * resuming a watch. A concern that is due and has no doubt is a finding.
+ */
+
+export { Detector } from "./detector.ts";
+export type { ClientModel } from "./client.ts";
+export { RECOVERY_US, SECOND_US, SEVERITIES, isDue, secondsText } from "./concern.ts";
+export type { Concern, Defect, Doubt, FindingKind, Patience } from "./concern.ts";
+export { contains, isQueueKey, keyBytes, keyText, overlaps, rangeText } from "./keys.ts";
+export { renewalIntervalUs, type Lease } from "./leases.ts";
+export { createLiveFindings } from "./live.ts";
+export { exitDefect } from "./process.ts";
+export type { WatchedRange } from "./watches.ts";

@@ -1,0 +1,48 @@
+/** Reports findings about the programs that people connect to a playground themselves. */
+import { dropOldest, type ClientFinding } from "@raftarium/observer";
+import type { ClientModel } from "./client.ts";
+import { RECOVERY_US, isDue, type Concern, type Patience } from "./concern.ts";
+import type { Detector } from "./detector.ts";
+
+const PATIENCE: Patience = { recoveryUs: RECOVERY_US, known: new Set() };
+const REPORTED_MAX = 256;
+
+/**
+ * Returns a function that yields the findings that have become due since its last call. Each defect
+ * of a client is reported once.
+ *
+ * @param isRunning returns true if the process with this id is running and is not suspended.
+ */
+export function createLiveFindings(
+  detector: Detector,
+  isRunning: (pid: number) => boolean,
+): () => readonly ClientFinding[] {
+  const reported = new Set<string>();
+
+  /**
+   * Returns true if the client has been running since the concern arose. A client without a known process
+   * shares its id with later runs, so only a connection that has lasted shows that.
+   */
+  function isPresent({ identity, traffic }: ClientModel, { kind, atUs }: Concern): boolean {
+    const pid = identity?.pid ?? 0;
+    if (pid !== 0) return isRunning(pid);
+    // The read and the watch that seem to leave a gap may come from two separate commands.
+    return kind !== "events-skipped" && traffic.isConnectedSince(atUs);
+  }
+
+  function findingsOf(client: ClientModel): ClientFinding[] {
+    const findings: ClientFinding[] = [];
+    for (const concern of client.concerns(PATIENCE).filter(isDue)) {
+      concern.dismiss();
+      const id = `${client.id} ${concern.id}`;
+      if (concern.doubt !== null || reported.has(id)) continue;
+      if (concern.patienceUs > 0 && !isPresent(client, concern)) continue;
+      reported.add(id);
+      dropOldest(reported, REPORTED_MAX);
+      findings.push(client.findingOf(concern));
+    }
+    return findings;
+  }
+
+  return () => detector.clients().flatMap(findingsOf);
+}

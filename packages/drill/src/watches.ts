@@ -1,0 +1,421 @@
+/**
+ * Checks one rule for a client: every change in a range that it watches must reach it, as an event
+ * or in a later read.
+ */
+import { dropOldest, type ClientEventOf, type KeySpan, type WatchRef } from "@raftarium/observer";
+import {
+  SECOND_US,
+  countText,
+  missingFacts,
+  patienceFor,
+  secondsText,
+  waitedSince,
+  type Concern,
+  type Defect,
+  type Doubt,
+  type Moment,
+  type Situation,
+} from "./concern.ts";
+import { contains, encloses, isQueueKey, keyText, patternOf, rangeId, rangeText } from "./keys.ts";
+
+/** A committed change of one key. */
+export interface Change extends Moment {
+  readonly key: string;
+  readonly revision: number;
+  readonly deletes: boolean;
+  /** The client that made the change, or null for a probe write, whose time is known exactly. */
+  readonly clientId: string | null;
+}
+
+/** One run of a node's process. */
+export interface NodeRef {
+  readonly nodeId: number;
+  readonly incarnation: number;
+}
+
+export interface WatchedRange {
+  readonly range: KeySpan;
+  readonly noPut: boolean;
+  readonly noDelete: boolean;
+}
+
+interface Watch extends WatchedRange, NodeRef {
+  readonly created: Moment;
+  readonly startRevision: number;
+  /** The first revision that the watch reports. */
+  readonly fromRevision: number;
+  readonly requireLeader: boolean;
+  sentRevision: number;
+  /** How the watch ended, as a clause. Null while it is open. */
+  end: string | null;
+}
+
+/** A client's lasting interest in a range, which outlives the individual watches. */
+interface Subscription extends WatchedRange {
+  /** The newest watch on the range. */
+  watch: Watch;
+  /** The first revision that the client must learn about. */
+  fromRevision: number;
+  /** The oldest changes that have not reached the client. */
+  missed: Change[];
+  /** The last compaction response, until the client reads the range. */
+  compaction: { readonly revision: number; readonly atUs: number } | null;
+}
+
+interface Read extends Moment {
+  readonly range: KeySpan;
+  readonly revision: number;
+  readonly partial: boolean;
+}
+
+const WATCHES_MAX = 512;
+const SUBSCRIPTIONS_MAX = 128;
+const READS_MAX = 256;
+const MISSED_MAX = 64;
+/** A watch continues a read of its range if it follows the read within this time. */
+const READ_TO_WATCH_US = 10 * SECOND_US;
+/** The time by which a node's reports may lag, so that a crash or a gap can have lost them. */
+const REPORT_LAG_US = 2 * SECOND_US;
+/** A node ends the streams that require a leader after about 5 s, and the client must then move. */
+const STALE_US = 12 * SECOND_US;
+/** A client that has left the isolated node is failing over, which can take several attempts. */
+const STALE_AFTER_END_US = 20 * SECOND_US;
+
+function reports({ range, noPut, noDelete }: WatchedRange, { key, deletes }: Change): boolean {
+  return contains(range, key) && !(deletes ? noDelete : noPut);
+}
+
+function watchKey({ nodeId, incarnation }: NodeRef, { streamId, watchId }: WatchRef): string {
+  return `${nodeId} ${incarnation} ${streamId} ${watchId}`;
+}
+
+function subscriptionKey({ range, noPut, noDelete }: WatchedRange): string {
+  return `${noPut} ${noDelete} ${rangeId(range)}`;
+}
+
+export class WatchTracker {
+  /** The number of changes that the client had to learn about. */
+  changeCount = 0;
+  /** The time at which a probe write or a delayed change last reached the client. */
+  deliveredAtUs = 0;
+  compactionCount = 0;
+  /** The number of watch requests that the client gate has held. */
+  heldCount = 0;
+  readonly #watches = new Map<string, Watch>();
+  readonly #subscriptions = new Map<string, Subscription>();
+  /** The newest read of each range. */
+  readonly #reads = new Map<string, Read>();
+  /** The patterns of the ranges that the client has stopped watching without any failure. */
+  readonly #temporary = new Set<string>();
+  #crashesAtUs: number[] = [];
+  #watchGapAtUs = -Infinity;
+  #readGapAtUs = -Infinity;
+
+  /** Returns the ranges that the client wants to follow, and the node that last served each. */
+  subscriptions(): readonly (WatchedRange & { nodeId: number; isOpen: boolean })[] {
+    return [...this.#subscriptions.values()].map(({ range, noPut, noDelete, watch }) => {
+      return { range, noPut, noDelete, nodeId: watch.nodeId, isOpen: watch.end === null };
+    });
+  }
+
+  /** Returns the last complete read that included the range, if there was one. */
+  lastReadOf(range: KeySpan): (Moment & { readonly revision: number }) | undefined {
+    return [...this.#reads.values()].findLast(
+      (read) => !read.partial && encloses(read.range, range),
+    );
+  }
+
+  /** @param history the recent changes by other clients, which may be reported before the watch. */
+  created(
+    node: NodeRef,
+    event: ClientEventOf<"watch-created">,
+    now: Moment,
+    history: () => readonly Change[],
+  ): void {
+    const { range, noPut, noDelete, startRevision, headerRevision, requireLeader } = event;
+    // A lock's waiter needs only one event, and may have been given the lock in another way.
+    if (isQueueKey(range)) return;
+    const fromRevision = startRevision > 0 ? startRevision : headerRevision + 1;
+    const watched = { range, noPut, noDelete };
+    const revisions = { startRevision, fromRevision, sentRevision: 0 };
+    const watch = { ...watched, ...node, ...revisions, requireLeader, created: now, end: null };
+    this.#watches.set(watchKey(node, event), watch);
+    this.#forgetOldWatches();
+    const known = this.#subscriptions.get(subscriptionKey(watched));
+    if (known !== undefined) {
+      known.watch = watch;
+      return;
+    }
+    const read = this.lastReadOf(range);
+    const continues = read !== undefined && now.atUs - read.atUs <= READ_TO_WATCH_US;
+    const subscription: Subscription = {
+      ...watched,
+      watch,
+      fromRevision: continues ? read.revision + 1 : fromRevision,
+      missed: [],
+      compaction: null,
+    };
+    this.#subscriptions.set(subscriptionKey(watched), subscription);
+    dropOldest(this.#subscriptions, SUBSCRIPTIONS_MAX);
+    for (const change of history()) this.#expect(subscription, change);
+  }
+
+  sent(node: NodeRef, event: ClientEventOf<"watch-sent">, now: Moment): void {
+    const watch = this.#watches.get(watchKey(node, event));
+    if (watch === undefined) return;
+    watch.sentRevision = Math.max(watch.sentRevision, event.revision);
+    this.#deliver(now, (change) => wasSent(watch, change));
+  }
+
+  /** @param isDisturbed true if a failure may be the reason why the client closed its connection. */
+  ended(
+    node: NodeRef,
+    event: ClientEventOf<"watch-ended">,
+    now: Moment,
+    isDisturbed: boolean,
+  ): void {
+    const watch = this.#watches.get(watchKey(node, event));
+    if (watch === undefined || watch.end !== null) return;
+    const { cause, reason, compactRevision } = event;
+    watch.end = {
+      client: "the program cancelled it",
+      closed: reason === "reset" ? "its connection was reset" : "its connection was closed",
+      compacted: `the revisions before ${compactRevision} had been compacted`,
+      server: `the node ended it${reason === "" ? "" : ` (${reason})`}`,
+    }[cause];
+    const subscription = this.#subscriptions.get(subscriptionKey(watch));
+    if (subscription?.watch !== watch) return;
+    const isDeliberate = reason === "stream" || (reason !== "reset" && !isDisturbed);
+    if (cause === "compacted") {
+      this.compactionCount += 1;
+      subscription.compaction = { revision: compactRevision, atUs: now.atUs };
+    } else if (cause === "client" || (cause === "closed" && isDeliberate)) {
+      this.#unsubscribe(subscription);
+      if (!isDisturbed) this.#temporary.add(patternOf(watch.range.key));
+      dropOldest(this.#temporary, SUBSCRIPTIONS_MAX);
+    }
+  }
+
+  /** Records that the client learned the state of a range at a revision. */
+  read(range: KeySpan, revision: number, partial: boolean, now: Moment): void {
+    const id = `${partial} ${rangeId(range)}`;
+    const read = { ...now, range, partial, revision };
+    if (revision >= (this.#reads.get(id)?.revision ?? 0)) {
+      this.#reads.delete(id);
+      this.#reads.set(id, read);
+      dropOldest(this.#reads, READS_MAX);
+    }
+    for (const subscription of this.#subscriptions.values()) {
+      const isCurrent = revision >= (subscription.compaction?.revision ?? Infinity);
+      if (isCurrent && encloses(range, subscription.range)) subscription.compaction = null;
+    }
+    this.#deliver(now, (change) => wasRead(read, change));
+  }
+
+  changed(change: Change): void {
+    for (const subscription of this.#subscriptions.values()) this.#expect(subscription, change);
+  }
+
+  /** Stops following a key that the client has locked. It watched the key only to wait for it. */
+  locked(key: string): void {
+    for (const [id, { range }] of this.#subscriptions) {
+      if (range.rangeEnd === "" && range.key === key) this.#subscriptions.delete(id);
+    }
+  }
+
+  /** Ends the watches on a node that exited, which may not have reported its last responses. */
+  nodeExited(node: NodeRef, now: Moment): void {
+    for (const watch of this.#watches.values()) {
+      if (watch.nodeId !== node.nodeId || watch.incarnation > node.incarnation) continue;
+      watch.end ??= `node ${node.nodeId} went down`;
+    }
+    if (this.#crashesAtUs.includes(now.atUs)) return;
+    this.#crashesAtUs = [...this.#crashesAtUs.slice(-7), now.atUs];
+    for (const subscription of this.#subscriptions.values()) {
+      subscription.missed = subscription.missed.filter((change) => !this.#isNearCrash(change));
+    }
+  }
+
+  /** Records that events were not reported. */
+  gap(eventClass: "watch" | "read", now: Moment): void {
+    if (eventClass === "watch") this.#watchGapAtUs = now.atUs;
+    else this.#readGapAtUs = now.atUs;
+  }
+
+  concerns(situation: Situation): Concern[] {
+    const isOverdue = ({ watch, missed: [oldest] }: Subscription): boolean =>
+      oldest !== undefined && (watch.end !== null || isNoticeable(oldest, situation.now));
+    return [...this.#subscriptions.values()]
+      .filter(isOverdue)
+      .map((subscription) => this.#concernOf(subscription, situation));
+  }
+
+  #concernOf(subscription: Subscription, situation: Situation): Concern {
+    const { range, watch, missed } = subscription;
+    const oldest = missed[0]!;
+    const common = {
+      awaited: `a change under ${rangeText(range)} to reach the program`,
+      dismiss: () => void (subscription.missed = []),
+    };
+    const isolatedUs = situation.isolatedUs(watch.nodeId);
+    const isSkipped = oldest.revision < watch.fromRevision;
+    if (isolatedUs > 0 && !isSkipped) {
+      const waitedUs = Math.min(isolatedUs, situation.now.clockUs - oldest.clockUs);
+      return {
+        ...common,
+        ...staleDefect(subscription, waitedUs),
+        id: `stale ${rangeId(range)}`,
+        patienceUs: watch.end === null ? STALE_US : STALE_AFTER_END_US,
+        doubt: this.#missingFacts(subscription),
+      };
+    }
+    const defect = missedDefect(subscription, waitedSince(oldest, situation));
+    const id = `${defect.kind} ${patternOf(range.key)}`;
+    const doubt = this.#missingFacts(subscription) ?? this.#doubtAbout(subscription, defect);
+    return { ...common, ...defect, id, patienceUs: patienceFor(id, situation), doubt };
+  }
+
+  #missingFacts({ watch, missed }: Subscription): Doubt | null {
+    if (this.#watchGapAtUs >= watch.created.atUs - REPORT_LAG_US) return missingFacts("watches");
+    return this.#readGapAtUs >= missed[0]!.atUs - REPORT_LAG_US ? missingFacts("reads") : null;
+  }
+
+  #doubtAbout({ range, watch, missed }: Subscription, { kind }: Defect): Doubt | null {
+    const name = rangeText(range);
+    if (watch.end === null && missed[0]!.revision >= watch.fromRevision) {
+      const reason = `node ${watch.nodeId} did not send a change to the open watch on ${name}`;
+      return { about: "facts", reason };
+    }
+    if (kind !== "watch-not-resumed" || !this.#temporary.has(patternOf(range.key))) return null;
+    const reason = `the program did not watch ${name} again, but it also ends that watch by itself`;
+    return { about: "intent", reason };
+  }
+
+  #expect(subscription: Subscription, change: Change): void {
+    if (change.revision < subscription.fromRevision || !reports(subscription, change)) return;
+    if (this.#isNearCrash(change)) return;
+    this.changeCount += 1;
+    for (const watch of this.#watches.values()) if (wasSent(watch, change)) return;
+    for (const read of this.#reads.values()) if (wasRead(read, change)) return;
+    const missed = [...subscription.missed, change].toSorted((a, b) => a.revision - b.revision);
+    subscription.missed = missed.slice(0, MISSED_MAX);
+  }
+
+  #deliver(now: Moment, hasArrived: (change: Change) => boolean): void {
+    for (const subscription of this.#subscriptions.values()) {
+      const first = subscription.missed.find(hasArrived);
+      if (first === undefined) continue;
+      subscription.missed = subscription.missed.filter((change) => !hasArrived(change));
+      if (isNoticeable(first, now)) this.deliveredAtUs = now.atUs;
+    }
+  }
+
+  /** Returns true if a node that crashed may have delivered the change without reporting it. */
+  #isNearCrash({ atUs, clientId }: Change): boolean {
+    const afterUs = clientId === null ? 0 : REPORT_LAG_US;
+    return this.#crashesAtUs.some((us) => atUs >= us - REPORT_LAG_US && atUs <= us + afterUs);
+  }
+
+  /** Ends a subscription, unless the client has another open watch on the same range. */
+  #unsubscribe(subscription: Subscription): void {
+    const id = subscriptionKey(subscription);
+    const watches = [...this.#watches.values()];
+    const other = watches.findLast((watch) => watch.end === null && subscriptionKey(watch) === id);
+    if (other === undefined) this.#subscriptions.delete(id);
+    else subscription.watch = other;
+  }
+
+  /** Bounds the number of watches. An open watch is dropped last, together with its subscription. */
+  #forgetOldWatches(): void {
+    if (this.#watches.size <= WATCHES_MAX) return;
+    const all = [...this.#watches];
+    const [key, watch] = all.find(([, { end }]) => end !== null) ?? all[0]!;
+    this.#watches.delete(key);
+    if (watch.end === null) this.#subscriptions.delete(subscriptionKey(watch));
+  }
+}
+
+/** Returns false for the changes that are always on their way while other clients keep writing. */
+function isNoticeable({ clientId, atUs }: Change, now: Moment): boolean {
+  return clientId === null || now.atUs - atUs > SECOND_US;
+}
+
+function wasSent(watch: Watch, change: Change): boolean {
+  const { revision } = change;
+  return revision >= watch.fromRevision && revision <= watch.sentRevision && reports(watch, change);
+}
+
+function wasRead({ range, revision }: Read, change: Change): boolean {
+  return change.revision <= revision && contains(range, change.key);
+}
+
+function changeText({ key, revision, deletes }: Change): string {
+  return `${keyText(key)} was ${deletes ? "deleted" : "written"} at revision ${revision}`;
+}
+
+function staleDefect({ range, watch, missed }: Subscription, waitedUs: number): Defect {
+  const { nodeId, requireLeader, end } = watch;
+  const waited = secondsText(waitedUs);
+  return {
+    kind: "stale-on-isolated-node",
+    summary: `the watch on ${rangeText(range)} was stale for ${waited} on isolated node ${nodeId}`,
+    evidence: [
+      `Node ${nodeId} served the watch and lost contact with the other nodes.`,
+      end === null
+        ? `The watch stayed open${requireLeader ? "" : ", and it does not require a leader"}.`
+        : `The watch ended because ${end}, and the program did not move it to another node.`,
+      `${changeText(missed[0]!)}, and the program had not learned of it after ${waited}.`,
+    ],
+    atUs: missed[0]!.atUs,
+    waitedUs,
+  };
+}
+
+function missedDefect(subscription: Subscription, waitedUs: number): Defect {
+  const { range, watch, missed, compaction } = subscription;
+  const [name, waited, oldest] = [rangeText(range), secondsText(waitedUs), missed[0]!];
+  const changes = `${missed.length === MISSED_MAX ? "at least " : ""}${countText(missed.length, "change")}`;
+  const changed = `${changeText(oldest)}.`;
+  const start =
+    watch.startRevision === 0
+      ? `without a start revision, so it began at revision ${watch.fromRevision}`
+      : `from revision ${watch.fromRevision}`;
+  if (compaction !== null) {
+    return {
+      kind: "compaction-ignored",
+      summary: `${changes} under ${name} never reached the program after a compaction`,
+      evidence: [
+        changed,
+        `The program was told that the revisions before ${compaction.revision} had been compacted.`,
+        watch.end === null ? `It watched again ${start}.` : "It has no open watch on the range.",
+        `It did not read ${name} again within ${waited}.`,
+      ],
+      atUs: compaction.atUs,
+      waitedUs,
+    };
+  }
+  if (oldest.revision < watch.fromRevision) {
+    return {
+      kind: "events-skipped",
+      summary: `${changes} under ${name} never reached the program, because its watch began later`,
+      evidence: [
+        changed,
+        `The program then created a watch on ${name} ${start}.`,
+        `It did not read the key within ${waited}.`,
+      ],
+      atUs: watch.created.atUs,
+      waitedUs,
+    };
+  }
+  return {
+    kind: "watch-not-resumed",
+    summary: `the watch on ${name} ended and was not resumed within ${waited}`,
+    evidence: [
+      `The watch on ${name} at node ${watch.nodeId} ended because ${watch.end ?? "of a failure"}.`,
+      changed,
+      `The program neither watched nor read the key for ${waited} while the cluster was available.`,
+    ],
+    atUs: oldest.atUs,
+    waitedUs,
+  };
+}
