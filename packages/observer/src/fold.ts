@@ -10,6 +10,7 @@ import type { NodeId } from "@raftarium/raft";
 import type { Observation, ObservationKind } from "./observation.ts";
 import { beginIncarnation, foldNode, newNode, type Mutable, type NodeDraft } from "./node-fold.ts";
 import { foldClients } from "./client-fold.ts";
+import { foldOutages } from "./clients/outages.ts";
 import { Flights } from "./flights.ts";
 import { leasesFrom } from "./locks.ts";
 import { Requests } from "./requests.ts";
@@ -124,12 +125,19 @@ export class Fold {
     return draft;
   }
 
+  #applyToClients(observation: Observation): void {
+    const { clients, outages: before } = this.#view;
+    const outages = clients && foldOutages(before, clients, observation);
+    if (outages !== undefined) this.#view.outages = outages;
+    foldClients(this.#view, observation);
+  }
+
   #applyToNode(observation: Observation): void {
     const { nodeId, incarnation, sequence, body } = observation;
     if (isUnseenSend(observation)) return;
     const current = this.#drafts.get(nodeId)?.incarnation ?? 0;
     if (incarnation < current) return;
-    foldClients(this.#view, observation);
+    this.#applyToClients(observation);
     if (body.kind === "node-removed") {
       this.#drafts.delete(nodeId);
       this.#owned.delete(nodeId);
@@ -172,7 +180,7 @@ export class Fold {
 
   #applyToCluster(observation: Observation): void {
     const { body } = observation;
-    foldClients(this.#view, observation);
+    this.#applyToClients(observation);
     if (body.kind === "links-changed") {
       this.#view.links = linksByKey(body.links);
     } else if (body.kind === "speed-changed") {

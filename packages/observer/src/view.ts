@@ -7,6 +7,7 @@
  */
 import type { Configuration, LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { ClientFinding, ClientState, OutputLine } from "./client-observation.ts";
+import type { ClientOutage } from "./clients/outages.ts";
 import type { EntryView, NodeView } from "./node-view.ts";
 import type {
   BodyOf,
@@ -239,6 +240,8 @@ export interface ClusterView {
   readonly notified?: readonly NotifiedView[];
   /** The clients that the nodes have identified, oldest first. Omitted if there have been none. */
   readonly clients?: readonly ClientState[];
+  /** The newest outages of clients, oldest first. Omitted if there have been none. */
+  readonly outages?: readonly ClientOutage[];
   /** The newest findings about clients, oldest first. Omitted if there have been none. */
   readonly findings?: readonly ClientFinding[];
   /** The newest lines of output of programs under test, oldest first. Omitted if there are none. */
