@@ -1,14 +1,14 @@
 /** A simulated client that keeps a lease alive and uses it to acquire a lock. */
 import { encodeCommand, type Command } from "@raftarium/kv";
 import type { NodeRequest, Reply } from "../environment/requests.ts";
-import type { Fleet } from "../environment/fleet.ts";
 import type { LockResult } from "../environment/kv-services.ts";
 import type { Timeline } from "../base/timeline.ts";
+import type { Endpoints } from "./endpoints.ts";
 import type { Call, VirtualClient } from "./virtual-client.ts";
 
 export interface HolderPorts {
   readonly timeline: Timeline;
-  readonly fleet: Fleet;
+  readonly fleet: Endpoints;
   readonly client: VirtualClient;
   readonly linkUs: () => number;
   /** Returns the node to contact in the given attempt. */

@@ -4,6 +4,7 @@ import type { Rng } from "../base/rng.ts";
 import type { Fleet } from "../environment/fleet.ts";
 import type { NodeRequest, Rejection, Reply } from "../environment/requests.ts";
 import type { Timeline } from "../base/timeline.ts";
+import type { Endpoints } from "./endpoints.ts";
 
 export interface ClientPorts {
   readonly timeline: Timeline;
@@ -41,10 +42,12 @@ export interface CallSummary {
 const NO_NODE = "cannot ask any node: none is running; restart one";
 const NO_RESPONSE = "no answer came in time";
 
-export class VirtualClient {
-  readonly #ports: ClientPorts;
+type CallPorts = Omit<ClientPorts, "fleet"> & { readonly fleet: Endpoints };
 
-  constructor(ports: ClientPorts) {
+export class VirtualClient {
+  readonly #ports: CallPorts;
+
+  constructor(ports: CallPorts) {
     this.#ports = ports;
   }
 

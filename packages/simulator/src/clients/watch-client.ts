@@ -8,13 +8,12 @@ import type {
   WatchSender,
 } from "@raftarium/kv";
 import { clientOf } from "../environment/requests.ts";
-import type { Fleet } from "../environment/fleet.ts";
-import type { KvServices } from "../environment/kv-services.ts";
+import type { Endpoints, StreamServices } from "./endpoints.ts";
 import type { Timeline } from "../base/timeline.ts";
 
 export interface WatchClientPorts {
   readonly timeline: Timeline;
-  readonly fleet: Fleet;
+  readonly fleet: Endpoints;
   /** Returns the latency of a response to the client. Responses stay in order. */
   readonly linkUs: () => number;
   /** Returns the time that the client takes to read one response before it reads the next. */
@@ -144,7 +143,7 @@ export class WatchClient {
     this.#inside((services) => services.closeStream(stream));
   }
 
-  #inside(task: (services: KvServices) => void): void {
+  #inside(task: (services: StreamServices) => void): void {
     this.#ports.fleet.find(this.nodeId)?.inside(({ handler }) => task(handler.services));
   }
 

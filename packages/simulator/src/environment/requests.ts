@@ -5,7 +5,7 @@ import type { ClientView } from "@raftarium/observer";
 
 /** Returns the client identity that observers display. */
 export function clientOf(name: string | undefined): ClientView {
-  return { address: name ?? "", agent: name ?? "" };
+  return name === undefined ? { address: "", agent: "" } : { address: name, agent: name, id: name };
 }
 
 /** A client request to one node. */

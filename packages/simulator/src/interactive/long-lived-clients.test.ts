@@ -1,6 +1,6 @@
 /** Tests the long-lived watch and lock clients of an interactive cluster. */
-import type { LongLivedClient } from "@raftarium/faults";
-import { createFold } from "@raftarium/observer";
+import type { ClientFaultAction, ClusterAction, LongLivedClient } from "@raftarium/faults";
+import { clientById, createFold, locksOf } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { SimulatedCluster } from "./cluster.ts";
 
@@ -38,8 +38,16 @@ function createCluster() {
       requestId: value,
       timeoutMs: 5000,
     });
+  const fault = (clientId: string, kind: ClientFaultAction): void =>
+    cluster.act({ kind: "client-fault", clientId, fault: kind });
+  const stateOf = (clientId: string) => clientById(fold.snapshot(), clientId)!;
+  /** Returns the lock's holder, followed by its waiters. */
+  const queue = () =>
+    locksOf(fold.snapshot().leases?.leases ?? []).flatMap(({ positions }) =>
+      positions.map(({ lease }) => lease.client?.id),
+    );
   run(3);
-  return { cluster, fold, notifications, run, client, put };
+  return { cluster, fold, notifications, run, client, put, fault, stateOf, queue };
 }
 
 test("a watch resumes on another node after a crash without missing events", () => {
@@ -89,4 +97,120 @@ test("a lock client's requests carry its name, and its renewals carry its lease 
   const renewals = requests.filter(({ description }) => description.startsWith("renew"));
   expect(renewals.length).toBeGreaterThan(1);
   expect(new Set(renewals.map(({ intent }) => intent?.leaseId))).toEqual(new Set(["1"]));
+});
+
+test.each(["cut", "hold-responses"] as const)(
+  "with the fault %s, a watch receives its events only after the fault has ended",
+  (kind) => {
+    const { fold, run, client, put, fault, stateOf } = createCluster();
+    client("reader", "watch", "fruit");
+    run(1);
+    fault("reader", kind);
+    put("apple");
+    run(2);
+    expect(stateOf("reader")).toMatchObject({ fault: kind, watches: [{ revision: 1 }] });
+    fault("reader", "restore");
+    run(1);
+    expect(stateOf("reader").watches).toMatchObject([{ streamId: 1, revision: 2 }]);
+    expect(fold.snapshot().outages).toEqual([
+      { clientId: "reader", cause: { kind: "fault", fault: kind }, fromUs: 4e6, toUs: 6e6 },
+    ]);
+  },
+);
+
+test.each([
+  ["cut", ["second"]],
+  ["refuse", ["second"]],
+  // The renewals still reach the leader, but the client gives up when none is answered.
+  ["hold-responses", ["second"]],
+  ["reset", ["first", "second"]],
+] as const)("8 s after the fault %s strikes a lock's holder, the queue is %j", (kind, expected) => {
+  const { run, client, fault, queue } = createCluster();
+  client("first", "lock", "jobs");
+  run(1);
+  client("second", "lock", "jobs");
+  run(1);
+  fault("first", kind);
+  run(8);
+  expect(queue()).toEqual(expected);
+});
+
+test("a watch that is away during a compaction is rejected once, and then watches again", () => {
+  const { cluster, run, client, put, fault, stateOf } = createCluster();
+  client("reader", "watch", "fruit");
+  run(1);
+  fault("reader", "refuse");
+  for (const value of ["apple", "pear", "plum"]) put(value);
+  run(1);
+  expect(stateOf("reader")).toMatchObject({ connections: [], watches: [] });
+  cluster.act({ kind: "compact", revision: 0 });
+  run(1);
+  cluster.act({ kind: "heal" });
+  run(2);
+  expect(stateOf("reader")).toMatchObject({
+    rejected: [{ method: "Watch", code: "COMPACTED", count: 1 }],
+    watches: [{ revision: 4 }],
+  });
+});
+
+test("held watch requests leave a reset client without a watch until it is restored", () => {
+  const { run, client, fault, stateOf } = createCluster();
+  client("reader", "watch", "fruit");
+  run(1);
+  fault("reader", "hold-watches");
+  fault("reader", "reset");
+  run(2);
+  expect(stateOf("reader").watches).toEqual([]);
+  fault("reader", "restore");
+  run(1);
+  expect(stateOf("reader").watches).toHaveLength(1);
+});
+
+test("a client whose Lock response is lost asks again, and the fault ends by itself", () => {
+  const { fold, run, client, fault, stateOf, queue } = createCluster();
+  fault("first", "lose-response");
+  client("first", "lock", "jobs");
+  run(2);
+  expect(stateOf("first").fault).toBeUndefined();
+  expect(queue()).toEqual(["first"]);
+  const [outage] = fold.snapshot().outages ?? [];
+  expect(outage).toMatchObject({ cause: { kind: "reset" }, toUs: expect.any(Number) });
+});
+
+test("revoking a lease releases its lock, and revoking it again is refused", () => {
+  const { cluster, run, client, stateOf, queue } = createCluster();
+  client("first", "lock", "jobs");
+  run(1);
+  const results: string[] = [];
+  const revoke: ClusterAction = { kind: "revoke-lease", leaseId: stateOf("first").leaseIds[0]! };
+  for (let count = 0; count < 2; count += 1) {
+    cluster.act(revoke, ({ message }) => results.push(message));
+    run(1);
+  }
+  expect(queue()).toEqual([]);
+  expect(results).toEqual(["", expect.stringContaining("lease not found")]);
+  expect(stateOf("first").rejected).toMatchObject([{ method: "LeaseKeepAlive" }]);
+});
+
+test("a named client can be addressed by its name, and has no connection after it leaves", () => {
+  const { cluster, run, client, fault, stateOf } = createCluster();
+  client("reader", "watch", "fruit");
+  cluster.act({ kind: "name-client", clientId: "reader", name: "orders" });
+  fault("orders", "hold-watches");
+  run(1);
+  expect(stateOf("reader")).toMatchObject({ name: "orders", fault: "hold-watches" });
+  client("reader", "leave");
+  run(1);
+  expect(stateOf("reader")).toMatchObject({ connections: [], watches: [] });
+});
+
+test("a crash of a watch's node is an outage until the watch has moved", () => {
+  const { cluster, fold, run, client } = createCluster();
+  const nodeId = cluster.nodeIds.find((id) => id !== cluster.leaderId)!;
+  client("reader", "watch", "fruit", nodeId);
+  run(1);
+  cluster.act({ kind: "crash", nodeId });
+  run(1);
+  const cause = { kind: "node", nodeId, health: "crashed" };
+  expect(fold.snapshot().outages).toMatchObject([{ cause, fromUs: 4e6, toUs: 4.2e6 }]);
 });
