@@ -10,7 +10,9 @@ export { formatDiagnosisNote, formatDiagnosis, type DiagnosisNote } from "./form
 export {
   isFromWebUi,
   isLeaseMaintenance,
+  clientName,
   contenderName,
+  isLongLived,
   programKey,
   programName,
   programsOf,

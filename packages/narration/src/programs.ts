@@ -2,7 +2,9 @@
  * Groups client connections into programs by user agent and host. One program may have a connection
  * to each node.
  */
+import { clientById } from "@raftarium/observer";
 import type {
+  ClientState,
   ClientView,
   ClusterView,
   LeaseView,
@@ -58,8 +60,37 @@ export function programName({ agent }: ClientView): ProgramName {
   return { name, language: "", isNamed: false };
 }
 
+/**
+ * Names an identified client: as the user did, else as its user agent does, else after its
+ * executable.
+ */
+export function clientName(client: ClientState): ProgramName {
+  const { name, command, pid } = client;
+  const derived = programName({ address: client.host, agent: client.agent });
+  if (name === "" && (derived.isNamed || command === "")) return derived;
+  return { name: name || command, language: name === "" ? `pid ${pid}` : "", isNamed: true };
+}
+
+/** The number of calls above which a client is no longer taken for a one-off command. */
+const ONE_OFF_CALLS_MAX = 3;
+
+/** Returns true unless the client looks like a command that makes a call or two and exits. */
+export function isLongLived(client: ClientState): boolean {
+  const { name, fault, watches, leaseIds, okCount, rejected } = client;
+  const callCount = rejected.reduce((sum, { count }) => sum + count, okCount);
+  const isHolding = watches.length > 0 || leaseIds.length > 0;
+  return name !== "" || fault !== undefined || isHolding || callCount > ONE_OFF_CALLS_MAX;
+}
+
+function longLivedClientOf({ id }: ClientView, view: ClusterView): ClientState | undefined {
+  const client = id === undefined ? undefined : clientById(view, id);
+  return client !== undefined && isLongLived(client) ? client : undefined;
+}
+
 export interface Program extends ProgramName {
   readonly key: string;
+  /** The id of the program's most recently seen client, or null if the nodes report no ids. */
+  readonly clientId: string | null;
   /** A lower bound on the number of running instances of the client program. */
   readonly count: number;
   /** The program's recent requests, oldest first. */
@@ -78,6 +109,7 @@ export interface ProgramWatch {
 
 interface Draft extends ProgramName {
   readonly key: string;
+  clientId: string | null;
   readonly hosts: Set<string>;
   /** For each node, the addresses of the connections that have a watch or a request in flight. */
   readonly addresses: Map<number, Set<string>>;
@@ -110,10 +142,13 @@ export function isLockKey(range: string, view: ClusterView): boolean {
 }
 
 /**
- * Returns the key that groups clients into programs. Unnamed watchers are kept separate from
- * unnamed requesters, which may be different programs.
+ * Returns the key that groups clients into programs. An identified, long-lived client is a program
+ * by itself. Otherwise, unnamed watchers are kept separate from unnamed requesters, which may be
+ * different programs.
  */
-export function programKey(client: ClientView, watches: boolean): string {
+export function programKey(client: ClientView, watches: boolean, view: ClusterView): string {
+  const known = longLivedClientOf(client, view);
+  if (known !== undefined) return known.id;
   const named = programName(client);
   return `${named.name} ${named.language}${watches && !named.isNamed ? " watches" : ""}`;
 }
@@ -125,19 +160,23 @@ export function programKey(client: ClientView, watches: boolean): string {
 export function programsOf(view: ClusterView): readonly Program[] {
   const drafts = new Map<string, Draft>();
   const draftOf = (client: ClientView, nodeId: number, watches: boolean): Draft => {
-    const named = programName(client);
-    const key = programKey(client, watches);
+    const known = longLivedClientOf(client, view);
+    const named = known === undefined ? programName(client) : clientName(known);
+    const key = programKey(client, watches, view);
     let draft = drafts.get(key);
     if (draft === undefined) {
-      const lists = { requests: [], watches: [], lastEvent: null };
+      const lists = { requests: [], watches: [], lastEvent: null, clientId: null };
       draft = { ...named, key, hosts: new Set(), addresses: new Map(), ...lists };
       drafts.set(key, draft);
     }
+    draft.clientId = client.id ?? null;
     return draft;
   };
   const count = ({ hosts, addresses }: Draft, client: ClientView, nodeId: number): void => {
+    // One process may have several connections to a node.
+    const instance = client.id ?? client.address;
     hosts.add(hostOf(client));
-    addresses.set(nodeId, (addresses.get(nodeId) ?? new Set()).add(client.address));
+    addresses.set(nodeId, (addresses.get(nodeId) ?? new Set()).add(instance));
   };
   for (const { nodeId, watching } of view.nodes) {
     for (const { client, ranges, count: watchCount } of watching?.watchers ?? []) {
@@ -148,7 +187,7 @@ export function programsOf(view: ClusterView): readonly Program[] {
     }
   }
   for (const lastEvent of view.notified ?? []) {
-    const draft = drafts.get(programKey(lastEvent.client, true));
+    const draft = drafts.get(programKey(lastEvent.client, true, view));
     if (draft !== undefined) draft.lastEvent = lastEvent;
   }
   for (const request of view.requests.values()) {

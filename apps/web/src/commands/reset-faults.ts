@@ -58,7 +58,14 @@ export function resetSettingsActions(view: ClusterView): readonly ClusterAction[
   return FAULT_CATEGORIES.flatMap((category) => resetActions(category, view));
 }
 
-/** Returns the actions that restore everything: all settings, and then all nodes that are down. */
+/** Returns the actions that restore everything: settings, clients, and then nodes that are down. */
 export function resetAllActions(view: ClusterView): readonly ClusterAction[] {
-  return [...resetSettingsActions(view), ...view.nodes.flatMap((node) => reviveAction(node) ?? [])];
+  const clients = (view.clients ?? [])
+    .filter(({ fault }) => fault !== undefined)
+    .map(({ id }): ClusterAction => ({ kind: "client-fault", clientId: id, fault: "restore" }));
+  return [
+    ...resetSettingsActions(view),
+    ...clients,
+    ...view.nodes.flatMap((node) => reviveAction(node) ?? []),
+  ];
 }

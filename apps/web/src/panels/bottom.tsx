@@ -6,7 +6,7 @@ import { lazyComponent } from "../ui/lazy-component.tsx";
 import { Tabs } from "../ui/tabs.tsx";
 import { useStore } from "../state/hooks.ts";
 import { LogGrid } from "./log/log-table.tsx";
-import { LOG_TABS, sheets } from "./sheets.ts";
+import { sheets, useTabs } from "./sheets.ts";
 
 const PANELS = {
   log: LogGrid,
@@ -14,15 +14,18 @@ const PANELS = {
     default: (await import("./store/store-table.tsx")).StoreGrid,
   })),
   time: lazyComponent(() => import("./time/time-panel.tsx")),
+  output: lazyComponent(() => import("./findings/output-panel.tsx")),
 };
 
 export function BottomPanels() {
-  const { tab } = useStore(sheets);
+  const tabs = useTabs();
+  const { tab: chosen } = useStore(sheets);
+  const tab = tabs.some(([name]) => name === chosen) ? chosen : "log";
   const ActivePanel = PANELS[tab];
   return (
     <Tabs
       label="Log, store or time diagram"
-      tabs={LOG_TABS}
+      tabs={tabs}
       shown={tab}
       onShow={(next) => sheets.change({ tab: next })}
     >

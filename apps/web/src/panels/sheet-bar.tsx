@@ -1,13 +1,14 @@
 /** On narrow screens, this bar's buttons open panels as bottom sheets over the cluster diagram. */
 import { Button } from "../ui/button.tsx";
 import { useStore } from "../state/hooks.ts";
-import { LOG_TABS, sheets } from "./sheets.ts";
+import { sheets, useTabs } from "./sheets.ts";
 
 export function SheetBar() {
   const { logOpen, tapeOpen, tab } = useStore(sheets);
+  const tabs = useTabs();
   return (
     <div className="sheet-bar" role="group" aria-label="Sheets">
-      {LOG_TABS.map(([each, name]) => {
+      {tabs.map(([each, name]) => {
         const isOpen = logOpen && tab === each;
         return (
           <Button

@@ -2,13 +2,24 @@
  * Tracks which panels are open. On narrow screens, the log table and the timeline bar open as
  * bottom sheets.
  */
+import type { ClientFinding } from "@raftarium/observer";
+import { useTimeline, useServices } from "../state/hooks.ts";
 import { createStore } from "../state/store.ts";
+import { ui } from "../state/ui.ts";
 
-export const LOG_TABS = [
+const TABS = [
   ["log", "Log"],
   ["store", "Store"],
   ["time", "Time"],
+  ["output", "Output"],
 ] as const;
+
+/** Returns the tabs below the stage. Only a drill's recording has a program's output. */
+export function useTabs(): readonly (typeof TABS)[number][] {
+  const { timeline } = useServices();
+  const hasOutput = useTimeline(() => timeline.recording().view().output !== undefined);
+  return hasOutput ? TABS : TABS.slice(0, -1);
+}
 
 interface SheetState {
   /** True if the bottom sheet with the Log, Store and Time tabs is open on a narrow screen. */
@@ -20,7 +31,11 @@ interface SheetState {
   readonly networkOpen: boolean;
   /** True if the 'Connect your program' panel is shown in place of the inspector. */
   readonly connectOpen: boolean;
-  readonly tab: (typeof LOG_TABS)[number][0];
+  readonly tab: (typeof TABS)[number][0];
+  /** True if the findings are shown in place of the client panel and the inspector. */
+  readonly findingsOpen: boolean;
+  /** The finding whose details are shown, or null for the newest one. */
+  readonly finding: ClientFinding | null;
   /** True if the request list replaces the event feed. */
   readonly requestsOpen: boolean;
   /** True while the first screen omits the controls that a newcomer does not need yet. */
@@ -33,9 +48,21 @@ export const sheets = createStore<SheetState>({
   networkOpen: false,
   connectOpen: false,
   tab: "log",
+  findingsOpen: false,
+  finding: null,
   requestsOpen: false,
   isBrief: true,
 });
+
+export function showFindings(finding: ClientFinding | null): void {
+  sheets.change({ findingsOpen: true, networkOpen: false, finding });
+}
+
+/** Selects a client, and closes the panels that would hide its inspector. */
+export function inspectClient(clientId: string): void {
+  ui.change({ selectedClientId: clientId, selectedNodeId: null });
+  sheets.change({ findingsOpen: false, networkOpen: false, connectOpen: false });
+}
 
 // Expose the state as attributes of the root element, so that CSS can change the grid without a
 // React render.

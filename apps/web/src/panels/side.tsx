@@ -15,6 +15,7 @@ import { Inspector } from "./inspector/inspector.tsx";
 import { sheets } from "./sheets.ts";
 
 const ConnectPanel = lazyComponent(() => import("./connect/connect-panel.tsx"));
+const FindingsPanel = lazyComponent(() => import("./findings/findings-panel.tsx"));
 const MachinePanel = lazyComponent(() => import("./client/machine-panel.tsx"));
 const NetworkPanel = lazyComponent(() => import("./network/network-panel.tsx"));
 const RequestsPanel = lazyComponent(() => import("./requests/requests-panel.tsx"));
@@ -27,11 +28,12 @@ function ClientForm() {
 }
 
 export function SidePanels() {
-  const { networkOpen, connectOpen, requestsOpen } = useStore(sheets);
+  const { networkOpen, findingsOpen, connectOpen, requestsOpen } = useStore(sheets);
+  const isCovered = networkOpen || findingsOpen;
   const { shown, needsClientPanel } = useStore(lessonNavigation);
   // The client panel is hidden instead of unmounted, so that it keeps its input and its results.
   const client = (
-    <Activity key="client" mode={networkOpen ? "hidden" : "visible"}>
+    <Activity key="client" mode={isCovered ? "hidden" : "visible"}>
       <ClientForm />
     </Activity>
   );
@@ -39,10 +41,10 @@ export function SidePanels() {
   return (
     <>
       {shown === "nothing" ? <FirstVisit /> : <Lessons />}
-      {networkOpen ? <NetworkPanel /> : null}
+      {networkOpen ? <NetworkPanel /> : findingsOpen ? <FindingsPanel /> : null}
       {/* The panel that the current lesson step needs comes first. */}
-      {shown === "lesson" && !needsClientPanel && !networkOpen ? [due, client] : [client, due]}
-      {networkOpen ? null : connectOpen ? (
+      {shown === "lesson" && !needsClientPanel && !isCovered ? [due, client] : [client, due]}
+      {isCovered ? null : connectOpen ? (
         <ConnectPanel />
       ) : shown === "nothing" ? (
         <Inspector />

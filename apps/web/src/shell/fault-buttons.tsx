@@ -46,7 +46,7 @@ function HealAll() {
   return (
     <ActionButton
       label="Heal all"
-      title="Restarts and resumes nodes, and resets links, disks, clocks, timeouts and load"
+      title="Restarts and resumes nodes, and resets clients, links, disks, clocks, timeouts and load"
       reason={commands.unavailable ?? (faulty ? null : "There is nothing to heal.")}
       onClick={() => {
         const { view } = timeline.getState();

@@ -48,6 +48,7 @@ const PAUSES = {
 
 const ACTIONS = {
   "click a node": "opens its menu and its inspector",
+  "click a client": "opens its faults and its inspector",
   "drag across links": "cuts them",
   "click a link": "cuts one direction, or adds delay or loss; the arrow keys move between links",
   "click a message": "shows its fields; while time is frozen, delivers or drops it",

@@ -1,6 +1,6 @@
 /** The More menu: help, tools that few users need, and the other data sources. */
 import { showAllControls } from "../panels/first-screen.ts";
-import { sheets } from "../panels/sheets.ts";
+import { inspectClient, sheets } from "../panels/sheets.ts";
 import { useServices, useStore } from "../state/hooks.ts";
 import { seekTo } from "../state/seek.ts";
 import type { Simulation } from "../sources/simulation.ts";
@@ -38,7 +38,8 @@ function sourceItems(isSimulated: boolean, isRecorded: boolean): readonly Item[]
 function MoreItems({ anchor, onClose }: OpenMenuProps) {
   const { timeline, simulation } = useServices();
   const { theme, hammer } = useStore(ui);
-  const { live, connection } = timeline.getState();
+  const { live, connection, view } = timeline.getState();
+  const clientId = view.clients?.at(-1)?.id;
   const other = theme === "dark" ? "light" : "dark";
   const hold = () => seekTo(timeline, timeline.getState().nowUs - 1);
   const items: readonly Item[] = [
@@ -46,6 +47,9 @@ function MoreItems({ anchor, onClose }: OpenMenuProps) {
     ...(sheets.get().isBrief
       ? [{ name: "Show all controls", hint: "", run: showAllControls }]
       : []),
+    ...(clientId === undefined
+      ? []
+      : [{ name: "Inspect a client", hint: "", run: () => inspectClient(clientId) }]),
     { name: "Click to crash", hint: hammer ? "on (K)" : "K", run: toggleHammer },
     ...(live ? [{ name: "Hold the view", hint: "the cluster runs on", run: hold }] : []),
     // In a high-contrast theme, the system controls the colours.

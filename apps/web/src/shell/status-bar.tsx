@@ -9,8 +9,11 @@ import { parseSeededRun } from "../sources/seeded-run.ts";
 import type { Origin, Simulation } from "../sources/simulation.ts";
 import { Button } from "../ui/button.tsx";
 import { GlossaryText } from "../ui/glossary-text.tsx";
+import { lazyComponent } from "../ui/lazy-component.tsx";
 import { InvariantStatus } from "./invariant-status.tsx";
 import { LiveSourceLabel } from "./live-source-label.tsx";
+
+const FindingsStatus = lazyComponent(() => import("../panels/findings/findings-status.tsx"));
 
 function Simulated({ simulation }: { readonly simulation: Simulation }) {
   const { seed, isLoading, isOfAnotherVersion } = useStore(simulation.state);
@@ -69,6 +72,8 @@ export function StatusBar() {
   const quorum = useTimeline(({ view }) => formatQuorum(view));
   // The cluster drawing omits the label of a fault that all links have.
   const linkFault = useTimeline(({ view }) => commonLinkFault(view));
+  const { timeline } = useServices();
+  const hasFindings = useTimeline(() => timeline.recording().view().findings !== undefined);
   return (
     <footer className="status-bar">
       <span>
@@ -80,6 +85,7 @@ export function StatusBar() {
           <GlossaryText>{quorum}</GlossaryText>
         </span>
       )}
+      {hasFindings ? <FindingsStatus /> : null}
       <InvariantStatus />
     </footer>
   );

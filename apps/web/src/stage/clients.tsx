@@ -1,15 +1,14 @@
-/**
- * Draws the clients next to the ring. Screen readers get the same information from the client panel
- * and the feed.
- */
+/** Draws the clients next to the ring, and makes the row of each identified client a button. */
 import type { Layout, Palette } from "@raftarium/scene";
 import {
   clientsOf,
   drawClient,
   drawClientsTitle,
+  extentOf,
   type ClientsMark,
 } from "@raftarium/scene/clients";
-import { isSame, useTimeline } from "../state/hooks.ts";
+import { isSame, useSelector, useTimeline } from "../state/hooks.ts";
+import { ui } from "../state/ui.ts";
 import { SceneMark } from "./scene-mark.tsx";
 
 export function useClients(layout: Layout): ClientsMark {
@@ -31,4 +30,41 @@ export function ClientColumn({ layout, palette }: ColumnProps) {
       ))}
     </g>
   );
+}
+
+interface ButtonsProps {
+  readonly layout: Layout;
+  readonly onPress: (clientId: string, button: HTMLElement) => void;
+}
+
+/** The margins of a client's button, in pixels. */
+const [BUTTON_LEFT, BUTTON_PADDING] = [12, 2];
+
+export function ClientButtons({ layout, onPress }: ButtonsProps) {
+  const { rows } = useClients(layout);
+  const selectedId = useSelector(ui, (state) => state.selectedClientId);
+  return rows.map((mark, at) => {
+    const { clientId, name, alert, x } = mark;
+    if (clientId === null) return null;
+    const { top, height } = extentOf(mark);
+    const box = {
+      left: BUTTON_LEFT,
+      top: top - BUTTON_PADDING,
+      width: x - BUTTON_LEFT - 4,
+      height: height + 2 * BUTTON_PADDING,
+    };
+    // A client's first button keeps its identity, and the focus, when its row changes.
+    const isFirst = rows.findIndex((row) => row.clientId === clientId) === at;
+    return (
+      <button
+        key={isFirst ? `first ${clientId}` : mark.key}
+        type="button"
+        className={clientId === selectedId ? "client-button selected" : "client-button"}
+        style={box}
+        aria-label={alert === "" ? `Client: ${name}` : `Client: ${name}, ${alert}`}
+        aria-haspopup="menu"
+        onClick={(event) => onPress(clientId, event.currentTarget)}
+      />
+    );
+  });
 }

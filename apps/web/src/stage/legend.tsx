@@ -17,11 +17,13 @@ const SHAPES: readonly GlyphMeaning[] = [
 
 /** Half the height of a client row, plus a margin. */
 const CLIENT_CLEARANCE = 28;
+const ALERT_HEIGHT = 16;
 
 /** Renders the legend and the notices. stage.css hides the parts for which there is no room. */
 export function Legend({ layout }: { readonly layout: Layout }) {
   const { unavailable } = useCommands();
-  const top = (useClients(layout).rows.at(-1)?.y ?? 0) + CLIENT_CLEARANCE;
+  const { y = 0, alert = "" } = useClients(layout).rows.at(-1) ?? {};
+  const top = y + CLIENT_CLEARANCE + (alert === "" ? 0 : ALERT_HEIGHT);
   if (!layout.hasColumn) return <Notes />;
   return (
     <div className="below-clients" style={{ top }}>

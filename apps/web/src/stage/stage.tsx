@@ -15,6 +15,7 @@ import {
 } from "react";
 import { reportResult } from "../ui/notices.tsx";
 import { lazyComponent } from "../ui/lazy-component.tsx";
+import { inspectClient, sheets } from "../panels/sheets.ts";
 import { ui } from "../state/ui.ts";
 import {
   useCommands,
@@ -25,6 +26,7 @@ import {
   useTimeline,
 } from "../state/hooks.ts";
 import { crashOrRestart, cutBetween } from "./node-actions.ts";
+import { ClientButtons } from "./clients.tsx";
 import { Drawing } from "./drawing.tsx";
 import { usePalette } from "./scene-mark.tsx";
 import { Legend } from "./legend.tsx";
@@ -35,6 +37,7 @@ import { createPainter, type Painter } from "./painter.ts";
 import { useCutting } from "./use-cutting.ts";
 import { createStageFor, useStage, type StageFor } from "./use-stage.ts";
 
+const ClientMenu = lazyComponent(() => import("./client-menu.tsx"));
 const LinkPopover = lazyComponent(() => import("./link-popover.tsx"));
 const MessagePopover = lazyComponent(() => import("./message-popover.tsx"));
 
@@ -42,6 +45,23 @@ const MessagePopover = lazyComponent(() => import("./message-popover.tsx"));
 interface OpenPopup {
   readonly nodeId: number | null;
   readonly menu: ReactNode;
+}
+
+/** Holds the open menu or popover. Closing it returns the focus to the element that opened it. */
+function usePopup() {
+  const opener = useRef<HTMLElement | SVGElement | null>(null);
+  const [open, setOpen] = useState<OpenPopup | null>(null);
+  const show = (menu: ReactNode, from: typeof opener.current, nodeId: number | null = null) => {
+    opener.current = from;
+    setOpen({ nodeId, menu });
+  };
+  const close = () => {
+    setOpen(null);
+    ui.change({ markedMessage: null });
+    opener.current?.focus();
+    opener.current = null;
+  };
+  return { open, show, close };
 }
 
 export function usePainter(
@@ -134,20 +154,12 @@ export function Stage() {
   const stale = useTimeline((state) => state.connection.state === "lost");
   const element = useRef<HTMLDivElement>(null);
   const canvas = useRef<HTMLCanvasElement>(null);
-  const opener = useRef<HTMLElement | SVGElement | null>(null);
   const size = useSize(element);
   const palette = usePalette();
   const [stageFor] = useState(createStageFor);
   const marks = useStage(stageFor, size);
   const painter = usePainter(canvas, stageFor, size, palette);
-  const [open, setOpen] = useState<OpenPopup | null>(null);
-
-  const close = () => {
-    setOpen(null);
-    ui.change({ markedMessage: null });
-    opener.current?.focus();
-    opener.current = null;
-  };
+  const { open, show, close } = usePopup();
 
   const cutting = useCutting(element, marks.links, (crossed) => {
     const links = crossed.flatMap(({ a, b }) => cutBetween(a, b));
@@ -155,21 +167,25 @@ export function Stage() {
   });
 
   const pressNode = (nodeId: number, button: HTMLElement) => {
-    ui.change({ selectedNodeId: nodeId });
+    ui.change({ selectedNodeId: nodeId, selectedClientId: null });
+    sheets.change({ findingsOpen: false });
     const node = nodeById(timeline.getState().view, nodeId);
     if (hammer && node !== undefined) return reportResult(crashOrRestart(node, commands));
-    opener.current = button;
     const anchor = button.getBoundingClientRect();
-    const menu = <NodeMenu key={nodeId} nodeId={nodeId} anchor={anchor} onClose={close} />;
-    setOpen({ nodeId, menu });
+    show(<NodeMenu key={nodeId} nodeId={nodeId} anchor={anchor} onClose={close} />, button, nodeId);
+  };
+
+  const pressClient = (clientId: string, button: HTMLElement) => {
+    inspectClient(clientId);
+    const anchor = button.getBoundingClientRect();
+    show(<ClientMenu key={clientId} clientId={clientId} anchor={anchor} onClose={close} />, button);
   };
 
   const openLink = ({ a, b }: LinkMark, line: SVGElement) => {
-    opener.current = line;
     const box = line.getBoundingClientRect();
     const [x, y] = [(box.left + box.right) / 2, (box.top + box.bottom) / 2];
     const anchor = { left: x - 20, right: x + 20, top: y - 60, bottom: y + 20 };
-    setOpen({ nodeId: null, menu: <LinkPopover a={a} b={b} anchor={anchor} onClose={close} /> });
+    show(<LinkPopover a={a} b={b} anchor={anchor} onClose={close} />, line);
   };
 
   /**
@@ -187,8 +203,7 @@ export function Stage() {
     event.stopPropagation();
     ui.change({ markedMessage: flight });
     const anchor = { left: x, right: x, top: y, bottom: y };
-    const menu = <MessagePopover flight={flight} anchor={anchor} onClose={close} />;
-    setOpen({ nodeId: null, menu });
+    show(<MessagePopover flight={flight} anchor={anchor} onClose={close} />, null);
   };
 
   const attributes = stageAttributes(marks.layout, hammer, stale);
@@ -204,6 +219,7 @@ export function Stage() {
             onPress={pressNode}
           />
         ))}
+        <ClientButtons layout={marks.layout} onPress={pressClient} />
         <Drawing
           marks={marks}
           palette={palette}

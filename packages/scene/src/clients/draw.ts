@@ -18,9 +18,12 @@ import type {
 const TITLE: Font = { family: "sans", size: 11.5, weight: 400, anchor: "start" };
 const NAME: Font = { family: "sans", size: 13, weight: 600, anchor: "start" };
 const STATE: Font = { family: "sans", size: 12, weight: 400, anchor: "start" };
+const ALERT: Font = { ...STATE, weight: 600 };
 const NOTE: Font = { ...STATE, anchor: "end" };
 const OUTLINE = "M8,0L3,5.5L-7,5.5L-7,-5.5L3,-5.5Z";
 const TICK = 10;
+/** The distance from a row to the wall that shows its fault. */
+const WALL = 9;
 /**
  * The left margin of the client list's text, aligned with the status line above the cluster
  * drawing. In the rows of locks, the text follows an icon.
@@ -61,7 +64,7 @@ export function drawClientsTitle(
 }
 
 export function drawClient(pen: Pen, client: ClientMark, palette: Palette): void {
-  const { x, y, title, name, note, state, isActive, lockQueue, watches } = client;
+  const { x, y, title, name, note, state, alert, isActive, isBlocked, lockQueue, watches } = client;
   const tick = {
     stroke: isActive ? palette.text : palette.hairline,
     strokeWidth: 2.5,
@@ -69,8 +72,14 @@ export function drawClient(pen: Pen, client: ClientMark, palette: Palette): void
   };
   const half = state === "" ? TICK - 3 : TICK;
   pen.line("client", { x, y: y - half }, { x, y: y + half }, tick);
+  if (isBlocked) {
+    const wall = { stroke: palette.text, strokeWidth: 2.5, dash: [0.1, 6], round: true };
+    const reach = half + 5;
+    pen.line("client-wall", { x: x + WALL, y: y - reach }, { x: x + WALL, y: y + reach }, wall);
+  }
   for (const route of watches) {
-    pen.lines("watch", endsOf(route, 1), { stroke: palette.muted, opacity: 0.45 });
+    const dash = isBlocked ? { dash: [2, 6] } : {};
+    pen.lines("watch", endsOf(route, 1), { stroke: palette.muted, opacity: 0.45, ...dash });
     pen.circle("watch-end", route.to, 2.5, { fill: palette.ground, stroke: palette.muted });
   }
   const left = lockQueue === null ? LEFT : LEFT + SIGN_WIDTH;
@@ -87,6 +96,10 @@ export function drawClient(pen: Pen, client: ClientMark, palette: Palette): void
     pen.text("client-note", { x: x - 12, y: nameY }, note, NOTE, { fill: palette.muted });
   if (state !== "")
     pen.text("client-state", { x: left, y: nameY + 16 }, state, STATE, { fill: palette.muted });
+  if (alert !== "") {
+    const at = { x: left, y: nameY + (state === "" ? 16 : 32) };
+    pen.text("client-alert", at, alert, ALERT, { fill: palette.text });
+  }
 }
 
 /** The number of straight segments that approximate a curved route. */

@@ -6,7 +6,7 @@
 import { linkKey, type ClusterView, type RequestView } from "@raftarium/observer";
 import { isFromWebUi, isLeaseMaintenance, programKey } from "@raftarium/narration";
 import { laneOf } from "../lanes.ts";
-import type { Layout, Point, Stage } from "../types.ts";
+import type { Layout, Stage } from "../types.ts";
 import { routeOriginOf, clientsOf } from "./column.ts";
 import { OTHERS, PAGE } from "./rows.ts";
 import type {
@@ -57,14 +57,18 @@ function fraction(timeUs: number, fromUs: number): number {
  * Returns the key of the client row that sent a request. Lease holders are identified by the lease
  * id in the request.
  */
-function keyOf(request: RequestView, rows: readonly ClientMark[]): string {
+function keyOf(request: RequestView, rows: readonly ClientMark[], view: ClusterView): string {
   if (isFromWebUi(request)) return PAGE;
   if (request.client === undefined) return OTHERS;
   const { intent, description } = request;
   const isOf = ({ leaseId }: LockQueueMark) =>
     leaseId === intent?.leaseId || description.endsWith(`/${leaseId}`);
   const row = rows.find(({ lockQueue }) => lockQueue !== null && isOf(lockQueue));
-  return row?.key ?? programKey(request.client, false);
+  const key = row?.key ?? programKey(request.client, false, view);
+  // A client whose only row is in a lock's queue sends its other requests from there.
+  const own =
+    rows.find((each) => each.key === key) ?? rows.find(({ clientId }) => clientId === key);
+  return own?.key ?? key;
 }
 
 function requestMarksOf(
@@ -77,7 +81,7 @@ function requestMarksOf(
   for (const request of recentOf(view)) {
     const { startedAtUs, finishedAtUs, forwardedTo, nodeId, outcome, index } = request;
     const route = routeFrom(
-      routeOriginOf(clients, keyOf(request, clients.rows), layout),
+      routeOriginOf(clients, keyOf(request, clients.rows, view), layout),
       layout,
       nodeId,
     );
@@ -111,16 +115,16 @@ function requestMarksOf(
  * drawn.
  */
 function watchEventMarksOf(
-  { notified = [] }: ClusterView,
+  view: ClusterView,
   timeUs: number,
   layout: Layout,
   rows: readonly ClientMark[],
 ): readonly WatchEventMark[] {
-  return notified.flatMap(({ client, nodeId, atUs }): readonly WatchEventMark[] => {
+  return (view.notified ?? []).flatMap(({ client, nodeId, atUs }): readonly WatchEventMark[] => {
     const back = (timeUs - atUs) / (2 * LEG_US);
     if (back < 0 || back >= 1) return [];
-    const row: Point | undefined = rows.find(({ key }) => key === programKey(client, true));
-    const route = row === undefined ? null : routeFrom(row, layout, nodeId);
+    const row = rows.find(({ key }) => key === programKey(client, true, view));
+    const route = row === undefined || row.isBlocked ? null : routeFrom(row, layout, nodeId);
     return route === null ? [] : [{ key: `${atUs} ${client.address}`, route, back }];
   });
 }

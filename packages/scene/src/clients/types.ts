@@ -7,6 +7,8 @@ import type { Lane, Point } from "../types.ts";
  */
 export interface ClientMark extends Point {
   readonly key: string;
+  /** The id of the client that the row stands for, or null if the nodes did not identify one. */
+  readonly clientId: string | null;
   /** The heading above the client's row, such as "Lock db/leader". May be empty. */
   readonly title: string;
   readonly name: string;
@@ -14,6 +16,10 @@ export interface ClientMark extends Point {
   readonly note: string;
   /** The status text below the client's name. May be empty. */
   readonly state: string;
+  /** The line below the status that names the client's fault and counts its findings. May be empty. */
+  readonly alert: string;
+  /** True if a fault keeps every response from the client. */
+  readonly isBlocked: boolean;
   /** True if the client has a request in flight or holds a lock. */
   readonly isActive: boolean;
   /** The client's position in a lock's wait queue, or null if the row is not for a lock. */

@@ -1,14 +1,24 @@
-/** Loads and shows the inspector while a node is selected. */
-import { nodeById } from "@raftarium/observer";
+/** Loads and shows the inspector while a node or a client is selected. */
+import { clientById, nodeById } from "@raftarium/observer";
 import { useSelector, useTimeline } from "../../state/hooks.ts";
 import { ui } from "../../state/ui.ts";
 import { lazyComponent } from "../../ui/lazy-component.tsx";
 
 const NodeInspector = lazyComponent(() => import("./node-inspector.tsx"));
+const ClientInspector = lazyComponent(() => import("./client-inspector.tsx"));
 
 export function Inspector() {
+  const clientId = useSelector(ui, (state) => state.selectedClientId);
+  const hasClient = useTimeline(({ view }) => clientById(view, clientId ?? "") !== undefined);
   const nodeId = useSelector(ui, (state) => state.selectedNodeId);
   const exists = useTimeline(({ view }) => nodeId !== null && nodeById(view, nodeId) !== undefined);
+  if (nodeId === null && clientId !== null && hasClient) {
+    return (
+      <div className="inspector-dock of-client">
+        <ClientInspector clientId={clientId} />
+      </div>
+    );
+  }
   if (nodeId === null || !exists) return null;
   // The dock has its size before the inspector has loaded, so that the node's menu can avoid it.
   return (

@@ -1,8 +1,8 @@
 /**
  * Draws the timeline bar as SVG. Colored bands show terms, gaps show periods without a leader, tick
- * marks show writes, and crosses show killed nodes.
+ * marks show writes, crosses show killed nodes, and bars show the selected client's outages.
  */
-import type { Band, Kill, TapeModel } from "@raftarium/observer";
+import type { Band, ClientOutage, Kill, TapeModel } from "@raftarium/observer";
 import type { ScaleLinear } from "d3";
 import { hueOf } from "../../ui/rich-text.tsx";
 
@@ -63,9 +63,10 @@ interface TapePaintingProps {
   readonly scale: TapeScale;
   /** The position of the displayed time on the timeline bar, in pixels. */
   readonly cursor: number;
+  readonly outages: readonly ClientOutage[];
 }
 
-export function TapePainting({ model, scale, cursor }: TapePaintingProps) {
+export function TapePainting({ model, scale, cursor, outages }: TapePaintingProps) {
   const { fromUs, x, width } = scale;
   const lengthOf = ({ fromUs: begunUs, toUs }: Band) => x(toUs ?? scale.nowUs) - x(begunUs);
   const inTime = model.bands.filter(({ toUs }) => toUs === null || toUs > fromUs);
@@ -92,6 +93,13 @@ export function TapePainting({ model, scale, cursor }: TapePaintingProps) {
       {kills.map(({ nodeId, atUs }) => (
         <path key={`${nodeId}.${atUs}`} className="kill" d={`M${x(atUs) - 3} 1l6 6m0 -6l-6 6`} />
       ))}
+      {outages.map((outage) => {
+        const from = x(Math.max(fromUs, outage.fromUs));
+        const length = Math.max(2, x(outage.toUs ?? scale.nowUs) - from);
+        return (
+          <rect key={outage.fromUs} className="outage" x={from} y={30} width={length} height={3} />
+        );
+      })}
       <rect className="tape-cursor" x={cursor - 1.5} y={1} width={3} height={32} rx={1} />
     </svg>
   );

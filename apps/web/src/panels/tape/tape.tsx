@@ -4,6 +4,7 @@
  */
 import { scaleLinear } from "d3";
 import { useRef, type KeyboardEvent, type PointerEvent } from "react";
+import { ui } from "../../state/ui.ts";
 import { Button } from "../../ui/button.tsx";
 import { useSize } from "../../stage/measure.ts";
 import { isThirdPartyCluster } from "../../state/node-names.ts";
@@ -122,6 +123,8 @@ export function TapePanel() {
     ({ branches }) => branches.length > 1,
   );
   const { recording, recorded, startUs, shownUs, scale, show, toggle } = tape;
+  const selectedId = useSelector(ui, (state) => state.selectedClientId);
+  const outages = recording.view().outages?.filter(({ clientId }) => clientId === selectedId) ?? [];
 
   const onKeyDown = (event: KeyboardEvent) => {
     const us = seekTargetForKey(event.key, event.shiftKey, tape);
@@ -164,7 +167,12 @@ export function TapePanel() {
             if (event.currentTarget.hasPointerCapture(event.pointerId)) scrub(event);
           }}
         >
-          <TapePainting model={recording.tape()} scale={scale} cursor={scale.x(shownUs)} />
+          <TapePainting
+            model={recording.tape()}
+            scale={scale}
+            cursor={scale.x(shownUs)}
+            outages={outages}
+          />
         </div>
         {recorded ? (
           <time className="tape-clock">{formatClock(scale.nowUs - startUs)}</time>

@@ -1,0 +1,78 @@
+/** Lists the findings about client programs, with the evidence and the usual fix of the open one. */
+import { clientById, clientLabel, type ClientFinding } from "@raftarium/observer";
+import { useSelector, useServices, useTimeline } from "../../state/hooks.ts";
+import { Button, CloseButton } from "../../ui/button.tsx";
+import { formatClock, formatDuration } from "../../ui/format.ts";
+import { Panel } from "../../ui/panel.tsx";
+import { sheets } from "../sheets.ts";
+import { showMoment } from "./link.ts";
+import { keyOf, useFindings } from "./use-findings.ts";
+import "./findings.css";
+
+/** Renders text in which backticks enclose code. */
+function TextWithCode({ text }: { readonly text: string }) {
+  return text.split(/`([^`]+)`/).map((part, at) =>
+    // oxlint-disable-next-line react/no-array-index-key -- the parts never change their order
+    at % 2 === 1 ? <code key={at}>{part}</code> : part,
+  );
+}
+
+function Details({ finding }: { readonly finding: ClientFinding }) {
+  const { timeline } = useServices();
+  const { clientId, evidence, waitedUs, fix } = finding;
+  const label = useTimeline(() => {
+    const client = clientById(timeline.recording().view(), clientId);
+    return client === undefined ? clientId : clientLabel(client);
+  });
+  return (
+    <div className="finding-details">
+      <p className="muted">
+        Client: {label}.{waitedUs > 0 ? ` Waited ${formatDuration(waitedUs / 1000)}.` : ""}
+      </p>
+      <h3 className="panel-title">Evidence</h3>
+      <ul>
+        {[...new Set(evidence)].map((sentence) => (
+          <li key={sentence}>{sentence}</li>
+        ))}
+      </ul>
+      <h3 className="panel-title">Usual fix</h3>
+      <p className="fix">
+        <TextWithCode text={fix} />
+      </p>
+      <Button onClick={() => showMoment(timeline, finding)}>Show its moment</Button>
+    </div>
+  );
+}
+
+export default function FindingsPanel() {
+  const { timeline } = useServices();
+  const findings = useFindings();
+  const chosenKey = useSelector(sheets, ({ finding }) => finding && keyOf(finding));
+  const open = findings.find((finding) => keyOf(finding) === chosenKey) ?? findings.at(-1);
+  return (
+    <Panel
+      name="findings"
+      title="Findings"
+      headerExtra={<CloseButton onClick={() => sheets.change({ findingsOpen: false })} />}
+    >
+      {findings.length === 0 ? <p className="empty">There are no findings.</p> : null}
+      <ol>
+        {findings.map((finding) => (
+          <li key={keyOf(finding)}>
+            <button
+              type="button"
+              className="finding"
+              aria-expanded={finding === open}
+              onClick={() => sheets.change({ finding })}
+            >
+              <b>{finding.severity === "failure" ? "FAIL" : "WARN"}</b> <code>{finding.kind}</code>{" "}
+              <time>{formatClock(finding.atUs - timeline.recording().startUs())}</time>{" "}
+              <span>{finding.summary}</span>
+            </button>
+            {finding === open ? <Details finding={finding} /> : null}
+          </li>
+        ))}
+      </ol>
+    </Panel>
+  );
+}

@@ -1,0 +1,36 @@
+/** The status bar's count of findings. It also announces each new finding of a live cluster. */
+import { useEffect } from "react";
+import { useSelector, useTimeline } from "../../state/hooks.ts";
+import { showNotice } from "../../state/ui.ts";
+import { sheets, showFindings } from "../sheets.ts";
+import { keyOf, useFindings } from "./use-findings.ts";
+
+/** The key of the last announced finding. */
+let announced = "";
+
+export default function FindingsStatus() {
+  const findings = useFindings();
+  const isOpen = useSelector(sheets, (state) => state.findingsOpen);
+  const isConnected = useTimeline(({ connection }) => connection.state === "open");
+  const newest = findings.at(-1);
+  useEffect(() => {
+    if (newest === undefined || keyOf(newest) === announced) return;
+    announced = keyOf(newest);
+    if (!isConnected || sheets.get().findingsOpen) return;
+    // Equal notices replace each other, so a burst of findings leaves only one.
+    showNotice("There is a new finding about a client.", {
+      label: "Show",
+      run: () => showFindings(newest),
+    });
+  }, [newest, isConnected]);
+  return (
+    <button
+      type="button"
+      className="promises"
+      aria-expanded={isOpen}
+      onClick={() => (isOpen ? sheets.change({ findingsOpen: false }) : showFindings(null))}
+    >
+      <strong>Findings: {findings.length}</strong>
+    </button>
+  );
+}

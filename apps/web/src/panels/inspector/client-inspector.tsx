@@ -1,0 +1,167 @@
+/** The inspector of a client: its name, endpoints, watches, leases, errors, outages and findings. */
+import { clientName } from "@raftarium/narration";
+import { clientById, clientLabel, type ClientState, type ClusterView } from "@raftarium/observer";
+import { FAULT_LABELS } from "@raftarium/scene/clients";
+import { useState, type ReactNode } from "react";
+import ClientMenu, { NAME_FIELD_ID } from "../../stage/client-menu.tsx";
+import { useCommands, useServices, useThrottledView } from "../../state/hooks.ts";
+import { seekTo } from "../../state/seek.ts";
+import { ui } from "../../state/ui.ts";
+import { Button, TextButton } from "../../ui/button.tsx";
+import { formatClock } from "../../ui/format.ts";
+import { MenuButton } from "../../ui/menu-button.tsx";
+import { reportResult } from "../../ui/notices.tsx";
+import { Panel } from "../../ui/panel.tsx";
+import { inspectClient, showFindings } from "../sheets.ts";
+import {
+  formatEndpoints,
+  formatErrors,
+  formatLeases,
+  formatOutage,
+  formatWatches,
+} from "./client-facts.ts";
+import "./client-inspector.css";
+
+const NAME_LENGTH_MAX = 60;
+
+interface ClientProps {
+  readonly view: ClusterView;
+  readonly client: ClientState;
+}
+
+/** The field that names a client. It saves on Enter and when it loses the focus. */
+function NameField({ client }: Pick<ClientProps, "client">) {
+  const commands = useCommands();
+  const [draft, setDraft] = useState<string | null>(null);
+  const save = () => {
+    if (draft === null) return;
+    const result = commands.act({ kind: "name-client", clientId: client.id, name: draft.trim() });
+    reportResult(result);
+    void result.then(() => setDraft((now) => (now === draft ? null : now)));
+  };
+  return (
+    <input
+      id={NAME_FIELD_ID}
+      className="field"
+      aria-label="Name"
+      placeholder={`Name: ${clientName({ ...client, name: "" }).name}`}
+      maxLength={NAME_LENGTH_MAX}
+      spellCheck={false}
+      readOnly={commands.unavailable !== null}
+      value={draft ?? client.name}
+      onChange={(event) => setDraft(event.target.value)}
+      onBlur={save}
+      onKeyDown={({ key }) => {
+        if (key === "Enter") save();
+        else if (key === "Escape") setDraft(null);
+      }}
+    />
+  );
+}
+
+function Fact({ name, items }: { readonly name: string; readonly items: readonly ReactNode[] }) {
+  return (
+    <div>
+      <dt>{name}</dt>
+      {items.length === 0 ? <dd className="muted">none</dd> : null}
+      {items.map((item, at) => (
+        // oxlint-disable-next-line react/no-array-index-key -- two watches can have the same text
+        <dd key={at}>{item}</dd>
+      ))}
+    </div>
+  );
+}
+
+function Facts({ view, client }: ClientProps) {
+  const { timeline } = useServices();
+  const isOwn = ({ clientId }: { readonly clientId: string }) => clientId === client.id;
+  const outages = (view.outages ?? []).filter(isOwn).map((outage) => (
+    <>
+      <TextButton title="Show this moment" onClick={() => seekTo(timeline, outage.fromUs)}>
+        {formatClock(outage.fromUs - timeline.recording().startUs())}
+      </TextButton>{" "}
+      {formatOutage(outage)}
+    </>
+  ));
+  const findings = (view.findings ?? []).filter(isOwn).map((finding) => (
+    <TextButton key={finding.atUs} onClick={() => showFindings(finding)}>
+      {finding.kind}
+    </TextButton>
+  ));
+  return (
+    // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
+    <dl className="client-facts scrolls" tabIndex={0}>
+      {findings.length === 0 ? null : <Fact name="findings" items={findings.toReversed()} />}
+      <Fact name="endpoint" items={formatEndpoints(view, client)} />
+      <Fact name="watches" items={formatWatches(client)} />
+      <Fact name="leases" items={formatLeases(view, client, view.timeUs)} />
+      <Fact name="errors" items={formatErrors(client)} />
+      <Fact name="outages" items={outages.toReversed()} />
+      <Fact name="id" items={[client.id]} />
+      {client.agent === "" ? null : <Fact name="agent" items={[client.agent]} />}
+    </dl>
+  );
+}
+
+/** Selects another client, including those for which the stage has no room. */
+function ClientPicker({ view: { clients = [] }, client }: ClientProps) {
+  return (
+    <select
+      className="text-button"
+      aria-label="Inspected client"
+      value={client.id}
+      onChange={(event) => inspectClient(event.target.value)}
+    >
+      {clients.map((each) => (
+        <option key={each.id} value={each.id}>
+          {clientLabel(each)}
+        </option>
+      ))}
+    </select>
+  );
+}
+
+export default function ClientInspector({ clientId }: { readonly clientId: string }) {
+  const { view } = useThrottledView();
+  const commands = useCommands();
+  const client = clientById(view, clientId);
+  if (client === undefined) return null;
+  const { fault } = client;
+  const restore = () =>
+    reportResult(commands.act({ kind: "client-fault", clientId, fault: "restore" }));
+  const header = (
+    <>
+      <ClientPicker view={view} client={client} />
+      <TextButton
+        aria-label="Close the inspector"
+        onClick={() => ui.change({ selectedClientId: null })}
+      >
+        close
+      </TextButton>
+    </>
+  );
+  return (
+    <Panel
+      name="inspector"
+      className="inspector client-inspector"
+      title="Inspector"
+      headerExtra={header}
+    >
+      <div className="action-row">
+        <NameField key={clientId} client={client} />
+        <MenuButton renderMenu={(props) => <ClientMenu clientId={clientId} {...props} />}>
+          Faults
+        </MenuButton>
+        <Button
+          className={fault === undefined ? "" : "primary"}
+          aria-disabled={fault === undefined || commands.unavailable !== null}
+          onClick={fault === undefined ? undefined : restore}
+        >
+          Restore
+        </Button>
+      </div>
+      {fault === undefined ? null : <p className="excluded">Fault: {FAULT_LABELS[fault]}.</p>}
+      <Facts view={view} client={client} />
+    </Panel>
+  );
+}
