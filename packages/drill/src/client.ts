@@ -163,9 +163,9 @@ export class ClientModel {
   advance(previous: Moment): void {
     const { now, isHealthy, isServing } = this.#cluster;
     const isImpaired = this.fault !== undefined || this.isSuspended;
-    if (!isHealthy || isImpaired) this.disturb(now);
     const isWaitingForNode = this.traffic.isStranded && !isHealthy;
     if (!isServing || isImpaired || isWaitingForNode) {
+      this.disturb(now);
       const continues = this.#outage.to.atUs >= previous.atUs;
       this.#outage = { from: continues ? this.#outage.from : now, to: now };
     }

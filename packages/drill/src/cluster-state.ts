@@ -17,7 +17,7 @@ export class ClusterState {
   hasQuorum = false;
   /** True if there is a quorum, and no node is paused or running without contact to it. */
   isServing = false;
-  /** True if the cluster serves at real time, and no node or link has a fault. */
+  /** True if the cluster is serving and no node is down. */
   isHealthy = false;
   #view: ClusterView = EMPTY_VIEW;
   /** The detector's times since which each node has been isolated or down while there is a quorum. */
@@ -41,7 +41,7 @@ export class ClusterState {
     const isImpaired = [...view.links.values()].some(({ cut, dropRate }) => cut || dropRate > 0);
     const hasDiskFault = view.nodes.some(({ disk }) => disk.full || disk.delayMs > 0);
     this.isServing = this.hasQuorum && isolated.length === 0 && !isImpaired && !hasDiskFault;
-    this.isHealthy = this.isServing && down.length === 0 && view.speed >= 1;
+    this.isHealthy = this.isServing && down.length === 0;
   }
 
   /** Returns how long a node has been paused or cut off from a working majority, or 0. */

@@ -16,6 +16,7 @@ export interface Exit {
  */
 export function exitDefect(leases: LeaseTracker, { cause, atUs, faultAtUs }: Exit): Defect | null {
   if (leases.leases().some((lease) => isOverdue(lease, atUs))) return null;
+  if (leases.lostAtUs > leases.restoredAtUs) return null;
   if (Math.max(leases.lostAtUs, leases.overdueAtUs) >= faultAtUs) return null;
   const waitedUs = Math.max(0, atUs - faultAtUs);
   return {

@@ -1,0 +1,32 @@
+/** Tests which key a probe write chooses. */
+import { expect, test } from "vitest";
+import { chooseKey, type ExistingKey } from "./probes.ts";
+
+const RANGE = { key: "app/", rangeEnd: "app0" };
+const NONE = { locks: [], reserved: [] };
+
+function existing(key: string, modRevision: number, isLeased = false): ExistingKey {
+  return { key, modRevision, isLeased };
+}
+
+test("a probe rewrites the least recently written key without a lease", () => {
+  const keys = [existing("app/a", 1, true), existing("app/b", 9), existing("app/c", 5)];
+  expect(chooseKey(RANGE, keys, NONE)).toEqual({ key: "app/c", exists: true });
+  expect(chooseKey(RANGE, keys.slice(0, 1), NONE)).toEqual({ key: "app/a", exists: true });
+});
+
+test.each([
+  [RANGE, "app/raftarium-drill-probe"],
+  [{ key: "flag", rangeEnd: "" }, "flag"],
+  [{ key: "\0", rangeEnd: "\0" }, "raftarium-drill-probe"],
+  [{ key: "a", rangeEnd: "ab" }, "a"],
+])("a probe creates a key inside the empty range %j", (range, key) => {
+  expect(chooseKey(range, [], NONE)).toEqual({ key, exists: false });
+});
+
+test("a probe neither touches a lock nor fills a range that the program's own key has left", () => {
+  const lock = { key: "app/leader", rangeEnd: "" };
+  const avoided = { locks: [lock], reserved: [lock] };
+  expect(chooseKey(RANGE, [existing("app/leader", 1, true)], avoided)).toBeNull();
+  expect(chooseKey(RANGE, [], avoided)).toBeNull();
+});

@@ -1,0 +1,248 @@
+/** Tests the rule that every change in a watched range must reach the client. */
+import { describe, expect, test } from "vitest";
+import { prefixRange, singleKey } from "./keys.ts";
+import { CONFIG, Script, put } from "./testing/script.ts";
+
+/** Returns a client whose watch was reset, and the revision of a change that it then missed. */
+function disconnected(): { script: Script; missed: number } {
+  const script = new Script();
+  script.read();
+  script.watch().end("closed", "reset");
+  return { script, missed: script.probe() };
+}
+
+describe("a watch that is not resumed", () => {
+  test("is a finding after 35 s, with the change and the reason as evidence", () => {
+    const { script } = disconnected();
+    expect(script.kindsAfter(34)).toEqual([]);
+    expect(script.kindsAfter(1)).toEqual(["watch-not-resumed"]);
+    const { summary, evidence } = script.findings()[0]!;
+    expect(summary).toBe("the watch on config/* ended and was not resumed within 35 s");
+    expect(evidence.slice(0, 2)).toEqual([
+      "The watch on config/* at node 2 ended because its connection was reset.",
+      "config/a was written at revision 11.",
+    ]);
+  });
+
+  test("is found for a change by another client, and for a node that crashed", () => {
+    const script = new Script();
+    script.watch();
+    script.crash(2);
+    script.restart(2);
+    script.wait(3);
+    script.write([put("config/a")], {}, "pid-8");
+    expect(script.kindsAfter(36)).toEqual(["watch-not-resumed"]);
+  });
+
+  test("is found sooner if an earlier scenario had the same result", () => {
+    const { script } = disconnected();
+    script.known.add(script.concerns()[0]!.id);
+    expect(script.kindsAfter(10)).toEqual(["watch-not-resumed"]);
+  });
+
+  test("is given time for gRPC's backoff after a long outage", () => {
+    const { script } = disconnected();
+    script.setFault("refuse");
+    script.wait(100);
+    script.setFault();
+    expect(script.kindsAfter(80)).toEqual([]);
+    expect(script.kindsAfter(6)).toEqual(["watch-not-resumed"]);
+  });
+
+  test("is no finding if the client polls, but a stale or unrelated read does not count", () => {
+    const { script, missed } = disconnected();
+    script.read(CONFIG, missed - 1);
+    script.read(prefixRange("other/"));
+    expect(script.concerns()).toHaveLength(1);
+    script.read(prefixRange("c"));
+    expect(script.concerns()).toEqual([]);
+  });
+
+  test.each([
+    ["cancelled the watch", "client", ""],
+    ["closed its stream", "closed", "stream"],
+    ["closed its connection without any failure", "closed", "connection"],
+  ] as const)("is no finding if the client %s", (_title, cause, reason) => {
+    const script = new Script();
+    script.watch().end(cause, reason);
+    script.probe();
+    expect(script.concerns()).toEqual([]);
+  });
+
+  test("is no finding if the client closes its connection long after another node went down", () => {
+    const script = new Script();
+    const watch = script.watch();
+    script.crash(3);
+    script.wait(5);
+    watch.end("closed", "connection");
+    script.probe();
+    expect(script.concerns()).toEqual([]);
+  });
+
+  test("is doubted if the client has ended such a watch by itself before", () => {
+    const script = new Script();
+    script.watch(singleKey("jobs/1")).end("client");
+    script.watch(singleKey("jobs/2")).end("closed", "reset");
+    script.probe("jobs/2");
+    expect(script.kindsAfter(40)).toEqual([]);
+    expect(script.concerns()[0]?.doubt?.about).toBe("intent");
+  });
+
+  test("is no finding for a lock's waiter, a filtered change or the client's own write", () => {
+    const script = new Script();
+    script.watch(singleKey("lock/694d7a1b2c3d4e5f")).end("closed", "reset");
+    script.watch(CONFIG, { noPut: true }).end("closed", "reset");
+    script.watch(prefixRange("own/")).end("closed", "reset");
+    script.probe("lock/694d7a1b2c3d4e5f", true);
+    script.probe("config/a");
+    script.write([put("own/a")]);
+    expect(script.concerns()).toEqual([]);
+    script.probe("config/a", true);
+    expect(script.concerns()).toHaveLength(1);
+  });
+
+  test.each(["watch", "read"] as const)("is doubted if %s events were omitted", (eventClass) => {
+    const { script } = disconnected();
+    script.event({ kind: "omitted", eventClass, count: 1 });
+    expect(script.kindsAfter(40)).toEqual([]);
+    expect(script.concerns()[0]?.doubt?.about).toBe("facts");
+  });
+
+  test("is doubted after a gap in a node's observations", () => {
+    const { script } = disconnected();
+    script.emit(3, { kind: "gap", droppedCount: 5 });
+    expect(script.kindsAfter(40)).toEqual([]);
+  });
+});
+
+describe("skipped events", () => {
+  test("are found if the new watch begins at the current revision", () => {
+    const { script } = disconnected();
+    const watch = script.watch();
+    watch.send(script.probe());
+    expect(script.kindsAfter(35)).toEqual(["events-skipped"]);
+  });
+
+  test("are not found if the watch resumes from its revision, even with a wider range", () => {
+    const { script, missed } = disconnected();
+    script.watch(prefixRange("c"), { startRevision: missed }).send();
+    expect(script.concerns()).toEqual([]);
+  });
+
+  test("are not found if the client watches first and reads afterwards", () => {
+    const { script } = disconnected();
+    script.watch();
+    script.wait(20);
+    script.read();
+    expect(script.kindsAfter(40)).toEqual([]);
+  });
+
+  test("are found between the first read and the first watch, but only after a read", () => {
+    for (const reads of [true, false]) {
+      const script = new Script();
+      if (reads) script.read();
+      script.probe();
+      script.watch();
+      expect(script.kindsAfter(35)).toEqual(reads ? ["events-skipped"] : []);
+    }
+  });
+
+  test("are not found if the event is reported before its write", () => {
+    const script = new Script();
+    const watch = script.watch();
+    watch.send(script.revision + 1);
+    watch.end("closed", "reset");
+    script.write([put("config/a")], {}, "pid-8");
+    expect(script.concerns()).toEqual([]);
+  });
+
+  test("are not found if the client resumes from a progress notification", () => {
+    const script = new Script();
+    const watch = script.watch();
+    script.revision += 50;
+    watch.send(script.revision, 0);
+    watch.end("closed", "reset");
+    script.watch(CONFIG, { startRevision: script.probe() }).send();
+    expect(script.concerns()).toEqual([]);
+  });
+
+  test("are not found if a node may have sent the event just before it crashed", () => {
+    const script = new Script();
+    script.watch();
+    script.probe();
+    script.crash(2);
+    script.write([put("config/b")], {}, "pid-8");
+    script.nodeId = 3;
+    script.watch();
+    expect(script.kindsAfter(40)).toEqual([]);
+  });
+});
+
+describe("a compaction", () => {
+  function compacted(): Script {
+    const { script, missed } = disconnected();
+    script.probe("config/b");
+    script.watch(CONFIG, { startRevision: missed }).end("compacted");
+    return script;
+  }
+
+  test("is ignored if the client falls silent", () => {
+    expect(compacted().kindsAfter(35)).toEqual(["compaction-ignored"]);
+  });
+
+  test("is ignored if the client jumps ahead without reading", () => {
+    const script = compacted();
+    script.watch(CONFIG, { startRevision: script.revision }).send();
+    expect(script.kindsAfter(35)).toEqual(["compaction-ignored"]);
+    expect(script.findings()[0]?.summary).toMatch(/^1 change under config\/\* never reached/u);
+  });
+
+  test("is handled by a read, after which the client must still watch again", () => {
+    const script = compacted();
+    script.read();
+    expect(script.concerns()).toEqual([]);
+    script.probe();
+    expect(script.kindsAfter(35)).toEqual(["watch-not-resumed"]);
+  });
+});
+
+describe("a watch on an isolated node", () => {
+  test("is stale once a change has not arrived for 12 s", () => {
+    const script = new Script();
+    script.watch();
+    script.isolate(2);
+    expect(script.kindsAfter(30)).toEqual([]);
+    script.probe();
+    expect(script.kindsAfter(11)).toEqual([]);
+    expect(script.kindsAfter(1)).toEqual(["stale-on-isolated-node"]);
+  });
+
+  test("is not stale if the client moves to another node, even after several attempts", () => {
+    const script = new Script();
+    const watch = script.watch(CONFIG, { requireLeader: true });
+    script.isolate(2);
+    const startRevision = script.probe();
+    script.wait(6);
+    watch.end("server", "no leader");
+    expect(script.kindsAfter(10)).toEqual([]);
+    script.nodeId = 3;
+    script.watch(CONFIG, { startRevision }).send();
+    expect(script.kindsAfter(60)).toEqual([]);
+  });
+});
+
+test("a change that a healthy node does not send is never blamed on the client", () => {
+  const script = new Script();
+  script.watch();
+  script.probe();
+  expect(script.kindsAfter(40)).toEqual([]);
+  expect(script.concerns()[0]?.doubt?.about).toBe("facts");
+});
+
+test("the number of tracked watches and missed changes is bounded", () => {
+  const { script } = disconnected();
+  for (let count = 0; count < 200; count += 1) script.probe();
+  expect(script.concerns()[0]?.evidence).toContain("config/a was written at revision 11.");
+  for (let count = 0; count < 1000; count += 1) script.watch(singleKey(`key/${count}`));
+  expect(script.model.watches.subscriptions()).toHaveLength(128);
+});
