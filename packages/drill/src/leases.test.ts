@@ -112,6 +112,15 @@ describe("a registration", () => {
     expect(script.kindsAfter(1)).toEqual(["registration-lost"]);
   });
 
+  test("does not take the first quick renewals of a lease for its usual interval", () => {
+    const script = new Script();
+    script.register("services/orders/1", OLD, { ttlSeconds: 600 });
+    script.renew(OLD, 600);
+    script.renew(OLD, 600);
+    script.revoke(OLD);
+    expect(script.kindsAfter(200)).toEqual([]);
+  });
+
   test("is noticed as revoked when it leaves the list of the leader that had listed it", () => {
     const script = registered();
     const list = { kind: "leases-changed", otherCount: 0, expired: [] } as const;
@@ -148,6 +157,15 @@ describe("a lock", () => {
     expect(script.kindsAfter(35)).toEqual(["registration-lost"]);
     script.write([], { method: "delete" });
     expect(script.concerns()).toEqual([]);
+  });
+
+  test("is not lost if the client tried to release it during an outage", () => {
+    const script = holder();
+    script.crash(3);
+    script.calls(1, "UNAVAILABLE", "DeleteRange");
+    script.expire(OLD);
+    expect(script.kindsAfter(40)).toEqual([]);
+    expect(script.concerns()[0]?.doubt?.about).toBe("intent");
   });
 
   test("is not lost by a waiter, which learns of the loss only when its turn comes", () => {

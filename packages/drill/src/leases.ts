@@ -54,6 +54,7 @@ const LEASES_MAX = 128;
 const REGISTRATIONS_MAX = 128;
 /** A key that is put this soon after the client's first call presumably lasts as long as it runs. */
 const STARTUP_US = 15 * SECOND_US;
+const FIRST_RENEWALS_US = 2 * SECOND_US;
 const SIBLING_US = 2 * SECOND_US;
 /** Renewals at most this far apart are covered by the ordinary time for recovery. */
 const USUAL_INTERVAL_US = 5 * SECOND_US;
@@ -108,6 +109,7 @@ export class LeaseTracker {
   #lostSession: { readonly lease: Lease; rejectedSeconds: number; rejectedAtUs: number } | null =
     null;
   #gapAtUs = -Infinity;
+  #failedReleaseAtUs = -Infinity;
   readonly #startedAtUs: number;
 
   constructor(startedAtUs: number) {
@@ -171,7 +173,9 @@ export class LeaseTracker {
       return;
     }
     const lease = known ?? this.granted(leaseId, ttlSeconds, now);
-    if (lease.renewalCount > 0 && disturbedAtUs < lease.renewedAtUs) {
+    // etcd's Go client renews a new lease repeatedly until the first response arrives.
+    const isRoutine = lease.renewalCount > 0 && now.atUs - lease.grantedAtUs > FIRST_RENEWALS_US;
+    if (isRoutine && disturbedAtUs < lease.renewedAtUs) {
       lease.intervalUs = Math.max(lease.intervalUs, now.atUs - lease.renewedAtUs);
     }
     if (isOverdue(lease, now.atUs)) this.overdueAtUs = now.atUs;
@@ -278,7 +282,10 @@ export class LeaseTracker {
   }
 
   rejected({ rejected }: ClientEventOf<"calls">, now: Moment): void {
-    if (rejected.some(({ method }) => method === "LeaseRevoke")) this.released();
+    if (rejected.some(({ method }) => method === "LeaseRevoke" || method === "DeleteRange")) {
+      this.#failedReleaseAtUs = now.atUs;
+      this.released();
+    }
     const usesLease = rejected.some(
       ({ method, code }) => code === "NOT_FOUND" && !method.startsWith("Lease"),
     );
@@ -329,6 +336,8 @@ export class LeaseTracker {
     if (this.#gapAtUs >= putAtUs) doubt = missingFacts("writes and leases");
     else if (this.#temporary.has(parentPatternOf(key))) {
       doubt = { about: "intent", reason: `the program also removes keys like ${name} by itself` };
+    } else if (!this.#isPermanent(lost) && this.#failedReleaseAtUs >= lease.renewedAtUs) {
+      doubt = { about: "intent", reason: `the program may have tried to release ${name}` };
     } else if (lock !== null && this.#hasUnusedLeaseSince(lease.renewedAtUs)) {
       doubt = { about: "intent", reason: `the program may be waiting for the lock ${name}` };
     }

@@ -49,6 +49,13 @@ async function requireLeases(run: Run): Promise<readonly Lease[]> {
   );
 }
 
+/** Returns the testable leases with which the program holds a lock. */
+function lockLeases(run: Run): readonly Lease[] {
+  const registrations = run.model.leases.registrations();
+  const held = registrations.filter(({ lock, isWaiting }) => lock !== null && !isWaiting);
+  return testableLeases(run).filter((lease) => held.some((each) => each.lease === lease));
+}
+
 /** Returns the longest TTL among the leases that the drill lets expire. */
 function expiredTtlUs(leases: readonly Lease[]): number {
   const ttls = leases.map(({ ttlUs }) => ttlUs).filter((ttlUs) => ttlUs <= EXPIRED_TTL_US_MAX);
@@ -64,6 +71,11 @@ export const LEASE_REVOKED: Script = {
   title: "its lease is revoked",
   description: "Revokes the leases that the program renews, which deletes their keys.",
   async play(run) {
+    await requireLeases(run);
+    // Just after a renewal, a lock's holder has the most time to write before it notices the loss.
+    const [sinceUs, holding] = [nowUs(), lockLeases(run)];
+    const isRenewed = (): boolean => holding.every(({ renewedAtUs }) => renewedAtUs > sinceUs);
+    await run.until("waiting for a lease to be renewed", isRenewed, DEFAULT_TTL_US / 2);
     const leases = await requireLeases(run);
     run.beginFault();
     await revokeRemaining(run, leases);
@@ -98,20 +110,10 @@ export const PAUSE: Script = {
   async play(run) {
     const { leases } = run.model;
     if (leases.locks().length === 0) throw new NotExercised("the program takes no lock");
-    const testable = await requireLeases(run);
-    const held = (): readonly Lease[] =>
-      leases
-        .registrations()
-        .filter(
-          ({ lock, isWaiting, lease }) => lock !== null && !isWaiting && testable.includes(lease),
-        )
-        .map(({ lease }) => lease);
-    await run.until(
-      "waiting for the program to hold a lock",
-      () => held().length > 0,
-      DEFAULT_TTL_US,
-    );
-    const holding = held();
+    await requireLeases(run);
+    const isHeld = (): boolean => lockLeases(run).length > 0;
+    await run.until("waiting for the program to hold a lock", isHeld, DEFAULT_TTL_US);
+    const holding = lockLeases(run);
     if (holding.length === 0) throw new NotExercised("the program did not hold a lock");
     run.beginFault();
     run.pauseProgram();
