@@ -4,7 +4,9 @@ import { once } from "node:events";
 import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { ensureWebUiBuilt } from "../../../apps/playground/src/web-ui/build.ts";
 import { print, runCommand, wholeNumber } from "../../support/command.ts";
 import { PROGRAMS, type Program } from "./programs.ts";
 import { tally, type Report } from "./tally.ts";
@@ -26,7 +28,10 @@ Exit code 0: no false failure, missed bug or inconclusive drill of a correct var
 64: invalid options.
 `;
 
-const DRILL = join(import.meta.dirname, "../../../apps/playground/src/drill/main.ts");
+const ROOT = join(import.meta.dirname, "../../..");
+const DRILL = join(ROOT, "apps/playground/src/drill/main.ts");
+/** A drill uses most of its CPU time while it starts, so the first ones start this far apart. */
+const STAGGER_MS = 10_000;
 
 interface Variant {
   /** The name for `--only`, such as "go/busy-loop" or "go/correct". */
@@ -113,6 +118,9 @@ async function run({ variants, jobCount, out }: Options): Promise<number> {
     commands.set(program, await program.build(join(directory, program.name)));
   }
 
+  // Each drill would otherwise build a stale web UI by itself.
+  await ensureWebUiBuilt(ROOT, null, print);
+
   const reportDirectory = mkdtempSync(join(directory, "reports-"));
   process.stderr.write(`the reports are in ${reportDirectory}\n`);
   const reports = new Map(variants.map((variant) => [variant, [] as (Report | null)[]]));
@@ -121,7 +129,8 @@ async function run({ variants, jobCount, out }: Options): Promise<number> {
     .flatMap((variant) => Array.from({ length: variant.runCount }, (_, at) => ({ variant, at })))
     .toSorted((a, b) => a.at - b.at)
     .values();
-  const work = async (): Promise<void> => {
+  const work = async (job: number): Promise<void> => {
+    await sleep(job * STAGGER_MS);
     for (const { variant, at } of queue) {
       const name = `${variant.name.replace("/", "-")}-${at + 1}`;
       const command = [...commands.get(variant.program)!, ...variant.args];
@@ -131,7 +140,7 @@ async function run({ variants, jobCount, out }: Options): Promise<number> {
       process.stderr.write(`${name}: ${result}\n`);
     }
   };
-  await Promise.all(Array.from({ length: jobCount }, work));
+  await Promise.all(Array.from({ length: jobCount }, (_, job) => work(job)));
   return printTable(reports) ? 0 : 1;
 }
 

@@ -4,12 +4,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"log"
 	"os"
 	"strconv"
 	"strings"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 	"go.uber.org/zap"
@@ -43,11 +45,7 @@ func main() {
 
 func repeat(name string, client *clientv3.Client, task func(*clientv3.Client) error) {
 	for {
-		err := task(client)
-		if bug == "busy-loop" && name == "watch" {
-			continue
-		}
-		log.Printf("%s ended: %v", name, err)
+		log.Printf("%s ended: %v", name, task(client))
 		time.Sleep(retryDelay)
 	}
 }
@@ -97,7 +95,15 @@ func cache(client *clientv3.Client) error {
 		return err
 	}
 	log.Printf("read %d keys at revision %d", read.Count, read.Header.Revision)
+	for {
+		err := follow(client, read.Header.Revision)
+		if bug != "busy-loop" || !errors.Is(err, rpctypes.ErrNoLeader) {
+			return err
+		}
+	}
+}
 
+func follow(client *clientv3.Client, revision int64) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	if bug != "stale-on-isolated-node" {
@@ -105,7 +111,7 @@ func cache(client *clientv3.Client) error {
 	}
 	options := []clientv3.OpOption{clientv3.WithPrefix()}
 	if bug != "events-skipped" {
-		options = append(options, clientv3.WithRev(read.Header.Revision+1))
+		options = append(options, clientv3.WithRev(revision+1))
 	}
 	for response := range client.Watch(ctx, "config/", options...) {
 		if response.CompactRevision != 0 && bug == "compaction-ignored" {
