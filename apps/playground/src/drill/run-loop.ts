@@ -47,6 +47,8 @@ export async function runScenarios(context: RunLoopContext, results: Results): P
       if (!isBroken) {
         progress.scenarioStarted(scenario, run);
         const result = await drill.run(scenario);
+        // The scenario may have restarted the program.
+        program.markSteady();
         needsRestart = result.needsRestart;
         row = await rowOf(context, scenario, run, result);
       }

@@ -117,15 +117,15 @@ function createLogProgress(
   const rows: Row[] = [];
   const prefixOf = (name: string) => `[${rows.length + 1}/${scenarios.length * repeat}] ${name}: `;
   let prefix = "";
-  let lastStep = "";
+  const loggedSteps = new Set<string>();
 
   return {
     note: (text) => print(displayText(text)),
     status(text) {
-      // A step whose figures change, such as a countdown, is logged once.
-      const step = prefix + text.replace(/[\d.]+ s\b/g, "");
-      if (step !== lastStep) print(prefix + displayText(text));
-      lastStep = step;
+      // A scenario logs each step once, without its timer.
+      const step = prefix + displayText(text.replace(/ \(\d+ s\)$/, ""));
+      if (!loggedSteps.has(step)) print(step);
+      loggedSteps.add(step);
     },
     profile: (profile) => print(`\n${formatProfile(profile, style)}\n`),
     scenarioStarted({ name }) {
@@ -135,6 +135,7 @@ function createLogProgress(
       prefix = prefixOf(row.name);
       print(prefix + formatResult(row, prefix.length, style));
       prefix = "";
+      loggedSteps.clear();
       rows.push(row);
     },
     end() {

@@ -1,0 +1,48 @@
+/** Tests the command line of `raftarium drill`, and that the reference lists every scenario. */
+import { readFileSync } from "node:fs";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { parseDrillOptions } from "./options.ts";
+import { SCENARIOS } from "./scenarios/index.ts";
+
+const parse = (line: string) => parseDrillOptions(line.split(" "));
+
+test.each(["--only pause cut-off", "--only pause,cut-off", "--only pause --only cut-off,pause"])(
+  "%s selects each scenario once, in the given order",
+  (only) => {
+    const { scenarios, command } = parse(`${only} -- ./orders`);
+    expect(scenarios.map(({ name }) => name)).toEqual(["pause", "cut-off"]);
+    expect(command).toEqual(["./orders"]);
+  },
+);
+
+test.each(["--strict -- ", "--strict "])("options after %sthe program are its own", (start) => {
+  const options = parse(`${start}node app.js --port 80 -- --help`);
+  expect(options).toMatchObject({
+    strict: true,
+    command: "node app.js --port 80 -- --help".split(" "),
+  });
+  expect(options.port).toBeUndefined();
+});
+
+test.each([
+  ["--strict", "expected a program to test"],
+  ["--only pause ./orders", "Put -- before the program"],
+  ["--open a.gz -- ./orders", "expected --open or a program"],
+  ["--json - --junit - -- ./orders", "expected different files"],
+  ["--port 65534 -- ./orders", "at most 65532"],
+])("%s is a usage error: %s", (line, message) => {
+  const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => write.mockRestore());
+  expect(() => parse(line)).toThrow(expect.objectContaining({ exitCode: 64 }));
+  expect(write).toHaveBeenCalledWith(expect.stringContaining(message));
+});
+
+test("the reference lists the scenarios in the order in which they run", () => {
+  const page = readFileSync(
+    new URL("../../../../docs/reference/drill.md", import.meta.url),
+    "utf8",
+  );
+  const [, section = ""] = /^## Scenarios$(.*?)^\| result/ms.exec(page) ?? [];
+  const names = [...section.matchAll(/^\| `([a-z-]+)`/gm)].map(([, name]) => name);
+  expect(names).toEqual(SCENARIOS.map(({ name }) => name));
+});
