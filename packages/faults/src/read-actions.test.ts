@@ -31,6 +31,10 @@ const OTHER_ACTION_FIELDS = {
   load: { requestsPerSecond: 10 },
   request: { request },
   client: { client: { name: "w1", does: "watch", key: "fruit", nodeId: null } },
+  "client-fault": { clientId: "pid-812", fault: "hold-responses" },
+  "name-client": { clientId: "pid-812", name: "orders" },
+  "revoke-lease": { leaseId: "694d" },
+  compact: { revision: 0 },
   step: { step: { what: "drop", messageId: { source: 1, incarnation: 1, sequence: 4 } } },
 };
 

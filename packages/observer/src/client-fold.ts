@@ -65,7 +65,8 @@ export function foldClients(view: ClientsDraft, observation: Observation): void 
       watches: client.watches.filter((each) => each.nodeId !== nodeId),
     }));
   } else if (body.kind === "leases-changed") {
-    // A lease that is missing from a complete list was revoked, unless it is newer than the list.
+    // A lease that is missing from a complete list has ended. If it is only newer than the list,
+    // its next renewal adds it again.
     const hasEnded = (leaseId: string): boolean =>
       body.expired.includes(leaseId) ||
       (body.otherCount === 0 && !body.leases.some((lease) => lease.leaseId === leaseId));

@@ -54,6 +54,7 @@ export interface ClientSettings {
 /**
  * A key or a range of keys, as in etcd's API. Both strings have one character per byte (`nameOf`),
  * so they compare like the keys. `rangeEnd` is empty for one key, and "\0" for an unbounded range.
+ * Reading a recording replaces control characters, so the keys from one are only fit for display.
  */
 export interface KeySpan {
   readonly key: string;

@@ -2,7 +2,8 @@
 import { createServer } from "node:http";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { PlaygroundService } from "@raftarium/protocol/playground";
+import { ClientFault } from "@raftarium/protocol/observer";
+import { ClientFaultAction, PlaygroundService } from "@raftarium/protocol/playground";
 import { listen } from "@raftarium/grpc/testing/servers";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { EXIT } from "../exit-code.ts";
@@ -33,6 +34,26 @@ describe("playground commands", () => {
             calls.push(["link", source, target, cut, delayMs, messageKinds]);
             return {};
           },
+          setClientFault: ({ clientId, fault }) => {
+            calls.push(["client-fault", clientId, fault]);
+            return {};
+          },
+          nameClient: ({ clientId, name }) => {
+            calls.push(["name-client", clientId, name]);
+            return {};
+          },
+          listClients: () => ({
+            clients: [
+              {
+                id: "pid-812",
+                agent: "orders\u001B[2J",
+                fault: ClientFault.CUT,
+                connections: [{ nodeId: 3n }, { nodeId: 1n }],
+                okCount: 5n,
+                rejected: [{ method: "Put", code: "UNAVAILABLE", count: 2n }],
+              },
+            ],
+          }),
           addNode: () => ({ nodeId: 6n }),
           wipeNode: ({ nodeId }) => ({ nodeId: nodeId + 4n }),
           removeNode: ({ nodeId }) => {
@@ -96,6 +117,25 @@ describe("playground commands", () => {
       ["disk", 1n, 0, true, false],
       ["clock", 1n, 1.5],
     ]);
+  });
+
+  test("client-fault and name-client send the corresponding playground requests", async () => {
+    const { client, calls } = await playground();
+    await client("name-client", "pid-812", "orders");
+    await client("client-fault", "orders", "hold-watches");
+    await client("name-client", "orders");
+    expect((await client("client-fault", "orders", "melt")).exitCode).toBe(EXIT.usage);
+    expect(calls).toEqual([
+      ["name-client", "pid-812", "orders"],
+      ["client-fault", "orders", ClientFaultAction.HOLD_WATCHES],
+      ["name-client", "orders", ""],
+    ]);
+  });
+
+  test("the clients command prints each client without control characters", async () => {
+    const { output } = await (await playground()).client("clients");
+    expect(output).toMatch(/^pid-812 +- +orders\S+ +1,3 +0 +- +7 +2 +cut$/m);
+    expect(output).not.toContain("\u001B");
   });
 
   test("the cluster command prints the nodes, the speed and the cut links", async () => {

@@ -2,6 +2,7 @@
 import { create } from "@bufbuild/protobuf";
 import { DEFAULT_TIMING, type RaftTiming } from "@raftarium/faults";
 import { ConfigureRequestSchema } from "@raftarium/protocol/control";
+import { ClientFault } from "@raftarium/protocol/observer";
 import { expect, test } from "vitest";
 import { controlService } from "./control-service.ts";
 import type { NodeSettings } from "./controls.ts";
@@ -24,4 +25,12 @@ test("Configure passes valid Raft timing to the controls and rejects invalid tim
   const timing = { ...DEFAULT_TIMING, preVote: false, entriesPerAppendMax: 1 };
   expect(await configure(timing)).toMatchObject({ timing });
   expect(await configure({ ...timing, heartbeatMs: 0 })).toContain("heartbeat_ms above 0");
+});
+
+test("a node without a client gate rejects client faults", async () => {
+  const service = controlService({} as never);
+  const clients = [{ clientId: "pid-812", fault: ClientFault.CUT }];
+  const request = create(ConfigureRequestSchema, { speed: 1, clients });
+  const error = await new Promise((resolve) => service.configure({ request } as never, resolve));
+  expect(String(error)).toContain("expected a node that a playground started");
 });

@@ -8,6 +8,7 @@
  */
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { setTimeout as delay } from "node:timers/promises";
 import type { DescMethod, DescService } from "@bufbuild/protobuf";
 import { toStatusError } from "@raftarium/grpc";
 import type { BidiStreamCall, Call, Respond, ServiceHandlers } from "@raftarium/grpc";
@@ -28,6 +29,8 @@ import { tapResponse } from "./unary-calls.ts";
 const FIRST_SETTINGS_MS_MAX = 3000;
 /** A connection that lost a response is reset after this time, even if the fault has not ended. */
 const LOST_RESPONSE_MS_MAX = 2000;
+/** The time for which a new fault waits for the search of a connection's process. */
+const SEARCH_WAIT_MS_MAX = 2000;
 /** The number of clients whose rate limits are remembered. */
 const REPORTERS_MAX = 256;
 
@@ -68,7 +71,7 @@ export class ClientGate {
     return connection.socket;
   }
 
-  /** Replaces all faults. Resolves once they apply to every open connection. */
+  /** Replaces all faults. Resolves once they apply to the calls on every connection. */
   async configure(clients: readonly ClientSettings[]): Promise<void> {
     const faulty = clients.filter(({ fault }) => fault !== undefined);
     this.#faults = new Map(faulty.map(({ clientId, fault }) => [clientId, fault]));
@@ -76,14 +79,14 @@ export class ClientGate {
     for (const [clientId, reset] of this.#losses) if (!this.#isLosing(clientId)) reset();
     const identified = [...this.#connections.values()].filter(({ clientId }) => clientId !== null);
     for (const connection of identified) this.#applyFault(connection);
-    if (this.#faults.size > 0) await this.#identifyAll();
+    if (this.#faults.size > 0) await this.#identifyAll(() => {});
   }
 
   /** Resets the open connections of a client. */
-  async reset(clientId: string): Promise<void> {
-    const open = [...this.#connections.values()];
-    await this.#identifyAll();
-    for (const connection of open) if (connection.clientId === clientId) connection.reset();
+  reset(clientId: string): Promise<void> {
+    return this.#identifyAll((connection) => {
+      if (connection.clientId === clientId) connection.reset();
+    });
   }
 
   /** Returns handlers that pass the calls of clients through the gate. */
@@ -183,14 +186,22 @@ export class ClientGate {
     connection.setFault(this.#faults.get(connection.clientId) ?? null);
   }
 
-  /** Identifies the connections that have carried no call yet, such as a client's spare ones. */
-  async #identifyAll(): Promise<void> {
-    await Promise.all([...this.#connections.values()].map((each) => this.#findProcess(each)));
+  /**
+   * Identifies the connections that have carried no call yet, such as a client's spare ones. It need
+   * not wait long for them, because their first call waits for the search too.
+   */
+  async #identifyAll(onIdentified: (connection: ClientConnection) => void): Promise<void> {
+    const searches = [...this.#connections.values()].map(async (connection) => {
+      await this.#findProcess(connection);
+      onIdentified(connection);
+    });
+    await Promise.race([Promise.all(searches), delay(SEARCH_WAIT_MS_MAX, null, { ref: false })]);
   }
 
   #findProcess(connection: ClientConnection): Promise<ClientProcess | null> {
     const ports = { client: connection.socket.remotePort, server: connection.localPort };
-    return (connection.lookup ??= this.#lookup.find(ports).then((found) => {
+    const isOpen = (): boolean => !connection.isClosed;
+    return (connection.lookup ??= this.#lookup.find({ ...ports, isOpen }).then((found) => {
       if (found !== null) {
         connection.clientId = processClientId(found.pid);
         this.#applyFault(connection);

@@ -18,6 +18,8 @@ export interface ClientProcess {
 export interface Ports {
   readonly client: number;
   readonly server: number;
+  /** The search for a closed connection ends early, because it would have to try every process. */
+  readonly isOpen: () => boolean;
 }
 
 interface ProcessEntry extends ClientProcess {
@@ -110,8 +112,11 @@ export class ProcTables implements ProcessTables {
     const links = await socketLinksOf(connections);
     const wanted = new Set(links.filter((link) => link !== undefined));
     const owners = new Map<string | undefined, number>();
+    const dropClosed = (): void =>
+      connections.forEach(({ isOpen }, at) => isOpen() || wanted.delete(links[at] ?? ""));
     let sliceEndMs = performance.now() + SLICE_MS;
     for (const pid of this.#candidates()) {
+      dropClosed();
       if (wanted.size === 0) break;
       for (const fd of attempt(() => readdirSync(`/proc/${pid}/fd`))?.toReversed() ?? []) {
         const link = attempt(() => readlinkSync(`/proc/${pid}/fd/${fd}`)) ?? "";
@@ -160,7 +165,8 @@ async function socketLinksOf(connections: readonly Ports[]): Promise<(string | u
         const isReadable = inode !== "0" && (ownUid === 0 || Number(uid) === ownUid);
         links.set(key, links.get(key) ?? (isReadable ? `socket:[${inode}]` : undefined));
       }
-      if (keys.every((key) => links.has(key))) return keys.map((key) => links.get(key));
+      const isDone = keys.every((key, at) => links.has(key) || !connections[at]!.isOpen());
+      if (isDone) return keys.map((key) => links.get(key));
     }
   }
   return keys.map((key) => links.get(key));

@@ -1,0 +1,43 @@
+/** Tests finding the process of a connection, in each kind of table that this host has. */
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { createServer, type AddressInfo, type Socket } from "node:net";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { LSOF_TABLES, ProcTables, ProcessLookup } from "./process-lookup.ts";
+
+/** Starts a shell whose child connects, and returns both pids and the ports of the connection. */
+async function connectFromGrandchild() {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  const program = `require("node:net").connect(${port}, "127.0.0.1").resume().write(String(process.pid))`;
+  const shell = spawn("sh", ["-c", '"$0" -e "$1"; exit', process.execPath, program]);
+  const [socket] = (await once(server, "connection")) as [Socket];
+  const [pid] = (await once(socket, "data")) as [Buffer];
+  onTestFinished(() => {
+    socket.destroy();
+    server.close();
+  });
+  const ports = { client: socket.remotePort!, server: port, isOpen: () => true };
+  return { ports, shellPid: shell.pid, pid: Number(String(pid)) };
+}
+
+const hasLsof = spawnSync("lsof", ["-v"]).error === undefined;
+
+describe.each([
+  ["/proc", new ProcTables(), process.platform === "linux"],
+  ["lsof", LSOF_TABLES, hasLsof],
+])("with %s", (_name, tables, isAvailable) => {
+  test.runIf(isAvailable)(
+    "a client is its process, or the playground's child above it",
+    async () => {
+      const { ports, shellPid, pid } = await connectFromGrandchild();
+      const find = (playgroundPid: number, client = ports.client) =>
+        new ProcessLookup(playgroundPid, tables).find({ ...ports, client });
+      expect(await find(-1)).toMatchObject({ pid });
+      expect(await find(process.pid)).toMatchObject({ pid: shellPid });
+      expect(await find(pid)).toBeNull();
+      expect(await find(-1, 1)).toBeNull();
+    },
+  );
+});
