@@ -8,13 +8,14 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { ensureWebUiBuilt } from "../../../apps/playground/src/web-ui/build.ts";
 import { print, runCommand, wholeNumber } from "../../support/command.ts";
-import { PROGRAMS, type Program } from "./programs.ts";
+import { PROGRAMS, PROVOKING_SCENARIOS, type Program } from "./programs.ts";
 import { tally, type Report } from "./tally.ts";
 
 const USAGE = `usage: pnpm drill:campaign [options]
 
-Runs complete drills on small programs in Go, Python, Node.js and Java. Each planted bug must be
-found, and the correct variants must cause no failure. Needs go, python3, npm, a JDK and mvn.
+Runs drills on small programs in Go, Python, Node.js and Java. The correct variants must cause no
+failure in any scenario, and each planted bug must be found by the scenario that provokes it.
+Needs go, python3, npm, a JDK and mvn.
 
   --runs N      drills of each correct variant (default 20; 0 skips them)
   --bug-runs N  drills of each bug (default 1; 0 skips them)
@@ -77,11 +78,14 @@ function readOptions(args: readonly string[]) {
 
 type Options = ReturnType<typeof readOptions>;
 
-/** Runs one drill, and keeps its output and its report at `path` with two extensions. */
-async function drill(command: readonly string[], path: string): Promise<Report | null> {
+/** Runs one drill, and keeps its output, report and recording in files named after `path`. */
+async function drill(args: readonly string[], path: string): Promise<Report | null> {
   const output = openSync(`${path}.txt`, "w");
-  const args = [DRILL, "--json", `${path}.json`, "--", ...command];
-  await once(spawn(process.execPath, args, { stdio: ["ignore", output, output] }), "exit");
+  const files = ["--json", `${path}.json`, "--recording", `${path}.jsonl.gz`];
+  await once(
+    spawn(process.execPath, [DRILL, ...files, ...args], { stdio: ["ignore", output, output] }),
+    "exit",
+  );
   closeSync(output);
   if (!existsSync(`${path}.json`)) return null;
   return JSON.parse(readFileSync(`${path}.json`, "utf8")) as Report;
@@ -134,7 +138,8 @@ async function run({ variants, jobCount, out }: Options): Promise<number> {
     for (const { variant, at } of queue) {
       const name = `${variant.name.replace("/", "-")}-${at + 1}`;
       const command = [...commands.get(variant.program)!, ...variant.args];
-      const report = await drill(command, join(reportDirectory, name));
+      const only = variant.bug === null ? [] : ["--only", PROVOKING_SCENARIOS[variant.bug]!];
+      const report = await drill([...only, "--", ...command], join(reportDirectory, name));
       reports.get(variant)!.push(report);
       const result = tally(variant.bug, [report]).isExpected ? "ok" : "UNEXPECTED";
       process.stderr.write(`${name}: ${result}\n`);

@@ -14,6 +14,20 @@ export interface Program {
   readonly build: (directory: string) => Promise<readonly string[]>;
 }
 
+/** The scenario that provokes each kind of finding. */
+export const PROVOKING_SCENARIOS: Readonly<Record<string, string>> = {
+  "registration-lost": "lease-revoked",
+  "watch-not-resumed": "no-quorum",
+  "compaction-ignored": "compaction",
+  "events-skipped": "write-before-watch",
+  "busy-loop": "no-quorum",
+  "no-failover": "node-down",
+  "stale-on-isolated-node": "isolated-node",
+  "write-without-lock": "pause",
+  "write-repeated": "lost-response",
+  exited: "disconnect",
+};
+
 const SOURCES = join(import.meta.dirname, "programs");
 const TUTORIAL = join(import.meta.dirname, "../../../examples/drill/service.mjs");
 
