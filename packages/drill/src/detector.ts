@@ -78,7 +78,7 @@ export class Detector {
     }
   }
 
-  /** Records a probe write that was sent at `atUs` and has committed. */
+  /** Records a committed write of the playground itself, which was sent at `atUs`. */
   probed(key: string, revision: number, deletes: boolean, atUs: number): void {
     this.#changed({ ...this.#momentAt(atUs), key, revision, deletes, clientId: null });
   }

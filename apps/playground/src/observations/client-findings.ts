@@ -1,15 +1,21 @@
 /** Runs the drill's detector on the programs that people connect themselves, and emits its findings. */
 import { readFileSync } from "node:fs";
 import { Detector, createLiveFindings } from "@raftarium/drill";
+import type { DeleteRangeRequest, DeleteRangeResponse } from "@raftarium/protocol/etcd";
 import type { ObservationStream } from "./observation-stream.ts";
 
 const CHECK_MS = 250;
 
-/** Returns a function that stops the monitor. */
+export interface ClientMonitor {
+  /** Runs a KV call of the web UI and records its change, which the nodes do not report. */
+  readonly record: <T>(method: string, request: object, call: () => Promise<T>) => Promise<T>;
+  readonly stop: () => void;
+}
+
 export function monitorClients(
   stream: Pick<ObservationStream, "onChange" | "emit" | "view">,
   nowUs: () => number,
-): () => void {
+): ClientMonitor {
   const detector = new Detector();
   const takeFindings = createLiveFindings(detector, isRunning);
   let isStopped = false;
@@ -22,9 +28,24 @@ export function monitorClients(
     detector.advance(stream.view(), nowUs());
     for (const finding of takeFindings()) stream.emit(0, 1, { kind: "client-finding", finding });
   }, CHECK_MS).unref();
-  return () => {
-    isStopped = true;
-    clearInterval(timer);
+  return {
+    async record(method, request, call) {
+      const sentUs = nowUs();
+      const response = await call();
+      // The request and the response of a put have the fields of a delete that are needed here.
+      const { key, rangeEnd } = request as DeleteRangeRequest;
+      const { header, deleted } = response as DeleteRangeResponse;
+      const deletes = method === "deleteRange" && rangeEnd.length === 0 && deleted > 0n;
+      if ((method === "put" || deletes) && header !== undefined) {
+        const name = Buffer.from(key).toString("latin1");
+        detector.probed(name, Number(header.revision), deletes, sentUs);
+      }
+      return response;
+    },
+    stop() {
+      isStopped = true;
+      clearInterval(timer);
+    },
   };
 }
 

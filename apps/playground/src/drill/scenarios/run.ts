@@ -1,5 +1,4 @@
 /** One run of a scenario: the steps from which scenarios are built, and the run's result. */
-import { setTimeout as delay } from "node:timers/promises";
 import {
   RECOVERY_US,
   SECOND_US,
@@ -16,7 +15,7 @@ import {
 } from "@raftarium/drill";
 import type { ClientFaultAction } from "@raftarium/faults";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { nowUs } from "../../base/clock.ts";
+import { nowUs, sleep } from "../../base/clock.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import type { Prober, ProtectedKeys } from "./probes.ts";
 import type { DrillContext, Finding, Scenario, ScenarioResult } from "./scenario.ts";
@@ -172,7 +171,7 @@ export class Run {
     await playground.stream.caughtUp();
     subject.advance();
     const deadlineUs = cluster.now.clockUs + limitUs;
-    for (; ; await delay(POLL_MS)) {
+    for (; ; await sleep(POLL_MS)) {
       signal.throwIfAborted();
       this.#assess();
       if (condition()) return true;
@@ -442,7 +441,8 @@ export class Run {
     const deadlineUs = nowUs() + CLUSTER_US_MAX;
     for (subject.advance(); !this.#isClusterReady(); subject.advance()) {
       if (nowUs() > deadlineUs) throw new Error("the cluster did not recover from the scenario");
-      await delay(POLL_MS, undefined, { signal });
+      await sleep(POLL_MS);
+      signal.throwIfAborted();
     }
   }
 }

@@ -1,6 +1,6 @@
 /** Waits until a program that was just started has connected and has settled. */
-import { setTimeout as delay } from "node:timers/promises";
 import { SECOND_US, type ClientModel } from "@raftarium/drill";
+import { sleep } from "../../base/clock.ts";
 import type { DrillContext, Startup } from "./scenario.ts";
 import { profileOf, type Subject } from "./subject.ts";
 
@@ -35,7 +35,7 @@ export async function waitUntilSteady(
   let connectedUs: number | null = null;
   let changedUs = 0;
   const shapes = new Set<string>();
-  for (; ; await delay(POLL_MS)) {
+  for (; ; await sleep(POLL_MS)) {
     signal.throwIfAborted();
     subject.advance();
     const [exit, model, { clockUs, atUs }] = [program.exit(), subject.model(), cluster.now];
