@@ -146,8 +146,10 @@ func lead(client *clientv3.Client) error {
 		select {
 		case <-session.Done():
 			return nil
-		case <-time.After(time.Second):
+		default:
 		}
+		// The lock can be lost during this work, after it was checked.
+		time.Sleep(time.Second)
 		ctx, cancel := withTimeout()
 		txn := client.Txn(ctx)
 		if bug != "write-without-lock" {
