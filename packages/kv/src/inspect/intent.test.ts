@@ -34,6 +34,15 @@ test("intentOf reports the key and the new value of a put or a delete", () => {
   expect(intentOf(del("a"))?.writes).toEqual([one("a", null, true)]);
 });
 
+test("intentOfCommand reports a lease only for a put that attaches its key to one", () => {
+  const leaseIdOf = (command: Command) => intentOfCommand(encodeCommand(command))?.leaseId;
+  const plain = { kind: "put", key: bytesOf("a"), value: bytesOf("b") } as const;
+  const leased = { ...plain, lease: 26n };
+  expect(leaseIdOf(plain)).toBe(undefined);
+  expect(leaseIdOf(leased)).toBe("1a");
+  expect(leaseIdOf({ kind: "txn", compare: [], success: [plain, leased], failure: [] })).toBe("1a");
+});
+
 test("intentOf distinguishes a prefix delete from other range deletes", () => {
   const scopes = [
     del("ab", prefixEnd(bytesOf("ab"))),

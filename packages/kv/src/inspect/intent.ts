@@ -38,7 +38,8 @@ function leaseOf(request: Command | Operation): bigint | undefined {
     case "lease-revoke":
       return request.id;
     case "put":
-      return request.lease;
+      // A decoded put without a lease has the lease id 0.
+      return request.lease === 0n ? undefined : request.lease;
     case "txn":
       return request.success.map(leaseOf).find((lease) => lease !== undefined);
     default:
