@@ -33,7 +33,10 @@ export async function agent(args: readonly string[], program: string): Promise<v
 async function start(options: AgentOptions, program: string): Promise<void> {
   const { host, port, tls } = options;
   const specs = options.files.map((file) => nodeSpecOf(file, program));
-  const supervisor = createSupervisor({ onChange: printHealth, startMsMax: START_MS_MAX });
+  const supervisor = createSupervisor({
+    onChange: (view) => printLine(process.stdout, formatHealth(view)),
+    startMsMax: START_MS_MAX,
+  });
   for (const spec of specs) supervisor.add(spec);
   const listener = await serve(supervisor, options);
   // The nodes inherit this variable and report the agent's scheme and port to `raftarium attach`.
@@ -57,11 +60,11 @@ async function start(options: AgentOptions, program: string): Promise<void> {
   printLine(process.stdout, `The agent is ready at ${host}:${port}`);
 }
 
-function printHealth({ nodeId, health, pid, cause, lastWords }: ProcessView): void {
-  const details = [pid === 0 ? "" : `pid ${pid}`, cause, lastWords].filter(
-    (detail) => detail !== "",
-  );
-  printLine(process.stdout, `node ${nodeId}: ${[health, ...details].join(", ")}`);
+export function formatHealth({ nodeId, health, pid, cause, lastWords }: ProcessView): string {
+  // The last log line of a killed node is unrelated to its exit, but would read as the reason.
+  const reason = cause === "SIGKILL" ? "" : lastWords;
+  const details = [pid === 0 ? "" : `pid ${pid}`, cause, reason].filter((detail) => detail !== "");
+  return `node ${nodeId}: ${[health, ...details].join(", ")}`;
 }
 
 function nodeSpecOf(file: string, program: string): NodeSpec {
