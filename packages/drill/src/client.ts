@@ -107,8 +107,7 @@ export class ClientModel {
         for (const range of [...event.changes, ...event.compared]) {
           watches.read(range, event.revision, true, now);
         }
-        for (const { key, rangeEnd } of leases.locks()) if (rangeEnd === "") watches.locked(key);
-        return;
+        return this.#ignoreOwnKeys();
       case "lease-granted":
         return void leases.granted(event.leaseId, event.ttlSeconds, now);
       case "lease-renewed":
@@ -121,6 +120,8 @@ export class ClientModel {
         return leases.released(event.key);
       case "calls":
         leases.rejected(event, now);
+        // The client is trying, and the cluster is not as available as its state suggests.
+        if (event.rejected.some(({ code }) => code === "UNAVAILABLE")) this.#extendOutage(now);
         return traffic.counted(event, now, watches.subscriptions().length + leases.leases().length);
       case "omitted":
         return this.gap([event.eventClass], now);
@@ -160,15 +161,11 @@ export class ClientModel {
   }
 
   /** Follows the cluster's state. Call it after `ClusterState.advance`. */
-  advance(previous: Moment): void {
+  advance(): void {
     const { now, isHealthy, isServing } = this.#cluster;
     const isImpaired = this.fault !== undefined || this.isSuspended;
     const isWaitingForNode = this.traffic.isStranded && !isHealthy;
-    if (!isServing || isImpaired || isWaitingForNode) {
-      this.disturb(now);
-      const continues = this.#outage.to.atUs >= previous.atUs;
-      this.#outage = { from: continues ? this.#outage.from : now, to: now };
-    }
+    if (!isServing || isImpaired || isWaitingForNode) this.#extendOutage(now);
     this.writes.advance(now);
   }
 
@@ -202,6 +199,21 @@ export class ClientModel {
     return { kind, severity, clientId: this.id, summary, evidence, fix, ...times };
   }
 
+  #extendOutage(now: Moment): void {
+    const { from, to } = this.#outage;
+    if (now.atUs < to.atUs) return;
+    this.disturb(now);
+    this.#outage = { from: now.atUs - to.atUs <= AFTERMATH_US ? from : now, to: now };
+  }
+
+  /**
+   * Stops following watches on the client's own leased keys. They end with the key, whose
+   * successor may have another name, or with the wait for a lock.
+   */
+  #ignoreOwnKeys(): void {
+    for (const { key } of this.leases.registrations()) this.watches.ignoreKey(key);
+  }
+
   #observeWatch(
     node: NodeRef,
     event: Extract<ClientEvent, { kind: `watch-${string}` }>,
@@ -214,6 +226,7 @@ export class ClientModel {
     const key = `${node.nodeId} ${node.incarnation} ${event.streamId} ${event.watchId}`;
     if (event.kind === "watch-created") {
       this.watches.created(node, event, now, this.#history);
+      this.#ignoreOwnKeys();
       if (!isQueueKey(event.range)) return;
       this.leases.watchesKey(event.range.key);
       this.#queueWatches.set(key, event.range.key);

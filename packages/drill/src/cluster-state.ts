@@ -19,6 +19,8 @@ export class ClusterState {
   isServing = false;
   /** True if the cluster is serving and no node is down. */
   isHealthy = false;
+  /** Set by the caller while the nodes respond too slowly for a client to be expected to succeed. */
+  isOverloaded = false;
   #view: ClusterView = EMPTY_VIEW;
   /** The detector's times since which each node has been isolated or down while there is a quorum. */
   readonly #isolatedSinceUs = new Map<number, number>();
@@ -27,7 +29,7 @@ export class ClusterState {
   advance(view: ClusterView, nowUs: number): void {
     const stepUs = Math.min(Math.max(0, nowUs - this.now.atUs), STEP_US_MAX);
     // A client's timers run in real time and the cluster's in cluster time, so the slower one counts.
-    const rate = this.#view.frozen ? 0 : Math.min(this.#view.speed, 1);
+    const rate = this.#view.frozen || this.isOverloaded ? 0 : Math.min(this.#view.speed, 1);
     this.now = { atUs: nowUs, clockUs: this.now.clockUs + stepUs * rate };
     this.#view = view;
     const leader = leaderOf(view);

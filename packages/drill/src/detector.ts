@@ -41,9 +41,8 @@ export class Detector {
 
   /** Advances the clock. Call it several times a second, and after each batch of observations. */
   advance(view: ClusterView, nowUs: number): void {
-    const previous = this.cluster.now;
     this.cluster.advance(view, nowUs);
-    for (const client of this.#clients.values()) client.advance(previous);
+    for (const client of this.#clients.values()) client.advance();
   }
 
   observe(observation: Observation): void {

@@ -23,8 +23,8 @@ function registered(
 describe("a registration", () => {
   test("is lost if its lease is revoked and the key does not return within 35 s", () => {
     const script = registered();
-    script.revoke(OLD);
     script.renew(OLD, 0);
+    script.revoke(OLD);
     expect(script.kindsAfter(34)).toEqual([]);
     expect(script.kindsAfter(1)).toEqual(["registration-lost"]);
     const finding = script.model.findingOf(script.findings()[0]!);
@@ -131,6 +131,13 @@ describe("a registration", () => {
     expect(script.concerns()).toEqual([]);
     script.emit(1, { ...list, leases: [] });
     expect(script.concerns()).toHaveLength(1);
+  });
+
+  test("is not lost while the cluster rejects the client's attempts", () => {
+    const script = registered();
+    script.revoke(OLD);
+    for (let second = 0; second < 40; second += 1) script.calls(1, "UNAVAILABLE", "LeaseGrant");
+    expect(script.kindsAfter(30)).toEqual([]);
   });
 
   test("is doubted if writes were omitted", () => {

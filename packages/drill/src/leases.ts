@@ -20,6 +20,9 @@ import {
 } from "./concern.ts";
 import { contains, keyText, parentPatternOf, prefixRange, singleKey } from "./keys.ts";
 
+/** How a lease ended. A failed renewal does not tell why. */
+type LeaseEnd = "expired" | "was revoked" | "ended";
+
 export interface Lease {
   readonly leaseId: string;
   readonly ttlUs: number;
@@ -35,7 +38,7 @@ export interface Lease {
   listedBy: string;
   /** True once a renewal told the client that the lease does not exist. */
   isReportedLost: boolean;
-  end: (Moment & { readonly how: "expired" | "was revoked" }) | null;
+  end: (Moment & { readonly how: LeaseEnd }) | null;
 }
 
 /** A key that the client attached to a lease: a service's registration, or a lock's key. */
@@ -169,7 +172,7 @@ export class LeaseTracker {
     if (ttlSeconds <= 0) {
       if (known === undefined) return;
       known.isReportedLost = true;
-      this.ended(leaseId, "expired", now);
+      this.ended(leaseId, "ended", now);
       return;
     }
     const lease = known ?? this.granted(leaseId, ttlSeconds, now);
@@ -194,8 +197,9 @@ export class LeaseTracker {
     this.#leases.delete(leaseId);
   }
 
-  ended(leaseId: string, how: "expired" | "was revoked", now: Moment): void {
+  ended(leaseId: string, how: LeaseEnd, now: Moment): void {
     const lease = this.#leases.get(leaseId);
+    if (lease?.end?.how === "ended") lease.end = { ...lease.end, how };
     if (lease === undefined || lease.end !== null) return;
     lease.end = { ...now, how };
     const keys = this.registrations().filter((each) => each.lease === lease);

@@ -101,6 +101,14 @@ describe("a watch that is not resumed", () => {
     expect(script.concerns()).toHaveLength(1);
   });
 
+  test("is no finding for a watch on the client's own leased key", () => {
+    const script = new Script();
+    script.register("services/17", "11");
+    script.watch(singleKey("services/17")).end("closed", "reset");
+    script.probe("services/17");
+    expect(script.concerns()).toEqual([]);
+  });
+
   test.each(["watch", "read"] as const)("is doubted if %s events were omitted", (eventClass) => {
     const { script } = disconnected();
     script.event({ kind: "omitted", eventClass, count: 1 });
@@ -222,9 +230,9 @@ describe("a watch on an isolated node", () => {
     const watch = script.watch(CONFIG, { requireLeader: true });
     script.isolate(2);
     const startRevision = script.probe();
-    script.wait(6);
+    expect(script.kindsAfter(13)).toEqual([]);
     watch.end("server", "no leader");
-    expect(script.kindsAfter(10)).toEqual([]);
+    expect(script.kindsAfter(5)).toEqual([]);
     script.nodeId = 3;
     script.watch(CONFIG, { startRevision }).send();
     expect(script.kindsAfter(60)).toEqual([]);

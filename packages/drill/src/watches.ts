@@ -78,7 +78,7 @@ const READ_TO_WATCH_US = 10 * SECOND_US;
 const REPORT_LAG_US = 2 * SECOND_US;
 /** A node ends the streams that require a leader after about 5 s, and the client must then move. */
 const STALE_US = 12 * SECOND_US;
-/** A client that has left the isolated node is failing over, which can take several attempts. */
+/** A client whose watch requires a leader, or has ended, may need several attempts to fail over. */
 const STALE_AFTER_END_US = 20 * SECOND_US;
 
 function reports({ range, noPut, noDelete }: WatchedRange, { key, deletes }: Change): boolean {
@@ -203,7 +203,7 @@ export class WatchTracker {
     if (revision >= (this.#reads.get(id)?.revision ?? 0)) {
       this.#reads.delete(id);
       this.#reads.set(id, read);
-      dropOldest(this.#reads, READS_MAX);
+      this.#forgetOldReads();
     }
     for (const subscription of this.#subscriptions.values()) {
       const isCurrent = revision >= (subscription.compaction?.revision ?? Infinity);
@@ -216,8 +216,8 @@ export class WatchTracker {
     for (const subscription of this.#subscriptions.values()) this.#expect(subscription, change);
   }
 
-  /** Stops following a key that the client has locked. It watched the key only to wait for it. */
-  locked(key: string): void {
+  /** Stops following the watches on one key. */
+  ignoreKey(key: string): void {
     for (const [id, { range }] of this.#subscriptions) {
       if (range.rangeEnd === "" && range.key === key) this.#subscriptions.delete(id);
     }
@@ -265,7 +265,7 @@ export class WatchTracker {
         ...common,
         ...staleDefect(subscription, waitedUs),
         id: `stale ${rangeId(range)}`,
-        patienceUs: watch.end === null ? STALE_US : STALE_AFTER_END_US,
+        patienceUs: watch.end === null && !watch.requireLeader ? STALE_US : STALE_AFTER_END_US,
         doubt: this.#missingFacts(subscription),
       };
     }
@@ -323,6 +323,14 @@ export class WatchTracker {
     const other = watches.findLast((watch) => watch.end === null && subscriptionKey(watch) === id);
     if (other === undefined) this.#subscriptions.delete(id);
     else subscription.watch = other;
+  }
+
+  /** Bounds the number of reads. A read of one key is dropped before that of a whole range. */
+  #forgetOldReads(): void {
+    if (this.#reads.size <= READS_MAX) return;
+    const older = [...this.#reads].slice(0, READS_MAX / 2);
+    const [id] = older.find(([, { range }]) => range.rangeEnd === "") ?? older[0]!;
+    this.#reads.delete(id);
   }
 
   /** Bounds the number of watches. An open watch is dropped last, together with its subscription. */

@@ -89,6 +89,9 @@ export class Prober {
     const choice = chooseKey(range, existing, avoided);
     if (choice === null) return [];
     const { key, exists } = choice;
+    // A watch on one key may have been meant to end with that key.
+    const hasVanished = !exists && range.rangeEnd === "" && this.#values.has(key);
+    if (hasVanished && !this.#created.has(key)) return [];
     if (noPut && exists && !this.#created.has(key)) return [];
     const revision = await this.#put(kv, range, key, exists);
     if (revision === null) return [];

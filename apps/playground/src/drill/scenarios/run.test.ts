@@ -17,7 +17,11 @@ function drillOf(pid = PID) {
   const view = clusterOf([{ role: "leader", leaderId: 1 }, { leaderId: 1 }, { leaderId: 1 }]);
   const emitted: ObservationBody[] = [];
   let listener: Parameters<ObservationStream["onChange"]>[0] | undefined;
-  const cluster = { heal: vi.fn(), revokeLease: vi.fn(async () => {}), processes: () => [] };
+  const cluster = {
+    heal: vi.fn(),
+    revokeLease: vi.fn(async () => {}),
+    processes: vi.fn((): object[] => []),
+  };
   const stream = {
     view: () => view,
     caughtUp: async () => {},
@@ -98,6 +102,15 @@ test("a fault that cannot be injected makes the scenario inconclusive, and the c
   cluster.revokeLease.mockRejectedValue(new Error("no leader"));
   expect(await run("lease-revoked")).toMatchObject({ status: "inconclusive", reason: "no leader" });
   expect(cluster.heal).toHaveBeenCalled();
+});
+
+test("nodes that do not respond make the scenario inconclusive instead of blaming the program", async () => {
+  const { run, cluster } = drillOf();
+  // The cluster has no route to this node, so every read fails.
+  cluster.processes.mockReturnValue([{ nodeId: 1, health: "running" }]);
+  const result = await run("lease-revoked");
+  expect(result).toMatchObject({ status: "inconclusive", findings: [] });
+  expect(result.reason).toContain("responded too slowly");
 });
 
 test("a program may exit once it has lost its lease", async () => {

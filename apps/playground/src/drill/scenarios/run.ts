@@ -17,6 +17,7 @@ import type { ClientFaultAction } from "@raftarium/faults";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { nowUs, sleep } from "../../base/clock.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
+import { Canary } from "./canary.ts";
 import type { Prober, ProtectedKeys } from "./probes.ts";
 import type { DrillContext, Finding, Scenario, ScenarioResult } from "./scenario.ts";
 import { POLL_MS, waitUntilSteady } from "./startup.ts";
@@ -46,6 +47,8 @@ const CLUSTER_US_MAX = 60 * SECOND_US;
 const SETTLED_US = 0.4 * SECOND_US;
 /** The drill waits for the renewal of a lease with at most this TTL before it moves on. */
 const CONFIRMED_TTL_US_MAX = 30 * SECOND_US;
+/** A wait may take this many times as long as planned if the host stalls. */
+const SLOWDOWN_MAX = 3;
 const LOAD_US_MAX = 10 * SECOND_US;
 const PROBED_RANGES_MAX = 16;
 /** A process must be unable to work for this long before its CPU time counts against it. */
@@ -61,6 +64,8 @@ export class Run {
   readonly #startedUs = nowUs();
   readonly #findings = new Map<string, Finding>();
   readonly #doubts: Doubt[] = [];
+  readonly #canary: Canary;
+  readonly #changeCount: number;
   #concerns: readonly Concern[] = [];
   #model: ClientModel;
   /** True if the program only polled when the scenario began. */
@@ -68,6 +73,7 @@ export class Run {
   #faultAtUs = this.#startedUs;
   #outageUs: number | null = null;
   #sampledAtUs = 0;
+  #responsiveAtUs = this.#startedUs;
   #quorumAtUs = this.#startedUs;
   /** True while the program is being restarted on purpose. */
   #isRestarting = false;
@@ -77,6 +83,8 @@ export class Run {
     this.#model = model;
     this.title = title;
     this.cluster = state.playground.cluster;
+    this.#canary = new Canary(this.cluster);
+    this.#changeCount = model.watches.changeCount;
     const recoveryUs = state.recoveryMs === undefined ? RECOVERY_US : state.recoveryMs * 1000;
     // A defect that is found during this scenario must not shorten its other waits.
     this.#patience = { recoveryUs, known: new Set(state.known) };
@@ -171,11 +179,15 @@ export class Run {
     await playground.stream.caughtUp();
     subject.advance();
     const deadlineUs = cluster.now.clockUs + limitUs;
+    const wallDeadlineUs = nowUs() + SLOWDOWN_MAX * limitUs + CLUSTER_US_MAX;
     for (; ; await sleep(POLL_MS)) {
       signal.throwIfAborted();
       this.#assess();
       if (condition()) return true;
       if (cluster.now.clockUs >= deadlineUs) return false;
+      if (nowUs() > wallDeadlineUs || nowUs() - this.#responsiveAtUs > CLUSTER_US_MAX) {
+        throw new Error("the nodes responded too slowly; run the drill on a less busy machine");
+      }
       progress(typeof activity === "string" ? activity : activity());
     }
   }
@@ -277,6 +289,10 @@ export class Run {
     // This probe comes last, because the read that it may cause would hide a skipped change.
     if (!this.#isDamaged() && (await this.probe()) > 0) await this.settle();
     this.#outageUs = outageUs;
+    const { watches, traffic } = this.model;
+    if (watches.changeCount === this.#changeCount && traffic.servedAtUs < this.#startedUs) {
+      throw new NotExercised("no watched key changed, and the program made no call; try --load");
+    }
   }
 
   /** Plays a script, removes its faults and returns the result. */
@@ -367,6 +383,11 @@ export class Run {
       else this.#doubts.push(concern.doubt);
     }
     this.#sampleCpu();
+    const { cluster } = subject.detector;
+    const isWaiting =
+      cluster.isServing && this.#concerns.some(({ waitedUs }) => waitedUs > SECOND_US);
+    cluster.isOverloaded = isWaiting && this.#canary.isSlow();
+    if (!cluster.isOverloaded) this.#responsiveAtUs = nowUs();
   }
 
   #withWaitNote(concern: Concern): Defect {
@@ -432,6 +453,7 @@ export class Run {
 
   async #removeFaults(): Promise<void> {
     const { subject, playground, signal } = this.#state;
+    subject.detector.cluster.isOverloaded = false;
     this.resumeProgram();
     await subject.setFault("restore");
     await this.cluster.heal();
