@@ -1,8 +1,15 @@
 /** Describes observations about clients' watches, leases and lease-based locks. */
-import { locksOf, type LeaseView, type LockContender, type LockView } from "@raftarium/observer";
+import {
+  blocksResponses,
+  clientById,
+  locksOf,
+  type LeaseView,
+  type LockContender,
+  type LockView,
+} from "@raftarium/observer";
 import { event, type Describers, type DescribedEvent, type FeedEvent } from "./feed-event.ts";
 import { richText, strong, type TextSpan } from "./spans.ts";
-import { isLockKey, contenderName, programName, shortLeaseId } from "./programs.ts";
+import { isLockKey, contenderName, programNameIn, shortLeaseId } from "./programs.ts";
 
 function formatContender(contender: LockContender): TextSpan {
   const { name, language, isNamed } = contenderName(contender);
@@ -71,7 +78,7 @@ function describeWatchers(described: DescribedEvent<"watchers-changed">): FeedEv
   const added = body.watchers.find(({ client }) => !known.has(client.address));
   const [range] = added?.ranges.filter((each) => !isLockKey(each, view)) ?? [];
   if (added === undefined || range === undefined) return null;
-  const clientName = strong(programName(added.client).name);
+  const clientName = strong(programNameIn(view, added.client).name);
   return event(null, richText`${clientName} watches ${strong(range)}, at node ${nodeId}`, {
     isBarrier: false,
   });
@@ -82,9 +89,11 @@ export const programDescribers: Describers = {
   "watchers-changed": describeWatchers,
   "watcher-notified"({ body: { client, count, description }, view }) {
     if (isLockKey(description.split("=")[0] ?? "", view)) return null;
-    const { name } = programName(client);
+    const { name } = programNameIn(view, client);
     const more = count > 1 ? ` and ${count - 1} more` : "";
-    const words = richText`${name} received ${description}${more}`;
+    const words = blocksResponses(clientById(view, client.id ?? "")?.fault)
+      ? richText`${description}${more} was held back from ${name}`
+      : richText`${name} received ${description}${more}`;
     return event(null, words, { tone: "quiet", isBarrier: false, underLoad: null });
   },
 };

@@ -4,7 +4,7 @@ import { staleReadOf, type RequestView } from "@raftarium/observer";
 import { counted, event, formatDuration } from "./feed-event.ts";
 import type { FeedEvent, Describers, DescribedEvent } from "./feed-event.ts";
 import { richText, strong, type TextSpan } from "./spans.ts";
-import { isLeaseMaintenance, programName } from "./programs.ts";
+import { isLeaseMaintenance, programNameIn } from "./programs.ts";
 import { stripEtcdPrefix } from "./format.ts";
 
 type RequestSummary = Pick<RequestView, "description" | "intent">;
@@ -129,7 +129,8 @@ export const requestDescribers: Describers = {
       return event(null, words, { key, isBarrier: false });
     }
     const last = strong(requestText(body));
-    const clientName = body.client === undefined ? "A client" : programName(body.client).name;
+    const clientName =
+      body.client === undefined ? "A client" : programNameIn(view, body.client).name;
     const one = richText`${clientName} asked node ${nodeId}${requestSpan}`;
     const some = (count: number) =>
       count === 1 ? one : richText`Clients made ${count} requests, the last: ${last}`;

@@ -40,7 +40,14 @@ const LIBRARIES: readonly (readonly [string, string])[] = [
   ["grpc-c", ""],
 ];
 
+/** Returns true for an executable that runs programs of any purpose, and therefore names none. */
+function isRuntime(command: string): boolean {
+  return command === "node" || command === "java" || command.startsWith("python");
+}
+
 function languageOf(token: string): string | undefined {
+  // This is the whole user agent of Node.js's `fetch`.
+  if (token === "node") return "Node.js";
   return LIBRARIES.find(([library]) => token.toLowerCase().startsWith(library))?.[1];
 }
 
@@ -68,7 +75,9 @@ export function clientName(client: ClientState): ProgramName {
   const { name, command, pid } = client;
   const derived = programName({ address: client.host, agent: client.agent });
   if (name === "" && (derived.isNamed || command === "")) return derived;
-  return { name: name || command, language: name === "" ? `pid ${pid}` : "", isNamed: true };
+  if (name !== "") return { name, language: "", isNamed: true };
+  const language = `pid ${pid}`;
+  return isRuntime(command) ? { ...derived, language } : { name: command, language, isNamed: true };
 }
 
 /** The number of calls above which a client is no longer taken for a one-off command. */
@@ -85,6 +94,12 @@ export function isLongLived(client: ClientState): boolean {
 function longLivedClientOf({ id }: ClientView, view: ClusterView): ClientState | undefined {
   const client = id === undefined ? undefined : clientById(view, id);
   return client !== undefined && isLongLived(client) ? client : undefined;
+}
+
+/** Names the client of a request or a watch in the same way as its row on the stage. */
+export function programNameIn(view: ClusterView, client: ClientView): ProgramName {
+  const known = longLivedClientOf(client, view);
+  return known === undefined ? programName(client) : clientName(known);
 }
 
 export interface Program extends ProgramName {
@@ -160,8 +175,7 @@ export function programKey(client: ClientView, watches: boolean, view: ClusterVi
 export function programsOf(view: ClusterView): readonly Program[] {
   const drafts = new Map<string, Draft>();
   const draftOf = (client: ClientView, nodeId: number, watches: boolean): Draft => {
-    const known = longLivedClientOf(client, view);
-    const named = known === undefined ? programName(client) : clientName(known);
+    const named = programNameIn(view, client);
     const key = programKey(client, watches, view);
     let draft = drafts.get(key);
     if (draft === undefined) {

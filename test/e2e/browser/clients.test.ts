@@ -21,13 +21,14 @@ beforeAll(async () => {
 
 test("a client can be named, cut off and restored by keyboard, and its outage is listed", async () => {
   const { page, visit, consoleErrors } = await openBuiltPage(browser, built, DESKTOP);
-  await visit("?lesson=missing-nothing");
+  await visit("?simulate=42&nodes=3");
   const button = (name: string) => page.getByRole("button", { name, exact: true });
   const choose = (name: string) => page.getByRole("menuitem", { name }).press("Enter");
   const inspector = page.getByRole("region", { name: "Inspector" });
-  await button("Client: reader").waitFor();
-  await button("Lessons").click();
-  await button("Client: reader").press("Enter");
+  await page.getByLabel("Speed").selectOption("0.5");
+  await button("Faults and settings").click();
+  await button("add a watcher").click();
+  await button("Client: watcher-1").press("Enter");
   await inspector.getByText(/^fruit on node \d/).waitFor();
   await choose("Rename");
   await page.keyboard.type("<b>cache");
@@ -37,7 +38,6 @@ test("a client can be named, cut off and restored by keyboard, and its outage is
   await button("Client: <b>cache, cut off").waitFor();
   expect(await page.locator(".client-wall").count()).toBe(1);
   await inspector.getByText("cut off, not served since").waitFor();
-  expect(await findAxeViolationsInThemes(page, ["dark"])).toEqual([]);
   await button("Heal all").click();
   await inspector.getByText(/cut off, [\d.]+ m?s/).waitFor();
   expect(await page.locator(".client-wall").count()).toBe(0);

@@ -1,7 +1,6 @@
 /** Builds the list of actions for a client, with a reason for each one that is disabled. */
 import type { ClientFaultAction, ClusterAction } from "@raftarium/faults";
 import { leaderOf, type ClientState, type ClusterView } from "@raftarium/observer";
-import { FAULT_LABELS } from "@raftarium/scene/clients";
 import type { MenuItem } from "../ui/menu.tsx";
 
 export interface ClientAction extends MenuItem {
@@ -30,12 +29,12 @@ export function clientActionsOf(view: ClusterView, client: ClientState): readonl
       reason: connections.length === 0 ? "it has no connection" : null,
     },
     fault("Hold responses", "hold-responses", "requests pass"),
-    fault("Lose the next response", "lose-response", "to a committed write"),
+    fault("Lose the next response", "lose-response", "to a write"),
     {
-      ...fault("Restore", "restore", active === undefined ? "" : `now: ${FAULT_LABELS[active]}`),
+      ...fault("Restore", "restore", "ends the fault"),
       reason: active === undefined ? "it has no fault" : null,
     },
-    { ...fault("Refuse connections", "refuse", "resets each one"), rare: true },
+    { ...fault("Refuse connections", "refuse", ""), rare: true },
     { ...fault("Hold new watches", "hold-watches", "other calls pass"), rare: true },
     {
       name: leaseIds.length > 1 ? "Revoke leases" : "Revoke lease",

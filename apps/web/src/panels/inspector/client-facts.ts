@@ -48,7 +48,7 @@ export function formatLeases(view: ClusterView, { leaseIds }: ClientState, atUs:
     const keys = lease.keys.map(({ key }) => key);
     if (lease.keyCount > keys.length) keys.push(`${lease.keyCount - keys.length} more`);
     const attached = keys.length === 0 ? "no keys" : formatList(keys);
-    return `${leaseId}, ${left} of ${lease.ttlMs / 1000} s left: ${attached}`;
+    return `${leaseId} (TTL ${lease.ttlMs / 1000} s, ${left} s left): ${attached}`;
   });
 }
 

@@ -2,7 +2,7 @@
 import { clientName } from "@raftarium/narration";
 import { clientById, clientLabel, type ClientState, type ClusterView } from "@raftarium/observer";
 import { FAULT_LABELS } from "@raftarium/scene/clients";
-import { useState, type ReactNode } from "react";
+import { useEffect, useRef, useState, type ReactNode } from "react";
 import ClientMenu, { NAME_FIELD_ID } from "../../stage/client-menu.tsx";
 import { useCommands, useServices, useThrottledView } from "../../state/hooks.ts";
 import { seekTo } from "../../state/seek.ts";
@@ -124,6 +124,9 @@ function ClientPicker({ view: { clients = [] }, client }: ClientProps) {
 export default function ClientInspector({ clientId }: { readonly clientId: string }) {
   const { view } = useThrottledView();
   const commands = useCommands();
+  const panel = useRef<HTMLElement>(null);
+  // In a small window, the inspector opens below the visible part of the page.
+  useEffect(() => void panel.current?.scrollIntoView({ block: "nearest" }), []);
   const client = clientById(view, clientId);
   if (client === undefined) return null;
   const { fault } = client;
@@ -142,6 +145,7 @@ export default function ClientInspector({ clientId }: { readonly clientId: strin
   );
   return (
     <Panel
+      ref={panel}
       name="inspector"
       className="inspector client-inspector"
       title="Inspector"

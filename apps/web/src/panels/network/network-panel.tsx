@@ -9,6 +9,7 @@ import { Panel } from "../../ui/panel.tsx";
 import { useCommands, useServices, useTimeline } from "../../state/hooks.ts";
 import { sheets } from "../sheets.ts";
 import { AutomationGroup } from "./automation.tsx";
+import { DemoClients } from "./demo-clients.tsx";
 import { Group, useActions } from "./fields.tsx";
 import { timingOf } from "../../commands/reset-faults.ts";
 import { SHAPES, uniformSetting, partitionInto, setOnAllLinks, type Shape } from "./shapes.ts";
@@ -235,6 +236,7 @@ export default function NetworkPanel() {
       <DisksAndClocks />
       <Timing />
       <Load />
+      <DemoClients />
       <AutomationGroup />
     </Panel>
   );

@@ -1,0 +1,54 @@
+/** Starts long-lived clients, on which client faults can be tried without a program of one's own. */
+import type { ClusterAction, LongLivedClient } from "@raftarium/faults";
+import { customMachineOf } from "@raftarium/observer";
+import { isSame, useTimeline } from "../../state/hooks.ts";
+import { TextButton } from "../../ui/button.tsx";
+import { Group, useActions } from "./fields.tsx";
+
+const DEMO_NAME = /^(watcher|worker)-(\d+)$/u;
+
+function actionOf(name: string, does: LongLivedClient["does"], key = ""): ClusterAction {
+  return { kind: "client", client: { name, does, key, nodeId: null } };
+}
+
+export function DemoClients() {
+  const act = useActions();
+  const isCustom = useTimeline(({ view }) => customMachineOf(view) !== undefined);
+  const demos = useTimeline(
+    ({ view: { clients = [] } }) =>
+      clients.flatMap(({ id, connections }) => {
+        const number = DEMO_NAME.exec(id)?.[2];
+        return number === undefined
+          ? []
+          : [{ id, number: Number(number), isGone: connections.length === 0 }];
+      }),
+    isSame,
+  );
+  if (isCustom) return null;
+  const next = Math.max(0, ...demos.map(({ number }) => number)) + 1;
+  const connected = demos.filter(({ isGone }) => !isGone);
+  return (
+    <Group title="Demo clients" categories={[]}>
+      <p className="control-line">
+        <TextButton
+          title="Starts a client that watches the key fruit"
+          onClick={() => act([actionOf(`watcher-${next}`, "watch", "fruit")])}
+        >
+          add a watcher
+        </TextButton>
+        <TextButton
+          title="Starts a client that competes for the lock job"
+          onClick={() => act([actionOf(`worker-${next}`, "lock", "job")])}
+        >
+          add a lock contender
+        </TextButton>
+        <TextButton
+          aria-disabled={connected.length === 0}
+          onClick={() => act(connected.map(({ id }) => actionOf(id, "leave")))}
+        >
+          stop them
+        </TextButton>
+      </p>
+    </Group>
+  );
+}

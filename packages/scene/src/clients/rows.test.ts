@@ -1,0 +1,54 @@
+/** Tests the rows of the clients that the nodes have identified. */
+import type { ClientEvent, ClientSettings } from "@raftarium/observer";
+import { clusterOf } from "@raftarium/observer/testing";
+import { expect, test } from "vitest";
+import { rowsOf } from "./rows.ts";
+
+const AGENT = "grpc-go/1.79.1";
+
+function reported(pid: number, event: ClientEvent) {
+  return [1, { kind: "client-event", clientId: `pid-${pid}`, event }] as const;
+}
+
+/** Returns the observations of a process that connects and sends its latest of `okCount` calls. */
+function calling(pid: number, command: string, okCount: number) {
+  const identity = { id: `pid-${pid}`, host: "127.0.0.1", agent: AGENT, pid, command };
+  const address = `127.0.0.1:${pid}`;
+  const client = { id: identity.id, address, agent: AGENT };
+  const request = { requestId: String(pid), description: "k=v", write: true, client };
+  return [
+    reported(pid, { kind: "connected", address, client: identity }),
+    reported(pid, { kind: "calls", durationUs: 1, okCount, rejected: [] }),
+    [1, { kind: "request-started", ...request }],
+  ] as const;
+}
+
+function programRows(...observations: NonNullable<Parameters<typeof clusterOf>[1]>) {
+  const view = clusterOf(3, observations);
+  return rowsOf(view, view.timeUs).rows.slice(1);
+}
+
+test("long-lived processes with one user agent have a row each, and one-off commands share one", () => {
+  const rows = programRows(
+    ...calling(1, "orders", 9),
+    ...calling(2, "orders", 9),
+    ...calling(3, "etcdctl", 1),
+    ...calling(4, "etcdctl", 1),
+  );
+  expect(rows).toMatchObject([
+    { clientId: "pid-1", name: "orders", note: "pid 1" },
+    { clientId: "pid-2", name: "orders", note: "pid 2" },
+    { clientId: "pid-4", name: "A Go program ×2" },
+  ]);
+});
+
+test("a client with a fault has a row that shows it, even without any activity", () => {
+  const clients: ClientSettings[] = [
+    { clientId: "pid-1", name: "a name that is far too long for a row", fault: "cut" },
+    { clientId: "pid-2", name: "cache", fault: "lose-response" },
+  ];
+  expect(programRows([0, { kind: "client-settings-changed", clients }])).toMatchObject([
+    { name: expect.stringMatching(/^a name.{9}…$/u), alert: "cut off", isBlocked: true },
+    { name: "cache", alert: "will lose a response", isBlocked: false },
+  ]);
+});
