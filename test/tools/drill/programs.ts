@@ -68,13 +68,7 @@ export const PROGRAMS: readonly Program[] = [
   },
   {
     name: "python",
-    ...withSwitch(
-      "watch-not-resumed",
-      "compaction-ignored",
-      "events-skipped",
-      "busy-loop",
-      "no-failover",
-    ),
+    ...withSwitch("watch-not-resumed", "compaction-ignored", "events-skipped", "no-failover"),
     build: async () => ["python3", join(SOURCES, "python/service.py")],
   },
   {

@@ -7,7 +7,7 @@ const { setTimeout: sleep } = require("node:timers/promises");
 const { Etcd3 } = require("etcd3");
 
 const bug = process.argv[2];
-const REQUEST_TIMEOUT_MS = 2000;
+const REQUEST_TIMEOUT_MS = 4000;
 const RETRY_DELAY_MS = 500;
 const POLL_INTERVAL_MS = 2000;
 

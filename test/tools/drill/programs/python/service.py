@@ -14,7 +14,7 @@ import time
 BUG = sys.argv[1] if len(sys.argv) > 1 else None
 ENDPOINTS = os.environ["ETCD_ENDPOINTS"].split(",")
 TTL_SECONDS = 10
-REQUEST_TIMEOUT_SECONDS = 2
+REQUEST_TIMEOUT_SECONDS = 3
 # HTTP/1.1 has no pings, so a watch that is silent for this long is opened again.
 WATCH_TIMEOUT_SECONDS = 5
 RETRY_DELAY_SECONDS = 0.5
@@ -43,9 +43,8 @@ class Client:
     def fail_over(self, error: Exception) -> None:
         if BUG != "no-failover":
             self.index = (self.index + 1) % len(ENDPOINTS)
-        if BUG != "busy-loop":
-            print(f"retrying at {ENDPOINTS[self.index]}: {error!r}", flush=True)
-            time.sleep(RETRY_DELAY_SECONDS)
+        print(f"retrying at {ENDPOINTS[self.index]}: {error!r}", flush=True)
+        time.sleep(RETRY_DELAY_SECONDS)
 
     def stream(self, path: str, request: dict, timeout: float):
         connection = http.client.HTTPConnection(ENDPOINTS[self.index], timeout=timeout)
