@@ -35,13 +35,17 @@ test("the playground's history excludes keys that an external client wrote direc
 test("a playground watch client fails over to another node, and a paused lock holder loses its lock", async () => {
   const client = (name: string, action: string, key = "", nodeId = "0") =>
     playground.call("SetClient", { name, does: `CLIENT_DEED_${action}`, key, nodeId });
-  const waitForObservation = (kind: "watcher-notified" | "leases-changed", text: string) =>
+  const waitForObservation = (
+    kind: "watchers-changed" | "watcher-notified" | "leases-changed",
+    text: string,
+  ) =>
     eventually(`"${text}"`, async () => {
       const observations = (await playground.recorded()).filter(({ body }) => body.kind === kind);
       return observations.findLast((one) => JSON.stringify(one).includes(text))?.nodeId;
     });
   const { id: nodeId } = (await playground.nodes()).find(({ role }) => role !== "ROLE_LEADER")!;
   await client("reader", "WATCH", "fruit", nodeId);
+  await waitForObservation("watchers-changed", '"id":"reader"');
   await playground.put("fruit", "pear");
   expect(await waitForObservation("watcher-notified", "fruit=pear")).toBe(Number(nodeId));
   await playground.call("CrashNode", { nodeId });

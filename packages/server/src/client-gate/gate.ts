@@ -121,9 +121,13 @@ export class ClientGate {
         requests?.resume();
       }
     };
-    void Promise.all([this.#findProcess(connection), this.#configured]).then(([found]) => {
-      if (!connection.isClosed) serveUnlessCut(this.#clientOf(connection, found, call));
-    });
+    // A search would only delay the playground's own clients, which are known by name.
+    const isNamed = ownClientNameOf(caller.header("user-agent") ?? "") !== undefined;
+    void Promise.all([isNamed ? null : this.#findProcess(connection), this.#configured]).then(
+      ([found]) => {
+        if (!connection.isClosed) serveUnlessCut(this.#clientOf(connection, found, call));
+      },
+    );
   }
 
   #serve(
@@ -215,7 +219,7 @@ export class ClientGate {
     if (connection.client !== null) return connection.client;
     const { address, agent } = clientOf(call);
     const host = address.slice(0, address.lastIndexOf(":"));
-    const id = (connection.clientId ??= idOfAgent(host, agent));
+    const id = (connection.clientId ??= ownClientNameOf(agent) ?? agentClientId(host, agent));
     const identity = { id, host, agent, pid: found?.pid ?? 0, command: found?.command ?? "" };
     const reporter = this.#reporterOf(id);
     connection.client = { identity, reporter };
@@ -242,7 +246,7 @@ export class ClientGate {
 }
 
 /** The playground's own watch and lock clients have their names as ids, as in a simulation. */
-function idOfAgent(host: string, agent: string): string {
-  const [name = "", suffix] = agent.split(" ");
-  return suffix === PLAYGROUND_AGENT ? name : agentClientId(host, agent);
+function ownClientNameOf(agent: string): string | undefined {
+  const [name, suffix] = agent.split(" ");
+  return suffix === PLAYGROUND_AGENT ? name : undefined;
 }
