@@ -166,6 +166,7 @@ export class ClientModel {
     const isImpaired = this.fault !== undefined || this.isSuspended;
     const isWaitingForNode = this.traffic.isStranded && !isHealthy;
     if (!isServing || isImpaired || isWaitingForNode) this.#extendOutage(now);
+    this.watches.advance(now);
     this.writes.advance(now);
   }
 

@@ -158,11 +158,13 @@ describe("a lock", () => {
     return script;
   }
 
-  test("that is lost must be acquired again, unless the client releases it", () => {
+  test("that is lost must be acquired again, which is in doubt if the client releases it", () => {
     const script = holder();
     script.revoke(OLD);
     expect(script.kindsAfter(35)).toEqual(["registration-lost"]);
     script.write([], { method: "delete" });
+    expect(script.concerns()).toMatchObject([{ doubt: { about: "intent" } }]);
+    script.register(`locks/report/${NEW}`, NEW, { isLock: true });
     expect(script.concerns()).toEqual([]);
   });
 
@@ -213,11 +215,12 @@ describe("a lock", () => {
     ]);
   });
 
-  test("that is lost allows fenced writes, compare-and-swap, other keys and a new acquisition", () => {
+  test("that is lost allows fenced writes, compare-and-swap, cleanup, other keys and a new acquisition", () => {
     const script = holder();
     script.revoke(OLD);
     script.write([put("report")], { compared: [singleKey(KEY)] });
     script.write([put("report")], { compared: [singleKey("report")] });
+    script.write([{ ...put("report"), deletes: true }]);
     script.write([put("status")]);
     script.write([put("status")]);
     script.register(`locks/report/${NEW}`, NEW, { isLock: true });

@@ -51,6 +51,8 @@ export interface Registration {
   readonly lock: KeySpan | null;
   /** True while the client waits for another contender to release the lock. */
   isWaiting: boolean;
+  /** True once the client has given the key up after losing it. */
+  isReleased?: boolean;
 }
 
 const LEASES_MAX = 128;
@@ -255,7 +257,11 @@ export class LeaseTracker {
   released(key?: string): void {
     for (const registration of this.registrations()) {
       const isLost = registration.lease.end !== null && !this.#isPermanent(registration);
-      if (key === undefined ? isLost : registration.key === key) this.#remove(registration.key);
+      if (key === undefined ? !isLost : registration.key !== key) continue;
+      // A leader that steps down should campaign again, but a job that has ended need not.
+      const isTemporary = this.#temporary.has(parentPatternOf(registration.key));
+      if (isLost && !isTemporary) registration.isReleased = true;
+      else this.#remove(registration.key);
     }
   }
 
@@ -340,6 +346,9 @@ export class LeaseTracker {
     if (this.#gapAtUs >= putAtUs) doubt = missingFacts("writes and leases");
     else if (this.#temporary.has(parentPatternOf(key))) {
       doubt = { about: "intent", reason: `the program also removes keys like ${name} by itself` };
+    } else if (lost.isReleased === true) {
+      const reason = `the program released the lost ${name} and did not take it again within ${waited}; check whether it should`;
+      doubt = { about: "intent", reason };
     } else if (!this.#isPermanent(lost) && this.#failedReleaseAtUs >= lease.renewedAtUs) {
       doubt = { about: "intent", reason: `the program may have tried to release ${name}` };
     } else if (lock !== null && this.#hasUnusedLeaseSince(lease.renewedAtUs)) {

@@ -82,6 +82,7 @@ describe("a watch that is not resumed", () => {
   test("is doubted if the client has ended such a watch by itself before", () => {
     const script = new Script();
     script.watch(singleKey("jobs/1")).end("client");
+    script.wait(5);
     script.watch(singleKey("jobs/2")).end("closed", "reset");
     script.probe("jobs/2");
     expect(script.kindsAfter(40)).toEqual([]);
@@ -205,6 +206,26 @@ describe("a compaction", () => {
     expect(script.findings()[0]?.summary).toMatch(/^1 change under config\/\* never reached/u);
   });
 
+  test("is ignored by a long-polling client, which keeps closing and reopening its watch", () => {
+    const script = compacted();
+    const startRevision = script.revision + 1;
+    for (let round = 0; round < 7; round += 1) {
+      const watch = script.watch(CONFIG, { startRevision });
+      script.wait(4.5);
+      watch.end("closed", "connection");
+      expect(script.kindsAfter(0.5)).toEqual([]);
+    }
+    script.watch(CONFIG, { startRevision });
+    expect(script.kindsAfter(0)).toEqual(["compaction-ignored"]);
+  });
+
+  test("is of no concern once the client has stopped watching for good", () => {
+    const script = compacted();
+    script.watch().end("client");
+    script.wait(5);
+    expect(script.concerns()).toEqual([]);
+  });
+
   test("is handled by a read, after which the client must still watch again", () => {
     const script = compacted();
     script.read();
@@ -215,13 +236,13 @@ describe("a compaction", () => {
 });
 
 describe("a watch on an isolated node", () => {
-  test("is stale once a change has not arrived for 12 s", () => {
+  test("is stale once a change has not arrived for 15 s", () => {
     const script = new Script();
     script.watch();
     script.isolate(2);
     expect(script.kindsAfter(30)).toEqual([]);
     script.probe();
-    expect(script.kindsAfter(11)).toEqual([]);
+    expect(script.kindsAfter(14)).toEqual([]);
     expect(script.kindsAfter(1)).toEqual(["stale-on-isolated-node"]);
   });
 
@@ -230,9 +251,9 @@ describe("a watch on an isolated node", () => {
     const watch = script.watch(CONFIG, { requireLeader: true });
     script.isolate(2);
     const startRevision = script.probe();
-    expect(script.kindsAfter(13)).toEqual([]);
+    expect(script.kindsAfter(16)).toEqual([]);
     watch.end("server", "no leader");
-    expect(script.kindsAfter(5)).toEqual([]);
+    expect(script.kindsAfter(3)).toEqual([]);
     script.nodeId = 3;
     script.watch(CONFIG, { startRevision }).send();
     expect(script.kindsAfter(60)).toEqual([]);

@@ -60,6 +60,8 @@ interface Subscription extends WatchedRange {
   missed: Change[];
   /** The last compaction response, until the client reads the range. */
   compaction: { readonly revision: number; readonly atUs: number } | null;
+  /** Set when the client ends the watch itself. A long-polling client reopens it soon. */
+  closed: (Moment & { readonly isDisturbed: boolean }) | null;
 }
 
 interface Read extends Moment {
@@ -74,10 +76,12 @@ const READS_MAX = 256;
 const MISSED_MAX = 64;
 /** A watch continues a read of its range if it follows the read within this time. */
 const READ_TO_WATCH_US = 10 * SECOND_US;
+/** A client that has ended a watch is still interested if it watches again within this time. */
+const REOPEN_US = 4 * SECOND_US;
 /** The time by which a node's reports may lag, so that a crash or a gap can have lost them. */
 const REPORT_LAG_US = 2 * SECOND_US;
-/** A node ends the streams that require a leader after about 5 s, and the client must then move. */
-const STALE_US = 12 * SECOND_US;
+/** This allows for a client that rereads every 10 s and then needs a timeout to fail over. */
+const STALE_US = 15 * SECOND_US;
 /** A client whose watch requires a leader, or has ended, may need several attempts to fail over. */
 const STALE_AFTER_END_US = 20 * SECOND_US;
 
@@ -142,8 +146,9 @@ export class WatchTracker {
     this.#watches.set(watchKey(node, event), watch);
     this.#forgetOldWatches();
     const known = this.#subscriptions.get(subscriptionKey(watched));
-    if (known !== undefined) {
+    if (known?.closed === null) {
       known.watch = watch;
+      if (known.missed.length === 0) known.compaction = null;
       return;
     }
     const read = this.lastReadOf(range);
@@ -152,12 +157,17 @@ export class WatchTracker {
       ...watched,
       watch,
       fromRevision: continues ? read.revision + 1 : fromRevision,
-      missed: [],
-      compaction: null,
+      missed: known?.missed ?? [],
+      compaction: known !== undefined && known.missed.length > 0 ? known.compaction : null,
+      closed: null,
     };
     this.#subscriptions.set(subscriptionKey(watched), subscription);
     dropOldest(this.#subscriptions, SUBSCRIPTIONS_MAX);
-    for (const change of history()) this.#expect(subscription, change);
+    // Changes that the client has already been told about must not count twice.
+    const seenRevision = known?.watch.sentRevision ?? 0;
+    for (const change of history()) {
+      if (change.revision > seenRevision) this.#expect(subscription, change);
+    }
   }
 
   sent(node: NodeRef, event: ClientEventOf<"watch-sent">, now: Moment): void {
@@ -190,8 +200,16 @@ export class WatchTracker {
       this.compactionCount += 1;
       subscription.compaction = { revision: compactRevision, atUs: now.atUs };
     } else if (cause === "client" || (cause === "closed" && isDeliberate)) {
-      this.#unsubscribe(subscription);
-      if (!isDisturbed) this.#temporary.add(patternOf(watch.range.key));
+      this.#close(subscription, now, isDisturbed);
+    }
+  }
+
+  /** Drops the subscriptions that the client has ended and has not reopened. */
+  advance(now: Moment): void {
+    for (const [id, { range, closed }] of this.#subscriptions) {
+      if (closed === null || now.clockUs - closed.clockUs < REOPEN_US) continue;
+      this.#subscriptions.delete(id);
+      if (!closed.isDisturbed) this.#temporary.add(patternOf(range.key));
       dropOldest(this.#temporary, SUBSCRIPTIONS_MAX);
     }
   }
@@ -245,9 +263,10 @@ export class WatchTracker {
   concerns(situation: Situation): Concern[] {
     const isOverdue = ({ watch, missed: [oldest] }: Subscription): boolean =>
       oldest !== undefined && (watch.end !== null || isNoticeable(oldest, situation.now));
-    return [...this.#subscriptions.values()]
-      .filter(isOverdue)
-      .map((subscription) => this.#concernOf(subscription, situation));
+    return [...this.#subscriptions.values()].filter(isOverdue).map((subscription) => {
+      const concern = this.#concernOf(subscription, situation);
+      return subscription.closed === null ? concern : { ...concern, patienceUs: Infinity };
+    });
   }
 
   #concernOf(subscription: Subscription, situation: Situation): Concern {
@@ -293,6 +312,7 @@ export class WatchTracker {
 
   #expect(subscription: Subscription, change: Change): void {
     if (change.revision < subscription.fromRevision || !reports(subscription, change)) return;
+    if (subscription.closed !== null || subscription.missed.includes(change)) return;
     if (this.#isNearCrash(change)) return;
     this.changeCount += 1;
     for (const watch of this.#watches.values()) if (wasSent(watch, change)) return;
@@ -316,13 +336,18 @@ export class WatchTracker {
     return this.#crashesAtUs.some((us) => atUs >= us - REPORT_LAG_US && atUs <= us + afterUs);
   }
 
-  /** Ends a subscription, unless the client has another open watch on the same range. */
-  #unsubscribe(subscription: Subscription): void {
+  /** Closes a subscription, unless the client has another open watch on the same range. */
+  #close(subscription: Subscription, now: Moment, isDisturbed: boolean): void {
     const id = subscriptionKey(subscription);
     const watches = [...this.#watches.values()];
     const other = watches.findLast((watch) => watch.end === null && subscriptionKey(watch) === id);
-    if (other === undefined) this.#subscriptions.delete(id);
-    else subscription.watch = other;
+    if (other !== undefined) {
+      subscription.watch = other;
+      return;
+    }
+    subscription.closed = { ...now, isDisturbed };
+    // The client chose not to wait for the changes that were just on their way.
+    subscription.missed = subscription.missed.filter((change) => isNoticeable(change, now));
   }
 
   /** Bounds the number of reads. A read of one key is dropped before that of a whole range. */

@@ -114,8 +114,11 @@ export class WriteTracker {
   }
 
   #checkLock(write: Write, registrations: readonly Registration[], now: Moment): void {
-    const locks = registrations.filter(({ lock, isWaiting }) => lock !== null && !isWaiting);
-    for (const { key } of write.changes) {
+    const locks = registrations.filter(({ lock, isWaiting, isReleased }) => {
+      return lock !== null && !isWaiting && isReleased !== true;
+    });
+    // A delete is usually the cleanup of a leader that steps down.
+    for (const { key } of write.changes.filter(({ deletes }) => !deletes)) {
       const pattern = parentPatternOf(key);
       const guards = this.#guards.get(pattern);
       const guarding = locks.filter(({ lock }) => guards?.has(lock!.key) ?? true);
