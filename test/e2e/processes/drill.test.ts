@@ -1,6 +1,6 @@
 /** Tests `pnpm drill` with real processes: one finding and its link, bad programs, and signals. */
 import { execFileSync } from "node:child_process";
-import { copyFileSync, existsSync, mkdtempSync, readFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
@@ -31,7 +31,10 @@ function parents(): ReadonlyMap<number, number> {
 }
 
 test.concurrent("the example's bug is found, and its link opens after the run", async (context) => {
-  copyFileSync(join(root, "examples/drill/service.mjs"), join(directory, "service.mjs"));
+  const example = readFileSync(join(root, "examples/drill/service.mjs"), "utf8");
+  // Longer timeouts keep the lease alive on a busy host.
+  const patient = example.replace("TTL: 5", "TTL: 60").replace("timeout(1500)", "timeout(20_000)");
+  writeFileSync(join(directory, "service.mjs"), patient);
   const files = "--json out/bug.json --junit out/bug.xml --recording out/bug.jsonl.gz";
   const running = drill(context, `--only lease-revoked --wait 3 ${files} -- node service.mjs`);
   expect(await running.ended, running.output()).toBe(1);

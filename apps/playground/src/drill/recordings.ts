@@ -89,8 +89,8 @@ export async function loadRecording(path: string): Promise<LoadedRecording> {
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     const got = code === "ENOENT" ? "no such file" : code === "EISDIR" ? "a directory" : message;
-    const reason = error instanceof RecordingError ? message : `expected a recording, got ${got}`;
-    throw new UsageError(`cannot open ${path}: ${reason}`, { cause: error });
+    const reason = `cannot open ${path}: expected a recording, got ${got}`;
+    throw new UsageError(error instanceof RecordingError ? message : reason, { cause: error });
   }
 }
 

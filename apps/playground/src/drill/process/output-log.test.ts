@@ -34,9 +34,9 @@ test("a flood is limited to a rate, and the discarded bytes are counted", () => 
   const { write, advance, texts } = createLog();
   write("flood\n".repeat(BURST_LINES + 1_000));
   advance(1);
-  write("flood\nagain\n");
+  write("again\n");
   expect(texts().slice(BURST_LINES)).toEqual([
-    "[the drill discarded 6,006 bytes of output]",
+    "[the drill discarded 6,000 bytes of output]",
     "again",
   ]);
   for (let step = 0; step < 1_000; step += 1) {
@@ -44,6 +44,21 @@ test("a flood is limited to a rate, and the discarded bytes are counted", () => 
     write("flood\n".repeat(1_000));
   }
   expect(texts().length).toBeLessThan(BURST_LINES + 12 * LINES_PER_SECOND);
+});
+
+test("the rest of a discarded line is discarded too", () => {
+  const { write, advance, texts } = createLog();
+  write(`${"flood\n".repeat(BURST_LINES)}flo`);
+  advance(1);
+  write("od\nagain\n");
+  expect(texts().slice(BURST_LINES)).toEqual(["[the drill discarded 6 bytes of output]", "again"]);
+});
+
+test("the end of a burst appears once the program falls silent", async () => {
+  const { write, texts } = createLog();
+  write(`${"frame\n".repeat(BURST_LINES + 100)}caused by: timeout\n`);
+  await expect.poll(() => texts().at(-1)).toBe("caused by: timeout");
+  expect(texts()).toContain("[the drill discarded 546 bytes of output]");
 });
 
 test("the last lines of a flood are kept, because they may explain an exit", () => {

@@ -18,8 +18,10 @@ export const LINES_PER_SECOND = 20;
 /** The number of lines that are kept from a burst, such as a stack trace. */
 export const BURST_LINES = 500;
 const LINES_MAX = 10_000;
-/** The number of discarded lines that are recovered at the end, since they often explain an exit. */
+/** The number of discarded lines that are recovered after a flood, since they often explain an exit. */
 const LAST_LINES = 10;
+/** A flood has ended once the pipe has been silent for this long. */
+const SILENCE_MS = 500;
 const NEWLINE = 0x0a;
 const EMPTY: Buffer = Buffer.alloc(0);
 
@@ -36,7 +38,11 @@ export class OutputLog {
   /** Reads a pipe until it closes. */
   read(pipe: Readable, stream: OutputLine["stream"]): void {
     const reader = new LineReader(this.#nowUs, (text) => this.#add(stream, text));
-    pipe.on("data", (chunk: Buffer) => reader.push(chunk));
+    const silence = setTimeout(() => reader.endFlood(), SILENCE_MS).unref();
+    pipe.on("data", (chunk: Buffer) => {
+      reader.push(chunk);
+      silence.refresh();
+    });
     pipe.on("error", () => {}).once("close", () => reader.end());
   }
 
@@ -75,8 +81,11 @@ class LineReader {
     let from = 0;
     if (this.#droppedBytes > 0) {
       // Resume at the start of a line, and only with a second's worth of tokens.
-      from = this.#tokens >= LINES_PER_SECOND ? chunk.indexOf(NEWLINE) + 1 : 0;
-      if (from === 0) return this.#drop(chunk);
+      if (this.#tokens < LINES_PER_SECOND) return this.#drop(chunk);
+      if (this.#droppedTail.at(-1) !== NEWLINE) {
+        from = chunk.indexOf(NEWLINE) + 1;
+        if (from === 0) return this.#drop(chunk);
+      }
       this.#reportDropped(this.#droppedBytes + from);
     }
     while (from < chunk.length) {
@@ -90,21 +99,20 @@ class LineReader {
     }
   }
 
+  /** Reports the output that was discarded, and recovers its last lines. */
+  endFlood(): void {
+    if (this.#droppedBytes === 0) return;
+    const isWhole = this.#droppedTail.length === this.#droppedBytes;
+    const lines = this.#droppedTail.toString("latin1").split(/(?<=\n)/);
+    const lastLines = lines.slice(isWhole ? 0 : 1).slice(-LAST_LINES);
+    const last = Buffer.from(lastLines.join(""), "latin1");
+    this.#reportDropped(this.#droppedBytes - last.length);
+    this.#tokens += lastLines.length;
+    this.push(last);
+  }
+
   end(): void {
-    if (this.#droppedBytes > 0) {
-      const isWhole = this.#droppedTail.length === this.#droppedBytes;
-      const lines = this.#droppedTail.toString("latin1").split(/(?<=\n)/);
-      const last = Buffer.from(
-        lines
-          .slice(isWhole ? 0 : 1)
-          .slice(-LAST_LINES)
-          .join(""),
-        "latin1",
-      );
-      this.#reportDropped(this.#droppedBytes - last.length);
-      this.#tokens = BURST_LINES;
-      this.push(last);
-    }
+    this.endFlood();
     if (this.#partial.length > 0) this.#finishLine();
   }
 
