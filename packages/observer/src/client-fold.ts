@@ -28,6 +28,8 @@ export function clientById(view: ClusterView, clientId: string): ClientState | u
 /** Returns the client's name, or else its command and pid, or else its user agent, or else its id. */
 export function clientLabel({ id, name, command, pid, agent }: ClientState): string {
   if (name !== "") return name;
+  // The id of a demo client is its name, with which its user agent begins.
+  if (agent.startsWith(`${id} `)) return id;
   return command === "" ? agent || id : `${command} (pid ${pid})`;
 }
 

@@ -39,7 +39,7 @@ test("a client can be named, cut off and restored by keyboard, and its outage is
   expect(await page.locator(".client-wall").count()).toBe(1);
   await inspector.getByText("cut off, not served since").waitFor();
   await button("Heal all").click();
-  await inspector.getByText(/cut off, [\d.]+ m?s/).waitFor();
+  await inspector.getByText(/cut off, [\d.]+\sm?s/).waitFor();
   expect(await page.locator(".client-wall").count()).toBe(0);
   expect(consoleErrors).toEqual([]);
   await page.context().close();

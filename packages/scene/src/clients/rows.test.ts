@@ -52,3 +52,12 @@ test("a client with a fault has a row that shows it, even without any activity",
     { name: "cache", alert: "will lose a response", isBlocked: false },
   ]);
 });
+
+test("a client that made few calls keeps its row after an outage", () => {
+  const [connected] = calling(1, "orders", 1);
+  const reset = reported(1, { kind: "disconnected", address: "127.0.0.1:1", byGate: true });
+  expect(programRows(connected)).toEqual([]);
+  expect(programRows(connected, reset, connected)).toMatchObject([
+    { clientId: "pid-1", state: "connected to node 1" },
+  ]);
+});

@@ -72,6 +72,9 @@ function formatCause(cause: OutageCause): string {
 }
 
 export function formatOutage({ cause, fromUs, toUs }: ClientOutage): string {
-  const length = toUs === null ? "not served since" : formatDuration((toUs - fromUs) / 1000);
+  const length =
+    toUs === null
+      ? "not served since"
+      : formatDuration((toUs - fromUs) / 1000).replace(" ", "\u00A0");
   return `${formatCause(cause)}, ${length}`;
 }
