@@ -19,6 +19,8 @@ export interface ClusterOptions extends TimeOptions {
   readonly attached?: AttachedHooks;
   /** True if the playground outlives its terminal. */
   readonly keepRunning?: boolean;
+  /** True if no browser competes with the nodes for the CPU. */
+  readonly isUnattended?: boolean | undefined;
 }
 
 /**
@@ -27,10 +29,14 @@ export interface ClusterOptions extends TimeOptions {
  */
 const NODE_NICENESS = 5;
 
-function superviseNodes({ keepRunning }: ClusterOptions, onChange: (view: ProcessView) => void) {
+function superviseNodes(
+  { keepRunning, isUnattended }: ClusterOptions,
+  onChange: (view: ProcessView) => void,
+) {
   // Only Linux schedules by session. A node in the terminal's session would exit when it closes.
   const sharesSession = process.platform === "linux" && keepRunning !== true;
-  return createSupervisor({ onChange, niceness: NODE_NICENESS, sharesSession });
+  const niceness = isUnattended === true ? 0 : NODE_NICENESS;
+  return createSupervisor({ onChange, niceness, sharesSession });
 }
 
 export type Cluster = ReturnType<typeof createCluster>;

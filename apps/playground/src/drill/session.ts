@@ -88,6 +88,7 @@ function startCluster({ options, assets, progress }: SessionContext): Promise<Pl
       allowOrigin: [],
       keepRunning: false,
       dev: false,
+      isUnattended: true,
       report: (text) => progress.note(text),
     },
     () => assets,

@@ -55,6 +55,7 @@ export async function prepareLocalNodes(
         isSpeedDefault,
         leaseReads,
         keepRunning,
+        isUnattended: options.isUnattended,
         buggy,
       });
       const membership = createMembership({ cluster, stream, directory, specOf });
