@@ -51,6 +51,26 @@ describe("disk failure", () => {
     expect(new Rig(next).open().recovered).toEqual(found);
   });
 
+  test("recovery deletes the previous snapshot only after the newest one's name is durable", () => {
+    const rig = new Rig();
+    const storage = rig.open();
+    rig.persist(storage, { entries: entries(1, 9, 1) });
+    rig.snapshot(storage, 4, 1, {});
+    rig.fault = ({ kind }) => (kind === "sync-directory" ? "EIO" : null);
+    storage.writeSnapshotChunk(snapshotChunk(8, 1, { done: true }), () => undefined);
+    rig.run();
+    expect(rig.disk.isDurable(snapshotName(8))).toBe(false);
+
+    const wasDurable: boolean[] = [];
+    rig.fault = ({ kind, path }) => {
+      const isDeletion = kind === "remove" && path === snapshotName(4);
+      if (isDeletion) wasDurable.push(rig.disk.isDurable(snapshotName(8)));
+      return null;
+    };
+    expect(rig.open().recovered.snapshot?.index).toBe(8);
+    expect(wasDurable).toEqual([true]);
+  });
+
   test("a failure at any disk operation of a snapshot is fatal and leaves the log recoverable", () => {
     const runWithFailure = (failAt: number): Rig => {
       const rig = new Rig();
@@ -222,6 +242,28 @@ describe("full disk", () => {
       ...entries(4, 5, 1),
       entry(6, 1, 30_000),
     ]);
+  });
+
+  test("recovering from a full disk creates no segment before the newest one is durably started", () => {
+    const rig = new Rig();
+    const storage = rig.open();
+    rig.persist(storage, { entries: entries(1, 3, 1, 1000) });
+    rig.fault = ({ kind, path }) => (kind === "write" && path.endsWith(".tmp") ? "ENOSPC" : null);
+    storage.writeSnapshotChunk(snapshotChunk(3, 1), () => undefined);
+    while (rig.step());
+    expect(storage.stats().writable).toBe(false);
+
+    // This write starts the second segment, and the ticks check for free space in the meantime.
+    storage.persist({ hardState: null, entries: [entry(4, 1, 2000)] }, () => undefined);
+    for (let ticks = 0; ticks < 4; ticks += 1) rig.tick();
+    const crashed = rig.copy();
+    // The power loss keeps the names of new files, but not the data that was never synced.
+    for (const { path } of crashed.disk.files()) {
+      crashed.disk.place(path, crashed.disk.durableContent(path) ?? new Uint8Array(0));
+    }
+    expect(crashed.open().recovered.entries).toHaveLength(3);
+    for (let runs = 0; runs < 3; runs += 1) rig.run();
+    expect(storage.stats().writable).toBe(true);
   });
 
   test("an fsync that fails with ENOSPC is fatal instead of being retried", () => {

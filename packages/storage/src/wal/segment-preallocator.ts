@@ -32,6 +32,11 @@ export class SegmentPreallocator {
   /** The preallocated segment, which is empty and has a durable directory entry. */
   #prepared: OpenSegment | null = null;
   #preparing = false;
+  /**
+   * True from `take` until the taken segment's first frame is durable. No segment is created in that
+   * time, because recovery takes two unstarted segments as proof that the first one was corrupted.
+   */
+  #isStarting = false;
   #onPrepared: (() => void) | null = null;
 
   constructor(io: StorageIo, segmentBytes: number, lastSequence: () => number) {
@@ -66,15 +71,22 @@ export class SegmentPreallocator {
       info.bytes = bytesMin;
     }
     this.#prepared = null;
+    this.#isStarting = true;
     return segment;
+  }
+
+  /** Creates the next segment in the background. The newest segment's first frame must be durable. */
+  prepareNext(): void {
+    this.#isStarting = false;
+    this.ensure(() => undefined);
   }
 
   /**
    * Creates the next WAL segment if necessary. `done` receives false if there is no space, or if
-   * the segment is still being created.
+   * the segment is still being created or may not be created yet.
    */
   ensure(done: (present: boolean) => void): void {
-    if (this.#prepared !== null || this.#preparing) {
+    if (this.#prepared !== null || this.#preparing || this.#isStarting) {
       done(this.#prepared !== null);
       return;
     }
