@@ -1,6 +1,7 @@
 /** Derives watch events from the MVCC history, in write order. */
 import { ByteReader, ByteWriter, compareBytes, nameOf } from "@raftarium/bytes";
 import { endNameOf } from "../key-range.ts";
+import type { ChangedKey } from "../mvcc/changed-keys.ts";
 import { KeyValueList } from "../mvcc/key-value-list.ts";
 import { partitionPoint } from "../mvcc/binary-search.ts";
 import { READ_WORK, type WorkBudget, type Steps } from "../steps.ts";
@@ -51,8 +52,8 @@ function liveOf(version: Version | null): LiveVersion | null {
 /**
  * Builds the event for a delete at the compacted revision, whose tombstone may already be pruned.
  */
-function deletionOf(key: Uint8Array, revision: number): KvEvent {
-  return { key, revision, order: 0, kv: null, prevKv: null };
+function deletionOf({ key, order }: ChangedKey, revision: number): KvEvent {
+  return { key, revision, order, kv: null, prevKv: null };
 }
 
 /**
@@ -113,11 +114,11 @@ export function* eventsOfKey(
 export function eventsOfWrite(
   history: HistoryReader,
   revision: number,
-  key: Uint8Array,
+  write: ChangedKey,
   name: string,
 ): KvEvent[] {
   const versions = history.versionsAt(name, revision);
-  return versions.length === 0 ? [deletionOf(key, revision)] : versions.map(eventOf);
+  return versions.length === 0 ? [deletionOf(write, revision)] : versions.map(eventOf);
 }
 
 /** Compares events by the order in which a watch must receive them. */
@@ -152,9 +153,10 @@ export function* visitEvents(
     return yield* visitManyEvents(history, revision, wants, budget, take);
   }
   const events: KvEvent[] = [];
-  for (const key of changed.keysAt(revision)) {
+  for (const write of changed.keysAt(revision)) {
+    const { key } = write;
     budget.spend(2);
-    if (wants(key)) events.push(...eventsOfWrite(history, revision, key, nameOf(key)));
+    if (wants(key)) events.push(...eventsOfWrite(history, revision, write, nameOf(key)));
   }
   for (const event of events.toSorted(compareEvents)) take(event);
   budget.spend(READ_WORK * (1 + events.length));
@@ -171,11 +173,12 @@ function* visitManyEvents(
   // Encode (order, key) as a value, so that sorting by value gives the event order.
   const sortKeys = new KeyValueList();
   const writer = new ByteWriter();
-  for (const key of history.store.changed.keysAt(revision)) {
+  for (const write of history.store.changed.keysAt(revision)) {
+    const { key } = write;
     budget.spend(1);
     if (wants(key)) {
       const versions = history.versionsAt(nameOf(key), revision);
-      for (const { order } of versions.length === 0 ? [{ order: 0 }] : versions) {
+      for (const { order } of versions.length === 0 ? [write] : versions) {
         const value = writer.u32(swapBytes(order)).raw(key).take();
         sortKeys.add({ key, value, createRevision: 0, modRevision: 0, version: 0 });
         budget.spend(READ_WORK);
@@ -188,7 +191,7 @@ function* visitManyEvents(
     const [key, order] = [value.slice(ORDER_BYTES), swapBytes(new ByteReader(value).u32())];
     const versions = history.versionsAt(nameOf(key), revision);
     const version = versions.find((each) => each.order === order);
-    take(version === undefined ? deletionOf(key, revision) : eventOf(version));
+    take(version === undefined ? deletionOf({ key, order }, revision) : eventOf(version));
     budget.spend(READ_WORK);
     if (budget.isDue) yield* budget.rest();
   }

@@ -268,6 +268,20 @@ test("a delete at the compacted revision is delivered, or reported as compacted 
   expect(watchFrom(5)).toMatchObject({ compactedAt: 0, events: [] });
 });
 
+test("a delete at the compacted revision keeps its position among that revision's events", () => {
+  const kv = createKv();
+  apply(kv, put("a", "1"));
+  apply(kv, { kind: "txn", compare: [], success: [put("b", "1"), del("a")], failure: [] });
+  apply(kv, { kind: "compact", revision: 3 });
+  kv.snapshotBytes();
+  const scheduler = new ManualScheduler();
+  const listener = new RecordingListener();
+  const request = { key: bytesOf("a"), rangeEnd: bytesOf("c"), startRevision: 3 };
+  kv.watches(scheduler.run).open(request, listener);
+  scheduler.finish();
+  expect(listener.events.map(formatEvent)).toEqual(["3 b: - > 1@3/1", "3 a: - > -"]);
+});
+
 test("a synced watch receives events that were written and compacted before the next advance", () => {
   const kv = createKv();
   const watches = kv.watches(new ManualScheduler().run);
