@@ -1,4 +1,4 @@
-# Runs one million simulator seeds in 100 shards. See packages/simulator/README.md.
+# Runs one million simulator seeds in 100 shards. See docs/internals/simulation.md.
 apiVersion: batch/v1
 kind: Job
 metadata: { name: raftarium-simulation }

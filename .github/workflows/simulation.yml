@@ -1,4 +1,4 @@
-# Runs the simulator on many seeds, sharded over 20 runners. See packages/simulator/README.md.
+# Runs the simulator on many seeds, sharded over 20 runners. See docs/internals/simulation.md.
 name: Simulation
 
 on:

@@ -56,6 +56,7 @@ function resultOf(args: string, broken: readonly number[] = []): string {
       operationCount: 5,
       acknowledgedCount: 4,
       committedCount: 3,
+      probes: [],
       linearizability: seed === 2 ? "unknown" : "ok",
       faults: [[seed % 2 === 0 ? "crash" : "ring", seed]],
     };

@@ -22,6 +22,12 @@ export const INVARIANTS = {
     "Configurations change in a single order, one step at a time, so that the majorities of " +
     "consecutive configurations overlap.",
   "rules of Figure 2": "Each server follows the rules in Figure 2 of the Raft paper.",
+  "read quorum":
+    "A read reflects every earlier commit, and a quorum confirmed its leader after the read began.",
+  "leader lease":
+    "A leader serves reads from a lease only while a quorum is bound not to elect another leader.",
+  "request outcome":
+    "A write is reported as failed, or retried without a session, only if it can never be committed.",
   "no time lost":
     "No node waits for a peer that makes no progress, and a node that needs a snapshot receives " +
     "one, not a series of them.",
@@ -39,9 +45,9 @@ export const INVARIANTS = {
   linearizability:
     "All responses to clients are consistent with a single copy that executes one operation at a time.",
   "no crash of its own": "The code never throws, whatever faults the environment injects.",
+  "snapshot completeness": "A snapshot holds all of the state at one log index.",
   // The remaining invariants apply to a user's own state machine.
   determinism: "The same commands give the same results and the same state on every replica.",
-  "snapshot completeness": "A snapshot holds all of the state at one log index.",
   "application invariant": "The state machine's own invariant holds after every command.",
 } as const;
 

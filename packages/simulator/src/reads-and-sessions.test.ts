@@ -11,9 +11,16 @@ const SECONDS = 8;
 const MS = 1000;
 
 const BUSY: Partial<Swarm> = {
+  tickUs: 50 * MS,
+  electionTicksMin: 6,
+  electionTicksMax: 12,
+  heartbeatTicks: 1,
+  syncUsMin: 200,
+  syncJitterUs: 200,
+  recoveryCheckRate: 0,
   clientCount: 6,
   keyCount: 1,
-  thinkUs: 5 * MS,
+  thinkUs: 20 * MS,
   restUs: 0,
   retryRate: 1,
   requestTimeoutUs: 100 * MS,
@@ -58,10 +65,10 @@ const withoutDeduplication: typeof withSessions = (machine) => ({
 describe("lease reads", { timeout: 120_000 }, () => {
   const preset = { ...BUSY, leaseReads: true, sessions: false };
 
-  test("the reference model detects stale lease reads when clocks jump", () => {
+  test("stale lease reads are detected when clocks jump", () => {
     const jumping = { ...preset, faults: faults("clock jump", "isolate leader") };
     const found = findViolation(60, jumping);
-    expect(found).toMatch(/^client answers: .* was already acknowledged before the request began$/);
+    expect(found).toMatch(/^(read quorum|leader lease): /);
   });
 
   test("lease reads cause no violation when clocks are accurate", () => {

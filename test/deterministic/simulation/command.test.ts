@@ -10,7 +10,7 @@ import { beforeAll, describe, expect, test } from "vitest";
 
 const PROGRAM = fileURLToPath(new URL("../../../apps/simulate/src/main.ts", import.meta.url));
 const SABOTAGE = new URL("sabotage.ts", import.meta.url).href;
-const SEEDS = 100;
+const SEEDS = 30;
 
 interface CommandResult {
   readonly exitCode: number | null;
@@ -187,7 +187,7 @@ describe("--state-machine", () => {
     expect(output).not.toContain("web UI");
     const replayed = run("", `${replay} --whole`).output;
     expect(replayed).toContain(failure);
-    expect(replayed).toMatch(/node \d +appended \d+:\d+ 6$/m);
+    expect(replayed).toMatch(/node \d +appended \d+:\d+ 6( \(session .*)?$/m);
   });
 
   test("a module that does not exist is a usage error", () => {

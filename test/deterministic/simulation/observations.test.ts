@@ -1,11 +1,10 @@
 /** Tests that invariants can be checked externally, using only the nodes' observations. */
 import { createObservationChecker } from "@raftarium/checker";
-import { simulate } from "@raftarium/simulator";
+import { nodeCountOf, simulate } from "@raftarium/simulator";
 import type { Sabotage } from "@raftarium/simulator";
 import { expect, test } from "vitest";
 import { loadMutant } from "../../tools/mutants/load.ts";
 import { MUTANTS } from "../../tools/mutants/mutants.ts";
-import { nodeCountOf } from "../../tools/mutants/presets.ts";
 
 /**
  * Runs a seed and returns the violations that the observation checker finds. The run stops at the
@@ -15,8 +14,9 @@ function checkSeed(seed: number, sabotage: Sabotage = {}): readonly string[] {
   const checker = createObservationChecker();
   simulate({
     seed,
-    nodeCount: nodeCountOf(seed, null),
-    seconds: 6,
+    nodeCount: nodeCountOf(seed),
+    seconds: 10,
+    checksCauses: false,
     sabotage,
     onObservation: (observation) => void checker.observe(observation),
   });

@@ -1,10 +1,9 @@
 /** Runs the production code in the simulator, with random seeds and regression seeds. */
 import { readFileSync } from "node:fs";
 import { checkLinearizable } from "@raftarium/linearizability";
-import { explain, FAULT_KINDS, simulate } from "@raftarium/simulator";
+import { explain, FAULT_KINDS, nodeCountOf, PROBES, simulate } from "@raftarium/simulator";
 import type { SimulationResult } from "@raftarium/simulator";
 import { describe, expect, test } from "vitest";
-import { SLOW_REVOCATIONS } from "../../tools/mutants/presets.ts";
 
 const SECONDS = 20;
 
@@ -22,18 +21,21 @@ function expectNoViolation(result: SimulationResult, nodeCount: number, seconds:
 describe("deterministic simulation", () => {
   test("100 simulated runs of 20 seconds violate no invariant", { timeout: 300_000 }, () => {
     const kinds = new Set<string>();
+    const reached = new Set<string>();
     let committed = 0;
     for (let seed = 1; seed <= 100; seed += 1) {
-      const nodeCount = seed % 2 === 0 ? 3 : 5;
+      const nodeCount = nodeCountOf(seed);
       const result = simulate({ seed, nodeCount, seconds: SECONDS });
       expectNoViolation(result, nodeCount, SECONDS);
       for (const [kind] of result.faults) kinds.add(kind);
+      for (const [probe] of result.probes) reached.add(probe);
       committed += result.committedCount;
       if (seed % 5 === 0) expect(checkLinearizable(result.history).verdict).toBe("ok");
     }
     // Guard against a vacuous pass: every fault kind must occur, and entries must be committed.
     expect([...kinds]).toEqual(expect.arrayContaining([...FAULT_KINDS]));
     expect([...kinds]).toContain("refused: too much is uncommitted");
+    expect(reached.size).toBeGreaterThan(0.9 * PROBES.length);
     expect(committed).toBeGreaterThan(4000);
   });
 
@@ -59,7 +61,13 @@ describe("deterministic simulation", () => {
 
 test("lock contention on slow disks extends the liveness bound without causing a violation", () => {
   const overrides = {
-    ...SLOW_REVOCATIONS,
+    tickUs: 50_000,
+    electionTicksMin: 6,
+    electionTicksMax: 12,
+    heartbeatTicks: 1,
+    syncUsMin: 80_000,
+    syncJitterUs: 40_000,
+    faults: [],
     lockUserCount: 8,
     entriesPerAppendMax: 1,
     inflightAppendsMax: 1,

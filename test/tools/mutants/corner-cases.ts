@@ -3,12 +3,10 @@
  * a concurrent event.
  */
 import type { Mutant } from "./mutant.ts";
-import * as presets from "./presets.ts";
 
 export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   {
     bug: "a node writes its snapshots with a stale configuration",
-    preset: presets.CHANGING_SNAPSHOTS,
     packageName: "node",
     patches: [
       {
@@ -20,7 +18,6 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a configuration that exists only in the log is lost on restart",
-    preset: presets.CHANGING_SNAPSHOTS,
     packageName: "raft",
     patches: [
       {
@@ -32,7 +29,6 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a WAL segment is removed before the start of the next one is durable",
-    preset: presets.SEGMENTS,
     packageName: "storage",
     patches: [
       {
@@ -43,8 +39,23 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    bug: "after a full disk, a WAL segment is created before the start of the previous one is durable",
+    packageName: "storage",
+    patches: [{ file: "wal/segment-preallocator.ts", from: " || this.#isStarting", to: "" }],
+  },
+  {
+    bug: "recovery deletes the previous snapshot before the newest one's name is durable",
+    packageName: "storage",
+    patches: [
+      {
+        file: "open.ts",
+        from: "files.snapshots.length > 0) yield*",
+        to: "files.snapshots.length < 0) yield*",
+      },
+    ],
+  },
+  {
     bug: "a WAL frame marks itself as durable before any fsync",
-    preset: presets.SEGMENTS,
     packageName: "storage",
     patches: [
       {
@@ -56,7 +67,6 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a restored session table loses its LRU order and evicts the wrong sessions",
-    preset: presets.CROWDED_SESSIONS,
     packageName: "node",
     patches: [
       {
@@ -70,7 +80,6 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a snapshot includes commands that were applied while it was being written",
-    preset: presets.LONG_SNAPSHOTS,
     packageName: "kv",
     patches: [
       {
@@ -82,7 +91,6 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a compacted revision can still be read",
-    preset: presets.OLD_REVISIONS,
     packageName: "kv",
     patches: [
       {
@@ -94,7 +102,6 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "compaction discards the versions visible at the oldest readable revision",
-    preset: presets.OLD_REVISIONS,
     packageName: "kv",
     patches: [
       {
@@ -106,8 +113,6 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a voter that has just restarted votes while a leader lease may still depend on it",
-    // The package's unit tests catch this bug. Simulation runs that expose it are too rare.
-    preset: null,
     packageName: "raft",
     patches: [
       {
@@ -124,13 +129,11 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a leader serves lease reads after starting a leadership transfer",
-    preset: presets.LEASES_WITH_TRANSFERS,
     packageName: "raft",
     patches: [{ file: "transfer.ts", from: "core.reads.leaseVoid = true;", to: "" }],
   },
   {
     bug: "a leader regains its lease after aborting a transfer that may still succeed",
-    preset: presets.LATE_TRANSFERS,
     packageName: "raft",
     patches: [
       {
@@ -142,7 +145,6 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a fully compacted store is restored one revision too early",
-    preset: presets.OLD_SNAPSHOTS,
     packageName: "kv",
     patches: [
       {
@@ -154,7 +156,6 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "the cached responses of closed sessions still count toward the size limit",
-    preset: presets.CROWDED_SESSIONS,
     packageName: "node",
     patches: [
       {

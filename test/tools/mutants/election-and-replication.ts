@@ -1,11 +1,9 @@
 /** Mutants for leader election and log replication. */
 import type { Mutant } from "./mutant.ts";
-import * as presets from "./presets.ts";
 
 export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   {
     bug: "a leader commits entries of earlier terms by counting replicas (section 5.4.2)",
-    preset: presets.SHORT_TERMS,
     packageName: "raft",
     patches: [
       {
@@ -17,7 +15,6 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a vote is not on disk before it is granted",
-    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -29,7 +26,6 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a new term is not written to disk",
-    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -41,7 +37,6 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "votes and acknowledgements are sent before their state is durable",
-    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -53,7 +48,6 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "votes are given without looking at the candidate's log",
-    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       { file: "election.ts", from: "if (!isUpToDate(core, message))", to: "if (!mayVote)" },
@@ -61,7 +55,6 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "logs are compared by length only, not by last term",
-    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -73,7 +66,6 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a node votes for two candidates in one term",
-    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -85,7 +77,6 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "votes of an earlier election are counted",
-    preset: presets.CAMPAIGNS,
     packageName: "raft",
     patches: [
       {
@@ -97,7 +88,6 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a follower truncates on every append, even without a conflict",
-    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -109,7 +99,6 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a follower keeps its own entry when it conflicts with the leader's",
-    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -121,7 +110,6 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "prevLogIndex is checked, prevLogTerm is not",
-    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -133,7 +121,6 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a follower commits beyond the last entry that the leader has sent it",
-    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -150,7 +137,6 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a follower acknowledges its whole log instead of the appended entries",
-    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -162,7 +148,6 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "nextIndex backs up one entry too few",
-    preset: presets.SHORT_TERMS,
     packageName: "raft",
     patches: [
       {
@@ -174,7 +159,6 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a leader ignores a later term in a response",
-    preset: presets.CAMPAIGNS,
     packageName: "raft",
     patches: [
       {

@@ -3,12 +3,10 @@
  * acknowledged entries.
  */
 import type { Mutant } from "./mutant.ts";
-import * as presets from "./presets.ts";
 
 export const IDENTITY_MUTANTS: readonly Mutant[] = [
   {
     bug: "a node that lost its data directory votes and acknowledges under its old id",
-    preset: presets.LOST_DIRECTORIES,
     packageName: "raft",
     patches: [
       {
@@ -25,7 +23,6 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a node that bootstrapped its own cluster is accepted as a member of another",
-    preset: presets.SECOND_FOUNDERS,
     packageName: "raft",
     patches: [
       {
@@ -37,7 +34,6 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "directory ids are forgotten on a membership change",
-    preset: presets.LOST_DIRECTORIES,
     packageName: "raft",
     patches: [
       {
@@ -49,7 +45,6 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a copy of a data directory votes for the original from another address",
-    preset: presets.COPIES,
     packageName: "raft",
     patches: [
       {
@@ -61,7 +56,6 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a node that is catching up rejects its leader because of an outdated address",
-    preset: presets.MOVES,
     packageName: "raft",
     patches: [
       {

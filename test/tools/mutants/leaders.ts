@@ -3,12 +3,10 @@
  * and timers.
  */
 import type { Mutant } from "./mutant.ts";
-import * as presets from "./presets.ts";
 
 export const LEADER_MUTANTS: readonly Mutant[] = [
   {
     bug: "a leader serves reads without confirming its leadership",
-    preset: presets.LATE_RESPONSES,
     packageName: "raft",
     patches: [
       {
@@ -20,7 +18,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a leader serves reads before it has committed an entry of its own term",
-    preset: presets.READS,
     packageName: "raft",
     patches: [
       {
@@ -32,7 +29,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a stale response confirms the current read round",
-    preset: presets.LATE_RESPONSES,
     packageName: "raft",
     patches: [
       {
@@ -49,7 +45,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "new reads join a read round that is already in flight",
-    preset: presets.LATE_RESPONSES,
     packageName: "raft",
     patches: [
       {
@@ -63,7 +58,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a read does not wait for the state machine",
-    preset: presets.READS,
     packageName: "raft",
     patches: [
       {
@@ -80,7 +74,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a snapshot older than the commit index is installed",
-    preset: presets.SNAPSHOTS,
     packageName: "raft",
     patches: [
       {
@@ -92,7 +85,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a leader that cannot reach a majority does not step down",
-    preset: presets.SHORT_TERMS,
     packageName: "raft",
     patches: [
       {
@@ -104,7 +96,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a membership change is accepted before this term has a committed entry",
-    preset: presets.REMOVALS,
     packageName: "raft",
     patches: [
       {
@@ -116,7 +107,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a membership change is accepted while another is in progress",
-    preset: presets.MEMBERS,
     packageName: "raft",
     patches: [
       {
@@ -128,7 +118,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a joint configuration decides by a majority of all its voters together",
-    preset: presets.MEMBERS,
     packageName: "raft",
     patches: [
       {
@@ -140,7 +129,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "learners count toward majorities",
-    preset: presets.MEMBERS,
     packageName: "raft",
     patches: [
       {
@@ -152,7 +140,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "matchIndex decreases when responses arrive out of order",
-    preset: presets.BROKEN_CONNECTIONS,
     packageName: "raft",
     patches: [
       {
@@ -164,7 +151,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a candidate ignores the leader of its term",
-    preset: presets.CAMPAIGNS,
     packageName: "raft",
     patches: [
       {
@@ -176,7 +162,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "any message resets the election timer",
-    preset: presets.CRASHED_LEADERS,
     packageName: "raft",
     patches: [
       {
@@ -190,7 +175,6 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "election timeouts are all the same",
-    preset: presets.SIMULTANEOUS_RESTARTS,
     packageName: "raft",
     patches: [
       {
@@ -202,13 +186,34 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a vote is granted only to a strictly longer log",
-    preset: presets.ELECTIONS,
     packageName: "raft",
     patches: [
       {
         file: "election.ts",
         from: "message.lastLogIndex >= lastIndex",
         to: "message.lastLogIndex > lastIndex",
+      },
+    ],
+  },
+  {
+    bug: "any response extends the leader lease, however long it was in flight",
+    packageName: "raft",
+    patches: [
+      {
+        file: "reads.ts",
+        from: "  return core.now - reads.leaseTick <",
+        to: "  const heardTick = core.quorum(core.now, (peer) => peer.lastHeardTick);\n  reads.leaseTick = Math.max(reads.leaseTick, heardTick);\n  return core.now - reads.leaseTick <",
+      },
+    ],
+  },
+  {
+    bug: "a ReadIndex request confirms itself with three voters, even from a learner or in joint consensus",
+    packageName: "raft",
+    patches: [
+      {
+        file: "reads.ts",
+        from: "core.quorum(1, (peer) => Number(peer === core.peers.get(from))) === 1;",
+        to: "core.configuration.voters.length <= 3;",
       },
     ],
   },

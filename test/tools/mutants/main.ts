@@ -7,7 +7,6 @@ import { findViolation } from "../../deterministic/explore/find-violation.ts";
 import { loadInspectableCore } from "../../deterministic/explore/inspectable-core.ts";
 import { loadMutant } from "./load.ts";
 import type { Mutant } from "./mutant.ts";
-import { firstViolation, NAMED_PRESETS } from "./no-bug.ts";
 import { readOptions, USAGE } from "./options.ts";
 import type { Options } from "./options.ts";
 import { runOracles, ORACLES } from "./oracles.ts";
@@ -27,20 +26,7 @@ async function main(options: Options): Promise<number> {
     for (const { bug } of options.chosen) print(bug);
     return 0;
   }
-  if (options.ordinary) return runOrdinarySeeds(options);
-  return options.noBug ? runWithoutBug(options) : runMutants(options);
-}
-
-function runWithoutBug({ seedsMax }: Options): number {
-  print(row(["Preset", `seeds 1 to ${seedsMax} of the unmodified code`]));
-  print(row(["---", "---"]));
-  let violationCount = 0;
-  for (const [name, preset] of NAMED_PRESETS) {
-    const found = firstViolation(preset, seedsMax);
-    if (found !== null) violationCount += 1;
-    print(row([name, found === null ? "no violation" : `${found.seed}: ${found.invariant}`]));
-  }
-  return violationCount === 0 ? 0 : 1;
+  return options.ordinary ? runOrdinarySeeds(options) : runMutants(options);
 }
 
 async function runMutants(options: Options): Promise<number> {
@@ -98,11 +84,10 @@ interface Simulated {
 }
 
 async function runSimulation(mutant: Mutant, limits: Limits): Promise<Simulated> {
-  const { preset } = mutant;
-  if (preset === null)
+  if (mutant.unreachable !== undefined)
     return { isFound: false, cells: [NOT_TRIED, ...ORACLES.map(() => NOT_TRIED)] };
   using loaded = await loadMutant(mutant);
-  const verdicts = runOracles(preset, loaded.sabotage, limits);
+  const verdicts = runOracles(loaded.sabotage, limits);
   const seeds = [...verdicts.first.values()].map(({ seed }) => seed);
   const isFound = seeds.length > 0;
   const killedBy = isFound ? String(Math.min(...seeds)) : `none of ${verdicts.seeds}`;

@@ -1,5 +1,4 @@
 /** The definition of a mutant: a known bug, expressed as patches to the source. */
-import type { Preset } from "./presets.ts";
 
 export interface Patch {
   /** The path of the file, relative to the package's `src`. */
@@ -17,9 +16,6 @@ export interface Bug {
 }
 
 export interface Mutant extends Bug {
-  /**
-   * The simulator preset that exposes the bug quickly, or null if the simulation is not expected to
-   * find it.
-   */
-  readonly preset: Preset | null;
+  /** The reason why no simulation can detect the bug. Omitted for all other bugs. */
+  readonly unreachable?: string;
 }

@@ -1,6 +1,6 @@
 /**
  * All mutants: classic Raft bugs, each a small patch that is applied to a copy of the source at
- * test time. The simulator must kill every mutant that has a preset. The shipped code contains none
+ * test time. The simulator must kill every mutant that is not unreachable. The shipped code contains none
  * of them.
  */
 import type { Mutant } from "./mutant.ts";

@@ -1,11 +1,9 @@
 /** Mutants outside the core: client responses, storage, sessions and the key-value store. */
 import type { Mutant } from "./mutant.ts";
-import * as presets from "./presets.ts";
 
 export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   {
     bug: "a proposal is matched by index only, so another client's command is acknowledged",
-    preset: presets.ELECTIONS,
     packageName: "node",
     patches: [
       {
@@ -17,7 +15,6 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a proposal with an unknown outcome is reported as superseded",
-    preset: presets.SNAPSHOTS,
     packageName: "node",
     patches: [
       {
@@ -29,7 +26,6 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "the WAL is reported as durable without an fsync",
-    preset: presets.POWER_LOSS,
     packageName: "storage",
     patches: [
       {
@@ -43,7 +39,6 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a snapshot replaces the log before its data is fsynced",
-    preset: presets.POWER_LOSS,
     packageName: "storage",
     patches: [
       {
@@ -55,7 +50,6 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a snapshot's rename is not fsynced before the log is compacted",
-    preset: presets.POWER_LOSS,
     packageName: "storage",
     patches: [
       {
@@ -70,7 +64,6 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "data that a killed process left in the page cache is treated as durable",
-    preset: presets.DISKS,
     packageName: "storage",
     patches: [
       {
@@ -82,7 +75,6 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "the first transactions succeed regardless of their compares",
-    preset: presets.BUSY,
     packageName: "kv",
     patches: [
       {
@@ -94,7 +86,6 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a retry is executed again",
-    preset: presets.RETRIES,
     packageName: "node",
     patches: [
       {
@@ -106,7 +97,6 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "sessions are not restored from a snapshot, so a retry is executed again",
-    preset: presets.RETRIES_AFTER_SNAPSHOTS,
     packageName: "node",
     patches: [
       {
@@ -118,13 +108,34 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "data whose fsync failed is treated as durable because it is readable",
-    preset: presets.FAILED_SYNCS,
     packageName: "storage",
     patches: [
       {
         file: "open.ts",
         from: '  yield* io.do("write", info.path, (done) => file.write([scan.unproven], from, done));\n',
         to: "  void from;\n",
+      },
+    ],
+  },
+  {
+    bug: "a late copy of the last command whose response was discarded is applied again",
+    packageName: "node",
+    patches: [
+      {
+        file: "sessions/table.ts",
+        from: "return sequence <= session.forgottenThrough ?",
+        to: "return sequence < session.forgottenThrough ?",
+      },
+    ],
+  },
+  {
+    bug: "a new WAL segment does not repeat the term and vote",
+    packageName: "storage",
+    patches: [
+      {
+        file: "wal/wal-writer.ts",
+        from: "      this.#builder.addHardState(this.hardState);\n",
+        to: "",
       },
     ],
   },

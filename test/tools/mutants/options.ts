@@ -12,7 +12,7 @@ simulation (the first seed at which each oracle reports a violation), the model 
 number of steps to a violation) and the package's unit tests (the number that fail). Progress
 is printed on stderr.
 
-With --ordinary, runs \`pnpm simulate\` against each bug instead, without the bug's preset, and
+With --ordinary, runs \`pnpm simulate\` against each bug instead, and
 reports the first failing seed, the violated invariant, the CPU time and the share of bugs found.
 
   --list            print the descriptions of the bugs and exit
@@ -24,16 +24,14 @@ reports the first failing seed, the violated invariant, the CPU time and the sha
   --oracle-seeds N  run up to N seeds for each oracle to detect the bug (default 200)
   --seeds N         if no oracle has detected it, continue up to seed N (default 1000)
   --simulation      run only the simulation, without the model checker and unit tests
-  --no-bug          run the unmodified code for --seeds N under each preset, and expect
-                    no violation
   --ordinary        run --seeds N ordinary seeds, and stop at the first failure
   --seed N          with --ordinary: the first seed (default 1)
   --jobs N          with --ordinary: the number of seeds to run in parallel (default 1)
   --explain         with --ordinary: shrink the failing seed and print its trace
   --help            show this help
 
-Prints a Markdown table. Exit code 0: every bug was detected (with --no-bug: no violation occurred).
-1: a bug was missed (with --no-bug: a violation occurred). 64: invalid options.
+Prints a Markdown table. Exit code 0: every bug was detected.
+1: a bug was missed. 64: invalid options.
 `;
 
 export interface Options {
@@ -42,7 +40,6 @@ export interface Options {
   readonly oracleSeeds: number;
   readonly seedsMax: number;
   readonly simulationOnly: boolean;
-  readonly noBug: boolean;
   readonly list: boolean;
   readonly ordinary: boolean;
   readonly firstSeed: number;
@@ -70,7 +67,6 @@ export function readOptions(args: readonly string[]): Options {
       count: { type: "string", default: "1000" },
       "oracle-seeds": { type: "string", default: "200" },
       simulation: { type: "boolean", default: false },
-      "no-bug": { type: "boolean", default: false },
       seeds: { type: "string", default: "1000" },
       help: { type: "boolean", default: false },
     },
@@ -89,7 +85,6 @@ export function readOptions(args: readonly string[]): Options {
     ),
     oracleSeeds: wholeNumber("--oracle-seeds", values["oracle-seeds"], 1),
     simulationOnly: values.simulation,
-    noBug: values["no-bug"],
     seedsMax: wholeNumber("--seeds", values.seeds, 1),
     list: values.list,
     ordinary: values.ordinary,
@@ -104,7 +99,7 @@ function readBugs(path: string): readonly Mutant[] {
   if (!Array.isArray(bugs) || !bugs.every(isBug)) {
     throw new Error(`cannot read --bugs: expected a list of bugs in ${path}, in the format below`);
   }
-  return bugs.map((bug) => ({ ...bug, preset: null }));
+  return bugs;
 }
 
 function isBug(value: unknown): value is Bug {

@@ -2,13 +2,13 @@
  * The simulator's test oracles, and the first seed at which each one independently detects a bug.
  */
 import type { Violation } from "@raftarium/checker";
-import { simulate } from "@raftarium/simulator";
+import { nodeCountOf, simulate } from "@raftarium/simulator";
 import type { Sabotage } from "@raftarium/simulator";
-import { nodeCountOf } from "./presets.ts";
-import type { Preset } from "./presets.ts";
 
 /** The simulated duration of each run. */
-export const SIMULATED_SECONDS = 6;
+export const SIMULATED_SECONDS = 20;
+/** Ends a run in which a bug floods the network. Correct code needs far fewer events. */
+export const EVENTS_MAX = 200_000;
 
 /**
  * The test oracles, named as in the report's columns. "invariants" covers every violation that
@@ -63,15 +63,15 @@ export interface Limits {
  * continue past violations, so that each oracle is evaluated independently. If no oracle detects
  * the bug, more seeds are simulated until the first violation.
  */
-export function runOracles(preset: Preset, sabotage: Sabotage, limits: Limits): Verdicts {
+export function runOracles(sabotage: Sabotage, limits: Limits): Verdicts {
   const first = new Map<Oracle, Detection>();
   const startMs = performance.now();
   const elapsedMs = (): number => performance.now() - startMs;
   let seed = 0;
   const run = (toTheEnd: boolean): void => {
     seed += 1;
-    const options = { seed, nodeCount: nodeCountOf(seed, preset), seconds: SIMULATED_SECONDS };
-    const { violations } = simulate({ ...options, sabotage, overrides: preset, toTheEnd });
+    const options = { seed, nodeCount: nodeCountOf(seed), seconds: SIMULATED_SECONDS };
+    const { violations } = simulate({ ...options, sabotage, eventsMax: EVENTS_MAX, toTheEnd });
     for (const { invariant } of violations) {
       const oracle = oracleOf(invariant);
       if (!first.has(oracle)) first.set(oracle, { seed, invariant });

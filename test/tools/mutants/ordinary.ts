@@ -1,6 +1,6 @@
 /**
  * Implements `pnpm mutants --ordinary`, which measures the share of bugs that `pnpm simulate` finds
- * without a preset.
+ * with its default settings.
  */
 import { spawnSync } from "node:child_process";
 import type { SpawnSyncReturns } from "node:child_process";

@@ -3,15 +3,10 @@
  * them were added.
  */
 import type { Mutant } from "./mutant.ts";
-import * as presets from "./presets.ts";
 
 export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   {
     bug: "entries are applied although the snapshot before them was never restored",
-    // The package's unit tests catch this bug. Triggering it takes three snapshots in a row, which
-    // is too rare in simulation because leaders retain the entries that a follower needs after a
-    // snapshot.
-    preset: null,
     packageName: "node",
     patches: [
       {
@@ -23,7 +18,6 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a snapshot abandoned after its last chunk is never reported to the core",
-    preset: presets.OVERTAKEN_SNAPSHOTS,
     packageName: "node",
     patches: [
       {
@@ -35,7 +29,6 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a voter that sees a later term is free to vote during the leader lease",
-    preset: presets.LEASES,
     packageName: "raft",
     patches: [
       {
@@ -47,7 +40,6 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a node forced to campaign counts its own vote during the leader lease",
-    preset: presets.LEASES,
     packageName: "raft",
     patches: [
       {
@@ -59,7 +51,6 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "the entries that a follower needs after an in-flight snapshot are compacted",
-    preset: presets.SNAPSHOTS,
     packageName: "raft",
     patches: [
       {
@@ -71,7 +62,6 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "leadership is transferred to a follower that has stopped acknowledging entries",
-    preset: presets.PRIORITIES,
     packageName: "raft",
     patches: [
       {
@@ -83,7 +73,6 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a leader with a full disk keeps leading although other nodes have space",
-    preset: presets.BUSY,
     packageName: "raft",
     patches: [
       {
@@ -95,7 +84,6 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a stale member list adds a removed member again",
-    preset: presets.MEMBER_LISTS,
     packageName: "raft",
     patches: [
       {

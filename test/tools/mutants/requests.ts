@@ -2,12 +2,10 @@
  * Mutants in the request path between a client and the leader: forwarding, retries and scheduling.
  */
 import type { Mutant } from "./mutant.ts";
-import * as presets from "./presets.ts";
 
 export const REQUEST_MUTANTS: readonly Mutant[] = [
   {
     bug: "a forwarded write is sent again although it may be in the leader's log",
-    preset: presets.DEFAULTS,
     packageName: "node",
     patches: [
       {
@@ -19,7 +17,6 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a write is proposed again although it is in a deposed leader's log",
-    preset: presets.DEFAULTS,
     packageName: "node",
     patches: [
       {
@@ -31,7 +28,6 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a write that times out while it is in the log is reported as failed",
-    preset: presets.DEFAULTS,
     packageName: "node",
     patches: [
       {
@@ -43,7 +39,6 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a client reports a write as failed although an earlier attempt may have succeeded",
-    preset: presets.RETRIES,
     packageName: "node",
     patches: [
       {
@@ -55,7 +50,6 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a client without a session retries a write whose outcome is unknown",
-    preset: presets.DEFAULTS,
     packageName: "node",
     patches: [
       {
@@ -67,7 +61,6 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a stream's backpressure flag stays set after a reconnect",
-    preset: presets.DEFAULTS,
     packageName: "node",
     patches: [
       {
@@ -79,7 +72,6 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a slow command is applied in one step and blocks the event loop",
-    preset: presets.DEFAULTS,
     packageName: "node",
     patches: [
       {
@@ -93,7 +85,6 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a slow read never yields to the event loop",
-    preset: presets.DEFAULTS,
     packageName: "node",
     patches: [
       {

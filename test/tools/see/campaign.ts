@@ -2,13 +2,13 @@
 import { mainFinding, verdictOf } from "@raftarium/any-raft";
 import { createObservationChecker } from "@raftarium/checker";
 import { spansToText } from "@raftarium/narration";
-import { simulate } from "@raftarium/simulator";
+import { nodeCountOf, simulate } from "@raftarium/simulator";
 import { loadMutant } from "../mutants/load.ts";
 import type { Mutant } from "../mutants/mutant.ts";
-import { nodeCountOf } from "../mutants/presets.ts";
 import { readBack } from "./read-back.ts";
 
 export const SECONDS = 5;
+const MUTANT_SECONDS = 20;
 
 /** Returns what `see` objects to in a seed of the correct implementation, or null if nothing. */
 export function falseAlarm(seed: number): string | null {
@@ -50,12 +50,17 @@ export async function detect(
   eventsMax = EVENTS_MAX,
 ): Promise<Detection> {
   using loaded = await loadMutant(mutant);
-  const overrides = mutant.preset ?? {};
-  const options = { seconds: SECONDS, overrides, sabotage: loaded.sabotage, eventsMax };
+  // `see` reads printed states, so only the seeds in which the bug has a visible effect count.
+  const options = {
+    seconds: MUTANT_SECONDS,
+    sabotage: loaded.sabotage,
+    eventsMax,
+    checksCauses: false,
+  };
   const failures: Detection[] = [];
   for (let seed = 1; seed <= seedsMax && failures.length < FAILED_SEEDS_MAX; seed += 1) {
     // A simulation without observations is much faster, so it selects the seeds.
-    const { violation } = simulate({ ...options, seed, nodeCount: nodeCountOf(seed, overrides) });
+    const { violation } = simulate({ ...options, seed, nodeCount: nodeCountOf(seed) });
     if (violation === null) continue;
     // This checker sees the same states as the printer, so it decides what `see` could have found.
     const checker = createObservationChecker({ restarts: true });

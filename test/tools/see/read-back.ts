@@ -1,14 +1,17 @@
 /** Runs a simulated cluster, prints it in the format of `raftarium see`, and checks that output. */
 import { createReader, type ReaderOptions, type Run } from "@raftarium/any-raft";
 import type { Observation } from "@raftarium/observer";
-import { observeRun, type Sabotage, type SimulationResult } from "@raftarium/simulator";
-import { nodeCountOf, type Preset } from "../mutants/presets.ts";
+import {
+  nodeCountOf,
+  observeRun,
+  type Sabotage,
+  type SimulationResult,
+} from "@raftarium/simulator";
 import { Printer } from "./printer.ts";
 
 export interface ReadBackOptions {
   readonly seed: number;
   readonly seconds: number;
-  readonly overrides?: Preset;
   readonly sabotage?: Sabotage;
   /** False to end the run at the simulator's first violation. Defaults to true. */
   readonly toTheEnd?: boolean;
@@ -27,17 +30,17 @@ export interface ReadBack {
 }
 
 export function readBack(options: ReadBackOptions): ReadBack {
-  const { seed, seconds, overrides = {}, sabotage = {}, onOriginal, onLine, onRead } = options;
+  const { seed, seconds, sabotage = {}, onOriginal, onLine, onRead } = options;
   const { toTheEnd = true, eventsMax = Infinity } = options;
   const reader = createReader(onRead === undefined ? {} : { onObservation: onRead });
-  const nodeCount = nodeCountOf(seed, overrides);
+  const nodeCount = nodeCountOf(seed);
   const print = (line: string): void => {
     onLine?.(line);
     reader.read(`${line}\n`);
   };
   const printer = new Printer(nodeCount, print);
   const simulation = observeRun(
-    { seed, nodeCount, seconds, overrides, sabotage, toTheEnd, eventsMax },
+    { seed, nodeCount, seconds, sabotage, toTheEnd, eventsMax, checksCauses: false },
     (observation) => {
       onOriginal?.(observation);
       printer.take(observation);

@@ -2,14 +2,19 @@
 import type { LinkView } from "@raftarium/faults";
 import { normalizeFault } from "../fuzz/legacy-faults.ts";
 import type { ScheduledFault } from "../fuzz/legacy-faults.ts";
+import type { InjectedFault } from "./faults.ts";
 import { isTruncation } from "../environment/bit-rot.ts";
 
 /** Returns a one-line description of a fault, such as `isolate leader: cut 1→2 2→1`. */
 export function describeFault(injected: ScheduledFault): string {
-  const { fault, deed: action } = normalizeFault(injected);
+  const text = describeAction(normalizeFault(injected));
+  return injected.trigger === undefined ? text : `${text} (when ${injected.trigger})`;
+}
+
+function describeAction({ fault, deed: action }: InjectedFault): string {
   switch (action.kind) {
     case "crash":
-      return `${fault}: ${action.victims.map(({ nodeId }) => nodeId).join(", ")}`;
+      return `${fault}: ${action.victims.map(({ nodeId }) => nodeId).join(", ")}${action.isShutdown === true ? ", after stopping" : ""}`;
     case "links": {
       const [{ cut, delayMs } = { cut: true, delayMs: 0 }] = action.links;
       return `${fault}: ${cut ? "cut " : ""}${formatLinks(action.links)}${cut ? "" : `, ${delayMs} ms extra delay`}`;

@@ -4,6 +4,7 @@
  */
 import type { DiskFault, LinkView } from "@raftarium/observer";
 import type { TrapTarget } from "../environment/disk-trap.ts";
+import type { Probe } from "./probes.ts";
 import type { FaultKind } from "./swarm-settings.ts";
 
 /** Extends `DiskFault` with faults that only a virtual disk supports. */
@@ -23,7 +24,12 @@ export type FaultAction = Readonly<
   | { kind: "links"; links: readonly LinkView[] }
   | { kind: "disk"; nodeId: number; disk: VirtualDiskFault }
   /** Crashes the nodes in `victims`. Each restarts `restartUs` after the fault ends. */
-  | { kind: "crash"; victims: readonly Readonly<{ nodeId: number; restartUs: number }>[] }
+  | {
+      kind: "crash";
+      victims: readonly Readonly<{ nodeId: number; restartUs: number }>[];
+      /** If true, the nodes end their pending requests before they exit. */
+      isShutdown?: boolean;
+    }
   /** Delivers `ticks` ticks at once. A negative value skips that many ticks instead. */
   | { kind: "clock jump"; nodeId: number; ticks: number }
   /**
@@ -91,4 +97,6 @@ export interface InjectedFault {
   readonly untilUs: number;
   /** The fault action. The field keeps this name because it is public API. */
   readonly deed: FaultAction;
+  /** The probe that triggered the fault, if it was not injected at a random time. */
+  readonly trigger?: Probe;
 }

@@ -1,5 +1,7 @@
 /** Defines the fault kinds and the parameters of one simulation run. */
 
+import type { Probe, ProbeArea } from "./probes.ts";
+
 export const FAULT_KINDS = [
   "crash",
   "crash leader",
@@ -9,6 +11,7 @@ export const FAULT_KINDS = [
   "pause leader",
   "partition",
   "isolate leader",
+  "isolate node",
   "ring",
   "bridge",
   "one-way cut",
@@ -49,12 +52,26 @@ export interface FaultPlan {
   readonly durationUs: number;
 }
 
+/** Injects a fault at the moment when a probe is reached, aimed at the node that reached it. */
+export interface FaultTrigger {
+  readonly probe: Probe;
+  readonly kind: FaultKind;
+  /** The probability that reaching the probe injects the fault. */
+  readonly rate: number;
+  /** The fault follows the probe after a random delay of at most this length. */
+  readonly delayUsMax: number;
+  /** Mean duration of one fault. */
+  readonly durationUs: number;
+}
+
 export interface NetworkSettings {
   readonly delayUsMin: number;
   /** Mean of the long-tailed part of the delay. */
   readonly jitterUs: number;
   readonly dropRate: number;
   readonly duplicateRate: number;
+  /** Fraction of messages that arrive a second time, up to three seconds late. Defaults to 0. */
+  readonly staleRate?: number;
   /** If false, each link delivers messages in order, like a TCP stream. */
   readonly reorder: boolean;
   /** If true, cutting a link also drops its in-flight messages. Otherwise they still arrive. */
@@ -112,16 +129,21 @@ export interface NodeSettings {
    * completes instantly.
    */
   readonly wideSteps: number;
+  /** Fraction of the changes to a disk after which a recovery from it is checked. Defaults to 0. */
+  readonly recoveryCheckRate?: number;
 }
 
 export interface Swarm extends NodeSettings {
   readonly nodeCount: number;
+  /** The part of the system that the settings stress, or "mixed" if they favor none. */
+  readonly focus: ProbeArea | "watches and locks" | "store" | "mixed";
   readonly network: NetworkSettings;
   /** Number of unread messages at which a stream applies backpressure. */
   readonly unreadMax: number;
   /** Maximum number of messages queued for a stream that is under backpressure. */
   readonly queuedMax: number;
   readonly faults: readonly FaultPlan[];
+  readonly triggers: readonly FaultTrigger[];
   /** Maximum number of concurrent, uncoordinated membership change requests. */
   readonly operators: number;
   readonly clientCount: number;
@@ -137,6 +159,12 @@ export interface Swarm extends NodeSettings {
   readonly valueBytesMax: number;
   /** Fraction of operations that are forced to be deletes, in addition to the normal mix. */
   readonly deleteShare: number;
+  /** Fraction of operations that are forced to be reads, in addition to the normal mix. */
+  readonly readShare: number;
+  /** Mean pause of the client that uses the whole key-value API. With 0, that client is disabled. */
+  readonly storeCommandUs: number;
+  /** Number of that client's transactions that create many keys at once. */
+  readonly bulkWrites: number;
   /**
    * If true, clients give writes sequence numbers, and a retried write must be applied only once.
    */

@@ -28,6 +28,17 @@ export function createDiskInvariants(
           `(${others.join(", ") || "there is none"}): a power loss would leave it without a WAL`,
       );
     },
+    /** Checks, before a segment is created, that the newest one has a durable header. */
+    creating(path: string): void {
+      const newest = path.startsWith("log-") ? segments().at(-1) : undefined;
+      if (newest === undefined || newest >= path) return;
+      if (isBegun(disk.look(newest).durable ?? EMPTY)) return;
+      report(
+        "recovery",
+        `creates ${path} while ${newest} has no durable header: ` +
+          "after a power loss, recovery would take that segment for a corrupted one",
+      );
+    },
     /** Checks, before a power loss, that all bytes that the WAL marks as durable were fsynced. */
     losingPower(): void {
       for (const path of segments()) {

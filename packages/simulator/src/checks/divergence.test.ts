@@ -91,7 +91,7 @@ test(
     let explanation = "";
     // With some seeds, a read exposes the bug before the run ends.
     for (let seed = 1; seed <= 30 && !explanation.includes("diverges"); seed += 1) {
-      const options = { seed, nodeCount: 3, seconds: 6, overrides };
+      const options = { seed, nodeCount: 3, seconds: 6, overrides, checksCauses: false };
       const { violation } = simulate({ ...options, sabotage: { createKv: createCompactingKv } });
       explanation = violation?.explanation ?? "";
     }

@@ -16,7 +16,7 @@ test("the reference model and the real state machine return the same results for
     for (let index = 1; index <= 200; index += 1) {
       const action: Action = sampleAction(
         rng,
-        { keyCount: 3, valueBytesMax: 8, deleteShare: 0 },
+        { keyCount: 3, valueBytesMax: 8, readShare: 0, deleteShare: 0 },
         index,
         lastSeen,
       );

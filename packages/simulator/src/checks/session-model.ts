@@ -39,6 +39,10 @@ export class SessionModel {
     this.#sessions = [...this.#sessions, opened].slice(-this.#limits.sessionsMax);
   }
 
+  close(id: number): void {
+    this.#sessions = this.#sessions.filter((one) => one.id !== id);
+  }
+
   /** Applies a committed command that belongs to a session. */
   apply({ session: id, sequence, answeredThrough }: SessionPosition): Verdict {
     const session = this.#sessions.find((one) => one.id === id);

@@ -18,7 +18,7 @@ interface Task {
 }
 
 /** The targets of fault injection: the processes and the operator. */
-export type FaultTargets = Pick<RunContext, "fleet"> & { readonly operator: Operator };
+export type FaultTargets = Pick<RunContext, "fleet" | "swarm"> & { readonly operator: Operator };
 
 export type Operator = ReturnType<typeof createOperator>;
 

@@ -1,6 +1,7 @@
 /** A simulated client that sends requests to nodes and retries with the real client's logic. */
 import type { CallKind, Retries } from "@raftarium/node";
 import type { Rng } from "../base/rng.ts";
+import type { Monitor } from "../causes/monitor.ts";
 import type { Fleet } from "../environment/fleet.ts";
 import type { NodeRequest, Rejection, Reply } from "../environment/requests.ts";
 import type { Timeline } from "../base/timeline.ts";
@@ -12,6 +13,7 @@ export interface ClientPorts {
   /** Returns the one-way latency between the client and a node. */
   readonly linkUs: () => number;
   readonly Retries: typeof Retries;
+  readonly monitor?: Monitor | undefined;
 }
 
 /** Returns a latency sampler for a client that runs on the same host as the nodes. */
@@ -63,6 +65,7 @@ export class VirtualClient {
     const { kind, nodeCount: endpointCount, retryMs, attemptMs: readAttemptMs, attemptsMax } = call;
     const times = { startedMs, deadlineMs, retryMs, readAttemptMs, connectMs: Infinity };
     const retries = new this.#ports.Retries({ kind, endpointCount, attemptsMax, ...times });
+    let wasUnknown = false;
     const attempt = (): void => {
       const { attempts } = retries;
       const nodeId = call.nodeOf(attempts);
@@ -75,11 +78,31 @@ export class VirtualClient {
         const failed = { outcome, isConnected, isRemoved: reply.isRemoved === true };
         const pauseMs = retries.next(failed, nowMs());
         const last = { ...reply, outcome: retries.isDoubtful ? ("unknown" as const) : outcome };
+        wasUnknown ||= outcome === "unknown";
+        if (wasUnknown) this.#checkAfterUnknown(kind, outcome, pauseMs === null ? last : null);
         if (pauseMs === null) return callback(last, { nodeId, attempts });
         timeline.after(Math.round(pauseMs * 1000), attempt);
       });
     };
     attempt();
+  }
+
+  /**
+   * Checks the retry policy's decision about a call of which some attempt may have taken effect.
+   *
+   * @param last the reply that ends the call, or null if the client tries again.
+   */
+  #checkAfterUnknown(kind: CallKind, outcome: Rejection["outcome"], last: Rejection | null): void {
+    const { monitor } = this.#ports;
+    if (last === null) monitor?.probes.reach("a client retries after an unknown outcome");
+    else if (outcome === "failed") {
+      monitor?.probes.reach("a client gives up after an unknown outcome and a failure");
+    }
+    if (last === null ? kind === "repeatable" : last.outcome === "unknown") return;
+    const decision =
+      last === null ? "repeats a write without a session" : "reports a write as failed";
+    const explanation = `a client ${decision}, although an earlier attempt may have taken effect`;
+    monitor?.report({ invariant: "request outcome", explanation, nodeIds: [] });
   }
 
   /** Sends one attempt to one node. */

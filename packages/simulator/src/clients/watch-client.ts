@@ -132,6 +132,12 @@ export class WatchClient {
     if (stream !== null) this.#inside(() => stream.requestProgress());
   }
 
+  /** Makes the node send the periodic progress notifications that its watches have asked for. */
+  triggerPeriodicProgress(): void {
+    const { stream = null } = this.#connection ?? {};
+    if (stream !== null) this.#inside(() => stream.notifyProgress());
+  }
+
   disconnect(): void {
     const connection = this.#connection;
     this.#connection = null;

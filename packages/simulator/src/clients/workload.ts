@@ -11,6 +11,8 @@ export interface Workload {
   readonly valueBytesMax: number;
   /** Fraction of operations that are forced to be deletes, in addition to the normal mix. */
   readonly deleteShare: number;
+  /** Fraction of operations that are forced to be reads, in addition to the normal mix. */
+  readonly readShare: number;
 }
 
 /** The last value that a client saw for each key, used as the expected value in comparisons. */
@@ -25,8 +27,8 @@ export function sampleAction(
 ): Action {
   const key = sampleKey(rng, workload);
   const value = sampleValue(rng, workload, requestId);
-  const { deleteShare } = workload;
-  if (deleteShare > 0 && rng.happens(deleteShare)) return { kind: "delete", key };
+  if (rng.happens(workload.readShare)) return { kind: "get", key, value: null };
+  if (rng.happens(workload.deleteShare)) return { kind: "delete", key };
   const dice = rng.integer(0, 99);
   if (dice < 4) return sampleAllKeysTxn(rng, workload, requestId % 2 === 0 ? { key, value } : null);
   if (dice < 40) return { kind: "get", key, value: null };

@@ -53,8 +53,9 @@ export class CommandClients {
   /** Proposes commands, trying the given nodes in turn until one acknowledges a command. */
   probe(nodeIds: readonly number[], acknowledged: (index: number) => void): void {
     const { swarm, timeline } = this.#run;
-    const attemptUs = PROBE_ELECTIONS * swarm.electionTicksMax * swarm.tickUs;
-    const timeoutMs = Math.min(swarm.requestTimeoutUs, attemptUs) / 1000;
+    const electionUs = swarm.electionTicksMax * swarm.tickUs;
+    const attemptUs = Math.max(swarm.requestTimeoutUs, electionUs);
+    const timeoutMs = Math.min(attemptUs, PROBE_ELECTIONS * electionUs) / 1000;
     const worker = { number: 0, session: null, operationCount: 0 };
     const attempt = (count: number): void => {
       const nodeOf = (): number => nodeIds[count % nodeIds.length]!;

@@ -37,6 +37,7 @@ export function overridesForCustomMachine(sampled: Swarm): Partial<Swarm> {
     watcherCount: 0,
     lockUserCount: 0,
     pastReadUs: 0,
+    storeCommandUs: 0,
     wideSteps: 0,
     keyCount: 0,
     valueBytesMax: 8,

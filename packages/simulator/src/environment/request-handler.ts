@@ -30,6 +30,7 @@ import type {
 import type { ObservationBody } from "@raftarium/observer";
 import { clientOf } from "./requests.ts";
 import type { NodeResponse, NodeRequest, Rejection, Reply, ServedNode } from "./requests.ts";
+import type { NodeMonitor } from "../causes/monitor.ts";
 import type { FaultCounts } from "../base/fault-counts.ts";
 import { KvServices, type KvServicePorts } from "./kv-services.ts";
 import type { Timeline } from "../base/timeline.ts";
@@ -64,6 +65,7 @@ export interface RequestHandlerPorts extends Pick<
 > {
   readonly timeline: Timeline;
   readonly counts: FaultCounts;
+  readonly monitor: NodeMonitor | null;
   /**
    * Runs a call into the process. The call is dropped after a crash, and queued while the process
    * is paused or busy.
@@ -171,10 +173,14 @@ export class RequestHandler extends OpenRequests<Rejection> {
     callback: (reply: Reply) => void,
   ): void {
     const { requestId: name, timeoutMs, command, range, renews } = nodeRequest;
-    const request = new Request(
+    const request: Request = new Request(
       this,
       { forwardedBy, name, clientTimeoutMs: timeoutMs, hasClientTimeout: true },
-      callback,
+      (reply) => {
+        const isFailure = reply.outcome === "failed" && reply.isFinal !== true;
+        if (isFailure) this.#expectNoDoubt(request, "reports a write as failed");
+        callback(reply);
+      },
     );
     request.start(() => this.#factsOf(nodeRequest));
     this.#sweepAt(Math.min(request.rejectAtMs, request.deadlineMs));
@@ -194,8 +200,7 @@ export class RequestHandler extends OpenRequests<Rejection> {
     if (command !== null) {
       return this.#attempts.write({
         ...write,
-        propose: (done) =>
-          node.propose(command, done, (...position) => request.proposed(...position)),
+        propose: (done) => this.#propose(command, request, done),
         respondApplied: (outcome) => this.#respond(request, outcome),
       });
     }
@@ -242,6 +247,31 @@ export class RequestHandler extends OpenRequests<Rejection> {
     );
   }
 
+  /** Checks that no earlier attempt of the write can take effect. */
+  #expectNoDoubt({ mayTakeEffect }: Request, decision: string): void {
+    if (!mayTakeEffect) return;
+    const detail = `${decision}, although its last attempt may take effect`;
+    this.#ports.monitor?.fail("request outcome", detail);
+  }
+
+  #propose(
+    command: Uint8Array,
+    request: Request,
+    done: (outcome: ProposalOutcome<Result>) => void,
+  ): void {
+    this.#expectNoDoubt(request, "proposes a write again");
+    request.mayTakeEffect = true;
+    const onOutcome = (outcome: ProposalOutcome<Result>): void => {
+      request.mayTakeEffect = outcome.kind === "applied" || outcome.kind === "unknown";
+      done(outcome);
+    };
+    this.#served.node.propose(command, onOutcome, (index, term) => {
+      if (request.forwardedBy !== null)
+        this.#ports.monitor?.reach("a leader appends a forwarded write");
+      request.proposed(index, term);
+    });
+  }
+
   #respond(
     request: Request,
     { result, index }: Extract<ProposalOutcome<unknown>, { kind: "applied" }>,
@@ -260,17 +290,20 @@ export class RequestHandler extends OpenRequests<Rejection> {
     leaderId: number,
     ended: (how: ForwardFailure<Rejection>) => void,
   ): void {
+    this.#expectNoDoubt(request, "forwards a write again");
     const timeoutMs = request.deadlineMs - this.nowMs();
     const forwarded = { ...nodeRequest, requestId: request.name, timeoutMs };
     const isSent = this.#ports.forward(leaderId, forwarded, (reply) =>
       this.#ports.enter(() => {
         if (request.finished) return;
         const outcome = reply ?? this.unknown("connection-lost");
+        request.mayTakeEffect &&= outcome.outcome !== "failed";
         if (outcome.outcome === "ok") request.succeed(outcome.index, outcome.response);
         else
           ended({ outcome: outcome.outcome, failure: outcome, isRetryable: outcome.isRetryable });
       }),
     );
+    request.mayTakeEffect = isSent && nodeRequest.command !== null;
     if (isSent) request.forwarded(leaderId);
     else ended({ outcome: "failed", failure: this.failed("no-leader"), isRetryable: true });
   }
@@ -299,6 +332,8 @@ export class RequestHandler extends OpenRequests<Rejection> {
 }
 
 class Request extends OpenRequest<Rejection> {
+  /** True while an attempt of this write is in flight, succeeded or has an unknown outcome. */
+  mayTakeEffect = false;
   readonly #callback: (reply: Reply) => void;
 
   constructor(handler: RequestHandler, terms: RequestMetadata, callback: (reply: Reply) => void) {

@@ -7,39 +7,45 @@ import type { VirtualProcess } from "../environment/process.ts";
 import type { FaultKind } from "../base/swarm-settings.ts";
 
 const RESTART_US_MAX = 20_000;
+/** Fraction of crashes before which the node ends its pending requests, as it does on SIGTERM. */
+const SHUTDOWN_SHARE = 0.15;
 
 type Pair = readonly [source: number, target: number];
 
-/** Returns an action for the given kind of fault, or null if there is no suitable target. */
-export function chooseAction(kind: FaultKind, targets: FaultTargets, rng: Rng): FaultAction | null {
+/**
+ * Returns an action for the given kind of fault, or null if there is no suitable target.
+ *
+ * @param victimId the node that a fault of a single node should hit, or null to choose one.
+ */
+export function chooseAction(
+  kind: FaultKind,
+  targets: FaultTargets,
+  rng: Rng,
+  victimId: number | null = null,
+): FaultAction | null {
   const processes = targets.fleet.all.filter(({ retired }) => !retired);
   const nodeIds = processes.map(({ nodeId }) => nodeId);
   const leader = processes.find((process) => process.isLeader());
   const leaderId = leader?.health === "running" ? leader.nodeId : null;
   const anyId = (): number | null => {
+    if (victimId !== null) return victimId;
     const running = processes.filter(({ health }) => health === "running");
     return running.length === 0 ? null : rng.pick(running).nodeId;
   };
   switch (kind) {
     case "crash": {
-      const victimId = anyId();
+      const crashedId = anyId();
       return crash(
-        processes.filter(({ nodeId }) => nodeId === victimId),
+        processes.filter(({ nodeId }) => nodeId === crashedId),
         rng,
       );
     }
     case "crash leader":
-      return crash(
-        processes.filter((one) => one === leader),
-        rng,
-      );
-    case "crash followers":
-      return leader === undefined
-        ? null
-        : crash(
-            processes.filter((one) => one !== leader),
-            rng,
-          );
+      return crash(leader === undefined ? [] : [leader], rng);
+    case "crash followers": {
+      const followers = processes.filter((one) => one !== leader);
+      return leader === undefined ? null : crash(followers, rng);
+    }
     case "crash all":
       return crash(processes, rng);
     case "pause":
@@ -49,7 +55,9 @@ export function chooseAction(kind: FaultKind, targets: FaultTargets, rng: Rng): 
     case "partition":
       return cut(partition(nodeIds, rng));
     case "isolate leader":
-      return leaderId === null ? null : cut(isolate(leaderId, nodeIds));
+      return cut(isolate(leaderId, nodeIds));
+    case "isolate node":
+      return cut(isolate(anyId(), nodeIds));
     case "ring":
       return cut(ring(nodeIds, rng));
     case "bridge":
@@ -71,7 +79,7 @@ export function chooseAction(kind: FaultKind, targets: FaultTargets, rng: Rng): 
       return disk({ full: true, roomBytes }, anyId());
     }
     case "campaign":
-      return onNode({ kind }, anyId());
+      return campaignAgainst(victimId, nodeIds, rng);
     case "clock rate":
       return onNode({ kind: "clock", clock: { rate: rng.pick([0.5, 0.8, 1.2, 2]) } }, anyId());
     case "clock jump": {
@@ -98,7 +106,7 @@ export function chooseAction(kind: FaultKind, targets: FaultTargets, rng: Rng): 
     case "move":
       return chooseMove(kind, targets, rng);
     case "late handover":
-      return handOverLate(leaderId, nodeIds, rng);
+      return handOverLate(leaderId, nodeIds, targets.swarm, rng);
     case "transfer":
       return leaderId === null ? null : { kind: "transfer-leadership", nodeId: rng.pick(nodeIds) };
   }
@@ -118,14 +126,26 @@ function disk(fault: Partial<VirtualDiskFault>, nodeId: number | null): FaultAct
   return onNode({ kind: "disk", disk: { ...NO_DISK_FAULT, ...fault } }, nodeId);
 }
 
+/** The victim of an election is the node whose term it ends, so another node campaigns. */
+function campaignAgainst(
+  victimId: number | null,
+  nodeIds: readonly number[],
+  rng: Rng,
+): FaultAction | null {
+  const rivals = nodeIds.filter((nodeId) => nodeId !== victimId);
+  return rivals.length === 0 ? null : { kind: "campaign", nodeId: rng.pick(rivals) };
+}
+
 function handOverLate(
   leaderId: number | null,
   nodeIds: readonly number[],
+  { electionTicksMax, tickUs }: FaultTargets["swarm"],
   rng: Rng,
 ): FaultAction | null {
   const others = nodeIds.filter((nodeId) => nodeId !== leaderId);
   if (leaderId === null || others.length === 0) return null;
-  const [nodeId, delayMs] = [rng.pick(others), rng.integer(500, 1000)];
+  const abortMs = Math.ceil((electionTicksMax * tickUs) / 1000);
+  const [nodeId, delayMs] = [rng.pick(others), rng.integer(abortMs, 2 * abortMs)];
   const slow = { ...NO_LINK_FAULT, delayMs };
   const handover = {
     ...slow,
@@ -144,6 +164,7 @@ function crash(victims: readonly VirtualProcess[], rng: Rng): FaultAction | null
   return {
     kind: "crash",
     victims: alive.map(({ nodeId }) => ({ nodeId, restartUs: restartUs() })),
+    ...(rng.happens(SHUTDOWN_SHARE) && { isShutdown: true }),
   };
 }
 
@@ -167,7 +188,8 @@ function partition(nodeIds: readonly number[], rng: Rng): readonly Pair[] {
   return rng.happens(0.25) ? links : [...links, ...pairs(right, left)];
 }
 
-function isolate(nodeId: number, nodeIds: readonly number[]): readonly Pair[] {
+function isolate(nodeId: number | null, nodeIds: readonly number[]): readonly Pair[] {
+  if (nodeId === null) return [];
   const links = linksTo(nodeId, nodeIds);
   return [...links.map(([other]): Pair => [nodeId, other]), ...links];
 }

@@ -1,24 +1,14 @@
 /**
  * Samples the parameters of a run from its seed. Each seed enables a random subset of fault kinds
  * and sets their intensity. Such varied runs find more bugs than runs that all use the same mix
- * (swarm testing: Groce et al., ISSTA 2012).
+ * (swarm testing: Groce et al., ISSTA 2012). Most seeds then focus on one part of the system.
  */
-import type { FaultKind, FaultPlan, NetworkSettings, Swarm } from "../base/swarm-settings.ts";
-import { FAULT_KINDS } from "../base/swarm-settings.ts";
+import { PROBES, PROBES_BY_AREA } from "../base/probes.ts";
 import type { Rng } from "../base/rng.ts";
-
-const STORM_KINDS: readonly FaultKind[] = [
-  "crash leader",
-  "isolate leader",
-  "pause leader",
-  "one-way cut",
-  "slow link",
-  "leader hears late",
-  "transfer",
-  "campaign",
-];
-
-const MOVE_KINDS: readonly FaultKind[] = ["copy", "move"];
+import type { FaultKind, FaultPlan, FaultTrigger } from "../base/swarm-settings.ts";
+import type { NetworkSettings, Swarm } from "../base/swarm-settings.ts";
+import { FAULT_KINDS } from "../base/swarm-settings.ts";
+import { electionUsOf, FOCUSES, MS, samplePlans } from "./focus.ts";
 
 /** Faults that make lease reads unsafe, because they skew one node's clock. */
 const LEASE_BREAKERS: ReadonlySet<FaultKind> = new Set([
@@ -37,145 +27,165 @@ const SINGLE_CRASH_KINDS: ReadonlySet<FaultKind> = new Set([
   "segment interrupted",
 ]);
 
-const MS = 1000;
+/** The faults that a probe can trigger. A kind that is listed twice is chosen twice as often. */
+const TRIGGERED_KINDS: readonly FaultKind[] = [
+  "crash",
+  "crash",
+  "crash",
+  "crash all",
+  "isolate node",
+  "isolate node",
+  "isolate leader",
+  "leader hears late",
+  "pause",
+  "slow disk",
+  "hung disk",
+  "full disk",
+  "failing disk",
+  "transfer",
+  "campaign",
+];
+
+/**
+ * Choices for the tick interval in milliseconds, and for the heartbeat interval and the minimum
+ * election timeout in ticks. Most have few heartbeats per election, because steady heartbeats reach
+ * no rare state. The last is etcd's default.
+ */
+const TIMINGS = [
+  [100, 2, 5],
+  [100, 3, 6],
+  [150, 2, 4],
+  [150, 2, 5],
+  [150, 2, 5],
+  [200, 1, 3],
+  [200, 2, 4],
+  [200, 2, 5],
+  [100, 1, 10],
+] as const;
 
 /**
  * Cap on the average operation rate of all clients together; bursts may exceed it. Many light runs
  * find bugs sooner than a few heavy ones.
  */
-const OPERATIONS_PER_SECOND_MAX = 6;
+const OPERATIONS_PER_SECOND_MAX = 5;
 /** Cap on the average crash rate, because each restart rereads and reapplies the node's log. */
-const CRASHES_PER_SECOND_MAX = 2;
+const CRASHES_PER_SECOND_MAX = 1;
 
 export function sampleSwarm(rng: Rng, nodeCount: number): Swarm {
-  const swarm = sampleBase(rng, nodeCount);
-  const moves = sampleMoves(rng);
-  const faults = swarm.faults.length === 0 ? [] : [...swarm.faults, ...moves];
-  const sampled = withCrashRateCap({ ...swarm, faults, ...sampleServiceClients(rng) });
-  if (sampled.watcherCount === 0) return sampled;
-  const watchesPerStream = rng.pick([1, 1, 1, 1, 1, 5, 5, 150]);
-  const withWatches = { ...sampled, watchesPerStream };
-  return rng.happens(0.1) ? withLargeValues(withWatches) : withWatches;
-}
-
-/**
- * Preset with values that exceed a WAL segment and most AppendEntries limits, and of which a few
- * fill a watch stream. The history is short and the clients are few, so that the run stays fast.
- */
-function withLargeValues(swarm: Swarm): Swarm {
-  const valueBytesMax = 40_000;
-  return {
-    ...swarm,
-    valueBytesMax,
-    answerBytesMax: responseBytesMaxOf(valueBytesMax),
-    clientCount: 1,
-    historyRevisionsMax: 4,
-    snapshotEntries: 40,
-    snapshotChunkBytes: 256 * 1024,
-    snapshotPieceBytes: 256 * 1024,
-    uncommittedBytesMax: 1 << 22,
+  const base = sampleBase(rng, nodeCount);
+  const { focus, apply } = rng.pick(FOCUSES);
+  const focused = { ...base, ...apply(base, rng), focus };
+  const { leaseReads } = focused;
+  const isAllowed = (fault: { kind: FaultKind }): boolean => !leaseReads || keepsLeases(fault);
+  const swarm = {
+    ...focused,
+    ...sampleSnapshotTransfer(focused, rng),
+    faults: focused.faults.filter(isAllowed),
+    triggers: [...focused.triggers, ...sampleTriggers(focused, rng)].filter(isAllowed),
+    answerBytesMax: responseBytesMaxOf(focused.valueBytesMax),
   };
-}
-
-/** Samples the number of watch clients and lock clients. */
-function sampleServiceClients(rng: Rng): Pick<Swarm, "watcherCount" | "lockUserCount"> {
-  const areEnabled = rng.happens(0.2);
-  return {
-    watcherCount: areEnabled ? rng.integer(0, 3) : 0,
-    lockUserCount: areEnabled ? rng.pick([0, 2, 3]) : 0,
-  };
-}
-
-/** Samples plans for faults that change node addresses or start copies of nodes. */
-function sampleMoves(rng: Rng): readonly FaultPlan[] {
-  if (!rng.happens(0.15)) return [];
-  const durationUs = rng.integer(200, 2000) * MS;
-  return MOVE_KINDS.map((kind) => ({
-    kind,
-    intervalUs: rng.integer(1500, 5000) * MS,
-    durationUs,
-  }));
+  return withCrashRateCap(withOperationRateCap(swarm));
 }
 
 function sampleBase(rng: Rng, nodeCount: number): Swarm {
-  const isFaultFree = rng.happens(0.05);
-  const tickUs = rng.pick([20, 50, 50, 50, 100, 100]) * MS;
-  const electionTicksMin = Math.ceil((300 * MS) / tickUs);
-  const valueBytesMax = rng.pick([8, 8, 8, 8, 8, 8, 8, 80, 80, 1000]);
-  // Snapshotting a growing state every few entries would take quadratic time.
-  const snapshotEntries = rng.pick([valueBytesMax > 80 ? 40 : 8, 40, 200, 100_000]);
-  const historyRevisionsMax = rng.pick([1, 4, 40, 40, snapshotEntries < 200 ? 400 : 10_000]);
-  // Each chunk costs a round trip, so only small snapshots may use small chunks.
-  const isSmall = valueBytesMax <= 8 && historyRevisionsMax <= 40;
-  const clientCount = rng.integer(1, 6);
-  const thinkUs = rng.pick([5, 40, 150]) * MS;
-  const burstOperations = rng.pick([1, 5, 20]);
-  const restUs = rng.pick([200, 1000, 2000, 4000]) * MS;
-  const swarm = {
+  const [tickMs, heartbeatTicks, electionTicksMin] = rng.pick(TIMINGS);
+  const timing = { tickUs: tickMs * MS, heartbeatTicks, electionTicksMin };
+  const valueBytesMax = rng.pick([8, 8, 8, 8, 80, 80, 600]);
+  const writesSnapshotsSlowly = rng.happens(0.3);
+  const hasServiceClients = rng.happens(0.08);
+  return {
     nodeCount,
-    tickUs,
-    electionTicksMin,
+    focus: "mixed",
+    ...timing,
     electionTicksMax: electionTicksMin * 2,
-    priorities: rng.happens(0.2),
-    heartbeatTicks: Math.max(1, Math.floor((rng.pick([50, 100, 150]) * MS) / tickUs)),
+    priorities: rng.happens(0.25),
+    preVote: rng.happens(0.8),
+    leaseReads: rng.happens(0.25),
     entriesPerAppendMax: rng.pick([1, 2, 16, 256]),
     bytesPerAppendMax: rng.pick([256, 4096, 1 << 20]),
     inflightAppendsMax: rng.pick([2, 16, 64]),
-    snapshotChunkBytes: rng.pick(isSmall ? [64, 700, 64 * 1024] : [16 * 1024, 64 * 1024]),
+    uncommittedBytesMax: rng.pick([200, 2000, 1 << 22, 1 << 22]),
+    network: sampleNetwork(rng),
+    unreadMax: rng.pick([2, 8, 100, 10_000]),
+    queuedMax: rng.pick([8, 4096]),
+    // The limits are small, because a short run would never reach their production values.
+    snapshotEntries: rng.pick([8, 20, 40, 100_000]),
     trailingEntries: rng.pick([0, 1, 10, 100]),
-    snapshotEntries,
-    historyRevisionsMax,
-    network: sampleNetwork(rng, isFaultFree),
+    snapshotChunkBytes: 64 * 1024,
+    snapshotReadUsMax: 0,
+    snapshotPieceBytes: writesSnapshotsSlowly ? 64 : 256 * 1024,
+    snapshotWriteUs: writesSnapshotsSlowly ? rng.pick([2 * MS, 40 * MS]) : 0,
+    historyRevisionsMax: rng.pick([1, 4, 10, 40]),
+    maintenanceEntries: rng.pick([8, 20, 200]),
+    sessionsMax: rng.pick([2, 3, 5, 1024]),
+    answersPerSessionMax: rng.pick([1, 2, 256]),
     syncUsMin: rng.pick([20, 200, 2 * MS, 10 * MS]),
     syncJitterUs: rng.pick([0, 200, 5 * MS, 20 * MS]),
-    segmentBytes: rng.pick([4 * 1024, 8 * 1024, 16 * 1024]),
-    faults: isFaultFree ? [] : sampleFaults(rng),
+    segmentBytes: rng.pick([4096, 4096, 8192]),
+    recoveryCheckRate: 0.004,
+    // The retry delay is about half an election timeout, because faster retries would dominate the
+    // run's events.
+    retryUs: 300 * MS,
+    wideSteps: rng.pick([0, 0, 3, 10]),
+    faults: samplePlans(timing, rng, FAULT_KINDS, { share: rng.pick([0.1, 0.25, 0.4]), every: 8 }),
+    triggers: [],
     operators: rng.pick([1, 1, 1, 3]),
-    clientCount,
+    clientCount: rng.integer(1, 5),
     keyCount: rng.integer(1, 4),
-    thinkUs,
-    burstOperations,
-    restUs,
+    thinkUs: rng.pick([5, 40, 200]) * MS,
+    burstOperations: rng.pick([1, 3, 10]),
+    restUs: rng.pick([500, 1000, 2000]) * MS,
     retryRate: rng.pick([0, 0.5, 1]),
-    requestTimeoutUs: rng.pick([100, 400, 1500, 5000]) * MS,
+    requestTimeoutUs: rng.pick([400, 1500, 5000]) * MS,
     valueBytesMax,
-    deleteShare: 0,
     answerBytesMax: responseBytesMaxOf(valueBytesMax),
-    leaseReads: rng.happens(0.25),
-    sessions: rng.happens(0.4),
-    uncommittedBytesMax: rng.pick([200, 2000, 1 << 22, 1 << 22]),
-    watcherCount: 0,
-    lockUserCount: 0,
-    // These compaction check intervals are short, so that compaction overlaps with other events
-    // even in a short run.
-    maintenanceEntries: rng.pick([8, 50, 200]),
-    preVote: rng.happens(0.9),
+    deleteShare: rng.pick([0, 0, 0, 0.4]),
+    readShare: 0,
+    sessions: rng.happens(0.35),
+    answersUnconfirmed: rng.pick([0, 0, 3]),
+    pastReadUs: rng.pick([0, 300 * MS]),
+    storeCommandUs: rng.happens(0.08) ? 700 * MS : 0,
+    bulkWrites: 0,
+    watcherCount: hasServiceClients ? rng.integer(0, 2) : 0,
+    lockUserCount: hasServiceClients ? rng.pick([0, 2]) : 0,
   };
-  // Simulate slow snapshot reads only if snapshot chunks are large. With many small chunks, a
-  // snapshot transfer would take longer than the liveness check allows.
-  const readsSlowly = rng.happens(0.2) && swarm.snapshotChunkBytes >= 16 * 1024;
-  const snapshotReadUsMax = readsSlowly ? 500 * MS : 0;
-  const faults = swarm.leaseReads ? swarm.faults.filter(keepsLeases) : swarm.faults;
-  const sampled = withOperationRateCap({
-    ...swarm,
-    ...sampleLimits(rng),
-    snapshotReadUsMax,
-    faults,
-  });
-  if (isFaultFree) return sampled;
-  if (rng.happens(0.2)) return withShortTerms(sampled, rng);
-  if (rng.happens(RARE_COMBINATION_SHARE)) {
-    const rare = withRareCombinations(sampled, rng);
-    return rare.restUs === 0 ? rare : withOperationRateCap(rare);
-  }
-  if (rng.happens(0.08)) return withOperationRateCap(withLateResponses(sampled, rng));
-  return rng.happens(0.7) ? withEtcdTiming(sampled) : sampled;
+}
+
+/**
+ * Samples the chunk size and the read latency of snapshots. Each chunk costs a round trip and a read,
+ * so a transfer finishes in time only if small chunks belong to a small snapshot and fast reads.
+ */
+function sampleSnapshotTransfer(swarm: Swarm, rng: Rng): Partial<Swarm> {
+  if (swarm.snapshotReadUsMax > 0) return {};
+  const isSmall = swarm.valueBytesMax <= 8 && swarm.bulkWrites === 0;
+  if (swarm.valueBytesMax > 1000) return { snapshotChunkBytes: 256 * 1024 };
+  if (isSmall && rng.happens(0.6)) return { snapshotChunkBytes: rng.pick([100, 250, 700]) };
+  const readsSlowly = rng.happens(swarm.focus === "snapshots" ? 0.7 : 0.15);
+  const snapshotReadUsMax = readsSlowly ? rng.pick([1, 4]) * electionUsOf(swarm) : 0;
+  return { snapshotChunkBytes: rng.pick([16, 64]) * 1024, snapshotReadUsMax };
+}
+
+/** Samples the faults that follow probes. Most belong to the probes of the run's focus. */
+function sampleTriggers(swarm: Swarm, rng: Rng): readonly FaultTrigger[] {
+  const { focus, syncUsMin, syncJitterUs, network } = swarm;
+  const favored = Object.entries(PROBES_BY_AREA).find(([area]) => area === focus)?.[1] ?? PROBES;
+  const electionUs = electionUsOf(swarm);
+  const roundTripUs = 2 * (network.delayUsMin + network.jitterUs);
+  return Array.from({ length: rng.pick([0, 2, 4, 8]) }, () => ({
+    probe: rng.pick(rng.happens(0.75) ? favored : PROBES),
+    kind: rng.pick(TRIGGERED_KINDS),
+    rate: rng.pick([0.2, 0.5, 1]),
+    delayUsMax: rng.pick([1, 2 * (syncUsMin + syncJitterUs), roundTripUs]),
+    durationUs: rng.pick([MS, electionUs, 2 * electionUs]),
+  }));
 }
 
 /** Lengthens the pause between bursts to keep the rate within `OPERATIONS_PER_SECOND_MAX`. */
 function withOperationRateCap(swarm: Swarm): Swarm {
-  const { clientCount, burstOperations, thinkUs, restUs } = swarm;
-  const leastCycleUs = (clientCount * burstOperations * 1000 * MS) / OPERATIONS_PER_SECOND_MAX;
+  const { clientCount, burstOperations, thinkUs, restUs, readShare } = swarm;
+  // Reads write nothing, so they cost about half as much.
+  const rateMax = OPERATIONS_PER_SECOND_MAX * (1 + readShare);
+  const leastCycleUs = Math.round((clientCount * burstOperations * 1000 * MS) / rateMax);
   return { ...swarm, restUs: Math.max(restUs, leastCycleUs - burstOperations * thinkUs) };
 }
 
@@ -201,83 +211,16 @@ function crashCountOf(kind: FaultKind, nodeCount: number): number {
 }
 
 /**
- * Applies etcd's default timing: 100 ms heartbeats and an election timeout of 1 to 2 s. Faults and
- * requests slow down in proportion.
- */
-function withEtcdTiming(swarm: Swarm): Swarm {
-  const electionTicksMin = 10;
-  const tickUs = 100 * MS;
-  const slower = (electionTicksMin * tickUs) / (swarm.electionTicksMin * swarm.tickUs);
-  const scaled = (durationUs: number): number => Math.round(durationUs * slower);
-  return {
-    ...swarm,
-    tickUs,
-    heartbeatTicks: 1,
-    electionTicksMin,
-    electionTicksMax: 2 * electionTicksMin,
-    thinkUs: scaled(swarm.thinkUs),
-    restUs: scaled(swarm.restUs),
-    faults: swarm.faults.map(({ kind, intervalUs, durationUs }) => ({
-      kind,
-      intervalUs: scaled(intervalUs),
-      durationUs: scaled(durationUs),
-    })),
-  };
-}
-
-/**
- * Preset in which a deposed leader learns of its successor late and receives stale responses. Those
- * responses must not confirm newer reads (thesis, section 6.4).
- */
-function withLateResponses(swarm: Swarm, rng: Rng): Swarm {
-  const lateUs = rng.integer(400, 1000) * MS;
-  return {
-    ...swarm,
-    network: { ...UNORDERED, delayUsMin: 500, jitterUs: 2 * MS, cutsStopFlying: false },
-    faults: [
-      { kind: "leader hears late", intervalUs: lateUs, durationUs: 1000 * MS },
-      { kind: "transfer", intervalUs: rng.integer(200, 400) * MS, durationUs: 100 * MS },
-    ],
-    clientCount: 4,
-    keyCount: 1,
-    thinkUs: 150 * MS,
-    burstOperations: 20,
-    restUs: 200 * MS,
-    requestTimeoutUs: 400 * MS,
-  };
-}
-
-/**
- * Preset in which each leader lasts only a few round trips and sends one entry per message.
- * Successive leaders therefore leave entries partially replicated, as in Figure 8 of the paper.
- * That scenario needs four leaders in a row.
- */
-function withShortTerms(swarm: Swarm, rng: Rng): Swarm {
-  const kinds = ["isolate leader", "campaign"] as const;
-  return {
-    ...swarm,
-    inflightAppendsMax: 1,
-    entriesPerAppendMax: 1,
-    network: { ...UNORDERED, delayUsMin: 5 * MS, jitterUs: 60 * MS, cutsStopFlying: true },
-    faults: kinds.map((kind) => ({
-      kind,
-      intervalUs: rng.integer(80, 160) * MS,
-      durationUs: rng.integer(400, 600) * MS,
-    })),
-    clientCount: 1,
-    thinkUs: 150 * MS,
-    burstOperations: 1,
-  };
-}
-
-/**
  * Applies overrides to the sampled settings, and disables sampled features that would cause false
  * violations in combination with them.
  */
 export function withOverrides(swarm: Swarm, overrides: Partial<Swarm>): Swarm {
   const changed = { ...swarm, ...overrides };
+  // A caller who lists the faults gets no others.
+  const triggers = overrides.triggers ?? (overrides.faults === undefined ? swarm.triggers : []);
   const leaseReads =
-    overrides.leaseReads ?? (changed.leaseReads && changed.faults.every(keepsLeases));
+    overrides.leaseReads ??
+    (changed.leaseReads && [...changed.faults, ...triggers].every(keepsLeases));
   // Client sessions deduplicate retries, so overriding `retryRate` disables sessions unless
   // `sessions` is also given.
   const sessions = overrides.sessions ?? (overrides.retryRate === undefined && changed.sessions);
@@ -287,7 +230,7 @@ export function withOverrides(swarm: Swarm, overrides: Partial<Swarm>): Swarm {
     overrides.snapshotReadUsMax ??
     (overrides.snapshotChunkBytes === undefined ? changed.snapshotReadUsMax : 0);
   const answerBytesMax = responseBytesMaxOf(changed.valueBytesMax);
-  return { ...changed, leaseReads, sessions, snapshotReadUsMax, answerBytesMax };
+  return { ...changed, triggers, leaseReads, sessions, snapshotReadUsMax, answerBytesMax };
 }
 
 /** Returns an upper bound on the size of a response, which has at most two values and a header. */
@@ -295,184 +238,19 @@ function responseBytesMaxOf(valueBytesMax: number): number {
   return 128 + 2 * valueBytesMax;
 }
 
-function keepsLeases({ kind }: FaultPlan): boolean {
+function keepsLeases({ kind }: Pick<FaultPlan, "kind">): boolean {
   return !LEASE_BREAKERS.has(kind);
 }
 
-function sampleNetwork(rng: Rng, isFaultFree: boolean): NetworkSettings {
+function sampleNetwork(rng: Rng): NetworkSettings {
   return {
     delayUsMin: rng.integer(50, rng.pick([500, 5 * MS])),
     // With the largest jitter, some messages are delayed for longer than an election.
-    jitterUs: rng.pick([0, 200, 2 * MS, 10 * MS, 60 * MS]),
-    dropRate: isFaultFree ? 0 : rng.pick([0, 0, 0.001, 0.02, 0.1, 0.3]),
-    duplicateRate: isFaultFree ? 0 : rng.pick([0, 0, 0.01, 0.1, 0.5]),
-    reorder: !isFaultFree && rng.happens(0.5),
+    jitterUs: rng.pick([0, 200, 2 * MS, 15 * MS, 80 * MS]),
+    dropRate: rng.pick([0, 0, 0, 0.02, 0.1, 0.25]),
+    duplicateRate: rng.pick([0, 0, 0.02, 0.2]),
+    staleRate: rng.pick([0, 0, 0.02, 0.15]),
+    reorder: rng.happens(0.5),
     cutsStopFlying: rng.happens(0.5),
   };
-}
-
-/**
- * Samples the fault plans. One run in five has frequent leader faults, which cause overlapping
- * elections and late messages.
- */
-function sampleFaults(rng: Rng): readonly FaultPlan[] {
-  if (!rng.happens(0.2)) {
-    const kinds = FAULT_KINDS.filter((kind) => !MOVE_KINDS.includes(kind));
-    return kinds.flatMap((kind) => sampleFault(rng, kind));
-  }
-  return STORM_KINDS.filter(() => rng.happens(0.7)).map((kind) => ({
-    kind,
-    intervalUs: rng.integer(150, 800) * MS,
-    durationUs: rng.integer(50, 600) * MS,
-  }));
-}
-
-function sampleFault(rng: Rng, kind: FaultKind): FaultPlan[] {
-  if (!rng.happens(0.4)) return [];
-  const intervalUs = rng.integer(200, rng.pick([600, 4000])) * MS;
-  const durationUs = rng.integer(50, rng.pick([400, 1500, 3000])) * MS;
-  return [{ kind, intervalUs, durationUs }];
-}
-
-/**
- * Samples small values for limits whose production values a short run would never reach. Small
- * limits force constant eviction.
- */
-function sampleLimits(rng: Rng) {
-  const isSlow = rng.happens(0.3);
-  return {
-    sessionsMax: rng.pick([2, 3, 5, 1024]),
-    answersPerSessionMax: rng.pick([1, 2, 256]),
-    answersUnconfirmed: rng.pick([0, 0, 3]),
-    snapshotPieceBytes: isSlow ? 16 : 256 * 1024,
-    pastReadUs: rng.pick([0, 300 * MS]),
-    snapshotWriteUs: isSlow ? rng.pick([2 * MS, 20 * MS]) : 0,
-    unreadMax: rng.pick([8, 100, 10_000]),
-    queuedMax: rng.pick([8, 4096]),
-    // The retry delay is about half an election timeout, because faster retries would dominate the
-    // run's events.
-    retryUs: 300 * MS,
-    wideSteps: rng.pick([0, 0, 3, 10]),
-  };
-}
-
-/** Network settings that reorder messages without dropping or duplicating them. */
-const UNORDERED = { dropRate: 0, duplicateRate: 0, reorder: true };
-
-/**
- * Fraction of runs that use a preset for a rare combination of faults, among those that do not use
- * the short-terms preset.
- */
-const RARE_COMBINATION_SHARE = 0.06;
-
-/** Applies a random preset for a combination of faults that sampling rarely produces. */
-function withRareCombinations(swarm: Swarm, rng: Rng): Swarm {
-  const kind = rng.pick([withLeases, withRestarts, withLateHandovers]);
-  return kind(swarm, rng);
-}
-
-/**
- * Preset in which a leadership transfer completes after the leader has aborted it. Clients send
- * requests without pauses, because only a request right after the transfer can reveal that the old
- * leader still trusts its lease.
- */
-function withLateHandovers(swarm: Swarm): Swarm {
-  return {
-    ...swarm,
-    leaseReads: true,
-    sessions: false,
-    pastReadUs: 0,
-    network: { ...UNORDERED, delayUsMin: 500, jitterUs: 2 * MS, cutsStopFlying: false },
-    syncUsMin: 20,
-    syncJitterUs: 0,
-    tickUs: 20 * MS,
-    electionTicksMin: 20,
-    electionTicksMax: 25,
-    heartbeatTicks: 5,
-    faults: [{ kind: "late handover", intervalUs: 2000 * MS, durationUs: MS }],
-    clientCount: 4,
-    keyCount: 1,
-    thinkUs: 40 * MS,
-    burstOperations: 1,
-    restUs: 0,
-    requestTimeoutUs: 50 * MS,
-  };
-}
-
-/**
- * Preset in which leaders serve lease reads, transfer leadership, and are slow to learn that they
- * were replaced. Voters restart within one heartbeat interval and campaign early. Most runs disable
- * pre-vote.
- */
-function withLeases(swarm: Swarm, rng: Rng): Swarm {
-  return {
-    ...swarm,
-    leaseReads: true,
-    preVote: rng.happens(0.3),
-    network: { ...UNORDERED, delayUsMin: 500, jitterUs: 2 * MS, cutsStopFlying: false },
-    syncUsMin: 20,
-    syncJitterUs: 0,
-    tickUs: 50 * MS,
-    electionTicksMin: 6,
-    electionTicksMax: 12,
-    heartbeatTicks: 3,
-    faults: [
-      { kind: "leader hears late", intervalUs: 300 * MS, durationUs: 400 * MS },
-      { kind: "campaign", intervalUs: 150 * MS, durationUs: 5 * MS },
-      // Once a leader has started a leadership transfer, it has no lease for the rest of its term.
-      ...(rng.happens(0.5)
-        ? samplePlans(rng, 300, 5, "transfer", "isolate leader")
-        : samplePlans(rng, 300, 5, "crash", "crash followers")),
-    ],
-    clientCount: 4,
-    keyCount: 1,
-    thinkUs: 30 * MS,
-    burstOperations: 20,
-    restUs: 1500 * MS,
-    requestTimeoutUs: 200 * MS,
-  };
-}
-
-/** Preset with frequent snapshots, restarts from them, and session evictions. */
-function withRestarts(swarm: Swarm, rng: Rng): Swarm {
-  return {
-    ...swarm,
-    snapshotEntries: 8,
-    trailingEntries: 0,
-    valueBytesMax: 8,
-    historyRevisionsMax: 40,
-    snapshotChunkBytes: 64 * 1024,
-    sessions: rng.happens(0.7),
-    sessionsMax: rng.integer(2, 4),
-    snapshotPieceBytes: 16,
-    snapshotWriteUs: rng.pick([0, 20 * MS]),
-    // With many deletes, a key's last change is often a tombstone, which compaction removes
-    // entirely.
-    deleteShare: rng.pick([0, 0.5]),
-    pastReadUs: rng.pick([0, 20 * MS]),
-    faults: [
-      ...samplePlans(rng, 1000, 100, "crash", "crash leader", "segment interrupted"),
-      ...samplePlans(rng, 1500, 300, "add member", "swap members", "isolate leader"),
-    ],
-    clientCount: 6,
-    keyCount: 4,
-    thinkUs: 20 * MS,
-    burstOperations: 10,
-    restUs: 4000 * MS,
-    retryRate: 1,
-  };
-}
-
-/** Samples fault plans for the given kinds. Each kind is included with a probability of 0.8. */
-function samplePlans(
-  rng: Rng,
-  intervalMs: number,
-  durationMs: number,
-  ...kinds: readonly FaultKind[]
-): FaultPlan[] {
-  return kinds.flatMap((kind) => {
-    if (!rng.happens(0.8)) return [];
-    const intervalUs = rng.integer(intervalMs / 2, intervalMs * 2) * MS;
-    return [{ kind, intervalUs, durationUs: durationMs * MS }];
-  });
 }

@@ -8,7 +8,12 @@ import { simulate } from "../fuzz/simulation.ts";
 import type { SimulationOptions } from "../fuzz/simulation.ts";
 import { acknowledgeEarly } from "../testing/early-ack-storage.ts";
 
-const OPTIONS = { nodeCount: 5, seconds: 4, sabotage: { wrapStorage: acknowledgeEarly } };
+const OPTIONS = {
+  nodeCount: 5,
+  seconds: 4,
+  checksCauses: false,
+  sabotage: { wrapStorage: acknowledgeEarly },
+};
 
 function failing(): SimulationOptions {
   let seed = 1;
@@ -83,7 +88,14 @@ function linesOf(trace: string): readonly { timeUs: number; text: string }[] {
 }
 
 test("the trace shows a cut link once, as a simulator event", () => {
-  const trace = explain({ seed: 7, nodeCount: 5, seconds: 1, linesMax: 100_000 });
-  expect(trace).toMatch(/ SIM {5}.*: cut 1→2 /);
+  const faults = [{ kind: "partition", intervalUs: 300_000, durationUs: 100_000 } as const];
+  const trace = explain({
+    seed: 7,
+    nodeCount: 5,
+    seconds: 1,
+    overrides: { faults },
+    linesMax: 100_000,
+  });
+  expect(trace).toMatch(/ SIM {5}partition: cut \d→\d /);
   expect(trace).not.toContain("  node 0  ");
 });

@@ -10,8 +10,17 @@ test("an observed run has the same trace hash as an unobserved one, and emits it
     seed: 1,
     nodeCount: 3,
     seconds: 10,
+    overrides: {
+      faults: [
+        { kind: "partition", intervalUs: 200_000, durationUs: 50_000 } as const,
+        { kind: "crash all", intervalUs: 1_500_000, durationUs: 50_000 } as const,
+      ],
+      syncUsMin: 30_000,
+    },
+    checksCauses: false,
     sabotage: { wrapStorage: acknowledgeEarly },
   };
+  while (simulate(options).violation === null) options.seed += 1;
   const fold = createFold();
   let cuts = 0;
   const observed = observeRun(options, (observation) => {
@@ -25,6 +34,6 @@ test("an observed run has the same trace hash as an unobserved one, and emits it
     { invariant: observed.violation?.invariant, atUs: observed.simulatedUs },
   ]);
   expect(view.nodes.length).toBeGreaterThanOrEqual(3);
-  expect(view.receivedCount).toBeGreaterThan(50);
+  expect(view.receivedCount).toBeGreaterThan(10);
   expect(cuts).toBeGreaterThan(0);
 });

@@ -12,7 +12,7 @@ test(
   () => {
     let faults = 0;
     for (let seed = 1; seed <= 6; seed += 1) {
-      const options: SimulationOptions = { seed, nodeCount: 5, seconds: 4 };
+      const options: SimulationOptions = { seed, nodeCount: 5, seconds: 8 };
       const original = simulate(options);
       // Some seeds inject no faults.
       if (original.schedule.length === 0) continue;
@@ -28,12 +28,11 @@ test(
 );
 
 test("shrinking reduces a failure to a minimal set of faults", { timeout: 120_000 }, () => {
-  // Most failing seeds shrink to one or two faults. Start at seed 2, because seed 1 needs six
-  // faults.
   const options: SimulationOptions = {
     seed: 2,
     nodeCount: 5,
     seconds: 4,
+    checksCauses: false,
     sabotage: { wrapStorage: acknowledgeEarly },
   };
   let failing = options;

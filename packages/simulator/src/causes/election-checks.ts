@@ -1,0 +1,239 @@
+/**
+ * Checks the reasons for every vote, candidacy and election victory (paper, sections 5.2 and 5.4.1),
+ * and the voter's side of a leader lease (thesis, sections 4.2.3 and 6.4.1).
+ */
+import type { Message, NodeId, RaftOptions } from "@raftarium/raft";
+import { formatConfiguration } from "../checks/configuration-chain.ts";
+import { areVotersChanging, isQuorum, listIds } from "./core-step.ts";
+import type { CoreStep, CoreView } from "./core-step.ts";
+import type { NodeMonitor } from "./monitor.ts";
+
+type VoteRequest = Extract<Message, { readonly type: "request-vote" }>;
+type VoteResponse = Extract<Message, { readonly type: "request-vote-response" }>;
+
+/** Random timeouts repeat this often in a row with a probability of at most 2^-64. */
+const EQUAL_TIMEOUTS_MAX = 64;
+
+export class ElectionChecks {
+  readonly #core: CoreView;
+  readonly #step: CoreStep;
+  readonly #options: RaftOptions;
+  readonly #monitor: NodeMonitor;
+  /** The peers that granted their vote in the current term. */
+  readonly #votes = new Set<NodeId>();
+  /** The peers that granted a pre-vote for the next term. */
+  readonly #preVotes = new Set<NodeId>();
+  /** Until this tick a leader's lease may depend on this node, so it must not vote. */
+  #leaseUntilTick: number;
+  /** The last term that this node started because of TimeoutNow. */
+  #transferTerm = 0;
+  #lastTimeoutTicks = 0;
+  #equalTimeoutCount = 0;
+
+  constructor(core: CoreView, step: CoreStep, options: RaftOptions, monitor: NodeMonitor) {
+    this.#core = core;
+    this.#step = step;
+    this.#options = options;
+    this.#monitor = monitor;
+    // A restarted node cannot know whether it confirmed a lease just before it went down.
+    const mayHaveConfirmed = options.leaseReads && options.recovered.hardState.term > 0;
+    this.#leaseUntilTick = mayHaveConfirmed ? options.electionTicksMin : 0;
+  }
+
+  #fail(detail: string): void {
+    this.#monitor.fail("rules of Figure 2", detail);
+  }
+
+  get #isInLease(): boolean {
+    return this.#options.checkQuorum && this.#step.ticks < this.#leaseUntilTick;
+  }
+
+  onInput(): void {
+    const [core, step] = [this.#core, this.#step];
+    if (step.message !== null) this.#onMessage(step.message);
+    const isNewTerm = core.term !== step.termBefore;
+    if (core.votedFor !== null && (isNewTerm || core.votedFor !== step.votedForBefore)) {
+      if (core.votedFor === this.#monitor.nodeId) this.#checkCandidacy();
+      else this.#checkVote(core.votedFor);
+    }
+    if (isNewTerm) {
+      this.#votes.clear();
+      this.#preVotes.clear();
+    }
+    if (core.role === "leader" && step.roleBefore !== "leader") this.#checkVictory();
+  }
+
+  #onMessage(message: Message): void {
+    const [core, step] = [this.#core, this.#step];
+    switch (message.type) {
+      case "request-vote":
+        this.#onVoteRequest(message);
+        if (core.votedFor === step.from && !message.preVote) return;
+        break;
+      case "request-vote-response":
+        this.#onVoteResponse(message);
+        break;
+      case "timeout-now":
+        if (message.term < step.termBefore) break;
+        this.#leaseUntilTick = 0;
+        this.#transferTerm = message.term + 1;
+        return;
+      case "append-entries":
+      case "install-snapshot":
+        if (message.term === core.term) return;
+        break;
+      default:
+    }
+    const isFollower = core.role === "follower" && step.roleBefore === "follower";
+    if (!isFollower || core.electionElapsedTicks >= step.elapsedTicksBefore) return;
+    this.#fail(
+      `resets its election timer on ${message.type} from node ${step.from}, ` +
+        "although it neither heard from its leader nor granted a vote",
+    );
+  }
+
+  #onVoteRequest({ term, preVote }: VoteRequest): void {
+    const step = this.#step;
+    if (preVote && this.#core.term !== step.termBefore) {
+      this.#fail(`enters term ${this.#core.term} because of a pre-vote request`);
+    }
+    if (preVote || term <= step.termBefore || !this.#isInLease) return;
+    const hasJustStarted = this.#leaseUntilTick === this.#options.electionTicksMin;
+    this.#monitor.reach(
+      hasJustStarted
+        ? "a vote is requested from a node that has just restarted"
+        : "a vote is requested during a leader lease",
+    );
+  }
+
+  #onVoteResponse({ term, preVote, voteGranted }: VoteResponse): void {
+    const { from, termBefore, isFromMember } = this.#step;
+    if (!voteGranted || !isFromMember) return;
+    if (preVote) {
+      if (term === termBefore + 1) this.#preVotes.add(from);
+    } else if (term === termBefore) this.#votes.add(from);
+    else this.#monitor.reach("a vote arrives after its election has ended");
+  }
+
+  /** Checks a vote for another node. */
+  #checkVote(candidateId: NodeId): void {
+    const { message, from, roleBefore } = this.#step;
+    const { term } = this.#core;
+    const isRequest = message?.type === "request-vote" && !message.preVote;
+    if (!isRequest || from !== candidateId || message.term !== term) {
+      return this.#fail(`votes for node ${candidateId} in term ${term} without being asked to`);
+    }
+    this.#monitor.reach("a node grants its vote");
+    this.#checkLogOf(message);
+    const isLeading = roleBefore === "leader" && this.#options.checkQuorum;
+    if (message.leadershipTransfer || !(isLeading || this.#isInLease)) return;
+    this.#monitor.fail(
+      "leader lease",
+      `votes for node ${candidateId} in term ${term} while a leader's lease may depend on it`,
+    );
+  }
+
+  /** Checks the election restriction for a vote or pre-vote that this node grants. */
+  #checkLogOf({ lastLogTerm, lastLogIndex }: VoteRequest): void {
+    const { from, lastTermBefore, lastIndexBefore } = this.#step;
+    if (lastLogTerm > lastTermBefore) return;
+    if (lastLogTerm === lastTermBefore && lastLogIndex >= lastIndexBefore) return;
+    this.#fail(
+      `supports candidate ${from}, whose log ends at index ${lastLogIndex} of term ${lastLogTerm}, ` +
+        `although its own log ends at index ${lastIndexBefore} of term ${lastTermBefore}`,
+    );
+  }
+
+  /** Checks that a pre-vote preceded the election that this node starts. */
+  #checkCandidacy(): void {
+    const { term, configuration } = this.#core;
+    if (!this.#options.preVote || term === this.#transferTerm) return;
+    const { nodeId } = this.#monitor;
+    if (isQuorum(configuration, (voter) => voter === nodeId || this.#preVotes.has(voter))) return;
+    this.#fail(
+      `starts an election for term ${term} with pre-votes from ${listIds(this.#preVotes)}, ` +
+        `which is no quorum of (${formatConfiguration(configuration)})`,
+    );
+  }
+
+  #checkVictory(): void {
+    const [core, step, monitor] = [this.#core, this.#step, this.#monitor];
+    const { nodeId } = monitor;
+    const votes = new Set(this.#votes);
+    const isElectedBy = (): boolean =>
+      isQuorum(step.configurationBefore, (voter) => votes.has(voter));
+    const isElectedByOthers = isElectedBy();
+    if (monitor.run.checker.hasDurableVote(nodeId, core.term, nodeId)) votes.add(nodeId);
+    if (!isElectedBy()) {
+      monitor.fail(
+        "election safety",
+        `leads term ${core.term} with the durable votes of ${listIds(votes)}, ` +
+          `which is no quorum of (${formatConfiguration(step.configurationBefore)})`,
+      );
+    } else if (!isElectedByOthers && this.#isInLease) {
+      const detail = `counts its own vote in term ${core.term} while a leader's lease may depend on it`;
+      monitor.fail("leader lease", detail);
+    }
+    if (areVotersChanging(core)) monitor.reach("a candidate wins while the voters change");
+    if (step.lastIndexBefore > core.commitIndex) {
+      monitor.reach("a candidate wins with uncommitted entries");
+    }
+    if (step.roleBefore === "pre-candidate") {
+      monitor.reach("a candidate wins after its election timed out");
+    }
+  }
+
+  onSend(to: NodeId, message: Message): void {
+    const { message: received, from } = this.#step;
+    if (message.type === "request-vote") return this.#checkRequest(message);
+    if (received === null || to !== from) return;
+    if (message.type === "append-entries-response") {
+      if (received.type === "append-entries" && received.term === message.term) this.#heardLeader();
+    } else if (message.type === "request-vote-response" && message.voteGranted) {
+      if (received.type === "request-vote" && received.preVote) this.#checkLogOf(received);
+    }
+  }
+
+  #heardLeader(): void {
+    const { electionTicksMin, electionTicksMax } = this.#options;
+    const { electionElapsedTicks, electionTimeoutTicks } = this.#core;
+    this.#leaseUntilTick = this.#step.ticks + electionTicksMin;
+    if (electionElapsedTicks > 0) {
+      this.#fail("does not reset its election timer on a message from its leader");
+    } else if (electionTimeoutTicks < electionTicksMin) {
+      this.#fail(
+        `sets an election timeout of ${electionTimeoutTicks} ticks: expected at least ${electionTicksMin}`,
+      );
+    }
+    const isEqual = electionTimeoutTicks === this.#lastTimeoutTicks;
+    this.#equalTimeoutCount = isEqual ? this.#equalTimeoutCount + 1 : 0;
+    this.#lastTimeoutTicks = electionTimeoutTicks;
+    if (this.#equalTimeoutCount !== EQUAL_TIMEOUTS_MAX || electionTicksMax === electionTicksMin)
+      return;
+    this.#fail(
+      `chose an election timeout of ${electionTimeoutTicks} ticks ${EQUAL_TIMEOUTS_MAX} times in a row: ` +
+        `expected random values from ${electionTicksMin} to ${electionTicksMax}`,
+    );
+  }
+
+  #checkRequest(request: VoteRequest): void {
+    const { term, preVote, lastLogIndex, lastLogTerm, leadershipTransfer } = request;
+    const { nodeId, run } = this.#monitor;
+    const { role, log } = this.#core;
+    if (!preVote && !run.checker.hasDurableVote(nodeId, term, nodeId)) {
+      const detail = `requests votes in term ${term} before its own vote is durable`;
+      this.#monitor.fail("persist before promise", detail);
+    }
+    if (leadershipTransfer && term !== this.#transferTerm) {
+      const detail = `asks voters to ignore the leader lease in term ${term} without a TimeoutNow`;
+      this.#monitor.fail("leader lease", detail);
+    }
+    // A request that waited for the disk describes the log as it was when the election began.
+    if (!preVote && role !== "candidate") return;
+    if (lastLogIndex === log.lastIndex && lastLogTerm === log.lastTerm) return;
+    this.#fail(
+      `claims that its log ends at index ${lastLogIndex} of term ${lastLogTerm}, ` +
+        `but it ends at index ${log.lastIndex} of term ${log.lastTerm}`,
+    );
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * The state that the cause checks of one run share. A cause check verifies that a node had the
+ * evidence for a decision at the moment it decided, such as the quorum behind a read. It therefore
+ * fails the first time that faulty code runs, even if no client could have noticed.
+ */
+import type { InvariantChecker, Violation } from "@raftarium/checker";
+import type { KvResult } from "@raftarium/kv";
+import type { Envelope, SessionNotice } from "@raftarium/node";
+import type { Probe } from "../base/probes.ts";
+import { Probes } from "../base/probes.ts";
+import type { Timeline } from "../base/timeline.ts";
+import { ProposalLedger } from "./proposal-ledger.ts";
+
+export interface MonitorOptions {
+  readonly checker: InvariantChecker;
+  readonly timeline: Timeline;
+  /** If true, violations are discarded. The run stays the same, because probes still count. */
+  readonly isMuted: boolean;
+  /** Receives the result of each command that a node applies. */
+  readonly onResult: (nodeId: number, index: number, result: KvResult | SessionNotice) => void;
+}
+
+export class Monitor {
+  readonly checker: InvariantChecker;
+  readonly timeline: Timeline;
+  readonly onResult: MonitorOptions["onResult"];
+  readonly probes = new Probes();
+  readonly proposals: ProposalLedger;
+  /** The messages sent by processes that are not the member whose ID they use. */
+  readonly impostorEnvelopes = new Set<Envelope>();
+  /** The IDs of each node's ReadIndex requests, across its restarts. */
+  readonly readIndexIds = new Map<number, Set<number>>();
+  /** The first snapshot that any node produced after applying each index. */
+  readonly snapshots = new Map<number, { readonly nodeId: number; readonly bytes: Uint8Array }>();
+  readonly #isMuted: boolean;
+
+  constructor({ checker, timeline, isMuted, onResult }: MonitorOptions) {
+    this.checker = checker;
+    this.timeline = timeline;
+    this.onResult = onResult;
+    this.#isMuted = isMuted;
+    this.proposals = new ProposalLedger(checker);
+  }
+
+  report(violation: Violation): void {
+    if (!this.#isMuted) this.checker.report(violation);
+  }
+}
+
+/** The monitor as the checks of one node use it. */
+export class NodeMonitor {
+  readonly run: Monitor;
+  readonly nodeId: number;
+  /** The message that the node is processing, or the last one that it processed. */
+  envelope: Envelope | null = null;
+
+  constructor(run: Monitor, nodeId: number) {
+    this.run = run;
+    this.nodeId = nodeId;
+  }
+
+  /** Reports a violation. The text is prefixed with "node N", so it should begin with a verb. */
+  fail(invariant: Violation["invariant"], detail: string): void {
+    const { nodeId } = this;
+    this.run.report({ invariant, explanation: `node ${nodeId} ${detail}`, nodeIds: [nodeId] });
+  }
+
+  reach(probe: Probe): void {
+    this.run.probes.reach(probe, this.nodeId);
+  }
+}
