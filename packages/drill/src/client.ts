@@ -74,6 +74,11 @@ export class ClientModel {
     return languageOf([...this.agents], this.identity?.command ?? "");
   }
 
+  /** True if the client has a watch, or renews a lease. */
+  get hasStreams(): boolean {
+    return this.watches.subscriptions().length + this.leases.maintained().length > 0;
+  }
+
   /** @param isNodeUp false if the event was reported by a process that has since exited. */
   observe(node: NodeRef, event: ClientEvent, now: Moment, isNodeUp: boolean): void {
     const { watches, leases, traffic } = this;

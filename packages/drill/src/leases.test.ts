@@ -168,6 +168,17 @@ describe("a lock", () => {
     expect(script.concerns()).toEqual([]);
   });
 
+  test("that was released once during startup is still awaited after its loss", () => {
+    const script = new Script();
+    script.register(`locks/report/${RIVAL}`, RIVAL, { isLock: true });
+    script.event({ kind: "lease-revoked", leaseId: RIVAL });
+    script.register(KEY, OLD, { isLock: true });
+    script.renew(OLD);
+    script.revoke(OLD);
+    script.write([], { method: "delete" });
+    expect(script.concerns()).toMatchObject([{ doubt: { about: "intent" } }]);
+  });
+
   test("is not lost if the client tried to release it during an outage", () => {
     const script = holder();
     script.crash(3);

@@ -259,8 +259,7 @@ export class LeaseTracker {
       const isLost = registration.lease.end !== null && !this.#isPermanent(registration);
       if (key === undefined ? !isLost : registration.key !== key) continue;
       // A leader that steps down should campaign again, but a job that has ended need not.
-      const isTemporary = this.#temporary.has(parentPatternOf(registration.key));
-      if (isLost && !isTemporary) registration.isReleased = true;
+      if (isLost) registration.isReleased = true;
       else this.#remove(registration.key);
     }
   }

@@ -103,6 +103,8 @@ export class WatchTracker {
   /** The time at which a probe write or a delayed change last reached the client. */
   deliveredAtUs = 0;
   compactionCount = 0;
+  /** True once the client has watched something other than a lock's queue. */
+  hasSubscribed = false;
   /** The number of watch requests that the client gate has held. */
   heldCount = 0;
   readonly #watches = new Map<string, Watch>();
@@ -162,6 +164,7 @@ export class WatchTracker {
       closed: null,
     };
     this.#subscriptions.set(subscriptionKey(watched), subscription);
+    this.hasSubscribed = true;
     dropOldest(this.#subscriptions, SUBSCRIPTIONS_MAX);
     // Changes that the client has already been told about must not count twice.
     const seenRevision = known?.watch.sentRevision ?? 0;

@@ -8,14 +8,21 @@ const NO_QUORUM_US = 12 * SECOND_US;
 /** The longest isolation. A watch on the isolated node counts as stale before that. */
 const ISOLATION_US_MAX = 25 * SECOND_US;
 
-export function requireActivity({ model }: Run): void {
-  if (model.needsCluster(nowUs())) return;
+/** Allows for a program that is just replacing its lease or reopening its watch. */
+const RESUME_US = 3 * SECOND_US;
+
+export async function requireActivity(run: Run): Promise<void> {
+  const isActive = (): boolean => run.model.needsCluster(nowUs());
+  if (await run.until("waiting for the program's next request", isActive, RESUME_US)) return;
   throw new NotExercised("the program has no watch, and makes no regular calls; try --load");
 }
 
-export function requireWatch({ model }: Run): void {
-  if (model.watches.subscriptions().length === 0)
-    throw new NotExercised("the program has no watch");
+export async function requireWatch(run: Run): Promise<void> {
+  const { watches } = run.model;
+  const isWatching = (): boolean => watches.subscriptions().length > 0;
+  const limitUs = watches.hasSubscribed ? RESUME_US : 0;
+  if (await run.until("waiting for a watch", isWatching, limitUs)) return;
+  throw new NotExercised("the program has no watch");
 }
 
 function requireNodes(run: Run, count: number): void {
@@ -36,7 +43,7 @@ export const LEADER_CRASH: Script = {
   description: "Kills the leader, and restarts it after the election.",
   async play(run) {
     requireNodes(run, 3);
-    requireActivity(run);
+    await requireActivity(run);
     const leaderId = run.leaderId();
     run.beginFault();
     await run.cluster.crash(leaderId);
@@ -53,7 +60,7 @@ export const NODE_DOWN: Script = {
   description: "Keeps each node that the program uses down until the program has moved to another.",
   async play(run) {
     requireNodes(run, 3);
-    requireActivity(run);
+    await requireActivity(run);
     const done = new Set<number>();
     const next = (): number | undefined => usedNodeIds(run).find((nodeId) => !done.has(nodeId));
     for (let nodeId = next(); nodeId !== undefined && !run.isDecided; nodeId = next()) {
@@ -78,7 +85,7 @@ export const ISOLATED_NODE: Script = {
   description: "Cuts the node that serves a watch off from the others, and changes a watched key.",
   async play(run) {
     requireNodes(run, 3);
-    requireWatch(run);
+    await requireWatch(run);
     const nodeId = usedNodeIds(run)[0]!;
     run.beginFault();
     await run.cluster.partition([[nodeId], run.nodeIds().filter((each) => each !== nodeId)]);
@@ -96,7 +103,7 @@ export const NO_QUORUM: Script = {
   description: "Cuts all links between the nodes, so that calls are rejected or time out.",
   async play(run) {
     requireNodes(run, 2);
-    requireActivity(run);
+    await requireActivity(run);
     run.beginFault();
     await run.cluster.partition(run.nodeIds().map((nodeId) => [nodeId]));
     await run.hold("the cluster has no quorum", NO_QUORUM_US);
@@ -112,7 +119,7 @@ export const CLUSTER_RESTART: Script = {
   title: "the cluster restarts",
   description: "Kills all nodes and starts them again.",
   async play(run) {
-    requireActivity(run);
+    await requireActivity(run);
     run.beginFault();
     await Promise.all(run.nodeIds().map(run.cluster.crash));
     await run.hold("all nodes are down", SECOND_US);

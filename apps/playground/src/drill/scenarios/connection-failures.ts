@@ -19,7 +19,7 @@ export const DISCONNECT: Script = {
   title: `disconnected for ${secondsText(DISCONNECT_US)}`,
   description: "Resets the program's connections, refuses new ones, and changes a watched key.",
   async play(run) {
-    requireActivity(run);
+    await requireActivity(run);
     run.beginFault();
     await run.setFault("refuse");
     await run.probe();
@@ -34,7 +34,7 @@ export const COMPACTION: Script = {
   title: "compaction while away",
   description: "Withholds changes from the program, compacts them, and resets its connections.",
   async play(run) {
-    requireWatch(run);
+    await requireWatch(run);
     const { watches } = run.model;
     const count = watches.compactionCount;
     run.beginFault();
@@ -57,7 +57,7 @@ export const WRITE_BEFORE_WATCH: Script = {
   title: "a write precedes its watch",
   description: "Restarts the program, and changes a key between its first read and its watch.",
   async play(run) {
-    requireWatch(run);
+    await requireWatch(run);
     const former = run.model;
     const ranges = former.watches
       .subscriptions()

@@ -70,6 +70,7 @@ export class Run {
   #model: ClientModel;
   /** True if the program only polled when the scenario began. */
   readonly #isPoller: boolean;
+  readonly #hadLease: boolean;
   #faultAtUs = this.#startedUs;
   #outageUs: number | null = null;
   #sampledAtUs = 0;
@@ -88,8 +89,8 @@ export class Run {
     const recoveryUs = state.recoveryMs === undefined ? RECOVERY_US : state.recoveryMs * 1000;
     // A defect that is found during this scenario must not shorten its other waits.
     this.#patience = { recoveryUs, known: new Set(state.known) };
-    const hasStreams = model.watches.subscriptions().length + model.leases.maintained().length > 0;
-    this.#isPoller = !hasStreams && model.needsCluster(this.#startedUs);
+    this.#hadLease = model.leases.maintained().length > 0;
+    this.#isPoller = !model.hasStreams && model.needsCluster(this.#startedUs);
   }
 
   get model(): ClientModel {
@@ -356,11 +357,14 @@ export class Run {
     if (writes.hasPendingReport) return "the program's next write";
     if (this.#isDamaged()) return null;
     // A lease that is no longer renewed would otherwise expire during the next scenario.
-    const isUnconfirmed = leases.maintained().some(({ renewedAtUs, ttlUs }) => {
-      return renewedAtUs < sinceUs && ttlUs <= CONFIRMED_TTL_US_MAX && waitedUs < 2 * ttlUs;
+    const isReplacing = this.#hadLease && leases.maintained().length === 0;
+    const isUnconfirmed = leases.leases().some(({ isUsed, renewalCount, renewedAtUs, ttlUs }) => {
+      // A lease that replaces a renewed one has yet to show that it is renewed too.
+      const isDueNow = renewalCount > 0 ? renewedAtUs < sinceUs : isReplacing;
+      return isUsed && isDueNow && ttlUs <= CONFIRMED_TTL_US_MAX && waitedUs < 1.5 * ttlUs;
     });
     if (isUnconfirmed) return "the program to renew its lease";
-    if (!this.#isPoller || traffic.servedAtUs >= sinceUs) return null;
+    if (!this.#isPoller || this.model.hasStreams || traffic.servedAtUs >= sinceUs) return null;
     if (waitedUs < this.recoveryUs + traffic.usualPauseUs) return "the program's next request";
     const reason = `the program had called regularly, but made no successful call for ${secondsText(waitedUs)}`;
     this.#doubts.push({ about: "facts", reason });
@@ -439,7 +443,10 @@ export class Run {
     const { watches, leases, traffic } = this.model;
     const recoveredUs = Math.max(watches.deliveredAtUs, leases.restoredAtUs) - this.#faultAtUs;
     const { usualPauseUs, longestPauseUs } = traffic;
-    const pauseUs = usualPauseUs > 0 && longestPauseUs > 1.5 * usualPauseUs ? longestPauseUs : 0;
+    // A pause between calls is an outage only for a program that calls on a schedule.
+    const isUnusual =
+      (this.#isPoller || this.#hadLease) && usualPauseUs > 0 && longestPauseUs > 1.5 * usualPauseUs;
+    const pauseUs = isUnusual ? Math.min(longestPauseUs, traffic.servedAtUs - this.#faultAtUs) : 0;
     const outageUs = Math.max(recoveredUs, pauseUs, this.#outageUs ?? 0);
     if (outageUs > 0) this.#outageUs = outageUs;
   }

@@ -7,6 +7,8 @@ import { profileOf, type Subject } from "./subject.ts";
 export const POLL_MS = 50;
 /** The program is steady once its watches, leases and locks have not changed for this long. */
 const QUIET_US = 3 * SECOND_US;
+/** The reads of a slow startup look like polling, so a program without streams gets longer. */
+const POLLER_QUIET_US = 10 * SECOND_US;
 /** A program that keeps changing them, or that seems idle, is tested as it is after this time. */
 const STARTUP_US_MAX = 25 * SECOND_US;
 /** The drill waits for the first renewal of a lease with at most this TTL. */
@@ -50,8 +52,9 @@ export async function waitUntilSteady(
     // A shape that recurs belongs to the program's routine, such as reopening a watch.
     if (!shapes.has(shapeOf(model))) changedUs = clockUs;
     shapes.add(shapeOf(model));
+    const quietUs = model.hasStreams ? QUIET_US : POLLER_QUIET_US;
     const isSteady =
-      clockUs - changedUs >= QUIET_US && model.needsCluster(atUs) && !awaitsRenewal(model, atUs);
+      clockUs - changedUs >= quietUs && model.needsCluster(atUs) && !awaitsRenewal(model, atUs);
     if (isSteady || clockUs - connectedUs >= STARTUP_US_MAX) {
       return { state: "steady", profile: profileOf(model) };
     }
