@@ -58,7 +58,8 @@ export const COMMAND_FACTORIES: Readonly<Record<CommandName, () => Command>> = {
 };
 
 function createFullProgram(): Command {
-  const program = new Command("raftarium").helpCommand(false);
+  // commander requires positional options above a command that passes options through, as drill does.
+  const program = new Command("raftarium").helpCommand(false).enablePositionalOptions();
   for (const { name, description } of COMMANDS) {
     program.addCommand(COMMAND_FACTORIES[name]().name(name).description(description));
   }
