@@ -14,7 +14,7 @@ import {
   type Concern,
   type Defect,
   type Moment,
-  type Patience,
+  type WaitPolicy,
   type Situation,
 } from "./concern.ts";
 import { fixFor, languageOf, type Language } from "./fixes.ts";
@@ -176,12 +176,12 @@ export class ClientModel {
   }
 
   /** Returns what the client has yet to do, and the defects that were seen and not dismissed. */
-  concerns(patience: Patience): readonly Concern[] {
+  concerns(waitPolicy: WaitPolicy): readonly Concern[] {
     const cluster = this.#cluster;
     const { from, to } = this.#outage;
     const backoffUs = Math.min((to.atUs - from.atUs) * BACKOFF_FRACTION, BACKOFF_US_MAX);
     const situation: Situation = {
-      ...patience,
+      ...waitPolicy,
       now: cluster.now,
       availableSinceUs: to.clockUs,
       backoffUs: this.traffic.heardAtUs > to.atUs ? 0 : backoffUs,
@@ -189,7 +189,7 @@ export class ClientModel {
     };
     const incidents = [...this.#incidents].map(([id, defect]): Concern => {
       const dismiss = (): void => void this.#incidents.delete(id);
-      return { ...defect, id, awaited: "", patienceUs: 0, doubt: null, dismiss };
+      return { ...defect, id, awaited: "", timeoutUs: 0, doubt: null, dismiss };
     });
     return [
       ...incidents,

@@ -46,27 +46,27 @@ export interface Defect {
   readonly waitedUs: number;
 }
 
-/** Something that a client has yet to do. It is due once `waitedUs` reaches `patienceUs`. */
+/** Something that a client has yet to do. It is due once `waitedUs` reaches `timeoutUs`. */
 export interface Concern extends Defect {
   /** Equal for concerns about the same defect, also after the client was restarted. */
   readonly id: string;
   /** Completes "waiting for …". */
   readonly awaited: string;
-  readonly patienceUs: number;
+  readonly timeoutUs: number;
   readonly doubt: Doubt | null;
   /** Stops tracking the concern. */
   readonly dismiss: () => void;
 }
 
 /** Decides how long a client may take to recover. */
-export interface Patience {
+export interface WaitPolicy {
   readonly recoveryUs: number;
   /** The ids of concerns that were due before, for which a shorter wait suffices. */
   readonly known: ReadonlySet<string>;
 }
 
 /** The situation of one client, in which its concerns are assessed. */
-export interface Situation extends Patience {
+export interface Situation extends WaitPolicy {
   readonly now: Moment;
   /** The detector's time since which the cluster has been available to the client. */
   readonly availableSinceUs: number;
@@ -79,7 +79,7 @@ export interface Situation extends Patience {
 const KNOWN_RECOVERY_US = 10 * SECOND_US;
 
 /** Returns how long to wait for the concern with this id. */
-export function patienceFor(id: string, { recoveryUs, known, backoffUs }: Situation): number {
+export function timeoutFor(id: string, { recoveryUs, known, backoffUs }: Situation): number {
   const shortUs = Math.min(recoveryUs, KNOWN_RECOVERY_US);
   return Math.max(known.has(id) ? shortUs : recoveryUs, shortUs + backoffUs);
 }
@@ -89,8 +89,8 @@ export function waitedSince(since: Moment, { now, availableSinceUs }: Situation)
   return Math.max(0, now.clockUs - Math.max(since.clockUs, availableSinceUs));
 }
 
-export function isDue({ waitedUs, patienceUs }: Concern): boolean {
-  return waitedUs >= patienceUs;
+export function isDue({ waitedUs, timeoutUs }: Concern): boolean {
+  return waitedUs >= timeoutUs;
 }
 
 export function missingFacts(what: string): Doubt {

@@ -9,7 +9,7 @@
 export { Detector } from "./detector.ts";
 export type { ClientModel } from "./client.ts";
 export { RECOVERY_US, SECOND_US, SEVERITIES, isDue, secondsText } from "./concern.ts";
-export type { Concern, Defect, Doubt, FindingKind, Patience } from "./concern.ts";
+export type { Concern, Defect, Doubt, FindingKind, WaitPolicy } from "./concern.ts";
 export { contains, isQueueKey, keyBytes, keyText, overlaps, rangeText } from "./keys.ts";
 export { renewalIntervalUs, type Lease } from "./leases.ts";
 export { createLiveFindings } from "./live.ts";

@@ -10,7 +10,7 @@ import {
   SECOND_US,
   countText,
   missingFacts,
-  patienceFor,
+  timeoutFor,
   secondsText,
   waitedSince,
   type Concern,
@@ -365,7 +365,7 @@ export class LeaseTracker {
       ],
       atUs: end.atUs,
       waitedUs,
-      patienceUs: leasePatience(id, lease, situation),
+      timeoutUs: leaseTimeoutUs(id, lease, situation),
       doubt,
       dismiss: () => void this.#registrations.delete(key),
     };
@@ -395,7 +395,7 @@ export class LeaseTracker {
       ],
       atUs: end.atUs,
       waitedUs,
-      patienceUs: leasePatience(id, lease, situation),
+      timeoutUs: leaseTimeoutUs(id, lease, situation),
       doubt:
         this.#gapAtUs >= lease.renewedAtUs ? missingFacts("leases") : isStillUsed ? null : unneeded,
       dismiss: () => void (this.#lostSession = null),
@@ -466,10 +466,10 @@ export class LeaseTracker {
 }
 
 /** Allows for a client that notices the loss only at its next renewal, or when the TTL has passed. */
-function leasePatience(id: string, lease: Lease, situation: Situation): number {
+function leaseTimeoutUs(id: string, lease: Lease, situation: Situation): number {
   const noticeUs = Math.max(0, renewalIntervalUs(lease) - USUAL_INTERVAL_US);
   const ttlUs = Math.min(lease.ttlUs, TTL_WAITED_US_MAX) + USUAL_INTERVAL_US;
-  return Math.max(patienceFor(id, situation) + noticeUs, situation.known.has(id) ? 0 : ttlUs);
+  return Math.max(timeoutFor(id, situation) + noticeUs, situation.known.has(id) ? 0 : ttlUs);
 }
 
 function leaseEvidence(lease: Lease, subject: string): string[] {

@@ -33,7 +33,7 @@ test("a program that was stopped has no defect", () => {
   expect(unregistered({ isRunning: false }).kindsAfter(40)).toEqual([]);
 });
 
-test("a client without a known process is judged only while its connection lasts", () => {
+test("a client without a known process is checked only while its connection lasts", () => {
   expect(unregistered({ pid: 0 }).kindsAfter(40)).toEqual(["registration-lost"]);
   const { script, kindsAfter } = unregistered({ pid: 0 });
   script.event({ kind: "disconnected", address: "127.0.0.1:50000", byGate: false });

@@ -1,10 +1,10 @@
 /** Reports findings about the programs that people connect to a playground themselves. */
 import { dropOldest, type ClientFinding } from "@raftarium/observer";
 import type { ClientModel } from "./client.ts";
-import { RECOVERY_US, isDue, type Concern, type Patience } from "./concern.ts";
+import { RECOVERY_US, isDue, type Concern, type WaitPolicy } from "./concern.ts";
 import type { Detector } from "./detector.ts";
 
-const PATIENCE: Patience = { recoveryUs: RECOVERY_US, known: new Set() };
+const WAIT_POLICY: WaitPolicy = { recoveryUs: RECOVERY_US, known: new Set() };
 const REPORTED_MAX = 256;
 
 /**
@@ -32,11 +32,11 @@ export function createLiveFindings(
 
   function findingsOf(client: ClientModel): ClientFinding[] {
     const findings: ClientFinding[] = [];
-    for (const concern of client.concerns(PATIENCE).filter(isDue)) {
+    for (const concern of client.concerns(WAIT_POLICY).filter(isDue)) {
       concern.dismiss();
       const id = `${client.id} ${concern.id}`;
       if (concern.doubt !== null || reported.has(id)) continue;
-      if (concern.patienceUs > 0 && !isPresent(client, concern)) continue;
+      if (concern.timeoutUs > 0 && !isPresent(client, concern)) continue;
       reported.add(id);
       dropOldest(reported, REPORTED_MAX);
       findings.push(client.findingOf(concern));

@@ -1,4 +1,4 @@
-/** Judges what only the owner of a client's process can see: its exit and its CPU time. */
+/** Checks what only the owner of a client's process can see: its exit and its CPU time. */
 import { secondsText, type Defect } from "./concern.ts";
 import { isOverdue, type LeaseTracker } from "./leases.ts";
 

@@ -71,16 +71,16 @@ describe("a client whose node is down", () => {
     expect(kindsOnReturn(poller(1), 36, 2)).toEqual(["no-failover"]);
   });
 
-  test("is not accused if the outage was short, or if it returns at another node", () => {
+  test("has no finding if the outage was short, or if it returns at another node", () => {
     expect(kindsOnReturn(poller(1), 20, 2)).toEqual([]);
     expect(kindsOnReturn(poller(1), 36, 3)).toEqual([]);
   });
 
-  test("is not accused if it calls so rarely that its silence means nothing", () => {
+  test("has no finding if it calls so rarely that its silence means nothing", () => {
     expect(kindsOnReturn(poller(40), 36, 2)).toEqual([]);
   });
 
-  test("is not accused while the other nodes have no quorum", () => {
+  test("has no finding while the other nodes have no quorum", () => {
     const script = poller(1);
     script.crash(3);
     expect(kindsOnReturn(script, 60, 2)).toEqual([]);

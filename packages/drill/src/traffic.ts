@@ -2,7 +2,7 @@
 import { dropOldest, type ClientEventOf } from "@raftarium/observer";
 import {
   SECOND_US,
-  patienceFor,
+  timeoutFor,
   secondsText,
   type Concern,
   type Defect,
@@ -196,7 +196,7 @@ export class TrafficTracker {
         evidence: [],
         atUs: since.atUs,
         waitedUs: downUs ?? situation.now.clockUs - situation.availableSinceUs,
-        patienceUs: downUs === null ? patienceFor(id, situation) : Infinity,
+        timeoutUs: downUs === null ? timeoutFor(id, situation) : Infinity,
         doubt: { about: "intent", reason },
         dismiss: () => void (this.#stranding = null),
       },

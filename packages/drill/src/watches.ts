@@ -7,7 +7,7 @@ import {
   SECOND_US,
   countText,
   missingFacts,
-  patienceFor,
+  timeoutFor,
   secondsText,
   waitedSince,
   type Concern,
@@ -268,7 +268,7 @@ export class WatchTracker {
       oldest !== undefined && (watch.end !== null || isNoticeable(oldest, situation.now));
     return [...this.#subscriptions.values()].filter(isOverdue).map((subscription) => {
       const concern = this.#concernOf(subscription, situation);
-      return subscription.closed === null ? concern : { ...concern, patienceUs: Infinity };
+      return subscription.closed === null ? concern : { ...concern, timeoutUs: Infinity };
     });
   }
 
@@ -287,14 +287,14 @@ export class WatchTracker {
         ...common,
         ...staleDefect(subscription, waitedUs),
         id: `stale ${rangeId(range)}`,
-        patienceUs: watch.end === null && !watch.requireLeader ? STALE_US : STALE_AFTER_END_US,
+        timeoutUs: watch.end === null && !watch.requireLeader ? STALE_US : STALE_AFTER_END_US,
         doubt: this.#missingFacts(subscription),
       };
     }
     const defect = missedDefect(subscription, waitedSince(oldest, situation));
     const id = `${defect.kind} ${patternOf(range.key)}`;
     const doubt = this.#missingFacts(subscription) ?? this.#doubtAbout(subscription, defect);
-    return { ...common, ...defect, id, patienceUs: patienceFor(id, situation), doubt };
+    return { ...common, ...defect, id, timeoutUs: timeoutFor(id, situation), doubt };
   }
 
   #missingFacts({ watch, missed }: Subscription): Doubt | null {

@@ -33,7 +33,7 @@ export class GatedSocket extends Duplex {
     this.remoteAddress = socket.remoteAddress ?? "unknown";
     this.remotePort = socket.remotePort ?? 0;
     socket.on("data", (bytes: Buffer) => this.#receive(bytes));
-    // Whatever is held can reach nobody once the client has closed its end.
+    // Held bytes cannot be delivered once the client has closed its end.
     socket.on("end", () => (this.#flow === "both" ? this.push(null) : socket.destroy()));
     socket.on("timeout", () => this.emit("timeout"));
     socket.on("error", ignore);

@@ -119,7 +119,7 @@ export function reportRead(
   });
 }
 
-/** What a write did. */
+/** The effects of a committed write. */
 interface Effects {
   readonly changes: KeyChange[];
   readonly compared: KeySpan[];

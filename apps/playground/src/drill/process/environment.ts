@@ -12,7 +12,7 @@ export function environmentFor(
   endpoints: readonly string[],
   inherited: NodeJS.ProcessEnv = process.env,
 ): NodeJS.ProcessEnv {
-  // The operator key would give the program rights that it does not have in production.
+  // The operator key would give the program permissions that it does not have in production.
   const { [OPERATOR_VARIABLE]: _, ...env } = inherited;
   // gRPC libraries send even loopback connections to an HTTP proxy.
   const hasProxy = Object.keys(env).some((name) => /^(https?|grpc|all)_proxy$/i.test(name));

@@ -38,7 +38,7 @@ export interface Report {
   readonly repeat: number;
   readonly startedAt: string;
   readonly durationMs: number;
-  /** What the drill learned about the program, or null if it never became steady. */
+  /** The program's watches, leases and locks, or null if it never became steady. */
   readonly profile: Profile | null;
   /** Failures outside the scenarios, each of which makes the drill inconclusive. */
   readonly problems: readonly Problem[];

@@ -10,7 +10,7 @@ import {
   type Concern,
   type Defect,
   type Doubt,
-  type Patience,
+  type WaitPolicy,
   type WatchedRange,
 } from "@raftarium/drill";
 import type { ClientFaultAction } from "@raftarium/faults";
@@ -60,7 +60,7 @@ export class Run {
   remark = "";
   readonly cluster: Cluster;
   readonly #state: DrillState;
-  readonly #patience: Patience;
+  readonly #waitPolicy: WaitPolicy;
   readonly #startedUs = nowUs();
   readonly #findings = new Map<string, Finding>();
   readonly #doubts: Doubt[] = [];
@@ -88,7 +88,7 @@ export class Run {
     this.#changeCount = model.watches.changeCount;
     const recoveryUs = state.recoveryMs === undefined ? RECOVERY_US : state.recoveryMs * 1000;
     // A defect that is found during this scenario must not shorten its other waits.
-    this.#patience = { recoveryUs, known: new Set(state.known) };
+    this.#waitPolicy = { recoveryUs, known: new Set(state.known) };
     this.#hadLease = model.leases.maintained().length > 0;
     this.#isPoller = !model.hasStreams && model.needsCluster(this.#startedUs);
   }
@@ -98,7 +98,7 @@ export class Run {
   }
 
   get recoveryUs(): number {
-    return this.#patience.recoveryUs;
+    return this.#waitPolicy.recoveryUs;
   }
 
   /** True once the scenario has a finding, or a concern that it could not decide. */
@@ -306,7 +306,7 @@ export class Run {
       stop = error;
     }
     signal.throwIfAborted();
-    if (program.exit() !== null) await this.#judgeExit();
+    if (program.exit() !== null) await this.#checkExit();
     try {
       await this.#removeFaults();
     } catch (error) {
@@ -378,7 +378,7 @@ export class Run {
     if (subject.detector.cluster.hasQuorum) this.#quorumAtUs = nowUs();
     if (program.exit() !== null) throw new ProgramExited();
     if (this.#isRestarting) return;
-    const concerns = this.model.concerns(this.#patience);
+    const concerns = this.model.concerns(this.#waitPolicy);
     this.#concerns = concerns.filter((concern) => !isDue(concern));
     for (const concern of concerns.filter(isDue)) {
       concern.dismiss();
@@ -396,8 +396,8 @@ export class Run {
 
   #withWaitNote(concern: Concern): Defect {
     const [id, severity] = [concern.id, SEVERITIES[concern.kind]];
-    const isShortened = concern.patienceUs > 0 && concern.patienceUs < this.recoveryUs;
-    if (severity !== "failure" || !isShortened || !this.#patience.known.has(id)) return concern;
+    const isShortened = concern.timeoutUs > 0 && concern.timeoutUs < this.recoveryUs;
+    if (severity !== "failure" || !isShortened || !this.#waitPolicy.known.has(id)) return concern;
     const note = "The wait was shortened, because an earlier scenario had the same result.";
     return { ...concern, evidence: [...concern.evidence, note] };
   }
@@ -424,14 +424,14 @@ export class Run {
     if (defect.kind === "stale-on-isolated-node") this.#outageUs = waitedUs;
   }
 
-  async #judgeExit(): Promise<void> {
+  async #checkExit(): Promise<void> {
     const { program, playground } = this.#state;
     const [cause, atUs] = [program.exit()!, nowUs()];
     await playground.stream.caughtUp();
     this.#outageUs = null;
     // A defect that needs no waiting may have been the program's last act.
-    for (const concern of this.model.concerns(this.#patience)) {
-      if (concern.patienceUs === 0) this.#report(concern.id, concern);
+    for (const concern of this.model.concerns(this.#waitPolicy)) {
+      if (concern.timeoutUs === 0) this.#report(concern.id, concern);
     }
     const defect = exitDefect(this.model.leases, { cause, atUs, faultAtUs: this.#faultAtUs });
     if (defect !== null) this.#report("exited", defect);

@@ -37,7 +37,7 @@ export interface DrillContext {
   readonly writesProbes?: boolean | undefined;
 }
 
-/** What the drill learned about the program. Keys and ranges are display text. */
+/** The program's use of the cluster, as the drill has learned it. Keys and ranges are display text. */
 export interface Profile {
   /** The user agents of the program's clients. */
   readonly agents: readonly string[];
@@ -86,7 +86,7 @@ export interface ScenarioResult {
   readonly status: "ok" | "warn" | "fail" | "not-exercised" | "inconclusive";
   /** Why the scenario was not exercised or is inconclusive. Otherwise empty, or a remark. */
   readonly reason: string;
-  /** What was done, with its actual figures, such as "cut off for 14 s". */
+  /** The fault, with its actual figures, such as "cut off for 14 s". */
   readonly title: string;
   /** The time from the fault until the program worked again. Null if it is unknown or never did. */
   readonly outageMs: number | null;
