@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { PROBES } from "@raftarium/simulator";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { readOptions } from "./options.ts";
 import { main } from "./program.ts";
@@ -56,7 +57,7 @@ function resultOf(args: string, broken: readonly number[] = []): string {
       operationCount: 5,
       acknowledgedCount: 4,
       committedCount: 3,
-      probes: [],
+      probes: [[PROBES[seed % 4]!, seed]],
       linearizability: seed === 2 ? "unknown" : "ok",
       faults: [[seed % 2 === 0 ? "crash" : "ring", seed]],
     };

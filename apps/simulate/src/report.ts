@@ -1,5 +1,5 @@
 /** Formats the text and JSON output of `raftarium simulate`. */
-import { COMMAND_COUNTS, listFaults } from "@raftarium/simulator";
+import { COMMAND_COUNTS, PROBES, listFaults } from "@raftarium/simulator";
 import { shellQuote } from "@raftarium/system/command-line";
 import type { OverBudget } from "./budget.ts";
 import type { Inspection, Shrunk } from "./inspect.ts";
@@ -36,6 +36,8 @@ export function emptySummary() {
     /** Number of histories for which the linearizability search exceeded its budget. */
     linearizabilityUnknown: 0,
     faults: {} as Record<string, number>,
+    /** The number of times that each probe was reached. Probes that never were are absent. */
+    probes: {} as Record<string, number>,
     /** The seeds that exceeded a budget. They count in `seeds` and `failed`, and nowhere else. */
     overBudget: [] as OverBudget[],
   };
@@ -56,9 +58,34 @@ export function addToSummary(summary: Summary, result: SeedResult | OverBudget):
   summary.acknowledged += result.acknowledgedCount;
   summary.committed += result.committedCount;
   if (result.linearizability === "unknown") summary.linearizabilityUnknown += 1;
-  for (const [kind, count] of result.faults) {
-    summary.faults[kind] = (summary.faults[kind] ?? 0) + count;
-  }
+  addCounts(summary.faults, result.faults);
+  addCounts(summary.probes, result.probes);
+}
+
+export function addCounts(
+  totals: Record<string, number>,
+  counts: readonly (readonly [name: string, count: number])[],
+): void {
+  for (const [name, count] of counts) totals[name] = (totals[name] ?? 0) + count;
+}
+
+function probesNeverReached({ probes }: Summary): readonly string[] {
+  return PROBES.filter((probe) => probes[probe] === undefined);
+}
+
+/** Lists the probes with their counts. A single seed misses most of them, so those are omitted. */
+function formatProbes(summary: Summary): readonly string[] {
+  const { probes, seeds } = summary;
+  const missed = probesNeverReached(summary);
+  const reached = PROBES.filter((probe) => probes[probe] !== undefined);
+  const width = Math.max(0, ...reached.map((probe) => probe.length));
+  return [
+    `  probes reached: ${reached.length} of ${PROBES.length}`,
+    ...reached.map((probe) => `    ${probe.padEnd(width)} ${probes[probe]}`),
+    ...(seeds === 1 || missed.length === 0
+      ? []
+      : ["  probes never reached", ...missed.map((probe) => `    ${probe}`)]),
+  ];
 }
 
 /** Formats a one-line progress report with an estimate of the remaining time. */
@@ -174,6 +201,7 @@ export function formatSummary(
     ...(seedCount === 1 && traceHash !== "" ? [`  trace ${traceHash}`] : []),
     "  faults",
     ...faults,
+    ...formatProbes(summary),
     "",
   ].join("\n");
 }
@@ -232,6 +260,7 @@ export function toJsonReport(
     run: options.run,
     ...summary,
     overBudget: summary.overBudget.toSorted((left, right) => left.seed - right.seed),
+    probesNeverReached: probesNeverReached(summary),
     failures: failures.map((failure) => ({
       seed: failure.seed,
       nodeCount: failure.nodeCount,

@@ -62,7 +62,8 @@ export function simulateWith(
 
 /** Prints one row for each bug, and returns the exit code. */
 export function runOrdinarySeeds(options: Options): number {
-  const { chosen, firstSeed, seedsMax, jobs, explain } = options;
+  const { firstSeed, seedsMax, jobs, explain } = options;
+  const chosen = options.chosen.filter(({ unreachable }) => unreachable === undefined);
   const overlays = chosen.map(overlayOf);
   const args = ["--seed", firstSeed, "--seeds", seedsMax, "--jobs", jobs, "--bail", "--json"];
   args.push(explain ? "--explain" : "--whole");
@@ -86,7 +87,10 @@ export function runOrdinarySeeds(options: Options): number {
     print(row([bug, seed, first?.invariant ?? "", processorSeconds.toFixed(1)]));
     if (first !== undefined && story !== undefined) print(`\n${story.join("\n")}`);
   }
-  const percent = ((100 * foundCount) / chosen.length).toFixed(1);
+  for (const { bug, unreachable } of options.chosen) {
+    if (unreachable !== undefined) print(row([bug, `not counted: ${unreachable}`, "", ""]));
+  }
+  const percent = ((100 * foundCount) / Math.max(1, chosen.length)).toFixed(1);
   print(
     `\n${foundCount} of ${chosen.length} found (${percent} %) by seeds ${firstSeed} to ` +
       `${firstSeed + seedsMax - 1}, in ${totalSeconds.toFixed(0)} CPU seconds.`,
