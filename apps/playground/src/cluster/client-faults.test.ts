@@ -15,6 +15,7 @@ import { agentClientId, clientById, leaderOf, processClientId } from "@raftarium
 import type { ClientEvent, ClientEventOf, Observation } from "@raftarium/observer";
 import { KV, Lease, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
+import { RenewalService } from "@raftarium/protocol/machine";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
 import { parseOptions } from "../base/options.ts";
 import { bundleNode } from "../local/bundle.ts";
@@ -149,6 +150,18 @@ test("reads, writes, leases and locks are reported over gRPC and JSON", async ()
   expect(eventsOf(id, "lease-renewed").map(({ ttlSeconds }) => ttlSeconds)).toEqual([60, 0]);
   expect(eventsOf(id, "lock-acquired")).toMatchObject([{ key: `lock/${leaseId}`, leaseId }]);
   expect(clientById(playground.stream.view(), id)?.leaseIds).toEqual([]);
+});
+
+test("the unary renewals of raftarium/client are reported like keep-alives", async () => {
+  const { id, transport } = await newClient();
+  const { ID } = await createClient(Lease, transport).leaseGrant({ TTL: 60n });
+  const renewals = createClient(RenewalService, transport);
+  await renewals.renew({ ID });
+  await playground.cluster.revokeLease(ID.toString(16));
+  await renewals.renew({ ID });
+  await expect
+    .poll(() => eventsOf(id, "lease-renewed").map(({ ttlSeconds }) => ttlSeconds))
+    .toEqual([60, 0]);
 });
 
 test("a client that is cut off gets nothing until Heal all, while another one is served", async () => {

@@ -132,9 +132,13 @@ export class ProcTables implements ProcessTables {
     return links.map((link) => owners.get(link));
   }
 
-  /** A client has usually started recently, so high pids come first. */
+  /**
+   * On a busy host, a search of all processes can outlast the client's timeout, so the likely owners
+   * come first: the programs that the playground started, and then the newest processes.
+   */
   *#candidates(): Generator<number> {
     yield* this.#recentPids;
+    yield* descendantsOf(process.ppid);
     const pids = (attempt(() => readdirSync("/proc")) ?? []).map(Number);
     yield* pids.filter((pid) => pid > 0).toSorted((a, b) => b - a);
   }
@@ -148,6 +152,15 @@ export class ProcTables implements ProcessTables {
       const command = basename(attempt(() => readlinkSync(`/proc/${pid}/exe`)) ?? name);
       return { pid, command, parentPid: Number(parent), groupPid: Number(group) };
     });
+  }
+}
+
+/** Yields the processes that descend from the main thread of a process, newest first. */
+function* descendantsOf(pid: number): Generator<number> {
+  const children = attempt(() => readFileSync(`/proc/${pid}/task/${pid}/children`, "latin1")) ?? "";
+  for (const child of (children.match(/\d+/gu) ?? []).map(Number).toReversed()) {
+    yield child;
+    yield* descendantsOf(child);
   }
 }
 

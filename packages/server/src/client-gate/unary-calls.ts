@@ -17,6 +17,7 @@ import type {
 } from "@raftarium/protocol/etcd";
 import { SESSION_HEADER } from "@raftarium/protocol/headers";
 import { Lock } from "@raftarium/protocol/lock";
+import { RenewalService } from "@raftarium/protocol/machine";
 import type { ClientConnection } from "./connection.ts";
 import type { ClientReporter } from "./reporter.ts";
 
@@ -223,6 +224,11 @@ function leaseEventOf({ method, call: { request }, response }: AnsweredCall): Cl
     case Lease.method.leaseGrant: {
       const { ID, TTL } = decode(Lease.method.leaseGrant.output, response);
       return { kind: "lease-granted", leaseId: ID.toString(16), ttlSeconds: Number(TTL) };
+    }
+    case RenewalService.method.renew: {
+      const { ID, TTL } = decode(RenewalService.method.renew.output, response);
+      const ttlSeconds = Math.max(0, Number(TTL));
+      return { kind: "lease-renewed", leaseId: ID.toString(16), ttlSeconds };
     }
     case Lease.method.leaseRevoke:
       return { kind: "lease-revoked", leaseId: (request as LeaseRevokeRequest).ID.toString(16) };
