@@ -6,7 +6,6 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { ensureWebUiBuilt } from "../../../apps/playground/src/web-ui/build.ts";
 import { print, runCommand, wholeNumber } from "../../support/command.ts";
 import { PROGRAMS, PROVOKING_SCENARIOS, type Program } from "./programs.ts";
 import { tally, type Report } from "./tally.ts";
@@ -21,7 +20,7 @@ Needs go, python3, npm, a JDK and mvn.
   --bug-runs N  drills of each bug (default 1; 0 skips them)
   --only TEXT   run only the variants whose name contains TEXT, such as "go/" or "busy-loop";
                 may be repeated
-  --jobs N      drills that run at the same time (default 6)
+  --jobs N      drills that run at the same time (default 4); each needs about a sixth of a core
   --out DIR     where to build the programs and keep the reports (default: a new temporary folder)
   --help        show this help
 
@@ -29,8 +28,7 @@ Exit code 0: no false failure, missed bug or inconclusive drill of a correct var
 64: invalid options.
 `;
 
-const ROOT = join(import.meta.dirname, "../../..");
-const DRILL = join(ROOT, "apps/playground/src/drill/main.ts");
+const DRILL = join(import.meta.dirname, "../../../apps/playground/src/drill/main.ts");
 /** A drill uses most of its CPU time while it starts, so the first ones start this far apart. */
 const STAGGER_MS = 10_000;
 
@@ -50,7 +48,7 @@ function readOptions(args: readonly string[]) {
       runs: { type: "string", default: "20" },
       "bug-runs": { type: "string", default: "1" },
       only: { type: "string", multiple: true, default: [""] },
-      jobs: { type: "string", default: "6" },
+      jobs: { type: "string", default: "4" },
       out: { type: "string" },
       help: { type: "boolean", default: false },
     },
@@ -121,9 +119,6 @@ async function run({ variants, jobCount, out }: Options): Promise<number> {
     process.stderr.write(`building ${program.name}\n`);
     commands.set(program, await program.build(join(directory, program.name)));
   }
-
-  // Each drill would otherwise build a stale web UI by itself.
-  await ensureWebUiBuilt(ROOT, null, print);
 
   const reportDirectory = mkdtempSync(join(directory, "reports-"));
   process.stderr.write(`the reports are in ${reportDirectory}\n`);

@@ -23,7 +23,7 @@ export const PROVOKING_SCENARIOS: Readonly<Record<string, string>> = {
   "busy-loop": "no-quorum",
   "no-failover": "node-down",
   "stale-on-isolated-node": "isolated-node",
-  "write-without-lock": "pause",
+  "write-without-lock": "lease-revoked",
   "write-repeated": "lost-response",
   exited: "disconnect",
 };

@@ -2,10 +2,13 @@
 import { expect, test } from "vitest";
 import { tally, type Report } from "./tally.ts";
 
-const clean: Report = { scenarios: [{ status: "ok" }], findings: [] };
-const failed: Report = { ...clean, findings: [{ kind: "busy-loop", severity: "failure" }] };
+const clean: Report = { verdict: "passed", findings: [] };
+const failed: Report = {
+  verdict: "failed",
+  findings: [{ kind: "busy-loop", severity: "failure" }],
+};
 const warned: Report = { ...clean, findings: [{ kind: "exited", severity: "warning" }] };
-const inconclusive: Report = { ...clean, scenarios: [{ status: "inconclusive" }] };
+const inconclusive: Report = { ...clean, verdict: "inconclusive" };
 
 test("a correct variant may cause warnings, but no failure and no inconclusive run", () => {
   expect(tally(null, [clean, warned])).toMatchObject({

@@ -2,7 +2,7 @@
 
 /** The part of the drill's JSON report that the campaign reads. */
 export interface Report {
-  readonly scenarios: readonly { readonly status: string }[];
+  readonly verdict: string;
   readonly findings: readonly { readonly kind: string; readonly severity: string }[];
 }
 
@@ -11,7 +11,7 @@ export interface Tally {
   readonly foundCount: number;
   /** The runs that reported a failure other than the variant's bug. */
   readonly failureCount: number;
-  /** The runs that produced no report, or in which a scenario was inconclusive. */
+  /** The runs that produced no report, or whose verdict was inconclusive. */
   readonly inconclusiveCount: number;
   /** Maps each other kind of finding to the number of runs that reported it. */
   readonly otherKinds: ReadonlyMap<string, number>;
@@ -27,13 +27,11 @@ export function tally(bug: string | null, reports: readonly (Report | null)[]): 
   const otherKinds = new Map<string, number>();
   let [foundCount, failureCount, inconclusiveCount] = [0, 0, 0];
   for (const report of reports) {
-    const { findings = [], scenarios = [] } = report ?? {};
+    const findings = report?.findings ?? [];
     const others = findings.filter(({ kind }) => kind !== bug);
     if (others.length < findings.length) foundCount += 1;
     if (others.some(({ severity }) => severity === "failure")) failureCount += 1;
-    if (scenarios.length === 0 || scenarios.some(({ status }) => status === "inconclusive")) {
-      inconclusiveCount += 1;
-    }
+    if (report === null || report.verdict === "inconclusive") inconclusiveCount += 1;
     for (const kind of new Set(others.map((finding) => finding.kind))) {
       otherKinds.set(kind, (otherKinds.get(kind) ?? 0) + 1);
     }
