@@ -66,7 +66,7 @@ export class ClientModel {
     this.id = id;
     this.#cluster = cluster;
     this.#history = () => history().filter(({ clientId }) => clientId !== id);
-    this.leases = new LeaseTracker(now.atUs);
+    this.leases = new LeaseTracker(now.atUs, () => this.#isDisturbed(cluster.now));
     this.#outage = { from: now, to: now };
   }
 
@@ -205,6 +205,10 @@ export class ClientModel {
     return { kind, severity, clientId: this.id, summary, evidence, fix, ...times };
   }
 
+  #isDisturbed(now: Moment): boolean {
+    return this.fault !== undefined || now.atUs - this.#disturbedAtUs < AFTERMATH_US;
+  }
+
   #extendOutage(now: Moment): void {
     const { from, to } = this.#outage;
     if (now.atUs < to.atUs) return;
@@ -242,8 +246,7 @@ export class ClientModel {
       const watched = this.#queueWatches.get(key);
       if (watched !== undefined && event.eventCount > 0) this.leases.notifiedOf(watched);
     } else {
-      const isDisturbed = this.fault !== undefined || now.atUs - this.#disturbedAtUs < AFTERMATH_US;
-      this.watches.ended(node, event, now, isDisturbed);
+      this.watches.ended(node, event, now, this.#isDisturbed(now));
     }
   }
 

@@ -168,6 +168,16 @@ describe("a lock", () => {
     expect(script.concerns()).toEqual([]);
   });
 
+  test("that was released only because of an earlier failure must still be acquired again", () => {
+    const script = holder();
+    script.crash(3);
+    script.event({ kind: "lease-revoked", leaseId: OLD });
+    script.register(`locks/report/${NEW}`, NEW, { isLock: true });
+    script.renew(NEW);
+    script.revoke(NEW);
+    expect(script.kindsAfter(36)).toEqual(["registration-lost"]);
+  });
+
   test("that was released once during startup is still awaited after its loss", () => {
     const script = new Script();
     script.register(`locks/report/${RIVAL}`, RIVAL, { isLock: true });

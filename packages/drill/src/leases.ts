@@ -116,8 +116,11 @@ export class LeaseTracker {
   #gapAtUs = -Infinity;
   #failedReleaseAtUs = -Infinity;
   readonly #startedAtUs: number;
+  readonly #isDisturbed: () => boolean;
 
-  constructor(startedAtUs: number) {
+  /** @param isDisturbed returns true during a failure and its aftermath. */
+  constructor(startedAtUs: number, isDisturbed: () => boolean) {
+    this.#isDisturbed = isDisturbed;
     this.#startedAtUs = startedAtUs;
   }
 
@@ -439,7 +442,8 @@ export class LeaseTracker {
     const registration = this.#registrations.get(key);
     this.#registrations.delete(key);
     // Cleaning up after a failure does not show that the key is temporary.
-    if (registration === undefined || registration.lease.end !== null) return;
+    if (registration === undefined || registration.lease.end !== null || this.#isDisturbed())
+      return;
     this.#temporary.add(parentPatternOf(key));
     dropOldest(this.#temporary, REGISTRATIONS_MAX);
   }
