@@ -171,6 +171,7 @@ export class ClientModel {
     const isImpaired = this.fault !== undefined || this.isSuspended;
     const isWaitingForNode = this.traffic.isStranded && !isHealthy;
     if (!isServing || isImpaired || isWaitingForNode) this.#extendOutage(now);
+    if (this.isSuspended) this.spin.suspend();
     this.watches.advance(now);
     this.writes.advance(now);
   }

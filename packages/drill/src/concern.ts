@@ -61,7 +61,7 @@ export interface Concern extends Defect {
 /** Decides how long a client may take to recover. */
 export interface WaitPolicy {
   readonly recoveryUs: number;
-  /** The ids of concerns that were due before, for which a shorter wait suffices. */
+  /** The ids of concerns that were findings before, for which a shorter wait suffices. */
   readonly known: ReadonlySet<string>;
 }
 

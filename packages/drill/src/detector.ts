@@ -18,6 +18,8 @@ const HISTORY_MAX = 1024;
 
 export class Detector {
   readonly cluster = new ClusterState();
+  /** The id of a client whose model is kept however many other clients appear. */
+  pinnedId: string | null = null;
   /** The clients, least recently active first. */
   readonly #clients = new Map<string, ClientModel>();
   /** The recent changes, by revision and key. */
@@ -131,10 +133,12 @@ export class Detector {
     this.#clients.delete(clientId);
     this.#clients.set(clientId, client);
     if (this.#clients.size > CLIENTS_MAX) {
-      // Short-lived commands must not displace a quiet client that only watches.
-      const all = this.clients();
-      const idle = all.find((each) => each !== client && !each.needsCluster(now.atUs));
-      this.#clients.delete((idle ?? all[0]!).id);
+      // Short-lived commands must not displace a quiet client that watches or has lost a lease.
+      const others = this.clients().filter(({ id }) => id !== clientId && id !== this.pinnedId);
+      const idle = others.find(
+        (each) => !each.needsCluster(now.atUs) && each.leases.registrations().length === 0,
+      );
+      this.#clients.delete((idle ?? others[0]!).id);
     }
     return client;
   }

@@ -98,6 +98,18 @@ describe("a registration", () => {
     for (const script of [never, abandoned, revoked]) expect(script.concerns()).toEqual([]);
   });
 
+  test("is doubted if the client has let such a key expire on purpose before", () => {
+    const script = registered("jobs/1");
+    script.wait(10);
+    script.expire(OLD);
+    script.wait(30);
+    script.register("jobs/2", NEW);
+    script.renew(NEW);
+    script.revoke(NEW);
+    expect(script.kindsAfter(40)).toEqual([]);
+    expect(script.concerns()[0]?.doubt?.about).toBe("intent");
+  });
+
   test("is not lost if another client has taken the key", () => {
     const script = registered();
     script.revoke(OLD);

@@ -103,7 +103,7 @@ export class LeaseTracker {
   overdueAtUs = -Infinity;
   readonly #leases = new Map<string, Lease>();
   readonly #registrations = new Map<string, Registration>();
-  /** The patterns of the keys that the client has removed by itself. */
+  /** The patterns of the keys that the client has removed, or has let expire, by itself. */
   readonly #temporary = new Set<string>();
   /** The ranges in which a key of another writer could block the client or be mistaken for it. */
   readonly #reserved = new Map<string, KeySpan>();
@@ -330,6 +330,7 @@ export class LeaseTracker {
       // is released.
       const isAbandoned =
         lease.end.how === "expired" && !lease.isReportedLost && disturbedAtUs < lease.renewedAtUs;
+      if (isAbandoned) this.#markTemporary(key);
       if (isAbandoned || isWaiting) this.#registrations.delete(key);
       else concerns.push(this.#keyConcern(registration, lease.end, situation));
     }
@@ -442,8 +443,10 @@ export class LeaseTracker {
     const registration = this.#registrations.get(key);
     this.#registrations.delete(key);
     // Cleaning up after a failure does not show that the key is temporary.
-    if (registration === undefined || registration.lease.end !== null || this.#isDisturbed())
-      return;
+    if (registration?.lease.end === null && !this.#isDisturbed()) this.#markTemporary(key);
+  }
+
+  #markTemporary(key: string): void {
     this.#temporary.add(parentPatternOf(key));
     dropOldest(this.#temporary, REGISTRATIONS_MAX);
   }

@@ -65,6 +65,12 @@ test("the number of clients is bounded, and short-lived ones do not displace a w
   expect(script.model.watches.subscriptions()).toHaveLength(1);
 });
 
+test("short-lived clients do not displace a silent one that has lost its registration", () => {
+  const { script, kindsAfter } = unregistered();
+  for (let pid = 100; pid < 300; pid += 1) script.write([], {}, `pid-${pid}`);
+  expect(kindsAfter(35)).toEqual(["registration-lost"]);
+});
+
 test.each([
   ["orders grpc-go/1.79.1", "", "Go", "WithRev"],
   ["grpc-java-netty/1.70.0", "", "Java", "withRevision"],

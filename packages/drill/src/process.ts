@@ -53,6 +53,11 @@ export class SpinDetector {
   #samples: CpuSample[] = [];
   #idleShare = Infinity;
 
+  /** Discards the recent samples, because a suspended process is not idle by its own choice. */
+  suspend(): void {
+    this.#samples = [];
+  }
+
   /** Adds a sample, about once a second. Returns a defect if a once idle process is spinning. */
   add(sample: CpuSample): Defect | null {
     this.#samples = [...this.#samples.slice(1 - SAMPLES_MAX), sample];

@@ -45,6 +45,17 @@ describe("a busy loop", () => {
     expect(spins([0, 0, 0, 0, 1, 1, 1, 0, 0, 0])).toBe(false);
     expect(spins([1, 1, 1, 1, 1, 1, 1, 1, 1, 1])).toBe(false);
   });
+
+  test("is not found in a process that is always busy, except while it is suspended", () => {
+    const script = new Script();
+    let cpuUs = 0;
+    for (let second = 0; second < 30; second += 1) {
+      script.model.isSuspended = second >= 5 && second < 15;
+      script.wait(1);
+      if (!script.model.isSuspended) cpuUs += SECOND_US;
+      expect(script.model.spin.add({ atUs: script.nowUs, cpuUs })).toBeNull();
+    }
+  });
 });
 
 describe("a client whose node is down", () => {

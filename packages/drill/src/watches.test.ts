@@ -226,6 +226,16 @@ describe("a compaction", () => {
     expect(script.concerns()).toEqual([]);
   });
 
+  test("of old changes leaves a new watch the full time to read them", () => {
+    const script = new Script();
+    const startRevision = script.probe();
+    script.probe();
+    script.wait(60);
+    script.watch(CONFIG, { startRevision }).end("compacted");
+    expect(script.kindsAfter(34)).toEqual([]);
+    expect(script.kindsAfter(1)).toEqual(["compaction-ignored"]);
+  });
+
   test("is handled by a read, after which the client must still watch again", () => {
     const script = compacted();
     script.read();

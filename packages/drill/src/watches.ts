@@ -52,6 +52,8 @@ interface Watch extends WatchedRange, NodeRef {
 
 /** A client's lasting interest in a range, which outlives the individual watches. */
 interface Subscription extends WatchedRange {
+  /** The creation of the first watch, before which the client cannot have noticed a missed change. */
+  readonly since: Moment;
   /** The newest watch on the range. */
   watch: Watch;
   /** The first revision that the client must learn about. */
@@ -157,6 +159,7 @@ export class WatchTracker {
     const continues = read !== undefined && now.atUs - read.atUs <= READ_TO_WATCH_US;
     const subscription: Subscription = {
       ...watched,
+      since: known?.since ?? now,
       watch,
       fromRevision: continues ? read.revision + 1 : fromRevision,
       missed: known?.missed ?? [],
@@ -291,7 +294,8 @@ export class WatchTracker {
         doubt: this.#missingFacts(subscription),
       };
     }
-    const defect = missedDefect(subscription, waitedSince(oldest, situation));
+    const since = oldest.clockUs > subscription.since.clockUs ? oldest : subscription.since;
+    const defect = missedDefect(subscription, waitedSince(since, situation));
     const id = `${defect.kind} ${patternOf(range.key)}`;
     const doubt = this.#missingFacts(subscription) ?? this.#doubtAbout(subscription, defect);
     return { ...common, ...defect, id, timeoutUs: timeoutFor(id, situation), doubt };

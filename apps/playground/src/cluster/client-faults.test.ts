@@ -246,6 +246,39 @@ test.each(["gRPC", "JSON"])("only one response to a %s write is lost", async (pr
   expect(clientById(playground.stream.view(), id)?.fault).toBeUndefined();
 });
 
+test("lose-txn-response lets other writes pass, and loses a transaction that changes a key", async () => {
+  const { id, kv } = await newClient();
+  const key = bytes("lost transaction");
+  const success = [{ request: { case: "requestPut", value: { key } } } as const];
+  const isAbsent = [{ key, targetUnion: { case: "version", value: 0n } } as const];
+  await playground.cluster.setClientFault(id, "lose-txn-response");
+  await kv.put({ key });
+  expect((await kv.txn({ compare: isAbsent, success })).succeeded).toBe(false);
+  await expect(kv.txn({ success })).rejects.toThrow();
+  await kv.txn({ success });
+  expect((await kv.range({ key })).kvs[0]?.version).toBe(3n);
+  await expect
+    .poll(() => eventsOf(id, "write").map(({ response }) => response))
+    .toEqual(["sent", "sent", "lost", "sent"]);
+});
+
+test("a streamed range is reported as one read", async () => {
+  const { id, nodeId, kv } = await newClient();
+  await put("streamed/a");
+  const revision = await put("streamed/b", nodeId);
+  const range = { key: "streamed/", rangeEnd: "streamed0" };
+  for (const limit of [0n, 1n]) {
+    const request = { key: bytes(range.key), rangeEnd: bytes(range.rangeEnd), limit };
+    for await (const _part of kv.rangeStream(request));
+  }
+  await expect
+    .poll(() => eventsOf(id, "read").slice(1))
+    .toMatchObject([
+      { range, revision, partial: false },
+      { range, revision, partial: true },
+    ]);
+});
+
 test("a storm of compacted watches is counted exactly, and few of them are reported", async () => {
   const { id, nodeId, watch } = await newClient();
   await put("storm");

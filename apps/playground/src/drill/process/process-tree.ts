@@ -26,7 +26,8 @@ interface ProcessEntry {
 }
 
 export class ProcessTree {
-  readonly #rootPids: readonly number[];
+  /** The ids of the sessions and process groups that may still have members. */
+  #rootPids: readonly number[];
   readonly #marker: string;
   readonly #startTicksMin: number;
   /** The start time of each member found earlier, which stays a member after its parent exits. */
@@ -80,6 +81,9 @@ export class ProcessTree {
       .filter((name) => /^\d+$/.test(name))
       .flatMap((name) => readEntry(Number(name)) ?? [])
       .filter(({ startTicks }) => startTicks >= this.#startTicksMin);
+    // The id of a session without members may be reused, as after a daemon has left it.
+    const sessionIds = new Set(candidates.map(({ sessionId }) => sessionId));
+    this.#rootPids = this.#rootPids.filter((pid) => sessionIds.has(pid));
     const members = new Set(candidates.filter((entry) => this.#isMember(entry)));
     // Iterating over a set also visits the elements that are added meanwhile.
     for (const { pid } of members) {

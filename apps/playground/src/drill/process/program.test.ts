@@ -1,4 +1,6 @@
 /** Tests the program's process with real shell commands: exits, daemons, signals and environment. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { OPERATOR_VARIABLE } from "@raftarium/protocol/headers";
@@ -7,6 +9,7 @@ import { environmentFor, expandPlaceholders, requireExecutable } from "./environ
 import { runSetup, startLoad } from "./hooks.ts";
 import { createLauncher } from "./launcher.ts";
 import { OutputLog } from "./output-log.ts";
+import { ProcessTree } from "./process-tree.ts";
 import { ProgramProcess } from "./program.ts";
 
 function createContext() {
@@ -80,6 +83,17 @@ describe.runIf(process.platform === "linux")("a program that forks", () => {
     const pids = await printedPids(1);
     await expect.poll(() => program.exit()).toBe("exit code 3");
     await expect.poll(() => pids.map(stateOf)).toEqual([null]);
+  });
+
+  test("is not confused with a later session that has the same id", async () => {
+    // The shell stands in for a process that has reused the pid: its session begins only later.
+    const stranger = spawn("sh", ["-c", "read line; exec setsid sh -c 'echo ready; exec cat'"]);
+    onTestFinished(() => void stranger.stdin.end());
+    const tree = new ProcessTree([stranger.pid!], "no such marker");
+    expect(tree.pids()).toEqual([]);
+    stranger.stdin.write("\n");
+    await once(stranger.stdout, "data");
+    expect(tree.pids()).toEqual([]);
   });
 
   test("runs as long as the daemon that it started", async () => {

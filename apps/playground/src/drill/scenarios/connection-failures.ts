@@ -35,7 +35,7 @@ export const COMPACTION: Script = {
   description: "Withholds changes from the program, compacts them, and resets its connections.",
   async play(run) {
     await requireWatch(run);
-    const { watches } = run.model;
+    const { watches, traffic } = run.model;
     const count = watches.compactionCount;
     run.beginFault();
     await run.setFault("hold-responses");
@@ -43,12 +43,15 @@ export const COMPACTION: Script = {
     await run.change();
     await run.change();
     await run.cluster.compact();
+    const { readCount } = traffic;
     await run.setFault("reset");
     await run.setFault("restore");
     await run.recover();
-    if (watches.compactionCount === count) {
-      run.remark = "the program read the keys again, so it received no compaction error";
+    if (watches.compactionCount > count) return;
+    if (traffic.readCount === readCount) {
+      throw new NotExercised("the program's watch resumed or ended without a compaction error");
     }
+    run.remark = "the program read the keys again, so it received no compaction error";
   },
 };
 

@@ -1,5 +1,6 @@
 /** Tests how a scenario's run becomes a result, with a scripted cluster and a virtual clock. */
-import { processClientId, type ClientEvent, type ObservationBody } from "@raftarium/observer";
+import { agentClientId, processClientId } from "@raftarium/observer";
+import type { ClientEvent, ObservationBody } from "@raftarium/observer";
 import { clusterOf } from "@raftarium/observer/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { nowUs } from "../../base/clock.ts";
@@ -9,6 +10,7 @@ import { createDrill, type Program, type ScenarioResult } from "./index.ts";
 
 const [PID, DAEMON_PID, OTHER_PID] = [70, 71, 99];
 const LEASE_ID = "1f";
+const AGENT = "orders/1.0";
 
 /** Returns a drill whose program has registered a key from the process `pid`. */
 function drillOf(pid = PID) {
@@ -19,6 +21,8 @@ function drillOf(pid = PID) {
   let listener: Parameters<ObservationStream["onChange"]>[0] | undefined;
   const cluster = {
     heal: vi.fn(),
+    compact: vi.fn(),
+    setClientFault: vi.fn(),
     revokeLease: vi.fn(async () => {}),
     processes: vi.fn((): object[] => []),
   };
@@ -33,22 +37,38 @@ function drillOf(pid = PID) {
   const signals = { restart: async () => {}, pause() {}, resume() {} };
   const program: Program = { exit, pid: () => PID, pids: () => [DAEMON_PID], ...signals };
   const { signal } = new AbortController();
-  const drill = createDrill({ playground, program, progress() {}, signal });
+  const drill = createDrill({ playground, program, progress() {}, signal, writesProbes: false });
   const clientId = processClientId(pid);
-  const report = (event: ClientEvent): void => {
-    const body = { kind: "client-event", clientId, event } as const;
+  const report = (event: ClientEvent, id = clientId): void => {
+    const body = { kind: "client-event", clientId: id, event } as const;
     listener!(view, [{ nodeId: 1, incarnation: 1, sequence: 1, timeUs: nowUs(), body }]);
   };
-  const register = (leaseId: string): void => {
+  const register = (leaseId: string, id = clientId): void => {
     const changes = [{ key: "services/a", rangeEnd: "", deletes: false, leaseId, valueDigest: "" }];
     const result = { succeeded: true, revision: 2, response: "sent", inSession: false } as const;
-    report({ kind: "lease-granted", leaseId, ttlSeconds: 60 });
-    report({ kind: "write", method: "put", changes, compared: [], digest: leaseId, ...result });
-    report({ kind: "lease-renewed", leaseId, ttlSeconds: 60 });
+    report({ kind: "lease-granted", leaseId, ttlSeconds: 60 }, id);
+    report({ kind: "write", method: "put", changes, compared: [], digest: leaseId, ...result }, id);
+    report({ kind: "lease-renewed", leaseId, ttlSeconds: 60 }, id);
   };
-  const client = { id: clientId, host: "127.0.0.1", agent: "", pid, command: "" };
+  const client = { id: clientId, host: "127.0.0.1", agent: AGENT, pid, command: "" };
   report({ kind: "connected", address: "127.0.0.1:50000", client });
   register(LEASE_ID);
+
+  const watchRef = { streamId: 1, watchId: "0" };
+  const watch = (): void => {
+    const options = { noPut: false, noDelete: false, requireLeader: false };
+    const revisions = { startRevision: 0, headerRevision: 2 };
+    const range = { key: "config", rangeEnd: "" };
+    report({ kind: "watch-created", ...watchRef, range, ...revisions, ...options });
+  };
+  /** Reports another process's write of the watched key, and the event that the program gets. */
+  const change = (revision: number): void => {
+    const changes = [{ key: "config", rangeEnd: "", deletes: false, leaseId: "", valueDigest: "" }];
+    const result = { succeeded: true, revision, response: "sent", inSession: false } as const;
+    const write = { kind: "write", method: "put", changes, compared: [], digest: "" } as const;
+    report({ ...write, ...result }, processClientId(OTHER_PID));
+    report({ kind: "watch-sent", ...watchRef, revision, eventCount: 1 });
+  };
 
   /** Runs a scenario to its end, and calls `react` one second after its start. */
   async function run(name: string, react: () => void = () => {}): Promise<ScenarioResult> {
@@ -57,7 +77,7 @@ function drillOf(pid = PID) {
     await vi.advanceTimersByTimeAsync(120_000);
     return result;
   }
-  return { run, cluster, emitted, exit, report, register };
+  return { run, cluster, emitted, exit, report, register, watch, change };
 }
 
 test("a scenario ends as soon as the program has recovered, and reports the outage", async () => {
@@ -95,6 +115,56 @@ test("a gap in the facts makes a would-be failure inconclusive", async () => {
     report({ kind: "omitted", eventClass: "write", count: 1 }),
   );
   expect(result).toMatchObject({ status: "inconclusive", findings: [], needsRestart: true });
+});
+
+test("an inconclusive scenario does not shorten the wait of a later one", async () => {
+  const { run, report, register } = drillOf();
+  await run("lease-revoked", () => report({ kind: "omitted", eventClass: "write", count: 1 }));
+  register("2f");
+  const result = await run("lease-revoked", () => setTimeout(() => register("3f"), 50_000));
+  expect(result).toMatchObject({ status: "ok", findings: [] });
+});
+
+test("the program is still followed after many runs of the --load command", async () => {
+  const { run, report } = drillOf();
+  const result = await run("lease-revoked", () => {
+    report({ kind: "lease-revoked", leaseId: LEASE_ID });
+    for (let pid = 100; pid < 200; pid += 1) {
+      report({ kind: "lease-revoked", leaseId: "9" }, processClientId(pid));
+    }
+  });
+  expect(result.status).toBe("ok");
+  expect(await run("compaction")).toMatchObject({ reason: "the program has no watch" });
+});
+
+test("a connection whose process is unknown belongs to the program if it has its user agent", async () => {
+  const { run, report, register } = drillOf();
+  const result = await run("lease-revoked", () => {
+    const id = agentClientId("127.0.0.1", AGENT);
+    const client = { id, host: "127.0.0.1", agent: AGENT, pid: 0, command: "" };
+    report({ kind: "connected", address: "127.0.0.1:50001", client }, id);
+    register("2f", id);
+  });
+  expect(result).toMatchObject({ status: "ok", findings: [] });
+});
+
+test("a result says so if no watched key changed", async () => {
+  const { run, register, watch } = drillOf();
+  watch();
+  const result = await run("lease-revoked", () => register("2f"));
+  expect(result.status).toBe("ok");
+  expect(result.reason).toContain("its watches were not checked");
+});
+
+test("a compaction that the program neither hit nor read around is not exercised", async () => {
+  const { run, watch, change } = drillOf();
+  watch();
+  const result = await run("compaction", () => {
+    change(3);
+    setTimeout(() => change(4), 1000);
+  });
+  expect(result.status).toBe("not-exercised");
+  expect(result.reason).toContain("without a compaction error");
 });
 
 test("a fault that cannot be injected makes the scenario inconclusive, and the cluster is healed", async () => {

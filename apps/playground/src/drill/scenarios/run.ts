@@ -32,7 +32,7 @@ export interface Script extends Scenario {
 export interface DrillState extends DrillContext {
   readonly subject: Subject;
   readonly prober: Prober;
-  /** The ids of the concerns that were due in earlier scenarios. */
+  /** The ids of the concerns that became findings in earlier scenarios. */
   readonly known: Set<string>;
 }
 
@@ -65,7 +65,7 @@ export class Run {
   readonly #findings = new Map<string, Finding>();
   readonly #doubts: Doubt[] = [];
   readonly #canary: Canary;
-  readonly #changeCount: number;
+  #changeCount: number;
   #concerns: readonly Concern[] = [];
   #model: ClientModel;
   /** True if the program only polled when the scenario began. */
@@ -154,6 +154,7 @@ export class Run {
     const isConnected = (): boolean => subject.model() !== undefined;
     await this.require("the restarted program to connect", isConnected);
     this.#model = subject.model()!;
+    this.#changeCount = 0;
     this.#isRestarting = false;
   }
 
@@ -291,8 +292,12 @@ export class Run {
     if (!this.#isDamaged() && (await this.probe()) > 0) await this.settle();
     this.#outageUs = outageUs;
     const { watches, traffic } = this.model;
-    if (watches.changeCount === this.#changeCount && traffic.servedAtUs < this.#startedUs) {
+    if (watches.changeCount > this.#changeCount) return;
+    if (traffic.servedAtUs < this.#startedUs) {
       throw new NotExercised("no watched key changed, and the program made no call; try --load");
+    }
+    if (watches.subscriptions().length > 0) {
+      this.remark = "no watched key changed, so its watches were not checked; try --load";
     }
   }
 
@@ -382,9 +387,10 @@ export class Run {
     this.#concerns = concerns.filter((concern) => !isDue(concern));
     for (const concern of concerns.filter(isDue)) {
       concern.dismiss();
-      known.add(concern.id);
-      if (concern.doubt === null) this.#report(concern.id, this.#withWaitNote(concern));
-      else this.#doubts.push(concern.doubt);
+      if (concern.doubt === null) {
+        known.add(concern.id);
+        this.#report(concern.id, this.#withWaitNote(concern));
+      } else this.#doubts.push(concern.doubt);
     }
     this.#sampleCpu();
     const { cluster } = subject.detector;

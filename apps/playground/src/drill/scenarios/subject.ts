@@ -83,6 +83,7 @@ export class Subject {
       this.#formerIds.push(processClientId(this.#pid));
       this.#clients.clear();
       this.#pid = pid;
+      this.detector.pinnedId = processClientId(pid);
     }
     return processClientId(pid);
   }
@@ -98,11 +99,13 @@ export class Subject {
     return { ...observation, body: { ...body, clientId } };
   }
 
-  #isNewClient({ id, pid }: ClientIdentity): boolean {
+  #isNewClient({ id, pid, agent }: ClientIdentity): boolean {
     if (this.#pid === 0 || this.#clients.has(id) || this.#clients.size >= CLIENTS_MAX) return false;
-    // Where the nodes cannot tell a connection's process, every client counts as the program.
-    if (pid === 0) return [...this.#clients.values()].every((known) => known.pid === 0);
-    return pid === this.#pid || this.#context.program.pids().includes(pid);
+    if (pid !== 0) return pid === this.#pid || this.#context.program.pids().includes(pid);
+    // Where the nodes cannot find any process, every client counts as the program. If only one
+    // search has failed, the user agent decides.
+    const known = [...this.#clients.values()];
+    return known.every((each) => each.pid === 0) || known.some((each) => each.agent === agent);
   }
 }
 
