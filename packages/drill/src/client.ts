@@ -127,7 +127,10 @@ export class ClientModel {
         leases.rejected(event, now);
         // The client is trying, and the cluster is not as available as its state suggests.
         if (event.rejected.some(({ code }) => code === "UNAVAILABLE")) this.#extendOutage(now);
-        return traffic.counted(event, now, watches.subscriptions().length + leases.leases().length);
+        return traffic.counted(event, now, {
+          watchCount: watches.openCountMax,
+          leaseCount: leases.leases().length,
+        });
       case "omitted":
         return this.gap([event.eventClass], now);
     }

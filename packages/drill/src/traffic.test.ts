@@ -6,8 +6,12 @@ import { SpinDetector } from "./process.ts";
 import { Script } from "./testing/script.ts";
 
 describe("a busy loop", () => {
-  function kindsFor(counts: readonly number[], script = new Script()): readonly string[] {
-    for (const count of counts) script.calls(count, "UNAVAILABLE");
+  function kindsFor(
+    counts: readonly number[],
+    script = new Script(),
+    method = "Range",
+  ): readonly string[] {
+    for (const count of counts) script.calls(count, "UNAVAILABLE", method);
     return script.kindsAfter(0);
   }
 
@@ -18,6 +22,13 @@ describe("a busy loop", () => {
   test("is not found in a single burst, or in the retries of etcd's Go client", () => {
     expect(kindsFor([1, 1, 5000, 1, 1, 1])).toEqual([]);
     expect(kindsFor([160, 160, 160, 160, 160, 160])).toEqual([]);
+  });
+
+  test("is found at a lower rate for watches, unless the client has several on one range", () => {
+    expect(kindsFor([120, 120, 120], new Script(), "Watch")).toEqual(["busy-loop"]);
+    const script = new Script();
+    for (let count = 0; count < 12; count += 1) script.watch();
+    expect(kindsFor([120, 120, 120, 120], script, "Watch")).toEqual([]);
   });
 
   test("is not found if the client has many watches that each back off", () => {

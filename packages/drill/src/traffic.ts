@@ -17,10 +17,17 @@ const RATE_WINDOW_US = 4 * SECOND_US;
  * times per second, and a loop without backoff makes thousands of calls.
  */
 const BUSY_PER_SECOND = 200;
+/** The limit for watch requests alone is lower, because libraries retry them more slowly. */
+const BUSY_WATCHES_PER_SECOND = 70;
 /** The rate at which a client with backoff may retry each of its watches and leases. */
 const RETRIES_PER_SECOND = 10;
 /** A client calls regularly if it has called in this many further seconds, without a long pause. */
 const REGULAR_SECONDS_MIN = 2;
+
+interface Streams {
+  readonly watchCount: number;
+  readonly leaseCount: number;
+}
 
 interface Sample extends ClientEventOf<"calls"> {
   readonly atUs: number;
@@ -131,30 +138,30 @@ export class TrafficTracker {
     }
   }
 
-  /** @param streamCount the number of the client's watches and leases, which it retries separately. */
-  counted(event: ClientEventOf<"calls">, now: Moment, streamCount: number): void {
+  /** @param streams the numbers of the client's watches and leases, which it retries separately. */
+  counted(event: ClientEventOf<"calls">, now: Moment, streams: Streams): void {
     const sum = (of: (sample: Sample) => number): number =>
       this.#samples.reduce((total, sample) => total + of(sample), 0);
     const rejectedCount = event.rejected.reduce((total, { count }) => total + count, 0);
     this.#samples = this.#samples.filter(({ atUs }) => now.atUs - atUs < RATE_WINDOW_US).slice(-63);
     this.#samples.push({ ...event, atUs: now.atUs, rejectedCount });
     const total = sum((sample) => sample.rejectedCount);
-    if (total === 0)
-      this.#okCountMax = Math.max(
-        this.#okCountMax,
-        sum((sample) => sample.okCount),
-      );
+    const okCount = sum((sample) => sample.okCount);
+    if (total === 0) this.#okCountMax = Math.max(this.#okCountMax, okCount);
     const rejecting = this.#samples.filter((sample) => sample.rejectedCount * 20 > total);
     const first = rejecting[0];
     // A single burst is not a loop: many calls can time out at once.
     if (first === undefined || rejecting.at(-1)!.atUs - first.atUs < 1.5 * SECOND_US) return;
     const waitedUs = now.atUs - this.#samples[0]!.atUs + this.#samples[0]!.durationUs;
     const rate = Math.round((total * SECOND_US) / waitedUs);
-    // A client that is this busy without failures is only passing on its load.
-    if (rate < BUSY_PER_SECOND + RETRIES_PER_SECOND * streamCount || total < 2 * this.#okCountMax) {
-      return;
-    }
     const calls = this.#samples.flatMap((sample) => sample.rejected);
+    const watchTotal = calls.reduce((all, it) => all + (it.method === "Watch" ? it.count : 0), 0);
+    const isBusy =
+      rate >= BUSY_PER_SECOND + RETRIES_PER_SECOND * (streams.watchCount + streams.leaseCount) ||
+      (watchTotal * SECOND_US) / waitedUs >=
+        BUSY_WATCHES_PER_SECOND + RETRIES_PER_SECOND * streams.watchCount;
+    // A client that is this busy without failures is only passing on its load.
+    if (!isBusy || total < 2 * this.#okCountMax) return;
     const { method, code } = calls.reduce((most, each) => (each.count > most.count ? each : most));
     this.#samples = [];
     this.#report("", {

@@ -105,6 +105,8 @@ export class WatchTracker {
   /** The time at which a probe write or a delayed change last reached the client. */
   deliveredAtUs = 0;
   compactionCount = 0;
+  /** The largest number of watches that were open at once. */
+  openCountMax = 0;
   /** True once the client has watched something other than a lock's queue. */
   hasSubscribed = false;
   /** The number of watch requests that the client gate has held. */
@@ -124,6 +126,11 @@ export class WatchTracker {
     return [...this.#subscriptions.values()].map(({ range, noPut, noDelete, watch }) => {
       return { range, noPut, noDelete, nodeId: watch.nodeId, isOpen: watch.end === null };
     });
+  }
+
+  /** Returns the number of different ranges that the client has read or written, up to a limit. */
+  touchedRangeCount(): number {
+    return this.#reads.size;
   }
 
   /** Returns the last complete read that included the range, if there was one. */
@@ -149,6 +156,8 @@ export class WatchTracker {
     const watch = { ...watched, ...node, ...revisions, requireLeader, created: now, end: null };
     this.#watches.set(watchKey(node, event), watch);
     this.#forgetOldWatches();
+    const openCount = [...this.#watches.values()].filter(({ end }) => end === null).length;
+    this.openCountMax = Math.max(this.openCountMax, openCount);
     const known = this.#subscriptions.get(subscriptionKey(watched));
     if (known?.closed === null) {
       known.watch = watch;

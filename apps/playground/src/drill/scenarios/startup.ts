@@ -10,12 +10,16 @@ const QUIET_US = 3 * SECOND_US;
 /** The reads of a slow startup look like polling, so a program without streams gets longer. */
 const POLLER_QUIET_US = 10 * SECOND_US;
 /** A program that keeps changing them, or that seems idle, is tested as it is after this time. */
-const STARTUP_US_MAX = 25 * SECOND_US;
+const STARTUP_US_MAX = 30 * SECOND_US;
 /** The drill waits for the first renewal of a lease with at most this TTL. */
 const SHORT_TTL_US = 15 * SECOND_US;
 
-/** Returns a text that changes when the program adds a watch, a leased key or a lock. */
-function shapeOf({ watches, leases }: ClientModel): string {
+/**
+ * Returns a text that changes when the program adds a watch, a leased key or a lock. Until it has
+ * one, a new key also shows that it is still starting.
+ */
+function shapeOf({ watches, leases, hasStreams }: ClientModel): string {
+  if (!hasStreams) return `${watches.touchedRangeCount()} ranges`;
   return `${watches.subscriptions().length} ${leases.registrations().length} ${leases.locks().length}`;
 }
 
