@@ -351,7 +351,7 @@ test.runIf(process.platform === "linux" || process.platform === "darwin")(
 
 test("a fault of an unknown client is rejected with the known ids", async () => {
   await newClient();
-  await expect(playground.cluster.setClientFault("nobody", "cut")).rejects.toThrow(
-    /expected the id or name of a client, got nobody; the ids are .*client-/,
+  await expect(playground.cluster.setClientFault("stranger", "cut")).rejects.toThrow(
+    /expected the id or name of a client, got stranger; the ids are .*client-/,
   );
 });
