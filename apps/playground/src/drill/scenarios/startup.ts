@@ -9,8 +9,10 @@ export const POLL_MS = 50;
 const QUIET_US = 3 * SECOND_US;
 /** The reads of a slow startup look like polling, so a program without streams gets longer. */
 const POLLER_QUIET_US = 10 * SECOND_US;
-/** A program that keeps changing them, or that seems idle, is tested as it is after this time. */
-const STARTUP_US_MAX = 30 * SECOND_US;
+/** A program that seems idle is tested as it is after this long without a change. */
+const IDLE_US = 25 * SECOND_US;
+/** A program that keeps changing is tested as it is after this time. */
+const STARTUP_US_MAX = 60 * SECOND_US;
 /** The drill waits for the first renewal of a lease with at most this TTL. */
 const SHORT_TTL_US = 15 * SECOND_US;
 
@@ -59,7 +61,7 @@ export async function waitUntilSteady(
     const quietUs = model.hasStreams ? QUIET_US : POLLER_QUIET_US;
     const isSteady =
       clockUs - changedUs >= quietUs && model.needsCluster(atUs) && !awaitsRenewal(model, atUs);
-    if (isSteady || clockUs - connectedUs >= STARTUP_US_MAX) {
+    if (isSteady || clockUs - changedUs >= IDLE_US || clockUs - connectedUs >= STARTUP_US_MAX) {
       return { state: "steady", profile: profileOf(model) };
     }
     progress("learning the program's watches, leases and locks");
