@@ -7,7 +7,9 @@ const NO_RESPONSE = 0xffff_ffff;
 
 /** Describes the first difference between two snapshots, or returns null if they are identical. */
 export function diffSnapshots(left: Uint8Array, right: Uint8Array): string | null {
-  const at = left.findIndex((byte, position) => byte !== right[position]);
+  let at = 0;
+  while (at < left.length && left[at] === right[at]) at += 1;
+  if (at === left.length) at = -1;
   if (at === -1 && left.length === right.length) return null;
   try {
     return diffSessions(left, right) ?? diffKeys(left, right) ?? describeByteDifference(at);

@@ -2,8 +2,9 @@
  * A focus biases a seed's settings toward the rare states of one part of the system. It replaces
  * only the settings that those states depend on, so all others stay random.
  */
+import type { Probe } from "../base/probes.ts";
 import type { Rng } from "../base/rng.ts";
-import type { FaultKind, FaultPlan, Swarm } from "../base/swarm-settings.ts";
+import type { FaultKind, FaultPlan, FaultTrigger, Swarm } from "../base/swarm-settings.ts";
 
 export const MS = 1000;
 
@@ -38,6 +39,11 @@ export function samplePlans(
       intervalUs: Math.round(every * electionUs * (0.4 + 1.2 * rng.fraction())),
       durationUs: Math.round(rng.pick(lasts) * electionUs),
     }));
+}
+
+/** Returns a trigger whose fault follows the probe at once and lasts for some election timeouts. */
+function triggerOf(timing: Timing, probe: Probe, kind: FaultKind, lasts: number): FaultTrigger {
+  return { probe, kind, rate: 0.7, delayUsMax: 1, durationUs: lasts * electionUsOf(timing) };
 }
 
 /** Keeps about a quarter of the sampled faults, so that a focus also meets unrelated ones. */
@@ -102,6 +108,10 @@ const replication: ApplyFocus = (swarm, rng) => ({
   entriesPerAppendMax: rng.pick([1, 1, 2]),
   clientCount: rng.integer(1, 3),
   sessions: false,
+  // A leader whose disk hangs is deposed with entries that it has not finished writing.
+  triggers: rng.happens(0.4)
+    ? [triggerOf(swarm, "a candidate wins with uncommitted entries", "hung disk", 5)]
+    : [],
   faults: [
     ...samplePlans(swarm, rng, ["isolate leader"], {
       share: 1,
@@ -184,6 +194,16 @@ const snapshots: ApplyFocus = (swarm, rng) => {
     historyRevisionsMax: rng.pick([1, 4, 10]),
     maintenanceEntries: 8,
     burstOperations: rng.pick([1, 3]),
+    triggers: rng.happens(0.4)
+      ? [
+          triggerOf(
+            swarm,
+            "a follower starts to receive a snapshot",
+            rng.pick(["isolate node", "isolate leader", "transfer"]),
+            2,
+          ),
+        ]
+      : [],
     restUs: 0,
     faults: [
       ...samplePlans(swarm, rng, ["isolate node"], { share: 0.9, every: 4, lasts: [1.5, 2.5] }),
@@ -303,12 +323,12 @@ const watchesAndLocks: ApplyFocus = (swarm, rng) => {
   if (rng.happens(0.5)) {
     const locks = {
       clientCount: 1,
-      lockUserCount: rng.integer(2, 4),
+      lockUserCount: rng.integer(2, 3),
       watcherCount: rng.integer(0, 1),
     };
     return { ...locks, ...(rng.happens(0.4) && slowDisk(swarm)), faults };
   }
-  const watchesPerStream = rng.pick([1, 1, 1, 1, 1, 1, 5, 5, 5, 150]);
+  const watchesPerStream = rng.happens(0.05) ? 150 : rng.pick([1, 1, 5]);
   const watcherCount = watchesPerStream > 5 ? 1 : rng.integer(2, 3);
   return { watcherCount, watchesPerStream, ...(rng.happens(0.1) && LARGE_VALUES), faults };
 };
@@ -317,7 +337,7 @@ const watchesAndLocks: ApplyFocus = (swarm, rng) => {
 const store: ApplyFocus = (swarm, rng) => {
   const bulkWrites = rng.happens(0.1) ? 4 : 0;
   return {
-    storeCommandUs: (bulkWrites > 0 ? 500 : 200) * MS,
+    storeCommandUs: (bulkWrites > 0 ? 600 : 280) * MS,
     bulkWrites,
     clientCount: 1,
     valueBytesMax: 8,
@@ -332,10 +352,10 @@ const store: ApplyFocus = (swarm, rng) => {
 
 /** Each focus with its share of the seeds, in percent. */
 const SHARES: readonly (readonly [Swarm["focus"], ApplyFocus, number])[] = [
-  ["mixed", () => ({}), 13],
+  ["mixed", () => ({}), 11],
   ["elections", elections, 8],
   ["elections", handovers, 2],
-  ["replication", replication, 9],
+  ["replication", replication, 11],
   ["membership", membership, 9],
   ["membership", identities, 6],
   ["reads", reads, 11],

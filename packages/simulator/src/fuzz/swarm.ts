@@ -52,14 +52,14 @@ const TRIGGERED_KINDS: readonly FaultKind[] = [
  * no rare state. The last is etcd's default.
  */
 const TIMINGS = [
-  [100, 2, 5],
-  [100, 3, 6],
   [150, 2, 4],
   [150, 2, 5],
-  [150, 2, 5],
-  [200, 1, 3],
+  [150, 3, 6],
+  [200, 2, 4],
   [200, 2, 4],
   [200, 2, 5],
+  [250, 1, 3],
+  [250, 2, 4],
   [100, 1, 10],
 ] as const;
 
@@ -67,9 +67,11 @@ const TIMINGS = [
  * Cap on the average operation rate of all clients together; bursts may exceed it. Many light runs
  * find bugs sooner than a few heavy ones.
  */
-const OPERATIONS_PER_SECOND_MAX = 5;
+const OPERATIONS_PER_SECOND_MAX = 3;
+/** The cap for the focuses whose rare states need a log that grows quickly. */
+const LOG_HEAVY_OPERATIONS_PER_SECOND_MAX = 4.5;
 /** Cap on the average crash rate, because each restart rereads and reapplies the node's log. */
-const CRASHES_PER_SECOND_MAX = 1;
+const CRASHES_PER_SECOND_MAX = 0.7;
 
 export function sampleSwarm(rng: Rng, nodeCount: number): Swarm {
   const base = sampleBase(rng, nodeCount);
@@ -92,7 +94,7 @@ function sampleBase(rng: Rng, nodeCount: number): Swarm {
   const timing = { tickUs: tickMs * MS, heartbeatTicks, electionTicksMin };
   const valueBytesMax = rng.pick([8, 8, 8, 8, 80, 80, 600]);
   const writesSnapshotsSlowly = rng.happens(0.3);
-  const hasServiceClients = rng.happens(0.08);
+  const hasServiceClients = rng.happens(0.05);
   return {
     nodeCount,
     focus: "mixed",
@@ -122,7 +124,7 @@ function sampleBase(rng: Rng, nodeCount: number): Swarm {
     syncUsMin: rng.pick([20, 200, 2 * MS, 10 * MS]),
     syncJitterUs: rng.pick([0, 200, 5 * MS, 20 * MS]),
     segmentBytes: rng.pick([4096, 4096, 8192]),
-    recoveryCheckRate: 0.004,
+    recoveryCheckRate: 0.003,
     // The retry delay is about half an election timeout, because faster retries would dominate the
     // run's events.
     retryUs: 300 * MS,
@@ -144,7 +146,7 @@ function sampleBase(rng: Rng, nodeCount: number): Swarm {
     sessions: rng.happens(0.35),
     answersUnconfirmed: rng.pick([0, 0, 3]),
     pastReadUs: rng.pick([0, 300 * MS]),
-    storeCommandUs: rng.happens(0.08) ? 700 * MS : 0,
+    storeCommandUs: rng.happens(0.05) ? 700 * MS : 0,
     bulkWrites: 0,
     watcherCount: hasServiceClients ? rng.integer(0, 2) : 0,
     lockUserCount: hasServiceClients ? rng.pick([0, 2]) : 0,
@@ -159,7 +161,7 @@ function sampleSnapshotTransfer(swarm: Swarm, rng: Rng): Partial<Swarm> {
   if (swarm.snapshotReadUsMax > 0) return {};
   const isSmall = swarm.valueBytesMax <= 8 && swarm.bulkWrites === 0;
   if (swarm.valueBytesMax > 1000) return { snapshotChunkBytes: 256 * 1024 };
-  if (isSmall && rng.happens(0.6)) return { snapshotChunkBytes: rng.pick([100, 250, 700]) };
+  if (isSmall && rng.happens(0.6)) return { snapshotChunkBytes: rng.pick([50, 120, 500]) };
   const readsSlowly = rng.happens(swarm.focus === "snapshots" ? 0.7 : 0.15);
   const snapshotReadUsMax = readsSlowly ? rng.pick([1, 4]) * electionUsOf(swarm) : 0;
   return { snapshotChunkBytes: rng.pick([16, 64]) * 1024, snapshotReadUsMax };
@@ -184,7 +186,10 @@ function sampleTriggers(swarm: Swarm, rng: Rng): readonly FaultTrigger[] {
 function withOperationRateCap(swarm: Swarm): Swarm {
   const { clientCount, burstOperations, thinkUs, restUs, readShare } = swarm;
   // Reads write nothing, so they cost about half as much.
-  const rateMax = OPERATIONS_PER_SECOND_MAX * (1 + readShare);
+  const isLogHeavy = swarm.focus === "snapshots" || swarm.focus === "storage";
+  const rateMax = isLogHeavy
+    ? LOG_HEAVY_OPERATIONS_PER_SECOND_MAX
+    : OPERATIONS_PER_SECOND_MAX * (1 + readShare);
   const leastCycleUs = Math.round((clientCount * burstOperations * 1000 * MS) / rateMax);
   return { ...swarm, restUs: Math.max(restUs, leastCycleUs - burstOperations * thinkUs) };
 }
