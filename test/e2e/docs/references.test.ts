@@ -64,7 +64,7 @@ test("docs/guides/custom-state-machine.md lists every method of the StateMachine
 
 test("the docs show commands only in fenced sh blocks, where they are tested", () => {
   const untested = documents.flatMap(({ file, text }) =>
-    [...text.matchAll(/^(?: {4}|\$ )(?:pnpm|npx|node|curl|etcdctl) .*$/gm)].map(
+    [...text.matchAll(/^(?: {4}|\$ )(?:pnpm|npx|raftarium|node|curl|etcdctl) .*$/gm)].map(
       ([line]) => `${file}: ${line.trim()}`,
     ),
   );
