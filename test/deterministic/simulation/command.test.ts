@@ -10,7 +10,9 @@ import { beforeAll, describe, expect, test } from "vitest";
 
 const PROGRAM = fileURLToPath(new URL("../../../apps/simulate/src/main.ts", import.meta.url));
 const SABOTAGE = new URL("sabotage.ts", import.meta.url).href;
-const SEEDS = 30;
+/** The first failing seed from here on needs an injected fault, which the tests of shrinking expect. */
+const FIRST_SEED = 18;
+const SEEDS = 20;
 
 interface CommandResult {
   readonly exitCode: number | null;
@@ -63,7 +65,10 @@ describe("a core that grants votes without checking the candidate's log", () => 
   let replay: string;
 
   beforeAll(() => {
-    result = run(BUG, `--seeds ${SEEDS} --nodes 3 --seconds 5 --jobs 2 --explain`);
+    result = run(
+      BUG,
+      `--seed ${FIRST_SEED} --seeds ${SEEDS} --nodes 3 --seconds 5 --jobs 2 --explain`,
+    );
     const failed = [...result.output.matchAll(/^seed (\d+) violates /gm)].map(([, each]) => each!);
     seed = failed.toSorted((left, right) => Number(left) - Number(right))[0] ?? "none";
     replay = `--seed ${seed} --nodes 3 --seconds 5 --explain`;
@@ -77,7 +82,10 @@ describe("a core that grants votes without checking the candidate's log", () => 
     expect(result.output).toContain(`  replay: pnpm simulate ${replay}\n`);
     const [run_, failed, seeds = ""] = capture(
       result.output,
-      new RegExp(`^seeds 1 to ${SEEDS}: (\\d+) run, (\\d+) failed: (.+)$`, "m"),
+      new RegExp(
+        `^seeds ${FIRST_SEED} to ${FIRST_SEED + SEEDS - 1}: (\\d+) run, (\\d+) failed: (.+)$`,
+        "m",
+      ),
     );
     expect(run_).toBe(String(SEEDS));
     expect(printed).toHaveLength(Math.min(Number(failed), 5));

@@ -43,7 +43,7 @@ export function overridesForCustomMachine(sampled: Swarm): Partial<Swarm> {
     valueBytesMax: 8,
     historyRevisionsMax: 1_000_000,
     // Every run takes snapshots, and their chunks suit a state of unknown size.
-    snapshotEntries: Math.min(sampled.snapshotEntries, 40),
+    snapshotEntries: Math.min(sampled.snapshotEntries, 8),
     snapshotChunkBytes: 1 << 20,
     snapshotReadUsMax: sampled.snapshotReadUsMax,
   };
