@@ -14,6 +14,7 @@ import {
   SIMULATED_SECONDS,
 } from "../../tools/mutants/oracles.ts";
 import { readOptions } from "../../tools/mutants/options.ts";
+import { overlayOf } from "../../tools/mutants/ordinary.ts";
 
 const SEEDS_MAX = 1000;
 
@@ -141,6 +142,12 @@ test("the patches of unreachable mutants still match the source", async () => {
   const unreachable = MUTANTS.filter((mutant) => mutant.unreachable !== undefined);
   expect(unreachable.length).toBeGreaterThan(0);
   for (const mutant of unreachable) (await loadMutant(mutant))[Symbol.dispose]();
+});
+
+test("the patches of the blind mutants still match the source", () => {
+  const { chosen } = readOptions(["--blind"]);
+  expect(chosen).toHaveLength(30);
+  for (const mutant of chosen) expect(() => overlayOf(mutant)).not.toThrow();
 });
 
 test("loading a mutant fails with a clear error if its patch no longer applies", async () => {

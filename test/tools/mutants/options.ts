@@ -1,6 +1,7 @@
 /** Parses the command line of `pnpm mutants`. */
 import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
+import { BLIND_MUTANTS } from "./blind.ts";
 import { MUTANTS } from "./mutants.ts";
 import type { Bug, Mutant } from "./mutant.ts";
 import { wholeNumber } from "../../support/command.ts";
@@ -17,6 +18,7 @@ reports the first failing seed, the violated invariant, the CPU time and the sha
 
   --list            print the descriptions of the bugs and exit
   --only TEXT       run only the bugs whose description contains TEXT (may be repeated)
+  --blind           take the 30 bugs that were written without seeing the simulator
   --bugs FILE       take the bugs from a JSON file:
                     [{"bug", "packageName", "patches": [{"file", "from", "to"}]}]
   --first N         start at the Nth bug (default 1)
@@ -58,6 +60,7 @@ export function readOptions(args: readonly string[]): Options {
     options: {
       list: { type: "boolean", default: false },
       only: { type: "string", multiple: true, default: [""] },
+      blind: { type: "boolean", default: false },
       bugs: { type: "string" },
       ordinary: { type: "boolean", default: false },
       seed: { type: "string" },
@@ -75,10 +78,11 @@ export function readOptions(args: readonly string[]): Options {
   if (misplaced !== undefined && !values.ordinary) {
     throw new Error(`cannot use --${misplaced}: expected --ordinary too, got none`);
   }
+  const builtIn = values.blind ? BLIND_MUTANTS : MUTANTS;
   return {
     help: values.help,
     chosen: choose(
-      values.bugs === undefined ? MUTANTS : readBugs(values.bugs),
+      values.bugs === undefined ? builtIn : readBugs(values.bugs),
       values.only,
       wholeNumber("--first", values.first, 1),
       wholeNumber("--count", values.count, 1),
