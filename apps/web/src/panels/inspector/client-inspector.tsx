@@ -126,7 +126,9 @@ export default function ClientInspector({ clientId }: { readonly clientId: strin
   const commands = useCommands();
   const panel = useRef<HTMLElement>(null);
   // In a small window, the inspector opens below the visible part of the page.
-  useEffect(() => void panel.current?.scrollIntoView({ block: "nearest" }), []);
+  useEffect(() => {
+    panel.current?.scrollIntoView({ block: "nearest" });
+  }, []);
   const client = clientById(view, clientId);
   if (client === undefined) return null;
   const { fault } = client;

@@ -2,7 +2,7 @@
  * A service on the `etcd3` package that registers itself, caches a prefix and submits jobs. The
  * optional argument is the kind of finding whose bug is enabled.
  */
-const { once } = require("node:events");
+const EventEmitter = require("node:events");
 const { setTimeout: sleep } = require("node:timers/promises");
 const { Etcd3 } = require("etcd3");
 
@@ -55,7 +55,7 @@ async function cache() {
     .startRevision(revision + 1)
     .watcher();
   watcher.on("data", ({ header }) => log(`config/ is at revision ${header.revision}`));
-  await once(watcher, "error");
+  await EventEmitter.once(watcher, "error");
 }
 
 let jobCount = 0;
