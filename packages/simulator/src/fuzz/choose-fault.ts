@@ -320,6 +320,8 @@ function chooseMove(kind: "copy" | "move", { fleet }: FaultTargets, rng: Rng): F
   const isGuarded = voters.every((nodeId) => fleet.find(nodeId)?.knowsDirectories(voters));
   if (voters.length === 0 || !isGuarded) return null;
   if (kind === "copy") {
+    // A copy of the only voter is a quorum by itself, which no protocol can prevent.
+    if (voters.length === 1) return null;
     return { kind, nodeId: rng.pick(voters), laterUs: rng.integer(1, 2_000_000) };
   }
   const corrected = rng.pick(["own", "theirs", "all"] as const);
