@@ -30,7 +30,7 @@ async function repeat(task, delayMs) {
 
 async function register() {
   const lease = client.lease(10);
-  const lost = once(lease, "lost");
+  const lost = EventEmitter.once(lease, "lost");
   try {
     await lease.put("services/mail/1").value("10.0.0.4:8080");
     log("registered services/mail/1");
