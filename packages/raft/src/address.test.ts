@@ -209,6 +209,13 @@ describe("address overrides from the operator", () => {
     });
   });
 
+  test("the only voter writes its new address to the log without waiting for a peer", () => {
+    const alone = { ...known, ...voters(1), addresses: { 1: "one:1" } };
+    const node = member(1, { address: "a:1", namedAddresses: { 1: "a:1" } }, alone);
+    node.step({ kind: "campaign" });
+    expect(node.raft.status().configuration.addresses).toEqual({ 1: "a:1" });
+  });
+
   test("an address override is suspended when the member sends a message from the address recorded in the log", () => {
     const node = member(1, { namedAddresses: { 2: "b:1" } });
     expect(node.raft.addressOf(2)).toBe("b:1");

@@ -131,6 +131,15 @@ export function learnLeaderAddress(core: Core, message: Message): void {
   reportAddresses(core);
 }
 
+/**
+ * Returns the new address of this node if it has moved and is the only voter. A moved leader
+ * otherwise waits for a peer to confirm its address, but the only voter may have no peer.
+ */
+export function soleVoterArrival({ id, named, configuration }: Core): Core["arrival"] {
+  const address = configuration.voters.length === 1 ? named.get(id) : undefined;
+  return address === undefined ? null : { nodeId: id, address };
+}
+
 /** Removes the address overrides that a newly committed configuration has made redundant. */
 export function pruneAddressOverrides({ named, configuration }: Core): void {
   for (const [nodeId, address] of named) {
