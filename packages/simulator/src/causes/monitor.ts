@@ -9,7 +9,17 @@ import type { Envelope, SessionNotice } from "@raftarium/node";
 import type { Probe } from "../base/probes.ts";
 import { Probes } from "../base/probes.ts";
 import type { Timeline } from "../base/timeline.ts";
+import { monitorCore } from "./core-checks.ts";
+import { monitorNode } from "./node-checks.ts";
 import { ProposalLedger } from "./proposal-ledger.ts";
+import { checkRecovery } from "./recovery-check.ts";
+import { monitorSnapshots } from "./snapshot-checks.ts";
+
+/**
+ * The simulated environment calls the checks through a monitor instead of importing them, so that
+ * the web UI's cluster, which has no monitor, does not download them.
+ */
+const CHECKS = { monitorCore, monitorNode, monitorSnapshots, checkRecovery };
 
 export interface MonitorOptions {
   readonly checker: InvariantChecker;
@@ -42,6 +52,10 @@ export class Monitor {
     this.proposals = new ProposalLedger(checker);
   }
 
+  forNode(nodeId: number): NodeMonitor {
+    return new NodeMonitor(this, nodeId);
+  }
+
   report(violation: Violation): void {
     if (!this.#isMuted) this.checker.report(violation);
   }
@@ -49,6 +63,7 @@ export class Monitor {
 
 /** The monitor as the checks of one node use it. */
 export class NodeMonitor {
+  readonly checks: typeof CHECKS = CHECKS;
   readonly run: Monitor;
   readonly nodeId: number;
   /** The message that the node is processing, or the last one that it processed. */
