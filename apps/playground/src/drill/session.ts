@@ -131,6 +131,11 @@ async function drillProgram(
     options.command.map(expand),
     env,
     output,
+    // Without this line, the output of the new process would look like a recovery of the old one.
+    () => {
+      const [clientId, text] = [program.clientId(), "[The drill restarts the program.]"];
+      stream.emit(0, 1, { kind: "program-output", clientId, stream: "stderr", text });
+    },
   );
   const drill = createDrill({
     playground,

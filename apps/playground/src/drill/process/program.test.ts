@@ -49,6 +49,17 @@ function stateOf(pid: number): string | null {
   }
 }
 
+test("a restart is reported, and the first start is not", async () => {
+  let restartCount = 0;
+  const { launcher, env } = createContext();
+  const output = new OutputLog(nowUs);
+  const program = new ProgramProcess(launcher, ["sleep", "600"], env, output, () => restartCount++);
+  await program.restart();
+  expect(restartCount).toBe(0);
+  await program.restart();
+  expect(restartCount).toBe(1);
+});
+
 describe.runIf(process.platform === "linux")("a program that forks", () => {
   test("is paused, resumed and stopped with its descendants, also in other sessions", async () => {
     const { program, printedPids } = await start(

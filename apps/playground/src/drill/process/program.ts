@@ -13,6 +13,7 @@ const DAEMON_POLL_MS = 250;
 export class ProgramProcess implements Program {
   readonly #start: () => Promise<Job>;
   readonly #command: string;
+  readonly #onRestart: () => void;
   #job: Job | null = null;
   #exit: string | null = null;
   #isStarting = false;
@@ -22,7 +23,9 @@ export class ProgramProcess implements Program {
     argv: readonly string[],
     env: NodeJS.ProcessEnv,
     output: OutputLog,
+    onRestart: () => void = () => {},
   ) {
+    this.#onRestart = onRestart;
     this.#command = argv[0] ?? "";
     this.#start = () => launcher.start(argv, env, output);
   }
@@ -34,6 +37,7 @@ export class ProgramProcess implements Program {
   /** @throws UsageError if the command cannot be executed. */
   async restart(): Promise<void> {
     await this.stop();
+    if (this.#job !== null) this.#onRestart();
     requireExecutable(this.#command);
     const job = await this.#start().catch((error: NodeJS.ErrnoException) => {
       if (error.code === undefined) throw error;

@@ -17,11 +17,9 @@ export default function FindingsStatus() {
     if (newest === undefined || keyOf(newest) === announced) return;
     announced = keyOf(newest);
     if (!isConnected || sheets.get().findingsOpen) return;
-    // Equal notices replace each other, so a burst of findings leaves only one.
-    showNotice("There is a new finding about a client.", {
-      label: "Show",
-      run: () => showFindings(newest),
-    });
+    // Equal notices replace each other, so a burst of findings leaves only one. A notice
+    // with a button would stay, and cover the status bar.
+    showNotice("There is a new finding about a client. Open Findings in the status bar.");
   }, [newest, isConnected]);
   return (
     <button
