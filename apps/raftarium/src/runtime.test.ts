@@ -45,7 +45,7 @@ function start(npm: string) {
 test("a newer Node.js is downloaded once and runs the same command line", () => {
   const first = start(NPM);
   expect(first.stderr).toMatch(
-    /^Raftarium requires Node.js 99.1 or newer, .* Downloading \d+\S+ with npm \(only once\)\.\n$/,
+    /^Node\.js [\d.]+ is too old for Raftarium\. Downloading \d+\S+ with npm \(only once\)\.\n$/,
   );
   expect(first).toMatchObject({ stdout: "newer: simulate --seeds 1\n", status: 7 });
   expect(start(FAILING_NPM)).toMatchObject({ stdout: first.stdout, stderr: "", status: 7 });

@@ -36,7 +36,7 @@ export function runOnNewer(required: string): void {
   try {
     program = ensureNodeBinary(() => {
       process.stderr.write(
-        `Raftarium requires Node.js ${required} or newer, but this is ${found}. Downloading ${VERSION} with npm (only once).\n`,
+        `Node.js ${found} is too old for Raftarium. Downloading ${VERSION} with npm (only once).\n`,
       );
     });
   } catch (error) {
