@@ -8,6 +8,8 @@ type Command = ReturnType<typeof COMMAND_FACTORIES.client>;
 /** The client's subcommands that are also commands of their own, and are documented there. */
 const SHORTCUTS: ReadonlySet<string> = new Set(COMMANDS.map(({ name }) => name));
 
+const linkTo = (name: string): string => `[${code(name)}](#raftarium-${name})`;
+
 /** Converts help text to Markdown on one line, with links to pages and code spans for options. */
 function prose(text: string): string {
   return text
@@ -22,41 +24,65 @@ function prose(text: string): string {
     .replaceAll(/docs\/([\w/-]+\/([\w-]+\.md))/g, "[$2](../$1)");
 }
 
+type Row = readonly [term: string, meaning: string];
+
+/** Maps each parameter row that the page already has, as JSON, to the command that lists it. */
+type Listed = Map<string, string>;
+
 /** Returns a row for each argument and option, except for those that every command has. */
-function parameterRows(command: Command): string[][] {
+function parameterRows(command: Command): Row[] {
   const help = command.createHelp();
   return [
     ...help
       .visibleArguments(command)
       // A description such as "node ID" adds nothing to the usage line.
       .filter((argument) => help.argumentDescription(argument).split(" ").length > 2)
-      .map((argument) => [code(argument.name()), prose(help.argumentDescription(argument))]),
+      .map((argument): Row => [code(argument.name()), prose(help.argumentDescription(argument))]),
     ...help
       .visibleOptions(command)
       .filter(({ long }) => long !== "--help" && long !== "--version")
-      .map((option) => [code(option.flags), prose(help.optionDescription(option))]),
+      .map((option): Row => [code(option.flags), prose(help.optionDescription(option))]),
+  ];
+}
+
+/** Replaces two or more rows that an earlier command also has with one row that refers to it. */
+function withoutRepeats(rows: readonly Row[], name: string, listed: Listed): Row[] {
+  const ownerOf = (row: Row): string => listed.get(JSON.stringify(row)) ?? name;
+  const references = [...new Set(rows.map(ownerOf))]
+    .map((owner) => ({ owner, shared: rows.filter((row) => ownerOf(row) === owner) }))
+    .filter(({ owner, shared }) => owner !== name && shared.length > 1);
+  for (const row of rows) listed.set(JSON.stringify(row), ownerOf(row));
+  return [
+    ...rows.filter((row) => !references.some(({ shared }) => shared.includes(row))),
+    ...references.map(({ owner, shared }): Row => [
+      shared.map(([term]) => term).join(", "),
+      `as for ${owner}`,
+    ]),
   ];
 }
 
 /** Returns the rows of a subcommand: one for itself, and an indented one for each parameter. */
-function subcommandRows(command: Command, prefix: string): string[][] {
+function subcommandRows(command: Command, prefix: string, listed: Listed): string[][] {
   const name = `${prefix}${command.name()}`;
   if (command.commands.length > 0) {
-    return command.commands.flatMap((each) => subcommandRows(each, `${name} `));
+    return command.commands.flatMap((each) => subcommandRows(each, `${name} `, listed));
   }
   const usage = code(`${name} ${command.usage().replace("[options]", "").trim()}`.trim());
   if (SHORTCUTS.has(name)) return [[usage, `See [\`raftarium ${name}\`](#raftarium-${name})`]];
   return [
     [usage, prose(command.description())],
-    ...parameterRows(command).map(([term = "", meaning = ""]) => [`&emsp;${term}`, meaning]),
+    ...withoutRepeats(parameterRows(command), code(name), listed).map(([term, meaning]) => [
+      `&emsp;${term}`,
+      meaning,
+    ]),
   ];
 }
 
-function subcommandSections(command: Command): string[] {
+function subcommandSections(command: Command, listed: Listed): string[] {
   const groups = new Map<string, string[][]>();
   for (const each of command.createHelp().visibleCommands(command)) {
     const title = each.helpGroup().replace(/:$/, "") || "Subcommands";
-    groups.set(title, [...(groups.get(title) ?? []), ...subcommandRows(each, "")]);
+    groups.set(title, [...(groups.get(title) ?? []), ...subcommandRows(each, "", listed)]);
   }
   return [...groups].flatMap(([title, rows]) => [
     `### ${title}`,
@@ -79,20 +105,18 @@ function exitCodeTables(command: Command): string[] {
 export function commandsTable(): string {
   return table(
     ["command", "purpose"],
-    COMMANDS.map(({ name, description }) => [
-      `[${code(name)}](#raftarium-${name})`,
-      prose(description),
-    ]),
+    COMMANDS.map(({ name, description }) => [linkTo(name), prose(description)]),
   );
 }
 
 export function commandSections(): string {
   const subcommands = COMMAND_FACTORIES.client().commands;
+  const listed: Listed = new Map();
   return COMMANDS.flatMap(({ name }) => {
     // `raftarium completion` has its own definition, which covers all commands.
     const subcommand = subcommands.find((each) => each.name() === name && name !== "completion");
     const command = subcommand ?? COMMAND_FACTORIES[name]();
-    const rows = parameterRows(command);
+    const rows = withoutRepeats(parameterRows(command), linkTo(name), listed);
     const description = prose(command.description()).replace(/\.?$/, ".");
     return [
       `## raftarium ${name}`,
@@ -102,7 +126,7 @@ export function commandSections(): string {
         : `${description} The options of [\`raftarium client\`](#raftarium-client) also apply.`,
       ...(rows.length === 0 ? [] : [table(["argument or option", "meaning"], rows)]),
       ...exitCodeTables(command),
-      ...subcommandSections(command),
+      ...subcommandSections(command, listed),
     ];
   }).join("\n\n");
 }
