@@ -31,7 +31,7 @@ export interface StartOptions extends PlaygroundOptions {
   /** Reports a non-fatal problem to the user. */
   readonly report: (text: string) => void;
   /**
-   * True if nobody is expected to open the web UI, as in a drill. The web UI is then loaded at its
+   * True if the web UI is unlikely to be opened, as in a drill. The web UI is then loaded at its
    * first request, and the nodes do not give up CPU priority to a browser.
    */
   readonly isUnattended?: boolean;

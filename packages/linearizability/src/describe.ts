@@ -25,9 +25,14 @@ export function describeAction(action: Action): string {
     }
     case "txn": {
       const list = (cells: readonly { key: string; value: Value }[]): string =>
-        cells.map(({ key, value }) => `${key} = ${formatValue(value)}`).join(", ") || "nothing";
+        cells.map(({ key, value }) => `${key} = ${formatValue(value)}`).join(", ");
       const done = action.succeeded === false ? "did not write" : "wrote";
-      return `if ${list(action.compare)} ${done} ${list(action.writes)}, saw ${list(action.reads)}`;
+      const steps = [
+        ...(action.compare.length === 0 ? [] : [`compared ${list(action.compare)}`]),
+        ...(action.writes.length === 0 ? [] : [`${done} ${list(action.writes)}`]),
+        ...(action.reads.length === 0 ? [] : [`read ${list(action.reads)}`]),
+      ];
+      return `ran a transaction that ${steps.join("; ") || "was empty"}`;
     }
   }
 }

@@ -18,28 +18,35 @@ const APPEND: MessageSummary = {
 };
 
 test.each<[Partial<MessageSummary>, string]>([
-  [{ entryCount: 1, leaderCommit: 6 }, "append, term 3: 1 entry after 7:2, commit 6"],
-  [{ entryCount: 4 }, "append, term 3: 4 entries after 7:2, commit 0"],
-  [{ reply: true, success: true, matchIndex: 9 }, "append reply, term 3: has index 9"],
-  [{ reply: true, matchIndex: 5 }, "append reply, term 3: no, try from 5"],
-  [{ kind: "vote" }, "vote, term 3: its log ends with 7:2"],
-  [{ kind: "vote", reply: true, success: true }, "vote reply, term 3: yes"],
-  [{ kind: "pre-vote" }, "pre-vote, term 3: its log ends with 7:2"],
-  [{ kind: "pre-vote", reply: true }, "pre-vote reply, term 3: no"],
-  [{ kind: "snapshot", offset: 512 }, "snapshot, term 3: of index 7, from byte 512"],
-  [{ kind: "snapshot", reply: true, offset: 512 }, "snapshot reply, term 3: has it up to byte 512"],
-  [{ kind: "snapshot", reply: true, success: true }, "snapshot reply, term 3: installed"],
-  [{ kind: "transfer" }, "transfer, term 3: campaign now"],
-  [{ kind: "read-index" }, "read-index, term 3: as of which index may be read?"],
+  [{ entryCount: 1, leaderCommit: 6 }, "AppendEntries, term 3: 1 entry after 7:2, commit 6"],
+  [{ entryCount: 4 }, "AppendEntries, term 3: 4 entries after 7:2, commit 0"],
+  [
+    { reply: true, success: true, matchIndex: 9 },
+    "AppendEntries reply, term 3: accepted, match index 9",
+  ],
+  [{ reply: true, matchIndex: 5 }, "AppendEntries reply, term 3: rejected, hint index 5"],
+  [{ reply: true }, "AppendEntries reply, term 3: rejected"],
+  [{ kind: "vote" }, "RequestVote, term 3: last log entry 7:2"],
+  [{ kind: "vote", reply: true, success: true }, "RequestVote reply, term 3: granted"],
+  [{ kind: "pre-vote" }, "PreVote, term 3: last log entry 7:2"],
+  [{ kind: "pre-vote", reply: true }, "PreVote reply, term 3: rejected"],
+  [{ kind: "snapshot", offset: 512 }, "InstallSnapshot, term 3: last included index 7, offset 512"],
+  [
+    { kind: "snapshot", reply: true, offset: 512 },
+    "InstallSnapshot reply, term 3: next offset 512",
+  ],
+  [{ kind: "snapshot", reply: true, success: true }, "InstallSnapshot reply, term 3: installed"],
+  [{ kind: "transfer" }, "TimeoutNow, term 3"],
+  [{ kind: "read-index" }, "ReadIndex request, term 3"],
   [
     { kind: "read-index", reply: true, success: true, matchIndex: 8 },
-    "read-index reply, term 3: yes, as of index 8",
+    "ReadIndex reply, term 3: read index 8",
   ],
-  [{ kind: "read-index", reply: true, matchIndex: 8 }, "read-index reply, term 3: no"],
-  [{ kind: "heartbeat", leaderCommit: 6 }, "heartbeat, term 3: commit 6"],
+  [{ kind: "read-index", reply: true, matchIndex: 8 }, "ReadIndex reply, term 3: rejected"],
+  [{ kind: "heartbeat", leaderCommit: 6 }, "Heartbeat, term 3: commit 6"],
   [
     { kind: "heartbeat", reply: true, success: true, matchIndex: 9 },
-    "heartbeat reply, term 3: has index 9",
+    "Heartbeat reply, term 3: accepted, match index 9",
   ],
 ])("messageText describes the message %j", (message, expected) => {
   expect(messageText({ ...APPEND, ...message })).toBe(expected);
@@ -52,25 +59,28 @@ const textOf = (body: ObservationBody): string | undefined => {
 };
 
 test.each<[ObservationBody, string]>([
-  [role("follower", 3, { why: { kind: "heard-term", from: 2 } }), "heard of term 3 from node 2"],
+  [role("follower", 3, { why: { kind: "heard-term", from: 2 } }), "discovered term 3 from node 2"],
   [role("follower", 3, { why: { kind: "became-voter" } }), "became a voter"],
   [role("follower", 3, { reason: "so it is" }), "is a follower in term 3: so it is"],
   [
     { kind: "votes-changed", term: 4, preVote: false, granted: [1, 2], rejected: [] },
-    "has the votes of 1 and 2 for term 4",
+    "counted votes for term 4: granted by 1 and 2",
   ],
   [
     { kind: "votes-changed", term: 4, preVote: true, granted: [], rejected: [2, 3] },
-    "has no pre-votes for term 4, refused by 2 and 3",
+    "counted pre-votes for term 4: none granted, rejected by 2 and 3",
   ],
-  [appended(entry(7, 3, "·"), entry(8, 3, "k=v")), "appended 7:3 ·, 8:3 k=v"],
+  [
+    appended({ ...entry(7, 3, "·"), kind: "no-op" }, entry(8, 3, "k=v")),
+    "appended 7:3 no-op, 8:3 k=v",
+  ],
   [
     { kind: "entries-omitted", runs: [{ firstIndex: 7, count: 90, term: 3 }] },
-    "appended 90 from 7:3",
+    "appended 90 entries from 7:3",
   ],
-  [committed(1), "knows that index 1 is committed"],
-  [committed(7), "knows that indexes 1 to 7 are committed"],
-  [{ kind: "applied", appliedIndex: 7, rows: [] }, "applied all through index 7"],
+  [committed(1), "advanced its commit index to 1"],
+  [committed(7), "advanced its commit index to 7"],
+  [{ kind: "applied", appliedIndex: 7, rows: [] }, "applied entries through index 7"],
 ])("a trace describes the observation %j", (body, expected) => {
   expect(textOf(body)).toBe(expected);
 });

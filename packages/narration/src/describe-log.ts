@@ -97,8 +97,7 @@ export const logDescribers: Describers = {
     const from = (node?.commitIndex ?? 0) + 1;
     if (from > commitIndex) return null;
     if (node?.role !== "leader") {
-      const are = `${formatIndexRange(from, commitIndex)} ${from === commitIndex ? "is" : "are"}`;
-      return detail(nodeId, richText`knows that ${are} committed`);
+      return detail(nodeId, richText`advanced its commit index to ${commitIndex}`);
     }
     const term = entryAt(node, commitIndex)?.term;
     const suffix = termSuffix(view, node, from, commitIndex);

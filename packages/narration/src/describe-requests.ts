@@ -100,7 +100,7 @@ function describeResponse({
   if (stale === null) {
     const more = { tone: "quiet", isBarrier: false, underLoad: null } as const;
     const key = `answer ${requestId}`;
-    return event(nodeId, richText`answered its client ${after}`, { key, ...more });
+    return event(nodeId, richText`responded to its client ${after}`, { key, ...more });
   }
   const read = strong(stale.read ?? "that there is no such key");
   const now = `${stale.committed ?? "its deletion"} is committed`;

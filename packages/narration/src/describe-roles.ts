@@ -45,7 +45,8 @@ function formatReason(change: Change, reason: RoleReason): string {
   const { nodeId, body } = change;
   if (reason.kind === "heard-leader") return `node ${reason.leaderId} leads term ${body.term}`;
   if (reason.kind === "voted") return `has voted for node ${reason.candidateId} already`;
-  if (reason.kind === "heard-term") return `heard of term ${body.term} from node ${reason.from}`;
+  if (reason.kind === "heard-term") return `discovered term ${body.term} from node ${reason.from}`;
+  if (reason.kind === "leader-handed-over") return "the leader sent it TimeoutNow";
   if (reason.kind === "would-win") return "a quorum granted its PreVote";
   if (reason.kind === "heard-no-leader")
     return `timed out after ${formatTicks(change, reason.ticks)}`;

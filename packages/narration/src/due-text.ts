@@ -1,15 +1,6 @@
 /** Describes the messages and timers that are pending while time is frozen. */
-import type { Due, MessageKind, MessageSummary } from "@raftarium/observer";
-
-const MESSAGE_NAMES: Record<MessageKind, string> = {
-  append: "AppendEntries",
-  heartbeat: "Heartbeat",
-  vote: "RequestVote",
-  "pre-vote": "PreVote",
-  snapshot: "InstallSnapshot",
-  transfer: "TimeoutNow",
-  "read-index": "ReadIndex",
-};
+import type { Due, MessageSummary } from "@raftarium/observer";
+import { messageName } from "./describe-messages.ts";
 
 /**
  * Formats a pending event, such as "RequestVote reply 4 → 3 (granted)" or "Node 5's election
@@ -21,9 +12,8 @@ export function dueText(due: Due): string {
     return `Node ${nodeId}'s ${role === "leader" ? "next heartbeat" : "election timeout"}`;
   }
   const { source, target, message } = due.flight;
-  const name = `${MESSAGE_NAMES[message.kind]}${message.reply ? " reply" : ""}`;
   const content = contentOf(message);
-  return `${name} ${source} → ${target}${content === "" ? "" : ` (${content})`}`;
+  return `${messageName(message)} ${source} → ${target}${content === "" ? "" : ` (${content})`}`;
 }
 
 function contentOf(message: MessageSummary): string {

@@ -98,7 +98,7 @@ describe("elections", () => {
     emit(2, became("follower", 1, { kind: "heard-no-majority", ticks: 60 }));
     expect(texts()).toEqual([
       "Node 2 stepped down: it heard from no quorum for 12.0 s",
-      "Node 1 stepped down: it heard of term 3 from node 2",
+      "Node 1 stepped down: it discovered term 3 from node 2",
     ]);
   });
 
@@ -128,7 +128,7 @@ describe("elections", () => {
     emit(5, { kind: "transfer-changed", targetId: 3, phase: "aborted" });
     expect(texts()).toEqual([
       "Node 5 aborted the leadership transfer to node 3",
-      "Node 3 sent RequestVote for term 2: the leader handed over to it",
+      "Node 3 sent RequestVote for term 2: the leader sent it TimeoutNow",
       "Node 5 started a leadership transfer to node 3",
     ]);
   });
@@ -153,7 +153,7 @@ describe("writes", () => {
     const response = { outcome: "ok", detail: "", durationUs: 620_000 } as const;
     emit(2, { kind: "request-finished", requestId: "a", ...response });
     expect(texts().slice(0, -1)).toEqual([
-      "Node 2 answered its client after 0.6 s",
+      "Node 2 responded to its client after 0.6 s",
       "Node 3 committed index 15: on 3 of 5 disks",
       "Nodes 1, 3 and 4 stored index 15",
       "A client asked node 2 to put fruit = pear; node 2 forwarded it to node 3",

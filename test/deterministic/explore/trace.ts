@@ -90,10 +90,10 @@ function detailsOf(message: Message): string {
   switch (message.type) {
     case "request-vote": {
       const kind = message.preVote ? " (pre-vote)" : "";
-      return `${kind}: its log ends at index ${message.lastLogIndex}, term ${message.lastLogTerm}`;
+      return `${kind}: last log index ${message.lastLogIndex}, term ${message.lastLogTerm}`;
     }
     case "request-vote-response":
-      return `${message.preVote ? " (pre-vote)" : ""}: ${message.voteGranted ? "yes" : "no"}`;
+      return `${message.preVote ? " (pre-vote)" : ""}: ${message.voteGranted ? "granted" : "rejected"}`;
     case "append-entries": {
       const { entries, prevLogIndex, prevLogTerm, leaderCommit } = message;
       const content = entries.length === 0 ? "heartbeat" : entries.map(entryText).join(" ");
@@ -105,7 +105,7 @@ function detailsOf(message: Message): string {
         ? `: acknowledged up to index ${message.matchIndex}`
         : `: rejected at prevLogIndex ${message.rejectedIndex}`;
     case "read-index-response":
-      return message.index === 0 ? ": no" : `: index ${message.index}`;
+      return message.index === 0 ? ": rejected" : `: read index ${message.index}`;
     default:
       return "";
   }

@@ -163,7 +163,7 @@ export class ScenarioCluster {
       throw new Error(`expected node ${nodeId} to be down, but it is running`);
     this.#start(member);
     const { role, term, lastIndex } = member.raft!.status();
-    this.#print(`${nodeId} restarted: ${role} of term ${term}, log up to ${lastIndex}`);
+    this.#print(`${nodeId} restarted: ${role} of term ${term}, last index ${lastIndex}`);
   }
 
   cut(source: number, target: number): void {

@@ -7,7 +7,7 @@ type Decode = (data: Uint8Array) => string;
 export function entryText({ index, term, kind, data }: Entry, decode: Decode): string {
   if (kind === "command") return `${index}:${term} ${decode(data)}`;
   const configuration = kind === "configuration" ? decodeConfiguration(data) : null;
-  return `${index}:${term} ${configuration === null ? "·" : configurationText(configuration)}`;
+  return `${index}:${term} ${configuration === null ? "no-op" : configurationText(configuration)}`;
 }
 
 function configurationText({ voters, votersOutgoing, learners }: Configuration): string {

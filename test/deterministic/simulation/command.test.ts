@@ -118,7 +118,10 @@ describe("a core that grants votes without checking the candidate's log", () => 
     expect(story).toMatch(/ {2}node \d {2}voted for node \d in term \d+\n/);
     for (const nodeId of [1, 2, 3]) {
       expect(story).toMatch(
-        new RegExp(`^node ${nodeId}: (crashed; it was )?[a-z-]+ of term \\d+, log up to \\d+`, "m"),
+        new RegExp(
+          `^node ${nodeId}: (crashed; it was )?[a-z-]+ of term \\d+, last index \\d+`,
+          "m",
+        ),
       );
     }
   });

@@ -40,7 +40,7 @@ test("the space-time diagram navigates between events and messages by keyboard a
     await searchBox.press("Enter");
     const messageAnnouncement = page
       .getByRole("status")
-      .filter({ hasText: /Append, term 1: 1 entry after 2:1/ });
+      .filter({ hasText: /AppendEntries, term 1: 1 entry after 2:1/ });
     await messageAnnouncement.waitFor({ state: "attached" });
     await expect.poll(() => slider.getAttribute("aria-valuetext")).not.toBe(pauseTime);
     await searchBox.fill("");

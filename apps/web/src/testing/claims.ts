@@ -138,7 +138,10 @@ export const EVENT_CLAIMS: Claims = [
   [/^was resumed/, fact("$0 resume")],
   [/^was restarted/, fact("$0 restart")],
   [/^(?:is|are) (?:up|starting)$/, ({ truth }, nodeId) => truth.statuses.has(nodeId)],
-  [/^answered its client|^sent .*heartbeat|^Clients (?:made|write)|^The (?:load|speed)/, noClaim],
+  [
+    /^responded to its client|^sent .*heartbeat|^Clients (?:made|write)|^The (?:load|speed)/,
+    noClaim,
+  ],
   [/^(?:rejected|does not know the outcome of) \d+ request/, noClaim],
   [/cut off from all others$|^The network was split|links? .*(?:cut|healed)/, noClaim],
 ];

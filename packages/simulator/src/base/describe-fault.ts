@@ -5,6 +5,12 @@ import type { ScheduledFault } from "../fuzz/legacy-faults.ts";
 import type { InjectedFault } from "./faults.ts";
 import { isTruncation } from "../environment/bit-rot.ts";
 
+const KNOWN_ADDRESSES = {
+  own: "each moved node knows only its own new address",
+  theirs: "only the moved nodes know the new addresses",
+  all: "every node knows the new addresses",
+} as const;
+
 /** Returns a one-line description of a fault, such as `isolate leader: cut 1→2 2→1`. */
 export function describeFault(injected: ScheduledFault): string {
   const text = describeAction(normalizeFault(injected));
@@ -40,9 +46,9 @@ function describeAction({ fault, deed: action }: InjectedFault): string {
     case "swapped directories":
       return `${fault}: ${action.nodeIds.join(" and ")}; ${action.newIds.join(" and ")} will replace them`;
     case "copy":
-      return `${fault}: of ${action.nodeId}, ${action.laterUs / 1000} ms old`;
+      return `${fault}: a copy of the data directory of ${action.nodeId} starts ${action.laterUs / 1000} ms later`;
     case "move":
-      return `${fault}: ${action.nodeIds.join(", ")}; files: ${action.corrected}`;
+      return `${fault}: new address for ${action.nodeIds.join(", ")}; ${KNOWN_ADDRESSES[action.corrected]}`;
     case "lost directory":
       return `${fault}: ${action.nodeId} restarts without its data; ${action.newId} will replace it`;
     case "snapshot interrupted":
@@ -59,6 +65,7 @@ function describeAction({ fault, deed: action }: InjectedFault): string {
     case "late handover":
       return `${fault} to ${action.nodeId}, after ${action.handover[0]?.delayMs ?? 0} ms`;
     case "second founder":
+      return `${fault}: ${action.nodeId} bootstraps a cluster of its own and is added as a member`;
     case "pause":
     case "campaign":
       return `${fault}: ${action.nodeId}`;

@@ -48,6 +48,8 @@ export class EventTrace {
     // nearly always are.
     const isCommitted = node?.commitAtUs === timeUs;
     if (body.kind === "applied" && isCommitted && body.appliedIndex === node.commitIndex) return;
+    // A command that is applied in steps reports the same index after each step.
+    if (body.kind === "applied" && body.appliedIndex === node?.appliedIndex) return;
     if (body.kind === "role-changed" && body.role === "leader") {
       this.#add(timeUs, "", `———— node ${nodeId} leads term ${body.term} ————`);
     }
@@ -95,7 +97,7 @@ export class EventTrace {
       const { nodeId, health, role, term, lastIndex, commitIndex, appliedIndex } = node;
       return (
         `node ${nodeId}: ${health === "running" ? "" : `${health}; it was `}${role} of term ` +
-        `${term}, log up to ${lastIndex}, committed ${commitIndex}, applied ${appliedIndex}`
+        `${term}, last index ${lastIndex}, commit index ${commitIndex}, applied index ${appliedIndex}`
       );
     });
   }

@@ -46,7 +46,7 @@ test(
     // Every node involved in the violation appears in the trace and in the final summary.
     for (const nodeId of nodeIds) {
       expect(trace).toContain(`  node ${nodeId}  `);
-      expect(trace).toMatch(new RegExp(`\\nnode ${nodeId}: .* of term \\d+, log up to \\d+, `));
+      expect(trace).toMatch(new RegExp(`\\nnode ${nodeId}: .* of term \\d+, last index \\d+, `));
     }
   },
 );
@@ -66,7 +66,7 @@ test("the trace merges a broadcast, or a simultaneous health change of several n
   const trace = explain({ seed: 4, nodeCount: 3, seconds: 3, linesMax: 100_000 });
   expect(trace).toContain("  0.000000  SIM     nodes 1, 2, 3 starting\n");
   expect(trace).toMatch(
-    / {2}node (\d) {2}→ \d \d {2}append, term \d+: 1 entry after \d+:\d+, commit \d+\n/,
+    / {2}node (\d) {2}→ \d \d {2}AppendEntries, term \d+: 1 entry after \d+:\d+, commit \d+\n/,
   );
   expect(trace).toMatch(/ committed index \d+: on \d of \d disks\n/);
 });

@@ -21,3 +21,8 @@ test.each([
 ])("the query '%s' matches an AppendEntries reply of term 30 for index 7: %s", (query, isFound) => {
   expect(createMatcher(query)?.(REPLY), describeFlight(REPLY).join(" ")).toBe(isFound);
 });
+
+test.each(["pre-vote", "PreVote"])("the query '%s' matches a PreVote reply", (query) => {
+  const flight = { ...REPLY, message: { ...REPLY.message, kind: "pre-vote" } } as MessageFlight;
+  expect(createMatcher(query)?.(flight)).toBe(true);
+});

@@ -22,8 +22,8 @@ export function describeFlight(flight: MessageFlight): readonly [string, string,
  */
 export function noMatchText(retainedFromUs: number): string {
   const since = formatClock(retainedFromUs);
-  if (since === formatClock(0)) return "No message says that.";
-  return `No message since ${since} says that. Earlier ones are not kept.`;
+  if (since === formatClock(0)) return "No message matches the search.";
+  return `No message since ${since} matches the search. Earlier ones are not kept.`;
 }
 
 /** Returns true if the message is an AppendEntries request that contains the entry at `index`. */
@@ -75,7 +75,8 @@ export function createMatcher(query: string): ((flight: MessageFlight) => boolea
   return (flight) => {
     let found = cache.get(flight);
     if (found === undefined) {
-      const text = describeFlight(flight).join(" ").toLowerCase();
+      // Link faults name messages by their kind, such as `pre-vote`, so that matches too.
+      const text = [...describeFlight(flight), flight.message.kind].join(" ").toLowerCase();
       found = phrases.every((phrase) => containsPhrase(text, phrase));
       cache.set(flight, found);
     }
