@@ -144,6 +144,22 @@ test.each([
   expect(stderr).toContain(message);
 });
 
+test.each([
+  ['"run":{', '"run":null,"other":{'],
+  ['"part":1', '"part":7'],
+  ['"partCount":3', '"partCount":1000000000000'],
+  ['"failures":[]', '"failures":[null]'],
+  ['"faults":{', '"faults":{"crash all":"many",'],
+])("--merge rejects a result in which %s is damaged to %s", async (from, to) => {
+  expect(await merge([resultOf(PARTS[0]!).replace(from, to)])).toBe(64);
+  expect(stderr).toContain("0.json: expected lines in the format of --json");
+});
+
+test("--merge names a file that it cannot read", async () => {
+  expect(await main(["--merge", directory])).toBe(64);
+  expect(stderr).toContain(`cannot merge ${directory}: expected a readable file`);
+});
+
 test("--merge reports the seeds that exceeded a budget", async () => {
   const [first = "", ...rest] = PARTS.map((args) => resultOf(args));
   const overBudget = [{ seed: 2, nodeCount: 3, budget: "time", explanation: "it loops" }];

@@ -2,6 +2,7 @@
 import { COMMAND_COUNTS, PROBES, listFaults } from "@raftarium/simulator";
 import { shellQuote } from "@raftarium/system/command-line";
 import type { OverBudget } from "./budget.ts";
+import { labelOfCount } from "./count-labels.ts";
 import type { Inspection, Shrunk } from "./inspect.ts";
 import type { Options } from "./options.ts";
 import type { SeedResult } from "./run-seed.ts";
@@ -35,6 +36,8 @@ export function emptySummary() {
     committed: 0,
     /** Number of histories for which the linearizability search exceeded its budget. */
     linearizabilityUnknown: 0,
+    /** The seeds of those histories. */
+    linearizabilityUnknownSeeds: [] as number[],
     faults: {} as Record<string, number>,
     /** The number of times that each probe was reached. Probes that never were are absent. */
     probes: {} as Record<string, number>,
@@ -57,7 +60,10 @@ export function addToSummary(summary: Summary, result: SeedResult | OverBudget):
   summary.operations += result.operationCount;
   summary.acknowledged += result.acknowledgedCount;
   summary.committed += result.committedCount;
-  if (result.linearizability === "unknown") summary.linearizabilityUnknown += 1;
+  if (result.linearizability === "unknown") {
+    summary.linearizabilityUnknown += 1;
+    summary.linearizabilityUnknownSeeds.push(result.seed);
+  }
   addCounts(summary.faults, result.faults);
   addCounts(summary.probes, result.probes);
 }
@@ -139,7 +145,8 @@ export function formatFailure(
 
 /** Returns the command that reproduces the failure on any host. */
 export function replayCommand(options: Options, { seed, nodeCount }: Failure | OverBudget): string {
-  return `${commandOf(options)} --seed ${seed} --nodes ${nodeCount} --seconds ${options.seconds} --explain`;
+  const watchdog = options.watchdog === null ? "" : ` --watchdog ${options.watchdog}`;
+  return `${commandOf(options)} --seed ${seed} --nodes ${nodeCount} --seconds ${options.seconds}${watchdog} --explain`;
 }
 
 function commandOf({ commandName, stateMachine }: Options): string {
@@ -182,11 +189,13 @@ export function formatSummary(
   const rate = summary.simulatedSeconds / summary.wallSeconds;
   const ratePerCpu = summary.simulatedSeconds / summary.processorSeconds;
   const faults = Object.entries(summary.faults)
+    .map(([key, count]) => [labelOfCount(key), count] as const)
     .toSorted(([left], [right]) => (left < right ? -1 : 1))
     .map(([kind, count]) => `    ${kind.padEnd(48)} ${count}`);
   const { overBudget } = summary;
   const failed = [...failures, ...overBudget];
   const undecided = summary.linearizabilityUnknown;
+  const undecidedSeeds = listSeeds(summary.linearizabilityUnknownSeeds.map((seed) => ({ seed })));
   return [
     `seeds ${firstSeed} to ${firstSeed + seedCount - 1}: ${summary.seeds} run, ` +
       `${failed.length} failed${listSeeds(failed)}`,
@@ -196,10 +205,12 @@ export function formatSummary(
     `  simulated ${summary.simulatedSeconds.toFixed(0)} s in ${summary.wallSeconds.toFixed(1)} s ` +
       `(${rate.toFixed(0)} per second; ${ratePerCpu.toFixed(0)} per CPU second)`,
     `  events ${summary.events}, messages ${summary.messages}, committed ${summary.committed}`,
-    `  client operations ${summary.operations}, acknowledged ${summary.acknowledged}` +
-      (undecided === 0 ? "" : `; inconclusive linearizability checks: ${undecided}`),
+    `  client operations ${summary.operations}, acknowledged ${summary.acknowledged}`,
+    ...(undecided === 0
+      ? []
+      : [`  ${undecided} with an inconclusive linearizability check${undecidedSeeds}`]),
     ...(seedCount === 1 && traceHash !== "" ? [`  trace ${traceHash}`] : []),
-    "  faults",
+    "  faults and other events",
     ...faults,
     ...formatProbes(summary),
     "",
@@ -234,7 +245,13 @@ export function formatMissingShards(
 /** Summarizes the shrinking result. Lists the faults unless the event trace will list them. */
 export function formatShrinkResult(shrunk: Shrunk, hasTrace: boolean): string {
   const { options, faultsBefore, needless, isSmallest, isOverBudget, runCount } = shrunk;
-  const { seed, schedule = [] } = options;
+  const { seed, schedule } = options;
+  if (schedule === undefined) {
+    const reason = isOverBudget
+      ? "its first run used up the budget for shrinking"
+      : `replaying its ${faultsBefore} faults as a fixed schedule does not reproduce the failure`;
+    return `seed ${seed} was not shrunk: ${reason}\n`;
+  }
   const left = schedule.length;
   const needed =
     left === 0
@@ -260,6 +277,7 @@ export function toJsonReport(
     run: options.run,
     ...summary,
     overBudget: summary.overBudget.toSorted((left, right) => left.seed - right.seed),
+    linearizabilityUnknownSeeds: summary.linearizabilityUnknownSeeds.toSorted((a, b) => a - b),
     probesNeverReached: probesNeverReached(summary),
     failures: failures.map((failure) => ({
       seed: failure.seed,

@@ -16,7 +16,10 @@ const reply = (message: Reply): void => parentPort!.postMessage(message);
 for await (const [task] of on(parentPort!, "message") as AsyncIterable<[Task]>) {
   if (task.kind === "exit") break;
   if (task.kind === "run") reply({ kind: "result", result: await runSeed(task.seed) });
-  else {
+  else if (task.kind === "check") {
+    const { findModuleProblem } = await import("./state-machine.ts");
+    reply({ kind: "result", result: { problem: await findModuleProblem(task.path) } });
+  } else {
     const { inspect } = await import("./inspect.ts");
     const result = await inspect(work, task.request, (progress) =>
       reply({ kind: "progress", progress }),

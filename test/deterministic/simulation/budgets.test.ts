@@ -8,6 +8,13 @@ import type { Bug } from "../../tools/mutants/mutant.ts";
 import { overlayOf, simulateWith } from "../../tools/mutants/ordinary.ts";
 
 const MUTANTS_MAIN = join(import.meta.dirname, "../../tools/mutants/main.ts");
+const SIMULATE_MAIN = join(import.meta.dirname, "../../../apps/simulate/src/main.ts");
+
+function createDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), "budgets-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
 
 /** Returns a bug that runs `code` whenever a node is created. */
 function onStart(bug: string, code: string): Bug {
@@ -49,10 +56,44 @@ test("--minutes ends a campaign without --seeds, and reports the range that ran"
   expect(status).toBe(0);
 }, 120_000);
 
+/** Runs one short seed of a counter whose module begins with `code`. */
+function runModule(code: string, ...args: string[]) {
+  const file = join(createDirectory(), "counter.ts");
+  writeFileSync(
+    file,
+    `import { defineStateMachine } from "raftarium/server";
+    ${code}
+    export default defineStateMachine({
+      name: "counter",
+      initial: () => ({ total: 0 }),
+      apply: (state, step: number) => (state.total += step),
+      generateCommand: () => 1,
+    });`,
+  );
+  const all = [SIMULATE_MAIN, "--state-machine", file, "--seed", "1", "--seconds", "1", ...args];
+  return spawnSync(process.execPath, all, { encoding: "utf8", timeout: 60_000 });
+}
+
+test("a campaign ends although the user's module leaves a timer running", () => {
+  expect(runModule("setInterval(() => {}, 1000);").status).toBe(0);
+}, 120_000);
+
+test("the watchdog stops a user's module that loops while it is loaded", () => {
+  const { status, stderr } = runModule("for (;;);", "--watchdog", "1");
+  expect(stderr).toMatch(/^--state-machine: cannot load and try .*counter\.ts: .* within 1 s/);
+  expect(status).toBe(64);
+}, 120_000);
+
+test("the results are printed even if the recording cannot be saved", () => {
+  const args = ["--seed", "1", "--seconds", "1", "--json", "--recording", createDirectory()];
+  const { status, stdout, stderr } = simulateWith(new Map(), args);
+  expect(JSON.parse(stdout)).toMatchObject({ seeds: 1, failed: 0 });
+  expect(stderr).toContain("cannot save --recording");
+  expect(status).toBe(64);
+}, 120_000);
+
 test("mutants --ordinary reports which bugs of a file are found", () => {
-  const directory = mkdtempSync(join(tmpdir(), "bugs-"));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  const file = join(directory, "bugs.json");
+  const file = join(createDirectory(), "bugs.json");
   const bugs = [onStart("throws", "throw new Error();"), onStart("harmless", "")];
   writeFileSync(file, JSON.stringify(bugs));
   const args = [MUTANTS_MAIN, "--ordinary", "--bugs", file, "--seeds", "1"];
