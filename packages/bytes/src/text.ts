@@ -33,6 +33,13 @@ export function nameOf(bytes: Uint8Array, start = 0, end = bytes.length): string
   return name;
 }
 
+/** Returns the bytes of a string from `nameOf`. */
+export function bytesOfName(name: string): Uint8Array {
+  const bytes = new Uint8Array(name.length);
+  for (let at = 0; at < name.length; at += 1) bytes[at] = name.charCodeAt(at);
+  return bytes;
+}
+
 /**
  * Returns the exclusive end of the key range with this prefix: the prefix up to its last byte below
  * 0xff, with that byte incremented. If there is no such byte, returns a single zero byte, which

@@ -37,10 +37,19 @@ test("a client can be named, cut off and restored by keyboard, and its outage is
   await choose("Cut off");
   await button("Client: <b>cache, cut off").waitFor();
   expect(await page.locator(".client-wall").count()).toBe(1);
-  await inspector.getByText("cut off, not served since").waitFor();
+  await inspector.getByText("cut off, ongoing").waitFor();
   await button("Heal all").click();
   await inspector.getByText(/cut off, [\d.]+\sm?s/).waitFor();
   expect(await page.locator(".client-wall").count()).toBe(0);
+
+  // A client whose connections are refused is still running, so it can be stopped.
+  await button("Client: <b>cache").press("Enter");
+  await choose("Refuse connections");
+  await inspector.getByText("Fault: connections refused.").waitFor();
+  await button("Faults and settings").click();
+  await button("stop them").click();
+  await expect.poll(() => button("stop them").getAttribute("aria-disabled")).toBe("true");
+  await button("Client: <b>cache, connections refused").waitFor({ state: "detached" });
   expect(consoleErrors).toEqual([]);
   await page.context().close();
 });
@@ -73,6 +82,11 @@ test("a link to a finding opens its moment, with evidence, fix and the output ar
   await expect
     .poll(() => lines.allTextContents())
     .toEqual(["registered", "this moment", "renewal failed"]);
+  // The status bar brings the findings back with one click after another panel has covered them.
+  await page.getByRole("button", { name: "Faults and settings" }).click();
+  await findings.waitFor({ state: "detached" });
+  await page.getByRole("button", { name: "Findings: 2" }).click();
+  await findings.waitFor();
   expect(await findAxeViolationsInThemes(page, ["dark"])).toEqual([]);
   expect(consoleErrors).toEqual([]);
   await page.context().close();

@@ -54,6 +54,11 @@ export const sheets = createStore<SheetState>({
   isBrief: true,
 });
 
+/** Returns true if the findings are open and the 'Faults and settings' panel does not cover them. */
+export function areFindingsVisible({ findingsOpen, networkOpen }: SheetState): boolean {
+  return findingsOpen && !networkOpen;
+}
+
 export function showFindings(finding: ClientFinding | null): void {
   sheets.change({ findingsOpen: true, networkOpen: false, finding });
 }

@@ -30,7 +30,7 @@ function Violation({ violation }: { readonly violation: ViolationView }) {
       <p>{capitalised(explanation)}</p>
       <p className="muted">{INVARIANTS[invariant as keyof typeof INVARIANTS]}</p>
       <Button
-        popoverTarget="promises"
+        popoverTarget="invariants"
         popoverTargetAction="hide"
         onClick={() => seekTo(timeline, atUs)}
       >

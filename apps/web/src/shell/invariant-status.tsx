@@ -18,13 +18,13 @@ export function InvariantStatus() {
     <>
       <button
         type="button"
-        popoverTarget="promises"
-        className={broken === null ? "promises" : "promises broken"}
+        popoverTarget="invariants"
+        className={broken === null ? "status-button" : "status-button broken"}
         onClick={() => setOpened(true)}
       >
         {label}
       </button>
-      <div id="promises" className="source-more promises-list" popover="auto">
+      <div id="invariants" className="source-more invariant-list" popover="auto">
         {opened ? <InvariantList /> : null}
       </div>
     </>

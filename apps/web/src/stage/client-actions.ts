@@ -14,7 +14,7 @@ export function clientActionsOf(view: ClusterView, client: ClientState): readonl
   const fault = (name: string, kind: ClientFaultAction, hint: string): ClientAction => ({
     name,
     hint,
-    reason: kind === active ? "that fault is active" : null,
+    reason: kind === active ? "already active" : null,
     actions: [{ kind: "client-fault", clientId, fault: kind }],
   });
   const noCommit = view.frozen
@@ -23,24 +23,24 @@ export function clientActionsOf(view: ClusterView, client: ClientState): readonl
       ? "there is no leader"
       : null;
   return [
-    fault("Cut off", "cut", "no bytes pass"),
+    fault("Cut off", "cut", "blocks all traffic"),
     {
       ...fault("Reset connections", "reset", "once"),
-      reason: connections.length === 0 ? "it has no connection" : null,
+      reason: connections.length === 0 ? "not connected" : null,
     },
-    fault("Hold responses", "hold-responses", "requests pass"),
+    fault("Hold responses", "hold-responses", "requests arrive"),
     fault("Lose the next response", "lose-response", "to a write"),
     {
       ...fault("Restore", "restore", "ends the fault"),
-      reason: active === undefined ? "it has no fault" : null,
+      reason: active === undefined ? "no active fault" : null,
     },
     { ...fault("Refuse connections", "refuse", ""), rare: true },
-    { ...fault("Hold new watches", "hold-watches", "other calls pass"), rare: true },
+    { ...fault("Hold new watches", "hold-watches", "other calls still work"), rare: true },
     {
       name: leaseIds.length > 1 ? "Revoke leases" : "Revoke lease",
       hint: "deletes the keys",
       final: true,
-      reason: leaseIds.length === 0 ? "it has no lease" : noCommit,
+      reason: leaseIds.length === 0 ? "no lease" : noCommit,
       actions: leaseIds.map((leaseId) => ({ kind: "revoke-lease", leaseId })),
     },
     {

@@ -2,7 +2,8 @@
 import { clientName } from "@raftarium/narration";
 import { clientById } from "@raftarium/observer";
 import { combineResults } from "../commands/types.ts";
-import { useCommands, useTimeline } from "../state/hooks.ts";
+import { useCommands, useSelector, useTimeline } from "../state/hooks.ts";
+import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { showNotice } from "../state/ui.ts";
 import type { OpenMenuProps } from "../ui/menu-button.tsx";
 import { Menu } from "../ui/menu.tsx";
@@ -20,16 +21,20 @@ interface ClientMenuProps extends OpenMenuProps {
 export default function ClientMenu({ clientId, anchor, onClose }: ClientMenuProps) {
   const commands = useCommands();
   const view = useTimeline((state) => state.view);
+  // A lesson hides the inspector, which contains the name field.
+  const hasInspector = useSelector(lessonNavigation, ({ shown }) => shown === "nothing");
   const client = clientById(view, clientId);
   if (client === undefined) return null;
   const { name } = clientName(client);
-  const items = [...clientActionsOf(view, client), RENAME].map((item) => ({
-    ...item,
-    reason: commands.unavailable ?? item.reason,
-  }));
+  const items = [...clientActionsOf(view, client), ...(hasInspector ? [RENAME] : [])].map(
+    (item) => ({
+      ...item,
+      reason: commands.unavailable ?? item.reason,
+    }),
+  );
   const choose = ({ name: item, reason, actions }: ClientAction) => {
     if (reason !== null) {
-      return showNotice(commands.unavailable ?? `${item} does not apply to ${name}: ${reason}.`);
+      return showNotice(commands.unavailable ?? `${item} does not apply to ${name} (${reason}).`);
     }
     onClose();
     if (item === RENAME.name) return document.getElementById(NAME_FIELD_ID)?.focus();

@@ -1,5 +1,5 @@
 /** A property test that compares the packed index with a sorted map. */
-import { ByteWriter, bytesOf, nameOf } from "@raftarium/bytes";
+import { bytesOfName, ByteWriter, bytesOf, nameOf } from "@raftarium/bytes";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { newestOf, writeEntry } from "./entry-codec.ts";
@@ -11,10 +11,6 @@ function entryOf(name: string, valueLength: number): Uint8Array {
   const fields = { createRevision: 1, modRevision: 300, version: 2, order: 0 };
   writeEntry(writer, bytesOf(name), [{ value, ...fields }]);
   return writer.take();
-}
-
-function bytesOfName(name: string): Uint8Array {
-  return Uint8Array.from(name, (character) => character.charCodeAt(0));
 }
 
 function allFrom(keys: PackedKeys, start: string, end: string | null): string[] {

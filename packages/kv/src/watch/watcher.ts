@@ -1,5 +1,5 @@
 /** The state of one watch, and the interfaces between the watch registry and its users. */
-import { nameOf } from "@raftarium/bytes";
+import { bytesOfName, nameOf } from "@raftarium/bytes";
 import { isOneKey, isUnbounded } from "../key-range.ts";
 import type { KeyRange } from "../types.ts";
 import type { KvEvent } from "./events.ts";
@@ -105,10 +105,4 @@ export class Watcher implements Watch, NamedRange {
     this.isClosed = true;
     this.#remove(this);
   }
-}
-
-function bytesOfName(name: string): Uint8Array {
-  const bytes = new Uint8Array(name.length);
-  for (let at = 0; at < name.length; at += 1) bytes[at] = name.charCodeAt(at);
-  return bytes;
 }

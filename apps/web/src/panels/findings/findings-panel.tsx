@@ -39,7 +39,7 @@ function Details({ finding }: { readonly finding: ClientFinding }) {
       <p className="fix">
         <TextWithCode text={fix} />
       </p>
-      <Button onClick={() => showMoment(timeline, finding)}>Show its moment</Button>
+      <Button onClick={() => showMoment(timeline, finding)}>Show this moment</Button>
     </div>
   );
 }

@@ -2,7 +2,7 @@
 import { useEffect } from "react";
 import { useSelector, useTimeline } from "../../state/hooks.ts";
 import { showNotice } from "../../state/ui.ts";
-import { sheets, showFindings } from "../sheets.ts";
+import { areFindingsVisible, sheets, showFindings } from "../sheets.ts";
 import { keyOf, useFindings } from "./use-findings.ts";
 
 /** The key of the last announced finding. */
@@ -10,13 +10,13 @@ let announced = "";
 
 export default function FindingsStatus() {
   const findings = useFindings();
-  const isOpen = useSelector(sheets, (state) => state.findingsOpen);
+  const isOpen = useSelector(sheets, areFindingsVisible);
   const isConnected = useTimeline(({ connection }) => connection.state === "open");
   const newest = findings.at(-1);
   useEffect(() => {
     if (newest === undefined || keyOf(newest) === announced) return;
     announced = keyOf(newest);
-    if (!isConnected || sheets.get().findingsOpen) return;
+    if (!isConnected || areFindingsVisible(sheets.get())) return;
     // Equal notices replace each other, so a burst of findings leaves only one. A notice
     // with a button would stay, and cover the status bar.
     showNotice("There is a new finding about a client. Open Findings in the status bar.");
@@ -24,7 +24,7 @@ export default function FindingsStatus() {
   return (
     <button
       type="button"
-      className="promises"
+      className="status-button"
       aria-expanded={isOpen}
       onClick={() => (isOpen ? sheets.change({ findingsOpen: false }) : showFindings(null))}
     >

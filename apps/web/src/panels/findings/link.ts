@@ -21,7 +21,9 @@ export function followLink(timeline: Timeline, name: string): void {
     stop();
     const finding = findings[Number(name) - 1] ?? findings.find(({ kind }) => kind === name);
     if (finding !== undefined) return showMoment(timeline, finding);
-    showNotice(`The link names finding ${name}, which is not among the ${findings.length} here.`);
+    showNotice(
+      `Finding ${name} from the link was not found. Findings in this recording: ${findings.length}.`,
+    );
   };
   const stop = timeline.subscribe(follow);
   follow();

@@ -1,5 +1,5 @@
 /** Formats what the nodes know about a client, for the inspector. */
-import { nameOf, prefixEnd, textOf } from "@raftarium/bytes";
+import { bytesOfName, nameOf, prefixEnd, textOf } from "@raftarium/bytes";
 import {
   formatList,
   leaseLeftMs,
@@ -11,10 +11,6 @@ import {
 } from "@raftarium/observer";
 import { FAULT_LABELS } from "@raftarium/scene/clients";
 import { formatDuration } from "../../ui/format.ts";
-
-function bytesOfName(name: string): Uint8Array {
-  return Uint8Array.from(name, (character) => character.charCodeAt(0));
-}
 
 function formatRange({ key, rangeEnd }: KeySpan): string {
   const from = textOf(bytesOfName(key));
@@ -73,8 +69,6 @@ function formatCause(cause: OutageCause): string {
 
 export function formatOutage({ cause, fromUs, toUs }: ClientOutage): string {
   const length =
-    toUs === null
-      ? "not served since"
-      : formatDuration((toUs - fromUs) / 1000).replace(" ", "\u00A0");
+    toUs === null ? "ongoing" : formatDuration((toUs - fromUs) / 1000).replace(" ", "\u00A0");
   return `${formatCause(cause)}, ${length}`;
 }

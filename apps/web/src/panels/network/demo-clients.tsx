@@ -16,17 +16,24 @@ export function DemoClients() {
   const isCustom = useTimeline(({ view }) => customMachineOf(view) !== undefined);
   const demos = useTimeline(
     ({ view: { clients = [] } }) =>
-      clients.flatMap(({ id, connections }) => {
+      clients.flatMap(({ id, connections, fault }) => {
         const number = DEMO_NAME.exec(id)?.[2];
-        return number === undefined
-          ? []
-          : [{ id, number: Number(number), isGone: connections.length === 0 }];
+        if (number === undefined) return [];
+        const hasFault = fault !== undefined;
+        // A fault can leave a running client without a connection.
+        const isRunning = connections.length > 0 || hasFault;
+        return [{ id, number: Number(number), hasFault, isRunning }];
       }),
     isSame,
   );
   if (isCustom) return null;
   const next = Math.max(0, ...demos.map(({ number }) => number)) + 1;
-  const connected = demos.filter(({ isGone }) => !isGone);
+  const running = demos.filter(({ isRunning }) => isRunning);
+  // A client is also restored, so that it can release its lease and no fault outlives it.
+  const stopActions = running.flatMap(({ id, hasFault }): ClusterAction[] => [
+    ...(hasFault ? [{ kind: "client-fault", clientId: id, fault: "restore" } as const] : []),
+    actionOf(id, "leave"),
+  ]);
   return (
     <Group title="Demo clients" categories={[]}>
       <p className="control-line">
@@ -42,10 +49,7 @@ export function DemoClients() {
         >
           add a lock contender
         </TextButton>
-        <TextButton
-          aria-disabled={connected.length === 0}
-          onClick={() => act(connected.map(({ id }) => actionOf(id, "leave")))}
-        >
+        <TextButton aria-disabled={running.length === 0} onClick={() => act(stopActions)}>
           stop them
         </TextButton>
       </p>

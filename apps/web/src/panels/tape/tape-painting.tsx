@@ -69,6 +69,7 @@ interface TapePaintingProps {
 export function TapePainting({ model, scale, cursor, outages }: TapePaintingProps) {
   const { fromUs, x, width } = scale;
   const lengthOf = ({ fromUs: begunUs, toUs }: Band) => x(toUs ?? scale.nowUs) - x(begunUs);
+  const shownOutages = outages.filter(({ toUs }) => toUs === null || toUs > fromUs);
   const inTime = model.bands.filter(({ toUs }) => toUs === null || toUs > fromUs);
   const brief = new Set(
     dropOverlapping(
@@ -93,7 +94,7 @@ export function TapePainting({ model, scale, cursor, outages }: TapePaintingProp
       {kills.map(({ nodeId, atUs }) => (
         <path key={`${nodeId}.${atUs}`} className="kill" d={`M${x(atUs) - 3} 1l6 6m0 -6l-6 6`} />
       ))}
-      {outages.map((outage) => {
+      {shownOutages.map((outage) => {
         const from = x(Math.max(fromUs, outage.fromUs));
         const length = Math.max(2, x(outage.toUs ?? scale.nowUs) - from);
         return (
