@@ -229,7 +229,45 @@ describe("address overrides from the operator", () => {
       return addressOverridesOf(file, recovered(1, entries, { commitIndex: 1 }), settled);
     };
     const file = { 1: "one:1", 2: "new:1", 4: "four:1" };
-    expect(overridesOf(file)).toEqual({ namedAddresses: { 2: "new:1" }, settled: [1] });
-    expect(overridesOf(file, [1, 2])).toEqual({ namedAddresses: {}, settled: [1, 2] });
+    const addressHints = { 4: "four:1" };
+    expect(overridesOf(file)).toEqual({
+      namedAddresses: { 2: "new:1" },
+      addressHints,
+      settled: [1],
+    });
+    expect(overridesOf(file, [1, 2])).toEqual({
+      namedAddresses: {},
+      addressHints,
+      settled: [1, 2],
+    });
+  });
+
+  test("a node alternates between both addresses of a member that has become silent at its old one", () => {
+    const node = member(1, { preVote: true, namedAddresses: { 2: "b:1" } });
+    receive(node, 2, preVoteRequest, at(2));
+    const addressAfterTimeout = () => {
+      node.timeOut();
+      return node.raft.addressOf(2);
+    };
+    expect([1, 2, 3, 4].map(addressAfterTimeout)).toEqual(["two:1", "b:1", "two:1", "b:1"]);
+    receive(node, 2, preVoteRequest, at(2));
+    expect(node.raft.addressOf(2)).toBe("two:1");
+  });
+
+  test("an address hint overrides the log only once the member has sent a message from there", () => {
+    const node = member(3, { addressHints: { 2: "b:1" } });
+    receive(node, 2, append(2, [3, 1]), at(2, "other:1"));
+    expect([node.raft.status().leaderId, node.raft.addressOf(2)]).toEqual([null, "two:1"]);
+    receive(node, 2, append(2, [3, 1]), at(2, "b:1"));
+    expect([node.raft.status().leaderId, node.raft.addressOf(2)]).toEqual([2, "b:1"]);
+  });
+
+  test("an address hint that the log has confirmed does not admit a copy after the member has moved away", () => {
+    const node = member(3, { addressHints: { 2: "two:1" } });
+    const moved = configurationEntry(4, 2, { ...known, addresses: { ...addresses, 2: "new:1" } });
+    receive(node, 1, append(2, [3, 1]), at(1));
+    receive(node, 1, append(2, [3, 1], [moved]), at(1));
+    receive(node, 2, preVoteRequest, at(2));
+    expect(node.raft.status().misplaced).toEqual({ 2: "two:1" });
   });
 });

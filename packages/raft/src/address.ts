@@ -23,8 +23,25 @@ import type { RecoveredState, Sender } from "./types.ts";
 
 /** Returns the address at which this node expects a member, or undefined if none is known. */
 export function addressOf(core: Core, nodeId: NodeId): string | undefined {
-  const named = core.stayed.has(nodeId) ? undefined : core.named.get(nodeId);
+  const named = isOverrideSuspended(core, nodeId) ? undefined : core.named.get(nodeId);
   return named ?? core.configuration.addresses[nodeId];
+}
+
+/**
+ * Returns true if a member with an address override is contacted at its old address. If it stays
+ * silent there, successive election timeouts alternate between both addresses, because its last
+ * message may have been sent just before it moved.
+ */
+function isOverrideSuspended({ stayed }: Core, nodeId: NodeId): boolean {
+  const timeouts = stayed.get(nodeId);
+  return timeouts !== undefined && (timeouts === 0 || timeouts % 2 === 1);
+}
+
+/** Counts an election timeout for each member that was last heard from at its old address. */
+export function alternateAddresses(core: Core): void {
+  if (core.stayed.size === 0) return;
+  for (const [nodeId, timeouts] of core.stayed) core.stayed.set(nodeId, timeouts + 1);
+  reportAddresses(core);
 }
 
 /**
@@ -95,19 +112,19 @@ export function checkSenderAddress(
     if (leads) recordLeaderAddress(core, from, address);
     return true;
   }
-  const named = core.named.get(from);
   const isLogged = isSameAddress(address, logged);
+  if (!isLogged) adoptHint(core, from, address);
+  const named = core.named.get(from);
   if (isLogged || (named !== undefined && isSameAddress(address, named))) {
     if (core.misplaced.size > 0) core.misplaced.delete(from);
     if (leads) recordLeaderAddress(core, from, address);
     if (named === undefined) return true;
     // The operator may have configured a new address before the member has actually moved.
     const hasStayed = isLogged && address !== named;
-    if (hasStayed !== core.stayed.has(from)) {
-      if (hasStayed) core.stayed.add(from);
-      else core.stayed.delete(from);
-      reportAddresses(core);
-    }
+    const wasSuspended = isOverrideSuspended(core, from);
+    if (hasStayed) core.stayed.set(from, 0);
+    else core.stayed.delete(from);
+    if (hasStayed !== wasSuspended) reportAddresses(core);
     if (!isLogged) recordArrival(core, from, named);
     return true;
   }
@@ -116,6 +133,15 @@ export function checkSenderAddress(
   const reportsMove = sender.moved === true && !address.startsWith(":");
   if (reportsMove && isEligibleForMove(core, from)) recordArrival(core, from, address);
   return false;
+}
+
+/** Turns a member's address hint into an override if the member has sent a message from there. */
+function adoptHint(core: Core, nodeId: NodeId, address: string): void {
+  const hint = core.hints.get(nodeId);
+  if (hint === undefined || !isSameAddress(address, hint)) return;
+  core.hints.delete(nodeId);
+  core.named.set(nodeId, hint);
+  reportAddresses(core);
 }
 
 /**
@@ -140,10 +166,15 @@ export function soleVoterArrival({ id, named, configuration }: Core): Core["arri
   return address === undefined ? null : { nodeId: id, address };
 }
 
-/** Removes the address overrides that a newly committed configuration has made redundant. */
-export function pruneAddressOverrides({ named, configuration }: Core): void {
+/** Removes the address overrides and hints that a committed configuration has made redundant. */
+export function pruneAddressOverrides({ named, hints, stayed, configuration }: Core): void {
   for (const [nodeId, address] of named) {
-    if (configuration.addresses[nodeId] === address) named.delete(nodeId);
+    if (configuration.addresses[nodeId] !== address) continue;
+    named.delete(nodeId);
+    stayed.delete(nodeId);
+  }
+  for (const [nodeId, address] of hints) {
+    if (configuration.addresses[nodeId] === address) hints.delete(nodeId);
   }
 }
 
@@ -192,7 +223,8 @@ export function configurationAfterMove(
 /**
  * Returns the addresses in a node's configuration file that are newer than its log, and so override
  * it. Once the log has committed the file's address for a member, the log takes precedence for that
- * member from then on.
+ * member from then on. The addresses of members that the log does not list yet cannot be compared
+ * with it, and are returned as hints.
  *
  * @param file the addresses in the node's configuration file
  * @param recovered the state recovered from storage
@@ -202,7 +234,11 @@ export function addressOverridesOf(
   file: Addresses,
   recovered: RecoveredState,
   settled: NodeIds,
-): { readonly namedAddresses: Addresses; readonly settled: NodeIds } {
+): {
+  readonly namedAddresses: Addresses;
+  readonly addressHints: Addresses;
+  readonly settled: NodeIds;
+} {
   const { commitIndex } = recovered.hardState;
   const entries = recovered.entries.filter(({ index }) => index <= commitIndex);
   const logged = loggedConfiguration(recovered)?.addresses;
@@ -212,10 +248,14 @@ export function addressOverridesOf(
   const committed = loggedConfiguration({ ...recovered, entries })?.addresses ?? first;
   const ids = Object.keys(file).map(Number);
   const confirmed = ids.filter((id) => settled.includes(id) || committed[id] === file[id]);
-  const isOverride = (id: NodeId): boolean =>
-    !confirmed.includes(id) && (logged?.[id] ?? "") !== "";
-  const overrides = ids.filter(isOverride).map((id) => [id, file[id]!] as const);
-  return { namedAddresses: Object.fromEntries(overrides), settled: confirmed };
+  const isLogged = (id: NodeId): boolean => (logged?.[id] ?? "") !== "";
+  const select = (matches: (id: NodeId) => boolean): Addresses =>
+    Object.fromEntries(ids.filter(matches).map((id) => [id, file[id]!]));
+  return {
+    namedAddresses: select((id) => isLogged(id) && !confirmed.includes(id)),
+    addressHints: select((id) => !isLogged(id)),
+    settled: confirmed,
+  };
 }
 
 function recordLeaderAddress(core: Core, nodeId: NodeId, address: string): void {

@@ -257,6 +257,26 @@ describe("state changes while a write is pending", () => {
     expect(node.raft.status()).toMatchObject({ role: "pre-candidate", term: 1 });
   });
 
+  test("a node that once won with a late vote does not count pre-votes as votes in a later term", () => {
+    const node = new Driver(
+      optionsFor(1, { preVote: true, initialConfiguration: voters(1, 2, 3, 4, 5) }),
+    );
+    node.timeOut();
+    for (const from of [2, 3]) node.receive(from, vote(1, true, true));
+    node.timeOut();
+    for (const from of [2, 3]) node.receive(from, vote(1, true));
+    expect(node.raft.status()).toMatchObject({ role: "leader", term: 1 });
+    // The node loses the election of term 3 to node 2.
+    node.receive(2, append(2, [1, 1]));
+    node.timeOut();
+    for (const from of [3, 4]) node.receive(from, vote(3, true, true));
+    node.receive(2, append(3, [1, 1]));
+    node.timeOut();
+    node.receive(3, vote(4, true, true));
+    node.receive(4, vote(3, true));
+    expect(node.raft.status()).toMatchObject({ role: "pre-candidate", term: 3 });
+  });
+
   test("a deposed leader's pending write does not make the new leader's entries durable", () => {
     const node = new Driver(optionsFor(1)).lead(2);
     node.auto = false;

@@ -21,6 +21,13 @@ interface AddressRecord {
   readonly settled: readonly NodeId[];
 }
 
+export interface AddressOverrides {
+  /** The addresses in the configuration file that override those in the log. */
+  readonly namedAddresses: Addresses;
+  /** The addresses in the configuration file of members that the log does not list yet. */
+  readonly addressHints: Addresses;
+}
+
 const ANY_HOST: ReadonlySet<string> = new Set(["0.0.0.0", "::"]);
 
 /**
@@ -42,18 +49,18 @@ export function ownAddress({ id, listen, peers }: Pick<NodeConfig, "id" | "liste
 
 /**
  * Returns the configured addresses that differ from those in the log and are newer, so they
- * override them.
+ * override them, and hints for the members that the log does not list yet.
  */
 export function loadAddressOverrides(
   config: AddressConfig,
   recovered: Storage["recovered"],
-): Addresses {
+): AddressOverrides {
   const file = addressesIn(config);
   const record = readRecord(pathIn(config));
   const before = JSON.stringify(record?.file) === JSON.stringify(file) ? record : null;
-  const { namedAddresses, settled } = addressOverridesOf(file, recovered, before?.settled ?? []);
+  const { settled, ...overrides } = addressOverridesOf(file, recovered, before?.settled ?? []);
   if (before?.settled.length !== settled.length) writeRecord(config, settled);
-  return namedAddresses;
+  return overrides;
 }
 
 /**

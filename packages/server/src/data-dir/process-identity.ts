@@ -2,21 +2,19 @@
 import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import { loggedDirectory } from "@raftarium/node";
-import type { Configuration, DirectoryId, LogIndex, Storage, Term } from "@raftarium/node";
+import type { DirectoryId, LogIndex, Storage, Term } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
 import { readNumber, writeDurably } from "../base/durable-file.ts";
 import { nextIncarnation } from "../base/incarnation.ts";
-import { loadAddressOverrides } from "./addresses.ts";
+import { loadAddressOverrides, type AddressOverrides } from "./addresses.ts";
 
-export interface ProcessIdentity {
+export interface ProcessIdentity extends AddressOverrides {
   readonly incarnation: number;
   readonly directoryId: DirectoryId;
   /** True if the directory has no data from an earlier start. */
   readonly isNew: boolean;
   /** The term and the last log index that were recovered from the directory. */
   readonly started: { readonly term: Term; readonly index: LogIndex };
-  /** The addresses in the configuration file that override those in the log. */
-  readonly namedAddresses: Configuration["addresses"];
 }
 
 /**
@@ -35,7 +33,7 @@ export function identifyProcess(
   return {
     incarnation: nextIncarnation(dataDir, isNew, knownStartCount),
     directoryId: directoryIdOf(dataDir, isNew, logged),
-    namedAddresses: loadAddressOverrides(config, recovered),
+    ...loadAddressOverrides(config, recovered),
     isNew,
     started: {
       term: Math.max(hardState.term, snapshot?.term ?? 0),

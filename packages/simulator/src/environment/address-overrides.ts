@@ -3,7 +3,7 @@
  * its Raft log.
  */
 import { addressOverridesOf } from "@raftarium/raft";
-import type { Addresses, RaftStatus, RecoveredState } from "@raftarium/raft";
+import type { Addresses, RaftOptions, RaftStatus, RecoveredState } from "@raftarium/raft";
 
 export class AddressOverrides {
   /** The addresses in the configuration file when it was last read. */
@@ -14,12 +14,15 @@ export class AddressOverrides {
    */
   #settled: readonly number[] = [];
 
-  read(file: Addresses, recovered: RecoveredState): Addresses {
+  read(
+    file: Addresses,
+    recovered: RecoveredState,
+  ): Pick<RaftOptions, "namedAddresses" | "addressHints"> {
     if (file !== this.#file) this.#settled = [];
     this.#file = file;
-    const { namedAddresses, settled } = addressOverridesOf(file, recovered, this.#settled);
+    const { settled, ...overrides } = addressOverridesOf(file, recovered, this.#settled);
     this.#settled = settled;
-    return namedAddresses;
+    return overrides;
   }
 
   /**
