@@ -7,7 +7,7 @@ import { observations, voters } from "../test/driver.ts";
 import { loggedDirectory } from "./index.ts";
 import type { Configuration, SnapshotMetadata } from "./index.ts";
 import { append } from "./testing/messages.ts";
-import { requestVote } from "./testing/messages.ts";
+import { requestVote, vote } from "./testing/messages.ts";
 
 test("loggedDirectory uses the last configuration in the log, or else the snapshot's", () => {
   const moved = {
@@ -38,6 +38,24 @@ test("the status lists a peer in `strangers` only while the peer sends a mismatc
   expect(node.raft.status().strangers).toEqual([2, 3]);
   receive(node, 2, request, {});
   expect(node.raft.status().strangers).toEqual([3]);
+});
+
+test("a leader checks the directory id of a member whose removal is not committed yet", () => {
+  const remaining = {
+    ...voters(1, 2),
+    identities: { clusterId: 101, directories: { 1: 101, 2: 102 } },
+  };
+  const log = [
+    configurationEntry(1, 1, registeredConfiguration),
+    configurationEntry(2, 1, remaining),
+  ];
+  const node = member(1, { recovered: recovered(1, log, { commitIndex: 1 }) });
+  node.step({ kind: "campaign" });
+  receive(node, 2, vote(2, true), {});
+  expect(node.raft.senderTo(3).targetDirectoryId).toBe(103);
+  acknowledge(node, 3, 3, { directoryId: 999 });
+  expect(node.raft.status().strangers).toEqual([3]);
+  expect(node.raft.status().progress.find(({ nodeId }) => nodeId === 3)?.matchIndex).toBe(0);
 });
 
 test("a node handles a message that is addressed to its own directory id", () => {
