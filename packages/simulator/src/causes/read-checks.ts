@@ -139,6 +139,8 @@ export class ReadChecks {
 
   /** Returns the tick at which this leader sent the latest round that a quorum has acknowledged. */
   #leaseTickOf(configuration: Configuration): number {
+    // The only voter grants itself the lease, and keeps it when other voters are added.
+    if (isQuorum(configuration, (voter) => voter === this.#monitor.nodeId)) return this.#step.ticks;
     let leaseTick = this.#inheritedLeaseTick;
     for (const tick of this.#grantedTicks.values()) {
       if (tick <= leaseTick) continue;

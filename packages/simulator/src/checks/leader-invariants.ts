@@ -57,7 +57,8 @@ export class LeaderInvariants {
       case "message":
         return this.#onMessage(input.from, input.message);
       case "transfer-leadership":
-        this.#requestedTargetId = input.to;
+        // The core ignores some requests, and an earlier transfer then continues.
+        if (this.#raft.status().transferTargetId === input.to) this.#requestedTargetId = input.to;
         return;
       case "disk-space":
         this.#diskFull = input.full;
