@@ -224,16 +224,18 @@ export function configurationAfterMove(
  * Returns the addresses in a node's configuration file that are newer than its log, and so override
  * it. Once the log has committed the file's address for a member, the log takes precedence for that
  * member from then on. The addresses of members that the log does not list yet cannot be compared
- * with it, and are returned as hints.
+ * with it, so they are hints until the log confirms them.
  *
  * @param file the addresses in the node's configuration file
  * @param recovered the state recovered from storage
  * @param settled the members whose address the log has confirmed since the file last changed
+ * @param hinted the members whose address was still a hint when the node last stopped
  */
 export function addressOverridesOf(
   file: Addresses,
   recovered: RecoveredState,
   settled: NodeIds,
+  hinted: NodeIds = [],
 ): {
   readonly namedAddresses: Addresses;
   readonly addressHints: Addresses;
@@ -253,7 +255,9 @@ export function addressOverridesOf(
     Object.fromEntries(ids.filter(matches).map((id) => [id, file[id]!]));
   return {
     namedAddresses: select((id) => isLogged(id) && !confirmed.includes(id)),
-    addressHints: select((id) => !isLogged(id)),
+    addressHints: select(
+      (id) => !isLogged(id) || (hinted.includes(id) && committed[id] !== file[id]),
+    ),
     settled: confirmed,
   };
 }

@@ -25,7 +25,7 @@ export function waitingOf(core: Core): Waiting {
 
 /** Returns a copy of the node's full status, for diagnostics. */
 export function statusOf(core: Core): RaftStatus {
-  const { log, strangers, named, misplaced, exclusion } = core;
+  const { log, strangers, named, hints, misplaced, exclusion } = core;
   const [expectedAt] = core.leaderId === null ? core.expectedAt.values() : [];
   const status = {
     id: core.id,
@@ -50,12 +50,14 @@ export function statusOf(core: Core): RaftStatus {
     transferTargetId: core.transfer?.targetId ?? null,
     progress: [...core.peers.values()].map((peer) => progressOf(core, peer)),
   };
-  const isUsual = strangers.size + named.size + misplaced.size === 0 && exclusion === null;
+  const isUsual =
+    strangers.size + named.size + hints.size + misplaced.size === 0 && exclusion === null;
   if (isUsual && expectedAt === undefined) return status;
   return {
     ...status,
     ...(strangers.size > 0 && { strangers: [...strangers] }),
     ...(named.size > 0 && { namedAddresses: Object.fromEntries(named) }),
+    ...(hints.size > 0 && { addressHints: Object.fromEntries(hints) }),
     ...(misplaced.size > 0 && { misplaced: Object.fromEntries(misplaced) }),
     ...(expectedAt !== undefined && { expectedAt }),
     ...(exclusion !== null && { exclusion }),

@@ -19,6 +19,8 @@ type Addresses = Configuration["addresses"];
 interface AddressRecord {
   readonly file: Addresses;
   readonly settled: readonly NodeId[];
+  /** The members whose configured address is a hint that the log has not confirmed yet. */
+  readonly hinted: readonly NodeId[];
 }
 
 export interface AddressOverrides {
@@ -58,26 +60,41 @@ export function loadAddressOverrides(
   const file = addressesIn(config);
   const record = readRecord(pathIn(config));
   const before = JSON.stringify(record?.file) === JSON.stringify(file) ? record : null;
-  const { settled, ...overrides } = addressOverridesOf(file, recovered, before?.settled ?? []);
-  if (before?.settled.length !== settled.length) writeRecord(config, settled);
+  const { settled, ...overrides } = addressOverridesOf(
+    file,
+    recovered,
+    before?.settled ?? [],
+    before?.hinted,
+  );
+  const hinted = Object.keys(overrides.addressHints).map(Number);
+  updateRecord(config, record, { file, settled, hinted });
   return overrides;
 }
 
 /**
- * Returns a function to call with the node's status. The function records each address override
- * that is no longer needed because the log now has the same address.
+ * Returns a function to call with the node's status. The function records each address override or
+ * hint that is no longer needed because the log now has the same address.
  */
 export function createOverrideTracker(
   config: AddressConfig,
-): (status: Pick<RaftStatus, "namedAddresses">) => void {
-  const file = addressesIn(config);
-  let overrideCount = -1;
-  return ({ namedAddresses = {} }) => {
+): (status: Pick<RaftStatus, "namedAddresses" | "addressHints">) => void {
+  let record = readRecord(pathIn(config));
+  return ({ namedAddresses = {}, addressHints = {} }) => {
+    if (record === null) return;
+    const { file, settled, hinted } = record;
+    const isPending = (id: NodeId): boolean =>
+      namedAddresses[id] === file[id] || id in addressHints;
     const ids = Object.keys(file).map(Number);
-    const settled = ids.filter((id) => namedAddresses[id] !== file[id]);
-    const hasDecreased = overrideCount >= 0 && ids.length - settled.length < overrideCount;
-    overrideCount = ids.length - settled.length;
-    if (hasDecreased) writeRecord(config, settled);
+    try {
+      record = updateRecord(config, record, {
+        file,
+        settled: ids.filter((id) => settled.includes(id) || !isPending(id)),
+        hinted: hinted.filter(isPending),
+      });
+    } catch (error) {
+      // A full disk must not stop the node. The next call writes the record again.
+      if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
+    }
   };
 }
 
@@ -89,9 +106,15 @@ function addressesIn({ peers }: AddressConfig): Addresses {
   return Object.fromEntries(peers.map(({ id, address }) => [id, address]));
 }
 
-function writeRecord(config: AddressConfig, settled: readonly NodeId[]): void {
-  const record: AddressRecord = { file: addressesIn(config), settled };
-  writeDurably(pathIn(config), `${JSON.stringify(record)}\n`);
+/** Writes the record if it has changed, and returns it. */
+function updateRecord(
+  config: AddressConfig,
+  before: AddressRecord | null,
+  record: AddressRecord,
+): AddressRecord {
+  const text = JSON.stringify(record);
+  if (text !== JSON.stringify(before)) writeDurably(pathIn(config), `${text}\n`);
+  return record;
 }
 
 /**
@@ -101,9 +124,10 @@ function writeRecord(config: AddressConfig, settled: readonly NodeId[]): void {
 function readRecord(path: string): AddressRecord | null {
   try {
     const found = JSON.parse(readFileSync(path, "utf8")) as Partial<AddressRecord> | null;
-    return typeof found?.file === "object" && Array.isArray(found.settled)
-      ? (found as AddressRecord)
-      : null;
+    // Older versions wrote no `hinted` field.
+    const { file, settled, hinted = [] } = found ?? {};
+    if (typeof file !== "object" || !Array.isArray(settled) || !Array.isArray(hinted)) return null;
+    return { file, settled, hinted };
   } catch {
     return null;
   }
