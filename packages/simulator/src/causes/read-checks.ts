@@ -78,7 +78,16 @@ export class ReadChecks {
   #add(id: number, from: NodeId, sinceUs: number, indexMin: LogIndex): void {
     const { term, commitIndex, log } = this.#core;
     const leaderTerm = this.#step.roleBefore === "leader" ? term : 0;
-    this.#pending.push({ id, from, sinceUs, indexMin, leaderTerm, evidence: null });
+    // Both copies of a duplicated request stand for the same reads, which began before the first.
+    const original = this.#pending.find((read) => read.from === from && read.id === id);
+    this.#pending.push({
+      id,
+      from,
+      sinceUs,
+      indexMin: original?.indexMin ?? indexMin,
+      leaderTerm,
+      evidence: null,
+    });
     if (leaderTerm === 0) return;
     const monitor = this.#monitor;
     const { checker } = monitor.run;
@@ -199,7 +208,6 @@ export class ReadChecks {
   }
 
   #take(from: NodeId, id: number): Read | undefined {
-    // A duplicated request is pending twice. The first copy has the weaker requirements.
     const at = this.#pending.findIndex((read) => read.from === from && read.id === id);
     return at < 0 ? undefined : this.#pending.splice(at, 1)[0];
   }

@@ -128,11 +128,11 @@ export class ConfigurationChain {
 
   /**
    * Returns true if the node can never be a member again. Either it was removed, or its addition
-   * never committed and a node with a higher ID was added instead. IDs are never reused.
+   * never committed and the log has since recorded its ID or a higher one. IDs are never reused.
    */
   isPermanentlyExcluded(nodeId: number): boolean {
     const { configuration } = this.committed;
-    const isLate = Object.keys(configuration.addresses).some((other) => Number(other) > nodeId);
+    const isLate = Object.keys(configuration.addresses).some((other) => Number(other) >= nodeId);
     return this.wasRemoved(nodeId) || (isLate && !membersOf(configuration).includes(nodeId));
   }
 

@@ -2,7 +2,8 @@
  * Checks the rules of Figure 2 that affect progress but not safety. Violations leave no evidence in
  * the log, so every step of the core is inspected.
  */
-import type { LogIndex, Message, NodeId, Raft, Term } from "@raftarium/raft";
+import { isMember } from "@raftarium/raft";
+import type { Addresses, LogIndex, Message, NodeId, Raft, Term } from "@raftarium/raft";
 import type { ViolationReporter } from "../base/violation-reporter.ts";
 
 export function createServerInvariants(
@@ -13,11 +14,12 @@ export function createServerInvariants(
   let termEntered: Term = 0;
   /** The latest term in which this node received a message from the leader and followed it. */
   let termFollowed: Term = 0;
-  /** The match index that each peer has acknowledged in `termAcknowledged`. */
-  const acknowledged = new Map<NodeId, LogIndex>();
-  let termAcknowledged: Term = 0;
   let highestCommit: LogIndex = 0;
   const fail = (detail: string): void => report("rules of Figure 2", detail);
+  const { recordMatch, ...matchChecks } = createMatchChecks(
+    raft.status().configuration.addresses,
+    fail,
+  );
 
   /**
    * Checks after each step that the core's internal commit index has not decreased. The core's
@@ -53,9 +55,15 @@ export function createServerInvariants(
     if (term <= termEntered) return;
     const found = raft.basicStatus().term;
     if (found >= term) termEntered = term;
-    // A node that knows it is excluded from the cluster ignores all messages.
-    else if (raft.status().exclusion === undefined)
+    else if (!mayIgnore(from)) {
       fail(`received term ${term} in an ${type} from ${from}, but is still in term ${found}`);
+    }
+  }
+
+  /** An excluded node ignores all messages, and any node may ignore those of a removed member. */
+  function mayIgnore(from: NodeId): boolean {
+    const { exclusion, configuration, configurationIndex } = raft.status();
+    return exclusion !== undefined || (configurationIndex > 0 && !isMember(configuration, from));
   }
 
   /** Checks the rule for candidates: become a follower on AppendEntries from the current leader. */
@@ -68,6 +76,16 @@ export function createServerInvariants(
       `received AppendEntries from node ${from}, the leader of term ${term}, but is still a ${role}`,
     );
   }
+
+  return { afterStep, onReceived, ...matchChecks };
+}
+
+/** Tracks the acknowledgements of each peer, and checks the leader's requests against them. */
+function createMatchChecks(initialAddresses: Addresses, fail: (detail: string) => void) {
+  /** The match index that each peer has acknowledged in `termAcknowledged`. */
+  const acknowledged = new Map<NodeId, LogIndex>();
+  let termAcknowledged: Term = 0;
+  let addresses = initialAddresses;
 
   function recordMatch(from: NodeId, term: Term, matchIndex: LogIndex): void {
     if (term > termAcknowledged) {
@@ -99,5 +117,13 @@ export function createServerInvariants(
     acknowledged.delete(from);
   }
 
-  return { afterStep, onReceived, ignored, sent };
+  /** Resets the match index of each peer that a new configuration moves, for the same reason. */
+  function addressesChanged(next: Addresses): void {
+    for (const nodeId of acknowledged.keys()) {
+      if (next[nodeId] !== addresses[nodeId]) acknowledged.delete(nodeId);
+    }
+    addresses = next;
+  }
+
+  return { recordMatch, ignored, addressesChanged, sent };
 }

@@ -69,6 +69,8 @@ class EventBatch implements WatchEvents {
 
 interface Connection {
   isOver: boolean;
+  /** True once the followed watch is canceled. Progress of the stream then no longer applies to it. */
+  isCanceled: boolean;
   /** The time at which the client will have read all responses sent so far. */
   readUs: number;
   stream: WatchStream<EventBatch> | null;
@@ -100,6 +102,7 @@ export class WatchClient {
     const { timeline, fleet, linkUs, name } = this.#ports;
     const connection: Connection = {
       isOver: false,
+      isCanceled: false,
       readUs: 0,
       stream: null,
       startRevision: 0,
@@ -206,11 +209,14 @@ export class WatchClient {
     };
   }
 
-  #receiveNotice({ others, startRevision }: Connection, notice: WatchNotice): void {
+  #receiveNotice(connection: Connection, notice: WatchNotice): void {
+    const { others, startRevision } = connection;
     const { watchId, created = false, canceled = false, revision } = notice;
     const firstRevision = startRevision || revision + 1;
     if (watchId === this.#watchId || watchId === NO_WATCH) {
       if (watchId === NO_WATCH) for (const other of others.values()) other.onNotice(notice);
+      if (connection.isCanceled) return;
+      connection.isCanceled = canceled;
       this.#updateResumeRevision(notice);
       if (created) this.#listener.created(firstRevision);
       else this.#listener.onNotice(notice);
