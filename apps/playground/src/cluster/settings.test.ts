@@ -1,4 +1,6 @@
 /** Tests how settings are sent to nodes. */
+import { Code, ConnectError } from "@connectrpc/connect";
+import { NO_DISK_FAULT } from "@raftarium/faults";
 import type { Supervisor } from "@raftarium/supervisor";
 import { expect, test } from "vitest";
 import type { Connections } from "./connections.ts";
@@ -19,4 +21,23 @@ test("the first Configure call to a node has a longer timeout than later ones", 
   await settings.configure(1);
   // Undefined means the default timeout.
   expect(timeoutsMs).toEqual([60_000, undefined]);
+});
+
+test("a disk failure is accepted if it crashes the node before the node responds", async () => {
+  let isRunning = true;
+  const configure = async () => {
+    // The supervisor reports the exit only after the connection has broken.
+    setImmediate(() => (isRunning = false));
+    throw new ConnectError("http/2 stream closed", Code.Canceled);
+  };
+  const link = { control: { configure } };
+  const view = { nodeId: 1, incarnation: 1 };
+  const stream = { onChange: () => {}, emit: () => {} } as unknown as ObservationStream;
+  const settings = createSettings(
+    { view: () => view, views: () => [view] } as unknown as Supervisor,
+    { to: () => (isRunning ? link : undefined) } as unknown as Connections,
+    { stream, speed: 1, leaseReads: false },
+  );
+  const disk = { ...NO_DISK_FAULT, fail: true };
+  await expect(settings.setHostFault({ kind: "disk", nodeId: 1, disk })).resolves.toBeUndefined();
 });

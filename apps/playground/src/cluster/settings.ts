@@ -2,7 +2,7 @@
  * Holds the current speed, freeze state, and link, disk, clock and client faults. Each node receives them
  * on every change, and before it may send messages after starting or resuming.
  */
-import { ConnectError } from "@connectrpc/connect";
+import { Code, ConnectError } from "@connectrpc/connect";
 import {
   NO_CLOCK_FAULT,
   NO_DISK_FAULT,
@@ -18,6 +18,7 @@ import type { Connections } from "./connections.ts";
 import type { NodeLink } from "./node-link.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import type { AttachedHooks, Processes } from "./processes.ts";
+import { sleep } from "../base/clock.ts";
 import { unavailable } from "../base/errors.ts";
 import { createTimeSettings, type TimeOptions } from "./time-settings.ts";
 
@@ -26,6 +27,8 @@ import { createTimeSettings, type TimeOptions } from "./time-settings.ts";
  * slow host.
  */
 const FIRST_CONFIGURE_MS_MAX = 60_000;
+const EXIT_REPORT_MS_MAX = 2_000;
+const EXIT_POLL_MS = 20;
 
 export interface SettingsOptions extends TimeOptions {
   /** Set for attached nodes, which receive no settings until the user first changes one. */
@@ -155,8 +158,8 @@ async function configureInOrder(
 ): Promise<void> {
   const failures: string[] = [];
   const send = (nodeId: number) =>
-    configure(nodeId).catch((error: unknown) => {
-      if (connections.to(nodeId) === undefined) return;
+    configure(nodeId).catch(async (error: unknown) => {
+      if (await hasExited(nodeId, error, connections)) return;
       failures.push(`node ${nodeId} (${ConnectError.from(error).message})`);
     });
   for (const group of groups) await Promise.all(group.map(send));
@@ -164,6 +167,24 @@ async function configureInOrder(
   throw unavailable(
     `the change was made but has not reached ${failures.join(", ")} yet; it will be resent`,
   );
+}
+
+/**
+ * Returns true if a call failed because the node has exited, as it does on an injected disk failure.
+ * The connection breaks before the exit is reported, so this waits briefly for that report.
+ */
+async function hasExited(
+  nodeId: number,
+  error: unknown,
+  connections: Connections,
+): Promise<boolean> {
+  const isTimeout = ConnectError.from(error).code === Code.DeadlineExceeded;
+  const deadlineMs = performance.now() + (isTimeout ? 0 : EXIT_REPORT_MS_MAX);
+  while (connections.to(nodeId) !== undefined) {
+    if (performance.now() >= deadlineMs) return false;
+    await sleep(EXIT_POLL_MS);
+  }
+  return true;
 }
 
 /**
