@@ -130,15 +130,19 @@ test("the playground rejects membership changes that would lose the quorum, and 
   ).toContain("expected node id 1, got 7");
   await changeMembership(playground, "AddNode");
   await changeMembership(playground, "AddNode");
-  await playground.leader();
-  const follower = (await playground.nodes()).find(({ role }) => role === "ROLE_FOLLOWER")?.id;
-  const other = (await playground.nodes()).find(
-    ({ role, id }) => role === "ROLE_FOLLOWER" && id !== follower,
-  )?.id;
+  // A promotion can commit before the promoted node has learned of it.
+  const [follower, other] = await eventually("two followers", async () => {
+    const followers = (await playground.nodes()).filter(({ role }) => role === "ROLE_FOLLOWER");
+    return followers.length === 2 ? followers.map(({ id }) => id) : undefined;
+  });
   await playground.call("CrashNode", { nodeId: follower });
-  expect(
-    await rejectionMessage(changeMembership(playground, "RemoveNode", { nodeId: other })),
-  ).toMatch(
+  const rejection = await eventually("a leader rejects the removal", async () => {
+    const message = await rejectionMessage(
+      changeMembership(playground, "RemoveNode", { nodeId: other }),
+    );
+    return message.includes("expected a leader") ? undefined : message;
+  });
+  expect(rejection).toMatch(
     /cannot remove node \d: expected a majority of the remaining voters \(\d and \d\) to be running, found 1 of 2/,
   );
   await playground.call("Freeze");

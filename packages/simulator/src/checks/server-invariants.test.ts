@@ -7,7 +7,12 @@ import { createReporter } from "../base/violation-reporter.ts";
 import { createServerInvariants } from "./server-invariants.ts";
 
 /** A stub with the parts of the core's status that the checks read. */
-const core = { term: 3, role: "follower" as Role };
+const core = {
+  term: 3,
+  role: "follower" as Role,
+  configuration: { addresses: {} },
+  configurationIndex: 0,
+};
 let rules: ReturnType<typeof createServerInvariants>;
 let checker: ReturnType<typeof createInvariantChecker>;
 

@@ -1,7 +1,7 @@
 /** Tests the program's process with real shell commands: exits, daemons, signals and environment. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { OPERATOR_VARIABLE } from "@raftarium/protocol/headers";
 import { nowUs } from "../../base/clock.ts";
@@ -110,7 +110,9 @@ describe.runIf(process.platform === "linux")("a program that forks", () => {
   test("runs as long as the daemon that it started", async () => {
     const { program, printedPids } = await start("sleep 600 & echo $!");
     const pids = await printedPids(1);
-    await expect.poll(() => program.pids()).toEqual(pids);
+    // The shell must be reaped, because only then does the program look for a daemon.
+    await expect.poll(() => existsSync(`/proc/${program.pid()}`)).toBe(false);
+    expect(program.pids()).toEqual(pids);
     expect(program.exit()).toBeNull();
     process.kill(pids[0]!, "SIGKILL");
     await expect.poll(() => program.exit()).toBe("its background processes ended");
