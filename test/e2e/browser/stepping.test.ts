@@ -130,7 +130,7 @@ test("one panel sets network, disk, timing and load options, and Heal all resets
   await page.getByText("All links: ").waitFor({ state: "detached" });
 
   const saving = page.waitForEvent("download");
-  await button("save the list").click();
+  await button("save to a file").click();
   const list = JSON.parse(await readFile(await (await saving).path(), "utf8")) as {
     readonly actions: readonly { readonly action: { readonly kind: string } }[];
   };

@@ -70,12 +70,13 @@ async function simulate(recorded: readonly TimedAction[], nodeCount: number): Pr
     .filter(({ action }) => action.kind !== "step")
     .map(({ atUs, action }) => ({ atUs: atUs + BEFORE_US, action }));
   const last = actions.at(-1);
-  if (last === undefined) return showNotice("Nothing was done yet.");
+  if (last === undefined) return showNotice("No actions have been recorded yet.");
   const { encodeRunUrl } = await import("../../sources/simulation-url.ts");
   const run = { seed: 42, nodeCount, actions };
   const shared = { run, atUs: last.atUs + AFTER_US, traceHash: null };
   const address = await encodeRunUrl(shared, location.href);
-  if (address === null) showNotice("Too much was done for a simulation: save the list.");
+  if (address === null)
+    showNotice("The actions do not fit into a simulation link. Save them to a file instead.");
   else location.assign(address);
 }
 
@@ -89,7 +90,7 @@ function RecordedActions() {
   const saveAll = async () => {
     // A simulation records its actions with exact times, so prefer its record to the UI's.
     const actions = simulation === null ? recorded : (await simulation.moment(null)).run.actions;
-    if (actions.length === 0) showNotice("Nothing was done yet.");
+    if (actions.length === 0) showNotice("No actions have been recorded yet.");
     else {
       const { actionFileText } = await loadFileCodecs();
       downloadFile([actionFileText(actions)], "application/json", "raftarium-actions.json");
@@ -108,7 +109,7 @@ function RecordedActions() {
         () => timeline.getState().view,
         stop.signal,
       );
-      const done = `${actions.length - rejections.length} of ${actions.length} actions were done again.`;
+      const done = `${actions.length - rejections.length} of ${actions.length} actions were replayed.`;
       showNotice(rejections.length === 0 ? done : `${done} ${rejections[0]}`);
     } catch (error) {
       showError(error);
@@ -118,19 +119,17 @@ function RecordedActions() {
   };
   return (
     <p className="control-line">
-      What was done here: <TextButton onClick={() => void saveAll()}>save the list</TextButton>
+      Your actions: <TextButton onClick={() => void saveAll()}>save to a file</TextButton>
       {simulation === null ? (
         <TextButton onClick={() => void simulate(recorded, timeline.getState().view.nodes.length)}>
-          simulate it
+          simulate them
         </TextButton>
       ) : null}
       {isReplaying ? (
-        <TextButton onClick={() => replayController.current?.abort()}>
-          stop doing it again
-        </TextButton>
+        <TextButton onClick={() => replayController.current?.abort()}>stop the replay</TextButton>
       ) : (
         <label className="text-button">
-          do a list again
+          replay a file
           <input
             type="file"
             accept="application/json,.json"

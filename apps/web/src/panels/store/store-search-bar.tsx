@@ -38,8 +38,8 @@ export function StoreSearchBar({ isTruncated, ...search }: Props) {
           <TextButton aria-disabled={page.next === null} onClick={() => turnPage(1)}>
             next
           </TextButton>
-          <TextButton title="What the stores hold now" onClick={refresh}>
-            look again
+          <TextButton title="Query each node again" onClick={refresh}>
+            refresh
           </TextButton>
         </>
       )}
