@@ -44,7 +44,10 @@ test.each([
 test.each([
   [["--seed", "abc"], "cannot read --seed: expected a whole number"],
   [["--seeds", "0"], "cannot read --seeds: expected a whole number from 1"],
-  [["--seconds", "-1"], "cannot read --seconds: expected a number above 0 and at most 86400, got -1"],
+  [
+    ["--seconds", "-1"],
+    "cannot read --seconds: expected a number above 0 and at most 86400, got -1",
+  ],
   [["--seconds", "x"], "cannot read --seconds"],
   [["--nodes", "10"], "cannot read --nodes: expected a whole number from 1 to 9, got 10"],
   [["--minutes", "0"], "cannot read --minutes: expected a number above 0, got 0"],

@@ -45,7 +45,7 @@ interface ParsedFlags extends Pick<
 export function createAttachCommand(): Command {
   const command = defineCommand("raftarium attach")
     .description(
-      "Serve the web UI for a cluster that is already running, on this or other hosts. One address is\n" +
+      "Serve the web UI for a cluster that is already running, on this or other hosts. One address is " +
         "enough: the other members are discovered, including those that join later.",
     )
     .argument("<addresses...>", "addresses of one or more members, as HOST:PORT", parseAddresses)

@@ -65,7 +65,7 @@ const LOOPBACK_NAMES: readonly string[] = ["localhost", "127.0.0.1", "::1"];
 export function createCommand(): Command {
   const command = defineCommand("raftarium start")
     .description(
-      "Start a real Raft cluster as processes on this host, and serve a web UI for observing it and\n" +
+      "Start a real Raft cluster as processes on this host, and serve a web UI for observing it and " +
         "injecting faults.",
     )
     .option(

@@ -65,7 +65,7 @@ export function createDrillCommand(): Command {
   const seconds = integerParser(1, SECONDS_MAX);
   return defineCommand("raftarium drill")
     .description(
-      "Run your program against a real etcd-compatible cluster, inject failures, and report how the\n" +
+      "Run your program against a real etcd-compatible cluster, inject failures, and report how the " +
         "program handles them.",
     )
     .usage("[options] -- <command...>")

@@ -46,7 +46,7 @@ function addMappings(text: string, earlier: NameMappings = {}): NameMappings {
 export function createCommand(): Command {
   return defineCommand("raftarium see")
     .description(
-      "Check the logs of any Raft implementation for invariant violations, and show each run in the\n" +
+      "Check the logs of any Raft implementation for invariant violations, and show each run in the " +
         "web UI. Without a file, read standard input and copy it to standard output.",
     )
     .argument("[files...]", "log files; if there are several, each must come from one node")

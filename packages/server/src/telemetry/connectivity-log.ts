@@ -84,9 +84,11 @@ export function createConnectivityLog(
     if (membershipOf(status) !== "voter") return;
     const suggestRecovery = reportedMs !== null;
     reportedMs = nowMs;
+    const excluded = unexpectedAddressText(status);
     const missing =
-      unexpectedAddressText(status) ??
-      describeQuorum(status.id, status.configuration, reasons, suggestRecovery);
+      excluded !== null
+        ? `this node ${excluded}`
+        : describeQuorum(status.id, status.configuration, reasons, suggestRecovery);
     log.warn(`no leader for ${Math.round(lastedMs / 1000)} s: ${missing}`);
   };
 }
