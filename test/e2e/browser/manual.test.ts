@@ -19,7 +19,10 @@ test("the help links to the manual, which has navigation and search under any ba
   await page.getByRole("complementary").getByRole("link", { name: "Tutorial" }).click();
   // Links between pages use the anchors that GitHub generates.
   await page.locator('h2[id="3-crash-the-leader"]').waitFor();
-  await page.getByRole("main").getByRole("link", { name: "other settings" }).click();
+  await page
+    .getByRole("main")
+    .getByRole("link", { name: "configuration file", exact: true })
+    .click();
   await page.waitForURL(`${site.url}manual/reference/configuration.html`);
   await page.getByRole("heading", { level: 1, name: /^Configuration/ }).waitFor();
   expect(await page.getByRole("main").textContent()).not.toContain("<!--");
