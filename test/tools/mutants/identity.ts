@@ -56,6 +56,8 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a node that is catching up rejects its leader because of an outdated address",
+    unreachable:
+      "the simulated operator corrects every configuration file, which then admits the leader",
     packageName: "raft",
     patches: [
       {

@@ -282,6 +282,7 @@ export class ReplicationChecks {
     const { nodeId, run } = this.#monitor;
     switch (message.type) {
       case "append-entries":
+        if (message.entries.length > 0) this.#checkBacktracking(to, message.prevLogIndex);
         if (message.leaderCommit <= core.commitIndex) return;
         return this.#fail(
           `announces commit index ${message.leaderCommit}, but has committed only ${core.commitIndex}`,
@@ -304,6 +305,19 @@ export class ReplicationChecks {
       }
       default:
     }
+  }
+
+  /** Checks that a leader skips only the entries that a rejection rules out (paper, section 5.3). */
+  #checkBacktracking(to: NodeId, prevLogIndex: LogIndex): void {
+    const { message, from } = this.#step;
+    if (message?.type !== "append-entries-response" || message.success || from !== to) return;
+    const skippedIndex = prevLogIndex + 1;
+    if (skippedIndex > message.hintIndex || skippedIndex >= message.rejectedIndex) return;
+    if (this.#core.log.term(skippedIndex)! > message.hintTerm) return;
+    this.#monitor.fail(
+      "no time lost",
+      `goes back to index ${prevLogIndex} for node ${to}, although its rejection allows a match at index ${skippedIndex}`,
+    );
   }
 
   #checkAcknowledgement(leaderId: NodeId, matchIndex: LogIndex): void {
