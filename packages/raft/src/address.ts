@@ -19,7 +19,7 @@ import type { Core } from "./core.ts";
 import { isJoint, isMember, isVoter, quorumValue } from "./quorum.ts";
 import { loggedConfiguration } from "./logged.ts";
 import type { Addresses, Configuration, Message, NodeId, NodeIds } from "./types.ts";
-import type { RecoveredState, Sender } from "./types.ts";
+import type { RaftStatus, RecoveredState, Sender } from "./types.ts";
 
 /** Returns the address at which this node expects a member, or undefined if none is known. */
 export function addressOf(core: Core, nodeId: NodeId): string | undefined {
@@ -259,6 +259,23 @@ export function addressOverridesOf(
       (id) => !isLogged(id) || (hinted.includes(id) && committed[id] !== file[id]),
     ),
     settled: confirmed,
+  };
+}
+
+/**
+ * Returns the `settled` and `hinted` members for the next call of `addressOverridesOf`, given the
+ * overrides and hints that a running node still reports.
+ */
+export function settleAddresses(
+  file: Addresses,
+  { settled, hinted }: { readonly settled: NodeIds; readonly hinted: NodeIds },
+  { namedAddresses = {}, addressHints = {} }: Pick<RaftStatus, "namedAddresses" | "addressHints">,
+): { readonly settled: NodeIds; readonly hinted: NodeIds } {
+  const isPending = (id: NodeId): boolean => namedAddresses[id] === file[id] || id in addressHints;
+  const ids = Object.keys(file).map(Number);
+  return {
+    settled: ids.filter((id) => settled.includes(id) || !isPending(id)),
+    hinted: hinted.filter(isPending),
   };
 }
 

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { addressOverridesOf, endpointsOf } from "@raftarium/node";
+import { addressOverridesOf, endpointsOf, settleAddresses } from "@raftarium/node";
 import type { Configuration, NodeId, RaftStatus, Storage } from "@raftarium/node";
 import { splitAddress } from "../base/address.ts";
 import type { NodeConfig } from "../config/load.ts";
@@ -79,18 +79,11 @@ export function createOverrideTracker(
   config: AddressConfig,
 ): (status: Pick<RaftStatus, "namedAddresses" | "addressHints">) => void {
   let record = readRecord(pathIn(config));
-  return ({ namedAddresses = {}, addressHints = {} }) => {
+  return (status) => {
     if (record === null) return;
-    const { file, settled, hinted } = record;
-    const isPending = (id: NodeId): boolean =>
-      namedAddresses[id] === file[id] || id in addressHints;
-    const ids = Object.keys(file).map(Number);
+    const { file } = record;
     try {
-      record = updateRecord(config, record, {
-        file,
-        settled: ids.filter((id) => settled.includes(id) || !isPending(id)),
-        hinted: hinted.filter(isPending),
-      });
+      record = updateRecord(config, record, { file, ...settleAddresses(file, record, status) });
     } catch (error) {
       // A full disk must not stop the node. The next call writes the record again.
       if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;

@@ -2,7 +2,7 @@
  * Tracks, across restarts, which addresses in a node's configuration file override the addresses in
  * its Raft log.
  */
-import { addressOverridesOf } from "@raftarium/raft";
+import { addressOverridesOf, settleAddresses } from "@raftarium/raft";
 import type { Addresses, RaftOptions, RaftStatus, RecoveredState } from "@raftarium/raft";
 
 export class AddressOverrides {
@@ -37,11 +37,12 @@ export class AddressOverrides {
    * Called when the process exits. Records which addresses in the configuration file have been
    * confirmed by the Raft log.
    */
-  onExit({ namedAddresses = {}, addressHints = {} }: RaftStatus): void {
-    const isPending = (id: number): boolean =>
-      namedAddresses[id] === this.#file[id] || id in addressHints;
-    const ids = Object.keys(this.#file).map(Number);
-    this.#settled = ids.filter((id) => this.#settled.includes(id) || !isPending(id));
-    this.#hinted = this.#hinted.filter(isPending);
+  onExit(status: RaftStatus): void {
+    const before = { settled: this.#settled, hinted: this.#hinted };
+    ({ settled: this.#settled, hinted: this.#hinted } = settleAddresses(
+      this.#file,
+      before,
+      status,
+    ));
   }
 }
