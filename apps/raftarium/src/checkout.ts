@@ -12,7 +12,7 @@ const runProgram = createPrograms({
   start: () => import("@raftarium/app-playground/main"),
   attach: () => import("@raftarium/app-playground/attach-main"),
   agent: () => import("@raftarium/app-playground/agent/main"),
-  drill: () => import("@raftarium/app-playground/drill/main"),
+  drill: () => import("@raftarium/app-drill/main"),
   see: () => import("@raftarium/app-playground/see/main"),
 });
 

@@ -10,7 +10,7 @@ import { parseNodeOptions, restoreAsNodeArguments } from "@raftarium/app-node/op
 import { parseAgentOptions } from "@raftarium/app-playground/agent/options";
 import { parseAttachOptions } from "@raftarium/app-playground/attached/options";
 import { parseOptions as parseStart } from "@raftarium/app-playground/base/options";
-import { parseDrillOptions } from "@raftarium/app-playground/drill/options";
+import { parseDrillOptions } from "@raftarium/app-drill/options";
 import { parseOptions as parseSee } from "@raftarium/app-playground/see/options";
 import { readOptions as parseSimulate } from "@raftarium/app-simulate/options";
 import { parseArguments } from "@raftarium/system/command-line";

@@ -10,7 +10,7 @@ import { createNodeCommand, createRestoreCommand } from "@raftarium/app-node/opt
 import { createAgentCommand } from "@raftarium/app-playground/agent/options";
 import { createAttachCommand } from "@raftarium/app-playground/attached/options";
 import { createCommand } from "@raftarium/app-playground/base/options";
-import { createDrillCommand } from "@raftarium/app-playground/drill/options";
+import { createDrillCommand } from "@raftarium/app-drill/options";
 import { createCommand as createSeeCommand } from "@raftarium/app-playground/see/options";
 import { createSimulateCommand } from "@raftarium/app-simulate/options";
 import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";

@@ -1,5 +1,5 @@
 /** Runs `raftarium drill` with the prebuilt web UI and the bundled node program. */
-import { drill } from "@raftarium/app-playground/drill/command";
+import { drill } from "@raftarium/app-drill/command";
 import { packagedAssets } from "./assets.ts";
 
 export function runDrill(args: readonly string[], commandName: string): Promise<never> {

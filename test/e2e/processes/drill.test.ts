@@ -14,7 +14,7 @@ const directory = mkdtempSync(join(tmpdir(), "raftarium-drill-"));
 
 /** Starts the command as pnpm does. The words of `options` precede those of `command`. */
 function drill({ onTestFinished }: TestContext, options: string, ...command: string[]): Running {
-  const main = join(root, "apps/playground/src/drill/main.ts");
+  const main = join(root, "apps/drill/src/main.ts");
   const env = { ...process.env, INIT_CWD: directory, npm_lifecycle_event: "drill" };
   const running = run(process.execPath, [main, ...options.split(" "), ...command], root, env);
   onTestFinished(() => end(running));

@@ -28,7 +28,7 @@ Exit code 0: no false failure, missed bug or inconclusive drill of a correct var
 64: invalid options.
 `;
 
-const DRILL = join(import.meta.dirname, "../../../apps/playground/src/drill/main.ts");
+const DRILL = join(import.meta.dirname, "../../../apps/drill/src/main.ts");
 /** A drill uses most of its CPU time while it starts, so the first ones start this far apart. */
 const STAGGER_MS = 10_000;
 

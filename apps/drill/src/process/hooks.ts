@@ -1,6 +1,6 @@
 /** Runs the shell commands of `--setup` and `--load`. */
 import { setTimeout } from "node:timers/promises";
-import { nowUs } from "../../base/clock.ts";
+import { nowUs } from "@raftarium/app-playground/base/clock";
 import type { Launcher } from "./launcher.ts";
 import { OutputLog } from "./output-log.ts";
 

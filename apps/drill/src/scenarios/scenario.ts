@@ -1,6 +1,6 @@
 /** The contract between the drill's run loop and its scenarios. */
 import type { FindingKind } from "@raftarium/drill";
-import type { Playground } from "../../playground.ts";
+import type { Playground } from "@raftarium/app-playground/playground";
 
 /** The program under test. The run loop owns its process. */
 export interface Program {

@@ -2,7 +2,7 @@
 import { Detector, keyText, rangeText, type ClientModel } from "@raftarium/drill";
 import type { ClientFaultAction } from "@raftarium/faults";
 import { processClientId, type ClientIdentity, type Observation } from "@raftarium/observer";
-import { nowUs } from "../../base/clock.ts";
+import { nowUs } from "@raftarium/app-playground/base/clock";
 import type { DrillContext, Profile } from "./scenario.ts";
 
 /** Limits the number of a program's clients, each of which needs its own fault. */

@@ -15,8 +15,8 @@ import {
 } from "@raftarium/drill";
 import type { ClientFaultAction } from "@raftarium/faults";
 import { Code, ConnectError } from "@connectrpc/connect";
-import { nowUs, sleep } from "../../base/clock.ts";
-import type { Cluster } from "../../cluster/cluster.ts";
+import { nowUs, sleep } from "@raftarium/app-playground/base/clock";
+import type { Cluster } from "@raftarium/app-playground/cluster/cluster";
 import { Canary } from "./canary.ts";
 import type { Prober, ProtectedKeys } from "./probes.ts";
 import type { DrillContext, Finding, Scenario, ScenarioResult } from "./scenario.ts";

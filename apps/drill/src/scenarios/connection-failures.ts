@@ -1,6 +1,6 @@
 /** The scenarios in which the program's connections fail while the cluster keeps working. */
 import { SECOND_US, secondsText } from "@raftarium/drill";
-import { nowUs } from "../../base/clock.ts";
+import { nowUs } from "@raftarium/app-playground/base/clock";
 import { requireActivity, requireWatch } from "./cluster-failures.ts";
 import { NotExercised, type Script } from "./run.ts";
 

@@ -2,7 +2,7 @@
 import { fileURLToPath } from "node:url";
 import { enableCodeCache } from "@raftarium/system";
 
-const root = fileURLToPath(new URL("../../../..", import.meta.url));
+const root = fileURLToPath(new URL("../../..", import.meta.url));
 
 // The node processes inherit the compile cache.
 process.env["NODE_COMPILE_CACHE"] = enableCodeCache();
@@ -16,7 +16,7 @@ if (userDirectory !== undefined && ["drill", "raftarium"].includes(script)) {
 
 const [{ drill }, { checkoutAssets }] = await Promise.all([
   import("./command.ts"),
-  import("../checkout.ts"),
+  import("@raftarium/app-playground/checkout"),
 ]);
 await drill(process.argv.slice(2), {
   commandName: "pnpm drill",

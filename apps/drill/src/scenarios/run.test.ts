@@ -3,9 +3,9 @@ import { agentClientId, processClientId } from "@raftarium/observer";
 import type { ClientEvent, ObservationBody } from "@raftarium/observer";
 import { clusterOf } from "@raftarium/observer/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { nowUs } from "../../base/clock.ts";
-import type { ObservationStream } from "../../observations/observation-stream.ts";
-import type { Playground } from "../../playground.ts";
+import { nowUs } from "@raftarium/app-playground/base/clock";
+import type { ObservationStream } from "@raftarium/app-playground/observations/observation-stream";
+import type { Playground } from "@raftarium/app-playground/playground";
 import { createDrill, type Program, type ScenarioResult } from "./index.ts";
 
 const [PID, DAEMON_PID, OTHER_PID] = [70, 71, 99];

@@ -6,10 +6,10 @@ import { join } from "node:path";
 import type { ClientFinding } from "@raftarium/observer";
 import { RecordingError, openRecording, recordingFile } from "@raftarium/recording/file";
 import { UsageError } from "@raftarium/system/command-line";
-import type { WebUi } from "../gateway.ts";
-import { listenOnLocalhost, type Listener } from "../http/localhost.ts";
-import { checkOrigin } from "../http/origin-guard.ts";
-import type { ObservationStream } from "../observations/observation-stream.ts";
+import type { WebUi } from "@raftarium/app-playground/gateway";
+import { listenOnLocalhost, type Listener } from "@raftarium/app-playground/http/localhost";
+import { checkOrigin } from "@raftarium/app-playground/http/origin-guard";
+import type { ObservationStream } from "@raftarium/app-playground/observations/observation-stream";
 import type { Finding } from "./scenarios/index.ts";
 
 /** The port of `--open`. It is fixed, so that a link in a report from CI works on any computer. */

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { OPERATOR_VARIABLE } from "@raftarium/protocol/headers";
-import { nowUs } from "../../base/clock.ts";
+import { nowUs } from "@raftarium/app-playground/base/clock";
 import { environmentFor, expandPlaceholders, requireExecutable } from "./environment.ts";
 import { runSetup, startLoad } from "./hooks.ts";
 import { createLauncher } from "./launcher.ts";

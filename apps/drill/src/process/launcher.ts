@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { startWatchdog } from "@raftarium/supervisor";
-import { sleep } from "../../base/clock.ts";
+import { sleep } from "@raftarium/app-playground/base/clock";
 import type { OutputLog } from "./output-log.ts";
 import { MARKER_VARIABLE, ProcessTree, ownStartTicks } from "./process-tree.ts";
 

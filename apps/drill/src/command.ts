@@ -5,7 +5,7 @@ import { constants as osConstants } from "node:os";
 import { dirname, relative } from "node:path";
 import { ignoreOutputErrors, onLauncherExit, printLine } from "@raftarium/system";
 import { UsageError, runCommand, shellQuote } from "@raftarium/system/command-line";
-import type { Assets } from "../assets.ts";
+import type { Assets } from "@raftarium/app-playground/assets";
 import { STDOUT, parseDrillOptions, type DrillOptions } from "./options.ts";
 import { requireExecutable } from "./process/environment.ts";
 import { VIEWER_PORT, latestRecording, loadRecording, serveRecording } from "./recordings.ts";

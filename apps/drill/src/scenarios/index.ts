@@ -1,5 +1,5 @@
 /** The drill's scenarios, and the object that runs them. */
-import { nowUs } from "../../base/clock.ts";
+import { nowUs } from "@raftarium/app-playground/base/clock";
 import {
   CLUSTER_RESTART,
   ISOLATED_NODE,

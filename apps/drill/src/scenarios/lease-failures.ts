@@ -1,6 +1,6 @@
 /** The scenarios in which the program loses its leases. */
 import { SECOND_US, renewalIntervalUs, secondsText, type Lease } from "@raftarium/drill";
-import { nowUs } from "../../base/clock.ts";
+import { nowUs } from "@raftarium/app-playground/base/clock";
 import { NotExercised, type Run, type Script } from "./run.ts";
 
 /** The drill lets a lease with at most this TTL expire, and revokes a longer one. */

@@ -1,6 +1,6 @@
 /** The scenarios in which nodes or the links between them fail. */
 import { SECOND_US, secondsText } from "@raftarium/drill";
-import { nowUs } from "../../base/clock.ts";
+import { nowUs } from "@raftarium/app-playground/base/clock";
 import { NotExercised, type Run, type Script } from "./run.ts";
 
 /** Nodes end the streams that require a leader after about 5 s, and a busy loop needs 4 s to show. */

@@ -1,6 +1,6 @@
 /** Waits until a program that was just started has connected and has settled. */
 import { SECOND_US, type ClientModel } from "@raftarium/drill";
-import { sleep } from "../../base/clock.ts";
+import { sleep } from "@raftarium/app-playground/base/clock";
 import type { DrillContext, Startup } from "./scenario.ts";
 import { profileOf, type Subject } from "./subject.ts";
 

@@ -1,7 +1,7 @@
 /** The process of the program under test, across its restarts. */
 import { processClientId } from "@raftarium/observer";
 import { UsageError } from "@raftarium/system/command-line";
-import { sleep } from "../../base/clock.ts";
+import { sleep } from "@raftarium/app-playground/base/clock";
 import type { Program } from "../scenarios/scenario.ts";
 import { requireExecutable } from "./environment.ts";
 import type { Job, Launcher } from "./launcher.ts";
