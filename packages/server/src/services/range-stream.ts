@@ -1,21 +1,25 @@
 /** Implements KV.RangeStream, which returns a range at one revision in chunks of bounded size. */
-import type { MessageInitShape } from "@bufbuild/protobuf";
+import { fromBinary, type MessageInitShape } from "@bufbuild/protobuf";
+import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { status as Status } from "@grpc/grpc-js";
 import {
   KV,
   RangeRequest_SortOrder as Order,
   RangeRequest_SortTarget as Target,
+  RangeResponseSchema,
   type RangeRequest,
   type RangeResponse,
   type RangeStreamResponseSchema,
 } from "@raftarium/protocol/etcd";
 import {
+  encodeResponse,
   toStatusError,
   type MethodHandler,
   type StatusError,
   type ServerStreamCall,
 } from "@raftarium/grpc";
-import { failed } from "../base/errors.ts";
+import { rangeFromWire } from "@raftarium/protocol/kv";
+import { failed, kvFailure } from "../base/errors.ts";
 import { callInternally } from "../rpc/inner-call.ts";
 
 /**
@@ -25,14 +29,13 @@ const CHUNK_BYTES = 1024 * 1024;
 const FIRST_CHUNK_KEYS = 100;
 
 type Call = ServerStreamCall<RangeRequest, MessageInitShape<typeof RangeStreamResponseSchema>>;
+type RangeHandler = MethodHandler<typeof KV.method.range>;
 
-/** @param range the Range handler, which is called once for each chunk */
-export function rangeStream(
-  range: MethodHandler<typeof KV.method.range>,
-): MethodHandler<typeof KV.method.rangeStream> {
+export function rangeStream(range: RangeHandler): MethodHandler<typeof KV.method.rangeStream> {
   return (call) => {
     const refused = unsupportedOptionError(call.request);
     if (refused !== null) return call.end(refused);
+    const send = call.request.sortTarget === Target.KEY ? sendInKeyOrder : sendSorted;
     send(call, range).then(
       () => call.end(),
       (error: unknown) => call.end(toStatusError(error)),
@@ -40,26 +43,26 @@ export function rangeStream(
   };
 }
 
-/**
- * Returns an error for options that RangeStream does not support. Each chunk starts after the last
- * key of the previous one, so only key order gives a correct result.
- */
+/** Returns an error for the options that etcd rejects. It accepts any sort target without an order. */
 function unsupportedOptionError(request: RangeRequest): StatusError | null {
+  const parsed = rangeFromWire(request);
+  if ("ok" in parsed) return kvFailure(parsed);
   const { sortOrder, sortTarget, minModRevision, maxModRevision } = request;
-  const isByKey =
-    sortTarget === Target.KEY && (sortOrder === Order.NONE || sortOrder === Order.ASCEND);
+  const isDefaultOrder =
+    sortOrder === Order.NONE || (sortOrder === Order.ASCEND && sortTarget === Target.KEY);
   const filters = [
     minModRevision,
     maxModRevision,
     request.minCreateRevision,
     request.maxCreateRevision,
   ];
-  const feature = isByKey ? "revision filters" : "custom sort orders";
-  if (isByKey && filters.every((revision) => revision === 0n)) return null;
+  const feature = isDefaultOrder ? "revision filters" : "custom sort orders";
+  if (isDefaultOrder && filters.every((revision) => revision === 0n)) return null;
   return failed(Status.UNIMPLEMENTED, `RangeStream does not support ${feature}`);
 }
 
-async function send(call: Call, range: MethodHandler<typeof KV.method.range>): Promise<void> {
+/** Reads one chunk at a time, each starting after the last key of the previous one. */
+async function sendInKeyOrder(call: Call, range: RangeHandler): Promise<void> {
   const wanted = call.request.limit > 0n ? Number(call.request.limit) : Infinity;
   let { key, revision, serializable } = call.request;
   let header: RangeResponse["header"];
@@ -91,4 +94,42 @@ async function send(call: Call, range: MethodHandler<typeof KV.method.range>): P
     const bytes = kvs.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 1);
     keys = Math.min(Math.ceil((kvs.length * CHUNK_BYTES) / bytes), 100 * kvs.length, wanted - sent);
   }
+}
+
+/**
+ * Reads the range at once, because sorting needs all of it. The handler gets the stream's own call,
+ * so the result counts as an unread response until the stream is closed.
+ */
+async function sendSorted(call: Call, range: RangeHandler): Promise<void> {
+  const encoded = await new Promise<Uint8Array>((resolve, reject) => {
+    range(call, (error, response) => {
+      if (error === null) resolve(encodeResponse(RangeResponseSchema, response!));
+      else reject(error);
+    });
+  });
+  for (const chunk of splitResponse(encoded)) {
+    if (call.cancelled) return;
+    const rangeResponse = fromBinary(RangeResponseSchema, chunk);
+    await new Promise<void>((resolve) => call.write({ rangeResponse }, resolve));
+  }
+}
+
+/**
+ * Splits an encoded RangeResponse between key-value pairs, so that each part is a RangeResponse too.
+ * `RangeResponseEncoder` writes the other fields after the pairs, which puts them in the last part.
+ */
+function* splitResponse(encoded: Uint8Array): Generator<Uint8Array> {
+  const reader = new BinaryReader(encoded);
+  let start = 0;
+  while (reader.pos < reader.len) {
+    const fieldStart = reader.pos;
+    const [field, wireType] = reader.tag();
+    if (wireType === WireType.Varint) reader.uint64();
+    else reader.bytes();
+    if (field !== RangeResponseSchema.field.kvs.number || fieldStart - start < CHUNK_BYTES)
+      continue;
+    yield encoded.subarray(start, fieldStart);
+    start = fieldStart;
+  }
+  yield encoded.subarray(start);
 }
