@@ -82,3 +82,15 @@ test("a watch throws on compaction and on errors that are not retryable", async 
   const denied = { created: true, canceled: true, cancelReason: "etcdserver: permission denied" };
   await expect(take(watch(scripted([denied]).client, { key }), 1)).rejects.toThrow("denied");
 });
+
+test.each(["", "rpc error: code = Unauthenticated desc = "])(
+  "a watch that is refused for an expired token is opened again (prefix '%s')",
+  async (prefix) => {
+    const cancelReason = `${prefix}etcdserver: invalid auth token`;
+    const { client } = scripted(
+      [{ created: true, canceled: true, cancelReason }],
+      [{ created: true }, { events: [put(4n)] }],
+    );
+    expect(await take(watch(client, { key }), 1)).toEqual([4n]);
+  },
+);

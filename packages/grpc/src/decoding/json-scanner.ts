@@ -17,7 +17,7 @@ const LARGE_INTEGER_LENGTH = 16;
 /** The payload bytes that one character of a string stands for, in base64. */
 const BYTES_PER_CHARACTER = 3 / 4;
 
-const [QUOTE, BACKSLASH, COMMA, COLON, SPACE] = [0x22, 0x5c, 0x2c, 0x3a, 0x20];
+const [QUOTE, BACKSLASH, COMMA, COLON, SPACE, LETTER_U] = [0x22, 0x5c, 0x2c, 0x3a, 0x20, 0x75];
 const [OPEN_OBJECT, CLOSE_OBJECT, OPEN_ARRAY, CLOSE_ARRAY] = [0x7b, 0x7d, 0x5b, 0x5d];
 
 export interface ScannedJson {
@@ -144,13 +144,24 @@ class JsonScanner {
     const body = this.#body;
     const start = this.at + 1;
     let end = body.indexOf(QUOTE, start);
-    // Only a string with an escaped quote is read byte by byte.
-    if (end > start && body[end - 1] === BACKSLASH) {
-      const last = Math.min(body.length, start + this.#cost.payloadBytesLeft / BYTES_PER_CHARACTER);
-      for (end = start; end <= last && body[end] !== QUOTE;) end += body[end] === BACKSLASH ? 2 : 1;
+    if (end < 0) end = body.length;
+    let characters = end - start;
+    // Only a string with escapes is read byte by byte. An escape counts as one character, because
+    // some encoders escape the `/` or the `+` of base64.
+    if (body.subarray(start, end).includes(BACKSLASH)) {
+      const charactersMax = this.#cost.payloadBytesLeft / BYTES_PER_CHARACTER;
+      [end, characters] = [start, 0];
+      for (
+        ;
+        characters <= charactersMax && end < body.length && body[end] !== QUOTE;
+        characters += 1
+      ) {
+        if (body[end] !== BACKSLASH) end += 1;
+        else end += body[end + 1] === LETTER_U ? "\\u0000".length : 2;
+      }
     }
-    this.#cost.addPayload(((end < 0 ? body.length : end) - start) * BYTES_PER_CHARACTER);
-    this.at = end < 0 ? body.length : end;
+    this.#cost.addPayload(characters * BYTES_PER_CHARACTER);
+    this.at = Math.min(end, body.length);
     this.#expect(QUOTE);
     return end - start;
   }

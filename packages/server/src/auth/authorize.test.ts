@@ -12,6 +12,7 @@ import { SEQUENCE_HEADER, SESSION_HEADER, TOKEN_HEADER } from "@raftarium/protoc
 import { RenewalService, SessionService, TokenService } from "@raftarium/protocol/machine";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { failed } from "../base/errors.ts";
+import { messageOfCancelReason } from "../testing/auth.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 import { requirementOf } from "./permissions.ts";
 
@@ -97,7 +98,7 @@ function errorOf(method: DescMethod, request: object, user: string): Promise<str
       : callBidiStream(client, method as never, settings);
   return new Promise((resolve) => {
     call.on("data", (response: { readonly cancelReason?: string }) => {
-      resolve(response.cancelReason ?? "");
+      resolve(messageOfCancelReason(response.cancelReason));
       call.cancel();
     });
     call.on("error", ({ details }: ServiceError) => resolve(details));

@@ -3,7 +3,7 @@ import { Metadata, status as Status } from "@grpc/grpc-js";
 import { Auth } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
-import { rejectionOf } from "../testing/scripted-node.ts";
+import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
 import { ROOT_LOGIN, serveWithAuth, withToken } from "../testing/auth.ts";
 import { Passwords } from "./passwords.ts";
 
@@ -119,4 +119,11 @@ test("the password queue skips abandoned requests, and a full queue asks for a r
     { reason: { code: Status.UNAVAILABLE } },
   ]);
   expect(await passwords.hash("a", never)).toContain("$scrypt$");
+});
+
+test("a user without a password can be added with a hash of any format", async () => {
+  await using node = await serveScriptedNode(1);
+  const user = { name: "ann", hashedPassword: BCRYPT_HASH, options: { noPassword: true } };
+  await callUnary(node.client, userAdd, user);
+  expect(node.machine.users().get("ann")).toMatchObject({ password: "" });
 });

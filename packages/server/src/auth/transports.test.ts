@@ -30,6 +30,7 @@ import { parseConfig } from "../config/load.ts";
 import { HttpConnections } from "../http/connections.ts";
 import { listenForConnections, splitByProtocol } from "../net/port.ts";
 import type { ServiceHost } from "../services/index.ts";
+import { messageOfCancelReason } from "../testing/auth.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 import { certifiedName, createTlsListener } from "../net/tls-listener.ts";
 import { openCertificates } from "../net/tls-certificates.ts";
@@ -265,7 +266,7 @@ function byGrpc({ tlsAddress }: SecureNode, credential: Credential, isCompressed
           ? callServerStream(client, method as never, request as never, settings)
           : callBidiStream(client, method as never, settings);
       call.on("error", fail).on("data", ({ cancelReason }: { readonly cancelReason?: string }) => {
-        resolve(cancelReason || OK);
+        resolve(messageOfCancelReason(cancelReason) || OK);
         call.cancel();
       });
       if (method.methodKind === "bidi_streaming") {
@@ -293,7 +294,7 @@ function byJson({ tlsAddress }: SecureNode, credential: Credential): Send {
     const [line] = (await once(lines, "line")) as [string];
     if (method.methodKind !== "unary") response.destroy();
     const { message, error, result } = JSON.parse(line) as JsonResponse;
-    return message ?? error?.message ?? result?.cancel_reason ?? OK;
+    return message ?? error?.message ?? (messageOfCancelReason(result?.cancel_reason) || OK);
   };
 }
 

@@ -3,6 +3,7 @@ import { status as Status, type Metadata, type ServiceError } from "@grpc/grpc-j
 import { bytesOf, encodeCommand, textOf, type UsersRequest } from "@raftarium/kv";
 import { Auth, KV, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
 import { callBidiStream, callUnary } from "@raftarium/grpc";
+import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { expect, test } from "vitest";
 import { ROOT_LOGIN, addRoot, serveWithAuth, withToken } from "../testing/auth.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
@@ -49,7 +50,9 @@ test("enabling auth makes an anonymous watcher reconnect, and the watch resumes 
   const asRoot = await withToken(node, ROOT_LOGIN);
   await put(node, "after", asRoot);
   expect(await watch.next()).toBe("UNAVAILABLE");
-  expect((await openWatch(node, undefined, 2n)).first).toBe("etcdserver: user name is empty");
+  expect((await openWatch(node, undefined, 2n)).first).toBe(
+    "rpc error: code = InvalidArgument desc = etcdserver: user name is empty",
+  );
   expect(await (await openWatch(node, asRoot, 2n)).next()).toBe("after");
 });
 
@@ -61,9 +64,24 @@ test("an open watch survives password changes, but a token from before them cann
     await put(node, password, asRoot);
     expect(await watch.next()).toBe(password);
   }
-  expect(await watch.create()).toBe("etcdserver: revision of auth store is old");
+  expect(await watch.create()).toBe(
+    "rpc error: code = InvalidArgument desc = etcdserver: revision of auth store is old",
+  );
   await callUnary(node.client, method.userRevokeRole, { name: "ann", role: "root" }, asRoot);
   expect(await watch.next()).toBe("etcdserver: permission denied");
+});
+
+test("a refused watch has the text of etcd's gRPC error as its cancel reason", async () => {
+  await using node = await serveWithAuth();
+  await callUnary(node.client, method.userAdd, ANN, await withToken(node, ROOT_LOGIN));
+  const options = await withToken(node, ANN);
+  expect((await openWatch(node, options)).first).toBe(
+    "rpc error: code = PermissionDenied desc = etcdserver: permission denied",
+  );
+  options.metadata.set(TOKEN_HEADER, "nonsense");
+  expect((await openWatch(node, options)).first).toBe(
+    "rpc error: code = Unauthenticated desc = etcdserver: invalid auth token",
+  );
 });
 
 test("deleting a user cancels the user's watches", async () => {

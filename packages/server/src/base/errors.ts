@@ -69,6 +69,13 @@ export function adviceOf(error: Pick<ServiceError, "metadata">): string | undefi
   return error.metadata?.get(ADVICE_HEADER)[0]?.toString();
 }
 
+/** Converts a gRPC status name such as `NOT_FOUND` to Go's spelling, `NotFound`. */
+export function goStatusName(code: string): string {
+  if (code === "OK") return code;
+  if (code === "CANCELLED") return "Canceled";
+  return code.toLowerCase().replace(/(?:^|_)([a-z])/g, (_, first: string) => first.toUpperCase());
+}
+
 export const TEXT = REFUSALS;
 
 const CODES: Readonly<Record<KvErrorCode, Status>> = {

@@ -38,10 +38,10 @@ export function alarmHandler(parts: AlarmParts): ServiceHandlers<typeof Maintena
   const { hosted, writes, quota } = parts;
   return (call, done) => {
     const { action, alarm, memberID: memberId } = call.request;
-    if (
-      !Object.values<number>(Action).includes(action) ||
-      !Object.values<number>(AlarmType).includes(alarm)
-    ) {
+    // As in etcd, listing or disarming an unknown type is valid, and finds no alarm.
+    const raisesUnknownType =
+      action === Action.ACTIVATE && !Object.values<number>(AlarmType).includes(alarm);
+    if (!Object.values<number>(Action).includes(action) || raisesUnknownType) {
       const text = `raftarium: expected an alarm action and type of 0 to 2, got ${action} and ${alarm}`;
       return done(failed(Status.INVALID_ARGUMENT, text));
     }
@@ -62,7 +62,7 @@ export function alarmHandler(parts: AlarmParts): ServiceHandlers<typeof Maintena
 /** Defines a request that changes no alarm. The leader serves it, because only it knows all disks. */
 function listKind(parts: AlarmParts, request: AlarmRequest): AlarmKind<null> {
   const { host, hosted, headers } = parts;
-  const { action, alarm, memberID } = request;
+  const { action, alarm } = request;
   return {
     method,
     describe: () => "list the alarms",
@@ -73,13 +73,10 @@ function listKind(parts: AlarmParts, request: AlarmRequest): AlarmKind<null> {
     ownCall: true,
     toResponse() {
       const active = action === Action.GET ? activeAlarms(host, hosted, hosted.node.status()) : [];
+      // As in etcd, the request's member id does not filter the list.
       const alarms = active
         .map(alarmToWire)
-        .filter(
-          (each) =>
-            (alarm === AlarmType.NONE || alarm === each.alarm) &&
-            (memberID === 0n || memberID === each.memberID),
-        );
+        .filter((each) => alarm === AlarmType.NONE || alarm === each.alarm);
       const revision = hosted.kind === "kv" ? hosted.machine.stats().revision : 0;
       return (
         fullDiskError(parts, request) ?? { header: headerToWire(revision, headers.now()), alarms }
@@ -119,7 +116,8 @@ function changeKind(
 /** Returns an error if the request disarms the alarm of a disk that is still full. */
 function fullDiskError({ host, hosted }: AlarmParts, request: AlarmRequest): StatusError | null {
   const { action, alarm, memberID } = request;
-  if (action !== Action.DEACTIVATE || alarm === AlarmType.CORRUPT) return null;
+  const coversDisks = alarm === AlarmType.NONE || alarm === AlarmType.NOSPACE;
+  if (action !== Action.DEACTIVATE || !coversDisks) return null;
   const full = fullDisks(host, hosted.node.status()).filter(
     (id) => memberID === 0n || memberID === BigInt(id),
   );

@@ -225,8 +225,9 @@ export class AuthService {
       const { $typeName: _, password, hashedPassword, ...fields } = request;
       if (password === "" && hashedPassword !== "") {
         // The request is already hashed, as when a follower has hashed the password and forwarded
-        // the request.
-        return isHash(hashedPassword) ? handle(call, done) : done(UNSUPPORTED_HASH);
+        // the request. A user without a password has no use for the hash.
+        const isAccepted = isHash(hashedPassword) || request.options?.noPassword === true;
+        return isAccepted ? handle(call, done) : done(UNSUPPORTED_HASH);
       }
       const proceed = (hash: string): void => {
         const hashed = create(input, { ...fields, hashedPassword: hash } as never);
@@ -267,6 +268,7 @@ interface WithPassword {
   readonly $typeName: string;
   readonly password: string;
   readonly hashedPassword: string;
+  readonly options?: { readonly noPassword: boolean };
 }
 
 const SECRET_BYTES = 32;

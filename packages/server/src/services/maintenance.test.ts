@@ -37,7 +37,7 @@ test("a full disk raises a NOSPACE alarm until space is freed", async () => {
   expect(await alarm()).toEqual(raised);
   expect(await alarm({ alarm: AlarmType.NOSPACE, memberID: 2n })).toEqual(raised);
   expect(await alarm({ alarm: AlarmType.CORRUPT })).toEqual([]);
-  expect(await alarm({ memberID: 3n })).toEqual([]);
+  expect(await alarm({ memberID: 3n })).toEqual(raised);
   expect(await callUnary(node.client, Maintenance.method.status, {})).toMatchObject({
     errors: ["memberID:2 alarm:NOSPACE"],
   });

@@ -82,11 +82,13 @@ test.for(EXAMPLES.map(titled))("%s", async ([, example]) => {
 });
 
 test.for(EXAMPLES.filter(({ field }) => field.enum !== undefined).map(titled))(
-  "%s rejects an unknown enum value",
+  "%s rejects an unknown enum value, unless etcd defines its effect",
   async ([, example]) => {
     const isList = example.field.fieldKind === "list";
-    const { error } = await outcomeOf(example, isList ? [UNKNOWN_ENUM_VALUE] : UNKNOWN_ENUM_VALUE);
-    expect(error).not.toBe(null);
+    const outcome = await outcomeOf(example, isList ? [UNKNOWN_ENUM_VALUE] : UNKNOWN_ENUM_VALUE);
+    const { unknownValue } = example.decision!;
+    if (unknownValue === undefined) expect(outcome.error).not.toBe(null);
+    else expect(outcome).toEqual(await outcomeOf(example, unknownValue.actsAs));
   },
 );
 

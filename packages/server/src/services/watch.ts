@@ -23,7 +23,7 @@ import {
 } from "@raftarium/protocol/etcd";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { WatchResponseEncoder, type WatchEventBatch } from "@raftarium/protocol/watch-codec";
-import { failureOf, exclusionErrorOf, failed } from "../base/errors.ts";
+import { failureOf, exclusionErrorOf, failed, goStatusName } from "../base/errors.ts";
 import { clientOf } from "../rpc/client-info.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
 import type { Requests } from "../rpc/request.ts";
@@ -197,7 +197,7 @@ export class WatchCallStream extends WatchStream<WatchEventBatch> {
   *#handle({ requestUnion: { case: kind, value } }: WatchRequest): Steps<void> {
     if (this.isClosed) return;
     const { unreadCount } = this.#account;
-    if (kind === "createRequest") this.#createFromWire(value);
+    if (kind === "createRequest") this.create(creationFromWire(value));
     else if (kind === "cancelRequest") this.cancel(value.watchId);
     else if (kind === "progressRequest") this.requestProgress();
     // Responses to requests cannot be dropped and built again, so their source is paused instead.
@@ -220,16 +220,6 @@ export class WatchCallStream extends WatchStream<WatchEventBatch> {
       (range) =>
         authenticator.authorizePrincipal(principal, { kind: "range", ...range })?.details ?? null,
     );
-  }
-
-  #createFromWire(request: WatchCreateRequest): void {
-    const unknown = request.filters.find(
-      (filter) => !Object.values<number>(Filter).includes(filter),
-    );
-    if (unknown === undefined) return this.create(creationFromWire(request));
-    const cancelReason = `raftarium: expected the filter NOPUT or NODELETE, got ${unknown}`;
-    const { revision } = this.watches;
-    this.send({ revision, watchId: -1n, created: true, canceled: true, cancelReason });
   }
 
   end(reason: StatusError): void {
@@ -257,8 +247,12 @@ function senderTo(
       reserve: (bytes) => memory.reserve(peer, bytes),
       release: (bytes) => memory.release(peer, bytes),
     },
-    refusal: (range: KeyRange) =>
-      requests.authenticator.authorize(call, { kind: "range", ...range })?.details ?? null,
+    refusal(range: KeyRange) {
+      const error = requests.authenticator.authorize(call, { kind: "range", ...range });
+      if (error === null) return null;
+      // etcd sends the text of a Go gRPC error, and some clients compare all of it.
+      return `rpc error: code = ${goStatusName(Status[error.code])} desc = ${error.details}`;
+    },
     begin: (withPrevious) => encoder.begin(withPrevious),
     send(notice: WatchNotice, onConsumed) {
       call.tapNotice?.(notice);
@@ -273,6 +267,7 @@ function senderTo(
   };
 }
 
+/** Converts a request from its wire form. As in etcd, an unknown filter is ignored. */
 function creationFromWire({ filters, startRevision, ...creation }: WatchCreateRequest) {
   return {
     ...creation,

@@ -12,6 +12,7 @@ import {
   type RequestListener,
 } from "./metric-sources.ts";
 import { API_VERSION } from "../base/api-version.ts";
+import { goStatusName } from "../base/errors.ts";
 
 const SERVICES: readonly DescService[] = [KV, Watch, Lease, Cluster, Maintenance, Auth];
 
@@ -21,11 +22,14 @@ export function addEtcdMetrics(registry: Registry, sources: MetricSources): Requ
   const registers = [registry];
   const gauges: Readonly<Record<string, readonly [help: string, read: () => number]>> = {
     server_has_leader: [
-      "1 while this node knows a leader",
+      "Whether this node knows a leader",
       () => Number(node.status().leaderId !== null),
     ],
-    server_is_leader: ["1 while this node leads", () => Number(node.status().role === "leader")],
-    server_is_learner: ["1 while this node is a learner", () => Number(isLearner(node.status()))],
+    server_is_leader: [
+      "Whether this node is the leader",
+      () => Number(node.status().role === "leader"),
+    ],
+    server_is_learner: ["Whether this node is a learner", () => Number(isLearner(node.status()))],
     server_proposals_committed_total: ["Commit index", () => node.status().commitIndex],
     server_proposals_applied_total: ["Applied index", () => node.status().appliedIndex],
     mvcc_db_total_size_in_bytes: [
@@ -44,7 +48,7 @@ export function addEtcdMetrics(registry: Registry, sources: MetricSources): Requ
   for (const [name, [help, read]] of Object.entries(gauges)) {
     addGauge(registry, `etcd_${name}`, help, read);
   }
-  const version = { name: "etcd_server_version", help: "1 for the version of etcd's API" };
+  const version = { name: "etcd_server_version", help: "Version of etcd's API, as a label" };
   new Gauge({ ...version, labelNames: ["server_version"], registers }).set(
     { server_version: API_VERSION },
     1,
@@ -146,18 +150,11 @@ function addRequestMetrics(registry: Registry): RequestListener {
     const grpc_service = serviceOf.get(method);
     if (grpc_service === undefined) return;
     const labels = { grpc_type: "unary", grpc_service, grpc_method: method };
-    handled.inc({ ...labels, grpc_code: goName(code) });
+    handled.inc({ ...labels, grpc_code: goStatusName(code) });
     handling.observe(labels, seconds);
   };
 }
 
 function isLearner({ id, configuration }: ReturnType<MetricSources["node"]["status"]>): boolean {
   return configuration.learners.includes(id);
-}
-
-/** Converts a gRPC status name such as `NOT_FOUND` to Go's spelling, `NotFound`. */
-function goName(code: string): string {
-  if (code === "OK") return code;
-  if (code === "CANCELLED") return "Canceled";
-  return code.toLowerCase().replace(/(?:^|_)([a-z])/g, (_, first: string) => first.toUpperCase());
 }

@@ -31,3 +31,8 @@ export async function withToken(
   metadata.set(TOKEN_HEADER, token);
   return { metadata };
 }
+
+/** Returns the message of the gRPC error that a refused watch's `cancel_reason` quotes. */
+export function messageOfCancelReason(cancelReason = ""): string {
+  return cancelReason.replace(/^rpc error: code = \w+ desc = /, "");
+}

@@ -20,6 +20,8 @@ export interface Decision {
   readonly base: JsonObject;
   readonly setup?: Setup | undefined;
   readonly reason?: string;
+  /** Set for an enum field whose unknown values are accepted, as in etcd. */
+  readonly unknownValue?: { readonly actsAs: JsonValue };
 }
 
 type Decisions = Readonly<Record<string, Decision>>;
@@ -66,7 +68,6 @@ export const DECISIONS: Decisions = {
   "RangeRequest.min_create_revision": implemented(3, ALL),
   "RangeRequest.max_create_revision": implemented(3, ALL),
   "RangeStream RangeRequest.sort_order": rejected("DESCEND", ALL),
-  "RangeStream RangeRequest.sort_target": rejected("VALUE", ALL),
   "RangeStream RangeRequest.min_mod_revision": rejected(4, ALL),
   "RangeStream RangeRequest.max_mod_revision": rejected(4, ALL),
   "RangeStream RangeRequest.min_create_revision": rejected(3, ALL),
@@ -112,7 +113,10 @@ export const DECISIONS: Decisions = {
   "WatchCreateRequest.range_end": implemented(z, { key: a, startRevision: 2 }),
   "WatchCreateRequest.start_revision": implemented(2, ALL),
   "WatchCreateRequest.progress_notify": implemented(true, ALL),
-  "WatchCreateRequest.filters": implemented(["NOPUT"], HISTORY),
+  "WatchCreateRequest.filters": {
+    ...implemented(["NOPUT"], HISTORY),
+    unknownValue: { actsAs: [] },
+  },
   "WatchCreateRequest.prev_kv": implemented(true, HISTORY),
   "WatchCreateRequest.watch_id": implemented(3, ALL),
   "WatchCreateRequest.fragment": implemented(
@@ -154,8 +158,11 @@ export const DECISIONS: Decisions = {
   "MemberPromoteRequest.ID": implemented(4),
 
   "AlarmRequest.action": implemented("ACTIVATE", { alarm: "NOSPACE" }),
-  "AlarmRequest.memberID": implemented(2, {}, "full-disk"),
-  "AlarmRequest.alarm": implemented("CORRUPT", {}, "full-disk"),
+  "AlarmRequest.memberID": implemented(2, { action: "ACTIVATE", alarm: "NOSPACE" }),
+  "AlarmRequest.alarm": {
+    ...implemented("CORRUPT", {}, "full-disk"),
+    unknownValue: { actsAs: "CORRUPT" },
+  },
   "HashKVRequest.revision": implemented(2),
   "MoveLeaderRequest.targetID": implemented(3, { targetID: 2 }),
   "DowngradeRequest.action": rejected("ENABLE", { action: "CANCEL", version: "3.6" }),
