@@ -37,6 +37,13 @@ const put = ({ client }: Member, lease = 0n): Promise<unknown> =>
 const runningExcept = (member: Member): Member[] =>
   cluster.members.filter((other) => other !== member && other.process !== null);
 
+test("no HELP text looks like a sample to a script that searches for a name and a value", async () => {
+  const text = await (await fetch(`http://${cluster.members[0]!.address}/metrics`)).text();
+  const helpLines = text.split("\n").filter((line) => line.startsWith("# HELP "));
+  expect(helpLines).toContainEqual(expect.stringContaining("etcd_server_is_leader"));
+  expect(helpLines.filter((line) => /_\w+ [-+]?\d/.test(line))).toEqual([]);
+});
+
 test("a forwarded write is counted once, and a write that the store rejects is not counted as a failed proposal", async () => {
   const leader = await cluster.leader();
   const follower = runningExcept(leader)[0]!;

@@ -246,6 +246,28 @@ test("the Kubernetes manifest's readiness probe needs a leader, and its bootstra
   expect((await request(path))[0]).toBe(503);
 });
 
+test("an unknown path gets 404 for any method, and only /metrics is served for other methods than GET", async () => {
+  const { port } = await serve();
+  const paths = ["/v3alpha/kv/range", "/livez/other", "/version", "/health", "/readyz", "/metrics"];
+  for (const method of ["HEAD", "POST"]) {
+    const responses = paths.map((path) => fetch(`http://127.0.0.1:${port}${path}`, { method }));
+    const statuses = (await Promise.all(responses)).map(({ status }) => status);
+    // The status 500 comes from this test's metrics.
+    expect(statuses).toEqual([404, 404, 405, 405, 405, 500]);
+  }
+});
+
+test("JSON escapes do not count towards the size limit of a value", async () => {
+  const { request } = await serve();
+  const put = (quartet: string, bytes: number) =>
+    request("/v3/kv/put", `{"key":"YQ==","value":"${quartet.repeat(bytes / 3)}"}`);
+  // PHP escapes each `/`, and .NET each `+`.
+  for (const quartet of [String.raw`\/\/\/\/`, String.raw`AAA\u002B`]) {
+    expect((await put(quartet, 1_500_000))[0]).toBe(200);
+    expect(await put(quartet, 2_400_000)).toEqual([400, expect.stringContaining("too large")]);
+  }
+});
+
 test("a malformed path gets status 404, and a failing endpoint gets 500", async () => {
   const { request } = await serve();
   for (const path of ["//", "//[", "/%"]) expect((await request(path))[0]).toBe(404);

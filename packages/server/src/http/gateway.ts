@@ -6,7 +6,7 @@ import { API_VERSION } from "../base/api-version.ts";
 import type { Metrics } from "../telemetry/metrics.ts";
 import { rejectionReasonOf } from "./origin-guard.ts";
 import { readBody } from "./request-body.ts";
-import { checkHealth, type HealthDependencies } from "./health.ts";
+import { healthCheckOf, type HealthDependencies } from "./health.ts";
 
 const NOT_FOUND_TEXT = "404 page not found\n";
 
@@ -81,16 +81,20 @@ export class Gateway {
     response: ServerResponse,
   ): Promise<void> {
     const versions = { etcdserver: API_VERSION, etcdcluster: API_VERSION, storage: API_VERSION };
-    const health = method === "GET" ? await checkHealth(path, query, this.#options) : null;
-    if (method !== "GET") {
-      response.setHeader("allow", "GET");
-      sendText(response, 405, "Method Not Allowed\n");
-    } else if (path === "/version") sendJson(response, 200, versions);
-    else if (path === "/metrics") {
+    const checkHealth = healthCheckOf(path);
+    // As in etcd, only the metrics are served for every method.
+    if (path === "/metrics") {
       const { type, text } = await (await this.#options.metrics()).text();
       send(response, 200, type, text);
-    } else if (health === null) sendText(response, 404, NOT_FOUND_TEXT);
-    else sendText(response, health.healthy ? 200 : 503, health.text);
+    } else if (checkHealth === null && path !== "/version") sendText(response, 404, NOT_FOUND_TEXT);
+    else if (method !== "GET") {
+      response.setHeader("allow", "GET");
+      sendText(response, 405, "Method Not Allowed\n");
+    } else if (checkHealth === null) sendJson(response, 200, versions);
+    else {
+      const { healthy, text } = await checkHealth(query, this.#options);
+      sendText(response, healthy ? 200 : 503, text);
+    }
   }
 }
 
