@@ -46,8 +46,8 @@ export interface ClusterAccess extends Pick<
 }
 
 /**
- * The connect timeout: long enough for a cluster that is starting, but short enough to fail fast if
- * none is running.
+ * The connect timeout without `--timeout`: long enough for a cluster that is starting, but short
+ * enough to fail fast if none is running.
  */
 const CONNECT_TIMEOUT_MS = 2000;
 
@@ -108,7 +108,7 @@ export function createContext(io: Io, options: GlobalOptions) {
   const withClient = <Result>(
     act: (client: RaftClient) => Promise<Result>,
     access: ClusterAccess = { ...options, authenticate, signal: io.signal },
-  ): Promise<Result> => withConnection(options.timeout.callMs, access, act);
+  ): Promise<Result> => withConnection(options, access, act);
 
   return {
     io,
@@ -173,18 +173,18 @@ function tlsOf({ cacert, cert, key }: Pick<ClusterAccess, "cacert" | "cert" | "k
 }
 
 async function withConnection<Result>(
-  timeoutMs: number,
+  { timeout, waitMsMax }: GlobalOptions,
   access: ClusterAccess,
   act: (client: RaftClient) => Promise<Result>,
 ): Promise<Result> {
   const { endpoints, authenticate, signal } = access;
   const connection = connectNodes(endpoints, {
-    timeoutMs,
+    timeoutMs: timeout.callMs,
     ...(signal !== null && { signal }),
     ...(await authenticate()),
     tls: tlsOf(access),
     program: "raft-client",
-    connectMs: CONNECT_TIMEOUT_MS,
+    connectMs: waitMsMax ?? CONNECT_TIMEOUT_MS,
   });
   try {
     return await act(connection.client);

@@ -5,6 +5,7 @@ import { KV, Maintenance, PutResponseSchema } from "@raftarium/protocol/etcd";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { createRaftClient } from "./client.ts";
 import type { Endpoint } from "./calls.ts";
+import { NO_RESPONSE } from "./outcome.ts";
 import { withoutTimeout, useSteppingClock } from "./testing/time.ts";
 
 const KEY = new Uint8Array([1]);
@@ -234,6 +235,45 @@ test("findLeader returns the leader with the highest term, or null if there is n
   const leader = node("leader", 3n, 3n, 4n);
   expect(await clientOf([stale, follower, leader]).findLeader()).toBe("leader");
   expect(await clientOf([follower]).findLeader()).toBeNull();
+});
+
+describe("a leader that responds only to the fourth attempt", () => {
+  function slowLeader() {
+    const timeoutsMs: number[] = [];
+    const transport = createRouterTransport(({ service }) => {
+      const status = () => ({ header: { memberId: 1n }, leader: 1n });
+      service(Maintenance, { status, moveLeader: () => ({}) });
+    });
+    const clock = vi.spyOn(performance, "now").mockReturnValue(0);
+    onTestFinished(() => clock.mockRestore());
+    // As on a real connection, an attempt ends after at most ten seconds of silence.
+    const ready = async (timeoutMs: number): Promise<void> => {
+      if (timeoutsMs.length === 3) return;
+      timeoutsMs.push(timeoutMs);
+      clock.mockReturnValue(performance.now() + Math.min(timeoutMs, 10_000));
+      throw new ConnectError(NO_RESPONSE, Code.Unavailable);
+    };
+    return { endpoints: [{ name: "leader", transport, ready }], timeoutsMs };
+  }
+
+  test.each([
+    [50, "failed", [50]],
+    [5000, "failed", [2000, 3000]],
+    [60_000, "ok", [2000, 4000, 8000]],
+  ])("moveLeader searches for it for up to %i ms", async (timeoutMs, outcome, attemptsMs) => {
+    const { endpoints, timeoutsMs } = slowLeader();
+    expect(await clientOf(endpoints, timeoutMs).moveLeader(2n)).toMatchObject({ outcome });
+    expect(timeoutsMs).toEqual(attemptsMs);
+  });
+
+  test.each([
+    [15_000, "failed"],
+    [60_000, "ok"],
+  ])("status waits for it for up to %i ms", async (timeoutMs, outcome) => {
+    const [status] = await clientOf(slowLeader().endpoints).status({ timeoutMs });
+    expect(status?.outcome).toMatchObject({ outcome });
+    expect(performance.now()).toBe(Math.min(timeoutMs, 30_000));
+  });
 });
 
 test("a successful outcome contains the full response", async () => {

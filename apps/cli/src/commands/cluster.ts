@@ -11,7 +11,8 @@ import type { RunCommand, Context } from "../context.ts";
 import { parseIds, parseInteger, formatSize, table } from "../text.ts";
 
 const WATCH_INTERVAL_MS = 1000;
-const STATUS_TIMEOUT_MS_MAX = 2000;
+/** The default timeout of `status` is short, because one paused node delays the whole table. */
+const STATUS_TIMEOUT_MS = 2000;
 const CLEAR_SCREEN = "\u001B[2J\u001B[H";
 
 export function addClusterCommands(program: Command, run: RunCommand): void {
@@ -123,7 +124,7 @@ function status(
   { io, options, withClient, json, line }: Context,
   watch: boolean,
 ): Promise<ExitCode> {
-  const timeoutMs = Math.min(options.timeout.callMs, STATUS_TIMEOUT_MS_MAX);
+  const timeoutMs = options.waitMsMax ?? STATUS_TIMEOUT_MS;
   const usesDefaultEndpoints = options.endpoints === DEFAULT_ENDPOINTS;
   return withClient(async (client) => {
     for (;;) {

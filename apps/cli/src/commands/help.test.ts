@@ -5,11 +5,16 @@ import { mkdtempSync } from "node:fs";
 import { createServer, type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Server } from "@grpc/grpc-js";
+import { addService } from "@raftarium/grpc";
+import { bind } from "@raftarium/grpc/testing/servers";
+import { Maintenance } from "@raftarium/protocol/etcd";
 import { Command } from "commander";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { EXIT } from "../exit-code.ts";
 import { processIo } from "../io.ts";
 import { run } from "../testing/run.ts";
+import { unimplemented } from "../testing/serve.ts";
 import { addGlobalOptions, globalOptionsOf } from "./global.ts";
 
 describe("help and global options", () => {
@@ -49,6 +54,35 @@ describe("help and global options", () => {
     const { exitCode, output } = await run([...args, ...flags]);
     expect(JSON.parse(output)).toMatchObject({ outcome: "failed" });
     expect(exitCode).toBe(EXIT.failed);
+  });
+
+  test("status waits for 2 s by default, and for longer with --timeout", async () => {
+    const timeoutsMs: number[] = [];
+    const server = new Server();
+    onTestFinished(() => server.forceShutdown());
+    addService(server, Maintenance, {
+      ...unimplemented(Maintenance),
+      status(call, done) {
+        timeoutsMs.push(Number(call.getDeadline()) - Date.now());
+        done(null, {});
+      },
+    });
+    const status = ["--endpoints", await bind(server), "status"];
+    await run([...status, "--timeout", "10m"]);
+    await run(status);
+    expect(timeoutsMs[0]).toBeGreaterThan(300_000);
+    expect(timeoutsMs[1] ?? 0).toBeLessThanOrEqual(2000);
+  });
+
+  test("a refused connection is retried for 2 s by default, and for longer with --timeout", async () => {
+    let nowMs = 0;
+    const clock = vi.spyOn(performance, "now").mockImplementation(() => (nowMs += 500));
+    onTestFinished(() => clock.mockRestore());
+    const get = ["--endpoints", "127.0.0.1:1", "--output", "json", "get", "a"];
+    const attemptsOf = async (argv: readonly string[]): Promise<number> =>
+      (JSON.parse((await run(argv)).output) as { attempts: number }).attempts;
+    expect(await attemptsOf(get)).toBeLessThanOrEqual(4);
+    expect(await attemptsOf([...get, "--timeout", "30s"])).toBeGreaterThan(4);
   });
 
   test.each([
