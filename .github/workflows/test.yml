@@ -1,4 +1,4 @@
-# Runs all checks and tests with the README's test command.
+# Runs the README's test command and the slow tests as parallel jobs.
 name: Tests
 
 on:
@@ -15,11 +15,29 @@ concurrency:
 
 jobs:
   test:
+    name: pnpm ${{ matrix.script }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        script: [test, "test:slow"]
+    env:
+      SCRIPT: ${{ matrix.script }}
     steps:
       - uses: actions/checkout@v7.0.0
         with:
           persist-credentials: false
-      # The tests inject real network and disk faults, which requires root.
-      - run: sudo --preserve-env=CI .ci/run
+      # The example of a Raft in Go needs a newer version than the runner's default.
+      - uses: actions/setup-go@v6.0.0
+        with:
+          go-version: stable
+          cache: false
+      # Installing tools and injecting real network and disk faults require root.
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run "$SCRIPT"
+      - uses: actions/upload-artifact@v7.0.1
+        if: ${{ failure() }}
+        with:
+          name: test-reports-${{ strategy.job-index }}
+          path: .test-reports
+          include-hidden-files: true

@@ -2,8 +2,9 @@
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { beforeAll, expect, onTestFinished, test } from "vitest";
+import { beforeAll, expect, onTestFinished } from "vitest";
 import { parse } from "yaml";
+import { testUnless } from "../support/requirements.ts";
 import { openNamespace, type Namespace } from "../e2e/network/namespace.ts";
 import { openNetwork } from "../e2e/network/network.ts";
 import { root } from "../e2e/package/external-project.ts";
@@ -18,8 +19,7 @@ beforeAll(() => {
   if (missing === undefined) image = new Image(directory);
 });
 
-const containerTest = (name: string, run: () => Promise<void>): void =>
-  test.skipIf(missing !== undefined)(missing === undefined ? name : `${name} (${missing})`, run);
+const containerTest = testUnless(missing);
 
 /** Waits for a container to exit with code 0 and returns its output. */
 async function outputOf(container: Running): Promise<string> {

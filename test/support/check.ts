@@ -4,14 +4,14 @@
  */
 import { spawnSync } from "node:child_process";
 import { pathToFileURL } from "node:url";
+import { runToEnd } from "./subprocess.ts";
+import { print } from "./command.ts";
 
 interface CheckStep {
   readonly name: string;
   readonly command: readonly [string, ...string[]];
   readonly hint: string;
 }
-
-const GENERATED = ":(glob)packages/*/src/gen/**";
 
 const steps: readonly CheckStep[] = [
   { name: "types", command: ["tsc", "-b"], hint: "fix the type errors" },
@@ -24,22 +24,11 @@ const steps: readonly CheckStep[] = [
     hint: "run pnpm format",
   },
   {
-    name: "repository conventions",
+    name: "conventions and generated files",
     command: ["vitest", "run", "--project", "repo"],
     hint: "see ARCHITECTURE.md and CONTRIBUTING.md",
   },
   ...breakingChangeSteps(),
-  { name: "generate", command: ["buf", "generate"], hint: "fix the protos" },
-  {
-    name: "bundle the history viewer",
-    command: [process.execPath, "packages/linearizability/bin/bundle-page.ts"],
-    hint: "fix packages/linearizability/page",
-  },
-  {
-    name: "generated code is up to date",
-    command: ["git", "diff", "--exit-code", "--stat", "--", GENERATED],
-    hint: "run pnpm generate and commit the result",
-  },
 ];
 
 /**
@@ -60,25 +49,29 @@ function breakingChangeSteps(): CheckStep[] {
 
 export interface StepResult {
   readonly name: string;
-  readonly passed: boolean;
-  readonly seconds: number;
+  /** The step's output and a hint, or null if the step passed. */
+  readonly failure: string | null;
 }
 
 /** Runs all steps, even if an earlier one failed. */
-export function runChecks(report: (line: string) => void): StepResult[] {
-  return steps.map(({ name, command, hint }) => {
+export async function runChecks(
+  report: (line: string) => void,
+  { isBackground = false } = {},
+): Promise<StepResult[]> {
+  const results: StepResult[] = [];
+  for (const { name, command, hint } of steps) {
     const started = performance.now();
-    const [program, ...args] = command;
-    const { status, stdout, stderr, error } = spawnSync(program, args, { encoding: "utf8" });
+    const { passed, output } = await runToEnd(command, { isBackground });
     const seconds = (performance.now() - started) / 1000;
-    const passed = status === 0;
+    const failure = passed ? null : `${output}\n     -> ${hint}`;
     report(`${passed ? "ok  " : "FAIL"} ${name} (${seconds.toFixed(1)} s)`);
-    if (!passed) report(`${stdout}${stderr}${error?.message ?? ""}\n     -> ${hint}`);
-    return { name, passed, seconds };
-  });
+    if (failure !== null) report(failure);
+    results.push({ name, failure });
+  }
+  return results;
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? "").href) {
-  const results = runChecks((line) => process.stdout.write(`${line}\n`));
-  process.exitCode = results.every((result) => result.passed) ? 0 : 1;
+  const results = await runChecks(print);
+  process.exitCode = results.every(({ failure }) => failure === null) ? 0 : 1;
 }

@@ -2,7 +2,12 @@
  * Displays one status line for all running test groups. The line is redrawn in a terminal, and
  * printed periodically when the output goes to a log.
  */
-import type { Progress } from "./progress-reporter.ts";
+
+export interface Progress {
+  readonly files: number;
+  readonly filesDone: number;
+  readonly filesFailed: number;
+}
 
 const TERMINAL_INTERVAL_MS = 1000;
 const LOG_INTERVAL_MS = 60_000;
@@ -23,8 +28,13 @@ export class ProgressDisplay {
   /** Removes a test group from the status line and prints the group's result on a separate line. */
   finish(group: string, result: string): void {
     this.#groups.delete(group);
+    this.print(result);
+  }
+
+  /** Prints a line above the status line. */
+  print(line: string): void {
     this.#clear();
-    this.#output.write(`${result}\n`);
+    this.#output.write(`${line}\n`);
   }
 
   #draw(): void {

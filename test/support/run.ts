@@ -1,140 +1,117 @@
 /**
- * `pnpm test`: runs every check and every test tier, prints the failures last, and ends with
- * `N passed, N failed` on a line of its own.
+ * `pnpm test` and `pnpm test:slow`. Each runs two sequences of test groups side by side: the tests
+ * that wait for real processes, and at a lower priority the CPU-bound ones, which use the idle time.
  */
-import { spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
-import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { setPriority } from "node:os";
-import { resolve } from "node:path";
+import { availableParallelism } from "node:os";
+import { join, resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { ensureWebUiBuilt } from "../../apps/playground/src/web-ui/build.ts";
 import { installBrowser, findBrowser } from "../e2e/browser/find-browser.ts";
-import { runChecks } from "./check.ts";
-import { print } from "./command.ts";
+import { runCommand } from "./command.ts";
 import { VERSION_TESTS, installNodeVersions } from "./node-versions.ts";
-import { ProgressDisplay, formatDuration } from "./progress-display.ts";
-import type { Progress } from "./progress-reporter.ts";
-import { REPORTS, SUMMARY, readReport } from "./reports.ts";
+import { REPORTS } from "./reports.ts";
+import { TestRun, type Group } from "./test-run.ts";
 
-/** The CPU-bound groups and their vitest projects, in the order in which they run. */
-const CPU_BOUND = { unit: "unit:*", sim: "sim:*", integration: "e2e:packages" };
+const USAGE = `usage: pnpm test
+       pnpm test:slow
+
+pnpm test runs the static checks and the tests of every package, and pnpm test:slow runs the rest.
+To run one folder or file, use pnpm exec vitest run PATH.
+`;
+
+const LEFT_OUT = `Left out: planted bugs, deep model checking, most process and browser tests, parity with etcd, network
+faults, packaging, the docs' commands and other Node.js versions. To run them: npx --yes pnpm@12 test:slow`;
+
+const CORES = availableParallelism();
+
+const projects = (...names: string[]): string[] => names.map((name) => `--project=${name}`);
+
+const realTime = (name: string, selection: readonly string[]): Group => ({
+  name,
+  selection,
+  workers: CORES,
+  isBackground: false,
+});
+
+const cpuBound = (name: string, selection: readonly string[]): Group => ({
+  name,
+  selection,
+  workers: CORES,
+  isBackground: true,
+});
+
+async function runDefaultTests(): Promise<number> {
+  const run = new TestRun(join(REPORTS, "test"));
+  const runRealTime = async (): Promise<void> => {
+    await prepareBrowserTests();
+    await run.runGroup(realTime("e2e", projects("e2e:system")));
+    await run.runGroup(realTime("integration", projects("e2e:packages")));
+  };
+  const runCpuBound = async (): Promise<void> => {
+    await run.runChecks();
+    await run.runGroup(cpuBound("unit", projects("unit:*")));
+    await run.runGroup(cpuBound("sim", projects("sim:packages", "sim:system")));
+  };
+  await Promise.all([runRealTime(), runCpuBound()]);
+  return run.finish(LEFT_OUT);
+}
+
+async function runSlowTests(): Promise<number> {
+  const run = new TestRun(join(REPORTS, "slow"));
+  const nodeVersions = installNodeVersions();
+  const runRealTime = async (): Promise<void> => {
+    await prepareBrowserTests();
+    await run.runGroup({ ...realTime("e2e", projects("e2e:slow")), workers: CORES + 1 });
+  };
+  const runCpuBound = async (): Promise<void> => {
+    await run.runGroup({ ...cpuBound("sim", projects("sim:slow")), workers: Math.ceil(CORES / 2) });
+    for (const node of await nodeVersions) {
+      if ("problem" in node) {
+        if (process.env["CI"] === "true")
+          run.addFailure({ name: `Node.js ${node.line}`, message: node.problem });
+        else run.addSkip(node.problem);
+      } else if (node.version !== process.version) {
+        const env = { PATH: `${node.path}:${process.env["PATH"]}` };
+        await run.runGroup({ ...realTime(`node-${node.version}`, VERSION_TESTS), workers: 1, env });
+      }
+    }
+  };
+  await Promise.all([runRealTime(), runCpuBound()]);
+  return run.finish("Left out: the static checks and the tests that `pnpm test` runs.");
+}
 
 /**
- * The nice value of the CPU-bound test groups. When they compete with the e2e tests for a core,
- * they get a third of it.
+ * Installs a browser if necessary and builds the web UI, once for all test files. After a failure
+ * here, each test that needs them tries again and reports the cause.
  */
-const LOW_PRIORITY = 5;
-
-/**
- * Vitest's default reporter begins each section of failure details with a horizontal line of these
- * characters.
- */
-const FAILURE_RULE = "⎯⎯⎯";
-
-let passed = 0;
-let skipped = 0;
-/** The name of each failed check or test, followed by its reason if that is known. */
-const failed: string[] = [];
-/** The diffs and stack traces of the failures. */
-const failureDetails: string[] = [];
-
-rmSync(REPORTS, { recursive: true, force: true });
-mkdirSync(REPORTS, { recursive: true });
-
-const nodeVersions = installNodeVersions();
-const browser = findBrowser() ?? (await installBrowser());
-if (browser === null) {
-  print(
-    "The browser tests need Chromium: install it (Debian: apt-get install chromium-headless-shell) or set CHROMIUM.",
-  );
-}
-
-for (const result of runChecks(print)) {
-  if (result.passed) passed += 1;
-  else failed.push(result.name);
-}
-
-const webUi = buildWebUi();
-const env = {
-  // Share a compile cache, because most test files start their own process and load the same
-  // modules.
-  NODE_COMPILE_CACHE: resolve("node_modules/.cache/raftarium"),
-  ...process.env,
-  ...(browser === null ? {} : { CHROMIUM: browser }),
-  ...(webUi === null ? {} : { BUILT_PAGE: webUi }),
-};
-const display = new ProgressDisplay();
-
-// The e2e tests mostly wait, so they run alongside the CPU-bound test groups. Those groups use half
-// of the cores until the e2e tests finish.
-let workers = "50%";
-const e2e = runGroup("e2e", ["--project=e2e:system"], env).then(() => (workers = "100%"));
-for (const [name, projects] of Object.entries(CPU_BOUND)) {
-  await runGroup(name, [`--project=${projects}`, `--maxWorkers=${workers}`], env);
-}
-const versions = await nodeVersions;
-for (const { version, path } of versions) {
-  // Skip the current Node.js version, because the test groups above have already run on it.
-  if (version === process.version) continue;
-  const versionEnv = { ...env, PATH: `${path}:${process.env["PATH"]}` };
-  await runGroup(`node-${version}`, [...VERSION_TESTS, `--maxWorkers=${workers}`], versionEnv);
-}
-await e2e;
-if (versions.length < 3) {
-  print(`Only ${versions.length} of Node.js 22, 24 and 26 could be installed and tested here.`);
-}
-
-const counts = `${passed} passed, ${failed.length} failed${skipped > 0 ? `, ${skipped} skipped` : ""}`;
-const summary = [...failed.map((failure) => `failed: ${failure}`), counts].join("\n");
-writeFileSync(SUMMARY, `${summary}\n`);
-print([...failureDetails, summary].join("\n"));
-process.exitCode = failed.length === 0 && passed > 0 ? 0 : 1;
-
-/** Runs vitest once, with its output in a log file, and adds its results to the totals. */
-async function runGroup(
-  name: string,
-  options: readonly string[],
-  groupEnv: NodeJS.ProcessEnv,
-): Promise<void> {
-  const startedMs = performance.now();
-  const reportFile = `${REPORTS}/${name}.json`;
-  const logFile = `${REPORTS}/${name}.log`;
-  const reporters = ["default", "json", resolve(import.meta.dirname, "progress-reporter.ts")];
-  const args = [...options, ...reporters.map((reporter) => `--reporter=${reporter}`)];
-  const log = openSync(logFile, "w");
-  const vitest = spawn(
-    "node",
-    ["node_modules/vitest/vitest.mjs", "run", ...args, `--outputFile=${reportFile}`],
-    { stdio: ["ignore", log, log, "ipc"], env: groupEnv },
-  );
-  closeSync(log);
-  vitest.on("message", (progress) => display.update(name, progress as Progress));
-  if (name !== "e2e" && vitest.pid !== undefined) setPriority(vitest.pid, LOW_PRIORITY);
-  const [status] = (await once(vitest, "close")) as [number | null];
-
-  const report = readReport(reportFile, name.startsWith("node-") ? ` (${name})` : "");
-  passed += report.passed;
-  failed.push(...report.failed);
-  skipped += report.skipped;
-  if (status !== 0) {
-    // An unhandled error or a crash makes vitest fail without any failed test, so report the whole
-    // test group as failed.
-    if (report.failed.length === 0) failed.push(`the test group '${name}' (see ${logFile})`);
-    const output = readFileSync(logFile, "utf8");
-    failureDetails.push(
-      `\n${logFile}:\n${output.slice(Math.max(0, output.indexOf(FAILURE_RULE)))}`,
-    );
+async function prepareBrowserTests(): Promise<void> {
+  const [browser, webUi] = await Promise.allSettled([
+    findBrowser() ?? installBrowser(),
+    ensureWebUiBuilt(resolve(), null, (problem) => {
+      // Do not test an older build.
+      throw new Error(problem);
+    }),
+  ]);
+  if (browser.status === "fulfilled" && browser.value !== null) {
+    process.env["CHROMIUM"] = browser.value;
   }
-  const duration = formatDuration(performance.now() - startedMs);
-  const tests = report.passed + report.failed.length;
-  display.finish(name, `${status === 0 ? "ok  " : "FAIL"} ${name}: ${tests} tests (${duration})`);
+  if (webUi.status === "fulfilled") process.env["BUILT_PAGE"] = webUi.value;
 }
 
-/**
- * Builds the web UI once for all tests, in the directory that the checkout's playground also uses.
- * Returns null if the build fails; the tests that need the web UI then retry the build and report
- * the cause.
- */
-function buildWebUi(): string | null {
-  const { status } = spawnSync("apps/web/node_modules/.bin/vite", ["build", "apps/web"]);
-  return status === 0 ? resolve("apps/web/dist/page") : null;
-}
+// Share a compile cache, because most test files start their own process and load the same modules.
+process.env["NODE_COMPILE_CACHE"] ??= resolve("node_modules/.cache/raftarium");
+// The output of the tools goes to log files, where color codes would be noise.
+process.env["NO_COLOR"] = "1";
+
+await runCommand({
+  usage: USAGE,
+  readOptions: (args) =>
+    parseArgs({
+      args: [...args],
+      options: {
+        slow: { type: "boolean", default: false },
+        help: { type: "boolean", short: "h", default: false },
+      },
+    }).values,
+  run: ({ slow }) => (slow ? runSlowTests() : runDefaultTests()),
+});

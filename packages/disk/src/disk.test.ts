@@ -211,39 +211,36 @@ describe("the data directory", () => {
     (await openDirectory(directory)).unlock();
   }, 60_000);
 
-  const container = ["unshare", "--net", "--pid", "--fork", "--kill-child"] as const;
-  const [unshare, ...options] = container;
-  const noContainer =
-    spawnSync(unshare, [...options, "true"]).status === 0 ? "" : " (needs `unshare`, as root)";
-  test.skipIf(noContainer !== "" && process.env["CI"] !== "true")(
-    `the directory lock applies across network and PID namespaces${noContainer}`,
-    async () => {
-      const first = spawnOpener(...container);
-      await expectOpen(first);
-      await expectLocked(spawnOpener());
-      await expectLocked(spawnOpener(...container));
-      expect(first.exitCode).toBeNull();
-      first.kill("SIGKILL");
-      // The process inside the namespace exits shortly after `unshare` does.
-      await expect
-        .poll(async () => (await openDirectory(directory)).unlock(), DEADLINE)
-        .toBe(undefined);
-    },
-    60_000,
-  );
+  // A user namespace lets an ordinary user create the other namespaces.
+  const user = process.getuid?.() === 0 ? [] : ["--user", "--map-current-user"];
+  const container = ["unshare", ...user, "--net", "--pid", "--fork", "--kill-child"];
+  test("the directory lock applies across network and PID namespaces", async ({ skip }) => {
+    const canUnshare = spawnSync("unshare", [...container.slice(1), "true"]).status === 0;
+    skip(!canUnshare && process.env["CI"] !== "true", "`unshare` cannot create namespaces");
+    const first = spawnOpener(...container);
+    await expectOpen(first);
+    await expectLocked(spawnOpener());
+    await expectLocked(spawnOpener(...container));
+    expect(first.exitCode).toBeNull();
+    first.kill("SIGKILL");
+    // The process inside the namespace exits shortly after `unshare` does.
+    await expect
+      .poll(async () => (await openDirectory(directory)).unlock(), DEADLINE)
+      .toBe(undefined);
+  }, 60_000);
 
-  test.runIf(process.platform === "linux")(
-    "openDisk fails with LOCKED while a process of the first release holds its socket lock",
-    async () => {
-      const { dev, ino } = fs.statSync(directory, { bigint: true });
-      const old = createServer();
-      await once(old.listen({ path: `\0raftarium-${dev}-${ino}` }), "listening");
-      expect((await openError(directory)).code).toBe("LOCKED");
-      old.close();
-      await once(old, "close");
-      (await openDirectory(directory)).unlock();
-    },
-  );
+  test("openDisk fails with LOCKED while a process of the first release holds its socket lock", async ({
+    skip,
+  }) => {
+    skip(process.platform !== "linux", "it requires Linux");
+    const { dev, ino } = fs.statSync(directory, { bigint: true });
+    const old = createServer();
+    await once(old.listen({ path: `\0raftarium-${dev}-${ino}` }), "listening");
+    expect((await openError(directory)).code).toBe("LOCKED");
+    old.close();
+    await once(old, "close");
+    (await openDirectory(directory)).unlock();
+  });
 
   test("a PID lock file left by a crash is ignored when another process has reused the PID", async () => {
     const lock = join(directory, "lock");
@@ -271,24 +268,24 @@ describe("the data directory", () => {
     }
   });
 
-  test.runIf(process.platform === "linux")(
-    "openDisk reports the path and the cause if it cannot create the directory",
-    async () => {
-      // Even root cannot create directories in /sys.
-      for (const path of ["/sys/raftarium", "/sys/raftarium/deep/down"]) {
-        const error = await openError(path);
-        expect(error.code).toBe("NO_PERMISSION");
-        expect(error.message).toMatch(
-          /expected to be allowed to read and write, got E\w+ for \/sys;/,
-        );
-      }
-      expect((await openError("/proc/raftarium/deep")).message).toContain(
-        "does not allow creating entries",
+  test("openDisk reports the path and the cause if it cannot create the directory", async ({
+    skip,
+  }) => {
+    skip(process.platform !== "linux", "it requires Linux");
+    // Even root cannot create directories in /sys.
+    for (const path of ["/sys/raftarium", "/sys/raftarium/deep/down"]) {
+      const error = await openError(path);
+      expect(error.code).toBe("NO_PERMISSION");
+      expect(error.message).toMatch(
+        /expected to be allowed to read and write, got E\w+ for \/sys;/,
       );
-      fs.symlinkSync(join(directory, "nothing"), join(directory, "link"));
-      expect((await openError(join(directory, "link"))).message).toContain("is a dangling link");
-    },
-  );
+    }
+    expect((await openError("/proc/raftarium/deep")).message).toContain(
+      "does not allow creating entries",
+    );
+    fs.symlinkSync(join(directory, "nothing"), join(directory, "link"));
+    expect((await openError(join(directory, "link"))).message).toContain("is a dangling link");
+  });
 
   test("the error for a read-only file system names the read-only directory", () => {
     const error = Object.assign(new Error("EROFS"), { code: "EROFS" });

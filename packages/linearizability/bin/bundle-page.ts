@@ -1,4 +1,7 @@
-/** Bundles page/ into the script that `historyPage` inlines. Run by `pnpm generate`. */
+/**
+ * Bundles page/ into the script that `historyPage` inlines. Run by `pnpm generate`. An argument
+ * replaces the output directory.
+ */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
@@ -15,6 +18,6 @@ const { outputFiles } = await build({
 });
 const script = JSON.stringify(outputFiles[0]!.text.trim());
 writeFileSync(
-  join(directory, "src/gen/picture-script.ts"),
+  join(process.argv[2] ?? join(directory, "src/gen"), "picture-script.ts"),
   `/** Generated from page/ by \`pnpm generate\`. Do not edit. */\nexport const PICTURE_SCRIPT =\n  ${script};\n`,
 );

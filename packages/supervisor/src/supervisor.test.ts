@@ -61,17 +61,15 @@ function sessionOf(pid: number): string | undefined {
   return stat.slice(stat.lastIndexOf(")") + 2).split(" ")[3];
 }
 
-test.runIf(process.platform === "linux")(
-  "a node can run in the supervisor's session at a lower priority",
-  async () => {
-    await supervisor.close();
-    supervisor = createSupervisor({ onChange: () => {}, niceness: 5, sharesSession: true });
-    add(1);
-    const { pid } = await supervisor.start(1);
-    expect(sessionOf(pid)).toBe(sessionOf(process.pid));
-    expect(getPriority(pid)).toBe(Math.min(19, getPriority() + 5));
-  },
-);
+test("a node can run in the supervisor's session at a lower priority", async ({ skip }) => {
+  skip(process.platform !== "linux", "it requires Linux");
+  await supervisor.close();
+  supervisor = createSupervisor({ onChange: () => {}, niceness: 5, sharesSession: true });
+  add(1);
+  const { pid } = await supervisor.start(1);
+  expect(sessionOf(pid)).toBe(sessionOf(process.pid));
+  expect(getPriority(pid)).toBe(Math.min(19, getPriority() + 5));
+});
 
 test("a started node goes from starting to running and reports its own incarnation", async () => {
   add(1);
@@ -161,23 +159,18 @@ test("a node that ignores SIGTERM is killed after the grace period", async () =>
   expect(isAlive(pid)).toBe(false);
 });
 
-test.runIf(process.platform === "linux")(
-  "the supervisor detects that another program has paused or resumed a node",
-  async () => {
-    add(1);
-    const { pid } = await supervisor.start(1);
-    process.kill(pid, "SIGSTOP");
-    await until("the node is reported as paused", () => supervisor.view(1).health === "paused");
-    process.kill(pid, "SIGCONT");
-    await until("the node is reported as running", () => supervisor.view(1).health === "running");
-    expect(changes.map(({ health }) => health)).toEqual([
-      "starting",
-      "running",
-      "paused",
-      "running",
-    ]);
-  },
-);
+test("the supervisor detects that another program has paused or resumed a node", async ({
+  skip,
+}) => {
+  skip(process.platform !== "linux", "it requires Linux");
+  add(1);
+  const { pid } = await supervisor.start(1);
+  process.kill(pid, "SIGSTOP");
+  await until("the node is reported as paused", () => supervisor.view(1).health === "paused");
+  process.kill(pid, "SIGCONT");
+  await until("the node is reported as running", () => supervisor.view(1).health === "running");
+  expect(changes.map(({ health }) => health)).toEqual(["starting", "running", "paused", "running"]);
+});
 
 test("close stops all nodes, including paused and stuck ones, and reports them as stopped", async () => {
   add(1);
@@ -284,22 +277,20 @@ test("freePorts returns distinct ports, and requireFreePort rejects a port in us
   await requireFreePort(taken, "node 1", "choose others with --port");
 });
 
-test.runIf(process.platform === "linux")(
-  "requireFreePort distinguishes an outgoing connection from a listener",
-  async () => {
-    const server = createServer();
-    const to = await new Promise<number>((resolve) => {
-      server.listen(0, "127.0.0.1", () => resolve((server.address() as { port: number }).port));
-    });
-    const connection = connect({ port: to, host: "127.0.0.1" });
-    await once(connection, "connect");
-    await expect(requireFreePort(connection.localPort!, "node 1", "try again")).rejects.toThrow(
-      "an outgoing connection is temporarily using it; try again",
-    );
-    connection.destroy();
-    server.close();
-  },
-);
+test("requireFreePort distinguishes an outgoing connection from a listener", async ({ skip }) => {
+  skip(process.platform !== "linux", "it requires Linux");
+  const server = createServer();
+  const to = await new Promise<number>((resolve) => {
+    server.listen(0, "127.0.0.1", () => resolve((server.address() as { port: number }).port));
+  });
+  const connection = connect({ port: to, host: "127.0.0.1" });
+  await once(connection, "connect");
+  await expect(requireFreePort(connection.localPort!, "node 1", "try again")).rejects.toThrow(
+    "an outgoing connection is temporarily using it; try again",
+  );
+  connection.destroy();
+  server.close();
+});
 
 /** Returns true if the process exists and is not a zombie waiting to be reaped. */
 function isAlive(pid: number): boolean {

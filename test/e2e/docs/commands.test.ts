@@ -1,15 +1,18 @@
 /**
- * Runs every shell command in the README, CONTRIBUTING, docs and examples as written, document by
- * document, with the background processes that the document requires. Skipped commands are listed
- * with the reason.
+ * Runs the shell blocks of the README, CONTRIBUTING, docs and examples as written, document by
+ * document, with the background processes that the document requires. references.test.ts checks the
+ * blocks that are marked `skip`.
  */
 import { spawnSync } from "node:child_process";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { networkTest } from "../network/network-test.ts";
-import { missingPrerequisite } from "../network/namespace.ts";
+import { afterAll, beforeAll, describe, expect } from "vitest";
+import { testUnless } from "../../support/requirements.ts";
+import { missingNamespace } from "../network/namespace.ts";
 import { eventually } from "../processes/spawn.ts";
 import { blocks, commandsOf, shellBlocks, type Block } from "./markdown.ts";
 import { Terminals } from "./terminal.ts";
+
+const missing = missingNamespace();
+const terminalTest = testUnless(missing);
 
 /** Matches the output with which a server announces that it is ready. */
 const READY = /"event":"listening"|Raftarium is ready at/;
@@ -21,14 +24,14 @@ const withFewerSeeds = (command: string): string => command.replace(/--seeds \d+
 
 /** Returns a skip reason that names the first program of a block that is not installed, if any. */
 function missingProgram(block: Block): string | undefined {
-  const missing = commandsOf(block)
+  const absent = commandsOf(block)
     .map((command) => command.split(" ")[0] ?? "")
     .find(
       (program) =>
         !["pnpm", "npx", "raftarium"].includes(program) &&
         spawnSync("sh", ["-c", `command -v ${program}`]).status !== 0,
     );
-  return missing && `${missing} is not installed`;
+  return absent && `${absent} is not installed`;
 }
 
 async function runBlock(terminals: Terminals, block: Block): Promise<void> {
@@ -64,7 +67,7 @@ const setups = new Set(shellBlocks.map(({ annotations }) => annotations.get("sta
 describe.each([...setups])("commands in the docs, with the background setup '%s'", (setup) => {
   let terminals: Terminals;
   beforeAll(async () => {
-    if (missingPrerequisite() !== undefined) return;
+    if (missing !== undefined) return;
     terminals = await Terminals.open();
     for (const { annotations, text } of blocks) {
       const file = annotations.get("file");
@@ -82,14 +85,13 @@ describe.each([...setups])("commands in the docs, with the background setup '%s'
   afterAll(() => terminals?.close());
 
   function testBlock(block: Block): void {
+    if (block.annotations.has("skip")) return;
     const title = `${block.location} ${commandsOf(block)[0]}`;
-    const reason = block.annotations.get("skip") ?? missingProgram(block);
-    if (reason === undefined) networkTest(title, () => runBlock(terminals, block));
-    else test.skipIf(true)(`${title} (skipped: ${reason})`, () => {});
+    testUnless(missing ?? missingProgram(block))(title, () => runBlock(terminals, block));
   }
 
   if (setup === "nodes") {
-    networkTest(
+    terminalTest(
       "raftarium client status lists exactly the three running nodes, and no other default endpoints",
       async () => {
         const [, ...rows] = (await terminals.exec("raftarium client status")).trim().split("\n");
@@ -110,7 +112,7 @@ describe.each([...setups])("commands in the docs, with the background setup '%s'
   }
 
   if (setup !== "") {
-    networkTest("every background process exits with code 0 on Ctrl-C", async () => {
+    terminalTest("every background process exits with code 0 on Ctrl-C", async () => {
       expect(new Set(await terminals.interruptAll())).toEqual(new Set([0]));
     });
     for (const block of shellBlocks) if (block.annotations.get("after") === setup) testBlock(block);

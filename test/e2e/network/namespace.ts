@@ -15,13 +15,36 @@ export function missingPrerequisite(): string | undefined {
       return `real network faults need \`${program}\`: install ${source}`;
     }
   }
-  if (process.getuid?.() !== 0) return "real network faults need root: run it with sudo";
+  if (!IS_ROOT) return "real network faults need root: run it with sudo";
   const { status, stderr } = spawnSync("unshare", ["--net", "nft", "list", "ruleset"], {
     encoding: "utf8",
   });
   if (status === 0) return undefined;
   return `real network faults need permission to create network namespaces (CAP_SYS_ADMIN, CAP_NET_ADMIN): ${stderr.trim()}`;
 }
+
+/**
+ * Returns the reason why `openNamespace` cannot work, or undefined if it can. Unlike network faults,
+ * a single namespace does not need root.
+ */
+export function missingNamespace(): string | undefined {
+  if (process.platform !== "linux") return "a private network requires Linux";
+  const { status, stderr, error } = spawnSync(
+    "unshare",
+    [...UNSHARE_OPTIONS, "sh", "-c", LOOPBACK_UP],
+    {
+      encoding: "utf8",
+    },
+  );
+  return status === 0
+    ? undefined
+    : `cannot create a network namespace: ${error?.message ?? stderr.trim()}`;
+}
+
+/** An ordinary user may create a network namespace only inside a user namespace. */
+const IS_ROOT = process.getuid?.() === 0;
+const UNSHARE_OPTIONS = IS_ROOT ? ["--net"] : ["--net", "--user", "--map-root-user"];
+const LOOPBACK_UP = "ip link set lo up";
 
 /** The required programs, each with the package that provides it. */
 const PROGRAMS = { ip: "iproute2", nft: "nftables", nsenter: "util-linux", setpriv: "util-linux" };
@@ -54,8 +77,8 @@ export interface Namespace {
 /** Creates a network namespace that has only a loopback interface. */
 export async function openNamespace(): Promise<Namespace> {
   const [program, ...args] = DIE_WITH_PARENT;
-  const script = "ip link set lo up && echo ready && exec sleep infinity";
-  const keeper = spawn(program, [...args, "unshare", "--net", "sh", "-c", script], {
+  const script = `${LOOPBACK_UP} && echo ready && exec sleep infinity`;
+  const keeper = spawn(program, [...args, "unshare", ...UNSHARE_OPTIONS, "sh", "-c", script], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   const firstEvent = await Promise.race([once(keeper.stdout, "data"), once(keeper, "exit")]);
@@ -67,7 +90,8 @@ export async function openNamespace(): Promise<Namespace> {
 
 /** Returns the network namespace of an existing process. Its `close` does nothing. */
 export function namespaceOf(pid: number): Namespace {
-  const enter = ["nsenter", `--net=/proc/${pid}/ns/net`] as const;
+  const user = IS_ROOT ? [] : [`--user=/proc/${pid}/ns/user`, "--preserve-credentials"];
+  const enter = ["nsenter", ...user, `--net=/proc/${pid}/ns/net`] as const;
   return {
     pid,
     inside: (program, args) => [...enter, ...DIE_WITH_PARENT, program, ...args],

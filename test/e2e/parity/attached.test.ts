@@ -2,14 +2,14 @@
 import { join } from "node:path";
 import { Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { base64Of, playgroundOf } from "../processes/playground.ts";
 import { eventually, run } from "../processes/spawn.ts";
-import { isEtcdInstalled, startServerPair } from "./server-pair.ts";
+import { etcdTest, startServerPair } from "./server-pair.ts";
 
 const ATTACH_MAIN_PATH = join(import.meta.dirname, "../../../apps/playground/src/attach-main.ts");
 
-test.skipIf(!isEtcdInstalled)(
+etcdTest(
   "a playground attached to a real etcd emits only observations that etcd's API supports",
   async () => {
     const both = await startServerPair();

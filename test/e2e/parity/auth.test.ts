@@ -10,9 +10,9 @@ import { bytesOf } from "@raftarium/kv";
 import { Permission_Type } from "@raftarium/protocol/auth";
 import { Auth, KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
-import { expect, test } from "vitest";
+import { expect } from "vitest";
 import { callNormalized, type Protocol } from "./requests.ts";
-import { both, isEtcdInstalled, useServerPair } from "./server-pair.ts";
+import { both, etcdTest, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 
@@ -180,10 +180,7 @@ function logIn(name: string, password: string): Promise<string[]> {
 
 const NO_TOKENS = [undefined, undefined];
 
-const title = `etcd and a raft-node grant and deny the same requests to the same users${
-  isEtcdInstalled ? "" : " (etcd is not installed)"
-}`;
-test.skipIf(!isEtcdInstalled)(title, async () => {
+etcdTest("etcd and a raft-node grant and deny the same requests to the same users", async () => {
   for (const step of SETUP) await compare(step, "anonymous", NO_TOKENS);
   const root = await logIn("root", "r");
   let ann = await logIn("ann", "a");

@@ -7,13 +7,13 @@ import { join } from "node:path";
 import type { Client } from "@grpc/grpc-js";
 import { bytesOf, textOf, type KeyCommand, type RangeRequest } from "@raftarium/kv";
 import * as fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect } from "vitest";
 import { commandArbitrary, rangeArbitrary } from "../../../packages/kv/src/testing/arbitrary.ts";
 import { KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { eventually, run } from "../processes/spawn.ts";
 import { callNormalized, sendKvRequest, crashesEtcd, type Protocol } from "./requests.ts";
-import { both, isEtcdInstalled, useServerPair } from "./server-pair.ts";
+import { both, etcdTest, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 
@@ -68,43 +68,43 @@ function asComparable(response: unknown): unknown {
   return JSON.parse(JSON.stringify(response, isKept));
 }
 
-const title = `etcd and a raft-node return the same responses to random KV and lease requests${
-  isEtcdInstalled ? "" : " (etcd is not installed)"
-}`;
-test.skipIf(!isEtcdInstalled)(title, async () => {
-  const [requests = []] = fc.sample(requestsArbitrary, { numRuns: 1, seed: 7 });
-  const kinds = new Set<string>();
-  const { theirs, ours } = both;
-  for (const [position, request] of requests.entries()) {
-    if (crashesEtcd(request, both.theirMinor)) continue;
-    const [etcdProtocol, raftariumProtocol] = PROTOCOL_PAIRS[position % PROTOCOL_PAIRS.length]!;
-    const responses = [
-      sendKvRequest(theirs, request, etcdProtocol),
-      sendKvRequest(ours, request, raftariumProtocol),
-    ];
-    const [expected, found] = (await Promise.all(responses)).map(asComparable);
-    if (!isAmbiguousTxnError(request, [expected, found])) {
-      expect({ position, request, response: found }).toEqual({
-        position,
-        request,
-        response: expected,
-      });
+etcdTest(
+  "etcd and a raft-node return the same responses to random KV and lease requests",
+  async () => {
+    const [requests = []] = fc.sample(requestsArbitrary, { numRuns: 1, seed: 7 });
+    const kinds = new Set<string>();
+    const { theirs, ours } = both;
+    for (const [position, request] of requests.entries()) {
+      if (crashesEtcd(request, both.theirMinor)) continue;
+      const [etcdProtocol, raftariumProtocol] = PROTOCOL_PAIRS[position % PROTOCOL_PAIRS.length]!;
+      const responses = [
+        sendKvRequest(theirs, request, etcdProtocol),
+        sendKvRequest(ours, request, raftariumProtocol),
+      ];
+      const [expected, found] = (await Promise.all(responses)).map(asComparable);
+      if (!isAmbiguousTxnError(request, [expected, found])) {
+        expect({ position, request, response: found }).toEqual({
+          position,
+          request,
+          response: expected,
+        });
+      }
+      kinds.add((expected as { details?: string }).details ?? "ok");
     }
-    kinds.add((expected as { details?: string }).details ?? "ok");
-  }
-  // The comparison is meaningful only if the random requests triggered most of the error cases.
-  expect([...kinds].toSorted()).toEqual([
-    "etcdserver: duplicate key given in txn request",
-    "etcdserver: key not found",
-    "etcdserver: lease already exists",
-    "etcdserver: mvcc: required revision has been compacted",
-    "etcdserver: mvcc: required revision is a future revision",
-    "etcdserver: requested lease not found",
-    "ok",
-  ]);
-});
+    // The comparison is meaningful only if the random requests triggered most of the error cases.
+    expect([...kinds].toSorted()).toEqual([
+      "etcdserver: duplicate key given in txn request",
+      "etcdserver: key not found",
+      "etcdserver: lease already exists",
+      "etcdserver: mvcc: required revision has been compacted",
+      "etcdserver: mvcc: required revision is a future revision",
+      "etcdserver: requested lease not found",
+      "ok",
+    ]);
+  },
+);
 
-test.skipIf(!isEtcdInstalled)(
+etcdTest(
   "etcd and a raft-node return the same responses to hash, alarm, defragment and downgrade requests",
   async () => {
     const { alarm, defragment, downgrade, hash, hashKV, status } = Maintenance.method;
@@ -150,7 +150,7 @@ test.skipIf(!isEtcdInstalled)(
   },
 );
 
-test.skipIf(!isEtcdInstalled)(
+etcdTest(
   "the import command copies keys and leases from etcd to a raft-node and back",
   async () => {
     const { theirs, ours } = both;

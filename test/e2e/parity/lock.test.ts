@@ -4,9 +4,9 @@ import { Election } from "@raftarium/protocol/election";
 import { KV, Lease } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
-import { expect, test } from "vitest";
+import { expect } from "vitest";
 import { callNormalized } from "./requests.ts";
-import { both, isEtcdInstalled, useServerPair } from "./server-pair.ts";
+import { both, etcdTest, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 
@@ -15,7 +15,7 @@ interface NormalizedResponse {
   readonly header?: unknown;
 }
 
-test.skipIf(!isEtcdInstalled)(
+etcdTest(
   "etcd and a raft-node return the same responses to lock and election requests",
   async () => {
     const responses: unknown[] = [];

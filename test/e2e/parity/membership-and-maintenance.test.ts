@@ -7,9 +7,9 @@ import type { DescMethodUnary } from "@bufbuild/protobuf";
 import { Cluster, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import * as fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect } from "vitest";
 import { callNormalized, type Protocol } from "./requests.ts";
-import { both, isEtcdInstalled, useServerPair } from "./server-pair.ts";
+import { both, etcdTest, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 
@@ -119,33 +119,35 @@ const PROTOCOL_PAIRS: readonly (readonly [Protocol, Protocol])[] = [
   ["json", "json"],
 ];
 
-const title = `etcd and a raft-node return the same responses to membership and maintenance requests${isEtcdInstalled ? "" : " (etcd is not installed)"}`;
-test.skipIf(!isEtcdInstalled)(title, async () => {
-  const steps = fc.array(stepArbitrary, { minLength: 250, maxLength: 250, size: "max" });
-  const outcomes = new Set<string>();
-  const { theirs, ours } = both;
-  await callUnary(ours, status, {});
-  for (const [position, step] of fc.sample(steps, { numRuns: 1, seed: 3 })[0]!.entries()) {
-    const [etcdProtocol, raftariumProtocol] = PROTOCOL_PAIRS[position % PROTOCOL_PAIRS.length]!;
-    const send = async (client: Client, protocol: Protocol): Promise<unknown> => {
-      const request = requestOf(step, await membersOf(client));
-      return request === null
-        ? {}
-        : comparable(await callNormalized(client, request[0], request[1] as never, protocol));
-    };
-    const [expected, found] = [
-      await send(theirs, etcdProtocol),
-      await send(ours, raftariumProtocol),
-    ];
-    expect({ position, step, response: found }).toEqual({ position, step, response: expected });
-    outcomes.add((expected as { error?: string[] }).error?.[1] ?? "ok");
-  }
-  expect([...outcomes].toSorted()).toEqual([
-    "etcdserver: Peer URLs already exists",
-    "etcdserver: bad leader transferee",
-    "etcdserver: can only promote a learner member which is in sync with leader",
-    "etcdserver: given member URLs are invalid",
-    "etcdserver: member not found",
-    "ok",
-  ]);
-});
+etcdTest(
+  "etcd and a raft-node return the same responses to membership and maintenance requests",
+  async () => {
+    const steps = fc.array(stepArbitrary, { minLength: 250, maxLength: 250, size: "max" });
+    const outcomes = new Set<string>();
+    const { theirs, ours } = both;
+    await callUnary(ours, status, {});
+    for (const [position, step] of fc.sample(steps, { numRuns: 1, seed: 3 })[0]!.entries()) {
+      const [etcdProtocol, raftariumProtocol] = PROTOCOL_PAIRS[position % PROTOCOL_PAIRS.length]!;
+      const send = async (client: Client, protocol: Protocol): Promise<unknown> => {
+        const request = requestOf(step, await membersOf(client));
+        return request === null
+          ? {}
+          : comparable(await callNormalized(client, request[0], request[1] as never, protocol));
+      };
+      const [expected, found] = [
+        await send(theirs, etcdProtocol),
+        await send(ours, raftariumProtocol),
+      ];
+      expect({ position, step, response: found }).toEqual({ position, step, response: expected });
+      outcomes.add((expected as { error?: string[] }).error?.[1] ?? "ok");
+    }
+    expect([...outcomes].toSorted()).toEqual([
+      "etcdserver: Peer URLs already exists",
+      "etcdserver: bad leader transferee",
+      "etcdserver: can only promote a learner member which is in sync with leader",
+      "etcdserver: given member URLs are invalid",
+      "etcdserver: member not found",
+      "ok",
+    ]);
+  },
+);

@@ -1,5 +1,4 @@
 /** Starts the etcd on PATH and a raft-node, each as an empty single-node cluster. */
-import { spawnSync } from "node:child_process";
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -7,11 +6,15 @@ import { Client, credentials } from "@grpc/grpc-js";
 import { Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { beforeAll } from "vitest";
+import { missingCommand, testUnless } from "../../support/requirements.ts";
 import { startCluster } from "../processes/cluster.ts";
 import { freePorts } from "../processes/ports.ts";
 import { end, eventually, run } from "../processes/spawn.ts";
 
-export const isEtcdInstalled = spawnSync("etcd", ["--version"]).status === 0;
+const missingEtcd = missingCommand("etcd", "--version");
+
+/** Defines a test that needs etcd. */
+export const etcdTest = testUnless(missingEtcd);
 
 export interface ServerPair {
   readonly theirs: Client;
@@ -27,7 +30,7 @@ export let both: ServerPair;
 /** Starts both servers for all tests of the calling file, if etcd is installed. */
 export function useServerPair(): void {
   beforeAll(async () => {
-    if (!isEtcdInstalled) return;
+    if (missingEtcd !== undefined) return;
     both = await startServerPair();
     return () => both.close();
   });

@@ -15,10 +15,10 @@ import {
 import { EventSchema } from "@raftarium/protocol/mvcc";
 import { callBidiStream, callUnary } from "@raftarium/grpc";
 import * as fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect } from "vitest";
 import { commandArbitrary, keyArbitrary } from "../../../packages/kv/src/testing/arbitrary.ts";
 import { sendKvRequest, crashesEtcd } from "./requests.ts";
-import { both, isEtcdInstalled, useServerPair } from "./server-pair.ts";
+import { both, etcdTest, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 
@@ -156,10 +156,7 @@ const stepArbitrary = fc.oneof(
   { weight: 1, arbitrary: fc.nat(6).map((id) => ({ do: "cancel" as const, id: BigInt(id) })) },
 );
 
-const title = `etcd and a raft-node deliver the same events to the same watches${
-  isEtcdInstalled ? "" : " (etcd is not installed)"
-}`;
-test.skipIf(!isEtcdInstalled)(title, async () => {
+etcdTest("etcd and a raft-node deliver the same events to the same watches", async () => {
   const steps = fc.array(stepArbitrary, { minLength: 40, maxLength: 40, size: "max" });
   const kinds = new Set<string>();
   for (const sequence of fc.sample(steps, { numRuns: 25, seed: 6 })) {

@@ -2,11 +2,11 @@
  * Tests that nodes survive expensive requests and a full store under a memory limit. `pnpm stress`
  * runs all cases at full size, and also checks stalls and elections, which depend on the host's load.
  */
-import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { callUnary } from "@raftarium/grpc";
 import { KV, Maintenance } from "@raftarium/protocol/etcd";
 import { expect, onTestFinished, test } from "vitest";
+import { missingCommand, testUnless } from "../../support/requirements.ts";
 import { freeSpace, startCappedCluster } from "../../tools/stress/capped-cluster.ts";
 import { generateCases } from "../../tools/stress/cases.ts";
 import { REWRITTEN_KEY, rewriteUntilRejected } from "../../tools/stress/quota-scenario.ts";
@@ -16,7 +16,7 @@ import { eventually } from "./spawn.ts";
 
 const MIB = 2 ** 20;
 const NO_SPACE = "etcdserver: mvcc: database space exceeded";
-const hasPrlimit = spawnSync("prlimit", ["--version"]).status === 0;
+const prlimitTest = testUnless(missingCommand("prlimit", "--version"));
 
 const QUICK_CASES = [
   /Txn (wide|tree|too-deep) (grpc|json)/,
@@ -24,7 +24,7 @@ const QUICK_CASES = [
   /(Watch\.Watch wide|Put long-number json|UserAdd too-large json|\.Status unknown-fields)/,
 ];
 
-test.runIf(hasPrlimit)(
+prlimitTest(
   "a node under a memory limit rejects or serves expensive requests, and survives",
   async () => {
     const cluster = await startCappedCluster(1, 1024, {});

@@ -2,17 +2,17 @@
  * Tests the command-line clients against a real cluster: raft-client, and etcdctl if it is
  * installed.
  */
-import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
 import { nodeProgram, startCluster, type TestCluster } from "./cluster.ts";
 import { freePorts } from "./ports.ts";
 import { end, eventually, run, type Running } from "./spawn.ts";
 
 const program = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
-const etcdctlInstalled = spawnSync("etcdctl", ["version"]).status === 0;
+const missingEtcdctl = missingCommand("etcdctl", "version");
 let cluster: TestCluster;
 
 beforeAll(async () => {
@@ -215,8 +215,9 @@ describe("raft-client", () => {
   });
 });
 
-const title = etcdctlInstalled ? "etcdctl" : "etcdctl (not installed)";
-describe.skipIf(!etcdctlInstalled)(title, () => {
+describe("etcdctl", () => {
+  beforeEach((context) => skipIfMissing(context, missingEtcdctl));
+
   async function etcdctl(argv: string[], input?: string): Promise<string> {
     const running = run("etcdctl", ["--endpoints", endpoints(), ...argv]);
     if (input !== undefined) running.child.stdin?.write(input);

@@ -33,46 +33,46 @@ async function reserveAddresses(): Promise<void> {
 }
 
 // Only Linux provides loopback addresses other than 127.0.0.1 by default.
-test.runIf(process.platform === "linux")(
-  "three nodes start from format 1 data directories and keep their keys, compaction and sessions",
-  async () => {
-    await reserveAddresses();
-    const directory = mkdtempSync(join(tmpdir(), "raftarium-format-1-"));
-    const program = await nodeProgram();
-    const peers = content.ADDRESSES.map((address, index) => ({ id: index + 1, address }));
-    for (const { id, address } of peers) {
-      const dataDir = join(directory, `node-${id}`);
-      content.copyDataDirectory(id, dataDir);
-      const config = join(directory, `node${id}.yaml`);
-      const settings = { ...content.SETTINGS, id, listen: address, dataDir, peers };
-      writeFileSync(config, stringify(settings));
-      const running = run(process.execPath, [program, "--config", config]);
-      onTestFinished(() => end(running));
-    }
+test("three nodes start from format 1 data directories and keep their keys, compaction and sessions", async ({
+  skip,
+}) => {
+  skip(process.platform !== "linux", "it requires Linux");
+  await reserveAddresses();
+  const directory = mkdtempSync(join(tmpdir(), "raftarium-format-1-"));
+  const program = await nodeProgram();
+  const peers = content.ADDRESSES.map((address, index) => ({ id: index + 1, address }));
+  for (const { id, address } of peers) {
+    const dataDir = join(directory, `node-${id}`);
+    content.copyDataDirectory(id, dataDir);
+    const config = join(directory, `node${id}.yaml`);
+    const settings = { ...content.SETTINGS, id, listen: address, dataDir, peers };
+    writeFileSync(config, stringify(settings));
+    const running = run(process.execPath, [program, "--config", config]);
+    onTestFinished(() => end(running));
+  }
 
-    for (const address of content.ADDRESSES) {
-      const client = new Client(address, credentials.createInsecure());
-      onTestFinished(() => client.close());
-      await eventually(`${address} knows a leader`, async () => {
-        const { leader } = await callUnary(client, Maintenance.method.status, {});
-        return leader > 0n;
-      });
-      const range = { key: bytes("key/"), rangeEnd: bytes("key0") };
-      const { kvs } = await callUnary(client, KV.method.range, range);
-      expect(kvs.map(({ value }) => Buffer.from(value).toString())).toEqual(
-        Array.from({ length: content.KEY_COUNT }, (_, number) =>
-          Buffer.from(content.valueOf(number)).toString(),
-        ),
-      );
-      const deleted = await callUnary(client, KV.method.range, { key: bytes("deleted") });
-      expect(deleted.kvs).toEqual([]);
-      const old = { key: bytes("once"), revision: BigInt(content.COMPACTED_REVISION - 1) };
-      await expect(callUnary(client, KV.method.range, old)).rejects.toThrow("has been compacted");
-      const put = { key: bytes("once"), value: bytes("yes") };
-      const metadata = content.sessionHeaders();
-      const { header } = await callUnary(client, KV.method.put, put, { metadata });
-      expect(header?.revision).toBe(2n);
-      await callUnary(client, KV.method.put, { key: bytes("more"), value: bytes(address) });
-    }
-  },
-);
+  for (const address of content.ADDRESSES) {
+    const client = new Client(address, credentials.createInsecure());
+    onTestFinished(() => client.close());
+    await eventually(`${address} knows a leader`, async () => {
+      const { leader } = await callUnary(client, Maintenance.method.status, {});
+      return leader > 0n;
+    });
+    const range = { key: bytes("key/"), rangeEnd: bytes("key0") };
+    const { kvs } = await callUnary(client, KV.method.range, range);
+    expect(kvs.map(({ value }) => Buffer.from(value).toString())).toEqual(
+      Array.from({ length: content.KEY_COUNT }, (_, number) =>
+        Buffer.from(content.valueOf(number)).toString(),
+      ),
+    );
+    const deleted = await callUnary(client, KV.method.range, { key: bytes("deleted") });
+    expect(deleted.kvs).toEqual([]);
+    const old = { key: bytes("once"), revision: BigInt(content.COMPACTED_REVISION - 1) };
+    await expect(callUnary(client, KV.method.range, old)).rejects.toThrow("has been compacted");
+    const put = { key: bytes("once"), value: bytes("yes") };
+    const metadata = content.sessionHeaders();
+    const { header } = await callUnary(client, KV.method.put, put, { metadata });
+    expect(header?.revision).toBe(2n);
+    await callUnary(client, KV.method.put, { key: bytes("more"), value: bytes(address) });
+  }
+});

@@ -3,10 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
-
-/** True in CI, where a skipped test would go unnoticed. */
-const inCI = process.env["CI"] === "true";
+import { testUnless } from "../../support/requirements.ts";
 
 function tryMount(directory: string, mebibytes: number): string {
   mkdirSync(directory, { recursive: true });
@@ -25,24 +22,13 @@ export function unmount(directory: string): void {
   spawnSync("umount", ["--lazy", directory]);
 }
 
-function findMissingRequirement(): string {
+function findMissingRequirement(): string | undefined {
   if (process.platform !== "linux") return "tmpfs requires Linux";
   const directory = mkdtempSync(join(tmpdir(), "raftarium-mount-"));
   const problem = tryMount(directory, 1);
   if (problem === "") unmount(directory);
-  return problem === "" ? "" : `requires root to mount a file system: ${problem}`;
+  return problem === "" ? undefined : "mounting a file system requires root";
 }
 
-const missing = findMissingRequirement();
-
-/**
- * Defines a test that needs to mount a file system. If mounting is not possible, the test fails in
- * CI and is otherwise skipped, with the reason in its title.
- */
-export function mountTest(name: string, run: () => Promise<void>): void {
-  const title = missing === "" ? name : `${name} (${missing})`;
-  test.skipIf(missing !== "" && !inCI)(title, async () => {
-    if (missing !== "") expect.fail(missing);
-    await run();
-  });
-}
+/** Defines a test that needs to mount a file system. */
+export const mountTest = testUnless(findMissingRequirement());

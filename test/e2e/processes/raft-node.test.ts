@@ -118,22 +118,20 @@ describe("a manually started cluster", () => {
     });
   });
 
-  test.skipIf(!mayRaisePriority())(
-    "a restarted node lowers its CPU priority until it has caught up",
-    async () => {
-      const follower = cluster.member(1);
-      const normal = () => {
-        const found = niceness(follower);
-        return found.size === 1 && found.has(0);
-      };
-      await eventually("normal priority before the restart", normal);
-      await cluster.kill(follower.id);
-      cluster.start(follower.id);
-      await eventually("the lowest priority", () => niceness(follower).has(19));
-      await eventually("normal priority on every thread", normal);
-      await cluster.leader();
-    },
-  );
+  test("a restarted node lowers its CPU priority until it has caught up", async ({ skip }) => {
+    skip(!mayRaisePriority(), "raising the priority of a process requires CAP_SYS_NICE");
+    const follower = cluster.member(1);
+    const normal = () => {
+      const found = niceness(follower);
+      return found.size === 1 && found.has(0);
+    };
+    await eventually("normal priority before the restart", normal);
+    await cluster.kill(follower.id);
+    cluster.start(follower.id);
+    await eventually("the lowest priority", () => niceness(follower).has(19));
+    await eventually("normal priority on every thread", normal);
+    await cluster.leader();
+  });
 
   test("a second raft-node on the same data directory exits, and the first keeps running", async () => {
     const member = cluster.member(1);

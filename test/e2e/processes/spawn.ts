@@ -48,6 +48,9 @@ export interface Running {
   readonly ended: Promise<number | string>;
 }
 
+/** Every process that `run` has started. support/failure-logs.ts saves their output. */
+export const startedProcesses: Running[] = [];
+
 /** Starts a child process and captures its output. The child's stdin stays open until it exits. */
 export function run(
   program: string,
@@ -65,7 +68,10 @@ export function run(
     child.once("exit", (code, signal) => resolve(code ?? signal ?? 0));
     child.once("error", (error) => resolve(error.message));
   });
-  return { child, pid: child.pid ?? 0, output: () => chunks.join(""), ended };
+  const running = { child, pid: child.pid ?? 0, output: () => chunks.join(""), ended };
+  // Benchmarks and campaigns also call this function, and must not retain every process's output.
+  if (process.env["VITEST"] === "true") startedProcesses.push(running);
+  return running;
 }
 
 /** Stops a process with SIGTERM, and sends SIGKILL if it has not exited after `graceMs`. */

@@ -5,7 +5,7 @@
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { eventually, run, type Running } from "./spawn.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -87,7 +87,9 @@ const isResponding = ({ url }: RunningPlayground): Promise<boolean> =>
 const waitUntilDown = (playground: RunningPlayground): Promise<true> =>
   eventually("the playground stops responding", async () => !(await isResponding(playground)));
 
-describe.runIf(process.platform === "linux")("a playground", () => {
+describe("a playground", () => {
+  beforeEach(({ skip }) => skip(process.platform !== "linux", "it requires Linux"));
+
   test("a background playground outlives its shell and exits when npx is terminated", async () => {
     const terminal = runInTerminal(`${START} &`);
     const playground = await waitUntilReady(terminal);
@@ -110,7 +112,9 @@ describe.runIf(process.platform === "linux")("a playground", () => {
   });
 });
 
-describe.runIf(process.platform === "linux")("a node", () => {
+describe("a node", () => {
+  beforeEach(({ skip }) => skip(process.platform !== "linux", "it requires Linux"));
+
   test("a node shuts down gracefully on SIGHUP unless --keep-running is set, even if it cannot write to stderr", async () => {
     const directory = mkdtempSync(join(tmpdir(), "raftarium-terminals-"));
     const start = (name: string, flags: string): Running => {

@@ -7,6 +7,7 @@ import { connectNodes } from "@raftarium/client/connect";
 import { bytesOf } from "@raftarium/kv";
 import { build } from "esbuild";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { missingCommand, testUnless } from "../../support/requirements.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { end, eventually, run, type Running } from "./spawn.ts";
 
@@ -60,64 +61,49 @@ async function replaceLeader(): Promise<void> {
   cluster.start(id);
 }
 
-/**
- * Runs a command that checks a prerequisite. Returns the reason to skip the test, or null if the
- * command succeeds.
- */
-function skipReason(program: string, ...args: readonly string[]): string | null {
-  const { status } = spawnSync(program, args, { cwd: example });
-  return status === 0 ? null : `'${[program, ...args].join(" ")}' failed`;
-}
-const noGo = skipReason("go", "mod", "download");
-const noPython = skipReason("python3", "-c", "import aetcd");
+const goTest = testUnless(missingCommand("go", "-C", example, "mod", "download"));
+const pythonTest = testUnless(missingCommand("python3", "-c", "import aetcd"));
 
-test.skipIf(noGo !== null)(
-  `election.go keeps its elected leader across a Raft leader crash${noGo ? ` (not run: ${noGo})` : ""}`,
-  async () => {
-    copyExample("election.go");
-    for (const file of ["go.mod", "go.sum"])
-      copyFileSync(join(example, file), join(directory, file));
-    const built = spawnSync("go", ["build", "election.go"], { cwd: directory, encoding: "utf8" });
-    expect(built.stderr).toBe("");
-    const first = start("./election");
-    await waitForOutput(first, " leading");
-    const second = start("./election");
-    await waitForOutput(second, "campaigning");
-    await replaceLeader();
-    expect(second.output()).not.toContain(" leading");
-    first.child.kill("SIGINT");
-    await waitForOutput(second, " leading");
-    expect(first.output().match(/campaigning/g)).toHaveLength(1);
-  },
-);
+goTest("election.go keeps its elected leader across a Raft leader crash", async () => {
+  copyExample("election.go");
+  for (const file of ["go.mod", "go.sum"]) copyFileSync(join(example, file), join(directory, file));
+  const built = spawnSync("go", ["build", "election.go"], { cwd: directory, encoding: "utf8" });
+  expect(built.stderr).toBe("");
+  const first = start("./election");
+  await waitForOutput(first, " leading");
+  const second = start("./election");
+  await waitForOutput(second, "campaigning");
+  await replaceLeader();
+  expect(second.output()).not.toContain(" leading");
+  first.child.kill("SIGINT");
+  await waitForOutput(second, " leading");
+  expect(first.output().match(/campaigning/g)).toHaveLength(1);
+});
 
-test.skipIf(noPython !== null)(
-  `watch.py sees every put once while each node is killed in turn${noPython ? ` (not run: ${noPython})` : ""}`,
-  async () => {
-    const { client, close } = connectNodes(cluster.addresses);
-    const put = async (value: string) =>
-      expect(await client.put({ key: bytesOf("seen"), value: bytesOf(value) })).toMatchObject({
-        outcome: "ok",
-      });
-    await put("1");
-    const watching = start("python3", copyExample("watch.py"));
-    await waitForOutput(watching, /PUT seen 1/);
-    for (const { id } of cluster.members) {
-      await cluster.kill(id);
-      await put(`without ${id}`);
-      cluster.start(id);
-      await cluster.leader();
-    }
-    await put("last");
-    await waitForOutput(watching, /PUT seen last/);
-    expect(watching.output().match(/(?<=PUT seen ).*/g)).toEqual([
-      "1",
-      ...cluster.members.map(({ id }) => `without ${id}`),
-      "last",
-    ]);
-    close();
-  },
-);
+pythonTest("watch.py sees every put once while each node is killed in turn", async () => {
+  const { client, close } = connectNodes(cluster.addresses);
+  const put = async (value: string) =>
+    expect(await client.put({ key: bytesOf("seen"), value: bytesOf(value) })).toMatchObject({
+      outcome: "ok",
+    });
+  await put("1");
+  const watching = start("python3", copyExample("watch.py"));
+  await waitForOutput(watching, /PUT seen 1/);
+  for (const { id } of cluster.members) {
+    await cluster.kill(id);
+    await put(`without ${id}`);
+    cluster.start(id);
+    await cluster.leader();
+  }
+  await put("last");
+  await waitForOutput(watching, /PUT seen last/);
+  expect(watching.output().match(/(?<=PUT seen ).*/g)).toEqual([
+    "1",
+    ...cluster.members.map(({ id }) => `without ${id}`),
+    "last",
+  ]);
+  close();
+});
 
 test("lock.ts keeps its lock across a leader crash while a second instance waits", async () => {
   const outfile = join(directory, "lock.mjs");

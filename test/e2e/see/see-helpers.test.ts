@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { createReader, verdictOf } from "@raftarium/any-raft";
 import { createFold, type MessageSummary } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
+import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
 
 const HELPERS = join(import.meta.dirname, "../../../apps/playground/helpers");
 
@@ -162,6 +163,10 @@ s.state({ role: "follower", term: 2, vote: 1, commit: 1 }, log);
 
 const directory = mkdtempSync(join(tmpdir(), "raftarium-helpers-"));
 
+function missingCompiler({ commands: [[compiler] = [""]] }: Language): string | undefined {
+  return missingCommand(compiler, compiler === "go" ? "version" : "--version");
+}
+
 function compileAndRun({ helper, file, program, commands }: Language): string {
   copyFileSync(join(HELPERS, helper), join(directory, helper));
   writeFileSync(join(directory, file), program);
@@ -175,18 +180,13 @@ function compileAndRun({ helper, file, program, commands }: Language): string {
 }
 
 describe.each(Object.entries(LANGUAGES))("%s", (name, language) => {
-  const [[compiler] = [""]] = language.commands;
-  const isMissing = spawnSync(compiler, ["--help"]).error !== undefined;
-
   test("the helper that `see --helper` prints has fewer than 100 lines", () => {
     const lines = readFileSync(join(HELPERS, language.helper), "utf8").trimEnd().split("\n");
     expect(lines.length).toBeLessThan(100);
   });
 
-  test("the any-raft event reader parses the helper's output into the expected node state and messages", ({
-    skip,
-  }) => {
-    skip(isMissing, `${compiler} is not installed, so the helper for ${name} was not tested`);
+  test("the any-raft event reader parses the helper's output into the expected node state and messages", (context) => {
+    skipIfMissing(context, missingCompiler(language));
     const printed = compileAndRun(language);
     expect(printed.match(/^\{.*"raft":/gm)).toHaveLength(6);
     const fold = createFold();
@@ -267,9 +267,8 @@ fn elect(winner: usize) {
 
 test.for(Object.entries(TWO_TESTS))(
   "the helper keeps the runs of %s apart",
-  ([, language], { skip }) => {
-    const [[program] = [""]] = language.commands;
-    skip(spawnSync(program, ["--version"]).error !== undefined, `${program} is not installed`);
+  ([, language], context) => {
+    skipIfMissing(context, missingCompiler(language));
     const reader = createReader();
     reader.read(compileAndRun(language));
     reader.end();

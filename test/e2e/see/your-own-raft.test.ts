@@ -7,7 +7,8 @@ import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createReader, type Finding } from "@raftarium/any-raft";
-import { beforeAll, describe, expect, test } from "vitest";
+import { beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { skipIfMissing } from "../../support/requirements.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const example = join(root, "examples/your-own-raft");
@@ -86,9 +87,13 @@ describe("in TypeScript", () => {
   );
 });
 
-describe.runIf(hasGo)("in Go", () => {
+describe("in Go", () => {
+  const missing = hasGo ? undefined : `Go 1.${GO_MINOR_MIN} or newer is not installed`;
+  beforeEach((context) => skipIfMissing(context, missing));
+
   let directory = "";
   beforeAll(() => {
+    if (!hasGo) return;
     directory = mkdtempSync(join(tmpdir(), "raftarium-go-"));
     const { status } = spawnSync("go", ["test", "-c", "-o", join(directory, "raft"), "."], {
       cwd: join(example, "go"),
@@ -113,8 +118,3 @@ describe.runIf(hasGo)("in Go", () => {
     },
   );
 });
-
-if (!hasGo)
-  process.stderr.write(
-    "examples/your-own-raft: expected Go 1.25 or newer, found none; skipping the Go tests\n",
-  );

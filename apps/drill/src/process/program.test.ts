@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { OPERATOR_VARIABLE } from "@raftarium/protocol/headers";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import { environmentFor, expandPlaceholders, requireExecutable } from "./environment.ts";
@@ -60,7 +60,9 @@ test("a restart is reported, and the first start is not", async () => {
   expect(restartCount).toBe(1);
 });
 
-describe.runIf(process.platform === "linux")("a program that forks", () => {
+describe("a program that forks", () => {
+  beforeEach(({ skip }) => skip(process.platform !== "linux", "it requires Linux"));
+
   test("is paused, resumed and stopped with its descendants, also in other sessions", async () => {
     const { program, printedPids } = await start(
       [

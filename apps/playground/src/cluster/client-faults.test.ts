@@ -312,42 +312,42 @@ async function startRelay(address: string): Promise<{ id: string; url: string }>
   return { id: processClientId(child.pid!), url: `http://127.0.0.1:${Number(String(port))}` };
 }
 
-test.runIf(process.platform === "linux" || process.platform === "darwin")(
-  "a process that is cut off gets no ping or handshake answered, even by a restarted node",
-  async () => {
-    const { cluster } = playground;
-    const nodeId = followerId();
-    const { id, url } = await startRelay(cluster.process(nodeId).address);
-    const answers: string[] = [];
-    const connect = (name: string) => {
-      const session = connectHttp2(url).on("error", () => {});
-      onTestFinished(() => session.destroy());
-      return session.on("remoteSettings", () => answers.push(name));
-    };
-    const idle = connect("idle");
-    await expect.poll(() => answers).toEqual(["idle"]);
-    cluster.nameClient(id, "relay");
-    await cluster.setClientFault("relay", "cut");
-    idle.ping(() => answers.push("ping"));
-    connect("new");
-    await put("a round trip", nodeId);
-    await (await newClient(nodeId)).kv.put({ key: bytes("another round trip") });
-    expect(answers).toEqual(["idle"]);
-    await cluster.setClientFault("relay", "restore");
-    await expect.poll(() => answers.toSorted()).toEqual(["idle", "new", "ping"]);
+test("a process that is cut off gets no ping or handshake answered, even by a restarted node", async ({
+  skip,
+}) => {
+  skip(!["linux", "darwin"].includes(process.platform), "it requires Linux or macOS");
+  const { cluster } = playground;
+  const nodeId = followerId();
+  const { id, url } = await startRelay(cluster.process(nodeId).address);
+  const answers: string[] = [];
+  const connect = (name: string) => {
+    const session = connectHttp2(url).on("error", () => {});
+    onTestFinished(() => session.destroy());
+    return session.on("remoteSettings", () => answers.push(name));
+  };
+  const idle = connect("idle");
+  await expect.poll(() => answers).toEqual(["idle"]);
+  cluster.nameClient(id, "relay");
+  await cluster.setClientFault("relay", "cut");
+  idle.ping(() => answers.push("ping"));
+  connect("new");
+  await put("a round trip", nodeId);
+  await (await newClient(nodeId)).kv.put({ key: bytes("another round trip") });
+  expect(answers).toEqual(["idle"]);
+  await cluster.setClientFault("relay", "restore");
+  await expect.poll(() => answers.toSorted()).toEqual(["idle", "new", "ping"]);
 
-    await cluster.setClientFault("relay", "refuse");
-    await cluster.crash(nodeId);
-    await cluster.restart(nodeId);
-    const read = () => fetch(`${url}/v3/kv/range`, { method: "POST", body: '{"key":"YQ=="}' });
-    await expect(read()).rejects.toThrow("fetch failed");
-    await cluster.setClientFault("relay", "restore");
-    await expect.poll(async () => (await read()).status).toBe(200);
-    await expect
-      .poll(() => clientById(playground.stream.view(), id))
-      .toMatchObject({ name: "relay", command: "node", connections: [{ nodeId }] });
-  },
-);
+  await cluster.setClientFault("relay", "refuse");
+  await cluster.crash(nodeId);
+  await cluster.restart(nodeId);
+  const read = () => fetch(`${url}/v3/kv/range`, { method: "POST", body: '{"key":"YQ=="}' });
+  await expect(read()).rejects.toThrow("fetch failed");
+  await cluster.setClientFault("relay", "restore");
+  await expect.poll(async () => (await read()).status).toBe(200);
+  await expect
+    .poll(() => clientById(playground.stream.view(), id))
+    .toMatchObject({ name: "relay", command: "node", connections: [{ nodeId }] });
+});
 
 test("a fault of an unknown client is rejected with the known ids", async () => {
   await newClient();

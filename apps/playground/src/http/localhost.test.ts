@@ -38,15 +38,15 @@ test("the server responds on both loopback addresses, and on neither after it is
   for (const host of hosts) await expect(read(host, listening.port)).rejects.toThrow("ECONN");
 });
 
-test.runIf(hasIpv6)(
-  "listening on localhost fails if another program has the port on ::1 only",
-  async () => {
-    const port = await occupyIpv6Port();
-    await expect(listenOnLocalhost(pageServer(), port)).rejects.toThrow(
-      `cannot listen on [::1]:${port} for the web UI: expected a free port, but another program ` +
-        "listens there; choose another with --port",
-    );
-    // The failed attempt to listen must not leave its IPv4 listener open.
-    await expect(read("127.0.0.1", port)).rejects.toThrow("ECONNREFUSED");
-  },
-);
+test("listening on localhost fails if another program has the port on ::1 only", async ({
+  skip,
+}) => {
+  skip(!hasIpv6, "this host has no IPv6 loopback address");
+  const port = await occupyIpv6Port();
+  await expect(listenOnLocalhost(pageServer(), port)).rejects.toThrow(
+    `cannot listen on [::1]:${port} for the web UI: expected a free port, but another program ` +
+      "listens there; choose another with --port",
+  );
+  // The failed attempt to listen must not leave its IPv4 listener open.
+  await expect(read("127.0.0.1", port)).rejects.toThrow("ECONNREFUSED");
+});

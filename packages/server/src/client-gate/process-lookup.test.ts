@@ -27,17 +27,15 @@ const hasLsof = spawnSync("lsof", ["-v"]).error === undefined;
 describe.each([
   ["/proc", new ProcTables(), process.platform === "linux"],
   ["lsof", LSOF_TABLES, hasLsof],
-])("with %s", (_name, tables, isAvailable) => {
-  test.runIf(isAvailable)(
-    "a client is its process, or the playground's child above it",
-    async () => {
-      const { ports, shellPid, pid } = await connectFromGrandchild();
-      const find = (playgroundPid: number, client = ports.client) =>
-        new ProcessLookup(playgroundPid, tables).find({ ...ports, client });
-      expect(await find(-1)).toMatchObject({ pid });
-      expect(await find(process.pid)).toMatchObject({ pid: shellPid });
-      expect(await find(pid)).toBeNull();
-      expect(await find(-1, 1)).toBeNull();
-    },
-  );
+])("with %s", (name, tables, isAvailable) => {
+  test("a client is its process, or the playground's child above it", async ({ skip }) => {
+    skip(!isAvailable && process.env["CI"] !== "true", `${name} is not available`);
+    const { ports, shellPid, pid } = await connectFromGrandchild();
+    const find = (playgroundPid: number, client = ports.client) =>
+      new ProcessLookup(playgroundPid, tables).find({ ...ports, client });
+    expect(await find(-1)).toMatchObject({ pid });
+    expect(await find(process.pid)).toMatchObject({ pid: shellPid });
+    expect(await find(pid)).toBeNull();
+    expect(await find(-1, 1)).toBeNull();
+  });
 });

@@ -32,7 +32,8 @@ test.each([
   },
 );
 
-test.runIf(process.platform === "linux")("an accepted connection has TCP keep-alive", async () => {
+test("an accepted connection has TCP keep-alive", async ({ skip }) => {
+  skip(process.platform !== "linux", "it requires Linux");
   const listening = await listenForConnections("127.0.0.1:0", (socket) => socket.resume());
   const client = connect(listening.port, "127.0.0.1");
   onTestFinished(() => {

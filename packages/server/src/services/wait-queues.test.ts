@@ -132,7 +132,8 @@ test("a slow election observer skips intermediate values and receives the latest
   }
   observing.resume();
   await expect.poll(() => seen.at(-1)).toBe(50);
-  expect(seen.length).toBeLessThan(20);
+  // The client's stream buffers 16 values, and a varying number more are in flight.
+  expect(seen.length).toBeLessThan(35);
   observing.cancel();
 });
 

@@ -1,0 +1,36 @@
+/**
+ * Checks that the generated code matches its sources. The generators write to a temporary directory,
+ * because other tests read the checkout at the same time.
+ */
+import { spawnSync } from "node:child_process";
+import { mkdirSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+
+const root = join(import.meta.dirname, "../..");
+
+function expectSuccess(program: string, ...args: string[]): void {
+  const { status, stdout, stderr, error } = spawnSync(program, args, {
+    cwd: root,
+    encoding: "utf8",
+  });
+  expect(status, `${stdout}${stderr}${error?.message ?? ""}`).toBe(0);
+}
+
+function expectUpToDate(folder: string): void {
+  expectSuccess("diff", "--recursive", "--brief", folder, join(tmpdir(), folder));
+}
+
+test("the code generated from the protos is up to date (if not, run `pnpm generate`)", () => {
+  expectSuccess("buf", "generate", "--output", tmpdir());
+  expectUpToDate("packages/protocol/src/gen");
+});
+
+test("the history viewer's bundle is up to date (if not, run `pnpm generate`)", () => {
+  const folder = "packages/linearizability/src/gen";
+  const output = join(tmpdir(), folder);
+  mkdirSync(output, { recursive: true });
+  expectSuccess(process.execPath, "packages/linearizability/bin/bundle-page.ts", output);
+  expectUpToDate(folder);
+});
