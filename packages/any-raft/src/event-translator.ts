@@ -3,15 +3,17 @@ import type { NodeView, ObservationBody } from "@raftarium/observer";
 import { BLANK_NODE } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { Fields } from "./events.ts";
+import { recordLines } from "./explain/source-lines.ts";
 import { integerOf, nameOf } from "./fields.ts";
 import { IndexConventions, type PrintedChange } from "./index-conventions.ts";
 import { Membership, isAddress, peerList } from "./membership.ts";
 import type { NodeNames } from "./node-names.ts";
 import { newNodeState, type NodeState } from "./node-state.ts";
 import { isSameEntry, type LogChange, type PrintedLog } from "./printed-log.ts";
-import { parseMessage, type PrintedMessage } from "./rpc/messages.ts";
+import { parseMessage } from "./rpc/messages.ts";
+import type { PrintedMessage } from "./rpc/printed-message.ts";
 import { RpcTracker, type Delivery } from "./rpc/rpc-tracker.ts";
-import type { Compaction, Step } from "./rules/rule.ts";
+import type { Compaction, Step } from "./step.ts";
 import { SKIPS, type Skip } from "./skips.ts";
 import { parseState, type PrintedState } from "./state-event.ts";
 import type { Vocabulary } from "./vocabulary.ts";
@@ -147,7 +149,8 @@ export class EventTranslator {
   #takeApplied(node: NodeState, event: Fields): Skip | null {
     const appliedIndex = integerOf(event["index"]);
     if (appliedIndex === null) return SKIPS.noAppliedIndex;
-    if (node.isKnown) this.#emit(node, { kind: "applied", appliedIndex, rows: [] });
+    if (node.isKnown && event["snapshot"] !== true)
+      this.#emit(node, { kind: "applied", appliedIndex, rows: [] });
     return null;
   }
 
@@ -208,6 +211,7 @@ export class EventTranslator {
     node.isTermKnown ||= state.term !== undefined;
     const votedFor = this.#voteOf(node, state, term);
     const next = { role: role === "stopped" ? "follower" : role, term, votedFor } as const;
+    recordLines(node, event);
     if (node.isKnown) this.#changeState(node, next, state);
     else this.#firstState(node, next, state);
     node.inbox.settle(node.log);
@@ -247,9 +251,13 @@ export class EventTranslator {
   #changeState(node: NodeState, next: RoleChange, state: PrintedState): void {
     const { role, term, votedFor, commitIndex, log } = node;
     const before = { role, term, votedFor, commitIndex, end: log.isKnown ? log.end : null };
-    this.#changeRole(node, next);
+    // If one event shows an election and a changed log, the log may have changed before the node won.
+    const isElected = next.role === "leader" && (role !== "leader" || term !== next.term);
+    const hasLog = state.log.from !== null || (state.log.first ?? 0) > log.firstIndex;
+    this.#changeRole(node, isElected && hasLog ? { ...next, role: "candidate" } : next);
     const compaction = this.#compact(node, state.log);
     const { removed, appended } = this.#changeLog(node, state.log, compaction);
+    this.#changeRole(node, next);
     node.commitIndex = this.#commitOf(node, state);
     if (node.commitIndex !== commitIndex) {
       this.#emit(node, { kind: "commit-advanced", commitIndex: node.commitIndex });

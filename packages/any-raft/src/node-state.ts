@@ -3,6 +3,8 @@ import type { LogIndex, NodeId, Role, Term } from "@raftarium/raft";
 import { PrintedLog } from "./printed-log.ts";
 import { Inbox } from "./rpc/inbox.ts";
 
+export type StatePart = "term" | "vote" | "role" | "commit" | "log";
+
 export interface NodeState {
   readonly nodeId: NodeId;
   readonly incarnation: number;
@@ -29,6 +31,8 @@ export interface NodeState {
   readonly inbox: Inbox;
   /** The leader that the node was last seen to follow, and that leader's term. */
   lastLeader: { readonly leaderId: NodeId; readonly term: Term } | null;
+  /** The lines of the program that last changed each part of the state. */
+  readonly changedAt: Partial<Record<StatePart, string>>;
   granted: NodeId[];
   rejected: NodeId[];
 }
@@ -57,6 +61,7 @@ export function newNodeState(
     log: new PrintedLog(),
     inbox: new Inbox(),
     lastLeader: null,
+    changedAt: {},
     granted: [],
     rejected: [],
   };

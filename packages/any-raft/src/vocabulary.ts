@@ -87,6 +87,11 @@ const MESSAGE_SYNONYMS = bySynonym(MESSAGE_FIELDS);
 const EVENT_SYNONYMS = bySynonym(EVENT_FIELDS);
 const MAPPINGS_MAX = 1000;
 
+/** Returns true if a key of `Vocabulary.message` has a meaning. */
+export function isMessageField(name: string): boolean {
+  return MESSAGE_SYNONYMS.has(name);
+}
+
 /** Resolves abbreviations, as in `pre_log_idx`, and then looks for a synonym. */
 function respell(name: string): string {
   if (!name.endsWith("idx") && !name.startsWith("pre")) return name;

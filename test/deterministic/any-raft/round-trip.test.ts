@@ -6,8 +6,9 @@ import { verdictOf } from "@raftarium/any-raft";
 import { createFold, type ClusterView } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { MUTANTS } from "../../tools/mutants/mutants.ts";
-import { SECONDS, detect } from "../../tools/see/campaign.ts";
+import { SECONDS, detect, falseAlarms } from "../../tools/see/campaign.ts";
 import { readBack } from "../../tools/see/read-back.ts";
+import { VARIATIONS } from "../../tools/see/variations.ts";
 
 /**
  * Extracts the part of each node's state that the any-raft event format can express. Entries that a
@@ -46,6 +47,10 @@ describe("correct implementation", () => {
       expect(verdictOf(runs)).toBe("no violation");
     },
   );
+
+  test.each([2, 6])("seed %i causes no alarm in any other correct way of printing it", (seed) => {
+    expect(falseAlarms(seed, Object.keys(VARIATIONS))).toEqual([]);
+  });
 });
 
 describe("mutated implementation", () => {

@@ -1,23 +1,40 @@
 /** Tests `raftarium see` against the simulator, for false alarms and for missed bugs. */
-import { mainFinding, verdictOf } from "@raftarium/any-raft";
+import { createReader, mainFinding, verdictOf, type Run } from "@raftarium/any-raft";
 import { createObservationChecker } from "@raftarium/checker";
 import { spansToText } from "@raftarium/narration";
 import { nodeCountOf, simulate } from "@raftarium/simulator";
 import { loadMutant } from "../mutants/load.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { readBack } from "./read-back.ts";
+import { VARIATIONS, type PrintedEvent } from "./variations.ts";
 
 export const SECONDS = 5;
 const MUTANT_SECONDS = 20;
 
-/** Returns what `see` objects to in a seed of the correct implementation, or null if nothing. */
-export function falseAlarm(seed: number): string | null {
-  const { runs } = readBack({ seed, seconds: SECONDS });
+function alarmIn(runs: readonly Run[]): string | null {
   const verdict = verdictOf(runs);
   if (verdict === "no violation") return null;
   const [finding] = runs.flatMap(({ findings }) => findings);
   const [skipped] = runs.flatMap((run) => run.skipped);
   return `${verdict}: ${finding === undefined ? skipped?.reason : spansToText(finding.sentence)}`;
+}
+
+/**
+ * Returns what `see` objects to in a seed of the correct implementation, both as it is printed and
+ * in each of the named variations.
+ */
+export function falseAlarms(seed: number, variations: readonly string[]): readonly string[] {
+  const lines: string[] = [];
+  const { runs } = readBack({ seed, seconds: SECONDS, onLine: (line) => lines.push(line) });
+  const events = lines.map((line) => JSON.parse(line) as PrintedEvent);
+  const varied = variations.flatMap((name) => {
+    const reader = createReader();
+    for (const event of VARIATIONS[name]!(events)) reader.read(`${JSON.stringify(event)}\n`);
+    reader.end();
+    const alarm = alarmIn(reader.runs());
+    return alarm === null ? [] : [`if ${name}, ${alarm}`];
+  });
+  return [alarmIn(runs) ?? [], varied].flat();
 }
 
 export interface Detection {

@@ -2,8 +2,9 @@
 import { parseArgs } from "node:util";
 import { print, runCommand, wholeNumber } from "../../support/command.ts";
 import { MUTANTS } from "../mutants/mutants.ts";
-import { EVENTS_MAX, SECONDS, detect, falseAlarm } from "./campaign.ts";
+import { EVENTS_MAX, SECONDS, detect, falseAlarms } from "./campaign.ts";
 import { readBack } from "./read-back.ts";
+import { VARIATIONS } from "./variations.ts";
 
 const USAGE = `usage: pnpm see:campaign [options]
 
@@ -13,6 +14,7 @@ shows in the printed state.
 
   --seeds N      seeds of the correct implementation (default 1000)
   --seed S       the first of those seeds (default 1)
+  --varied N     how many of those are also printed in other correct ways (default 100)
   --bug-seeds N  seeds for each planted bug, at most (default 40; 0 skips the bugs)
   --events N     simulator events for each seed of a bug, at most (default ${EVENTS_MAX})
   --only TEXT    run only the bugs whose description contains TEXT
@@ -28,6 +30,7 @@ function readOptions(args: readonly string[]) {
     options: {
       seeds: { type: "string", default: "1000" },
       seed: { type: "string", default: "1" },
+      varied: { type: "string", default: "100" },
       "bug-seeds": { type: "string", default: "40" },
       events: { type: "string", default: String(EVENTS_MAX) },
       only: { type: "string", default: "" },
@@ -46,6 +49,7 @@ function readOptions(args: readonly string[]) {
     isPrinting: values.print,
     seedCount: wholeNumber("--seeds", values.seeds, 0),
     firstSeed: wholeNumber("--seed", values.seed, 1),
+    variedCount: wholeNumber("--varied", values.varied, 0),
     bugSeeds: wholeNumber("--bug-seeds", values["bug-seeds"], 0),
     eventsMax: wholeNumber("--events", values.events, 1),
     bugs,
@@ -54,13 +58,13 @@ function readOptions(args: readonly string[]) {
 
 type Options = ReturnType<typeof readOptions>;
 
-function countFalseAlarms({ firstSeed, seedCount }: Options): number {
+function countFalseAlarms({ firstSeed, seedCount, variedCount }: Options): number {
   let count = 0;
   for (let done = 1; done <= seedCount; done += 1) {
     const seed = firstSeed + done - 1;
-    const alarm = falseAlarm(seed);
-    if (alarm !== null) print(`seed ${seed}: ${alarm}`);
-    if (alarm !== null) count += 1;
+    const alarms = falseAlarms(seed, done <= variedCount ? Object.keys(VARIATIONS) : []);
+    for (const alarm of alarms) print(`seed ${seed}: ${alarm}`);
+    count += alarms.length;
     if (done % 100 === 0) process.stderr.write(`${done} of ${seedCount} seeds\n`);
   }
   print(`${seedCount} seeds of the correct implementation: ${count} false alarms`);

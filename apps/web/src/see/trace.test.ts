@@ -5,7 +5,16 @@ import { RunTrace } from "./trace.ts";
 
 function finding(atUs: number): Finding {
   const texts = { sentence: [], cause: "", promise: "", section: null, lessonId: null };
-  return { kind: "trouble", name: "split votes", atUs, line: 1, nodeIds: [1], steps: [], ...texts };
+  return {
+    kind: "trouble",
+    name: "split votes",
+    atUs,
+    line: 1,
+    nodeIds: [1],
+    source: null,
+    steps: [],
+    ...texts,
+  };
 }
 
 test("trace lines are ordered by time and have unique ids when findings arrive out of order", () => {

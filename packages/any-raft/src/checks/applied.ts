@@ -29,6 +29,12 @@ export class AppliedCommands {
   readonly #byIndex = new Map<LogIndex, AppliedCommand>();
   readonly #last = new Map<NodeId, AppliedCommand>();
 
+  /** Records that a node has loaded a snapshot, after which it may apply later entries again. */
+  restore(nodeId: NodeId, index: LogIndex): void {
+    const last = this.#last.get(nodeId);
+    if (last !== undefined && index < last.index) this.#last.set(nodeId, { ...last, index });
+  }
+
   /** Records an applied command. Returns the violation that it causes, or null. */
   take(applied: AppliedCommand, naming: NodeFormatter): Explanation | null {
     const { nodeId, incarnation, index, command } = applied;

@@ -82,6 +82,24 @@ export const CAUSES = {
     cause: "Does the handler reject a request first if its term is lower than currentTerm?",
     lessonId: "two-leaders",
   },
+  deposedSender: {
+    section: "5.2",
+    cause:
+      "Does the code that builds the request check, while it holds the lock, that the node is still the leader? A node may step down between two peers or two retries, and then reads its new term.",
+    lessonId: "two-leaders",
+  },
+  lastLogEntry: {
+    section: "5.4.1",
+    cause:
+      "Are lastLogIndex and lastLogTerm those of the last entry in the log, or of the snapshot if no entry follows it? They are not commitIndex or currentTerm.",
+    lessonId: "log-repair",
+  },
+  outdatedSnapshot: {
+    section: "7",
+    cause:
+      "Does InstallSnapshot ignore a snapshot that ends before commitIndex? A delayed snapshot must not move the commit index back.",
+    lessonId: null,
+  },
   logNotPersisted: {
     section: null,
     cause:

@@ -1,7 +1,7 @@
 /** Tests the description and the suggested cause for each kind of invariant violation. */
 import { spansToText } from "@raftarium/narration";
 import { expect, test } from "vitest";
-import { RULES } from "../rules/rule.ts";
+import { RULES } from "../rules/statements.ts";
 import type { Finding } from "../run.ts";
 import { PrintedCluster } from "../testing/cluster.ts";
 

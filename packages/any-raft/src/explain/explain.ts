@@ -41,8 +41,21 @@ export function explainViolation(
     }
     case "commit-back": {
       const sentence = richText`${name} goes back from commit index ${facts.from} to ${facts.to}.`;
-      if (timeline.lastSnapshot.get(nodeId) === facts.to) {
-        return { sentence, steps: [], ...CAUSES.snapshotDiscardsLog };
+      // Handlers run concurrently, so the last request to arrive need not be the one responsible.
+      const [snapshot, append] = [
+        timeline.lastSnapshot.get(nodeId),
+        timeline.lastAppend.get(nodeId),
+      ];
+      const isLaterAppend =
+        append?.message.leaderCommit === facts.to && append.atUs > (snapshot?.atUs ?? 0);
+      if (snapshot?.message.prevLogIndex === facts.to && !isLaterAppend) {
+        const { atUs, sourceId, messageId } = snapshot;
+        const words = richText`${name} receives InstallSnapshot with last included index ${facts.to} from ${naming.node(sourceId)}.`;
+        return {
+          sentence,
+          steps: [{ atUs, nodeId, words, messageId }],
+          ...CAUSES.outdatedSnapshot,
+        };
       }
       return { sentence, steps: lastMessage(nodeId, timeline, naming), ...CAUSES.commitOnlyRises };
     }

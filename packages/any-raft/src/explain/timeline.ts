@@ -73,8 +73,8 @@ export class Timeline {
   readonly starts: NodeEvent[] = [];
   readonly lastAppend = new Map<NodeId, Append>();
   readonly lastStored = new Map<NodeId, Stored>();
-  /** The index of the snapshot that each node has received since its last AppendEntries. */
-  readonly lastSnapshot = new Map<NodeId, LogIndex>();
+  /** The last InstallSnapshot that each node has received. */
+  readonly lastSnapshot = new Map<NodeId, Append>();
   readonly #stored: Stored[] = [];
   /** The last non-empty AppendEntries that each node received. */
   readonly #lastEntries = new Map<NodeId, Append>();
@@ -181,11 +181,11 @@ export class Timeline {
 
   #received(event: NodeEvent, { id, message }: BodyOf<"message-received">): void {
     const { kind, reply, prevLogIndex } = message;
-    if (!reply && kind === "snapshot") this.lastSnapshot.set(event.nodeId, prevLogIndex);
-    if (reply || (kind !== "append" && kind !== "heartbeat")) return;
-    this.lastSnapshot.delete(event.nodeId);
+    if (reply) return;
     const previousTerm = this.#logOf(event.nodeId)?.termAt(prevLogIndex) ?? 0;
     const append = { ...event, sourceId: id.source, message, messageId: id, previousTerm };
+    if (kind === "snapshot") this.lastSnapshot.set(event.nodeId, append);
+    if (kind !== "append" && kind !== "heartbeat") return;
     this.lastAppend.set(event.nodeId, append);
     if (message.entryCount > 0) this.#lastEntries.set(event.nodeId, append);
   }

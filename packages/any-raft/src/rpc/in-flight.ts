@@ -1,13 +1,17 @@
 /** Matches each received message to its send event, since programs print no message ids. */
 import { dropOldest, type MessageId, type MessageSummary } from "@raftarium/observer";
-import type { NodeId } from "@raftarium/raft";
-import type { PrintedMessage, Rpc } from "./messages.ts";
+import type { NodeId, Term } from "@raftarium/raft";
+import type { PrintedMessage, Rpc } from "./printed-message.ts";
 
 export interface SentMessage {
   readonly id: MessageId;
   readonly sentAtUs: number;
   readonly rpc: Rpc;
   readonly summary: MessageSummary;
+  /** For a reply, the term of its request, or null if that is ambiguous. */
+  readonly requestTerm: Term | null;
+  /** False if a stopped instance may have sent the message, so that it says nothing about the node. */
+  readonly isBinding: boolean;
 }
 
 export interface Link {

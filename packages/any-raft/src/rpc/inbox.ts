@@ -7,7 +7,7 @@
 import type { MessageId, MessageSummary } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { LogEnd, PrintedLog } from "../printed-log.ts";
-import type { Rpc } from "./messages.ts";
+import type { Rpc } from "./printed-message.ts";
 
 export interface Request {
   readonly rpc: Rpc;
@@ -19,6 +19,7 @@ export interface Request {
   readonly hasPosition: boolean;
   /** False if the program does not print the entries of its requests. */
   readonly hasEntryCount: boolean;
+  readonly isHeartbeat: boolean;
   /** The receiver's term, vote and end of log when the request arrived. */
   readonly receiver: {
     readonly term: Term;

@@ -1,31 +1,10 @@
 /** Recognizes a program's Raft messages by their type or by the field names of Figure 2. */
-import type { MessageKind } from "@raftarium/observer";
 import { isFields, tryParseObject, type Fields } from "../events.ts";
 import { booleanOf, integerOf, normalizeName } from "../fields.ts";
 import { SKIPS, type Skip } from "../skips.ts";
-import type { Vocabulary } from "../vocabulary.ts";
-
-/** An RPC. A heartbeat is an `append` without entries. */
-export type Rpc = Exclude<MessageKind, "heartbeat">;
-
-/**
- * A message as it was printed. Null means that a value is absent: it was not printed, or protobuf
- * omitted it because it has the default value. Indexes are in the program's own numbering.
- */
-export interface PrintedMessage {
-  readonly rpc: Rpc | null;
-  readonly isReply: boolean | null;
-  readonly term: number | null;
-  readonly success: boolean | null;
-  /** The prevLogIndex, lastLogIndex or lastIncludedIndex. */
-  readonly index: number | null;
-  /** The term that belongs to `index`. */
-  readonly logTerm: number | null;
-  readonly entryCount: number | null;
-  readonly leaderCommit: number | null;
-  readonly matchIndex: number | null;
-  readonly offset: number | null;
-}
+import { isMessageField, type Vocabulary } from "../vocabulary.ts";
+import type { PrintedMessage, Rpc } from "./printed-message.ts";
+import { parseRaftpb } from "./raftpb.ts";
 
 type NormalizedFields = ReadonlyMap<string, unknown>;
 type Shape = Pick<PrintedMessage, "rpc" | "isReply">;
@@ -102,6 +81,8 @@ export function parseMessage(value: unknown, vocabulary: Vocabulary): PrintedMes
   const fields = vocabulary.message(unwrap(message));
   const type = fields.get("type");
   if (fields.has("ignore") || (typeof type === "string" && vocabulary.isIgnored(type))) return null;
+  const raftpb = parseRaftpb(message);
+  if (raftpb !== null) return raftpb === "unchecked" ? null : raftpb;
   const success = successOf(fields);
   const named = typeof type === "string" ? shapeOfType(type) : null;
   const inferred = shapeOfFields(fields, success);
@@ -116,9 +97,10 @@ export function parseMessage(value: unknown, vocabulary: Vocabulary): PrintedMes
     (fields.has("entries") && entryCountOf(fields) === null) ||
     (success === null && (fields.has("votegranted") || fields.has("success")));
   if (isUnreadable) return SKIPS.unknownMessage;
-  return {
+  const parsed = {
     rpc: booleanOf(fields.get("prevote")) === true ? "pre-vote" : rpc,
     isReply,
+    isHeartbeat: false,
     term,
     success,
     index: integer("prevlogindex", "lastlogindex", "lastincludedindex"),
@@ -128,4 +110,26 @@ export function parseMessage(value: unknown, vocabulary: Vocabulary): PrintedMes
     matchIndex: integer("matchindex"),
     offset: integer("offset"),
   };
+  return hasMisreadField(parsed, fields) ? SKIPS.unknownField : parsed;
+}
+
+/** Fields that programs commonly add to a request, and that say nothing about the log. */
+const BOOKKEEPING_FIELDS =
+  /^(?:from|to|src|dest|dst|source|target|sender|me|node|server|peer|port|offset|us|ts)$|id$|seq|time|lease|round|serial|nonce/;
+
+/** Returns true if a message lacks a field of Figure 2, but has an unknown one that could be it. */
+function hasMisreadField(message: PrintedMessage, fields: NormalizedFields): boolean {
+  const { rpc, isReply, success, index, logTerm } = message;
+  if (rpc === null || rpc === "transfer" || rpc === "read-index") return false;
+  const hasUnknown = (fits: (value: unknown) => boolean): boolean =>
+    [...fields].some(
+      ([name, value]) => fits(value) && !isMessageField(name) && !BOOKKEEPING_FIELDS.test(name),
+    );
+  if (isReply === true) {
+    return success === null && rpc !== "snapshot" && hasUnknown((value) => value === true);
+  }
+  // Protobuf omits both values at the start of the log, but never only one of them.
+  const lacksPosition =
+    (index === null && (logTerm ?? 1) > 0) || (logTerm === null && (index ?? 1) > 0);
+  return lacksPosition && hasUnknown((value) => (integerOf(value) ?? 0) > 0);
 }

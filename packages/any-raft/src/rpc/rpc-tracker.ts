@@ -3,11 +3,12 @@
  * sends, and infers the kind of a message whose fields do not reveal it.
  */
 import { BLANK_SUMMARY, type MessageId, type MessageSummary } from "@raftarium/observer";
+import type { NodeId } from "@raftarium/raft";
 import type { IndexConventions } from "../index-conventions.ts";
 import type { NodeState } from "../node-state.ts";
 import { InFlightMessages, type SentMessage } from "./in-flight.ts";
 import { lastIndexIn, type Request } from "./inbox.ts";
-import type { PrintedMessage, Rpc } from "./messages.ts";
+import type { PrintedMessage, Rpc } from "./printed-message.ts";
 
 export interface Sending extends SentMessage {
   /** For a reply, all requests that it may answer. */
@@ -32,6 +33,8 @@ export class RpcTracker {
   #printsEntries = false;
   /** True if vote replies have a field of their own, so that `success` never means a vote. */
   #printsVoteGranted = false;
+  /** The nodes that print the messages that they send. */
+  readonly #senders = new Set<NodeId>();
   /** The last request that each node sent to each peer. */
   readonly #lastRequests = new Map<string, Rpc>();
 
@@ -51,7 +54,11 @@ export class RpcTracker {
     const sameRpc = candidates.filter((request) => request.rpc === rpc);
     const request = node.inbox.answer(sameRpc, message.success === true);
     const summary = this.#summarize(message, rpc, isReply, request);
-    const sent = { id: this.#newId(node), sentAtUs: atUs, rpc, summary };
+    const isUnambiguous = sameRpc.every((other) => other.summary.term === request?.summary.term);
+    const requestTerm = isUnambiguous ? (request?.summary.term ?? null) : null;
+    const evidence = { requestTerm, isBinding: !node.isStopped };
+    const sent = { id: this.#newId(node), sentAtUs: atUs, rpc, summary, ...evidence };
+    this.#senders.add(node.nodeId);
     this.#inFlight.add({ source: node.nodeId, target: target.nodeId, message }, sent);
     return { ...sent, candidates, request, hasPosition: this.#hasPosition(message) };
   }
@@ -71,6 +78,7 @@ export class RpcTracker {
         summary,
         hasPosition: this.#hasPosition(message),
         hasEntryCount: this.#printsEntries,
+        isHeartbeat: message.isHeartbeat,
         receiver: { term, votedFor, end: log.isKnown ? log.end : null },
         mayMatch: false,
       };
@@ -85,13 +93,17 @@ export class RpcTracker {
     const replyRpc = this.#printsVoteGranted && message.success !== null ? "append" : asked;
     const rpc = message.rpc ?? (isReply ? (replyRpc ?? requestRpcOf(node)) : requestRpcOf(source));
     const summary = this.#summarize(message, rpc, isReply, undefined);
-    return { id: this.#newId(source), sentAtUs: atUs, rpc, summary };
+    // The output of a replaced instance is discarded, so its messages have no match.
+    const mayBeReplaced = source.incarnation > 1 && this.#senders.has(source.nodeId);
+    const evidence = { requestTerm: null, isBinding: !source.isStopped && !mayBeReplaced };
+    return { id: this.#newId(source), sentAtUs: atUs, rpc, summary, ...evidence };
   }
 
   /** Returns the pending requests that a message may be the reply to. */
   #answerable(node: NodeState, target: NodeState, message: PrintedMessage): readonly Request[] {
     const excludesVotes = this.#printsVoteGranted && message.success !== null;
-    return node.inbox.pendingFrom(target.nodeId).filter(({ rpc }) => {
+    return node.inbox.pendingFrom(target.nodeId).filter(({ rpc, isHeartbeat }) => {
+      if (isHeartbeat !== message.isHeartbeat) return false;
       if (message.rpc !== null) return rpc === message.rpc;
       return !excludesVotes || (rpc !== "vote" && rpc !== "pre-vote");
     });

@@ -7,7 +7,7 @@ import { formatIndexes } from "../explain/format.ts";
 import type { NodeState } from "../node-state.ts";
 import { isStale, mayDeliver, type Request } from "../rpc/inbox.ts";
 import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { Changed, Sent, Step } from "./rule.ts";
+import type { Changed, Sent, Step } from "../step.ts";
 import { inOrder, requestSteps } from "./steps.ts";
 
 export class AppendRules implements RuleCheck {
@@ -28,6 +28,7 @@ export class AppendRules implements RuleCheck {
     const isCheckable =
       summary.success && (rpc === "append" || rpc === "vote") && node.inbox.isComplete;
     if (!isCheckable || request === undefined || this.#reported.has(request)) return null;
+    if (request.isHeartbeat) return null;
     if (candidates.every(isStale)) return this.#stale(node, request);
     if (candidates.some((other) => other.mayMatch && !isStale(other)) || isStale(request))
       return null;
@@ -46,6 +47,7 @@ export class AppendRules implements RuleCheck {
       nodeIds: [id.source, nodeId],
       sentence: richText`${naming.Node(nodeId)} is in ${plainTerm(receiver.term)}, but ${accepts} of ${plainTerm(summary.term)} from ${naming.node(id.source)}.`,
       steps: requestSteps(request, nodeId, this.#context),
+      sinceUs: request.atUs,
       ...CAUSES.staleRequest,
     };
   }
@@ -79,6 +81,7 @@ export class AppendRules implements RuleCheck {
       nodeIds: [request.id.source, nodeId],
       sentence: richText`${naming.Node(nodeId)} accepts an AppendEntries with prevLogIndex ${prevLogIndex} and prevLogTerm ${prevLogTerm}, although ${own}.`,
       steps: requestSteps(request, nodeId, this.#context),
+      sinceUs: request.atUs,
       ...CAUSES.previousTerm,
     };
   }

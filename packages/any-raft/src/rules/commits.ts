@@ -6,7 +6,7 @@ import { storedStep } from "../explain/commits.ts";
 import type { NodeState } from "../node-state.ts";
 import type { FindingStep } from "../run.ts";
 import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { Changed, Step } from "./rule.ts";
+import type { Changed, Step } from "../step.ts";
 import { electedSteps, inOrder } from "./steps.ts";
 
 /** A commit that was reported, and may yet be refuted by lines that arrive out of order. */

@@ -6,7 +6,7 @@ import { storedStep } from "../explain/commits.ts";
 import type { NodeState } from "../node-state.ts";
 import { lastIndexIn, type Request } from "../rpc/inbox.ts";
 import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { Changed, Step } from "./rule.ts";
+import type { Changed, Step } from "../step.ts";
 import { inOrder, requestSteps } from "./steps.ts";
 
 /** A follower's replication state under the leader of one term. */

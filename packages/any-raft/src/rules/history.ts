@@ -4,7 +4,7 @@ import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { NodeState } from "../node-state.ts";
 import type { PrintedLog } from "../printed-log.ts";
 import { mayDeliver } from "../rpc/inbox.ts";
-import type { Step } from "./rule.ts";
+import type { Step } from "../step.ts";
 
 export interface Leadership {
   readonly nodeId: NodeId;
@@ -23,6 +23,8 @@ export class History {
   readonly #leaders = new Map<Term, Leadership>();
   /** For each node, the highest index of each term that it has ever stored. */
   readonly #stored = new Map<NodeId, Map<Term, LogIndex>>();
+  /** For each term, the nodes that have shown any sign of a candidacy, and whether they have led it. */
+  readonly #campaigns = new Map<Term, Map<NodeId, boolean>>();
   readonly #senders = new Set<NodeId>();
   /** Nodes whose output is incomplete: a peer has received a message that they have not printed. */
   readonly #lagging = new Set<NodeId>();
@@ -50,6 +52,12 @@ export class History {
     }
     dropOldest(stored, TERMS_MAX);
     this.commitIndex = Math.max(this.commitIndex, node.commitIndex, log.firstIndex - 1);
+    if (node.role === "candidate" || node.role === "leader" || node.votedFor === nodeId) {
+      const campaigns = this.#campaigns.get(node.term) ?? new Map<NodeId, boolean>();
+      campaigns.set(nodeId, node.role === "leader" || this.hasLed(nodeId, node.term));
+      this.#campaigns.set(node.term, campaigns);
+      dropOldest(this.#campaigns, TERMS_MAX);
+    }
     if (node.role !== "leader" || this.#leaders.has(node.term)) return;
     this.#leaders.set(node.term, { nodeId, atUs, inherited: lastTermsOf(log) });
     dropOldest(this.#leaders, TERMS_MAX);
@@ -57,6 +65,14 @@ export class History {
 
   leaderOf(term: Term): Leadership | undefined {
     return this.#leaders.get(term);
+  }
+
+  hasCampaigned(nodeId: NodeId, term: Term): boolean {
+    return this.#campaigns.get(term)?.has(nodeId) === true;
+  }
+
+  hasLed(nodeId: NodeId, term: Term): boolean {
+    return this.#campaigns.get(term)?.get(nodeId) === true;
   }
 
   nodeOf(nodeId: NodeId): NodeState | undefined {

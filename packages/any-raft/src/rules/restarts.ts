@@ -11,12 +11,13 @@ import { dropOldest, type MessageId } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { CAUSES } from "../explain/causes.ts";
 import { commitStep } from "../explain/commits.ts";
+import { linesOfPart } from "../explain/source-lines.ts";
 import type { NodeState } from "../node-state.ts";
 import { lastIndexIn } from "../rpc/inbox.ts";
 import type { FindingStep } from "../run.ts";
 import { TERMS_MAX } from "./history.ts";
 import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { Changed, Received, Sent, Step } from "./rule.ts";
+import type { Changed, Received, Sent, Step } from "../step.ts";
 
 /** A message that its sender must stand by. */
 interface Evidence {
@@ -125,7 +126,8 @@ export class RestartRules implements RuleCheck {
     const { reply, success, term } = summary;
     // A pre-vote carries a term that the node has not entered yet.
     if (rpc !== "vote" && rpc !== "append") return;
-    if (sender.isKnown && messageId.incarnation !== sender.incarnation) return;
+    if (!message.isBinding || (sender.isKnown && messageId.incarnation !== sender.incarnation))
+      return;
     const obligations = this.#of(sender.nodeId);
     const evidence = { atUs, messageId, peerId, term };
     if (term > (obligations.term?.term ?? 0)) obligations.term = evidence;
@@ -149,14 +151,14 @@ export class RestartRules implements RuleCheck {
       const was = plainTerm(Math.min(sent.term, previous.term));
       const words = richText`${name} sends ${naming.node(sent.peerId)} a message in ${plainTerm(sent.term)}.`;
       const sentence = richText`${name} was in ${was}, but restarts in ${plainTerm(term)}.`;
-      return lostState(nodeId, sentence, sent, words);
+      return { ...lostState(nodeId, sentence, sent, words), source: linesOfPart(previous, "term") };
     }
     if (vote?.term !== term || !node.isVoteKnown || node.votedFor === vote.candidateId) return null;
     if (printedVotes.get(term) !== vote.candidateId) return null;
     const candidate = vote.candidateId === nodeId ? "itself" : naming.node(vote.candidateId);
     const words = richText`${name} votes for ${candidate} in ${plainTerm(term)}.`;
     const sentence = richText`${name} voted for ${candidate} in ${plainTerm(term)}, but restarts without that vote, so it could vote twice.`;
-    return lostState(nodeId, sentence, vote, words);
+    return { ...lostState(nodeId, sentence, vote, words), source: linesOfPart(previous, "vote") };
   }
 
   #checkLog(node: NodeState, previous: NodeState): BrokenRule | null {
@@ -179,7 +181,7 @@ export class RestartRules implements RuleCheck {
         ? richText`a log that ends at index ${log.lastIndex}`
         : richText`an entry of another term at index ${index}: ${plainTerm(log.termAt(index))} instead of ${plainTerm(previous.log.termAt(index))}`;
     const sentence = richText`${name} acknowledged index ${index}, but restarts with ${found}.`;
-    return lostState(nodeId, sentence, entries, words);
+    return { ...lostState(nodeId, sentence, entries, words), source: linesOfPart(previous, "log") };
   }
 
   /** Detects a node that has lost entries that it committed as a leader, or that a majority needs. */
@@ -210,6 +212,7 @@ export class RestartRules implements RuleCheck {
       sentence: richText`${naming.Node(nodeId)} committed index ${index}${role}, but restarts with ${found}.`,
       steps: commit === null ? [] : [commitStep(commit, naming)],
       ...CAUSES.logNotPersisted,
+      source: linesOfPart(previous, "log"),
       isSuspicion: !isProven,
     };
   }

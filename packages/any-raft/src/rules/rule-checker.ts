@@ -1,9 +1,11 @@
 /** Runs the checks for the rules of Figure 2 on each step of a run. */
+import type { Step } from "../step.ts";
 import { AppendRules } from "./appends.ts";
 import { CommitRules, type CommitContext } from "./commits.ts";
 import { FollowerCommitRules } from "./follower-commits.ts";
 import { RestartRules } from "./restarts.ts";
-import type { BrokenRule, RuleCheck, Step } from "./rule.ts";
+import { RequestRules } from "./requests.ts";
+import type { BrokenRule, RuleCheck } from "./rule.ts";
 import { SnapshotRules } from "./snapshots.ts";
 import { VoteRules } from "./votes.ts";
 
@@ -17,6 +19,7 @@ export class RuleChecker {
     const kinds = [
       RestartRules,
       SnapshotRules,
+      RequestRules,
       VoteRules,
       AppendRules,
       CommitRules,

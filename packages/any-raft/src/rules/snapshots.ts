@@ -6,7 +6,7 @@ import { storedStep } from "../explain/commits.ts";
 import { isSameEntry, type PrintedEntry } from "../printed-log.ts";
 import type { FindingStep } from "../run.ts";
 import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { Changed, Compaction, Sent, Step } from "./rule.ts";
+import type { Changed, Compaction, Sent, Step } from "../step.ts";
 import { requestSteps } from "./steps.ts";
 
 export class SnapshotRules implements RuleCheck {

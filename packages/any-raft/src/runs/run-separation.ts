@@ -9,17 +9,8 @@ import { isAddress, peerList } from "../membership.ts";
 import { NODES_MAX } from "../node-names.ts";
 import { parseMessage } from "../rpc/messages.ts";
 import type { Run } from "../run.ts";
-import { SKIPS, type Skip } from "../skips.ts";
+import { SKIPS, type Position, type Skip } from "../skips.ts";
 import type { Vocabulary } from "../vocabulary.ts";
-
-/** Where an event is in the input. */
-export interface Position {
-  /** Counts the lines of all sources in the order in which they are read. */
-  readonly order: number;
-  readonly line: number;
-  readonly source: number;
-  readonly text: string;
-}
 
 /** The point from which the events of a run cannot be attributed to one cluster. */
 export interface Ambiguity {

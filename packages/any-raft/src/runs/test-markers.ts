@@ -15,6 +15,8 @@ export type TestMarker =
   | { readonly does: "name"; readonly name: string }
   /** A test ends. A null name refers to the running test. */
   | { readonly does: "end"; readonly name: string | null; readonly outcome: Outcome }
+  /** MIT's tester has passed a test. Its nodes keep running until Go ends that test. */
+  | { readonly does: "passed" }
   /** A word such as `ok`, which is an outcome only if the start of a test was announced. */
   | { readonly does: "result"; readonly outcome: Outcome };
 
@@ -34,7 +36,7 @@ const RULES: readonly Rule[] = [
   { substring: "panic: test timed out", does: "end", pattern: /^(panic): test timed out/ },
   // Lines printed by the test harness of the MIT 6.5840 course.
   { substring: "Test (", does: "name", pattern: /^Test (\([^)]*\): .*?) ?\.\.\.$/ },
-  { substring: "... Passed", does: "end", pattern: /^\s*\.\.\. (Passed)/ },
+  { substring: "... Passed", does: "passed", pattern: /^\s*\.\.\. (Passed)/ },
   // pytest -s prints the test name before the test's output, and the outcome after it
   { substring: "::", does: "begin", pattern: /^(\S+\.py::\S+) (?!PASSED|FAILED|ERROR|SKIPPED)/ },
   {
@@ -91,6 +93,7 @@ export function parseTestMarker(text: string): TestMarker | null {
   const { does, pattern } = rule;
   const found = pattern.exec(line);
   const { name } = found?.groups ?? {};
+  if (does === "passed") return { does };
   if (does !== "end" && does !== "result") return { does, name: found?.[1] ?? "" };
   const captures = (found ?? []).slice(1).filter((group) => group !== undefined && group !== name);
   const outcome = FAILED.test(captures[0] ?? "") ? "failed" : "passed";

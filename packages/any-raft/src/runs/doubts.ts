@@ -1,0 +1,55 @@
+/** Collects the reasons to distrust all findings of a run, including those that came earlier. */
+import type { Fields } from "../events.ts";
+import { nameOf } from "../fields.ts";
+import { isAddress, peerList } from "../membership.ts";
+import { SKIPS, skipOfDoubt, type Position } from "../skips.ts";
+import type { Ambiguity } from "./run-separation.ts";
+
+export class Doubts {
+  /** The instrumentation may have read the wrong fields. */
+  #mapping: Ambiguity | null = null;
+  /** The state was changed without the lock, so a printed state may be half changed. */
+  #lock: Ambiguity | null = null;
+  /** The members according to the first `start` event that lists them. */
+  #cluster: string | null = null;
+  #disagreement: Position | null = null;
+  #hasMembershipChanges = false;
+  #hasMessageToSelf = false;
+
+  take(event: Fields, position: Position): void {
+    const { raft, node, peers, to, about, reason } = event;
+    if (raft === "doubt") {
+      const text = nameOf(reason) ?? "the instrumentation doubts its own output";
+      // The reason says everything, so the line is not quoted.
+      const bare = { ...position, text: "" };
+      if (about === "lock") this.#lock ??= { skip: skipOfDoubt("lock", text), position: bare };
+      else this.#mapping ??= { skip: skipOfDoubt("mapping", text), position: bare };
+    } else if (raft === "send") this.#hasMessageToSelf ||= nameOf(to) === nameOf(node);
+    else if (raft === "start") this.#takeStart(nameOf(node) ?? "", peers, position);
+    else this.#hasMembershipChanges ||= Array.isArray(peers);
+  }
+
+  #takeStart(name: string, peers: unknown, position: Position): void {
+    const list = peerList(peers) ?? [];
+    // Addresses cannot be compared, because a node's own is missing from its list.
+    if (list.length === 0 || list.some(isAddress)) return;
+    const cluster = [...new Set([name, ...list])].toSorted().join();
+    this.#cluster ??= cluster;
+    if (cluster !== this.#cluster) this.#disagreement ??= position;
+  }
+
+  /**
+   * Returns the doubt that makes the run inconclusive, or null. Some doubts can only cause false
+   * alarms, so they do not matter in a run without a violation.
+   *
+   * @param isMixed true if the run contains several clusters, which explains different peers.
+   */
+  first(hasViolation: boolean, isMixed: boolean): Ambiguity | null {
+    if (this.#mapping !== null) return this.#mapping;
+    const position = this.#hasMembershipChanges || isMixed ? null : this.#disagreement;
+    if (position !== null && this.#hasMessageToSelf)
+      return { skip: SKIPS.peersIncludeSelf, position };
+    if (!hasViolation) return null;
+    return position === null ? this.#lock : { skip: SKIPS.peersDisagree, position };
+  }
+}
