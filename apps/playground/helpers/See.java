@@ -29,6 +29,9 @@ public class See {
     }
     public void sent(Object to, Object message) { print("send", Map.of("to", to, "message", message)); }
     public void got(Object from, Object message) { print("got", Map.of("from", from, "message", message)); }
+    /** Call for each entry that the state machine applies, in that order, and restored when it loads a snapshot that ends at index. */
+    public void applied(long index, Object command) { print("applied", Map.of("index", index, "command", command == null ? "" : command)); }
+    public void restored(long index) { print("applied", Map.of("index", index, "snapshot", true)); }
     /** Marks the node as stopped. Whatever it prints afterwards is not held against it. */
     public void stop() { print("stop"); }
 

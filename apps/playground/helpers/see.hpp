@@ -48,6 +48,12 @@ public:
   // Pass a message as field names and values: see.sent(1, "term", args.term, "candidateId", args.candidateId, "lastLogIndex", args.lastLogIndex)
   template <class... Fields> void sent(long to, const Fields &...all) const { print("send", json("to", to, "message", "{" + json(all...).substr(1) + "}")); }
   template <class... Fields> void got(long from, const Fields &...all) const { print("got", json("from", from, "message", "{" + json(all...).substr(1) + "}")); }
+  // Call for each entry that the state machine applies, in that order, and restored when it loads a snapshot that ends at index.
+  void applied(long index, std::string command) const {
+    std::replace_if(command.begin(), command.end(), [](char c) { return static_cast<unsigned char>(c) < ' '; }, ' ');
+    print("applied", json("index", index, "command", std::quoted(command)));
+  }
+  void restored(long index) const { print("applied", json("index", index, "snapshot", true)); }
   // Marks the node as stopped. Whatever it prints afterwards is not held against it.
   void stop() const { print("stop", ""); }
 };

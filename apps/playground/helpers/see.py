@@ -70,6 +70,14 @@ class See:
     def got(self, source, message):
         self._print("got", **{"from": source, "message": message})
 
+    def applied(self, index, command):
+        """Call for each entry that the state machine applies, in that order. index counts from 1."""
+        self._print("applied", index=index, command=command)
+
+    def restored(self, index):
+        """Call when the state machine loads a snapshot that ends at index."""
+        self._print("applied", index=index, snapshot=True)
+
     def stop(self):
         """Marks the node as stopped. Whatever it prints afterwards is not held against it."""
         self._print("stop")

@@ -64,6 +64,9 @@ impl See {
     }
     pub fn sent(&self, to: usize, message: Fields) { self.print("send", format!(",\"to\":{},\"message\":{}", to, object(message))); }
     pub fn got(&self, from: usize, message: Fields) { self.print("got", format!(",\"from\":{},\"message\":{}", from, object(message))); }
+    /// Call for each entry that the state machine applies, in that order, and restored when it loads a snapshot that ends at index.
+    pub fn applied(&self, index: usize, command: impl Display) { self.print("applied", format!(",\"index\":{},\"command\":{}", index, quoted(command))); }
+    pub fn restored(&self, index: usize) { self.print("applied", format!(",\"index\":{},\"snapshot\":true", index)); }
     /// Marks the node as stopped. Whatever it prints afterwards is not held against it.
     pub fn stop(&self) { self.print("stop", String::new()); }
     fn print(&self, kind: &str, fields: String) {

@@ -39,6 +39,10 @@ export function createSee(node: Name, peers: number | readonly Name[], nowUs = c
     },
     sent: (to: Name, message: object) => print("send", { to, message }),
     got: (from: Name, message: object) => print("got", { from, message }),
+    /** Call for each entry that the state machine applies, in that order. */
+    applied: (index: number, command: unknown) => print("applied", { index, command }),
+    /** Call when the state machine loads a snapshot that ends at `index`. */
+    restored: (index: number) => print("applied", { index, snapshot: true }),
     /** Marks the node as stopped. Whatever it prints afterwards is not held against it. */
     stop: () => print("stop", {}),
   };

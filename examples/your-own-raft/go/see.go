@@ -1,14 +1,15 @@
 package raft // Use your own package. Logs the events of one Raft node. Usage: go test -v ./... | raftarium see
 
+// The imports are renamed so that they cannot collide with identifiers in your package.
 import (
-	"encoding/json"
-	"fmt"
-	"os"
-	"reflect"
-	"regexp"
-	"runtime/debug"
-	"sync/atomic"
-	"time"
+	seejson "encoding/json"
+	seefmt "fmt"
+	seeos "os"
+	seereflect "reflect"
+	seeregexp "regexp"
+	seedebug "runtime/debug"
+	seeatomic "sync/atomic"
+	seetime "time"
 )
 
 // See prints the events of one start of a node. It compiles with Go 1.15 and newer.
@@ -23,15 +24,15 @@ type seeEvent map[string]interface{}
 
 var (
 	seeStarts int64
-	seeCaller = regexp.MustCompile(`(?s)^goroutine (\d+).*\.(Test\w*)([.(])[^\n]*\n[^\n]*\ntesting\.tRunner\(`)
+	seeCaller = seeregexp.MustCompile(`(?s)^goroutine (\d+).*\.(Test\w*)([.(])[^\n]*\n[^\n]*\ntesting\.tRunner\(`)
 )
 
 // NewSee must be called at each start of a node. peers is the node names, or their count if they are 0, 1, 2...
 func NewSee(node, peers interface{}) *See {
-	s := &See{node: node, life: fmt.Sprintf("%x-%d", time.Now().UnixNano(), atomic.AddInt64(&seeStarts, 1))}
+	s := &See{node: node, life: seefmt.Sprintf("%x-%d", seetime.Now().UnixNano(), seeatomic.AddInt64(&seeStarts, 1))}
 	event := seeEvent{"peers": peers}
 	// The stack names the test, which keeps parallel tests apart. A subtest is identified by its goroutine.
-	if caller := seeCaller.FindStringSubmatch(string(debug.Stack())); caller != nil {
+	if caller := seeCaller.FindStringSubmatch(string(seedebug.Stack())); caller != nil {
 		if event["run"] = caller[2]; caller[3] == "." {
 			event["run"] = caller[2] + "/#" + caller[1]
 		}
@@ -42,15 +43,15 @@ func NewSee(node, peers interface{}) *See {
 
 // State must be called before each mu.Unlock(). commit counts the committed entries; first is the 1-based index of log[0].
 func (s *See) State(role, term, vote, commit interface{}, first int, log interface{}) {
-	state := seeEvent{"role": fmt.Sprint(role), "term": term, "vote": vote, "commit": commit, "first": first}
-	entries := reflect.ValueOf(log)
+	state := seeEvent{"role": seefmt.Sprint(role), "term": term, "vote": vote, "commit": commit, "first": first}
+	entries := seereflect.ValueOf(log)
 	now := make([]interface{}, entries.Len())
 	for i := range now {
 		now[i] = entries.Index(i).Interface()
 	}
-	text, _ := json.Marshal(state)
+	text, _ := seejson.Marshal(state)
 	same, offset := 0, first-s.first
-	for offset >= 0 && same < len(now) && offset+same < len(s.log) && reflect.DeepEqual(now[same], s.log[offset+same]) {
+	for offset >= 0 && same < len(now) && offset+same < len(s.log) && seereflect.DeepEqual(now[same], s.log[offset+same]) {
 		same++
 	}
 	if s.last == "" || same < len(now) || offset+same < len(s.log) { // print only the log suffix that changed
@@ -66,15 +67,23 @@ func (s *See) State(role, term, vote, commit interface{}, first int, log interfa
 func (s *See) Sent(to, m interface{})  { s.print("send", seeEvent{"to": to, "message": m}) }
 func (s *See) Got(from, m interface{}) { s.print("got", seeEvent{"from": from, "message": m}) }
 
+// Applied must be called for each entry that the state machine applies, in that order.
+func (s *See) Applied(index int, command interface{}) {
+	s.print("applied", seeEvent{"index": index, "command": command})
+}
+
+// Restored must be called when the state machine loads a snapshot that ends at index.
+func (s *See) Restored(index int) { s.print("applied", seeEvent{"index": index, "snapshot": true}) }
+
 // Stop marks the node as killed. Whatever it prints afterwards is not held against it.
 func (s *See) Stop() { s.print("stop", seeEvent{}) }
 
 func (s *See) print(kind string, event seeEvent) {
-	event["node"], event["life"], event["us"] = s.node, s.life, time.Now().UnixNano()/1000
-	text, err := json.Marshal(event)
+	event["node"], event["life"], event["us"] = s.node, s.life, seetime.Now().UnixNano()/1000
+	text, err := seejson.Marshal(event)
 	if err != nil {
 		kind = "error"
-		text, _ = json.Marshal(seeEvent{"error": err.Error()})
+		text, _ = seejson.Marshal(seeEvent{"error": err.Error()})
 	}
-	fmt.Fprintf(os.Stdout, `{"raft":%q,%s`+"\n", kind, text[1:])
+	seefmt.Fprintf(seeos.Stdout, `{"raft":%q,%s`+"\n", kind, text[1:])
 }

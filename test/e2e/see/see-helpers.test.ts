@@ -19,7 +19,8 @@ interface Language {
   readonly file: string;
   /**
    * The source of the test program. In it, the leader of term 1 has two entries and sends the
-   * second. The node then becomes a follower in term 2, and its second entry is overwritten.
+   * second. The node then becomes a follower in term 2, and its second entry is overwritten. It
+   * applies the first entry, and again after loading an empty snapshot.
    */
   readonly program: string;
   readonly commands: readonly (readonly [string, ...string[]])[];
@@ -31,6 +32,7 @@ const LANGUAGES: Readonly<Record<string, Language>> = {
     file: "see_test.go",
     program: `package raft
 import "testing"
+const debug, json, fmt, os, reflect, regexp, atomic, time = 0, 0, 0, 0, 0, 0, 0, 0
 type Entry struct { Term int; Command interface{} }
 type Append struct { Term, LeaderId, PrevLogIndex, PrevLogTerm int; Entries []Entry; LeaderCommit int }
 type Reply struct { Term int; Success bool }
@@ -45,6 +47,9 @@ func TestSee(t *testing.T) {
 	log[1] = Entry{2, "z"}
 	s.State("Follower", 2, 1, 1, 1, log)
 	s.State("Follower", 2, 1, 1, 1, log)
+	s.Applied(1, "x")
+	s.Restored(0)
+	s.Applied(1, "x")
 }`,
     commands: [["go", "test", "-gcflags=-lang=go1.15", "-v", "see.go", "see_test.go"]],
   },
@@ -64,6 +69,9 @@ s.got(1, {"term": 1, "success": True})
 log[1] = (2, "z")
 s.state("follower", 2, 1, 1, log)
 s.state("follower", 2, 1, 1, log)
+s.applied(1, "x")
+s.restored(0)
+s.applied(1, "x")
 `,
     commands: [["python3", "program.py"]],
   },
@@ -87,6 +95,9 @@ fn main() {
     log[1] = Entry { term: 2, command: "z".into() };
     s.state(Role::Follower, 2, 1, 1, log.iter().map(|e| (e.term, &e.command)), 1);
     s.state("Follower", 2, 1, 1, log.iter().map(|e| (e.term, &e.command)), 1);
+    s.applied(1, "x");
+    s.restored(0);
+    s.applied(1, "x");
 }`,
     commands: [["rustc", "--edition", "2021", "-D", "warnings", "main.rs"], ["./main"]],
   },
@@ -111,6 +122,9 @@ class Program {
         log.set(1, new Entry(2, "z"));
         s.state(Role.FOLLOWER, 2, 1, 1, log, 1);
         s.state(Role.FOLLOWER, 2, 1, 1, log, 1);
+        s.applied(1, "x");
+        s.restored(0);
+        s.applied(1, "x");
     }
 }`,
     commands: [
@@ -136,6 +150,9 @@ int main() {
   log[1] = {2, "z"};
   s.state("follower", 2, 1, 1, log, read);
   s.state("follower", 2, 1, 1, log, read);
+  s.applied(1, "x");
+  s.restored(0);
+  s.applied(1, "x");
 }`,
     commands: [
       ["g++", "-std=c++17", "-Wall", "-Wextra", "-Werror", "program.cpp", "-o", "program"],
@@ -156,6 +173,9 @@ s.got(1, { term: 1, success: true });
 log[1] = { term: 2, command: "z" };
 s.state({ role: "follower", term: 2, vote: 1, commit: 1 }, log);
 s.state({ role: "follower", term: 2, vote: 1, commit: 1 }, log);
+s.applied(1, "x");
+s.restored(0);
+s.applied(1, "x");
 `,
     commands: [[process.execPath, "program.ts"]],
   },
@@ -188,7 +208,7 @@ describe.each(Object.entries(LANGUAGES))("%s", (name, language) => {
   test("the any-raft event reader parses the helper's output into the expected node state and messages", (context) => {
     skipIfMissing(context, missingCompiler(language));
     const printed = compileAndRun(language);
-    expect(printed.match(/^\{.*"raft":/gm)).toHaveLength(6);
+    expect(printed.match(/^\{.*"raft":/gm)).toHaveLength(9);
     const fold = createFold();
     const messages: MessageSummary[] = [];
     const reader = createReader({
@@ -202,8 +222,15 @@ describe.each(Object.entries(LANGUAGES))("%s", (name, language) => {
     const [run] = reader.runs();
     expect(run?.nodes.map((node) => node.name)).toEqual(["0", "1"]);
     expect(run?.skipped).toEqual([]);
+    expect(run?.findings.filter(({ name }) => name === "state-machine safety")).toEqual([]);
     const [node] = fold.snapshot().nodes;
-    expect(node).toMatchObject({ role: "follower", term: 2, votedFor: 2, commitIndex: 1 });
+    expect(node).toMatchObject({
+      role: "follower",
+      term: 2,
+      votedFor: 2,
+      commitIndex: 1,
+      appliedIndex: 1,
+    });
     expect(node?.entries).toMatchObject([
       { index: 1, term: 1, description: 'say "x"' },
       { index: 2, term: 2, description: "z" },
