@@ -2,7 +2,7 @@
  * The trace panel, which lists a run's events next to the lines printed at the time. Clicking an
  * event seeks to it.
  */
-import { mainFinding, type Finding, type PrintedLine, type FindingStep } from "@raftarium/any-raft";
+import { formatSource, mainFinding, type Finding, type PrintedLine } from "@raftarium/any-raft";
 import { messageKey } from "@raftarium/observer";
 import { useEffect, useState, type ReactNode } from "react";
 import { LessonLink } from "../lessons/lesson-link.tsx";
@@ -15,6 +15,7 @@ import { linesBetween, linesNear } from "./related-lines.ts";
 import type { RunDetails } from "./run-collector.ts";
 import { PrintedPanel } from "./printed-panel.tsx";
 import { lettersOf, useOutput } from "./context.ts";
+import { chainSpanUs, groupFindings } from "./findings.ts";
 import { findingTitle, formatRunTime } from "./format.ts";
 
 interface TraceEventProps {
@@ -46,9 +47,10 @@ function TraceEvent({ atUs, content, letter, isBroken = false, lines }: TraceEve
  * related lesson.
  */
 function Explanation({ finding }: { readonly finding: Finding }) {
-  const { promise, section, cause, lessonId } = finding;
+  const { promise, section, cause, lessonId, source } = finding;
   return (
     <div className="why">
+      {source === null ? null : <p>{formatSource(source)}</p>}
       {promise === "" ? null : <p>{promise}</p>}
       <p>
         {section === null ? null : <b>Section {section}. </b>}
@@ -95,23 +97,48 @@ function Steps({ opened, finding, showsPrinted }: ViewProps & { readonly finding
   );
 }
 
-function OtherFindings({
+function FindingLink({
   opened,
   finding,
 }: Pick<ViewProps, "opened"> & { readonly finding: Finding }) {
   const { timeline } = useServices();
-  const others = opened.run.findings.filter((other) => other !== finding).slice(0, 20);
-  if (others.length === 0) return null;
+  return (
+    <>
+      <TextButton onClick={() => timeline.seek(finding.atUs)}>
+        {findingTitle(finding)} at {formatRunTime(finding.atUs - opened.run.firstUs)}
+      </TextButton>{" "}
+      <RichText spans={finding.sentence} />
+    </>
+  );
+}
+
+const keyOf = ({ name, atUs, line }: Finding): string => `${name} ${atUs} ${line}`;
+
+function OtherFindings({
+  opened,
+  finding,
+}: Pick<ViewProps, "opened"> & { readonly finding: Finding }) {
+  const groups = groupFindings(opened.run.findings.filter((other) => other !== finding));
+  if (groups.length === 0) return null;
   return (
     <div className="others">
       <h3 className="panel-title">Also in this run</h3>
       <ul>
-        {others.map((other) => (
-          <li key={`${other.name} ${other.atUs} ${other.line}`}>
-            <TextButton onClick={() => timeline.seek(other.atUs)}>
-              {findingTitle(other)} at {formatRunTime(other.atUs - opened.run.firstUs)}
-            </TextButton>{" "}
-            <RichText spans={other.sentence} />
+        {groups.map(({ first, similar }) => (
+          <li key={keyOf(first)}>
+            <FindingLink opened={opened} finding={first} />
+            {similar.length === 0 ? null : (
+              <details>
+                <summary>{similar.length} more of this kind</summary>
+                <ul>
+                  {similar.map((other) => (
+                    <li key={keyOf(other)}>
+                      <FindingLink opened={opened} finding={other} />
+                    </li>
+                  ))}
+                </ul>
+              </details>
+            )}
           </li>
         ))}
       </ul>
@@ -158,17 +185,6 @@ const VIEWS = { why: "How it came to this", all: "All that happened", printed: "
 type ViewName = keyof typeof VIEWS;
 
 /**
- * Returns a time span that covers the last burst of messages before a finding, such as an election.
- * Earlier steps may be much older.
- */
-function spanOf(steps: readonly FindingStep[], atUs: number): number {
-  const ago = steps.flatMap((step) => (step.messageId === undefined ? [] : [atUs - step.atUs]));
-  const last = Math.min(...ago);
-  return Math.max(SPAN_US_MIN, 1.4 * Math.max(...ago.filter((us) => us <= 10 * last + 1000), 0));
-}
-const SPAN_US_MIN = 2000;
-
-/**
  * The time span that the time diagram shows for a run without a finding. It covers a few
  * heartbeats.
  */
@@ -179,9 +195,8 @@ const DEFAULT_SPAN_US = 300_000;
  */
 function useLetters(finding: Finding | null, hasClients: boolean): void {
   useEffect(() => {
-    const { steps, atUs } = finding ?? { steps: [], atUs: 0 };
-    const spanUs = finding === null ? DEFAULT_SPAN_US : spanOf(steps, atUs);
-    annotations.set({ letters: lettersOf(steps), spanUs, hasClients });
+    const spanUs = finding === null ? DEFAULT_SPAN_US : chainSpanUs(finding);
+    annotations.set({ letters: lettersOf(finding?.steps ?? []), spanUs, hasClients });
     return () => annotations.set(null);
   }, [finding, hasClients]);
 }

@@ -42,12 +42,13 @@ function useTimeView(field: RefObject<HTMLElement | null>, { families, nodeId, q
     }),
     [families, nodeId, query, chosenKey, currentAnnotations],
   );
+  const spanUs = currentAnnotations?.spanUs ?? null;
   useEffect(() => {
     if (field.current === null) return undefined;
-    const created = createTimeView(field.current, timeline, annotations.get()?.spanUs ?? null);
+    const created = createTimeView(field.current, timeline, spanUs);
     view.current = created;
     return () => created.stop();
-  }, [field, timeline]);
+  }, [field, timeline, spanUs]);
   useFrame((frame) => {
     const moves = view.current?.draw(frame, options, palette) ?? false;
     const lanes = view.current?.diagram()?.lanes ?? [];

@@ -1,0 +1,35 @@
+/** Tests how the findings of a run are grouped, and the time span that shows one. */
+import type { Finding } from "@raftarium/any-raft";
+import { expect, test } from "vitest";
+import { chainSpanUs, groupFindings } from "./findings.ts";
+
+function finding(name: Finding["name"], atUs: number, more: Partial<Finding> = {}): Finding {
+  const explanation = { sentence: [], promise: "", section: null, cause: "", lessonId: null };
+  return {
+    kind: "promise",
+    name,
+    atUs,
+    line: 1,
+    nodeIds: [],
+    steps: [],
+    source: null,
+    ...explanation,
+    ...more,
+  };
+}
+
+test("findings with the same name and source lines are grouped in order of appearance", () => {
+  const groups = groupFindings([
+    finding("election safety", 1),
+    finding("log matching", 2),
+    finding("election safety", 3),
+    finding("election safety", 4, { source: { action: "vote", lines: "raft.go:7" } }),
+  ]);
+  const times = groups.map(({ first, similar }) => [first, ...similar].map(({ atUs }) => atUs));
+  expect(times).toEqual([[1, 3], [2], [4]]);
+});
+
+test("the time span covers the first step, even if it is much older than the last one", () => {
+  const steps = [1_000_000, 4_999_000].map((atUs) => ({ atUs, nodeId: 1, words: [] }));
+  expect(chainSpanUs(finding("election safety", 5_000_000, { steps }))).toBeGreaterThan(4_000_000);
+});

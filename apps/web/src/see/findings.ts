@@ -1,0 +1,30 @@
+/** Arranges the findings of a run for display. */
+import type { Finding } from "@raftarium/any-raft";
+
+export interface FindingGroup {
+  readonly first: Finding;
+  /** The later findings with the same name and source lines. */
+  readonly similar: readonly Finding[];
+}
+
+/** Groups the findings that one mistake probably causes again and again, in order of appearance. */
+export function groupFindings(findings: readonly Finding[]): readonly FindingGroup[] {
+  const groups = new Map<string, { first: Finding; similar: Finding[] }>();
+  for (const finding of findings) {
+    const key = `${finding.kind} ${finding.name} ${finding.source?.lines}`;
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, { first: finding, similar: [] });
+    else group.similar.push(finding);
+  }
+  return [...groups.values()];
+}
+
+const SPAN_US_MIN = 2000;
+/** The diagram puts the finding left of its right edge, and the first step needs a margin. */
+const SPAN_FACTOR = 1.4;
+
+/** Returns the time span in which the time diagram shows all steps that led to a finding. */
+export function chainSpanUs({ steps, atUs }: Finding): number {
+  const firstUs = Math.min(atUs, ...steps.map((step) => step.atUs));
+  return Math.max(SPAN_US_MIN, SPAN_FACTOR * (atUs - firstUs));
+}
