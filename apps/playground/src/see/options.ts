@@ -1,4 +1,5 @@
 /** Parses the command line of `raftarium see`. */
+import { basename } from "node:path";
 import { parseMappings, type NameMappings } from "@raftarium/any-raft";
 import { InvalidArgumentError, type Command } from "commander";
 import {
@@ -17,10 +18,16 @@ export interface SeeOptions {
   readonly helper: string | null;
   /** The program's own names for fields and roles. */
   readonly map: NameMappings;
+  /** The command that runs the tests of an MIT lab, or null if the input is a log. */
+  readonly command: readonly string[] | null;
+  /** Corrections of what was inferred from the lab's code, each as NAME=EXPRESSION. */
+  readonly bindings: readonly string[];
 }
 
 const EXAMPLES = `
 Examples:
+  raftarium see -- go test -run 3C
+  raftarium see --bind commit=rf.committed -- go test
   go test -v ./... | raftarium see
   raftarium see run.log
   raftarium see node1.log node2.log node3.log
@@ -31,8 +38,8 @@ Examples:
 Exit codes with --check:
   0   no invariant or rule of Raft was violated
   1   an invariant or rule was violated
-  2   inconclusive: events were skipped, or runs could not be told apart
-  64  the input could not be read`;
+  2   inconclusive: events were skipped, runs could not be told apart, or the mapping is in doubt
+  64  the input could not be read, or the lab could not be built`;
 
 function addMappings(text: string, earlier: NameMappings = {}): NameMappings {
   try {
@@ -42,13 +49,21 @@ function addMappings(text: string, earlier: NameMappings = {}): NameMappings {
   }
 }
 
+function addBinding(text: string, earlier: readonly string[] = []): readonly string[] {
+  if (/^[\w.]+=(?!=)/.test(text)) return [...earlier, text];
+  throw new InvalidArgumentError("expected NAME=EXPRESSION, such as term=rf.currentTerm");
+}
+
 /** Defines the arguments and options of `raftarium see`. */
 export function createCommand(): Command {
   return defineCommand("raftarium see")
     .description(
       "Check the logs of any Raft implementation for invariant violations, and show each run in the " +
-        "web UI. Without a file, read standard input and copy it to standard output.",
+        "web UI. Without a file, read standard input and copy it to standard output. With " +
+        "'-- go test' or '-- make' in the folder of an MIT 6.5840 lab, instrument and run its tests " +
+        "without changing a file.",
     )
+    .usage("[options] [files... | -- command...]")
     .argument("[files...]", "log files; if there are several, each must come from one node")
     .option("--check", "only report violations, without the web UI (for CI)")
     .option(
@@ -62,24 +77,44 @@ export function createCommand(): Command {
       addMappings,
     )
     .option(
+      "--bind <name=expression>",
+      "correct one line of the mapping that was inferred from a lab's code, such as term=rf.epoch",
+      addBinding,
+    )
+    .option(
       "--helper <language>",
       "print the logging helper to add to your program: go, python, rust, java, c++ or typescript",
     )
     .addHelpText("after", EXAMPLES);
 }
 
+interface Flags extends Partial<Pick<SeeOptions, "check" | "port" | "helper" | "map">> {
+  readonly bind?: readonly string[];
+}
+
+/** Returns false if the arguments after `--` are log files, whose names may begin with a dash. */
+function isTestCommand([program = ""]: readonly string[]): boolean {
+  return /^(?:go|g?make)(?:\.exe)?$/.test(basename(program));
+}
+
 /** @throws CommanderError after printing the help text or a usage error. */
 export function parseOptions(args: readonly string[]): SeeOptions {
   const command = createCommand();
-  const flags = parseArguments<Partial<Pick<SeeOptions, "check" | "port" | "helper" | "map">>>(
-    command,
-    args,
-  );
-  if (command.args.length > 1 && command.args.includes("-")) {
+  const flags = parseArguments<Flags>(command, args);
+  const rest = args.includes("--") ? args.slice(args.indexOf("--") + 1) : [];
+  const isCommand = isTestCommand(rest);
+  const files = command.args.slice(0, command.args.length - (isCommand ? rest.length : 0));
+  if (files.length > 1 && files.includes("-")) {
     command.error("error: expected files or standard input, got both");
   }
+  if (isCommand && files.length > 0) command.error("error: expected files or a command, got both");
+  if (!isCommand && flags.bind !== undefined) {
+    command.error("error: expected '-- go test' or '-- make' with --bind, got no such command");
+  }
   return {
-    files: command.args.length === 0 ? ["-"] : command.args,
+    files: files.length === 0 ? ["-"] : files,
+    command: isCommand ? rest : null,
+    bindings: flags.bind ?? [],
     check: flags.check ?? false,
     port: flags.port ?? null,
     helper: flags.helper ?? null,

@@ -3,7 +3,8 @@
  * runs and serves the web UI.
  */
 import { once } from "node:events";
-import { readFile, readdir } from "node:fs/promises";
+import { mkdtemp, readFile, readdir, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { join, parse } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import {
@@ -17,6 +18,8 @@ import {
 import { onLauncherExit, ignoreOutputErrors, printLine } from "@raftarium/system";
 import { CommanderError } from "commander";
 import type { WebUi } from "../gateway.ts";
+import { streamCommand } from "./command-output.ts";
+import { formatMapping, instrumentLab } from "./lab.ts";
 import { createOutputBuffer } from "./output-buffer.ts";
 import { parseOptions, type SeeOptions } from "./options.ts";
 import { UnreadableError, createDecoder, readFilesInto, readInput } from "./input.ts";
@@ -47,7 +50,7 @@ export async function see(args: readonly string[], assets: SeeAssets): Promise<n
   try {
     const options = parseOptions(args);
     if (options.helper !== null) return await printHelper(assets.helpers, options.helper);
-    if (options.files.includes(STDIN) && process.stdin.isTTY) {
+    if (options.command === null && options.files.includes(STDIN) && process.stdin.isTTY) {
       printLine(process.stderr, NO_INPUT_MESSAGE);
       return EXIT_USAGE;
     }
@@ -62,7 +65,7 @@ export async function see(args: readonly string[], assets: SeeAssets): Promise<n
 
 const NO_INPUT_MESSAGE =
   "expected a log file or piped input, got neither. For example:\n\n" +
-  "  go test -v ./... | raftarium see\n  raftarium see run.log\n";
+  "  raftarium see -- go test\n  go test -v ./... | raftarium see\n  raftarium see run.log\n";
 
 async function printHelper(directory: string, language: string): Promise<number> {
   const extension = EXTENSIONS[language.toLowerCase()] ?? language.toLowerCase();
@@ -116,15 +119,54 @@ class SeeCommand {
     const end = () => this.#shutdown.abort();
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, end);
     onLauncherExit(end);
-    const serving = this.#options.check ? null : this.#serve();
-    if (this.#isPiped) await this.#readStandardInput();
-    else await readFilesInto(this.#reader, this.#options.files, this.#shutdown.signal);
+    const { command, check, files } = this.#options;
+    const { signal } = this.#shutdown;
+    if (command !== null) return this.#runLab(command);
+    const serving = check ? null : this.#serve();
+    if (this.#isPiped) await this.#read((onChunk) => readInput(process.stdin, signal, onChunk));
+    else await readFilesInto(this.#reader, files, signal);
+    return this.#report(serving, NO_EVENTS_MESSAGE);
+  }
+
+  async #runLab(command: readonly string[]): Promise<number> {
+    const { bindings, check } = this.#options;
+    const { signal } = this.#shutdown;
+    const toolFolder = join(this.#assets.helpers, "lab");
+    const workFolder = await mkdtemp(join(tmpdir(), "raftarium-lab-"));
+    let serving: Promise<SeeServer | null> | null;
+    try {
+      const { mapping, tests } = await instrumentLab({
+        command,
+        bindings,
+        toolFolder,
+        workFolder,
+        signal,
+      });
+      printLine(process.stdout, `${formatMapping(mapping)}\n`);
+      if (tests === null) {
+        printLine(process.stdout, NO_STATE_MESSAGE);
+        return EXIT_INCONCLUSIVE;
+      }
+      serving = check ? null : this.#serve();
+      const file = join(workFolder, "output.log");
+      await this.#read((onChunk) => streamCommand({ ...tests, file, signal, onChunk }));
+    } catch (error) {
+      if (signal.aborted) return EXIT_INTERRUPTED;
+      throw error;
+    } finally {
+      await rm(workFolder, { recursive: true, force: true, maxRetries: 3 });
+    }
+    return this.#report(serving, NO_TESTS_MESSAGE);
+  }
+
+  /** Prints the results, serves the web UI if it is wanted, and returns the exit code. */
+  async #report(serving: Promise<SeeServer | null> | null, noEvents: string): Promise<number> {
     this.#reader.end();
     this.#buffer.end();
     const runs = this.#reader.runs();
     if (runs.length === 0) {
       const skipped = formatSkipped(this.#reader.skippedOutsideRuns(), this.#options.files);
-      printLine(process.stderr, [NO_EVENTS_MESSAGE, ...skipped].join("\n"));
+      printLine(process.stderr, [noEvents, ...skipped].join("\n"));
       await (await serving)?.close();
       return this.#shutdown.signal.aborted ? EXIT_INTERRUPTED : EXIT_USAGE;
     }
@@ -158,11 +200,13 @@ class SeeCommand {
     }
   }
 
-  async #readStandardInput(): Promise<void> {
-    const { stdout, stdin } = process;
+  /** Checks the output of a running program, and copies it to standard output. */
+  async #read(stream: (onChunk: (chunk: Buffer) => Promise<void>) => Promise<void>): Promise<void> {
+    const { stdout } = process;
     const decode = createDecoder("standard input");
-    const terminalLines = stdout.isTTY ? new LineSplitter(printWithoutEvents) : null;
-    await readInput(stdin, this.#shutdown.signal, async (chunk) => {
+    const hidesEvents = stdout.isTTY || this.#options.command !== null;
+    const terminalLines = hidesEvents ? new LineSplitter(printWithoutEvents) : null;
+    await stream(async (chunk) => {
       const text = decode(chunk);
       terminalLines?.read(text);
       const canContinue = terminalLines !== null || stdout.write(chunk);
@@ -201,8 +245,8 @@ class SeeCommand {
 }
 
 /**
- * Prints a line of the program's output with its Raft events removed. This is only for terminals:
- * files and pipes get the unfiltered output.
+ * Prints a line of the program's output with its Raft events removed. Piped input is copied
+ * unfiltered, unless it goes to a terminal.
  */
 function printWithoutEvents(line: string): void {
   const terminalLines = withoutEvents(line);
@@ -212,3 +256,11 @@ function printWithoutEvents(line: string): void {
 const NO_EVENTS_MESSAGE =
   "expected Raft events in the input, found none. 'raftarium see --helper go' prints the code that logs\n" +
   "them. (go test hides the output of passing tests: use go test -v.)";
+
+const NO_TESTS_MESSAGE =
+  "expected the tests to start Raft nodes, but none started. Check the output above, and the pattern\n" +
+  "after -run: the Raft tests are 2A to 2D until 2023, and 3A to 3D since 2024.";
+
+const NO_STATE_MESSAGE =
+  "inconclusive: expected a term, a role and a mutex in the struct Raft, but did not find all three, so\n" +
+  "the tests were not run. Implement GetState, or name them: --bind term=rf.x --bind 'leader=rf.y == z'";

@@ -4,6 +4,7 @@
 import { styleText } from "node:util";
 import {
   RULES,
+  formatSource,
   mainFinding,
   verdictOf,
   type Finding,
@@ -77,11 +78,13 @@ export function formatSkipped(all: readonly SkippedLines[], files: readonly stri
     byReason.set(skipped.reason, { ...first, count: first.count + skipped.count });
   }
   const sorted = [...byReason.values()].toSorted((a, b) => a.firstLine - b.firstLine);
-  return sorted.flatMap(({ reason, advice, count, firstLine, source, excerpt }) => {
+  return sorted.flatMap(({ reason, advice, count, firstLine, source, excerpt }, at) => {
+    const hint = sorted[at + 1]?.advice === advice ? [] : indented(advice);
+    if (excerpt === "") return [`skipped: ${escapeControls(reason)}`, ...hint];
     const times = count === 1 ? "" : `${count} times, first `;
     const file = files.length > 1 ? ` of ${escapeControls(files[source] ?? "")}` : "";
     const where = `${times}in line ${firstLine}${file}`;
-    return [`skipped: ${reason} (${where})`, `  > ${escapeControls(excerpt)}`, ...indented(advice)];
+    return [`skipped: ${reason} (${where})`, `  > ${escapeControls(excerpt)}`, ...hint];
   });
 }
 
@@ -135,6 +138,7 @@ export function formatTable(runs: readonly Run[], options: TableOptions): string
       const named = finding.kind === "promise" ? paint("red", title) : paint("yellow", title);
       lines.push(`${at === 0 ? head : " ".repeat(width + 8)}  ${named}`);
       lines.push(...indented(spansToText(finding.sentence)));
+      if (finding.source !== null) lines.push(...indented(formatSource(finding.source)));
       if (!causes.has(finding.cause)) {
         const isMain = finding === mainFinding(run);
         lines.push(...explain(run, finding, isMain).map((line) => paint("dim", line)));

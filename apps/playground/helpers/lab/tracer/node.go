@@ -1,0 +1,163 @@
+// The tracer prints the events of an instrumented lab. The overlay adds its files to the student's
+// package, together with the accessors that ../accessors.go generates. It compiles with Go 1.15.
+
+package tracer
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"reflect"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+type raftariumFields map[string]interface{}
+
+type raftariumLocker interface {
+	Lock()
+	Unlock()
+}
+
+type raftariumState struct {
+	term, vote, commit, offset int
+	isLeader, isCandidate      bool
+}
+
+type raftariumEntry struct {
+	term    int
+	command interface{}
+}
+
+type raftariumMessage struct {
+	// kind is empty for an RPC that is not traced.
+	kind           string
+	request, reply raftariumFields
+	// sender points to the sender's id plus one, which is 0 in a direct call of the handler.
+	sender *int
+	// success points to the field with the result, and firstCommand is that of the first entry.
+	success, firstCommand interface{}
+}
+
+// A raftariumNode is one start of a node. Its methods do nothing on nil, so that a daemon that
+// `make` built with the overlay still runs without raftarium.
+type raftariumNode struct {
+	id   int
+	life string
+	rf   *Raft
+	// mu guards the remaining fields.
+	mu                                   sync.Mutex
+	isPrinted, isLocked, isDirty, isDead bool
+	state                                raftariumState
+	// isVoteStale is true while the vote is left over from an earlier term.
+	isVoteStale bool
+	// first is the index of log[0], which is never a placeholder.
+	first       int
+	log, buffer []raftariumEntry
+	sites       map[string]*raftariumSite
+	// snapshotIndexes holds the arguments of Snapshot.
+	snapshotIndexes map[int]bool
+	commitMax       int
+	ledTerms        map[int]bool
+	votes           map[[2]int]bool
+	// claims are compared with the next state, because a message may be sent before the unlock.
+	claims  []func() string
+	doubted map[string]bool
+}
+
+// A raftariumSite records the lines that have assigned to a field.
+type raftariumSite struct {
+	node *raftariumNode
+	// part is the part of the state, or empty for a reply or a channel, which need no lock.
+	part    string
+	callers [][2]uintptr
+}
+
+var (
+	raftariumFolder = os.Getenv("RAFTARIUM_LAB")
+	raftariumStarts int64
+	// The keys of raftariumNodes are each *Raft and its mutex.
+	raftariumNodes, raftariumEnds, raftariumSites, raftariumMeasured sync.Map
+)
+
+func raftariumStart(peers interface{}, id int, applyCh interface{}) *raftariumNode {
+	if raftariumFolder == "" {
+		return nil
+	}
+	n := &raftariumNode{
+		id: id, life: fmt.Sprint(os.Getpid(), "-", atomic.AddInt64(&raftariumStarts, 1)), first: 1,
+		sites: map[string]*raftariumSite{}, snapshotIndexes: map[int]bool{}, ledTerms: map[int]bool{},
+		votes: map[[2]int]bool{}, doubted: map[string]bool{},
+	}
+	ends := reflect.ValueOf(peers)
+	for peer := 0; peer < ends.Len(); peer++ {
+		end := ends.Index(peer).Interface()
+		if caller, ok := end.(raftariumCaller); ok {
+			raftariumEnds.Store(end, raftariumEnd{caller, n, peer})
+		}
+	}
+	raftariumSites.Store(raftariumKey(applyCh), &raftariumSite{node: n})
+	n.print("start", raftariumFields{"peers": ends.Len()})
+	if raftariumUncertain != "" {
+		n.doubt("mapping", "the mapping is uncertain about "+raftariumUncertain)
+	}
+	return n
+}
+
+// attach runs when Make returns, because only then has the persistent state been restored.
+func (n *raftariumNode) attach(made interface{}) {
+	rf, _ := made.(*Raft)
+	if n == nil || rf == nil {
+		return
+	}
+	n.rf = rf
+	lock := raftariumMutex(rf)
+	raftariumNodes.Store(rf, n)
+	raftariumNodes.Store(lock, n)
+	// Another goroutine may hold the lock until the tester reads applyCh, so Make must not wait for it.
+	go func() {
+		raftariumLockOf(lock).Lock()
+		raftariumUnlockOf(lock).Unlock()
+	}()
+}
+
+func raftariumNodeOf(key interface{}) *raftariumNode {
+	found, _ := raftariumNodes.Load(key)
+	n, _ := found.(*raftariumNode)
+	return n
+}
+
+// locally runs a function with the tracer's own mutex.
+func (n *raftariumNode) locally(action func()) {
+	if n != nil {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		action()
+	}
+}
+
+func (n *raftariumNode) print(kind string, event raftariumFields) {
+	event["node"], event["life"], event["us"] = n.id, n.life, time.Now().UnixNano()/1000
+	text, _ := json.Marshal(event)
+	os.Stdout.WriteString(`{"raft":"` + kind + `",` + string(text[1:]) + "\n")
+}
+
+// doubt says that the printed state may not be the node's, which withdraws the run's findings.
+func (n *raftariumNode) doubt(about, reason string) {
+	if !n.doubted[about] && !n.isDead {
+		n.doubted[about] = true
+		n.print("doubt", raftariumFields{"about": about, "reason": reason})
+	}
+}
+
+func (n *raftariumNode) stop() {
+	n.locally(func() {
+		n.isDead = true
+		n.print("stop", raftariumFields{})
+	})
+}
+
+func (n *raftariumNode) snapshot(index int) {
+	n.locally(func() { n.snapshotIndexes[index] = true })
+}

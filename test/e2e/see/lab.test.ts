@@ -1,0 +1,140 @@
+/** Tests `raftarium see -- go test` on the small lab in ./lab, in the layouts of several years. */
+import { spawnSync } from "node:child_process";
+import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, onTestFinished, test } from "vitest";
+
+const program = join(import.meta.dirname, "../../../apps/playground/src/see/main.ts");
+const LAB = join(import.meta.dirname, "lab/src");
+const hasGo = spawnSync("go", ["version"]).error === undefined;
+/** The first test compiles the instrumenting program, and parts of the standard library. */
+const TIMEOUT_MS = 240_000;
+
+/** Returns the `src` folder of a fresh copy of the lab. */
+function copyLab(): string {
+  const folder = mkdtempSync(join(tmpdir(), "raftarium-see-lab-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  cpSync(LAB, join(folder, "src"), { recursive: true });
+  return join(folder, "src");
+}
+
+function edit(file: string, from: string, to: string): void {
+  writeFileSync(file, readFileSync(file, "utf8").replace(from, to));
+}
+
+function contentsOf(folder: string): readonly string[] {
+  return readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => `${name}\n${readFileSync(join(parentPath, name), "utf8")}`)
+    .toSorted();
+}
+
+function see(cwd: string, args: readonly string[], env = process.env) {
+  const options = { cwd, env, encoding: "utf8" } as const;
+  const { status, stdout, stderr } = spawnSync(
+    process.execPath,
+    [program, "--check", ...args],
+    options,
+  );
+  // The report wraps its lines and aligns its columns.
+  return { code: status, out: stdout.replaceAll(/\s+/g, " "), err: stderr };
+}
+
+/** Returns the position of the line of raft.go that ends with `// line: NAME`. */
+function lineOf(name: string): string {
+  const lines = readFileSync(join(LAB, "raft/raft.go"), "utf8").split("\n");
+  return `raft.go:${lines.findIndex((line) => line.endsWith(`// line: ${name}`)) + 1}`;
+}
+
+describe.skipIf(!hasGo)("with Go", { timeout: TIMEOUT_MS }, () => {
+  test("see infers the mapping, reports each bug with its line, and changes no file", () => {
+    const src = copyLab();
+    const { code, out, err } = see(join(src, "raft"), ["--", "go", "test"]);
+    expect(err).toBe("");
+    const mapping = [
+      "term rf.era",
+      "vote rf.choice",
+      "leader rf.mode == ruling",
+      "commit rf.safe",
+      "log rf.journal.records",
+      "offset rf.journal.cut",
+      "lock rf.Mutex",
+    ];
+    for (const line of mapping) expect(out).toContain(` ${line} `);
+    expect(out).not.toMatch(/UNCERTAIN|"raft":"state"/);
+    const rows = out.slice(out.indexOf("run result findings")).split(/ (?=Test[A-Z])/);
+    const row = (name: string) => rows.find((text) => text.startsWith(name));
+    expect(row("TestCorrect")).toBe("TestCorrect passed");
+    expect(row("TestBlindVote")).toContain("passed vote for a less up-to-date log");
+    expect(row("TestBlindVote")).toContain("it ends at index 4");
+    expect(row("TestBlindVote")).toContain(lineOf("vote"));
+    expect(row("TestLostVote")).toContain(`The vote was changed at raft.go:`);
+    expect(row("TestLostVote")).toContain("restarts without that vote");
+    expect(row("TestDeposedLeader")).toContain(
+      `The message comes from ${lineOf("send")} (called from raft_test.go:`,
+    );
+    expect(row("TestAppliedTwice")).toContain(
+      `applies index 3 after index 3. The entry is sent to applyCh at ${lineOf("apply")}`,
+    );
+    expect(row("TestUnlockedChange")).toBe("TestUnlockedChange passed inconclusive");
+    expect(out).toContain("skipped: the term is changed without the lock at raft.go:");
+    expect(out).toContain(`${join(src, "raft", lineOf("panic"))} `);
+    expect(code).toBe(1);
+    expect(contentsOf(src)).toEqual(contentsOf(LAB));
+  });
+
+  test("a wrong mapping makes the run inconclusive, also in the layout of 2020 without a module", () => {
+    const src = copyLab();
+    rmSync(join(src, "go.mod"));
+    for (const file of ["raft.go", "config.go"])
+      edit(join(src, "raft", file), "lab/labrpc", "../labrpc");
+    // Without the offset, the snapshot looks like a leader that truncates its own log.
+    const { code, out } = see(join(src, "raft"), [
+      "--bind",
+      "offset=0",
+      "--",
+      "go",
+      "test",
+      "-run",
+      "Correct",
+    ]);
+    expect(out).toContain("offset 0 given with --bind");
+    expect(out).toContain("TestCorrect passed inconclusive skipped: node 0 trimmed its log");
+    expect(code).toBe(2);
+  });
+
+  test("nodes that run as processes are built with the overlay, outside the lab", () => {
+    const src = copyLab();
+    writeFileSync(
+      join(src, "raft/test.go"),
+      'package raft\nimport "lab/tester"\nvar runNode = tester.RunNode\n',
+    );
+    const source =
+      "func TestProcess(t *testing.T) { if err := runNode(); err != nil { t.Fatal(err) } }";
+    edit(join(src, "raft/raft_test.go"), "func TestCorrect", `${source}\nfunc TestCorrect`);
+    const before = contentsOf(src);
+    const { code, out } = see(join(src, "raft"), ["--", "go", "test", "-run", "Process"]);
+    expect(out).toMatch(/run result findings TestProcess passed $/);
+    expect(code).toBe(0);
+    expect(contentsOf(src)).toEqual(before);
+  });
+
+  test("code that does not compile is reported with the compiler's message", () => {
+    const src = copyLab();
+    edit(join(src, "raft/raft.go"), 'panic("no command")', "missing()");
+    const { code, err } = see(src, ["--", "go", "test", "./raft"]);
+    expect(err).toContain("expected a lab that compiles");
+    expect(err).toContain(`${lineOf("panic")}:3: undefined: missing`);
+    expect(code).toBe(64);
+  });
+});
+
+test("a missing Go and a folder that is no lab each get a message", () => {
+  const withoutGo = see(join(LAB, "raft"), ["--", "go", "test"], { PATH: LAB });
+  expect(withoutGo).toMatchObject({ code: 64, err: expect.stringContaining("Install Go") });
+  expect(see(join(LAB, "labrpc"), ["--", "go", "test"])).toMatchObject({
+    code: 64,
+    err: expect.stringContaining("expected the folder of an MIT Raft lab"),
+  });
+});
