@@ -3,11 +3,12 @@ import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
 
 const program = join(import.meta.dirname, "../../../apps/playground/src/see/main.ts");
 const LAB = join(import.meta.dirname, "lab/src");
-const hasGo = spawnSync("go", ["version"]).error === undefined;
+const missingGo = missingCommand("go", "version");
 /** The first test compiles the instrumenting program, and parts of the standard library. */
 const TIMEOUT_MS = 240_000;
 
@@ -47,7 +48,9 @@ function lineOf(name: string): string {
   return `raft.go:${lines.findIndex((line) => line.endsWith(`// line: ${name}`)) + 1}`;
 }
 
-describe.skipIf(!hasGo)("with Go", { timeout: TIMEOUT_MS }, () => {
+describe("with Go", { timeout: TIMEOUT_MS }, () => {
+  beforeEach((context) => skipIfMissing(context, missingGo));
+
   test("see infers the mapping, reports each bug with its line, and changes no file", () => {
     const src = copyLab();
     const { code, out, err } = see(join(src, "raft"), ["--", "go", "test"]);

@@ -4,6 +4,7 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
 
 const root = join(import.meta.dirname, "../../..");
 
@@ -44,13 +45,8 @@ async def main():
 asyncio.run(main())
 `;
 
-test("the guide's interceptors print each Raft RPC at both ends, with grpc and grpc.aio", ({
-  skip,
-}) => {
-  skip(
-    spawnSync("python3", ["-c", "import grpc"]).status !== 0,
-    "grpcio is not installed, so the interceptors were not tested",
-  );
+test("the guide's interceptors print each Raft RPC at both ends, with grpc and grpc.aio", (context) => {
+  skipIfMissing(context, missingCommand("python3", "-c", "import grpc"));
   const cwd = mkdtempSync(join(tmpdir(), "raftarium-grpc-"));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const guide = readFileSync(join(root, "docs/guides/python-grpc.md"), "utf8");

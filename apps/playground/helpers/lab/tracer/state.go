@@ -116,7 +116,7 @@ func (n *raftariumNode) locate(now raftariumState, all []raftariumEntry) (int, [
 	if raftariumHasFirst {
 		base, hasPlaceholder = now.offset, hasPlaceholder || now.offset == 0
 	} else if now.offset > 1 {
-		layout := n.snapshotLayout(now, len(all))
+		layout := n.snapshotLayout(now, all)
 		base, hasPlaceholder = now.offset+layout[0], hasPlaceholder || layout[1] == 1
 	} else if hasPlaceholder {
 		base = 0
@@ -132,16 +132,18 @@ func (n *raftariumNode) locate(now raftariumState, all []raftariumEntry) (int, [
 
 // snapshotLayout returns the index of log[0] minus the offset, and 1 if log[0] is a placeholder.
 // The first snapshot of all is a local one. It leaves the last index unchanged, which reveals both.
-func (n *raftariumNode) snapshotLayout(now raftariumState, length int) [2]int {
+func (n *raftariumNode) snapshotLayout(now raftariumState, all []raftariumEntry) [2]int {
 	if layout, ok := raftariumMeasurement("layout"); ok {
 		return layout
 	}
-	base := n.first + len(n.log) - length
+	base := n.first + len(n.log) - len(all)
 	layout := [2]int{base - now.offset, 0}
-	if n.snapshotIndexes[base] {
+	// A solution with no-op entries gives Snapshot another numbering, but still shows a rewritten log[0].
+	isRewritten := len(all) > 0 && base >= n.first && !all[0].equals(&n.log[base-n.first])
+	if n.snapshotIndexes[base] || isRewritten {
 		layout[1] = 1
 	}
-	if !n.isPrinted || layout[0] < -1 || layout[0] > 1 || !(n.snapshotIndexes[base] || n.snapshotIndexes[base-1]) {
+	if !n.isPrinted || layout[0] < -1 || layout[0] > 1 || !(layout[1] == 1 || n.snapshotIndexes[base-1]) {
 		n.doubt("mapping", fmt.Sprintf("the offset became %d, but the log was not trimmed to a snapshot there", now.offset))
 		return layout
 	}
