@@ -35,6 +35,17 @@ describe("disk failure", () => {
     });
   }
 
+  test("closing completes even if the disk fails meanwhile", () => {
+    const rig = new Rig();
+    const storage = rig.open();
+    rig.fault = ({ kind }) => (kind === "sync" ? "EIO" : null);
+    storage.persist({ entries: [entry(1, 1)], hardState: hardStateOf(1, 1) }, () => undefined);
+    let closedCount = 0;
+    storage.close(() => (closedCount += 1));
+    rig.run();
+    expect([rig.fatal.length, closedCount]).toEqual([1, 1]);
+  });
+
   test("data left in the page cache by a failed fsync is made durable when it is recovered", () => {
     const rig = new Rig();
     const storage = rig.open();

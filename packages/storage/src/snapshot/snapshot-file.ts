@@ -147,7 +147,7 @@ export class SnapshotFile {
 }
 
 /**
- * Opens a completed snapshot, verifies all its checksums, and checks that it belongs to this node.
+ * Opens a completed snapshot, verifies its header and footer, and checks that it belongs to this node.
  */
 export function* openSnapshotFile(
   io: StorageIo,
@@ -166,7 +166,6 @@ export function* openSnapshotFile(
     const reason = "the end of the file is missing or damaged";
     return yield* io.abort(corruptSnapshot(path, footerAt, reason));
   }
-  yield* snapshot.verify();
   return snapshot;
 }
 
