@@ -1,5 +1,6 @@
 /** Enables the Node.js compile cache to shorten startup. */
-import { enableCompileCache } from "node:module";
+// A named import would fail in runtimes that lack the function, even if it is never called.
+import module from "node:module";
 import { fileURLToPath } from "node:url";
 
 /**
@@ -12,6 +13,6 @@ export function enableCodeCache(): string {
   const directory =
     process.env["NODE_COMPILE_CACHE"] ??
     fileURLToPath(new URL("../../../node_modules/.cache/raftarium", import.meta.url));
-  enableCompileCache(directory);
+  module.enableCompileCache(directory);
   return directory;
 }

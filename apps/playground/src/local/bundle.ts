@@ -11,13 +11,17 @@ import { isStale } from "../web-ui/stale.ts";
 /** The source directories of the node program. */
 const SOURCES = ["apps/node", "packages"];
 
-/** Code prepended to the bundle. It defines the globals that CommonJS dependencies expect. */
+/**
+ * Code prepended to the bundle. It defines the globals that CommonJS dependencies expect. If an
+ * application bundles the result as CommonJS, `import.meta` is empty, and only built-in modules are required.
+ */
 export const BANNER = `
 import { createRequire as createRequireForBundle } from "node:module";
-import { fileURLToPath as fileURLToPathForBundle } from "node:url";
-const require = createRequireForBundle(import.meta.url);
-const __filename = fileURLToPathForBundle(import.meta.url);
-const __dirname = fileURLToPathForBundle(new URL("..", import.meta.url));
+import { fileURLToPath as fileURLToPathForBundle, pathToFileURL as pathToFileURLForBundle } from "node:url";
+const urlForBundle = import.meta.url ?? pathToFileURLForBundle(process.execPath);
+const require = createRequireForBundle(urlForBundle);
+const __filename = fileURLToPathForBundle(urlForBundle);
+const __dirname = fileURLToPathForBundle(new URL("..", urlForBundle));
 `;
 
 /**
