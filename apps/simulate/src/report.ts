@@ -1,4 +1,5 @@
 /** Formats the text and JSON output of `raftarium simulate`. */
+import { escapeControlCharacters } from "@raftarium/bytes";
 import { COMMAND_COUNTS, PROBES, listFaults } from "@raftarium/simulator";
 import { shellQuote } from "@raftarium/system/command-line";
 import type { OverBudget } from "./budget.ts";
@@ -9,6 +10,7 @@ import type { SeedResult } from "./run-seed.ts";
 import type { ShardSpec } from "./shard.ts";
 
 const FAILURES_REPORTED_MAX = 5;
+const ERRORS_REPORTED_MAX = 10;
 
 /** The fields of a failing seed's result that are reported. */
 export type Failure = Pick<SeedResult, "seed" | "nodeCount" | "simulatedUs" | "traceHash"> & {
@@ -149,20 +151,23 @@ export function replayCommand(options: Options, { seed, nodeCount }: Failure | O
   return `${commandOf(options)} --seed ${seed} --nodes ${nodeCount} --seconds ${options.seconds}${watchdog} --explain`;
 }
 
-function commandOf({ commandName, stateMachine }: Options): string {
-  return stateMachine === null
-    ? commandName
-    : `${commandName} --state-machine ${shellQuote(stateMachine)}`;
+function commandOf({ commandName, stateMachine, upgradeFrom }: Options): string {
+  if (stateMachine === null) return commandName;
+  const upgrade = upgradeFrom === null ? "" : ` --upgrade-from ${shellQuote(upgradeFrom)}`;
+  return `${commandName} --state-machine ${shellQuote(stateMachine)}${upgrade}`;
 }
 
 /** Returns a warning if a user's state machine passed without being exercised, and otherwise null. */
 export function formatCoverageWarning(
-  { stateMachine }: Options,
+  { stateMachine, upgradeFrom }: Options,
   { failed, faults }: Summary,
 ): string | null {
   if (stateMachine === null || failed > 0) return null;
   if (faults[COMMAND_COUNTS.accepted] === undefined) {
     return "warning: the state machine accepted no command; check that generateCommand returns commands on which apply does not throw";
+  }
+  if (upgradeFrom !== null && faults[COMMAND_COUNTS.upgraded] === undefined) {
+    return "warning: no run completed the upgrade, so the migration was not checked; raise --seconds";
   }
   if (faults[COMMAND_COUNTS.restored] !== undefined) return null;
   return "warning: no node restored a snapshot, so snapshots were not checked; run more seeds";
@@ -196,6 +201,18 @@ export function formatSummary(
   const failed = [...failures, ...overBudget];
   const undecided = summary.linearizabilityUnknown;
   const undecidedSeeds = listSeeds(summary.linearizabilityUnknownSeeds.map((seed) => ({ seed })));
+  const trace = seedCount === 1 && traceHash !== "" ? [`  trace ${traceHash}`] : [];
+  const clusterLines = [
+    `  events ${summary.events}, messages ${summary.messages}, committed ${summary.committed}`,
+    `  client operations ${summary.operations}, acknowledged ${summary.acknowledged}`,
+    ...(undecided === 0
+      ? []
+      : [`  ${undecided} with an inconclusive linearizability check${undecidedSeeds}`]),
+    ...trace,
+    "  faults and other events",
+    ...faults,
+    ...formatProbes(summary),
+  ];
   return [
     `seeds ${firstSeed} to ${firstSeed + seedCount - 1}: ${summary.seeds} run, ` +
       `${failed.length} failed${listSeeds(failed)}`,
@@ -204,17 +221,30 @@ export function formatSummary(
       : [`  ${overBudget.length} over budget${listSeeds(overBudget)}`]),
     `  simulated ${summary.simulatedSeconds.toFixed(0)} s in ${summary.wallSeconds.toFixed(1)} s ` +
       `(${rate.toFixed(0)} per second; ${ratePerCpu.toFixed(0)} per CPU second)`,
-    `  events ${summary.events}, messages ${summary.messages}, committed ${summary.committed}`,
-    `  client operations ${summary.operations}, acknowledged ${summary.acknowledged}`,
-    ...(undecided === 0
-      ? []
-      : [`  ${undecided} with an inconclusive linearizability check${undecidedSeeds}`]),
-    ...(seedCount === 1 && traceHash !== "" ? [`  trace ${traceHash}`] : []),
-    "  faults and other events",
-    ...faults,
-    ...formatProbes(summary),
+    ...(options.stateMachine === null ? clusterLines : [...formatMachineCounts(summary), ...trace]),
     "",
   ].join("\n");
+}
+
+/** Describes what a user's state machine went through. The counts about Raft are only in `--json`. */
+function formatMachineCounts({ faults }: Summary): readonly string[] {
+  const { accepted, rejected, restored, upgraded, error } = COMMAND_COUNTS;
+  const errors = Object.entries(faults)
+    .filter(([name]) => name.startsWith(error))
+    .toSorted(([, left], [, right]) => right - left);
+  const moreCount = errors.length - ERRORS_REPORTED_MAX;
+  return [
+    `  commands accepted ${faults[accepted] ?? 0}, rejected ${faults[rejected] ?? 0}; ` +
+      `snapshots restored ${faults[restored] ?? 0}` +
+      (faults[upgraded] === undefined ? "" : `; upgrades completed ${faults[upgraded]}`),
+    ...errors
+      .slice(0, ERRORS_REPORTED_MAX)
+      .map(
+        ([name, count]) =>
+          `    ${count} threw ${escapeControlCharacters(name.slice(error.length))}`,
+      ),
+    ...(moreCount > 0 ? [`    and ${moreCount} more kinds of error, which --json lists`] : []),
+  ];
 }
 
 function listSeeds(failures: readonly { readonly seed: number }[]): string {

@@ -9,6 +9,8 @@ export interface ShardSpec {
   readonly seconds: number;
   /** The path of the module given with `--state-machine`, if any. */
   readonly stateMachine?: string;
+  /** The path of the module given with `--upgrade-from`, if any. */
+  readonly upgradeFrom?: string;
   readonly part: number;
   readonly partCount: number;
 }

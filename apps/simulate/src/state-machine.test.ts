@@ -98,7 +98,7 @@ function tally(
 describe("a correct state machine", () => {
   test.each([
     ["a definition", bank()],
-    ["a definition that reads the clock without using it", bank(() => void Date.now())],
+    ["a definition that uses UTC", bank(() => new Date("2030-01-01T00:00Z").getUTCHours())],
     ["a byte-level machine", tally()],
     [
       "a machine whose query reads the clock",
@@ -129,6 +129,33 @@ describe("a planted bug", () => {
     expect(violation?.explanation).toMatch(new RegExp(`${FIRST}.*amount: 7}.: the row note is `));
     expect(violation?.explanation).toContain(`it calls ${call}.`);
     expect(runSeed(exports, seed).violation).toEqual(violation);
+  });
+
+  test.each([
+    ["Date.now()", () => Date.now() > 0],
+    ["getDate(), which depends on the time zone", () => new Date(0).getDate()],
+    ["new Date() with a local time", () => new Date("2030-01-01T10:00")],
+  ])("%s is reported although the replicas agree", (call, read) => {
+    const { violation } = runSeed(bank(read), 1);
+    expect(violation?.invariant).toBe("determinism");
+    expect(violation?.explanation).toContain(`${call}, first at command 1 `);
+  });
+
+  test("a programming error is a violation, and an intended error is only counted", () => {
+    const { violation } = firstFailure(bank(({ note }) => (note as { id: number }).id));
+    expect(violation?.explanation).toMatch(
+      /^command 1 .*TypeError: Cannot read .* programming error/,
+    );
+    const intended = runSeed(
+      bank((_, { amount }) => {
+        throw new TypeError(`got ${amount}`);
+      }),
+      1,
+    );
+    expect(intended.violation).toBeNull();
+    expect(intended.faults.map(([kind]) => kind)).toContain(
+      `${COMMAND_COUNTS.error}TypeError: got N`,
+    );
   });
 
   test("state in an outer variable is reported", () => {
@@ -196,6 +223,42 @@ describe("a planted bug", () => {
   test("an exception in a byte-level apply is reported with its command", () => {
     const { violation } = firstFailure(tally(() => ({ apply: () => JSON.parse("{") as never })));
     expect(violation?.explanation).toMatch(/throws at command 1 .*add \d+.*SyntaxError/);
+  });
+});
+
+describe("a rolling upgrade", () => {
+  const first = defineStateMachine({
+    name: "sum",
+    initial: () => ({ sum: 0, atMs: 0 }),
+    apply: (state, add: number, { timeMs, random }) =>
+      Object.assign(state, { sum: state.sum + add * random.integer(1, 3), atMs: timeMs }).sum,
+    generateCommand: (random) => random.integer(1, 9),
+  });
+  const changed = { ...first, apply: (state: { sum: number }, add: number) => (state.sum += add) };
+  const next = { ...changed, version: 2, previous: first };
+  const upgradeTo = (spec: object): SimulationResult => {
+    const upgradeFrom = adaptModule({ default: first }, "old.ts");
+    const machine = adaptModule({ default: defineStateMachine(spec as never) }, "new.ts");
+    return simulate({
+      seed: 1,
+      nodeCount: 3,
+      seconds: 10,
+      stateMachine: { ...machine, upgradeFrom },
+    });
+  };
+
+  test("a release with a new version passes", () => {
+    const { violation, faults } = upgradeTo(next);
+    expect(violation).toBeNull();
+    expect(faults).toContainEqual([COMMAND_COUNTS.upgraded, 1]);
+  });
+
+  test.each([
+    ["has not raised its version", changed, "Raise the version"],
+    ["has dropped the version in force", { ...changed, version: 2 }, "expected version 1"],
+    ["migrates wrongly", { ...next, migrate: () => ({ sum: 0 }) }, "found no atMs"],
+  ])("a release that %s is reported", (_name, spec, message) => {
+    expect(upgradeTo(spec).violation?.explanation).toContain(message);
   });
 });
 

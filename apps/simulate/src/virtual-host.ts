@@ -1,6 +1,7 @@
 /**
  * Redirects the clock and `Math.random` to the simulator while a user's state machine runs. Replicas
- * then see different values, as on real hosts, and a seed that exposes this can be replayed.
+ * then see different values, as on real hosts, and a seed that exposes this can be replayed. Calls
+ * that depend on the time zone or the locale are reported, but return their usual results.
  */
 import type { VirtualHost } from "@raftarium/simulator";
 
@@ -34,9 +35,67 @@ export function installVirtualHost(): void {
   performance.now = () => current?.nowMs("performance.now()") ?? real.elapsed();
   globalThis.Date = new Proxy(Date, {
     construct(target, args, newTarget) {
+      if (args.length > 1 || isLocalTime(args[0]))
+        current?.readLocale("new Date() with a local time");
       const time = args.length === 0 && current !== null ? [current.nowMs("new Date()")] : args;
       return Reflect.construct(target, time, newTarget) as Date;
     },
     apply: (target) => new target(current?.nowMs("Date()") ?? real.now()).toString(),
   });
+  watchLocale();
+}
+
+/** Returns true for a text that `Date` reads in the host's time zone. A date alone is read as UTC. */
+function isLocalTime(text: unknown): boolean {
+  return typeof text === "string" && !/^[+-]?[\d-]+$|(?:Z|GMT|UTC|[+-]\d\d:?\d\d)$/.test(text);
+}
+
+const LOCAL_DATE_METHODS =
+  /^(?:[gs]et(?:FullYear|Month|Date|Day|Hours|Minutes)|getTimezoneOffset|to(?:Date|Time)?String)$/;
+
+/** Reports the calls of a method for which `isLocal` returns true. */
+function watch(
+  owner: object,
+  name: string,
+  caller: string,
+  isLocal?: (args: unknown[]) => boolean,
+): void {
+  const note = (args: unknown[]): unknown[] => {
+    if (isLocal?.(args) !== false) current?.readLocale(caller);
+    return args;
+  };
+  const watched = new Proxy(Reflect.get(owner, name) as new () => object, {
+    apply: (target, self, args) => Reflect.apply(target, self, note(args)) as unknown,
+    construct: (target, args, newTarget) =>
+      Reflect.construct(target, note(args), newTarget) as object,
+  });
+  Reflect.set(owner, name, watched);
+}
+
+function lacksZone([locale, options]: unknown[]): boolean {
+  return (
+    locale === undefined || (options as { timeZone?: string } | undefined)?.timeZone === undefined
+  );
+}
+
+function watchLocale(): void {
+  for (const name of Object.getOwnPropertyNames(Date.prototype)) {
+    const caller = `Date's ${name}(), which depends on the time zone`;
+    if (LOCAL_DATE_METHODS.test(name)) watch(Date.prototype, name, caller);
+    else if (name.startsWith("toLocale")) watch(Date.prototype, name, caller, lacksZone);
+  }
+  watch(Date, "parse", "Date.parse() with a local time", ([text]) => isLocalTime(text));
+  watch(Intl, "DateTimeFormat", "Intl.DateTimeFormat without a locale or a time zone", lacksZone);
+  watch(
+    String.prototype,
+    "localeCompare",
+    "localeCompare() without a locale",
+    (args) => args[1] === undefined,
+  );
+  watch(
+    Number.prototype,
+    "toLocaleString",
+    "toLocaleString() without a locale",
+    (args) => args[0] === undefined,
+  );
 }

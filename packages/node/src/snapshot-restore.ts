@@ -17,12 +17,15 @@ export function restoreSnapshot<Result>(
   index: LogIndex,
   done: (found: boolean) => void,
 ): void {
-  const restoring = machine.restore();
+  const restoring = machine.restore(index);
   const next = (offset: number): void => {
     storage.readSnapshotChunk(index, offset, CHUNK_BYTES, (data, last) => {
-      if (data === null) return done(false);
+      if (data === null) {
+        restoring.abort?.();
+        return done(false);
+      }
       restoring.write(data);
-      if (last) {
+      if (last || restoring.isComplete?.() === true) {
         restoring.end();
         done(true);
       } else {

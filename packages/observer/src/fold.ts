@@ -91,6 +91,11 @@ export class Fold {
     this.#requests.apply(observation, this.#drafts);
     if (observation.nodeId === 0 || observation.body.kind === "invariant-violated") {
       this.#applyToCluster(observation);
+      // A node that reports its own divergence uses one of its sequence numbers.
+      const { nodeId, sequence } = observation;
+      if (this.#drafts.get(nodeId)?.lastSequence === sequence - 1) {
+        this.#draftOf(nodeId).lastSequence = sequence;
+      }
     } else this.#applyToNode(observation);
   }
 

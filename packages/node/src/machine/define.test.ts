@@ -1,7 +1,9 @@
 /** Tests defined state machines: atomic commands, the encoding, snapshots and the table. */
 /* oxlint-disable unicorn/no-array-sort -- The tests change the state in place on purpose. */
+import { types } from "node:util";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { EntryContext } from "../apply-context.ts";
 import { decodeOutcome, decodeValue, defineStateMachine, encodeValue } from "./index.ts";
 import type { CommandOutcome, DefinedStateMachine } from "./index.ts";
 
@@ -19,6 +21,10 @@ function replicaOf<State extends object>(initial: () => State) {
     apply(command: (state: State) => unknown): CommandOutcome {
       work = command;
       return decodeOutcome(machine.apply(encodeValue(null), 1).result);
+    },
+    checksum(command: (state: State) => unknown): number | undefined {
+      work = (state) => void command(state);
+      return machine.apply(encodeValue(null), 1).checksum;
     },
     query(query: (state: State) => unknown = (state) => state): unknown {
       work = query;
@@ -192,6 +198,22 @@ describe("commands", () => {
   test.each<[string, (state: Record<string, unknown>) => unknown]>([
     ["stores a function", (state) => void (state["b"] = { run() {} })],
     ["stores a class instance", (state) => void (state["b"] = new URL("http://a"))],
+    [
+      "stores an accessor",
+      (state) =>
+        void (state["b"] = {
+          get now() {
+            return 1;
+          },
+        }),
+    ],
+    ["stores a symbol key", (state) => void (state["b"] = { [Symbol("id")]: 1 })],
+    ["stores an array with properties", (state) => void (state["b"] = /a/.exec("a"))],
+    ["stores an array with holes", (state) => void (state["b"] = Object.assign([], { 2: 1 }))],
+    [
+      "stores a Map with properties",
+      (state) => void (state["b"] = Object.assign(new Map(), { a: 1 })),
+    ],
     ["returns a function", () => () => {}],
     ["returns a rejected promise", () => Promise.reject(new Error("late"))],
     ["freezes the state", (state) => Object.freeze(state)],
@@ -225,6 +247,88 @@ describe("commands", () => {
     const outcome = replica.apply((state) => structuredClone(state.map.set(state.map.size + 1, 2)));
     expect(outcome).toHaveProperty("value.size", 2);
     expect(replica.query((state) => structuredClone(state).map.size)).toBe(2);
+  });
+
+  test("structuredClone of one field copies nothing else", () => {
+    const replica = replicaOf(() => ({ settings: { limit: 1 }, other: {} }));
+    const original = structuredClone;
+    const isDraft = (state: object) => [structuredClone(state), types.isProxy(state)];
+    expect(replica.apply((state) => isDraft(state.settings))).toEqual({
+      value: [{ limit: 1 }, true],
+    });
+    expect(structuredClone).toBe(original);
+    expect(replica.apply((state) => original(state.settings))).toEqual({ value: { limit: 1 } });
+  });
+
+  test("a command that earlier releases may have applied still drops what the state cannot hold", () => {
+    const apply = (state: { found: unknown }) => void (state.found = /a/.exec("a"));
+    const machine = defineStateMachine({
+      name: "a",
+      initial: () => ({ found: null as unknown }),
+      apply,
+    }).create();
+    machine.apply(encodeValue(null), 1, new EntryContext(1));
+    expect(decodeValue(machine.query(encodeValue(undefined)))).toEqual({ found: ["a"] });
+  });
+
+  test("commands that lead to different values have different checksums", () => {
+    const outcomeOf = (steps: readonly (readonly [number, number])[]) => {
+      const replica = replicaOf(initial);
+      const checksum = replica.checksum((state) =>
+        steps.forEach(([at, n]) => operations[at]!(state, n)),
+      );
+      return { checksum, state: encodeValue(replica.query()).join() };
+    };
+    const singles = operations.flatMap((_, at) => [0, 1, 2, 3].map((n) => [[at, n] as const]));
+    // These change a list in place, and then replace it.
+    const replacing = [
+      [
+        [3, 3],
+        [7, 3],
+      ],
+      [
+        [3, 3],
+        [7, 0],
+      ],
+      [
+        [0, 3],
+        [7, 3],
+      ],
+      [
+        [4, 0],
+        [7, 2],
+        [1, 0],
+      ],
+      [
+        [5, 0],
+        [7, 0],
+      ],
+    ] as const;
+    const states = new Map<number | undefined, string>();
+    for (const steps of [...singles, ...replacing]) {
+      const { checksum, state } = outcomeOf(steps);
+      expect(states.get(checksum) ?? state, JSON.stringify(steps)).toBe(state);
+      states.set(checksum, state);
+    }
+  });
+
+  test("checksums do not change between releases, nor when a write is restated", () => {
+    const checksumOf = (command: (state: State) => unknown) => replicaOf(initial).checksum(command);
+    const inPlace = checksumOf((state) => [(state.fields["1"]!.n = 9), state.set.add("a")]);
+    expect(checksumOf((state) => [state.set.add("a"), (state.fields["1"] = { n: 9 })])).toBe(
+      inPlace,
+    );
+    const values = [1.5, 2n, null, "text", new Date(1), Uint8Array.of(1), new Map([[1, [true]]])];
+    const stored = checksumOf((state) => state.set.add(values).delete(1));
+    const { random } = new EntryContext(7, 1, 1, 42);
+    expect([inPlace, stored, random.integer(0, 999), random.fraction()]).toMatchInlineSnapshot(`
+      [
+        3632553056,
+        2669035415,
+        829,
+        0.7063743921154781,
+      ]
+    `);
   });
 });
 
@@ -275,6 +379,12 @@ test.each([
   [{ name: "a b" }, "expected name to be"],
   [{ apply: undefined }, "expected apply to be a function"],
   [{ apply: async () => {} }, "expected apply to be synchronous"],
+  [{ version: 0 }, "expected version to be a whole number"],
+  [{ migrate: () => ({}) }, "expected previous, the definition"],
+  [
+    { previous: defineStateMachine({ name: "a", initial: () => ({}), apply() {} }) },
+    "version to be 2",
+  ],
   [{ querry() {} }, 'got "querry"'],
   [{ initial: () => 0 }, "expected initial() to return an object, got 0"],
   [{ initial: () => ({ at: /x/ }) }, "got an instance of RegExp"],

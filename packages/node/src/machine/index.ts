@@ -4,15 +4,11 @@
  * answers to its queries are for `decodeValue`.
  */
 export { defineStateMachine, isStateMachineDefinition, isStateMachineName } from "./define.ts";
-export type {
-  ApplyContext,
-  DefinedStateMachine,
-  SeededRandom,
-  StateMachineDefinition,
-  StateMachineSpec,
-} from "./define.ts";
+export type { StateMachineDefinition, StateMachineSpec } from "./define.ts";
+export type { DefinedStateMachine } from "./defined-replica.ts";
+export type { ApplyContext, SeededRandom } from "../apply-context.ts";
 export { readStateMachineModule } from "./module.ts";
 export type { StateMachineModule } from "./module.ts";
 export { formatValue } from "./display.ts";
-export { decodeOutcome, decodeValue, encodeValue } from "./encoding.ts";
+export { decodeOutcome, decodeValue, encodeValue, isRejection } from "./encoding.ts";
 export type { CommandOutcome, Rejection } from "./encoding.ts";

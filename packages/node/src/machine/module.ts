@@ -1,9 +1,9 @@
 /** Interprets the exports of a module that provides a custom state machine. */
+import type { SeededRandom } from "../apply-context.ts";
 import type { StateMachine } from "../ports.ts";
 import {
   isStateMachineDefinition,
   isStateMachineName,
-  type SeededRandom,
   type StateMachineDefinition,
 } from "./define.ts";
 import { formatValue } from "./display.ts";
@@ -91,6 +91,12 @@ function readMachine(
   const create = (): StateMachine => {
     const machine = (exported as () => Partial<StateMachine> | undefined)();
     const missing = METHODS.filter((method) => typeof machine?.[method] !== "function");
+    if (Object.prototype.toString.call(machine?.apply) === "[object AsyncFunction]") {
+      throw new TypeError(
+        `expected apply in ${file} to be synchronous, got an async function; do the asynchronous ` +
+          "work first, and put its outcome into the command",
+      );
+    }
     if (missing.length === 0) return machine as StateMachine;
     throw new Error(
       `expected ${file} to create an object with the methods ${METHODS.join(", ")}; ` +

@@ -12,6 +12,8 @@ import { fromJson, fromUtf8, toJson, toUtf8 } from "./encoding.ts";
 import { append, contentsOf, emptyOf, isLeaf, isObject, kindOf } from "./values.ts";
 
 const HEADER = "raftarium state 1";
+/** The header names the definition's version unless it is 1, which earlier releases can read. */
+const HEADER_PATTERN = /^raftarium state 1(?: version (\d+))?$/;
 const NEWLINE = 0x0a;
 /** The approximate size of a chunk. */
 const CHUNK_BYTES = 32 * 1024;
@@ -25,8 +27,10 @@ export class SnapshotWriter implements IterableIterator<Uint8Array> {
   readonly #preserved = new Map<object, unknown[]>();
   readonly #chunks = this.#write();
   readonly #onEnd: () => void;
+  readonly #version: number;
 
-  constructor(state: object, onEnd: () => void) {
+  constructor(state: object, version: number, onEnd: () => void) {
+    this.#version = version;
     this.#objects = [[state]];
     this.#onEnd = onEnd;
   }
@@ -56,7 +60,7 @@ export class SnapshotWriter implements IterableIterator<Uint8Array> {
   }
 
   *#write(): Generator<Uint8Array, undefined> {
-    yield toUtf8(`${HEADER}\n`);
+    yield toUtf8(this.#version === 1 ? `${HEADER}\n` : `${HEADER} version ${this.#version}\n`);
     let records: unknown[][] = [];
     let bytes = 0;
     for (const [id, object] of this.#objects.entries()) {
@@ -92,7 +96,8 @@ export class SnapshotReader {
   readonly #root: unknown[] = [];
   readonly #objects: object[] = [this.#root];
   readonly #line = new ByteWriter();
-  #hasHeader = false;
+  /** The version of the definition that wrote the snapshot, or 0 until the header is read. */
+  version = 0;
 
   write(chunk: Uint8Array): void {
     let start = 0;
@@ -112,9 +117,10 @@ export class SnapshotReader {
   }
 
   #readLine(line: string): void {
-    if (!this.#hasHeader) {
-      if (line !== HEADER) throw foreignSnapshot();
-      this.#hasHeader = true;
+    if (this.version === 0) {
+      const match = HEADER_PATTERN.exec(line);
+      if (match === null) throw foreignSnapshot();
+      this.version = Number(match[1] ?? 1);
       return;
     }
     for (const record of JSON.parse(line) as unknown[][]) {

@@ -135,14 +135,49 @@ export function setField(fields: Fields, key: string, value: unknown): void {
   }
 }
 
+function refuse(found: string): never {
+  throw new TypeError(`expected plain data, got ${found}, which the state cannot hold`);
+}
+
+/** @throws TypeError if a copy of the object would lack something that the object has. */
+export function checkPlain(value: object, kind: Kind): void {
+  if (kind === "array" && classNameOf(value) !== "Array") throw unsupported(value);
+  // Listing the indexes of a byte array would take much longer than copying it.
+  if (kind === "bytes") return;
+  const keys = Reflect.ownKeys(value);
+  if (kind === "array") {
+    // An array lists its indexes first, then its length, and then any other keys.
+    if (keys.at(-1) !== "length") refuse(`an array with the property ${String(keys.at(-1))}`);
+    if (keys.length <= (value as unknown[]).length) refuse("an array with holes");
+    return;
+  }
+  for (const key of keys) {
+    if (kind !== "object" && kind !== "dictionary") {
+      refuse(`a ${classNameOf(value)} with the property ${String(key)}`);
+    }
+    if (typeof key === "symbol") refuse(`the key ${String(key)}`);
+    const descriptor = Object.getOwnPropertyDescriptor(value, key)!;
+    if (!("value" in descriptor)) refuse(`the accessor ${key}`);
+    if (descriptor.enumerable !== true) refuse(`the non-enumerable property ${key}`);
+  }
+}
+
 /**
  * Returns a deep copy that preserves shared references and cycles. It does not recurse, so the
  * result does not depend on the size of the stack.
  *
  * @param copies maps objects to their replacements, and receives the copies that this call makes
+ * @param check is called with each object that is copied
  * @throws TypeError if the value contains something that is not supported
  */
-export function deepCopy<Value>(root: Value, copies = new Map<object, object>()): Value {
+export function deepCopy<Value>(
+  root: Value,
+  copies: Pick<Map<object, object>, "get"> & { set(source: object, copy: object): void } = new Map<
+    object,
+    object
+  >(),
+  check?: (value: object, kind: Kind) => void,
+): Value {
   const unfilled: [source: object, copy: object, kind: Kind][] = [];
   const copyOf = (value: unknown): unknown => {
     if (typeof value === "function" || typeof value === "symbol") throw unsupported(value);
@@ -150,6 +185,7 @@ export function deepCopy<Value>(root: Value, copies = new Map<object, object>())
     let copy = copies.get(value);
     if (copy === undefined) {
       const kind = kindOf(value);
+      check?.(value, kind);
       copy = shellOf(value, kind);
       copies.set(value, copy);
       if (!isLeaf(kind)) unfilled.push([value, copy, kind]);

@@ -2,6 +2,7 @@
  * Deduplicates the commands of a session: the first copy is applied, and later copies get the
  * cached response.
  */
+import type { ApplyContext } from "../apply-context.ts";
 import type { Applied, StateMachine } from "../ports.ts";
 import type { Steps } from "../steps.ts";
 import type { SessionPosition } from "./commands.ts";
@@ -79,10 +80,11 @@ export function createDeduplicator<Result>(
       position: OwnedPosition,
       command: Uint8Array,
       index: number,
+      context?: ApplyContext,
     ): Applied<Result | SessionNotice> {
       const cached = lookUp(position);
       if (cached.kind !== "new") return duplicateResult(cached);
-      return cache(position, machine.apply(command, index));
+      return cache(position, machine.apply(command, index, context));
     },
     *applyInSteps(
       position: OwnedPosition,

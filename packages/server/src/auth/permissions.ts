@@ -20,6 +20,7 @@ import { Lock } from "@raftarium/protocol/lock";
 import {
   MembershipService,
   RenewalService,
+  ReplicaService,
   SessionService,
   StateMachineService,
   TokenService,
@@ -121,6 +122,7 @@ define(SessionService, { openSession: "user", closeSession: "user" });
 define(MembershipService, { setVoters: "root" });
 // This service exists only with a custom state machine, and such a cluster has no users.
 define(StateMachineService, { propose: "root", query: "root" });
+define(ReplicaService, { getReplica: "root" });
 // Observations reveal every key and value.
 define(ObserverService, { observe: "root", getProcess: "root" });
 define(NodeControlService, {

@@ -33,6 +33,7 @@ describe("configuration schema", () => {
       checkQuorum: true,
       leaseReads: false,
       priority: 0,
+      stopOnDivergence: true,
     });
     expect(config.stateMachine).toBe("kv");
   });

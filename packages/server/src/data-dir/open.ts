@@ -40,6 +40,8 @@ export async function openDataDirectory(
     cluster: config.cluster,
     nodeId: config.id,
     segmentBytes: config.limits.segmentBytes,
+    // A custom state machine either restores its snapshot, which verifies it, or has its state on disk.
+    verifiedSnapshotBytesMax: config.stateMachine === "kv" ? undefined : 16 * 1024 * 1024,
     onFatal: (error) => onFatal(new Error(error.message, { cause: error })),
   }).catch((error: unknown) => {
     opened.unlock();

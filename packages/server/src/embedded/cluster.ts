@@ -25,6 +25,8 @@ export class LocalCluster implements TestCluster<HostedNode> {
   readonly #directory: string;
   readonly #settings: object;
   readonly #nodes = new Map<number, HostedNode>();
+  /** The settings that `restart` has changed for each node. */
+  readonly #changes = new Map<number, object>();
   /** The group of each node that the current partition names. */
   #groups = new Map<number, number>();
   /** Restarts run one after another, and `stop` waits for them. */
@@ -91,9 +93,10 @@ export class LocalCluster implements TestCluster<HostedNode> {
     await HostedNode.internalsOf(this.#resolve(node)).crash();
   }
 
-  async restart(node: NodeOrId): Promise<HostedNode> {
+  async restart(node: NodeOrId, changes?: { readonly stateMachine: unknown }): Promise<HostedNode> {
     const { id } = this.#resolve(node);
     if (this.#stopped !== null) throw errorOf(`restart node ${id}`, "stopped", false);
+    if (changes !== undefined) this.#changes.set(id, { stateMachine: changes.stateMachine });
     const restarted = this.#restarts.then(() => this.crash(id)).then(() => this.#startNode(id));
     this.#restarts = restarted.catch(() => {});
     return restarted;
@@ -143,6 +146,7 @@ export class LocalCluster implements TestCluster<HostedNode> {
   async #startNode(id: number): Promise<HostedNode> {
     const options = {
       ...this.#settings,
+      ...this.#changes.get(id),
       id,
       listen: this.endpoints[id - 1],
       peers: this.endpoints.map((address, at) => ({ id: at + 1, address })),

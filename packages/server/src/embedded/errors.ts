@@ -8,6 +8,7 @@
  * - `timeout`: the request reached a leader, but no response arrived in time
  * - `aborted`: the signal was aborted; `cause` is its reason
  * - `overloaded`: too many writes are pending, or the disks are full
+ * - `diverged`: this node's state differs from that of the other replicas
  * - `stopped`: this node has stopped; after a failure, `cause` is that failure
  */
 export type RaftErrorCode =
@@ -18,6 +19,7 @@ export type RaftErrorCode =
   | "timeout"
   | "aborted"
   | "overloaded"
+  | "diverged"
   | "stopped";
 
 export class RaftError extends Error {
@@ -39,4 +41,9 @@ export class RaftError extends Error {
     this.code = code;
     this.outcome = outcome;
   }
+}
+
+/** Removes the prefix that etcd's clients need in a message, and that would mislead anyone else. */
+export function withoutEtcdPrefix(message: string): string {
+  return message.replace(/^(?:etcdserver|raftarium): /, "");
 }

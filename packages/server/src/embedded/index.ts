@@ -9,6 +9,18 @@ import type { KvNode, NodeOptions, TestCluster } from "./api.ts";
 export type * from "./api.ts";
 export { RaftError, type RaftErrorCode } from "./errors.ts";
 
+/** The version in `engines` of package.json, about which npm only warns. */
+const NODE_VERSION_MIN = "22.13";
+
+/** Must run before the server's code is loaded, which fails obscurely on an older version. */
+function checkRuntime(): void {
+  const found = process.versions.node;
+  if (NODE_VERSION_MIN.localeCompare(found, "en", { numeric: true }) <= 0) return;
+  throw new Error(
+    `cannot start a node: expected Node.js ${NODE_VERSION_MIN} or newer, got ${found}`,
+  );
+}
+
 /**
  * Starts a node in this process. It resolves once the node is listening, which may be before a
  * leader exists. The node keeps the process alive until it is stopped.
@@ -38,6 +50,7 @@ export function startNode(
   options: NodeOptions & { readonly stateMachine: string },
 ): Promise<EmbeddedNode>;
 export async function startNode(options: NodeOptions): Promise<unknown> {
+  checkRuntime();
   const { HostedNode } = await import("./node.ts");
   return HostedNode.start(options);
 }
@@ -63,6 +76,7 @@ export function startCluster(
   options?: ClusterOptions & { readonly stateMachine?: "kv" | undefined },
 ): Promise<TestCluster<KvNode>>;
 export async function startCluster(options?: ClusterOptions): Promise<unknown> {
+  checkRuntime();
   const { LocalCluster } = await import("./cluster.ts");
   return LocalCluster.start(options);
 }

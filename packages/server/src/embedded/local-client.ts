@@ -28,7 +28,7 @@ import type { NodeConfig } from "../config/load.ts";
 import { NOT_IN_SYNC } from "../services/member-change.ts";
 import type { RunningServer } from "../start.ts";
 import type { RequestOptions } from "./api.ts";
-import { RaftError, type RaftErrorCode } from "./errors.ts";
+import { RaftError, withoutEtcdPrefix, type RaftErrorCode } from "./errors.ts";
 import { LocalCall, type Attempt, type Headers } from "./local-call.ts";
 import { SessionPool, type Slot } from "./session-pool.ts";
 
@@ -303,16 +303,19 @@ export class LocalClient {
   #proposeDirectly(operation: Operation): void {
     const attempt: Attempt = { isInFlight: true, end: ignore };
     operation.call = attempt;
-    this.#node.propose(loggedCommand(commandOf(operation), null), (outcome) => {
-      if (operation.call !== attempt) return;
-      operation.call = null;
-      const error = errorOfOutcome(outcome);
-      const seconds = (performance.now() - operation.startedMs) / 1000;
-      const code = error === null ? "OK" : Status[error.code];
-      this.#server.host.requestEnded?.("Propose", code, seconds, LOCAL_WRITE);
-      if (error === null) this.#succeed(operation, outcome);
-      else this.#onError(operation, error);
-    });
+    this.#server.clients.coordinator!.propose(
+      loggedCommand(commandOf(operation), null),
+      (outcome) => {
+        if (operation.call !== attempt) return;
+        operation.call = null;
+        const error = errorOfOutcome(outcome);
+        const seconds = (performance.now() - operation.startedMs) / 1000;
+        const code = error === null ? "OK" : Status[error.code];
+        this.#server.host.requestEnded?.("Propose", code, seconds, LOCAL_WRITE);
+        if (error === null) this.#succeed(operation, outcome);
+        else this.#onError(operation, error);
+      },
+    );
   }
 
   #succeed(operation: Operation, response: object): void {
@@ -371,7 +374,7 @@ export class LocalClient {
   #fail(operation: Operation, error: StatusError): void {
     this.#end(operation);
     const { request, isDoubtful } = operation;
-    const message = `cannot ${request.action}: ${requestEndOf(error).detail}`;
+    const message = `cannot ${request.action}: ${withoutEtcdPrefix(requestEndOf(error).detail)}`;
     const code = codeOf(error, request.method);
     operation.reject(new RaftError(code, isDoubtful ? "unknown" : "failed", message));
   }
@@ -440,6 +443,7 @@ function isAboutLeader({ details }: StatusError): boolean {
 
 function codeOf(error: StatusError, method: DescMethodUnary): RaftErrorCode {
   if (error.code === Status.RESOURCE_EXHAUSTED) return "overloaded";
+  if (error.code === Status.DATA_LOSS) return "diverged";
   if (error.code !== Status.INVALID_ARGUMENT) {
     return outcomeOf(error) === "unknown" ? "timeout" : "refused";
   }

@@ -1,15 +1,21 @@
 /** Tests embedded nodes and test clusters on real sockets and disks. */
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { connect } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { connectNodes } from "@raftarium/client/connect";
 import type { StateMachine } from "@raftarium/node";
 import { defineStateMachine } from "@raftarium/node/machine";
 import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import type { NodeConfig } from "../config/load.ts";
-import { RaftError, startCluster, startNode, type NodeOptions } from "./index.ts";
+import { alone, errorOf, patience, timing } from "../testing/embedded.ts";
+import {
+  RaftError,
+  startCluster,
+  startNode,
+  type Follower,
+  type NodeOptions,
+  type ResultOf,
+} from "./index.ts";
 
 const counter = defineStateMachine({
   name: "counter",
@@ -21,28 +27,6 @@ const counter = defineStateMachine({
   },
   query: (state) => state.total,
 });
-
-/** No request times out because the host is slow. */
-const timing = { requestTimeoutMs: 120_000 };
-
-/** Returns the options of a single node that is alone in its cluster. */
-function alone(): NodeOptions {
-  const dataDir = mkdtempSync(join(tmpdir(), "raftarium-embedded-"));
-  onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
-  return {
-    id: 1,
-    listen: "127.0.0.1:0",
-    peers: [{ id: 1, address: "127.0.0.1:0" }],
-    dataDir,
-    timing,
-  };
-}
-
-const errorOf = (promise: Promise<unknown>): Promise<RaftError> =>
-  promise.then(
-    (value) => expect.fail(`expected an error, got ${String(value)}`),
-    (error: RaftError) => error,
-  );
 
 test("the type of the options has every key of the configuration file", () => {
   type Missing<Config, Options> = Exclude<keyof NonNullable<Config>, keyof NonNullable<Options>>;
@@ -88,6 +72,29 @@ describe("a single node", () => {
     expect(applied.mock.calls).toEqual([
       [{ index: expect.any(Number), command: { add: 2 }, result: 2 }],
     ]);
+  });
+
+  test("after a restart, a restored event stands for the commands that no listener could see", async () => {
+    const options = { ...alone(), stateMachine: counter };
+    await using first = await startNode(options);
+    await first.propose({ add: 1 });
+    const index = await first.snapshot();
+    expect(index).toBeGreaterThan(2);
+    expect(first.status().snapshotIndex).toBe(index);
+    await first.stop();
+    await using second = await startNode(options);
+    await new Promise((resolve) => second.once("restored", resolve));
+    expect(await second.query()).toBe(1);
+  });
+
+  test("the type of a result follows the type of its command", () => {
+    type Result = { type: "add"; total: number } | { type: "name"; name: string } | null;
+    expectTypeOf<ResultOf<{ type: "name" }, Result>>().toEqualTypeOf<{
+      type: "name";
+      name: string;
+    } | null>();
+    expectTypeOf<ResultOf<{ type: "other" }, Result>>().toEqualTypeOf<Result>();
+    expectTypeOf<ResultOf<{ type: "add" }, number>>().toEqualTypeOf<number>();
   });
 
   test("a burst of large commands waits in the node, and keeps its order", async () => {
@@ -159,6 +166,8 @@ describe("a single node", () => {
     await using node = await startNode(options);
     const failure = new Promise<RaftError>((resolve) => node.once("error", resolve));
     await node.propose({ add: 1 });
+    // The first proposal starts a snapshot, whose files would race with the deletion.
+    await node.snapshot();
     rmSync(options.dataDir, { recursive: true, maxRetries: 10 });
     const error = await errorOf(
       (async () => {
@@ -316,9 +325,57 @@ describe("a test cluster", () => {
     expect(await errorOf(first.removeMember(9))).toMatchObject({
       code: "refused",
       outcome: "failed",
+      message: "cannot remove node 9: member not found",
     });
     await first.removeMember(2);
     expect(membership.mock.calls.flat()).toEqual([[false, true], [false, false], [false]]);
+  });
+
+  test("a node joins with one call, and is still a voter after a restart", async () => {
+    await using cluster = await startCluster({
+      nodes: 1,
+      stateMachine: counter,
+      timing: stable,
+      cluster: "c",
+    });
+    const first = cluster.node(1);
+    await first.propose({ add: 7 });
+    const { peers: _peers, ...own } = alone();
+    const options = { ...own, id: 5, cluster: "c", join: first.address, stateMachine: counter };
+    await expect(
+      startNode({ ...options, dataDir: alone().dataDir, id: 6, cluster: "d" }),
+    ).rejects.toThrow('expected the cluster "d"');
+    await using second = await startNode(options);
+    await expect
+      .poll(() => first.status().members.map(({ isLearner }) => isLearner), patience)
+      .toEqual([false, false]);
+    expect(await second.propose({ add: 1 })).toBe(8);
+    await second.stop();
+    await using again = await startNode({ ...options, listen: second.address });
+    expect(await again.propose({ add: 1 })).toBe(9);
+  });
+
+  test("the leader reports a follower that is unreachable and lags", async () => {
+    await using cluster = await startCluster({ stateMachine: counter, timing });
+    const followers: Follower[] = [];
+    for (const node of cluster.nodes) node.on("follower", (follower) => followers.push(follower));
+    await cluster.crash(3);
+    await cluster.node(1).propose({ add: 1 });
+    const down = expect.objectContaining({ id: 3, isReachable: false });
+    await expect.poll(() => followers, patience).toContainEqual(down);
+    const third = async () =>
+      (await cluster.leader()).status().followers.find(({ id }) => id === 3);
+    expect((await third())?.lag).toBeGreaterThan(0);
+    await cluster.restart(3);
+    await expect
+      .poll(third, patience)
+      .toEqual({ id: 3, isReachable: true, lag: 0, isLagging: false });
+  });
+
+  test("fake timers are refused instead of hanging", async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
+    await expect(startCluster({ stateMachine: counter })).rejects.toThrow("found fake ones");
   });
 
   test("without a state machine, it serves etcd's API", async () => {

@@ -7,6 +7,7 @@ import {
   isStateMachineName,
   readStateMachineModule,
 } from "@raftarium/node/machine";
+import { isAddress } from "../base/address.ts";
 import type { Log } from "../base/logger.ts";
 import { validateConfig, type NodeConfig } from "../config/load.ts";
 import { checkCertificates } from "../net/tls-certificates.ts";
@@ -21,6 +22,8 @@ export interface ResolvedOptions {
   /** Null for the key-value store. */
   readonly custom: CustomMachine | null;
   readonly log: Log;
+  /** The member through which this node joins by itself, or null. */
+  readonly contact: string | null;
 }
 
 /** @throws Error that names every invalid option */
@@ -30,13 +33,16 @@ export async function resolveOptions(options: unknown): Promise<ResolvedOptions>
   }
   const { logger, stateMachine = "kv", cluster = "default", ...settings } = options as Fields;
   const path = typeof stateMachine === "string" ? stateMachine : "kv";
-  const loaded = validateConfig({ ...settings, cluster, stateMachine: path }, SOURCE);
+  const contact = contactOf(settings["join"]);
+  const { id, listen, peers = [{ id, address: listen }] } = settings;
+  const joining = contact === null ? {} : { join: true, peers };
+  const loaded = validateConfig({ ...settings, ...joining, cluster, stateMachine: path }, SOURCE);
   const { config, warnings } = checkCertificates(loaded);
   const log = logTo(logger, config);
   for (const warning of warnings) log.warn(warning);
   const custom =
     typeof stateMachine !== "string"
-      ? createMachine(stateMachine)
+      ? readMachine(stateMachine)
       : path === "kv"
         ? null
         : await importCustomMachine(config.stateMachine, SOURCE);
@@ -50,10 +56,17 @@ export async function resolveOptions(options: unknown): Promise<ResolvedOptions>
     },
     custom,
     log,
+    contact,
   };
 }
 
 type Fields = Record<string, unknown>;
+
+function contactOf(join: unknown): string | null {
+  if (typeof join !== "string") return null;
+  if (isAddress(join)) return join;
+  throw new TypeError(`join: expected true or a member's host:port, got ${formatValue(join)}`);
+}
 
 /** Heartbeats are most of an idle node's CPU time, which an embedded node takes from its host. */
 const QUIET_HEARTBEAT_MS = 100;
@@ -66,7 +79,7 @@ function withQuietHeartbeat(timing: NodeConfig["timing"], given: unknown): NodeC
     : timing;
 }
 
-function createMachine(given: unknown): CustomMachine {
+function readMachine(given: unknown): CustomMachine {
   const { name, create } = (given ?? {}) as { name?: unknown; create?: () => StateMachine };
   if (!isStateMachineName(name) || typeof create !== "function") {
     throw new TypeError(
@@ -74,8 +87,8 @@ function createMachine(given: unknown): CustomMachine {
         `byte-level state machine, got ${typeof given === "function" ? "a function" : formatValue(given)}`,
     );
   }
-  const machine = readStateMachineModule({ default: create.bind(given) }, `"${name}"`).create();
-  return { machine, name, isDefined: isStateMachineDefinition(given) };
+  const module = readStateMachineModule({ default: create.bind(given) }, `"${name}"`);
+  return { create: module.create, name, isDefined: isStateMachineDefinition(given) };
 }
 
 const LEVELS = ["trace", "debug", "info", "warn", "error", "silent"];

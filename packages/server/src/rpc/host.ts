@@ -1,9 +1,17 @@
 /** The interfaces through which the client-facing services access their node. */
-import type { NodeApi, NodeId, RequestHost, SessionNotice, StateMachine } from "@raftarium/node";
+import type {
+  NodeApi,
+  NodeId,
+  Replica,
+  RequestHost,
+  SessionNotice,
+  StateMachine,
+} from "@raftarium/node";
 import type { ConnectionTimeouts, PeerTransport } from "@raftarium/transport";
 import type { KvLimits, KvMachine, KvResult } from "@raftarium/kv";
 import type { CallWithCredentials } from "../auth/principals.ts";
 import type { JwtProvider } from "../auth/jwt.ts";
+import type { Log } from "../base/logger.ts";
 import type { ClientGate } from "../client-gate/gate.ts";
 import type { BackpressureLimits } from "./backpressure.ts";
 import type { WatchMemoryLimits } from "./watch-memory.ts";
@@ -24,6 +32,7 @@ export interface HostedCustom {
   readonly machine: StateMachine;
   /** True if `defineStateMachine` made it, so that its bytes are encoded values. */
   readonly isDefined: boolean;
+  readonly replica: Replica;
   readonly node: NodeApi<Uint8Array | SessionNotice>;
   readonly commandBytesMax: number;
 }
@@ -32,6 +41,9 @@ export type Hosted = HostedKv | HostedCustom;
 
 export interface ServiceHost extends RequestHost {
   readonly clusterName: string;
+  readonly log?: Pick<Log, "warn" | "error">;
+  /** Wraps a task that runs the state machine, so that an error stops an embedded node. */
+  readonly guard?: (task: () => void) => () => void;
   readonly backpressureLimits: BackpressureLimits & {
     /** The budget for the bodies of the requests in progress. Defaults to no limit. */
     readonly inflightRequestBytesMax?: number;

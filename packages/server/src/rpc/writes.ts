@@ -96,14 +96,15 @@ type WriteApi = Pick<
 
 export class Writes {
   readonly #requests: Requests;
-  readonly #node: WriteApi;
+  readonly #propose: WriteApi["propose"];
   readonly #forwarder: Forwarder;
   readonly dispatcher: ServedAttempts;
   readonly acknowledged: AcknowledgedWrites;
 
-  constructor(requests: Requests, node: WriteApi) {
+  constructor(requests: Requests, node: WriteApi, propose?: WriteApi["propose"]) {
     this.#requests = requests;
-    this.#node = node;
+    this.#propose =
+      propose ?? ((command, done, onAccepted) => node.propose(command, done, onAccepted));
     this.acknowledged = new AcknowledgedWrites(node, requests.host.requestTimeoutMs);
     const forwarder = new Forwarder(
       requests.host,
@@ -199,7 +200,7 @@ export class Writes {
       propose: (done) => {
         const admitted = kind.precheck?.(message) ?? kind.admit?.(call, done) ?? done;
         if (admitted instanceof StatusError) request.fail(admitted);
-        else if (kind.propose === undefined) this.#node.propose(toLogged(), admitted, onAccepted);
+        else if (kind.propose === undefined) this.#propose(toLogged(), admitted, onAccepted);
         else kind.propose(admitted, onAccepted, () => request.over);
       },
       respondApplied({ result, index, term }) {

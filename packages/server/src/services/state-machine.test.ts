@@ -1,6 +1,7 @@
 /** Tests a custom state machine that throws on unexpected input from clients. */
 import { fromBinary } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
+import { Replica } from "@raftarium/node";
 import type { NodeApi, SessionNotice, StateMachine } from "@raftarium/node";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { expect, test } from "vitest";
@@ -33,7 +34,14 @@ function query(question: Uint8Array, serializable: boolean): unknown {
     read: (done) => done({ kind: "ready", index: 1 }),
     basicStatus: () => ({ appliedIndex: 1 }),
   } as NodeApi<Uint8Array | SessionNotice>;
-  const hosted = { kind: "custom", machine: throwingMachine, node, commandBytesMax: 10 } as unknown;
+  const replica = new Replica(throwingMachine, false);
+  const hosted = {
+    kind: "custom",
+    machine: throwingMachine,
+    replica,
+    node,
+    commandBytesMax: 10,
+  } as unknown;
   const writes = new Writes(requests, node);
   const service = stateMachineService(
     hosted as Parameters<typeof stateMachineService>[0],

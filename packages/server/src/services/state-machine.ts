@@ -9,6 +9,7 @@ import { StateMachineService } from "@raftarium/protocol/machine";
 import { toStatusError } from "@raftarium/grpc";
 import type { ServiceHandlers, StatusError } from "@raftarium/grpc";
 import { failed } from "../base/errors.ts";
+import { divergenceText } from "../replica/reports.ts";
 import type { HostedCustom } from "../rpc/host.ts";
 import type { Reads } from "../rpc/reads.ts";
 import type { WriteKind, Writes } from "../rpc/writes.ts";
@@ -31,7 +32,7 @@ export function describeQuery(question: Uint8Array, isDefined: boolean): string 
 }
 
 export function stateMachineService(
-  { machine, isDefined, commandBytesMax }: HostedCustom,
+  { machine, isDefined, commandBytesMax, replica, node }: HostedCustom,
   reads: Reads,
   writes: Writes,
 ): ServiceHandlers<typeof StateMachineService> {
@@ -40,7 +41,12 @@ export function stateMachineService(
     takesSession: true,
     describe: (command) => machine.describe(command),
     mayHaveLargeResponse: () => true,
-    toResponse: (result, index, term) => ({ result, index: BigInt(index), term: BigInt(term) }),
+    toResponse: (result, index, term) => ({
+      result,
+      index: BigInt(index),
+      term: BigInt(term),
+      isConfirmed: replica.isConfirmed(index),
+    }),
   };
   return {
     propose(call, done) {
@@ -56,6 +62,10 @@ export function stateMachineService(
       const { question, serializable } = call.request;
       const describe = (): string => describeQuery(question, isDefined);
       const execute = function* (): Steps<{ answer: Uint8Array } | StatusError> {
+        if (replica.isQuarantined) {
+          const text = divergenceText(node.basicStatus().id, replica.divergedIndex!);
+          return failed(Status.DATA_LOSS, text);
+        }
         try {
           const steps = machine.queryInSteps?.(question) ?? null;
           return { answer: steps === null ? machine.query(question) : yield* steps };

@@ -44,6 +44,7 @@ export class CommandClients {
 
   stop(): void {
     this.#stopped = true;
+    this.#replicas.checkHostCalls();
   }
 
   setPaused(paused: boolean): void {
@@ -119,7 +120,7 @@ export class CommandClients {
     // A generator that calls `Math.random()` or `Date.now()` is reproducible too.
     const host = createVirtualHost(rng, () => timeline.nowUs());
     try {
-      return custom.runOn(host, () => custom.generateCommand(rng));
+      return custom.runOn(host, () => this.#replicas.generateCommand(rng));
     } catch (error) {
       const explanation = `generateCommand throws: ${messageOf(error)}`;
       checker.report({ invariant: "no crash of its own", explanation, nodeIds: [] });

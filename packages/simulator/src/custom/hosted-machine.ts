@@ -5,7 +5,9 @@
  */
 import { getU64, putU64 } from "@raftarium/bytes";
 import type { KvMachine } from "@raftarium/kv";
+import { EntryContext } from "@raftarium/node";
 import { concatenate } from "../checks/divergence.ts";
+import { EPOCH_MS } from "./machine.ts";
 import type { ReplicaChecker } from "./replica-checker.ts";
 import type { Replica } from "./replica.ts";
 
@@ -21,12 +23,11 @@ export function hostCustomMachine(
   nodeId: number | null,
 ): KvMachine {
   const replica = checker.createReplica();
-  const { machine } = replica;
   let snapshotBytes = 0;
   return {
     ...store,
     apply(command, index) {
-      if (nodeId === null) replica.apply(command, index);
+      if (nodeId === null) replica.apply(command, new EntryContext(index, 0, EPOCH_MS));
       else checker.apply(nodeId, replica, command, index);
       // The checker has compared the result, so the client gets only an acknowledgement.
       const response = { kind: "put", revision: index, prevKv: null } as const;
@@ -48,11 +49,11 @@ export function hostCustomMachine(
       };
     },
     describe: (command) => checker.describe(command),
-    intent: (command) => machine.intent?.(command),
-    rows: (rowsMax) => replica.read(() => machine.rows(rowsMax)),
-    maintenance: () => replica.read(() => machine.maintenance?.() ?? null),
-    snapshotBytes: () => machine.snapshotBytes?.() ?? snapshotBytes,
-    freesSpace: (command) => machine.freesSpace?.(command) ?? false,
+    intent: (command) => replica.machine.intent?.(command),
+    rows: (rowsMax) => replica.read(() => replica.machine.rows(rowsMax)),
+    maintenance: () => replica.read(() => replica.machine.maintenance?.() ?? null),
+    snapshotBytes: () => replica.machine.snapshotBytes?.() ?? snapshotBytes,
+    freesSpace: (command) => replica.machine.freesSpace?.(command) ?? false,
   };
 }
 
@@ -93,7 +94,8 @@ function snapshotOf(
 
 function restoreFrom(replica: Replica, index: number, bytes: Uint8Array): void {
   replica.change(() => {
-    const restoring = replica.machine.restore();
+    replica.upgradeFor(index);
+    const restoring = replica.machine.restore(index);
     const size = Math.ceil(bytes.length / RESTORE_CHUNK_COUNT);
     for (let at = 0; at < bytes.length; at += size) restoring.write(bytes.slice(at, at + size));
     restoring.end();

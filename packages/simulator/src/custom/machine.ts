@@ -1,5 +1,5 @@
 /** Defines what the simulator needs in order to run a user's state machine instead of the store. */
-import type { StateMachine } from "@raftarium/node";
+import type { StateMachine, Versions } from "@raftarium/node";
 import type { Rng } from "../base/rng.ts";
 import type { Swarm } from "../base/swarm-settings.ts";
 
@@ -12,6 +12,8 @@ export interface VirtualHost {
   nowMs(caller: string): number;
   /** Returns a number in the range [0, 1). */
   random(caller: string): number;
+  /** Is told of a call whose result depends on the host's time zone or locale. */
+  readLocale(caller: string): void;
 }
 
 export interface SimulatedStateMachine {
@@ -24,8 +26,12 @@ export interface SimulatedStateMachine {
   checkInvariant(machine: StateMachine): string | null;
   /** Formats the result of a command or the answer to a query. */
   formatResult(result: Uint8Array): string;
-  /** Returns true if the result says that the machine rejected the command. */
-  isRejection(result: Uint8Array): boolean;
+  /** Returns the error with which the machine rejected a command, or null if it did not. */
+  rejectionOf(result: Uint8Array): { readonly text: string; readonly isBug: boolean } | null;
+  /** Returns the versions of a definition's replica, or null for a byte-level machine. */
+  versionsOf(machine: StateMachine): Versions | null;
+  /** The release that every run begins with, and upgrades node by node. */
+  readonly upgradeFrom?: SimulatedStateMachine;
   /** Calls `run` with the runtime's clock and random numbers redirected to `host`. */
   runOn<Value>(host: VirtualHost, run: () => Value): Value;
 }
@@ -50,7 +56,7 @@ export function overridesForCustomMachine(sampled: Swarm): Partial<Swarm> {
 }
 
 /** The time at which every simulation begins: 2030-01-01. */
-const EPOCH_MS = 1_893_456_000_000;
+export const EPOCH_MS = 1_893_456_000_000;
 
 export function createVirtualHost(
   rng: Rng,
@@ -66,6 +72,7 @@ export function createVirtualHost(
       onCall?.(caller);
       return rng.fraction();
     },
+    readLocale: (caller) => onCall?.(caller),
   };
 }
 

@@ -4,11 +4,11 @@
  * restore, so a report names the first command at which replicas differ.
  */
 import type { Invariant, InvariantChecker } from "@raftarium/checker";
-import type { Applied, StateRow } from "@raftarium/node";
+import { EntryContext, type Applied, type StateRow } from "@raftarium/node";
 import type { FaultCounts } from "../base/fault-counts.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
-import { messageOf, type SimulatedStateMachine } from "./machine.ts";
+import { EPOCH_MS, messageOf, type SimulatedStateMachine } from "./machine.ts";
 import { Replica, type Observed } from "./replica.ts";
 
 /** The names under which a run counts the commands that the machine accepted and rejected. */
@@ -16,10 +16,24 @@ export const COMMAND_COUNTS = {
   accepted: "state machine: command accepted",
   rejected: "state machine: command rejected",
   restored: "state machine: snapshot restored",
+  upgraded: "state machine: upgrade completed",
+  /** The prefix of the count of each distinct error. */
+  error: "state machine: command threw ",
 } as const;
 
 /** The label of the RNG for the replicas' clocks and random numbers. */
 const HOSTS_LABEL = -1;
+/** The label of the RNG for the leader's clock and the schedule of an upgrade. */
+const CLUSTER_LABEL = -2;
+/** The leader's clock sometimes jumps by up to 10^8 ms (a day), so that long timeouts expire too. */
+const JUMP_EXPONENT_MAX = 8;
+const JUMP_PROBABILITY = 0.05;
+const SWITCH_INDEXES = [5, 60] as const;
+/** The number of distinct errors that one run counts. */
+const ERRORS_MAX = 20;
+
+const HOST_CALL_ADVICE =
+  "Take the time and random numbers from apply's context, and use the UTC methods of Date";
 
 interface Step extends Observed {
   /** The command's result, or null after a restore. */
@@ -31,6 +45,7 @@ interface ReferenceStep extends Step {
   readonly command: Uint8Array | null;
   readonly number: number;
   readonly hasCalledHost: boolean;
+  readonly timeMs: number;
 }
 
 interface Ports {
@@ -47,16 +62,24 @@ export class ReplicaChecker {
   readonly #reference: Replica;
   /** The reference replica's steps by log index, in log order. */
   readonly #steps = new Map<number, ReferenceStep>();
+  readonly #clusterRng: Rng;
+  /** The index from which the new release's version is in force, or 0 without an upgrade. */
+  readonly #switchIndex: number;
+  #jumpedMs = 0;
+  #isVersionRaised: boolean | null = null;
+  readonly #errors = new Set<string>();
 
   constructor(custom: SimulatedStateMachine, ports: Ports) {
     this.custom = custom;
     this.#ports = ports;
     this.#rng = createRng(ports.seed, HOSTS_LABEL);
-    this.#reference = this.createReplica();
+    this.#clusterRng = createRng(ports.seed, CLUSTER_LABEL);
+    this.#switchIndex = custom.upgradeFrom ? this.#clusterRng.integer(...SWITCH_INDEXES) : 0;
+    this.#reference = this.createReplica(this.#switchIndex);
     this.#guard(
       null,
       () => "in its initial state",
-      () => this.#recordReference(null, null),
+      () => this.#recordReference(null, null, EPOCH_MS),
     );
   }
 
@@ -69,8 +92,48 @@ export class ReplicaChecker {
     }
   }
 
-  createReplica(): Replica {
-    return new Replica(this.custom, this.#ports.seed, this.#rng.fork(0), this.#ports.nowUs);
+  /** @param restartIndex the index at which the replica is upgraded; by default, a random one */
+  createReplica(restartIndex = this.#randomRestartIndex()): Replica {
+    const upgrade = { restartIndex, switchIndex: this.#switchIndex };
+    return new Replica(
+      this.custom,
+      this.#ports.seed,
+      this.#rng.fork(0),
+      this.#ports.nowUs,
+      upgrade,
+    );
+  }
+
+  #randomRestartIndex(): number {
+    const rng = this.#clusterRng;
+    return this.#switchIndex === 0 || rng.happens(0.3) ? 0 : rng.integer(0, this.#switchIndex);
+  }
+
+  /** Before the switch, clients send the new release's commands only if no version guards them. */
+  generateCommand(rng: Rng): Uint8Array {
+    const { custom } = this;
+    const { release, machine } = this.#reference;
+    if (release === custom) return custom.generateCommand(rng);
+    this.#isVersionRaised ??=
+      (custom.versionsOf(custom.create())?.latest ?? 1) >
+      (release.versionsOf(machine)?.latest ?? 1);
+    return (this.#isVersionRaised || rng.happens(0.5) ? release : custom).generateCommand(rng);
+  }
+
+  /** Reports calls whose results differ between hosts, even though the replicas have agreed so far. */
+  checkHostCalls(): void {
+    const calls = [...this.#reference.hostCalls];
+    if (calls.length === 0 || this.#ports.checker.violations.length > 0) return;
+    const [index] = [...this.#steps].find(([, step]) => step.hasCalledHost)!;
+    const explanation =
+      `the state machine calls ${calls.join(" and ")}, first at ${this.#nameOf(index)}. The ` +
+      `replicas agreed in this run, but would not on real hosts. ${HOST_CALL_ADVICE}`;
+    this.#report("determinism", null, explanation);
+  }
+
+  #contextAt(index: number, timeMs = this.#steps.get(index)!.timeMs): EntryContext {
+    const { checker, seed } = this.#ports;
+    return new EntryContext(index, checker.committedTerm(index), timeMs, Math.abs(seed) % 2 ** 47);
   }
 
   /** Applies a committed command to a node's replica, and checks the outcome. */
@@ -80,7 +143,7 @@ export class ReplicaChecker {
       () => `at ${this.#nameOf(index, command)}`,
       () => {
         if (!this.#steps.has(index)) this.#applyToReference(command, index);
-        const outcome = replica.apply(command, index);
+        const outcome = replica.apply(command, this.#contextAt(index));
         this.#compare(nodeId, replica, { ...replica.observe(), result: outcome.result });
         return outcome;
       },
@@ -114,37 +177,75 @@ export class ReplicaChecker {
     const reference = this.#reference;
     const before = this.#steps.get(reference.index)!.snapshot!;
     const finishSnapshot = reference.read(() => reference.beginSnapshot());
-    const { result } = reference.apply(command, index);
+    const rng = this.#clusterRng;
+    if (rng.happens(JUMP_PROBABILITY))
+      this.#jumpedMs += Number(`1e${rng.integer(1, JUMP_EXPONENT_MAX)}`);
+    const timeMs = EPOCH_MS + Math.floor(this.#ports.nowUs() / 1000) + this.#jumpedMs;
+    const { release } = reference;
+    const { result } = reference.apply(command, this.#contextAt(index, timeMs));
+    if (release !== reference.release) this.#ports.counts.add(COMMAND_COUNTS.upgraded);
     if (reference.read(finishSnapshot).hash !== before.hash) {
       const explanation =
         `a snapshot that was begun before ${this.#nameOf(index, command)} changes when that ` +
         "command is applied. A node reads the chunks later, so copy the state when the snapshot begins";
       this.#report("snapshot completeness", null, explanation);
     }
-    this.#recordReference(command, result);
+    this.#recordReference(command, result, timeMs);
   }
 
-  #recordReference(command: Uint8Array | null, result: Uint8Array | null): void {
+  #recordReference(command: Uint8Array | null, result: Uint8Array | null, timeMs: number): void {
     const reference = this.#reference;
     const { index, hasJustCalledHost: hasCalledHost } = reference;
     const number = this.#steps.size;
-    this.#steps.set(index, { ...reference.observe(), result, command, number, hasCalledHost });
-    if (result !== null) {
-      const isRejected = this.custom.isRejection(result);
-      this.#ports.counts.add(isRejected ? COMMAND_COUNTS.rejected : COMMAND_COUNTS.accepted);
-    }
-    const violation = reference.read(() => this.custom.checkInvariant(reference.machine));
+    this.#steps.set(index, {
+      ...reference.observe(),
+      result,
+      command,
+      number,
+      hasCalledHost,
+      timeMs,
+    });
+    if (result !== null) this.#countOutcome(index, result);
+    const violation = reference.read(() => reference.release.checkInvariant(reference.machine));
     if (violation === null) return;
     const place = command === null ? "in the initial state" : `after ${this.#nameOf(index)}`;
     this.#report("application invariant", null, `the invariant fails ${place}: ${violation}`);
   }
 
+  #countOutcome(index: number, result: Uint8Array): void {
+    const { counts } = this.#ports;
+    const { release } = this.#reference;
+    const rejection = release.rejectionOf(result);
+    counts.add(rejection === null ? COMMAND_COUNTS.accepted : COMMAND_COUNTS.rejected);
+    if (rejection === null) return;
+    // Errors that differ only in an id or an amount count as one.
+    const kind = rejection.text.replaceAll(/\d+/g, "N").slice(0, 120);
+    if (this.#errors.size < ERRORS_MAX) this.#errors.add(kind);
+    counts.add(COMMAND_COUNTS.error + (this.#errors.has(kind) ? kind : "other errors"));
+    // The earlier release need not understand the commands of the new one.
+    if (!rejection.isBug || release !== this.custom) return;
+    const explanation =
+      `${this.#nameOf(index)} fails with ${rejection.text}, which looks like a programming error. ` +
+      "To reject a command on purpose, check it and throw an error of your own";
+    this.#report("no crash of its own", null, explanation);
+  }
+
   #compare(nodeId: number, replica: Replica, found: Step): void {
     const { index, restoredIndex } = replica;
     const expected = this.#steps.get(index)!;
-    const difference = this.#differenceOf(found, expected);
+    // Two releases may word their results and answers differently, as long as the state is the same.
+    const isMixed = replica.release === this.custom && index < this.#switchIndex;
+    const { result, query, answer } = expected;
+    const compared = isMixed ? { ...found, result: found.result && result, query, answer } : found;
+    const difference = this.#differenceOf(compared, expected);
     if (difference === null || this.#ports.checker.violations.length > 0) return;
     const start = `replicas first differ at ${this.#nameOf(index)}: ${difference(`node ${nodeId}`)}`;
+    if (isMixed && replica.hostCalls.size === 0) {
+      const cause =
+        `Node ${nodeId} already runs the new release, which changes what the version in force does. ` +
+        "Raise the version, and keep the earlier definition unchanged as `previous`";
+      return this.#report("determinism", nodeId, `${start}. ${cause}`);
+    }
     const isChance = found.result !== null && (replica.hasJustCalledHost || expected.hasCalledHost);
     if (restoredIndex !== null && !isChance && this.#isRepeatable(index)) {
       const taken = restoredIndex === index ? "this command" : this.#nameOf(restoredIndex);
@@ -156,8 +257,7 @@ export class ReplicaChecker {
     const calls = [...new Set([...this.#reference.hostCalls, ...replica.hostCalls])];
     const cause =
       calls.length > 0
-        ? `The state machine is non-deterministic: it calls ${calls.join(" and ")}. Let the ` +
-          "proposer put such values into the command"
+        ? `The state machine is non-deterministic: it calls ${calls.join(" and ")}. ${HOST_CALL_ADVICE}`
         : "The state machine is non-deterministic: it depends on something besides its commands, " +
           "such as random IDs, I/O, or an outer variable, which is state missing from snapshots";
     this.#report("determinism", nodeId, `${start}. ${cause}`);
@@ -165,10 +265,11 @@ export class ReplicaChecker {
 
   /** Returns true if a new replica reaches the reference's state at `index` without a snapshot. */
   #isRepeatable(index: number): boolean {
-    const replica = this.createReplica();
+    const replica = this.createReplica(this.#switchIndex);
     let result: Uint8Array | null = null;
     for (const [at, { command }] of this.#steps) {
-      if (command !== null && at <= index) ({ result } = replica.apply(command, at));
+      if (command !== null && at <= index)
+        ({ result } = replica.apply(command, this.#contextAt(at)));
     }
     return this.#differenceOf({ ...replica.observe(), result }, this.#steps.get(index)!) === null;
   }

@@ -1,5 +1,5 @@
 /** One instance of a user's state machine, and what can be observed of its state from outside. */
-import type { Applied, StateMachine, StateRow } from "@raftarium/node";
+import type { Applied, ApplyContext, StateMachine, StateRow } from "@raftarium/node";
 import { concatenate } from "../checks/divergence.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
@@ -25,8 +25,18 @@ interface SnapshotDigest {
   readonly hash: number;
 }
 
+/** The schedule of a rolling upgrade on one replica. */
+export interface Upgrade {
+  /** The replica restarts with the new release before it applies this index. */
+  readonly restartIndex: number;
+  /** All replicas switch to the new release's version before they apply this index. */
+  readonly switchIndex: number;
+}
+
 export class Replica {
-  readonly machine: StateMachine;
+  machine: StateMachine;
+  /** The module that created `machine`. */
+  release: SimulatedStateMachine;
   /** The index of the last command that the state reflects. */
   index = 0;
   /** The index of the snapshot that the replica restored last, or null if it restored none. */
@@ -40,8 +50,17 @@ export class Replica {
   readonly #custom: SimulatedStateMachine;
   readonly #seed: number;
   readonly #host: VirtualHost;
+  readonly #upgrade: Upgrade;
 
-  constructor(custom: SimulatedStateMachine, seed: number, rng: Rng, nowUs: () => number) {
+  constructor(
+    custom: SimulatedStateMachine,
+    seed: number,
+    rng: Rng,
+    nowUs: () => number,
+    upgrade: Upgrade,
+  ) {
+    this.#upgrade = upgrade;
+    this.release = custom.upgradeFrom ?? custom;
     this.#custom = custom;
     this.#seed = seed;
     let skewMs = rng.integer(-9, 9);
@@ -54,7 +73,29 @@ export class Replica {
         this.hasJustCalledHost = true;
       },
     );
-    this.machine = this.change(() => custom.create());
+    this.machine = this.change(() => this.release.create());
+  }
+
+  /** Restarts with the new release if that is due before `index`. Call it within `change`. */
+  upgradeFor(index: number): void {
+    const custom = this.#custom;
+    if (this.release === custom || index < this.#upgrade.restartIndex) return;
+    const next = custom.create();
+    const versions = custom.versionsOf(next);
+    const version = this.release.versionsOf(this.machine)?.current() ?? 1;
+    if (
+      this.index === 0 &&
+      version >= (versions?.oldest ?? 1) &&
+      version <= (versions?.latest ?? 1)
+    ) {
+      // A node without a snapshot begins with the new release's initial state.
+      versions?.begin(version);
+    } else {
+      const restoring = next.restore(this.index);
+      for (const chunk of this.machine.snapshot()) restoring.write(chunk);
+      restoring.end();
+    }
+    [this.machine, this.release] = [next, custom];
   }
 
   /** Runs code that may change the state, with this replica's own clock and random numbers. */
@@ -75,15 +116,23 @@ export class Replica {
     );
   }
 
-  apply(command: Uint8Array, index: number): Applied<Uint8Array> {
+  apply(command: Uint8Array, context: ApplyContext): Applied<Uint8Array> {
+    const { index } = context;
     const applied = this.change(() => {
-      const steps = this.machine.applyInSteps?.(command, index) ?? null;
-      if (steps === null) return this.machine.apply(command, index);
+      this.upgradeFor(index);
+      const versions = this.release.versionsOf(this.machine);
+      if (index >= this.#upgrade.switchIndex) versions?.migrate(versions.latest);
+      const steps = this.machine.applyInSteps?.(command, index, context) ?? null;
+      if (steps === null) return this.machine.apply(command, index, context);
       for (let step = steps.next(); ; step = steps.next())
         if (step.done === true) return step.value;
     });
     if (!((applied as Partial<typeof applied> | undefined)?.result instanceof Uint8Array)) {
-      throw new TypeError("expected apply to return { result: Uint8Array, changes: [] }");
+      const found =
+        typeof (applied as { then?: unknown } | undefined)?.then === "function"
+          ? ", got a promise"
+          : "";
+      throw new TypeError(`expected apply to return { result: Uint8Array, changes: [] }${found}`);
     }
     this.index = index;
     // The machine may reuse the buffer.
@@ -92,7 +141,7 @@ export class Replica {
 
   observe(): Observed {
     return this.read((rng) => {
-      const query = this.#custom.generateQuery(rng);
+      const query = this.release.generateQuery(rng);
       return {
         rows: this.machine.rows(ROWS_MAX).map(({ key, value }) => ({ key, value })),
         query,

@@ -1,0 +1,71 @@
+/** The values that `apply` gets besides the command. They are the same on every replica. */
+import { createRandom } from "./random.ts";
+
+/** A seeded random number generator. It is not cryptographically secure. */
+export interface SeededRandom {
+  /** Returns an integer from `min` to `max`, inclusive. */
+  integer(min: number, max: number): number;
+  /** Returns a number in the range [0, 1). */
+  fraction(): number;
+  /** Returns true with the given probability (0 to 1). */
+  happens(probability: number): boolean;
+  /** Returns one of the items. */
+  pick<const Item>(items: readonly Item[]): Item;
+}
+
+export interface ApplyContext {
+  /** The command's log index. It increases with every command. */
+  readonly index: number;
+  /** The term of the leader that appended the command. It never decreases. */
+  readonly term: number;
+  /**
+   * The leader's clock when it appended the command, in milliseconds since the Unix epoch. It never
+   * decreases. It is 0 for a command that an earlier release of Raftarium could have appended.
+   */
+  readonly timeMs: number;
+  /** Returns the same numbers for this command on every replica and in every replay. */
+  readonly random: SeededRandom;
+}
+
+const FRACTION_STEPS = 2 ** 48;
+
+export class EntryContext implements ApplyContext {
+  readonly index: number;
+  readonly term: number;
+  readonly timeMs: number;
+  /** True if the log records that the cluster rejected this command, which must then change nothing. */
+  readonly wasRejected: boolean;
+  readonly #seed: number;
+  #random: SeededRandom | null = null;
+
+  /** @param seed the cluster's seed, an integer below 2^48 */
+  constructor(index: number, term = 0, timeMs = 0, seed = 0, wasRejected = false) {
+    this.index = index;
+    this.term = term;
+    this.timeMs = timeMs;
+    this.wasRejected = wasRejected;
+    this.#seed = seed;
+  }
+
+  get random(): SeededRandom {
+    return (this.#random ??= seededRandom(this.#seed + this.index));
+  }
+
+  /** Restarts the random numbers, so that a command can run again. */
+  rewind(): void {
+    this.#random = null;
+  }
+}
+
+/** Logged commands depend on these numbers, so no release may change how they are derived. */
+function seededRandom(seed: number): SeededRandom {
+  const source = createRandom(seed);
+  const integer = (min: number, max: number): number => source.integer(min, max);
+  const fraction = (): number => integer(0, FRACTION_STEPS - 1) / FRACTION_STEPS;
+  return {
+    integer,
+    fraction,
+    happens: (probability) => fraction() < probability,
+    pick: (items) => items[integer(0, items.length - 1)]!,
+  };
+}

@@ -1,0 +1,123 @@
+/**
+ * Hashes what a command changed. The hash is a sum over the changed values and their paths in the
+ * state, so the order of the writes does not matter, nor whether an object was changed in place or
+ * replaced by a changed copy. Its cost is proportional to the new data. The price is that it cannot
+ * tell those two apart even if the state has another reference to the object.
+ *
+ * Checkpoints in the log hold these hashes, so no release may change how they are computed.
+ */
+/* oxlint-disable no-restricted-globals -- Dates are data here, and the clock is never read. */
+import { crc32c } from "@raftarium/bytes";
+import { contentsOf, isLeaf, isObject, kindOf, type Fields } from "./values.ts";
+
+/** Stands for the value of a key that does not exist. */
+export const ABSENT = Symbol("absent");
+
+/** An object of the state, and the hash of the path on which the command reached it. */
+export interface Located {
+  readonly base: object;
+  readonly path: number;
+}
+
+function mix(hash: number, value: number): number {
+  const product = Math.imul(hash ^ value, 0x9e37_79b1);
+  return (Math.imul(product ^ (product >>> 15), 0x85eb_ca6b) + 0x6b43_a9b5) | 0;
+}
+
+function mixText(hash: number, text: string): number {
+  let sum = hash;
+  for (let at = 0; at < text.length; at += 1) {
+    sum = Math.imul(sum ^ text.charCodeAt(at), 0x0100_0193);
+  }
+  return mix(sum, text.length);
+}
+
+/** Extends a hash by a key or a primitive value. All objects count as the same. */
+export function extend(hash: number, value: unknown): number {
+  if (typeof value === "string") return mixText(mix(hash, 1), value);
+  if (typeof value === "number" && Object.is(value, value | 0)) return mix(mix(hash, 2), value);
+  const text = isObject(value) ? "" : Object.is(value, -0) ? "-0" : String(value);
+  return mixText(mixText(hash, typeof value), text);
+}
+
+export class ChangeHash {
+  sum = 0;
+  readonly #locate: (value: object) => Located | undefined;
+  readonly #hasWrites: (base: object) => boolean;
+  /** The path of each new object that was hashed. */
+  #seen: Map<object, number> | null = null;
+
+  /**
+   * @param locate returns undefined for a new object
+   * @param hasWrites returns true for an object of the state that the command has written to
+   */
+  constructor(
+    locate: (value: object) => Located | undefined,
+    hasWrites: (base: object) => boolean,
+  ) {
+    this.#locate = locate;
+    this.#hasWrites = hasWrites;
+  }
+
+  /** Adds that the value at `path` changes from `before`, which is part of the state, to `after`. */
+  add(path: number, before: unknown, after: unknown): void {
+    if (!isObject(after)) {
+      if (!Object.is(before, after)) this.#count(extend(path, after));
+      return;
+    }
+    // A list avoids recursion, whose limit differs between replicas.
+    const changes: [number, unknown, object][] = [[path, before, after]];
+    for (const change of changes) {
+      this.#addObject(...change, (at, old, value) => {
+        if (isObject(value)) changes.push([at, old, value]);
+        else this.add(at, old, value);
+      });
+    }
+  }
+
+  #count(hash: number): void {
+    this.sum = (this.sum + hash) | 0;
+  }
+
+  #addObject(path: number, before: unknown, after: object, add: ChangeHash["add"]): void {
+    const located = this.#locate(after);
+    if (located !== undefined && located.base === before) return;
+    const known = located?.path ?? this.#seen?.get(after);
+    if (known !== undefined) return this.#count(mix(mix(path, located ? 3 : 5), known));
+    (this.#seen ??= new Map()).set(after, path);
+    const kind = kindOf(after);
+    if (isLeaf(kind)) return this.#count(mix(path, hashOfLeaf(after)));
+    // Writes to the replaced object are in the hash too, so an equal copy does change something.
+    const isComparable = isObject(before) && kindOf(before) === kind && !this.#hasWrites(before);
+    const old = isComparable ? before : null;
+    if (kind === "map" || kind === "set") {
+      // The order of the entries is part of the state.
+      this.#count(mixText(path, kind));
+      for (const [at, item] of contentsOf(after, kind).entries())
+        add(extend(path, at), ABSENT, item);
+      return;
+    }
+    if (old === null) this.#count(mixText(path, kind));
+    if (kind === "array") {
+      const [items, earlier] = [after as unknown[], (old ?? []) as unknown[]];
+      add(extend(path, "length"), old === null ? ABSENT : earlier.length, items.length);
+      for (const [at, item] of items.entries()) {
+        add(extend(path, at), at < earlier.length ? earlier[at] : ABSENT, item);
+      }
+      return;
+    }
+    for (const key of Object.keys(after)) {
+      const earlier = old !== null && Object.hasOwn(old, key) ? (old as Fields)[key] : ABSENT;
+      add(extend(path, key), earlier, (after as Fields)[key]);
+    }
+    for (const key of old === null ? [] : Object.keys(old)) {
+      if (!Object.hasOwn(after, key)) add(extend(path, key), null, ABSENT);
+    }
+  }
+}
+
+export function hashOfLeaf(leaf: object): number {
+  return ArrayBuffer.isView(leaf)
+    ? crc32c(leaf as Uint8Array)
+    : extend(4, (leaf as Date).getTime());
+}

@@ -1,0 +1,140 @@
+/** Tests the replica of a custom state machine without a node: formats, checkpoints and state on disk. */
+import { describe, expect, test, vi } from "vitest";
+import type { RecoveredState } from "@raftarium/raft";
+import type { StateMachine } from "../ports.ts";
+import { loggedCommand, openSession } from "../sessions/commands.ts";
+import { withSessions } from "../sessions/with-sessions.ts";
+import { REJECTED, UNCHANGED, UNKNOWN, prevailing } from "./checksums.ts";
+import { checkpointEntry, stampedEntry, switchEntry } from "./entries.ts";
+import { Replica } from "./replica.ts";
+
+/** Returns a replica of a sum. With `storedIndex`, its state is on disk. */
+function replicaOf(overrides: Partial<StateMachine> = {}, start = 0) {
+  const state = { sum: start };
+  const machine: StateMachine = {
+    apply: ([add]) => ({ result: Uint8Array.of((state.sum += add!)), changes: [] }),
+    query: () => Uint8Array.of(state.sum),
+    snapshot: () => [Uint8Array.of(state.sum)].values(),
+    restore: () => ({ write: ([sum]) => void (state.sum = sum!), end() {} }),
+    describe: () => "",
+    rows: () => [],
+    ...overrides,
+  };
+  const replica = new Replica(machine, false);
+  const { replicated } = replica;
+  return {
+    machine,
+    replica,
+    state,
+    apply: (entry: Uint8Array, index: number) => replicated.apply(entry, index),
+    snapshot: () => replicated.snapshot(),
+    restore: (index?: number) => replicated.restore(index),
+  };
+}
+
+const add = (amount: number, sequence: number): Uint8Array =>
+  stampedEntry(
+    5,
+    loggedCommand(Uint8Array.of(amount), { session: 2, sequence, answeredThrough: 0 }),
+  );
+const LOG = [switchEntry(1, 9), stampedEntry(5, openSession()), add(1, 1), add(2, 2), add(2, 2)];
+
+function restore(target: Pick<StateMachine<unknown>, "restore">, bytes: Uint8Array, index: number) {
+  const restoring = target.restore(index);
+  let count = 0;
+  while (count < bytes.length && restoring.isComplete?.() !== true) {
+    restoring.write(bytes.subarray(count, (count += 1)));
+  }
+  restoring.end();
+  return count;
+}
+
+test("earlier releases can restore a snapshot only until the first switch", () => {
+  const { machine, apply, snapshot } = replicaOf();
+  const earlier = withSessions(machine, { encode: (bytes) => bytes, decode: (bytes) => bytes });
+  apply(Uint8Array.of(3), 1);
+  expect(Buffer.concat([...snapshot()])).toEqual(Buffer.concat([...earlier.snapshot()]));
+  apply(switchEntry(1, 9), 2);
+  expect(() => restore(earlier, Buffer.concat([...snapshot()]), 2)).toThrow("a different version");
+});
+
+test("a checkpoint confirms what agrees, and names the first entry that differs", () => {
+  const [leader, odd] = [replicaOf(), replicaOf({}, 1)];
+  const outcomes = [leader, odd].map(({ apply, replica }) => {
+    for (const [at, entry] of LOG.entries()) apply(entry, at + 1);
+    const done = vi.fn();
+    replica.whenSettled(4, done);
+    expect(done).not.toHaveBeenCalled();
+    return done;
+  });
+  const checkpoint = checkpointEntry(leader.replica.unsettled(100)!);
+  for (const { apply } of [leader, odd]) apply(checkpoint, 6);
+  expect(outcomes.map((done) => done.mock.calls)).toEqual([[[true]], [[false]]]);
+  expect([odd.replica.divergedIndex, odd.replica.maySnapshot(6)]).toEqual([3, false]);
+  restore(odd, Buffer.concat([...leader.snapshot()]), 6);
+  expect([odd.replica.divergedIndex, odd.state.sum]).toEqual([null, 3]);
+});
+
+test.each([
+  ["the majority", [[7], [8], [8]], [8]],
+  ["the leader, in a tie", [[7], [8], [9]], [7]],
+  [
+    "any replica that knows them",
+    [
+      [UNKNOWN, 7],
+      [8, 7],
+    ],
+    [8, 7],
+  ],
+  [
+    "the leader, if the others changed nothing either",
+    [[REJECTED], [UNCHANGED], [UNCHANGED]],
+    [REJECTED],
+  ],
+])("the checksums of %s prevail", (_, lists, expected) => {
+  expect(prevailing(lists)).toEqual(expected);
+});
+
+test("an apply that returns a promise is an error", () => {
+  const { apply } = replicaOf({ apply: () => Promise.reject(new Error("late")) as never });
+  expect(() => apply(Uint8Array.of(1), 1)).toThrow("expected apply to be synchronous");
+});
+
+describe("a state machine on disk", () => {
+  const first = replicaOf({ storedIndex: () => 0 });
+  for (const [at, entry] of LOG.slice(0, 3).entries()) first.apply(entry, at + 1);
+  const snapshot = Buffer.concat([...first.snapshot()]);
+
+  test("it neither restores nor replays what it has stored, and still discards duplicates", () => {
+    const restarted = replicaOf({ storedIndex: () => 4 }, 3);
+    expect(restore(restarted, snapshot, 3)).toBeLessThan(snapshot.length);
+    expect(restarted.replica.maySnapshot(3)).toBe(false);
+    restarted.apply(LOG[3]!, 4);
+    expect(restarted.apply(LOG[4]!, 5).result).toEqual({ session: "forgotten" });
+    restarted.apply(add(4, 3), 6);
+    expect(restarted.state.sum).toBe(7);
+  });
+
+  test("it restores a snapshot only if that has a later command", () => {
+    const [behind, current] = [2, 3].map((index) => replicaOf({ storedIndex: () => index }, 50));
+    for (const each of [behind!, current!]) restore(each, snapshot, 9);
+    expect([behind!.state.sum, current!.state.sum]).toEqual([1, 50]);
+  });
+
+  test("closing abandons a restore in progress first", () => {
+    const calls: string[] = [];
+    const restoring = { write() {}, end() {}, abort: () => void calls.push("abort") };
+    const each = replicaOf({ restore: () => restoring, close: () => void calls.push("close") });
+    each.restore(3).write(snapshot);
+    each.replica.close();
+    each.replica.close();
+    expect(calls).toEqual(["abort", "close"]);
+  });
+
+  test("it is refused on a new data directory, whose commands it would skip", () => {
+    const empty = { snapshot: null, entries: [] } as unknown as RecoveredState;
+    expect(() => replicaOf({ storedIndex: () => 4 }).replica.inspect(empty)).toThrow(
+      "has applied index 4",
+    );
+  });
+});

@@ -1,0 +1,421 @@
+/**
+ * Hosts a custom state machine on one node. It adds sessions, and applies the entries of entries.ts:
+ * it switches versions, passes the leader's clock to commands, and compares this node's checksums
+ * with the checkpoints in the log.
+ *
+ * Before the first switch, the log and the snapshots have the format of earlier releases, and nothing
+ * is compared. The server's `ReplicaCoordinator` proposes the switches and the checkpoints.
+ */
+import { ByteWriter, crc32c } from "@raftarium/bytes";
+import type { LogIndex, RecoveredState } from "@raftarium/raft";
+import { EntryContext, type ApplyContext } from "../apply-context.ts";
+import type { Applied, Restore, SnapshotGate, StateMachine } from "../ports.ts";
+import type { ResultCodec, SessionNotice } from "../sessions/deduplication.ts";
+import { SESSION_LIMITS, type SessionLimits } from "../sessions/table.ts";
+import { withHeader, withSessions } from "../sessions/with-sessions.ts";
+import type { Steps } from "../steps.ts";
+import { PendingChecksums, REJECTED, UNKNOWN, checksumOf } from "./checksums.ts";
+import { readEntry, type ChecksumRange } from "./entries.ts";
+import { decodeHeader, encodeHeader, headerBytesIn } from "./snapshot-header.ts";
+import { FIRST_VERSION_ONLY, missingVersion, type Versions } from "./versions.ts";
+
+type Result = Uint8Array | SessionNotice;
+
+export interface ReplicaListener {
+  /** A command has reached the state machine. Duplicates and skipped commands are not reported. */
+  onCommand?(index: LogIndex, command: Uint8Array, result: Uint8Array): void;
+  onRestored?(): void;
+  onSwitched?(version: number, index: LogIndex): void;
+  onDiverged?(index: LogIndex): void;
+}
+
+/** The outcome of the entries that no client waits for, and of commands that are skipped. */
+const NOTHING: Applied<Uint8Array> = { result: new Uint8Array(0), changes: [] };
+
+const BYTES_CODEC: ResultCodec<Uint8Array> = {
+  encode: (result) => result,
+  decode: (bytes) => bytes,
+};
+
+/**
+ * A state machine on disk skips commands after a restart, so their results are lost. Sessions must
+ * still be evicted alike on all nodes, so only the number of results counts, and their size is capped.
+ */
+const ON_DISK_LIMITS: SessionLimits = {
+  ...SESSION_LIMITS,
+  bytesMax: Infinity,
+  bytesPerSessionMax: Infinity,
+};
+const ON_DISK_RESULT_BYTES_MAX = 1024;
+const ON_DISK_CODEC: ResultCodec<Uint8Array> = {
+  encode: (result) =>
+    result === NOTHING.result || result.length > ON_DISK_RESULT_BYTES_MAX ? null : result,
+  decode: (bytes) => bytes,
+};
+
+export class Replica implements SnapshotGate {
+  /** The state machine to which the node applies its log. */
+  readonly replicated: StateMachine<Result>;
+  readonly versions: Versions;
+  readonly listeners = new Set<ReplicaListener>();
+  readonly isOnDisk: boolean;
+  /** The index that a state machine on disk had applied at startup, or 0. */
+  readonly startIndex: LogIndex;
+  /** The first index at which this node differs from a checkpoint, or null. */
+  divergedIndex: LogIndex | null = null;
+  /** If false, a node that has diverged continues as if it had not. */
+  stopsOnDivergence = true;
+  /** True until a command or a snapshot arrives. An empty cluster may begin at any version. */
+  isEmpty = true;
+
+  readonly #machine: StateMachine;
+  readonly #sessions: StateMachine<Result>;
+  readonly #state = { version: 0, seed: 0, timeMs: 0, commandIndex: 0 };
+  #pending = new PendingChecksums();
+  #waiters: { readonly index: LogIndex; readonly done: (agrees: boolean) => void }[] = [];
+  /** The commands that the checkpoints in the recovered log record as rejected. */
+  readonly #rejected = new Set<LogIndex>();
+  /** False while the snapshot being restored is older than the state on disk. */
+  #restoresMachine = true;
+  /** Null unless a restore is in progress. */
+  #abortRestore: (() => void) | null = null;
+  #isClosed = false;
+
+  constructor(machine: StateMachine & { readonly versions?: Versions }, isDefined: boolean) {
+    this.#machine = machine;
+    this.versions = (isDefined ? machine.versions : undefined) ?? FIRST_VERSION_ONLY;
+    this.startIndex = startIndexOf(machine);
+    this.isOnDisk = machine.storedIndex !== undefined;
+    const sessions = this.isOnDisk
+      ? withSessions(this.#adapter(), ON_DISK_CODEC, ON_DISK_LIMITS)
+      : withSessions(this.#adapter(), BYTES_CODEC);
+    this.#sessions = sessions;
+    this.replicated = {
+      ...sessions,
+      apply: (bytes, index, context) => this.#apply(bytes, index, context),
+      applyInSteps: (bytes, index, context) => this.#applyInSteps(bytes, index, context),
+      snapshot: () =>
+        this.#state.version === 0
+          ? sessions.snapshot()
+          : withHeader(encodeHeader(this.#state), sessions.snapshot()),
+      restore: (index = 0) => this.#restore(index),
+      describe: (bytes) => this.#describe(bytes),
+      intent(bytes) {
+        const command = commandOf(bytes);
+        return command === null ? { writes: [], conditional: false } : sessions.intent!(command);
+      },
+      freesSpace(bytes) {
+        // The log is compacted only by a snapshot, which waits for a checkpoint.
+        const command = commandOf(bytes);
+        return command === null || sessions.freesSpace!(command);
+      },
+    };
+  }
+
+  /** The version in force, or 0 before the first switch. */
+  get version(): number {
+    return this.#state.version;
+  }
+
+  /** True if this node must serve neither queries nor proposals. */
+  get isQuarantined(): boolean {
+    return this.divergedIndex !== null && this.stopsOnDivergence;
+  }
+
+  /** Puts the restored state of a backup in force, which every node of the new cluster does alike. */
+  adoptBackup(seed: number): void {
+    Object.assign(this.#state, { version: this.versions.current(), seed, commandIndex: 1 });
+  }
+
+  /**
+   * Reads ahead in the recovered log. Call it before the first entry is applied.
+   *
+   * @throws Error if the state machine cannot apply this log
+   */
+  inspect({ snapshot, entries, hardState }: RecoveredState): void {
+    if (this.startIndex > 0 && snapshot === null && entries.length === 0) {
+      throw new Error(
+        `cannot start: expected a new data directory to have an empty state machine, found one ` +
+          `that has applied index ${this.startIndex}; delete its files, or restore the data directory`,
+      );
+    }
+    let isFirst = snapshot === null;
+    for (const { kind, index, data } of entries) {
+      if (kind !== "command" || index <= (snapshot?.index ?? 0)) continue;
+      const entry = readEntry(data);
+      if (entry.kind === "checkpoint") {
+        for (const [at, checksum] of entry.checksums.entries()) {
+          if (checksum === REJECTED) this.#rejected.add(entry.firstIndex + at);
+        }
+      } else if (index <= hardState.commitIndex && (isFirst || entry.kind === "switch")) {
+        this.#require(entry.kind === "switch" ? entry.version : 1, index);
+      }
+      isFirst = false;
+    }
+  }
+
+  /** Returns the oldest checksums that await a checkpoint, or null if there are none. */
+  unsettled(countMax: number): ChecksumRange | null {
+    const { firstIndex, count } = this.#pending;
+    if (count === 0) return null;
+    return { firstIndex, checksums: this.checksums(firstIndex, Math.min(count, countMax)) };
+  }
+
+  checksums(firstIndex: LogIndex, count: number): number[] {
+    return this.#pending.slice(firstIndex, count);
+  }
+
+  /** Returns true if a checkpoint has confirmed this node's outcome of an applied entry. */
+  isConfirmed(index: LogIndex): boolean {
+    const agrees = index < (this.divergedIndex ?? Infinity);
+    return this.#state.version > 0 && index < this.#pending.firstIndex && agrees;
+  }
+
+  /** True if something waits for the next checkpoint. */
+  get hasWaiters(): boolean {
+    return this.#waiters.length > 0;
+  }
+
+  /** Calls `done` once the entries through `index` are settled, with false if this node is quarantined. */
+  whenSettled(index: LogIndex, done: (agrees: boolean) => void): void {
+    if (index < this.#pending.firstIndex) done(!this.isQuarantined);
+    else this.#waiters.push({ index, done });
+  }
+
+  maySnapshot(index: LogIndex): boolean {
+    // An empty state belongs to no version yet.
+    return !this.isQuarantined && !this.isEmpty && index >= this.startIndex;
+  }
+
+  /** Abandons a restore in progress, and closes the state machine. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#abortRestore?.();
+    this.#machine.close?.();
+  }
+
+  markDiverged(index: LogIndex): void {
+    if (this.divergedIndex !== null) return;
+    this.divergedIndex = index;
+    for (const listener of this.listeners) listener.onDiverged?.(index);
+  }
+
+  #apply(bytes: Uint8Array, index: LogIndex, context?: ApplyContext): Applied<Result> {
+    const entry = readEntry(bytes);
+    switch (entry.kind) {
+      case "command":
+        return this.#sessions.apply(entry.bytes, index, this.#enter(entry.timeMs, index, context));
+      case "switch": {
+        const steps = this.#switch(entry.version, entry.seed, index);
+        for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
+      }
+      case "checkpoint": {
+        const differing = this.#pending.settle(entry);
+        if (differing !== null) this.markDiverged(differing);
+        this.#wakeWaiters();
+        return NOTHING;
+      }
+    }
+  }
+
+  #applyInSteps(
+    bytes: Uint8Array,
+    index: LogIndex,
+    context?: ApplyContext,
+  ): Steps<Applied<Result>> | null {
+    // Fast path: only a switch takes steps, unless the state machine has its own.
+    if (this.#machine.applyInSteps === undefined && this.versions === FIRST_VERSION_ONLY)
+      return null;
+    const entry = readEntry(bytes);
+    if (entry.kind === "switch") return this.#switch(entry.version, entry.seed, index);
+    if (entry.kind === "checkpoint" || this.#machine.applyInSteps === undefined) return null;
+    return this.#sessions.applyInSteps!(
+      entry.bytes,
+      index,
+      this.#enter(entry.timeMs, index, context),
+    );
+  }
+
+  /** Prepares for a command or a session entry, and returns its context. It may be called twice. */
+  #enter(stampMs: number, index: LogIndex, context?: ApplyContext): ApplyContext {
+    const state = this.#state;
+    if (state.version === 0 && stampMs > 0) {
+      throw new Error(
+        `cannot apply entry ${index}: expected a switch of versions before it, found none, so an ` +
+          "earlier release of Raftarium has skipped entries on this node; replace the node",
+      );
+    }
+    if (this.isEmpty) this.#begin(1, index);
+    state.timeMs = Math.max(state.timeMs, stampMs);
+    const wasRejected = this.#rejected.size > 0 && this.#rejected.has(index);
+    return new EntryContext(index, context?.term, state.timeMs, state.seed, wasRejected);
+  }
+
+  #begin(version: number, index: LogIndex): void {
+    this.#require(version, index);
+    this.versions.begin(version);
+    this.isEmpty = false;
+  }
+
+  #require(version: number, index: LogIndex): void {
+    const { oldest, latest } = this.versions;
+    if (version < oldest || version > latest) {
+      throw missingVersion(`apply entry ${index}`, version, this.versions);
+    }
+  }
+
+  *#switch(version: number, seed: number, index: LogIndex): Steps<Applied<Result>> {
+    // Two leaders may each have proposed the switch.
+    if (version <= this.#state.version) return NOTHING;
+    if (this.isEmpty) this.#begin(version, index);
+    this.#require(version, index);
+    this.versions.migrate(version);
+    // The whole state is compared, which covers migrations, `initial` and all earlier commands. A
+    // byte-level state machine may write different snapshots of the same state.
+    let hash = version;
+    if (this.versions !== FIRST_VERSION_ONLY) {
+      for (const chunk of this.#machine.snapshot()) {
+        hash = crc32c(chunk, 0, chunk.length, hash);
+        yield;
+      }
+    }
+    Object.assign(this.#state, { version, seed });
+    this.#pending.add(index, checksumOf(hash));
+    for (const listener of this.listeners) listener.onSwitched?.(version, index);
+    return { ...NOTHING, isPartial: true };
+  }
+
+  /** Returns the state machine as the session layer sees it. */
+  #adapter(): StateMachine {
+    const machine = this.#machine;
+    const record = (command: Uint8Array, index: LogIndex, applied: Applied<Uint8Array>) =>
+      this.#record(command, index, applied);
+    return {
+      apply: (command, index, context) =>
+        record(
+          command,
+          index,
+          index <= this.startIndex ? NOTHING : machine.apply(command, index, context),
+        ),
+      applyInSteps: (command, index, context) => {
+        const steps = index > this.startIndex && machine.applyInSteps?.(command, index, context);
+        return steps ? afterSteps(steps, (applied) => record(command, index, applied)) : null;
+      },
+      query: (query) => machine.query(query),
+      snapshot: () => machine.snapshot(),
+      restore: (index) => (this.#restoresMachine ? machine.restore(index) : NO_RESTORE),
+      describe: (command) => machine.describe(command),
+      intent: (command) => machine.intent?.(command),
+      rows: (rowsMax) => machine.rows(rowsMax),
+      maintenance: () => machine.maintenance?.() ?? null,
+      snapshotBytes: () => machine.snapshotBytes?.() ?? Number.MAX_SAFE_INTEGER,
+      freesSpace: (command) => machine.freesSpace?.(command) ?? false,
+    };
+  }
+
+  #record(command: Uint8Array, index: LogIndex, applied: Applied<Uint8Array>): Applied<Uint8Array> {
+    refusePromise(applied);
+    this.#state.commandIndex = index;
+    const isSkipped = applied === NOTHING;
+    if (this.#state.version > 0) {
+      this.#pending.add(index, isSkipped ? UNKNOWN : this.#checksumOf(applied));
+    }
+    if (isSkipped) return applied;
+    for (const listener of this.listeners) listener.onCommand?.(index, command, applied.result);
+    return applied;
+  }
+
+  #checksumOf({ checksum, result, changes }: Applied<Uint8Array>): number {
+    if (checksum !== undefined) {
+      return this.versions === FIRST_VERSION_ONLY ? checksumOf(checksum) : checksum;
+    }
+    let hash = hashBytes(0, result);
+    // JavaScript lets a state machine omit its changes.
+    for (const { key, value } of changes ?? []) hash = hashBytes(hashBytes(hash, key), value);
+    return checksumOf(hash);
+  }
+
+  #wakeWaiters(): void {
+    const waiters = this.#waiters;
+    this.#waiters = [];
+    for (const { index, done } of waiters) this.whenSettled(index, done);
+  }
+
+  #restore(index: LogIndex): Restore {
+    const start = new ByteWriter();
+    let state = { version: 0, seed: 0, timeMs: 0, commandIndex: index };
+    let restoring: Restore | null = null;
+    const abort = (): void => {
+      this.#abortRestore = null;
+      restoring?.abort?.();
+    };
+    this.#abortRestore = abort;
+    return {
+      write: (chunk) => {
+        if (restoring !== null) return restoring.write(chunk);
+        const header = decodeHeader(start.raw(chunk).view());
+        if (header === undefined) return;
+        state = header ?? state;
+        if (header !== null) this.#require(header.version, index);
+        this.#restoresMachine = this.startIndex === 0 || this.startIndex < state.commandIndex;
+        restoring = this.#sessions.restore(index);
+        restoring.write(start.view().subarray(headerBytesIn(start.view())));
+      },
+      isComplete: () => restoring?.isComplete?.() === true,
+      abort,
+      end: () => {
+        (restoring ?? this.#sessions.restore(index)).end();
+        this.#abortRestore = null;
+        Object.assign(this.#state, state);
+        this.isEmpty = false;
+        // Only confirmed states are saved, so a snapshot repairs a node that has diverged.
+        if (this.#restoresMachine) this.divergedIndex = null;
+        this.#pending = new PendingChecksums();
+        // The outcomes that this node computed can no longer be compared.
+        for (const { done } of this.#waiters.splice(0)) done(false);
+        for (const listener of this.listeners) listener.onRestored?.();
+      },
+    };
+  }
+
+  #describe(bytes: Uint8Array): string {
+    const entry = readEntry(bytes);
+    if (entry.kind === "command") return this.#sessions.describe(entry.bytes);
+    if (entry.kind === "switch") return `switch to version ${entry.version}`;
+    return `checksums through ${entry.firstIndex + entry.checksums.length - 1}`;
+  }
+}
+
+const NO_RESTORE: Restore = { write() {}, end() {}, isComplete: () => true };
+
+/** Returns the command or the session entry in a log entry, or null if it has neither. */
+function commandOf(bytes: Uint8Array): Uint8Array | null {
+  const entry = readEntry(bytes);
+  return entry.kind === "command" ? entry.bytes : null;
+}
+
+function* afterSteps<Value>(steps: Steps<Value>, finish: (value: Value) => Value): Steps<Value> {
+  return finish(yield* steps);
+}
+
+function startIndexOf(machine: StateMachine): LogIndex {
+  const index: unknown = machine.storedIndex === undefined ? 0 : machine.storedIndex();
+  if (Number.isSafeInteger(index) && (index as number) >= 0) return index as number;
+  throw new TypeError(`expected storedIndex() to return an index from 0 up, got ${String(index)}`);
+}
+
+function hashBytes(hash: number, bytes: Uint8Array | null): number {
+  return ArrayBuffer.isView(bytes) ? crc32c(bytes, 0, bytes.length, hash) : hash;
+}
+
+function refusePromise(applied: unknown): void {
+  const { then } = (applied ?? {}) as { then?: unknown };
+  if (typeof then !== "function") return;
+  // An unhandled rejection would terminate the host program.
+  then.call(applied, undefined, () => {});
+  throw new TypeError(
+    "expected apply to be synchronous, got a promise; do the asynchronous work first, and put " +
+      "its outcome into the command",
+  );
+}

@@ -1,0 +1,85 @@
+/** Adds a new node to a running cluster, given the address of any member. */
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
+import type { MessageShape } from "@bufbuild/protobuf";
+import { status as Status } from "@grpc/grpc-js";
+import { RETRY_MS } from "@raftarium/node";
+import { Cluster } from "@raftarium/protocol/etcd";
+import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
+import type { NodeConfig } from "../config/load.ts";
+import { PeerConnection, type PeerResult } from "../rpc/peer-connection.ts";
+import { clusterIdOf } from "../rpc/response-headers.ts";
+import type { RunningServer } from "../start.ts";
+import { RaftError, withoutEtcdPrefix } from "./errors.ts";
+
+const CONNECT_MS = 2000;
+
+/**
+ * Resolves once the cluster lists this node as a member, which it may have done before.
+ *
+ * @throws RaftError if the cluster refuses, or does not respond within `timing.requestTimeoutMs`
+ */
+export async function joinAsLearner(
+  { id, cluster, peers, listen, timing }: NodeConfig,
+  { address, transport }: RunningServer,
+  contact: string,
+): Promise<void> {
+  const action = `join the cluster at ${contact}`;
+  const configured = peers.find((peer) => peer.id === id)?.address ?? listen;
+  const endpoints = (configured === listen ? address : configured).split(",");
+  const deadlineMs = performance.now() + timing.requestTimeoutMs;
+  const refusal = (reason: string) =>
+    new RaftError("refused", "failed", `cannot ${action}: ${reason}`);
+  let problem = "";
+
+  /** Returns null after a temporary failure. */
+  async function call<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    message: MessageInitShape<I>,
+  ): Promise<MessageShape<O> | null> {
+    const secure = transport.secureFor(id);
+    const connection = new PeerConnection(contact, {
+      connectMs: CONNECT_MS,
+      silenceMs: undefined,
+      secure,
+    });
+    const request = {
+      path: `/${Cluster.typeName}/${method.name}`,
+      message: toBinary(method.input, create(method.input, message)),
+      headers: { [MEMBER_ID_HEADER]: String(id) },
+      timeoutMs: Math.max(1, Math.ceil(deadlineMs - performance.now())),
+    };
+    const result = await new Promise<PeerResult>((resolve) =>
+      connection.whenReady(() => connection.call(request, resolve)),
+    );
+    connection.destroy();
+    if (result.kind === "response") return fromBinary(method.output, result.message);
+    problem = result.kind === "error" ? withoutEtcdPrefix(result.details) : "it did not respond";
+    if (result.kind === "error" && result.code !== Status.UNAVAILABLE) throw refusal(problem);
+    return null;
+  }
+
+  let isDoubtful = false;
+  while (performance.now() < deadlineMs) {
+    const list = await call(Cluster.method.memberList, { linearizable: true });
+    if (list !== null) {
+      if (list.header?.clusterId !== clusterIdOf(cluster)) {
+        throw refusal(`expected the cluster "${cluster}", found another; set the option cluster`);
+      }
+      const urls = list.members.find(({ ID }) => ID === BigInt(id))?.peerURLs;
+      if (urls?.some((url) => endpoints.includes(url.replace(/^\w+:\/\//, ""))) === true) return;
+      if (urls !== undefined)
+        throw refusal(`expected an unused id, found node ${id} at ${urls.join()}`);
+      const peerURLs = endpoints.map((endpoint) => `http://${endpoint}`);
+      if ((await call(Cluster.method.memberAdd, { peerURLs, isLearner: true })) !== null) return;
+      isDoubtful = true;
+    }
+    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+  }
+  const outcome = isDoubtful ? "unknown" : "failed";
+  throw new RaftError(
+    isDoubtful ? "timeout" : "no-leader",
+    outcome,
+    `cannot ${action}: ${problem}`,
+  );
+}

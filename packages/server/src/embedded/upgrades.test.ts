@@ -1,0 +1,210 @@
+/** Tests upgrades of a state machine and the detection of divergence, on real sockets and disks. */
+import { defineStateMachine } from "@raftarium/node/machine";
+import { describe, expect, test, vi } from "vitest";
+import { alone, errorOf, patience, timing } from "../testing/embedded.ts";
+import { startCluster, startNode, type EmbeddedNode } from "./index.ts";
+
+/** Returns a release that has not raised its version. A bonus of 0 means that it lacks that command. */
+const wallet = ({ deposit = 1, bonus = 0 } = {}) =>
+  defineStateMachine({
+    name: "wallet",
+    initial: () => ({ balance: 0 }),
+    apply(state, type: string) {
+      if (type === "bonus" && bonus === 0) throw new Error("unknown command");
+      return (state.balance += type === "bonus" ? bonus : deposit);
+    },
+    query: (state) => state.balance,
+  });
+
+const inCents = {
+  name: "wallet",
+  version: 2,
+  initial: () => ({ cents: 0 }),
+  apply: (state: { cents: number }, type: string) => (state.cents += type === "bonus" ? 5 : 100),
+  query: (state: { cents: number }) => state.cents,
+};
+const second = defineStateMachine({
+  ...inCents,
+  previous: wallet(),
+  migrate: ({ balance }) => ({ cents: 100 * balance }),
+});
+
+const versionsOf = (nodes: readonly Pick<EmbeddedNode, "status">[]) => () =>
+  nodes.map((node) => node.status().version);
+const silent = () => ({ info() {}, warn: vi.fn(), error: vi.fn() });
+const logged = (text: string) => [expect.anything(), expect.stringContaining(text)];
+
+describe("versions", () => {
+  test("the cluster switches once every member has the version, and then needs no other", async () => {
+    await using cluster = await startCluster({ stateMachine: wallet(), timing });
+    await cluster.node(1).propose("deposit");
+    await cluster.restart(1, { stateMachine: second });
+    await cluster.restart(2, { stateMachine: second });
+    const early = await errorOf(cluster.node(1).propose("bonus"));
+    expect(early).toMatchObject({ code: "rejected", outcome: "failed" });
+    expect(await cluster.node(2).propose("deposit")).toBe(2);
+
+    await cluster.restart(3, { stateMachine: second });
+    await expect.poll(versionsOf(cluster.nodes), patience).toEqual([2, 2, 2]);
+    expect(await cluster.node(3).propose("bonus")).toBe(205);
+    await cluster.node(3).snapshot();
+    await expect(cluster.restart(3, { stateMachine: wallet() })).rejects.toThrow(
+      "expected version 2 of the state machine, found only version 1",
+    );
+    await cluster.restart(3, { stateMachine: defineStateMachine(inCents) });
+    expect(await Promise.all(cluster.nodes.map((node) => node.query()))).toEqual([205, 205, 205]);
+  });
+
+  test("a new cluster begins at the latest version, even if a member has never started", async () => {
+    await using cluster = await startCluster({ stateMachine: defineStateMachine(inCents), timing });
+    await cluster.crash(3);
+    expect(await cluster.node(2).propose("bonus")).toBe(5);
+    expect(await (await cluster.restart(3)).query()).toBe(5);
+  });
+
+  test("a migration that throws leaves the cluster at its version", async () => {
+    const [options, logger] = [alone(), silent()];
+    await using first = await startNode({ ...options, stateMachine: wallet() });
+    await first.propose("deposit");
+    await first.stop();
+    const stateMachine = defineStateMachine({ ...inCents, previous: wallet() });
+    await using node = await startNode({ ...options, stateMachine, logger });
+    await expect.poll(() => logger.error.mock.calls, patience).toEqual([logged("found no cents")]);
+    expect(await node.propose("deposit")).toBe(2);
+  });
+
+  test("apply gets the leader's time, which never decreases, and the same random numbers everywhere", async () => {
+    const stateMachine = defineStateMachine({
+      name: "dice",
+      initial: () => ({ rolls: [] as number[][] }),
+      apply: ({ rolls }, _: null, { timeMs, term, random }) =>
+        rolls.push([timeMs, term, random.fraction()]),
+    });
+    await using cluster = await startCluster({ stateMachine, timing });
+    using clock = vi.spyOn(Date, "now");
+    const laterMs = Date.now() + 1000;
+    for (const nowMs of [laterMs, laterMs - 500, laterMs + 1]) {
+      clock.mockReturnValue(nowMs);
+      await cluster.node(2).propose(null);
+    }
+    clock.mockRestore();
+    await cluster.restart(3);
+    const [{ rolls }, ...others] = await Promise.all([
+      cluster.node(1).query(),
+      cluster.node(3).query(),
+    ]);
+    expect(others).toEqual([{ rolls }]);
+    expect(rolls.map(([timeMs]) => timeMs)).toEqual([laterMs, laterMs, laterMs + 1]);
+    expect(rolls[0]![1]).toBeGreaterThan(0);
+    expect(new Set(rolls.map((roll) => roll[2])).size).toBe(3);
+  });
+});
+
+describe("a release that has not raised its version", () => {
+  test("a command that failed stays without effect when the new code replays it", async () => {
+    const options = alone();
+    await using first = await startNode({ ...options, stateMachine: wallet() });
+    await first.propose("deposit");
+    await first.snapshot();
+    expect(await errorOf(first.propose("bonus"))).toMatchObject({ outcome: "failed" });
+    await first.stop();
+    await using node = await startNode({ ...options, stateMachine: wallet({ bonus: 100 }) });
+    expect(await node.query()).toBe(1);
+    expect(await node.propose("bonus")).toBe(101);
+  });
+
+  test("a leader does not report as failed what the majority applies", async () => {
+    const stable = { ...timing, electionTimeoutMinMs: 60_000, electionTimeoutMaxMs: 90_000 };
+    await using cluster = await startCluster({ stateMachine: wallet(), timing: stable });
+    await cluster.node(1).propose("deposit");
+    for (const id of [2, 3]) {
+      await (await cluster.restart(id, { stateMachine: wallet({ bonus: 100 }) })).query();
+    }
+    expect(await errorOf(cluster.node(1).propose("bonus"))).toMatchObject({ outcome: "unknown" });
+    // The leader has diverged, so it hands over.
+    expect(await cluster.node(1).propose("deposit")).toBe(102);
+    expect((await cluster.leader()).id).not.toBe(1);
+  });
+
+  test("a replay with another effect is refused, and the earlier release finds its data", async () => {
+    const options = { ...alone(), stateMachine: wallet() };
+    await using first = await startNode(options);
+    await first.propose("deposit");
+    await first.snapshot();
+    await first.propose("deposit");
+    await first.stop();
+    const changed = { stateMachine: wallet({ deposit: 2 }), limits: { snapshotEntries: 1 } };
+    await using wrong = await startNode({ ...options, ...changed });
+    expect(await errorOf(wrong.query())).toMatchObject({ code: "diverged" });
+    expect(await errorOf(wrong.propose("deposit"))).toMatchObject({ code: "diverged" });
+    expect(await errorOf(wrong.snapshot())).toMatchObject({ code: "diverged" });
+    await wrong.stop();
+    await using right = await startNode(options);
+    expect(await right.query()).toBe(2);
+    await right.stop();
+
+    await using forced = await startNode({
+      ...options,
+      ...changed,
+      features: { stopOnDivergence: false },
+    });
+    expect(await forced.query()).toBe(3);
+    await forced.snapshot();
+    await forced.stop();
+    await using accepted = await startNode({ ...options, ...changed });
+    expect(await accepted.query()).toBe(3);
+  });
+
+  test("a field that is added to initial() is reported", async () => {
+    const [options, logger] = [alone(), silent()];
+    await using first = await startNode({ ...options, stateMachine: wallet() });
+    await first.propose("deposit");
+    await first.snapshot();
+    await first.stop();
+    const stateMachine = defineStateMachine({
+      ...wallet(),
+      initial: () => ({ balance: 0, tags: [] }),
+    });
+    await (await startNode({ ...options, stateMachine, logger })).stop();
+    expect(logger.warn).toHaveBeenCalledWith(...logged("found no tags"));
+  });
+});
+
+test("a node that differs from the majority reports the first index, and a restart repairs it", async () => {
+  const logger = silent();
+  const limits = { snapshotEntries: 2 };
+  await using cluster = await startCluster({
+    stateMachine: wallet({ bonus: 1 }),
+    timing,
+    logger,
+    limits,
+  });
+  await cluster.node(1).propose("deposit");
+  const odd = await cluster.restart(3, { stateMachine: wallet({ bonus: 2 }) });
+  await odd.query();
+  const indexes: number[] = [];
+  cluster.node(2).on("applied", ({ index, command }) => command === "bonus" && indexes.push(index));
+  const diverged = new Promise((resolve) => odd.once("diverged", resolve));
+  await Promise.all(["deposit", "bonus", "deposit"].map((type) => cluster.node(2).propose(type)));
+  const event = await diverged;
+  expect(await cluster.node(2).query()).toBe(4);
+  expect(event).toMatchObject({ index: indexes[0] });
+  expect(cluster.nodes.map((node) => node.status().divergedIndex)).toEqual([
+    null,
+    null,
+    indexes[0],
+  ]);
+  expect(logger.error.mock.calls).toEqual([logged("node 3 has diverged")]);
+  expect(await errorOf(odd.query(undefined, { serializable: true }))).toMatchObject({
+    code: "diverged",
+  });
+  for (const path of ["health", "readyz"]) {
+    const response = await fetch(`http://${odd.address}/${path}`);
+    expect([response.status, await response.text()]).toEqual([
+      503,
+      expect.stringContaining("diverged"),
+    ]);
+  }
+  const repaired = await cluster.restart(3, { stateMachine: wallet({ bonus: 1 }) });
+  expect(await repaired.query()).toBe(4);
+});

@@ -1,0 +1,31 @@
+/** Helpers for the tests of embedded nodes. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished } from "vitest";
+import type { NodeOptions, RaftError } from "../embedded/index.ts";
+
+/** No request times out because the host is slow. */
+export const timing = { requestTimeoutMs: 120_000 };
+
+/** Returns the options of a single node that is alone in its cluster. */
+export function alone(): NodeOptions {
+  const dataDir = mkdtempSync(join(tmpdir(), "raftarium-embedded-"));
+  onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
+  return {
+    id: 1,
+    listen: "127.0.0.1:0",
+    peers: [{ id: 1, address: "127.0.0.1:0" }],
+    dataDir,
+    timing,
+  };
+}
+
+export const errorOf = (promise: Promise<unknown>): Promise<RaftError> =>
+  promise.then(
+    (value) => expect.fail(`expected an error, got ${String(value)}`),
+    (error: RaftError) => error,
+  );
+
+/** The options of `expect.poll`. */
+export const patience = { timeout: 60_000, interval: 10 };

@@ -1,0 +1,62 @@
+/** Tests a state machine on disk (examples/sqlite) in a process that is killed again and again. */
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+
+const urlOf = (path: string): string => new URL(`../../../${path}`, import.meta.url).href;
+
+/** It reports the revision of one document at the start and after each write, and counts restores. */
+const PROGRAM = `
+import { startNode } from "${urlOf("apps/raftarium/libraries/server.ts")}";
+import { documents } from "${urlOf("examples/sqlite/documents.mjs")}";
+process.on("disconnect", () => process.exit());
+let restores = 0;
+function create() {
+  const machine = documents("documents.db").create();
+  return { ...machine, restore: (index) => ((restores += 1), machine.restore(index)) };
+}
+const node = await startNode({
+  id: 1, listen: "127.0.0.1:0", peers: [{ id: 1, address: "127.0.0.1:0" }], dataDir: "data",
+  timing: { requestTimeoutMs: 120000 }, limits: { snapshotEntries: 5 },
+  stateMachine: { name: "documents", create },
+});
+const bytes = Buffer.from('{"key":"a","text":"b"}');
+const report = (answer) =>
+  process.send({ revision: JSON.parse(Buffer.from(answer))?.revision ?? 0, restores });
+report(await node.query(bytes));
+for (;;) {
+  report(await node.propose(bytes));
+  if (node.status().snapshotIndex === 0) await node.snapshot();
+}`;
+
+interface Report {
+  readonly revision: number;
+  readonly restores: number;
+}
+
+test("every acknowledged write is applied once across SIGKILL, without a restore", async () => {
+  const cwd = mkdtempSync(join(tmpdir(), "raftarium-sqlite-"));
+  onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
+  writeFileSync(join(cwd, "main.mjs"), PROGRAM);
+  let acknowledged = 0;
+  const run = async (writeCount: number): Promise<Report> => {
+    const child = fork("main.mjs", { cwd, execArgv: ["--no-warnings"] });
+    const reports: Report[] = [];
+    child.on(
+      "message",
+      (report: Report) => reports.push(report) > writeCount && child.kill("SIGKILL"),
+    );
+    expect(await once(child, "close")).toEqual([null, "SIGKILL"]);
+    // The write in flight may have been committed, and so may one whose report was not sent.
+    expect(reports[0]!.revision - acknowledged).toBeOneOf([0, 1, 2]);
+    acknowledged = reports.at(-1)!.revision;
+    return reports[0]!;
+  };
+  await run(40);
+  expect(await run(23)).toMatchObject({ restores: 0 });
+  for (const suffix of ["", "-wal", "-shm"]) rmSync(join(cwd, `documents.db${suffix}`));
+  expect(await run(1)).toMatchObject({ restores: 1 });
+});
