@@ -48,9 +48,12 @@ describe("correct implementation", () => {
     },
   );
 
-  test.each([2, 6])("seed %i causes no alarm in any other correct way of printing it", (seed) => {
-    expect(falseAlarms(seed, Object.keys(VARIATIONS))).toEqual([]);
-  });
+  test.each([2, 6, 88])(
+    "seed %i causes no alarm in any other correct way of printing it",
+    (seed) => {
+      expect(falseAlarms(seed, Object.keys(VARIATIONS))).toEqual([]);
+    },
+  );
 });
 
 describe("mutated implementation", () => {

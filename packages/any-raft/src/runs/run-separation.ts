@@ -208,6 +208,8 @@ export class RunSeparation {
   #takeState(name: string, instance: Instance, event: Fields): void {
     const role = this.#vocabulary.role(event["role"]);
     const isFirst = !instance.hasState;
+    // The next instance is compared with the state at the stop, because later changes are discarded.
+    if (instance.isStopped && !isFirst) return;
     instance.hasState = true;
     instance.term = integerOf(event["term"]) ?? instance.term;
     instance.vote = nameOf(event["vote"]);
