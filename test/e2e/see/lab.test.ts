@@ -21,7 +21,7 @@ function copyLab(): string {
 }
 
 function edit(file: string, from: string, to: string): void {
-  writeFileSync(file, readFileSync(file, "utf8").replace(from, to));
+  writeFileSync(file, readFileSync(file, "utf8").replaceAll(from, to));
 }
 
 function contentsOf(folder: string): readonly string[] {
@@ -104,6 +104,15 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     ]);
     expect(out).toContain("offset 0 given with --bind");
     expect(out).toContain("TestCorrect passed inconclusive skipped: node 0 trimmed its log");
+    expect(code).toBe(2);
+  });
+
+  test("a flag whose name does not say what it means is uncertain, and cannot cause a violation", () => {
+    const src = copyLab();
+    edit(join(src, "raft/raft.go"), "Yes", "Flag");
+    const { code, out } = see(join(src, "raft"), ["--", "go", "test", "-run", "BlindVote"]);
+    expect(out).toContain("RequestVote.success reply.Flag UNCERTAIN");
+    expect(out).toContain("TestBlindVote passed inconclusive");
     expect(code).toBe(2);
   });
 

@@ -44,10 +44,15 @@ func generateAccessors(m *mapping) []byte {
 	g := &generator{mapping: m}
 	g.line("package %s", m.pkg.Name())
 	var uncertain []string
+	usesAtomic := false
 	for _, each := range m.bindings {
+		usesAtomic = usesAtomic || strings.Contains(each.Expression, "atomic.Load")
 		if each.IsUncertain {
 			uncertain = append(uncertain, each.Name)
 		}
+	}
+	if usesAtomic {
+		g.line(`import "sync/atomic"`)
 	}
 	g.line("const raftariumUncertain = %q", strings.Join(uncertain, ", "))
 	for _, name := range []string{"vote", "commit", "log", "first", "entryCommand"} {

@@ -14,6 +14,8 @@ type field struct {
 	path string
 	// pointers are the prefixes of the path that may be nil.
 	pointers []string
+	// isShared is true if the code uses the functions of sync/atomic on the field.
+	isShared bool
 }
 
 const fieldDepthMax = 4
@@ -36,7 +38,7 @@ func (l *lab) fieldsOf(root string, of types.Type) []field {
 			if variable.Name() == "_" || (!variable.Exported() && variable.Pkg() != l.pkg) {
 				continue
 			}
-			child := field{variable, parent.path + "." + variable.Name(), parent.pointers}
+			child := field{variable, parent.path + "." + variable.Name(), parent.pointers, false}
 			if isPointer(variable.Type()) {
 				child.pointers = append(append([]string{}, parent.pointers...), child.path)
 			}
@@ -52,6 +54,10 @@ func (l *lab) fieldsOf(root string, of types.Type) []field {
 func (f field) value() string {
 	if isAtomic(f.Type()) {
 		return f.path + ".Load()"
+	}
+	if basic, ok := f.Type().(*types.Basic); ok && f.isShared {
+		// A plain read would be a data race in code that has none.
+		return "atomic.Load" + strings.ToUpper(basic.Name()[:1]) + basic.Name()[1:] + "(&" + f.path + ")"
 	}
 	if isPointer(f.Type()) {
 		return "(*" + f.path + ")"

@@ -16,12 +16,14 @@ type flow struct {
 	inputs map[types.Object][]types.Object
 	// incremented holds the variables to which 1 is added somewhere.
 	incremented objectSet
+	// shared holds the variables that sync/atomic writes.
+	shared objectSet
 	// boundaries are the fields of the state and of messages, at which a search ends.
 	boundaries objectSet
 }
 
 func newFlow(l *lab) *flow {
-	f := &flow{l, map[types.Object][]types.Object{}, objectSet{}, objectSet{}}
+	f := &flow{l, map[types.Object][]types.Object{}, objectSet{}, objectSet{}, objectSet{}}
 	l.inspect(f.record)
 	for _, decl := range l.funcs {
 		results := l.signature(decl).Results()
@@ -165,6 +167,7 @@ func (f *flow) record(node ast.Node) {
 		}
 	case *ast.CallExpr:
 		if variable, _, values := f.atomicCall(n); len(values) > 0 {
+			f.shared[f.objectOf(variable)] = true
 			f.assign([]types.Object{f.objectOf(variable)}, values[len(values)-1:])
 		} else if signature := f.calleeOf(n); signature != nil && !f.isTransparent(n) {
 			f.assign(objectsOf(signature.Params()), n.Args)

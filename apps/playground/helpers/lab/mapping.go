@@ -36,6 +36,7 @@ func infer(l *lab, corrections []string) *mapping {
 		if types.Identical(f.Type(), l.signature(l.constructor()).Params().At(2).Type()) {
 			persister = f.path + "."
 		} else if persister == "" || !strings.HasPrefix(f.path, persister) {
+			f.isShared = m.shared[f.Var]
 			m.state = append(m.state, f)
 		}
 	}

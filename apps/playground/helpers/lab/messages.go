@@ -77,7 +77,7 @@ var positionPrefixes = map[string]string{
 	"RequestVote": "lastLog", "PreVote": "lastLog", "AppendEntries": "prevLog", "InstallSnapshot": "lastIncluded",
 }
 
-const positionWords = `pre|last|includ|snap|log`
+const positionWords = `pre|before|last|includ|snap|log`
 
 func (m *mapping) inferMessages(r *rpc) {
 	if r.kind == "" {
@@ -102,7 +102,8 @@ func (m *mapping) inferMessages(r *rpc) {
 	isBare := len(integers) <= 2 || matches(`heart`, r.handler.Name.Name)
 	prefix := positionPrefixes[r.kind]
 	positions := filter(integers, func(f field) bool { return f.isNamed(positionWords) && !f.isNamed(`commit`) })
-	if len(positions) == 0 {
+	hasPositionNames := len(positions) > 0
+	if !hasPositionNames {
 		positions = filter(integers, func(f field) bool {
 			return f.Var != m.find(r.name("term")).field.Var && !f.isNamed(`commit|id$|^(leader|candidate|server|peer)(index|idx)$`)
 		})
@@ -110,8 +111,13 @@ func (m *mapping) inferMessages(r *rpc) {
 	indexes := filter(positions, func(f field) bool { return !f.isNamed(`term|epoch`) })
 	terms := filter(positions, func(f field) bool { return f.isNamed(`term|epoch`) })
 	exact := strings.ToLower(prefix)
-	bind(optional(best(r.name(prefix+"Index"), indexes, named(3, `ind|idx|id$`), named(2, exact[:3]), named(2, `^`+exact+`index$`)), isBare))
-	bind(optional(best(r.name(prefix+"Term"), terms, named(3, `term|epoch`), named(2, exact[:3]), named(2, `^`+exact+`term$`)), isBare))
+	// No message can confirm these fields, so only their names can.
+	weight := 1
+	if hasPositionNames {
+		weight = certainScore
+	}
+	bind(optional(best(r.name(prefix+"Index"), indexes, named(weight, `ind|idx|id$`), named(2, exact[:3]), named(2, `^`+exact+`index$`)), isBare))
+	bind(optional(best(r.name(prefix+"Term"), terms, named(weight, `term|epoch`), named(2, exact[:3]), named(2, `^`+exact+`term$`)), isBare))
 	switch r.kind {
 	case "AppendEntries":
 		lists := filter(r.argsFields, isEntryList)
@@ -126,7 +132,9 @@ func (m *mapping) inferMessages(r *rpc) {
 	bind(optional(best(r.name("replyTerm"), replyIntegers, termClues...), len(replyIntegers) == 0))
 	if r.kind != "InstallSnapshot" {
 		flags := filter(r.replyFields, isBoolean)
-		success := best(r.name("success"), flags, sole(flags), named(3, `suc|grant|^ok$|accept|agree`), named(-3, `reject|fail|conflict|refus|den[iy]`))
+		// Even the only flag may mean the opposite, which would look like a violation.
+		isSole := clue{1, "the only flag", func(field) bool { return len(flags) == 1 }}
+		success := best(r.name("success"), flags, isSole, named(3, `suc|grant|^(ok|yes)$|accept|agree|^vote`), named(2, `suc|grant`), named(-5, `reject|fail|conflict|refus|den[iy]|not|unsuc`))
 		if len(flags) == 0 {
 			success = optional(m.inferStatus(r, success), isBare)
 		}
