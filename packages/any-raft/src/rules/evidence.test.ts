@@ -54,6 +54,13 @@ describe("correct runs", () => {
     expect(verdictOf(cluster.runs)).toBe(verdict);
   });
 
+  test("a stored vote that no candidate has requested is not a vote", () => {
+    const cluster = led([A], [1]);
+    cluster.state(2, { role: "Candidate", term: 2, vote: 2 });
+    cluster.state(1, { role: "Candidate", term: 2, vote: 2 });
+    expect(verdictOf(cluster.runs)).toBe("no violation");
+  });
+
   test("a node need not remember what its stopped instance has told a peer", () => {
     const cluster = led();
     cluster.print("stop", 2, {});
