@@ -29,6 +29,9 @@ test.each([
   ["--only pause ./orders", "Put -- before the program"],
   ["--open a.gz -- ./orders", "expected --open or a program"],
   ["--json - --junit - -- ./orders", "expected different files"],
+  ["--allow busy -- ./orders", "Expected one of registration-lost,"],
+  ["--user orders -- ./orders", "Expected a name and a password"],
+  ["--no-probes --probe-value x -- ./orders", "expected --probe-value or --no-probes"],
   ["--port 65534 -- ./orders", "at most 65532"],
 ])("%s is a usage error: %s", (line, message) => {
   const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);

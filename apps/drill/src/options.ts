@@ -1,5 +1,6 @@
 /** Parses the command line of `raftarium drill`. */
 import { InvalidArgumentError, type Command } from "commander";
+import { SEVERITIES } from "@raftarium/drill";
 import { NODES_MAX } from "@raftarium/faults";
 import {
   PORT_MAX,
@@ -7,7 +8,7 @@ import {
   integerParser,
   parseArguments,
 } from "@raftarium/system/command-line";
-import { SCENARIOS, type Scenario } from "./scenarios/index.ts";
+import { SCENARIOS, type Scenario, type User } from "./scenarios/index.ts";
 
 /** The parsed command line. `createDrillCommand` describes each flag. */
 export interface DrillOptions {
@@ -16,11 +17,20 @@ export interface DrillOptions {
   readonly scenarios: readonly Scenario[];
   readonly repeat: number;
   readonly strict: boolean;
+  /** The kinds of findings that do not fail the drill. */
+  readonly allow?: readonly string[];
+  readonly instances: number;
   readonly nodes: number;
   readonly port?: number;
   readonly setup?: string;
   readonly load?: string;
+  readonly ready?: string;
   readonly probes: boolean;
+  readonly probeValue?: string;
+  readonly tls: boolean;
+  readonly user?: User;
+  /** In seconds. */
+  readonly outage?: number;
   /** In seconds. */
   readonly connectTimeout: number;
   /** In seconds. */
@@ -40,16 +50,19 @@ export const STDOUT = "-";
 /** The smallest cluster that survives the loss of a node. */
 const NODES_MIN = 3;
 const SECONDS_MAX = 3_600;
+const INSTANCES_MAX = 8;
 const REPEAT_MAX = 1_000;
 
 const EXAMPLES = `
 The program finds the cluster in ETCD_ENDPOINTS and ETCDCTL_ENDPOINTS (host:port,...). In its
 arguments, {endpoints} is replaced by the same list, and {urls} by http://host:port,...
+{instance} is the instance's number. With --tls, {cacert}, {cert} and {key} name the generated files.
 
 Examples:
   raftarium drill -- ./orders-service
   raftarium drill -- java -jar orders.jar --etcd {urls}
   raftarium drill --only cut-off --repeat 5 -- python3 worker.py
+  raftarium drill --instances 2 -- ./scheduler --listen :808{instance}
   raftarium drill --port 2378 -- ./orders-service       # nodes at 127.0.0.1:2379 to 2381
   raftarium drill --junit drill.xml --recording drill.jsonl.gz -- ./orders-service
   raftarium drill --open drill.jsonl.gz
@@ -80,11 +93,23 @@ export function createDrillCommand(): Command {
       1,
     )
     .option("--strict", "exit with 1 for warnings too", false)
+    .option("--allow <kind>", "do not fail for this kind of finding; may be repeated", addKinds)
+    .option(
+      "--instances <count>",
+      "run this many instances of the program",
+      integerParser(1, INSTANCES_MAX),
+      1,
+    )
     .option("--setup <command>", "run this shell command once, before the program starts")
+    .option("--ready <command>", "inject no fault until this shell command succeeds")
     .option("--load <command>", "run this shell command repeatedly while the program runs")
     .option("--no-probes", "do not write keys to test the program's watches; rely on --load")
+    .option("--probe-value <text>", "value of a key that the drill creates to test a watch")
+    .option("--tls", "serve TLS, with certificates that are generated with openssl", false)
+    .option("--user <name:password>", "enable auth, and give this user full access", parseUser)
     .option("--connect-timeout <seconds>", "time for the program to connect", seconds, 30)
     .option("--wait <seconds>", "time for the program to recover after a fault", seconds, 35)
+    .option("--outage <seconds>", "length of the long outage (default: 35 s past the TTL)", seconds)
     .option(
       "--nodes <count>",
       `number of nodes (${NODES_MIN} to ${NODES_MAX})`,
@@ -116,6 +141,19 @@ function addScenarios(text: string, earlier: readonly Scenario[] = []): readonly
   return [...new Set([...earlier, ...named])];
 }
 
+function addKinds(text: string, earlier: readonly string[] = []): readonly string[] {
+  const [kinds, known] = [text.split(","), Object.keys(SEVERITIES)];
+  const unknown = kinds.find((kind) => !known.includes(kind));
+  if (unknown === undefined) return [...earlier, ...kinds];
+  throw new InvalidArgumentError(`Expected one of ${known.join(", ")}, got '${unknown}'.`);
+}
+
+function parseUser(text: string): User {
+  const [, name, password] = /^([^:]+):(.+)$/s.exec(text) ?? [];
+  if (name !== undefined && password !== undefined) return { name, password };
+  throw new InvalidArgumentError("Expected a name and a password, such as orders:secret.");
+}
+
 type Flags = Omit<DrillOptions, "command" | "scenarios"> & { readonly only?: readonly Scenario[] };
 
 /** @throws CommanderError after printing the help text or a usage error. */
@@ -133,6 +171,9 @@ export function parseDrillOptions(args: readonly string[]): DrillOptions {
     command.error(
       `error: expected a --port of at most ${PORT_MAX - flags.nodes}, got ${flags.port}`,
     );
+  }
+  if (!flags.probes && flags.probeValue !== undefined) {
+    command.error("error: expected --probe-value or --no-probes, got both");
   }
   const files = [flags.json, flags.junit, flags.recording].filter((file) => file !== undefined);
   if (new Set(files).size < files.length) {

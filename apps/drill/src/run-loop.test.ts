@@ -35,6 +35,7 @@ async function runLoop(startCount: number) {
       progress: createProgress({ write() {} }, scenarios, 2),
       scenarios,
       repeat: 2,
+      allowedKinds: [],
       connectTimeoutMs: 1,
       begunUs: 0,
       linkTo: async () => "",

@@ -1,7 +1,8 @@
 /** Runs the scenarios against the program, and restarts the program where one of them broke it. */
+import { MALFORMED_CALL, type RejectedCalls } from "@raftarium/observer";
 import { lastLines, type Problem } from "./process/hooks.ts";
 import type { OutputLog } from "./process/output-log.ts";
-import type { ProgramProcess } from "./process/program.ts";
+import type { Instances } from "./process/instances.ts";
 import type { Progress } from "./report/progress.ts";
 import type { ReportedFinding, ReportedLine, Row } from "./report/report.ts";
 import type { Drill, Finding, Profile, Scenario, ScenarioResult } from "./scenarios/index.ts";
@@ -15,11 +16,13 @@ export interface Results {
 
 export interface RunLoopContext {
   readonly drill: Drill;
-  readonly program: Pick<ProgramProcess, "exit" | "restart" | "stop" | "markSteady">;
+  readonly program: Pick<Instances, "exit" | "restart" | "stop" | "markSteady">;
   readonly output: OutputLog;
   readonly progress: Progress;
   readonly scenarios: readonly Scenario[];
   readonly repeat: number;
+  /** The kinds of findings that do not fail the drill. */
+  readonly allowedKinds: readonly string[];
   readonly connectTimeoutMs: number;
   /** The start of the recording. */
   readonly begunUs: number;
@@ -75,19 +78,33 @@ async function startProgram(context: RunLoopContext, results: Results): Promise<
     return true;
   }
   await program.stop();
+  if (startup.state === "not-ready") {
+    results.problems.push(startup.problem);
+    return false;
+  }
   const subject = isFirst ? "The program" : "After a restart, the program";
   const message =
     startup.state === "exited"
       ? `${subject} ended during startup (${startup.exit}). The drill needs a program that keeps running.`
-      : `${subject} sent no request within ${context.connectTimeoutMs / 1000} s. ${isFirst ? CONNECTION_ADVICE : ""}`;
+      : startup.rejected !== undefined
+        ? `${subject} was never served. ${rejectionText(startup.rejected)}`
+        : `${subject} sent no request within ${context.connectTimeoutMs / 1000} s. ${isFirst ? CONNECTION_ADVICE : ""}`;
   results.problems.push({ message: message.trim(), output: lastLines(context.output, startedUs) });
   return false;
 }
 
 const CONNECTION_ADVICE =
-  "It must connect without TLS to the addresses in ETCD_ENDPOINTS, or to those that replace " +
+  "It must connect, without TLS unless you give --tls, to the addresses in ETCD_ENDPOINTS, or to those that replace " +
   "{endpoints} or {urls} in its arguments. Use --port if its addresses are fixed (--port 2378 puts " +
   "node 1 at 127.0.0.1:2379), --connect-timeout if it starts slowly, or --load if it connects on demand.";
+
+function rejectionText({ method, code }: RejectedCalls): string {
+  if (method !== MALFORMED_CALL) return `The nodes rejected its ${method} calls with ${code}.`;
+  return (
+    `The nodes refused its HTTP/2 requests as malformed (${code}). The usual cause is an invalid ` +
+    ":authority header, which version 3.5.0 of etcd's Go client sends; upgrade it to 3.5.1 or later."
+  );
+}
 
 function notRun({ name, title }: Scenario, run: number): Row {
   const reason = "the program could not be restarted";
@@ -124,6 +141,7 @@ async function rowOf(
   const reported = ({ atUs, ...finding }: Finding, index: number): ReportedFinding => ({
     ...finding,
     waitedMs: Math.round(finding.waitedMs),
+    allowed: context.allowedKinds.includes(finding.kind),
     scenario: name,
     run,
     atSeconds: secondsAt(atUs),

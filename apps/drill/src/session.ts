@@ -1,14 +1,19 @@
 /** Sets up a drill's cluster and processes, runs the scenarios, and tears everything down. */
 import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { ConnectError } from "@connectrpc/connect";
 import { UsageError } from "@raftarium/system/command-line";
 import type { Assets } from "@raftarium/app-playground/assets";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import { startPlayground, type Playground } from "@raftarium/app-playground/playground";
+import { generateCertificates, type Certificates } from "./certificates.ts";
+import { currentLoad, measureLoad } from "./host-load.ts";
 import type { DrillOptions } from "./options.ts";
-import { environmentFor, expandPlaceholders } from "./process/environment.ts";
-import { runSetup, startLoad, type Load } from "./process/hooks.ts";
+import { environmentFor, expandPlaceholders, type Access } from "./process/environment.ts";
+import { awaitReady, runSetup, startLoad, type Load, type Problem } from "./process/hooks.ts";
+import { Instances } from "./process/instances.ts";
 import { createLauncher, type Launcher } from "./process/launcher.ts";
 import { OutputLog } from "./process/output-log.ts";
 import { ProgramProcess } from "./process/program.ts";
@@ -16,10 +21,12 @@ import { createLinker, nextRecordingPath, saveRecording } from "./recordings.ts"
 import type { Progress } from "./report/progress.ts";
 import type { Report } from "./report/report.ts";
 import { runScenarios, type Results } from "./run-loop.ts";
-import { createDrill } from "./scenarios/index.ts";
+import { createDrill, enableAuth } from "./scenarios/index.ts";
 
 /** Limits the time for the nodes to start and elect a leader. */
 const CLUSTER_START_MS_MAX = 120_000;
+/** The `--ready` command gets this time, or `--connect-timeout` if that is longer. */
+const READY_SECONDS = 120;
 
 export interface SessionContext {
   readonly options: DrillOptions;
@@ -45,14 +52,28 @@ export async function runSession(context: SessionContext): Promise<Report> {
   const ended = new AbortController();
   let playground: Playground | null = null;
   let recording: string | null = null;
+  const tlsDirectory = options.tls ? mkdtempSync(join(tmpdir(), "raftarium-drill-tls-")) : null;
+  const meanLoad = measureLoad();
   const addProblem = (message: string) => results.problems.push({ message, output: [] });
 
   try {
     progress.status("starting the cluster");
-    playground = await startCluster(context);
+    const certificates =
+      tlsDirectory === null ? undefined : await generateCertificates(tlsDirectory);
+    playground = await startCluster(context, certificates);
     await untilReady(playground, signal);
+    if (options.user !== undefined) await enableAuth(playground.cluster, options.user);
+    const access: Access = {
+      endpoints: playground.cluster.processes().map(({ address }) => address),
+      tls: certificates && {
+        cacert: certificates.caFile,
+        cert: certificates.client.certFile,
+        key: certificates.client.keyFile,
+      },
+      user: options.user,
+    };
     const running = { ...context, signal: AbortSignal.any([signal, ended.signal]) };
-    await drillProgram(running, playground, launcher, results);
+    await drillProgram(running, playground, access, launcher, results);
   } catch (error) {
     if (error instanceof UsageError && results.rows.length === 0) throw error;
     if (signal.aborted) addProblem("The drill was interrupted.");
@@ -69,13 +90,26 @@ export async function runSession(context: SessionContext): Promise<Report> {
     }
     await launcher.close();
     await playground?.close();
+    if (tlsDirectory !== null) rmSync(tlsDirectory, { recursive: true, force: true });
   }
   const { command, strict, repeat } = options;
   const durationMs = Math.round(performance.now() - startedMs);
-  return { command, strict, repeat, startedAt, durationMs, recording, ...results };
+  return {
+    command,
+    strict,
+    repeat,
+    startedAt,
+    durationMs,
+    load: meanLoad(),
+    recording,
+    ...results,
+  };
 }
 
-function startCluster({ options, assets, progress }: SessionContext): Promise<Playground> {
+function startCluster(
+  { options, assets, progress }: SessionContext,
+  certificates: Certificates | undefined,
+): Promise<Playground> {
   return startPlayground(
     {
       nodes: options.nodes,
@@ -89,6 +123,7 @@ function startCluster({ options, assets, progress }: SessionContext): Promise<Pl
       keepRunning: false,
       dev: false,
       isUnattended: true,
+      nodeTls: certificates && { ...certificates.node, trustedCaFile: certificates.caFile },
       report: (text) => progress.note(text),
     },
     () => assets,
@@ -107,43 +142,67 @@ async function untilReady(playground: Playground, signal: AbortSignal): Promise<
 async function drillProgram(
   { options, progress, signal }: SessionContext,
   playground: Playground,
+  access: Access,
   launcher: Launcher,
   results: Results,
 ): Promise<void> {
   const { stream } = playground;
-  const endpoints = playground.cluster.processes().map(({ address }) => address);
-  const expand = (argument: string): string => expandPlaceholders(argument, endpoints);
-  const env = environmentFor(endpoints);
-  const hooks = { launcher, env, signal };
-  progress.note(`The cluster is at ${endpoints.join(",")}. Watch it at ${playground.address}`);
+  const expand = (argument: string): string => expandPlaceholders(argument, access);
+  const hooks = { launcher, env: environmentFor(access), signal };
+  progress.note(
+    `The cluster is at ${access.endpoints.join(",")}. Watch it at ${playground.address}`,
+  );
 
   if (options.setup !== undefined) {
     progress.status("running the --setup command");
     const problem = await runSetup(expand(options.setup), hooks);
     if (problem !== null) return void results.problems.push(problem);
   }
-  const output = new OutputLog(nowUs, ({ stream: name, text }) => {
-    stream.emit(0, 1, { kind: "program-output", clientId: program.clientId(), stream: name, text });
+  const emitOutput = (instance: number, name: "stdout" | "stderr", text: string): void => {
+    const clientId = processes[instance]!.clientId();
+    stream.emit(0, 1, { kind: "program-output", clientId, stream: name, text });
+  };
+  const output = new OutputLog(nowUs, ({ stream: name, text }, source) => {
+    emitOutput(source, name, text);
     if (options.verbose) progress.note(`| ${text}`);
   });
-  const program: ProgramProcess = new ProgramProcess(
-    launcher,
-    options.command.map(expand),
-    env,
-    output,
+  const accesses = Array.from({ length: options.instances }, (_, at) => ({
+    ...access,
+    instance: at + 1,
+  }));
+  const processes: readonly ProgramProcess[] = accesses.map((each, at) => {
+    const argv = options.command.map((argument) => expandPlaceholders(argument, each));
+    const sink = options.instances === 1 ? output : output.labeled(at, `[${each.instance}] `);
     // Without this line, the output of the new process would look like a recovery of the old one.
-    () => {
-      const [clientId, text] = [program.clientId(), "[The drill restarts the program.]"];
-      stream.emit(0, 1, { kind: "program-output", clientId, stream: "stderr", text });
-    },
-  );
+    const onRestart = () => emitOutput(at, "stderr", "[The drill restarts the program.]");
+    return new ProgramProcess(launcher, argv, environmentFor(each), sink, onRestart);
+  });
+  const program = new Instances(processes);
+  const { ready, connectTimeout } = options;
+  async function awaitInstances(command: string, stop: AbortSignal): Promise<Problem | null> {
+    for (const each of accesses) {
+      const context = { launcher, env: environmentFor(each), signal: stop };
+      const problem = await awaitReady(
+        expandPlaceholders(command, each),
+        context,
+        Math.max(READY_SECONDS, connectTimeout),
+      );
+      if (problem !== null) return problem;
+    }
+    return null;
+  }
   const drill = createDrill({
     playground,
     program,
     progress: (text) => progress.status(text),
     signal,
+    awaitReady: ready === undefined ? undefined : (stop) => awaitInstances(ready, stop),
+    hostLoad: currentLoad,
     recoveryMs: options.wait * 1000,
+    outageMs: options.outage && options.outage * 1000,
     writesProbes: options.probes,
+    probeValue: options.probeValue,
+    user: options.user,
   });
   const loads: Load[] = [];
   try {
@@ -155,6 +214,7 @@ async function drillProgram(
         progress,
         scenarios: options.scenarios,
         repeat: options.repeat,
+        allowedKinds: options.allow ?? [],
         connectTimeoutMs: options.connectTimeout * 1000,
         begunUs: stream.begunUs,
         linkTo: createLinker(stream),

@@ -35,6 +35,8 @@ export interface StartOptions extends PlaygroundOptions {
    * first request, and the nodes do not give up CPU priority to a browser.
    */
   readonly isUnattended?: boolean;
+  /** The TLS files of the nodes, which then serve clients both with and without TLS. */
+  readonly nodeTls?: Readonly<Record<"certFile" | "keyFile" | "trustedCaFile", string>> | undefined;
 }
 
 export type AssetsFactory = (options: StartOptions) => Assets;

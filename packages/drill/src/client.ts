@@ -1,14 +1,21 @@
-/** The model of one client, which passes its events to the trackers and collects their concerns. */
+/**
+ * The model of one client. Its trackers record the client's steady state: its keys, leases, watched
+ * ranges and the rhythm of its calls. What is missing from that state after a failure is a concern.
+ */
 import {
   dropOldest,
+  faultIdsOf,
   type ClientEvent,
   type ClientEventClass,
   type ClientFault,
   type ClientFinding,
   type ClientIdentity,
+  type ClientSettings,
+  type KeySpan,
 } from "@raftarium/observer";
 import type { ClusterState } from "./cluster-state.ts";
 import {
+  AFTERMATH_US,
   SECOND_US,
   SEVERITIES,
   type Concern,
@@ -19,25 +26,30 @@ import {
 } from "./concern.ts";
 import { fixFor, languageOf, type Language } from "./fixes.ts";
 import { isQueueKey } from "./keys.ts";
-import { LeaseTracker, renewalIntervalUs } from "./leases.ts";
+import { LeaseTracker, renewalIntervalUs, type Registration } from "./leases.ts";
+import { LoopDetector } from "./loops.ts";
 import { SpinDetector } from "./process.ts";
-import { TrafficTracker } from "./traffic.ts";
+import { REGULAR_PAUSE_US_MAX, TrafficTracker } from "./traffic.ts";
 import { WatchTracker, type Change, type NodeRef } from "./watches.ts";
 import { WriteTracker } from "./writes.ts";
 
 const AGENTS_MAX = 8;
 const INCIDENTS_MAX = 16;
 const QUEUE_WATCHES_MAX = 64;
-/** A client's reaction can still be due to a failure for this long after the failure has ended. */
-const AFTERMATH_US = 3 * SECOND_US;
 /**
  * gRPC multiplies its reconnection delay by 1.6 with 20% of jitter, up to two minutes. The pending
  * delay is therefore at most this fraction of the outage so far.
  */
 const BACKOFF_FRACTION = 0.75;
 const BACKOFF_US_MAX = 144 * SECOND_US;
-/** A client is expected at another node if it usually calls at least this often. */
-const REGULAR_PAUSE_US_MAX = 12 * SECOND_US;
+const FAULT_IDS_MAX = 16;
+const ROLES_MAX = 128;
+
+/** A client's part in one lock, for which another client contends too. */
+interface Role {
+  readonly isHolder: boolean;
+  readonly sinceUs: number;
+}
 
 export class ClientModel {
   readonly id: string;
@@ -47,11 +59,17 @@ export class ClientModel {
   /** True while the owner of the client's process has suspended it. */
   isSuspended = false;
   readonly spin = new SpinDetector();
-  readonly watches = new WatchTracker();
+  readonly watches: WatchTracker;
   readonly leases: LeaseTracker;
   readonly writes = new WriteTracker((subject, defect) => this.#record(subject, defect));
   readonly traffic = new TrafficTracker((subject, defect) => this.#record(subject, defect));
+  readonly loops = new LoopDetector((subject, defect) => this.#record(subject, defect));
+  /** True once a call of the client has succeeded. */
+  wasServed = false;
   readonly #cluster: ClusterState;
+  /** The ids whose faults apply to the client. */
+  readonly #faultIds: Set<string>;
+  readonly #roles = new Map<string, Role>();
   readonly #history: () => readonly Change[];
   /** The defects that need no waiting, by id. */
   readonly #incidents = new Map<string, Defect>();
@@ -66,7 +84,9 @@ export class ClientModel {
     this.id = id;
     this.#cluster = cluster;
     this.#history = () => history().filter(({ clientId }) => clientId !== id);
-    this.leases = new LeaseTracker(now.atUs, () => this.#isDisturbed(cluster.now));
+    this.leases = new LeaseTracker(now.atUs, () => this.#disturbedAtUs);
+    this.watches = new WatchTracker(now.atUs);
+    this.#faultIds = new Set([id]);
     this.#outage = { from: now, to: now };
   }
 
@@ -79,17 +99,44 @@ export class ClientModel {
     return this.watches.subscriptions().length + this.leases.maintained().length > 0;
   }
 
+  /** True if other clients hold all the locks for which this one contends. */
+  get isStandby(): boolean {
+    return this.#roles.size > 0 && [...this.#roles.values()].every(({ isHolder }) => !isHolder);
+  }
+
+  /** Returns true if a fault or a reset of this id applies to the client. */
+  answersTo(clientId: string): boolean {
+    return this.#faultIds.has(clientId);
+  }
+
+  applySettings(settings: readonly ClientSettings[], now: Moment): void {
+    const fault = settings.find(
+      (each) => each.fault !== undefined && this.answersTo(each.clientId),
+    )?.fault;
+    if (fault !== undefined || this.fault !== undefined) this.disturb(now);
+    this.fault = fault;
+  }
+
   /** @param isNodeUp false if the event was reported by a process that has since exited. */
   observe(node: NodeRef, event: ClientEvent, now: Moment, isNodeUp: boolean): void {
     const { watches, leases, traffic } = this;
     const isCall = !["disconnected", "watch-ended", "calls", "omitted"].includes(event.kind);
     if (isCall && isNodeUp) traffic.heard(node.nodeId, now);
+    this.wasServed ||=
+      event.kind === "calls" ? event.okCount > 0 : isCall && event.kind !== "connected";
     if (["read", "write", "lease-granted", "lease-renewed"].includes(event.kind)) {
       traffic.served(now, this.#disturbedAtUs + AFTERMATH_US);
     }
+    if (this.hasStreams) traffic.endPolling();
+    else if (event.kind === "read" || event.kind === "write") traffic.polled(now);
     switch (event.kind) {
       case "connected":
         this.identity = event.client;
+        for (const id of faultIdsOf(event.client)) {
+          this.#faultIds.delete(id);
+          this.#faultIds.add(id);
+        }
+        dropOldest(this.#faultIds, FAULT_IDS_MAX);
         if (event.client.agent !== "") this.agents.add(event.client.agent);
         dropOldest(this.agents, AGENTS_MAX);
         if (isNodeUp) traffic.connected(node.nodeId, event.address, now);
@@ -102,9 +149,11 @@ export class ClientModel {
       case "watch-sent":
       case "watch-ended":
         return this.#observeWatch(node, event, now);
-      case "read":
+      case "read": {
         traffic.readCount += 1;
-        return watches.read(event.range, event.revision, event.partial, now);
+        const returned = event.partial ? event.returned : event.range;
+        return returned && watches.read(returned, event.revision, event.partial, now);
+      }
       case "write":
         this.writes.wrote(event, leases.registrations(), now);
         leases.wrote(event, now);
@@ -116,18 +165,21 @@ export class ClientModel {
       case "lease-granted":
         return void leases.granted(event.leaseId, event.ttlSeconds, now);
       case "lease-renewed":
-        return leases.renewed(event, now, this.#disturbedAtUs + AFTERMATH_US);
+        return leases.renewed(event, now);
       case "lease-revoked":
         return leases.revoked(event.leaseId, now);
       case "lock-acquired":
         return leases.acquired(event, now);
       case "lock-released":
-        return leases.released(event.key);
+        return leases.released(event.key, now);
       case "calls":
         leases.rejected(event, now);
         // The client is trying, and the cluster is not as available as its state suggests.
         if (event.rejected.some(({ code }) => code === "UNAVAILABLE")) this.#extendOutage(now);
-        return traffic.counted(event, now, {
+        return this.loops.counted(event, now, {
+          nodeId: node.nodeId,
+          usesGrpcGo: [...this.agents].some((agent) => agent.includes("grpc-go")),
+          disturbedAtUs: this.#disturbedAtUs,
           watchCount: watches.openCountMax,
           leaseCount: leases.leases().length,
         });
@@ -164,12 +216,18 @@ export class ClientModel {
     return (
       this.watches.subscriptions().length > 0 ||
       this.leases.maintained().some((lease) => renewalIntervalUs(lease) <= REGULAR_PAUSE_US_MAX) ||
-      this.traffic.isRegular(REGULAR_PAUSE_US_MAX, nowUs)
+      this.traffic.isRegular(nowUs) ||
+      this.traffic.isPoller
     );
   }
 
-  /** Follows the cluster's state. Call it after `ClusterState.advance`. */
-  advance(): void {
+  /**
+   * Follows the cluster's state. Call it after `ClusterState.advance`.
+   *
+   * @param holderOf returns the key with which some client holds a lock.
+   */
+  advance(holderOf: (lock: KeySpan) => Registration | undefined): void {
+    for (const lock of this.leases.locks()) this.#followRole(lock, holderOf(lock));
     const { now, isHealthy, isServing } = this.#cluster;
     const isImpaired = this.fault !== undefined || this.isSuspended;
     const isWaitingForNode = this.traffic.isStranded && !isHealthy;
@@ -190,23 +248,68 @@ export class ClientModel {
       availableSinceUs: to.clockUs,
       backoffUs: this.traffic.heardAtUs > to.atUs ? 0 : backoffUs,
       isolatedUs: (nodeId) => (this.fault === undefined ? cluster.isolatedUs(nodeId) : 0),
+      isFrozen: (nodeId) => cluster.isFrozen(nodeId),
     };
     const incidents = [...this.#incidents].map(([id, defect]): Concern => {
       const dismiss = (): void => void this.#incidents.delete(id);
       return { ...defect, id, awaited: "", timeoutUs: 0, doubt: null, dismiss };
     });
+    const { leases, watches, traffic } = this;
+    const rejected = this.loops.rejections();
+    const rejections =
+      rejected === undefined
+        ? []
+        : [`Its last ${rejected.method} calls failed with ${rejected.code}.`];
+    // A watch shows by its changes whether it is stuck.
+    const mustCall =
+      traffic.isPoller ||
+      leases
+        .registrations()
+        .some(
+          ({ lease }) => lease.renewalCount > 0 && renewalIntervalUs(lease) <= REGULAR_PAUSE_US_MAX,
+        );
     return [
       ...incidents,
-      ...this.leases.concerns(situation, this.#disturbedAtUs),
-      ...this.watches.concerns(situation),
-      ...this.traffic.concerns(situation, (nodeId) => cluster.downUs(nodeId)),
+      ...leases.concerns(situation, this.isStandby),
+      ...watches.concerns(situation),
+      ...traffic.failover(situation, (nodeId) => cluster.downUs(nodeId)),
+      ...traffic.silence(situation, this.#disturbedAtUs, rejections),
+      ...(mustCall && watches.subscriptions().length === 0 ? traffic.stuck(situation) : []),
     ];
+  }
+
+  /**
+   * Returns what the client has yet to show for its steady state to be confirmed, or null if it has
+   * shown everything since `sinceUs`. What it fails to show becomes a concern.
+   */
+  unconfirmed(sinceUs: number): string | null {
+    const { now, isServing } = this.#cluster;
+    if (this.loops.isLooping(now)) return "the program's request rate to return to normal";
+    // While a node is impaired, the failure has not ended, and one call shows that the client copes.
+    const isSilent = isServing
+      ? this.traffic.isUnconfirmed(this.#disturbedAtUs)
+      : this.traffic.isPoller && this.traffic.servedAtUs < sinceUs;
+    if (isSilent) return "the program's next request";
+    return this.leases.unconfirmed(sinceUs, now) ?? this.watches.unconfirmed(sinceUs, now);
   }
 
   findingOf({ kind, summary, evidence, waitedUs, atUs }: Defect): ClientFinding {
     const [severity, fix] = [SEVERITIES[kind], fixFor(kind, [...this.agents])];
     const times = { waitedUs: Math.round(waitedUs), atUs: Math.round(atUs) };
     return { kind, severity, clientId: this.id, summary, evidence, fix, ...times };
+  }
+
+  /** A holder and a standby do different work, so a change of role starts a new steady state. */
+  #followRole(lock: KeySpan, holder: Registration | undefined): void {
+    if (holder === undefined) return;
+    const [before, isHolder] = [this.#roles.get(lock.key), holder === this.leases.holding(lock)];
+    if (before?.isHolder === isHolder) return;
+    this.#roles.set(lock.key, { isHolder, sinceUs: holder.putAtUs });
+    dropOldest(this.#roles, ROLES_MAX);
+    if (before === undefined) return;
+    this.leases.roleEnded(before.sinceUs);
+    this.watches.roleEnded();
+    this.traffic.endPolling();
   }
 
   #isDisturbed(now: Moment): boolean {

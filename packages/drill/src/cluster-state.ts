@@ -51,6 +51,10 @@ export class ClusterState {
     return this.now.clockUs - (this.#isolatedSinceUs.get(nodeId) ?? this.now.clockUs);
   }
 
+  isFrozen(nodeId: number): boolean {
+    return this.#view.nodes.some((node) => node.nodeId === nodeId && node.health === "paused");
+  }
+
   /** Returns how long the others have had a quorum without a node, or null if the node is up. */
   downUs(nodeId: number): number | null {
     const sinceUs = this.#downSinceUs.get(nodeId);

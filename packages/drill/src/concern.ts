@@ -4,15 +4,22 @@ export const SECOND_US = 1_000_000;
 /** The default time that a client has to recover. Some libraries check their state every 30 s. */
 export const RECOVERY_US = 35 * SECOND_US;
 
+/** A client's reaction can still be due to a failure for this long after the failure has ended. */
+export const AFTERMATH_US = 3 * SECOND_US;
+/** A key or a watch from this soon after a client's first call presumably lasts as long as it runs. */
+export const STARTUP_US = 15 * SECOND_US;
+
 /** The severity of each kind of finding. A warning depends on an intent that a server cannot see. */
 export const SEVERITIES = {
   "registration-lost": "failure",
   "watch-not-resumed": "failure",
   "compaction-ignored": "failure",
   "events-skipped": "failure",
+  "calls-not-resumed": "failure",
   "busy-loop": "failure",
   "no-failover": "failure",
   "stale-on-isolated-node": "warning",
+  "stuck-on-frozen-node": "warning",
   "write-without-lock": "warning",
   "write-repeated": "warning",
   exited: "warning",
@@ -74,6 +81,8 @@ export interface Situation extends WaitPolicy {
   readonly backoffUs: number;
   /** Returns how long a node has been paused or cut off from a working majority, or 0. */
   readonly isolatedUs: (nodeId: number) => number;
+  /** Returns true if a node's process is paused. */
+  readonly isFrozen: (nodeId: number) => boolean;
 }
 
 const KNOWN_RECOVERY_US = 10 * SECOND_US;

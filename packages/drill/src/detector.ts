@@ -6,11 +6,13 @@ import {
   type BodyOf,
   type ClientSettings,
   type ClusterView,
+  type KeySpan,
   type Observation,
 } from "@raftarium/observer";
 import { ClientModel } from "./client.ts";
 import { ClusterState } from "./cluster-state.ts";
 import type { Moment } from "./concern.ts";
+import type { Registration } from "./leases.ts";
 import type { Change } from "./watches.ts";
 
 const CLIENTS_MAX = 64;
@@ -18,8 +20,8 @@ const HISTORY_MAX = 1024;
 
 export class Detector {
   readonly cluster = new ClusterState();
-  /** The id of a client whose model is kept however many other clients appear. */
-  pinnedId: string | null = null;
+  /** The ids of the clients whose models are kept however many other clients appear. */
+  readonly pinnedIds = new Set<string>();
   /** The clients, least recently active first. */
   readonly #clients = new Map<string, ClientModel>();
   /** The recent changes, by revision and key. */
@@ -39,12 +41,19 @@ export class Detector {
   /** Drops the model of a client whose process has ended. */
   forget(clientId: string): void {
     this.#clients.delete(clientId);
+    this.pinnedIds.delete(clientId);
   }
 
   /** Advances the clock. Call it several times a second, and after each batch of observations. */
   advance(view: ClusterView, nowUs: number): void {
     this.cluster.advance(view, nowUs);
-    for (const client of this.#clients.values()) client.advance();
+    const contenders = this.clients().filter(({ leases }) => leases.locks().length > 0);
+    // A contender looks like a holder until it watches its predecessor, so the earliest key counts.
+    const holderOf = (lock: KeySpan): Registration | undefined =>
+      contenders
+        .flatMap(({ leases }) => leases.holding(lock) ?? [])
+        .toSorted((a, b) => a.putAtUs - b.putAtUs)[0];
+    for (const client of this.#clients.values()) client.advance(holderOf);
   }
 
   observe(observation: Observation): void {
@@ -59,10 +68,12 @@ export class Detector {
         return;
       case "client-settings-changed":
         this.#settings = body.clients;
-        for (const client of this.#clients.values()) this.#applySettings(client, now);
+        for (const client of this.#clients.values()) client.applySettings(this.#settings, now);
         return;
       case "client-reset":
-        return this.#clients.get(body.clientId)?.disturb(now);
+        for (const client of this.#clients.values())
+          if (client.answersTo(body.clientId)) client.disturb(now);
+        return;
       case "health-changed":
         if (hasProcess(body) || this.#exits.get(nodeId)?.incarnation === incarnation) return;
         this.#exits.set(nodeId, { incarnation, at: now });
@@ -101,15 +112,18 @@ export class Detector {
     client.observe({ nodeId, incarnation }, event, now, !isLate);
     if (isLate) client.watches.nodeExited({ nodeId, incarnation }, exit.at);
     if (event.kind === "lease-revoked") this.revoked(event.leaseId, now.atUs);
+    if (event.kind === "connected") client.applySettings(this.#settings, now);
     if (event.kind !== "write") return;
+    const others = this.clients().filter((other) => other !== client);
+    if (!event.succeeded)
+      for (const { leases } of others) leases.contendedBy(client.leases, event.compared);
     for (const change of event.changes) {
       // A range delete does not name its keys, so it is not known which watches it concerns.
       const { key, rangeEnd, deletes } = change;
       if (rangeEnd === "" && this.#history.has(`${event.revision} ${key}`)) continue;
       if (rangeEnd === "")
         this.#changed({ ...now, key, revision: event.revision, deletes, clientId });
-      for (const other of this.#clients.values())
-        if (other !== client) other.leases.takenOver(change);
+      for (const { leases } of others) leases.takenOver(change, now);
     }
   }
 
@@ -128,25 +142,19 @@ export class Detector {
     let client = this.#clients.get(clientId);
     if (client === undefined) {
       client = new ClientModel(clientId, this.cluster, () => [...this.#history.values()], now);
-      this.#applySettings(client, now);
+      client.applySettings(this.#settings, now);
     }
     this.#clients.delete(clientId);
     this.#clients.set(clientId, client);
     if (this.#clients.size > CLIENTS_MAX) {
       // Short-lived commands must not displace a quiet client that watches or has lost a lease.
-      const others = this.clients().filter(({ id }) => id !== clientId && id !== this.pinnedId);
+      const others = this.clients().filter(({ id }) => id !== clientId && !this.pinnedIds.has(id));
       const idle = others.find(
         (each) => !each.needsCluster(now.atUs) && each.leases.registrations().length === 0,
       );
       this.#clients.delete((idle ?? others[0]!).id);
     }
     return client;
-  }
-
-  #applySettings(client: ClientModel, now: Moment): void {
-    const fault = this.#settings.find(({ clientId }) => clientId === client.id)?.fault;
-    if (fault !== undefined || client.fault !== undefined) client.disturb(now);
-    client.fault = fault;
   }
 
   #momentAt(atUs: number): Moment {

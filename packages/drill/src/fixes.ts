@@ -71,6 +71,15 @@ const FIXES: Readonly<Record<FindingKind, Fix>> = {
     Python: "Pass `start_revision=response.header.revision + 1`.",
     "Node.js": "Call `startRevision()` on the watch builder.",
   },
+  "calls-not-resumed": {
+    general:
+      "Handle errors inside the loop that makes the calls, and retry indefinitely, with backoff.",
+    protocol: "Give each request a timeout, and log in again when a token is rejected.",
+    Go: "Give each call a context with a timeout, and do not return from the goroutine on an error.",
+    Java: "An exception cancels a task of a `ScheduledExecutorService`, so catch it in the task.",
+    Python: "An exception ends the thread, so catch it inside the loop.",
+    "Node.js": "Schedule the next call in a `finally` block, and give each call a `deadline`.",
+  },
   "busy-loop": {
     general: "Wait between attempts, with exponential backoff and jitter.",
     protocol:
@@ -98,6 +107,14 @@ const FIXES: Readonly<Record<FindingKind, Fix>> = {
     Python: "Send the metadata `hasleader: true`, or read the range periodically with a timeout.",
     "Node.js":
       "Send the metadata `hasleader: true`, or read the range periodically with a deadline.",
+  },
+  "stuck-on-frozen-node": {
+    general: "Detect a connection that is open but silent, and then use another node.",
+    protocol: "Enable HTTP/2 pings, or give each request and each watch a timeout.",
+    Go: "Set `DialKeepAliveTime` and `DialKeepAliveTimeout` in `clientv3.Config`.",
+    Java: "Set `keepaliveTime` and `keepaliveTimeout` in `Client.builder()`.",
+    Python: "Pass `timeout`, and `grpc.keepalive_time_ms` in `grpc_options`.",
+    "Node.js": "Set `grpc.keepalive_time_ms` in `grpcOptions`.",
   },
   "write-without-lock": {
     general:

@@ -13,5 +13,6 @@ export type { Concern, Defect, Doubt, FindingKind, WaitPolicy } from "./concern.
 export { contains, isQueueKey, keyBytes, keyText, overlaps, rangeText } from "./keys.ts";
 export { renewalIntervalUs, type Lease } from "./leases.ts";
 export { createLiveFindings } from "./live.ts";
+export { stretchedPauseUs } from "./loops.ts";
 export { exitDefect } from "./process.ts";
 export type { WatchedRange } from "./watches.ts";

@@ -1,4 +1,7 @@
-/** Tracks a client's leases and the keys on them, and checks that lost ones are restored. */
+/**
+ * Tracks a client's leases and the keys on them, and checks one rule: a key on a renewed lease must
+ * return, unless the client ended it while that key was steady.
+ */
 import {
   dropOldest,
   type BodyOf,
@@ -7,7 +10,10 @@ import {
   type KeySpan,
 } from "@raftarium/observer";
 import {
+  AFTERMATH_US,
+  RECOVERY_US,
   SECOND_US,
+  STARTUP_US,
   countText,
   missingFacts,
   timeoutFor,
@@ -18,10 +24,10 @@ import {
   type Moment,
   type Situation,
 } from "./concern.ts";
-import { contains, keyText, parentPatternOf, prefixRange, singleKey } from "./keys.ts";
+import { contains, keyText, overlaps, parentPatternOf, prefixRange, singleKey } from "./keys.ts";
 
 /** How a lease ended. A failed renewal does not tell why. */
-type LeaseEnd = "expired" | "was revoked" | "ended";
+type LeaseEnd = "expired" | "was revoked" | "was revoked by the program" | "ended";
 
 export interface Lease {
   readonly leaseId: string;
@@ -48,17 +54,25 @@ export interface Registration {
   readonly lease: Lease;
   readonly putAtUs: number;
   /** The keys of all contenders for the lock, or null if the key is not a lock. */
-  readonly lock: KeySpan | null;
+  lock: KeySpan | null;
+  /** True if the put compared the key, so that the key is a lock if another client fails to put it. */
+  readonly isExclusive: boolean;
   /** True while the client waits for another contender to release the lock. */
   isWaiting: boolean;
-  /** True once the client has given the key up after losing it. */
-  isReleased?: boolean;
+  /** The moment at which the key ceased to be the client's. Null while it is. */
+  lost: Moment | null;
+  /** True once the client has given the key up. */
+  isReleased: boolean;
+  /** True if the key need not return, because another client has taken its place. */
+  isOptional: boolean;
+  /** The time at which the key took the place of one that a failure had ended, or null. */
+  readonly restoredAtUs: number | null;
+  /** The number of times in a row that the key was restored and then expired without a renewal. */
+  readonly relapseCount: number;
 }
 
 const LEASES_MAX = 128;
 const REGISTRATIONS_MAX = 128;
-/** A key that is put this soon after the client's first call presumably lasts as long as it runs. */
-const STARTUP_US = 15 * SECOND_US;
 const FIRST_RENEWALS_US = 2 * SECOND_US;
 const SIBLING_US = 2 * SECOND_US;
 /** Renewals at most this far apart are covered by the ordinary time for recovery. */
@@ -66,6 +80,14 @@ const USUAL_INTERVAL_US = 5 * SECOND_US;
 const TTL_WAITED_US_MAX = 120 * SECOND_US;
 /** A client keeps using a lost lease if its calls are rejected in this many separate seconds. */
 const REJECTED_SECONDS_MIN = 3;
+/** A key that has expired without a renewal after this many restorations has not been restored. */
+const RELAPSES_MAX = 2;
+/** The steady state includes the renewal of a lease with at most this TTL. */
+const CONFIRMED_TTL_US_MAX = 30 * SECOND_US;
+/** A lease that is not renewed expires within this many TTLs, although each new leader extends it. */
+const EXPIRY_TTLS_MAX = 4;
+/** The time by which the expiry of a lease may lag behind its TTL. */
+const EXPIRY_LAG_US = 0.5 * SECOND_US;
 /** A lock that is a single key is put like many registrations, so its name has to tell. */
 const LOCK_NAME = /lock|leader|elect|master|mutex|primary/iu;
 
@@ -79,8 +101,8 @@ export function isOverdue({ renewalCount, renewedAtUs, ttlUs }: Lease, atUs: num
   return renewalCount > 0 && atUs - renewedAtUs > (ttlUs * 2) / 3;
 }
 
-function lockOf({ key, leaseId }: KeyChange, compared: readonly KeySpan[]): KeySpan | null {
-  if (!compared.some((range) => contains(range, key))) return null;
+/** Returns the lock that a key would stand for if its put were exclusive. */
+function lockOf({ key, leaseId }: KeyChange): KeySpan | null {
   if (key.endsWith(`/${leaseId}`)) return prefixRange(key.slice(0, -leaseId.length));
   return LOCK_NAME.test(key) ? singleKey(key) : null;
 }
@@ -89,7 +111,7 @@ function lockOf({ key, leaseId }: KeyChange, compared: readonly KeySpan[]): KeyS
 function replaces(next: Registration, old: Registration): boolean {
   if (next.lease === old.lease) return false;
   // Two keys that are put in quick succession are siblings, such as a service's two ports.
-  if (old.lease.end === null && next.putAtUs - old.putAtUs < SIBLING_US) return false;
+  if (old.lost === null && next.putAtUs - old.putAtUs < SIBLING_US) return false;
   if (parentPatternOf(next.key) === parentPatternOf(old.key)) return true;
   return old.lock === null && next.lock === null && next.valueDigest === old.valueDigest;
 }
@@ -116,11 +138,11 @@ export class LeaseTracker {
   #gapAtUs = -Infinity;
   #failedReleaseAtUs = -Infinity;
   readonly #startedAtUs: number;
-  readonly #isDisturbed: () => boolean;
+  readonly #disturbedAtUs: () => number;
 
-  /** @param isDisturbed returns true during a failure and its aftermath. */
-  constructor(startedAtUs: number, isDisturbed: () => boolean) {
-    this.#isDisturbed = isDisturbed;
+  /** @param disturbedAtUs returns the last time at which a failure could have affected the client. */
+  constructor(startedAtUs: number, disturbedAtUs: () => number) {
+    this.#disturbedAtUs = disturbedAtUs;
     this.#startedAtUs = startedAtUs;
   }
 
@@ -142,6 +164,14 @@ export class LeaseTracker {
   /** Returns the locks for which the client has contended. */
   locks(): readonly KeySpan[] {
     return [...this.#locks.values()];
+  }
+
+  /** Returns the key with which the client holds a lock, if it does. */
+  holding(lock: KeySpan): Registration | undefined {
+    return this.registrations().find(
+      (each) =>
+        each.lost === null && !each.isWaiting && each.lock !== null && overlaps(each.lock, lock),
+    );
   }
 
   /** Returns the keys that the client has leased at some time, and its locks. */
@@ -170,8 +200,7 @@ export class LeaseTracker {
     return lease;
   }
 
-  /** @param disturbedAtUs the last time at which a failure could have delayed the renewal. */
-  renewed(event: ClientEventOf<"lease-renewed">, now: Moment, disturbedAtUs: number): void {
+  renewed(event: ClientEventOf<"lease-renewed">, now: Moment): void {
     const { leaseId, ttlSeconds } = event;
     const known = this.#leases.get(leaseId);
     if (ttlSeconds <= 0) {
@@ -183,7 +212,7 @@ export class LeaseTracker {
     const lease = known ?? this.granted(leaseId, ttlSeconds, now);
     // etcd's Go client renews a new lease repeatedly until the first response arrives.
     const isRoutine = lease.renewalCount > 0 && now.atUs - lease.grantedAtUs > FIRST_RENEWALS_US;
-    if (isRoutine && disturbedAtUs < lease.renewedAtUs) {
+    if (isRoutine && this.#disturbedAtUs() + AFTERMATH_US < lease.renewedAtUs) {
       lease.intervalUs = Math.max(lease.intervalUs, now.atUs - lease.renewedAtUs);
     }
     if (isOverdue(lease, now.atUs)) this.overdueAtUs = now.atUs;
@@ -195,9 +224,13 @@ export class LeaseTracker {
   revoked(leaseId: string, now: Moment): void {
     const known = this.#leases.get(leaseId);
     if (known !== undefined && isOverdue(known, now.atUs)) this.overdueAtUs = now.atUs;
-    for (const { key, lease } of this.registrations()) {
-      if (lease.leaseId === leaseId) this.#remove(key);
+    for (const registration of this.registrations()) {
+      if (registration.lease.leaseId !== leaseId) continue;
+      // The lease existed until now, even if the leader's list without it was reported first.
+      registration.lost = null;
+      this.#release(registration, now);
     }
+    if (known !== undefined) known.end ??= { ...now, how: "was revoked by the program" };
     if (this.#lostSession?.lease.leaseId === leaseId) this.#lostSession = null;
     this.#leases.delete(leaseId);
   }
@@ -208,15 +241,17 @@ export class LeaseTracker {
     if (lease === undefined || lease.end !== null) return;
     lease.end = { ...now, how };
     const keys = this.registrations().filter((each) => each.lease === lease);
-    if (lease.renewalCount === 0) {
-      // A lease that was never renewed is meant to expire.
-      for (const { key } of keys) this.#registrations.delete(key);
-    } else if (lease.isUsed) {
-      this.lostAtUs = now.atUs;
-      const isReplaced = this.leases().some((other) => other.grantedAtUs > lease.renewedAtUs);
-      if (keys.length > 0 || isReplaced) return;
-      this.#lostSession = { lease, rejectedSeconds: 0, rejectedAtUs: 0 };
+    for (const registration of keys) {
+      // A lease that was never renewed is meant to expire, unless it replaces one that was.
+      const isMeantToLast = lease.renewalCount > 0 || registration.restoredAtUs !== null;
+      if (isMeantToLast) registration.lost ??= now;
+      else this.#registrations.delete(registration.key);
     }
+    if (lease.renewalCount === 0 || !lease.isUsed) return;
+    this.lostAtUs = now.atUs;
+    const isReplaced = this.leases().some((other) => other.grantedAtUs > lease.renewedAtUs);
+    if (keys.length > 0 || isReplaced) return;
+    this.#lostSession = { lease, rejectedSeconds: 0, rejectedAtUs: 0 };
   }
 
   /** Compares the client's leases with the leader's list. */
@@ -236,41 +271,58 @@ export class LeaseTracker {
   }
 
   wrote({ method, changes, compared, succeeded }: ClientEventOf<"write">, now: Moment): void {
+    const isCompared = (key: string): boolean => compared.some((range) => contains(range, key));
     for (const change of changes) {
       if (change.deletes) {
-        for (const { key } of this.registrations()) if (contains(change, key)) this.#remove(key);
-      } else this.#put(change, lockOf(change, compared), now);
+        for (const each of this.registrations())
+          if (contains(change, each.key)) this.#release(each, now);
+      } else this.#put(change, isCompared(change.key), lockOf(change), now);
     }
-    if (method === "delete" && changes.length === 0) this.released();
+    if (method === "delete" && changes.length === 0) this.#releaseLost();
     if (succeeded) return;
     // The client tried to take a lost key again and found that another client has it.
-    for (const { key, lease, lock } of this.registrations()) {
-      const isRetaken = lock?.rangeEnd === "" && compared.some((range) => contains(range, key));
-      if (lease.end !== null && isRetaken) this.#registrations.delete(key);
+    for (const { key, lost, lock } of this.registrations()) {
+      if (lost !== null && lock?.rangeEnd === "" && isCompared(key))
+        this.#registrations.delete(key);
     }
   }
 
   /** Records a lock that the Lock or the Election service gave to the client. */
   acquired({ key, leaseId }: ClientEventOf<"lock-acquired">, now: Moment): void {
     const lock = prefixRange(key.slice(0, key.lastIndexOf("/") + 1));
-    this.#put({ ...singleKey(key), deletes: false, leaseId, valueDigest: "" }, lock, now);
+    this.#put({ ...singleKey(key), deletes: false, leaseId, valueDigest: "" }, true, lock, now);
   }
 
-  /** Records that the client gave up `key`, or an unknown key that it had already lost. */
-  released(key?: string): void {
-    for (const registration of this.registrations()) {
-      const isLost = registration.lease.end !== null && !this.#isPermanent(registration);
-      if (key === undefined ? !isLost : registration.key !== key) continue;
-      // A leader that steps down should campaign again, but a job that has ended need not.
-      if (isLost) registration.isReleased = true;
-      else this.#remove(registration.key);
-    }
+  /** Records that the client gave up a key through the Lock or the Election service. */
+  released(key: string, now: Moment): void {
+    const registration = this.#registrations.get(key);
+    if (registration !== undefined) this.#release(registration, now);
   }
 
   /** Records that another client wrote or deleted a key, which is then no longer this client's. */
-  takenOver(range: KeySpan): void {
-    for (const { key } of this.registrations()) {
-      if (contains(range, key)) this.#registrations.delete(key);
+  takenOver(range: KeySpan, now: Moment): void {
+    for (const registration of this.registrations()) {
+      if (!contains(range, registration.key)) continue;
+      registration.lost ??= now;
+      registration.isOptional = true;
+    }
+  }
+
+  /** Records that `rival` failed to write these keys, which are locks if this client has claimed them. */
+  contendedBy(rival: LeaseTracker, compared: readonly KeySpan[]): void {
+    for (const { key, rangeEnd } of compared) {
+      const registration = this.#registrations.get(key);
+      if (rangeEnd !== "" || registration?.isExclusive !== true) continue;
+      const lock = (registration.lock ??= singleKey(key));
+      // A lock's queue is joined with a key of one's own, so a comparison of another's key is no attempt.
+      if (lock.rangeEnd === "") for (const each of [this, rival]) each.#addLock(lock);
+    }
+  }
+
+  /** Records the end of a role, such as leader, to which the keys since `sinceUs` may have belonged. */
+  roleEnded(sinceUs: number): void {
+    for (const each of this.#registrations.values()) {
+      if (each.lock === null && each.putAtUs >= sinceUs) each.isOptional = true;
     }
   }
 
@@ -296,7 +348,7 @@ export class LeaseTracker {
   rejected({ rejected }: ClientEventOf<"calls">, now: Moment): void {
     if (rejected.some(({ method }) => method === "LeaseRevoke" || method === "DeleteRange")) {
       this.#failedReleaseAtUs = now.atUs;
-      this.released();
+      this.#releaseLost();
     }
     const usesLease = rejected.some(
       ({ method, code }) => code === "NOT_FOUND" && !method.startsWith("Lease"),
@@ -308,7 +360,9 @@ export class LeaseTracker {
 
   /** Allows for a node that crashed before it reported that the client had registered again. */
   nodeExited(now: Moment): void {
-    const isLost = this.registrations().some(({ lease }) => lease.end !== null);
+    const isLost = this.registrations().some(
+      ({ lost, isOptional }) => lost !== null && !isOptional,
+    );
     const isMoving = this.leases().some(
       ({ isUsed, grantedAtUs }) => !isUsed && now.atUs - grantedAtUs < SECOND_US,
     );
@@ -320,26 +374,58 @@ export class LeaseTracker {
     this.#gapAtUs = now.atUs;
   }
 
-  /** @param disturbedAtUs the last time at which a failure could have prevented a renewal. */
-  concerns(situation: Situation, disturbedAtUs: number): Concern[] {
+  /**
+   * Returns what has yet to show that the client's keys are steady, or null if they are. A lease must
+   * have been renewed since `sinceUs`, and a restored key must have lasted for longer than its TTL.
+   */
+  unconfirmed(sinceUs: number, { atUs }: Moment): string | null {
+    for (const { key, lease, lost, restoredAtUs } of this.#registrations.values()) {
+      const { ttlUs } = lease;
+      // A lease that is no longer renewed has expired by then, and is a concern.
+      const isExpected = atUs < Math.max(sinceUs, restoredAtUs ?? 0) + EXPIRY_TTLS_MAX * ttlUs;
+      if (lost !== null || restoredAtUs === null || ttlUs > CONFIRMED_TTL_US_MAX || !isExpected)
+        continue;
+      if (atUs < restoredAtUs + ttlUs + EXPIRY_LAG_US) return `${keyText(key)} to last for its TTL`;
+      if (lease.renewalCount === 0 || isOverdue(lease, atUs))
+        return "the program to renew its lease";
+    }
+    const isUnrenewed = this.maintained().some(({ renewedAtUs, ttlUs }) => {
+      return (
+        renewedAtUs < sinceUs &&
+        ttlUs <= CONFIRMED_TTL_US_MAX &&
+        atUs < sinceUs + EXPIRY_TTLS_MAX * ttlUs
+      );
+    });
+    return isUnrenewed ? "the program to renew its lease" : null;
+  }
+
+  /** @param isStandby true if other clients hold the locks for which this one contends. */
+  concerns(situation: Situation, isStandby: boolean): Concern[] {
     const concerns: Concern[] = [];
     for (const registration of this.registrations()) {
-      const { key, lease, isWaiting } = registration;
-      if (lease.end === null) continue;
-      // A client may let a lease expire on purpose. A waiter learns of its loss only when the lock
-      // is released.
+      const { key, lease, lock, lost, isWaiting } = registration;
+      if (lost === null) continue;
+      // A client may let a lease expire on purpose.
       const isAbandoned =
-        lease.end.how === "expired" && !lease.isReportedLost && disturbedAtUs < lease.renewedAtUs;
+        lease.end?.how === "expired" && !lease.isReportedLost && this.#isSteady(registration);
       if (isAbandoned) this.#markTemporary(key);
-      if (isAbandoned || isWaiting) this.#registrations.delete(key);
-      else concerns.push(this.#keyConcern(registration, lease.end, situation));
+      // The Lock service shows a waiter only by its new lease.
+      const isQueued = lock !== null && isStandby && this.#hasUnusedLeaseSince(lease.renewedAtUs);
+      registration.isOptional ||= isQueued;
+      // A lock that another client has taken is kept for a while, to check the writes that follow.
+      const isOver =
+        registration.isOptional && (lock === null || situation.now.atUs - lost.atUs > RECOVERY_US);
+      // A waiter learns of its loss only when the lock is released.
+      if (isAbandoned || isWaiting || isOver) this.#registrations.delete(key);
+      else if (!registration.isOptional)
+        concerns.push(this.#keyConcern(registration, lost, situation));
     }
     const session = this.#sessionConcern(situation);
     return session === null ? concerns : [...concerns, session];
   }
 
-  #keyConcern(lost: Registration, end: NonNullable<Lease["end"]>, situation: Situation): Concern {
-    const { key, lease, lock, putAtUs } = lost;
+  #keyConcern(lost: Registration, end: Moment, situation: Situation): Concern {
+    const { key, lease, lock, putAtUs, restoredAtUs } = lost;
     const id = `registration-lost ${parentPatternOf(key)}`;
     const waitedUs = waitedSince(end, situation);
     const [name, waited] = [keyText(key), secondsText(waitedUs)];
@@ -349,7 +435,8 @@ export class LeaseTracker {
     if (this.#gapAtUs >= putAtUs) doubt = missingFacts("writes and leases");
     else if (this.#temporary.has(parentPatternOf(key))) {
       doubt = { about: "intent", reason: `the program also removes keys like ${name} by itself` };
-    } else if (lost.isReleased === true) {
+    } else if (lost.isReleased && !this.#isPermanent(lost)) {
+      // A leader that steps down should campaign again, but a job that has ended need not.
       const reason = `the program released the lost ${name} and did not take it again within ${waited}; check whether it should`;
       doubt = { about: "intent", reason };
     } else if (!this.#isPermanent(lost) && this.#failedReleaseAtUs >= lease.renewedAtUs) {
@@ -357,19 +444,36 @@ export class LeaseTracker {
     } else if (lock !== null && this.#hasUnusedLeaseSince(lease.renewedAtUs)) {
       doubt = { about: "intent", reason: `the program may be waiting for the lock ${name}` };
     }
+    const fate = lost.isReleased
+      ? "was given up"
+      : lease.end?.how === "expired"
+        ? "expired"
+        : "lost its lease";
+    const isFlapping = lost.relapseCount + Number(this.#hasRelapsed(lost)) >= RELAPSES_MAX;
     return {
       id,
       kind: "registration-lost",
       awaited: `${name} to be ${verb} again`,
-      summary: `${name} ${end.how === "expired" ? "expired" : "lost its lease"} and was not ${verb} again within ${waited}`,
+      summary: isFlapping
+        ? `${name} keeps expiring, because its new leases are not renewed`
+        : `${name} ${fate} and was not ${verb} again within ${waited}`,
       evidence: [
+        ...(restoredAtUs === null || end.atUs - restoredAtUs > 2 * lease.ttlUs
+          ? []
+          : [
+              `The program had restored the key after a failure, but kept it for only ${secondsText(end.atUs - restoredAtUs)}.`,
+            ]),
         ...leaseEvidence(lease, `${name} was attached to`),
-        `For ${waited} while the cluster was available, the program kept running and ` +
-          (hasNewLease ? "had a new lease, but put no equivalent key." : "requested no new lease."),
+        isFlapping
+          ? "The key's previous lease had expired in the same way."
+          : `For ${waited} while the cluster was available, the program kept running and ` +
+            (hasNewLease
+              ? "had a new lease, but put no equivalent key."
+              : "requested no new lease."),
       ],
       atUs: end.atUs,
       waitedUs,
-      timeoutUs: leaseTimeoutUs(id, lease, situation),
+      timeoutUs: isFlapping ? 0 : leaseTimeoutUs(id, lease, situation),
       doubt,
       dismiss: () => void this.#registrations.delete(key),
     };
@@ -406,44 +510,86 @@ export class LeaseTracker {
     };
   }
 
-  #put(change: KeyChange, newLock: KeySpan | null, now: Moment): void {
+  #put(change: KeyChange, isExclusive: boolean, claimed: KeySpan | null, now: Moment): void {
     const { key, leaseId, valueDigest } = change;
     const [known, lease] = [this.#registrations.get(key), this.#leases.get(leaseId)];
-    const lock = newLock ?? known?.lock ?? null;
-    const isUpdate = known !== undefined && known.lease === lease;
-    const isWaiting = isUpdate && known.isWaiting;
-    const next = lease && { key, valueDigest, lease, lock, isWaiting, putAtUs: now.atUs };
-    if (isUpdate) {
+    const lock = (isExclusive ? (claimed ?? this.#locks.get(key)) : null) ?? known?.lock ?? null;
+    if (known !== undefined && known.lease === lease && known.lost === null) {
       this.#registrations.set(key, { ...known, valueDigest, lock });
       return;
     }
-    const others =
-      next === undefined ? [] : this.registrations().filter((it) => replaces(next, it));
-    const old = known ?? others.find((each) => each.lease.end !== null) ?? others[0];
+    if (lease === undefined) {
+      if (known !== undefined) this.#retire(known, now);
+      return;
+    }
+    const flags = { isExclusive, isWaiting: false, isReleased: false, isOptional: false };
+    const fresh = { lost: null, restoredAtUs: null, relapseCount: 0, putAtUs: now.atUs };
+    const next = { key, valueDigest, lease, lock, ...flags, ...fresh };
+    const others = this.registrations().filter((each) => replaces(next, each));
+    const old = known ?? others.find(({ lost }) => lost !== null) ?? others[0];
+    this.#registrations.delete(key);
     if (old !== undefined) this.#retire(old, now);
-    if (next === undefined) return;
-    next.lease.isUsed = true;
-    this.#registrations.set(key, next);
+    lease.isUsed = true;
+    this.#registrations.set(key, { ...next, ...(old && this.#inheritanceOf(old, now)) });
     if (lock === null) this.#reserved.set(key, singleKey(key));
-    else this.#locks.set(lock.key, lock);
+    else this.#addLock(lock);
     if (now.atUs - this.#startedAtUs < STARTUP_US) this.#startupPatterns.add(parentPatternOf(key));
-    for (const each of [this.#registrations, this.#reserved, this.#locks, this.#startupPatterns]) {
+    for (const each of [this.#registrations, this.#reserved, this.#startupPatterns]) {
       dropOldest(each, REGISTRATIONS_MAX);
     }
   }
 
+  /** Returns what a key takes over from the one that it replaces. */
+  #inheritanceOf(old: Registration, now: Moment): Partial<Registration> {
+    if (old.isOptional || this.#temporary.has(parentPatternOf(old.key))) return {};
+    const isRestored = old.lost !== null || (old.lease.renewalCount > 0 && !this.#isSteady(old));
+    if (!isRestored) return old.lease.renewalCount === 0 ? { restoredAtUs: old.restoredAtUs } : {};
+    return {
+      restoredAtUs: now.atUs,
+      relapseCount: this.#hasRelapsed(old) ? old.relapseCount + 1 : 0,
+    };
+  }
+
+  #hasRelapsed({ lease: { end, renewalCount, grantedAtUs } }: Registration): boolean {
+    return end?.how === "expired" && renewalCount === 0 && this.#disturbedAtUs() < grantedAtUs;
+  }
+
+  #addLock(lock: KeySpan): void {
+    this.#locks.set(lock.key, lock);
+    dropOldest(this.#locks, REGISTRATIONS_MAX);
+  }
+
   /** Forgets a key that another one replaces. Its lease may still expire, which harms nothing. */
-  #retire({ key, lease }: Registration, now: Moment): void {
+  #retire({ key, lease, lost }: Registration, now: Moment): void {
     this.#registrations.delete(key);
-    if (lease.end !== null) this.restoredAtUs = now.atUs;
+    if (lost !== null) this.restoredAtUs = now.atUs;
     lease.isUsed = this.registrations().some((each) => each.lease === lease);
   }
 
-  #remove(key: string): void {
-    const registration = this.#registrations.get(key);
-    this.#registrations.delete(key);
-    // Cleaning up after a failure does not show that the key is temporary.
-    if (registration?.lease.end === null && !this.#isDisturbed()) this.#markTemporary(key);
+  /** Returns true if the lease was renewed since the last failure, and a restored key has outlived its TTL. */
+  #isSteady({ lease: { renewedAtUs, ttlUs }, restoredAtUs }: Registration): boolean {
+    return renewedAtUs > Math.max(this.#disturbedAtUs(), (restoredAtUs ?? -Infinity) + ttlUs);
+  }
+
+  /** Records that the client removed a key. That is its intent only if the key was steady. */
+  #release(registration: Registration, now: Moment): void {
+    const { key, lease, lock, lost, restoredAtUs } = registration;
+    const isCalm = now.atUs - this.#disturbedAtUs() >= AFTERMATH_US;
+    if (lost === null && isCalm && this.#isSteady(registration)) this.#markTemporary(key);
+    const wasMaintained =
+      (lease.renewalCount > 0 || restoredAtUs !== null) &&
+      (lock !== null || this.#isPermanent(registration)) &&
+      !this.#temporary.has(parentPatternOf(key));
+    if (lost === null && !wasMaintained) this.#registrations.delete(key);
+    registration.lost ??= now;
+    registration.isReleased = true;
+  }
+
+  /** Records that the client tried to give up an unknown key, presumably one that it had lost. */
+  #releaseLost(): void {
+    for (const each of this.#registrations.values()) {
+      if (each.lost !== null && !this.#isPermanent(each)) each.isReleased = true;
+    }
   }
 
   #markTemporary(key: string): void {
@@ -483,6 +629,8 @@ function leaseEvidence(lease: Lease, subject: string): string[] {
   const { leaseId, ttlUs, renewalCount, end, isReportedLost } = lease;
   return [
     `${subject} lease ${leaseId} (TTL ${secondsText(ttlUs)}), which was renewed ${countText(renewalCount, "time")}.`,
-    `The lease ${end?.how ?? "ended"}${isReportedLost ? ", and a renewal told the program so" : ""}.`,
+    end === null
+      ? "The program deleted the key during a failure or soon after it."
+      : `The lease ${end.how}${isReportedLost ? ", and a renewal told the program so" : ""}.`,
   ];
 }

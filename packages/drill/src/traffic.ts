@@ -1,8 +1,9 @@
-/** Tracks a client's connections and call rates, and checks for busy loops and missing failover. */
-import { dropOldest, type ClientEventOf } from "@raftarium/observer";
+/** Tracks a client's connections and the rhythm of its calls, and checks that the calls continue. */
+import { dropOldest } from "@raftarium/observer";
 import {
   SECOND_US,
   timeoutFor,
+  waitedSince,
   secondsText,
   type Concern,
   type Defect,
@@ -11,28 +12,13 @@ import {
 } from "./concern.ts";
 
 const CONNECTIONS_MAX = 256;
-const RATE_WINDOW_US = 4 * SECOND_US;
-/**
- * The rate of rejected calls that counts as a busy loop. etcd's Go client retries one read up to 80
- * times per second, and a loop without backoff makes thousands of calls.
- */
-const BUSY_PER_SECOND = 200;
-/** The limit for watch requests alone is lower, because libraries retry them more slowly. */
-const BUSY_WATCHES_PER_SECOND = 70;
-/** The rate at which a client with backoff may retry each of its watches and leases. */
-const RETRIES_PER_SECOND = 10;
 /** A client calls regularly if it has called in this many further seconds, without a long pause. */
 const REGULAR_SECONDS_MIN = 2;
 
-interface Streams {
-  readonly watchCount: number;
-  readonly leaseCount: number;
-}
-
-interface Sample extends ClientEventOf<"calls"> {
-  readonly atUs: number;
-  readonly rejectedCount: number;
-}
+/** The pause after which a client that only reads and writes no longer counts as calling regularly. */
+export const REGULAR_PAUSE_US_MAX = 12 * SECOND_US;
+/** Regular calls belong to the steady state once they have lasted this long. */
+const POLLING_US_MIN = 8 * SECOND_US;
 
 /** A client whose only node went down, and that has not called another node since. */
 interface Stranding {
@@ -56,9 +42,12 @@ export class TrafficTracker {
   longestPauseUs = 0;
   #activeSeconds = 0;
   readonly #connections = new Map<string, { readonly nodeId: number; readonly atUs: number }>();
-  #samples: Sample[] = [];
-  #okCountMax = 0;
+  #firstServedAtUs = Infinity;
+  /** The moment of the last read or write, while the client makes them regularly and has no streams. */
+  #polled: Moment | null = null;
   #stranding: Stranding | null = null;
+  /** The value of `heardAtUs` when the client was last found to be stuck on a frozen node. */
+  #stuckAtUs = 0;
   readonly #report: (subject: string, defect: Defect) => void;
 
   constructor(report: (subject: string, defect: Defect) => void) {
@@ -75,12 +64,36 @@ export class TrafficTracker {
     return [...this.#connections.values()].some(({ atUs }) => atUs <= sinceUs);
   }
 
-  /** Returns true if the client has called steadily, with pauses of at most `pauseUsMax`. */
-  isRegular(pauseUsMax: number, nowUs: number): boolean {
+  /** Returns true if the client has called steadily, without long pauses. */
+  isRegular(nowUs: number): boolean {
     const isRecent = nowUs - this.servedAtUs <= 1.5 * this.usualPauseUs + SECOND_US;
     return (
-      isRecent && this.#activeSeconds >= REGULAR_SECONDS_MIN && this.usualPauseUs <= pauseUsMax
+      isRecent &&
+      this.#activeSeconds >= REGULAR_SECONDS_MIN &&
+      this.usualPauseUs <= REGULAR_PAUSE_US_MAX
     );
+  }
+
+  /** True if regular reads or writes are the client's steady state. */
+  get isPoller(): boolean {
+    return this.#polled !== null;
+  }
+
+  /** Records a read or a write of a client that has neither a watch nor a renewed lease. */
+  polled(now: Moment): void {
+    const isEstablished =
+      now.atUs - this.#firstServedAtUs >= POLLING_US_MIN && this.isRegular(now.atUs);
+    if (isEstablished || this.isPoller) this.#polled = now;
+  }
+
+  /** Records that regular calls are no longer the client's steady state. */
+  endPolling(): void {
+    this.#polled = null;
+  }
+
+  /** Returns true if a poller has yet to show that it keeps calling after a failure. */
+  isUnconfirmed(disturbedAtUs: number): boolean {
+    return this.isPoller && this.servedAtUs < disturbedAtUs + 2 * this.usualPauseUs + SECOND_US;
   }
 
   get isStranded(): boolean {
@@ -127,6 +140,7 @@ export class TrafficTracker {
       if (isNewSecond) this.#activeSeconds += 1;
     }
     this.servedAtUs = now.atUs;
+    this.#firstServedAtUs = Math.min(this.#firstServedAtUs, now.atUs);
   }
 
   /** @param needsNode true if the client has a reason to call another node soon. */
@@ -138,42 +152,58 @@ export class TrafficTracker {
     }
   }
 
-  /** @param streams the numbers of the client's watches and leases, which it retries separately. */
-  counted(event: ClientEventOf<"calls">, now: Moment, streams: Streams): void {
-    const sum = (of: (sample: Sample) => number): number =>
-      this.#samples.reduce((total, sample) => total + of(sample), 0);
-    const rejectedCount = event.rejected.reduce((total, { count }) => total + count, 0);
-    this.#samples = this.#samples.filter(({ atUs }) => now.atUs - atUs < RATE_WINDOW_US).slice(-63);
-    this.#samples.push({ ...event, atUs: now.atUs, rejectedCount });
-    const total = sum((sample) => sample.rejectedCount);
-    const okCount = sum((sample) => sample.okCount);
-    if (total === 0) this.#okCountMax = Math.max(this.#okCountMax, okCount);
-    const rejecting = this.#samples.filter((sample) => sample.rejectedCount * 20 > total);
-    const first = rejecting[0];
-    // A single burst is not a loop: many calls can time out at once.
-    if (first === undefined || rejecting.at(-1)!.atUs - first.atUs < 1.5 * SECOND_US) return;
-    const waitedUs = now.atUs - this.#samples[0]!.atUs + this.#samples[0]!.durationUs;
-    const rate = Math.round((total * SECOND_US) / waitedUs);
-    const calls = this.#samples.flatMap((sample) => sample.rejected);
-    const watchTotal = calls.reduce((all, it) => all + (it.method === "Watch" ? it.count : 0), 0);
-    const isBusy =
-      rate >= BUSY_PER_SECOND + RETRIES_PER_SECOND * (streams.watchCount + streams.leaseCount) ||
-      (watchTotal * SECOND_US) / waitedUs >=
-        BUSY_WATCHES_PER_SECOND + RETRIES_PER_SECOND * streams.watchCount;
-    // A client that is this busy without failures is only passing on its load.
-    if (!isBusy || total < 2 * this.#okCountMax) return;
-    const { method, code } = calls.reduce((most, each) => (each.count > most.count ? each : most));
-    this.#samples = [];
-    this.#report("", {
-      kind: "busy-loop",
-      summary: `the program retried ${method} without backoff, at ${rate} calls per second`,
-      evidence: [
-        `The nodes rejected ${total} of the program's calls in ${secondsText(waitedUs)}.`,
-        `Most of them were ${method} calls that failed with ${code}.`,
-      ],
-      atUs: first.atUs,
-      waitedUs,
-    });
+  /** Returns the concern that a poller has fallen silent since a failure. Otherwise it may stop. */
+  silence(situation: Situation, disturbedAtUs: number, rejections: readonly string[]): Concern[] {
+    const last = this.#polled;
+    if (last === null || this.isRegular(situation.now.atUs)) return [];
+    if (!this.isUnconfirmed(disturbedAtUs)) {
+      this.endPolling();
+      return [];
+    }
+    const [id, waitedUs] = ["calls-not-resumed", waitedSince(last, situation)];
+    return [
+      {
+        id,
+        kind: "calls-not-resumed",
+        awaited: "the program's next request",
+        summary: `the program's regular calls stopped and did not resume within ${secondsText(waitedUs)}`,
+        evidence: [
+          `Before the failure, the program had called at least every ${secondsText(Math.max(this.usualPauseUs, SECOND_US / 10))}.`,
+          `For ${secondsText(waitedUs)} while the cluster was available, it kept running and made no successful call.`,
+          ...rejections,
+        ],
+        atUs: last.atUs,
+        waitedUs,
+        timeoutUs: timeoutFor(id, situation) + this.usualPauseUs,
+        doubt: null,
+        dismiss: () => this.endPolling(),
+      },
+    ];
+  }
+
+  /** Returns the concern that the client has called no other node since its node froze. */
+  stuck({ isFrozen, isolatedUs, recoveryUs, now }: Situation): Concern[] {
+    const nodeId = this.lastNodeId;
+    if (!isFrozen(nodeId) || this.#stuckAtUs === this.heardAtUs) return [];
+    const waitedUs = isolatedUs(nodeId);
+    const waited = secondsText(waitedUs);
+    return [
+      {
+        id: "frozen",
+        kind: "stuck-on-frozen-node",
+        awaited: "the program to call another node",
+        summary: `the program waited for frozen node ${nodeId} for ${waited}`,
+        evidence: [
+          `The program was using node ${nodeId}, which stopped responding while its connections stayed open.`,
+          `The other nodes had a leader, but received no call from the program for ${waited}.`,
+        ],
+        atUs: now.atUs - waitedUs,
+        waitedUs,
+        timeoutUs: recoveryUs,
+        doubt: null,
+        dismiss: () => void (this.#stuckAtUs = this.heardAtUs),
+      },
+    ];
   }
 
   /**
@@ -182,7 +212,7 @@ export class TrafficTracker {
    *
    * @param aloneUs the time for which the other nodes have been available while its node is down.
    */
-  concerns(situation: Situation, aloneUs: (nodeId: number) => number | null): Concern[] {
+  failover(situation: Situation, aloneUs: (nodeId: number) => number | null): Concern[] {
     const stranding = this.#stranding;
     if (stranding === null) return [];
     const { nodeId, since } = stranding;

@@ -5,6 +5,7 @@
 import { dropOldest, type ClientEventOf, type KeySpan, type WatchRef } from "@raftarium/observer";
 import {
   SECOND_US,
+  STARTUP_US,
   countText,
   missingFacts,
   timeoutFor,
@@ -46,6 +47,8 @@ interface Watch extends WatchedRange, NodeRef {
   readonly fromRevision: number;
   readonly requireLeader: boolean;
   sentRevision: number;
+  /** The time at which the watch was last sent an event. */
+  sentAtUs: number;
   /** How the watch ended, as a clause. Null while it is open. */
   end: string | null;
 }
@@ -64,6 +67,8 @@ interface Subscription extends WatchedRange {
   compaction: { readonly revision: number; readonly atUs: number } | null;
   /** Set when the client ends the watch itself. A long-polling client reopens it soon. */
   closed: (Moment & { readonly isDisturbed: boolean }) | null;
+  /** True if the range may have belonged to a role that the client no longer has, such as leader. */
+  isOptional: boolean;
 }
 
 interface Read extends Moment {
@@ -120,12 +125,25 @@ export class WatchTracker {
   #crashesAtUs: number[] = [];
   #watchGapAtUs = -Infinity;
   #readGapAtUs = -Infinity;
+  readonly #startedAtUs: number;
+
+  constructor(startedAtUs: number) {
+    this.#startedAtUs = startedAtUs;
+  }
 
   /** Returns the ranges that the client wants to follow, and the node that last served each. */
   subscriptions(): readonly (WatchedRange & { nodeId: number; isOpen: boolean })[] {
     return [...this.#subscriptions.values()].map(({ range, noPut, noDelete, watch }) => {
       return { range, noPut, noDelete, nodeId: watch.nodeId, isOpen: watch.end === null };
     });
+  }
+
+  /** Returns the ranges that the client wants to follow, but for which it has no watch. */
+  unwatched(): readonly KeySpan[] {
+    const all = [...this.#subscriptions.values()];
+    return all
+      .filter(({ watch, closed }) => watch.end !== null && closed === null)
+      .map(({ range }) => range);
   }
 
   /** Returns the number of different ranges that the client has read or written, up to a limit. */
@@ -152,7 +170,7 @@ export class WatchTracker {
     if (isQueueKey(range)) return;
     const fromRevision = startRevision > 0 ? startRevision : headerRevision + 1;
     const watched = { range, noPut, noDelete };
-    const revisions = { startRevision, fromRevision, sentRevision: 0 };
+    const revisions = { startRevision, fromRevision, sentRevision: 0, sentAtUs: -Infinity };
     const watch = { ...watched, ...node, ...revisions, requireLeader, created: now, end: null };
     this.#watches.set(watchKey(node, event), watch);
     this.#forgetOldWatches();
@@ -161,6 +179,7 @@ export class WatchTracker {
     const known = this.#subscriptions.get(subscriptionKey(watched));
     if (known?.closed === null) {
       known.watch = watch;
+      known.isOptional = false;
       if (known.missed.length === 0) known.compaction = null;
       return;
     }
@@ -174,6 +193,7 @@ export class WatchTracker {
       missed: known?.missed ?? [],
       compaction: known !== undefined && known.missed.length > 0 ? known.compaction : null,
       closed: null,
+      isOptional: false,
     };
     this.#subscriptions.set(subscriptionKey(watched), subscription);
     this.hasSubscribed = true;
@@ -189,6 +209,7 @@ export class WatchTracker {
     const watch = this.#watches.get(watchKey(node, event));
     if (watch === undefined) return;
     watch.sentRevision = Math.max(watch.sentRevision, event.revision);
+    if (event.eventCount > 0) watch.sentAtUs = now.atUs;
     this.#deliver(now, (change) => wasSent(watch, change));
   }
 
@@ -219,14 +240,46 @@ export class WatchTracker {
     }
   }
 
-  /** Drops the subscriptions that the client has ended and has not reopened. */
+  /** Drops the subscriptions that the client has ended on purpose and has not reopened. */
   advance(now: Moment): void {
-    for (const [id, { range, closed }] of this.#subscriptions) {
+    for (const [id, subscription] of this.#subscriptions) {
+      const { range, closed, watch, isOptional } = subscription;
+      if (isOptional && watch.end !== null) this.#subscriptions.delete(id);
       if (closed === null || now.clockUs - closed.clockUs < REOPEN_US) continue;
-      this.#subscriptions.delete(id);
+      if (this.#isCleanup(subscription)) subscription.closed = null;
+      else this.#subscriptions.delete(id);
       if (!closed.isDisturbed) this.#temporary.add(patternOf(range.key));
       dropOldest(this.#temporary, SUBSCRIPTIONS_MAX);
     }
+  }
+
+  /** Records the end of a role, such as leader, to which the current watches may have belonged. */
+  roleEnded(): void {
+    for (const subscription of this.#subscriptions.values()) subscription.isOptional = true;
+  }
+
+  /** Returns what has yet to show that the client's watches are steady, or null if they are. */
+  unconfirmed(sinceUs: number, { atUs }: Moment): string | null {
+    // Without its watch, a client that learns of changes in another way may be reading in a loop.
+    const ended = [...this.#subscriptions.values()].find((subscription) => {
+      if (subscription.closed !== null) return this.#isCleanup(subscription);
+      return (
+        subscription.watch.end !== null &&
+        atUs - Math.max(sinceUs, subscription.watch.created.atUs) < REOPEN_US
+      );
+    });
+    return ended === undefined ? null : `the program to watch ${rangeText(ended.range)} again`;
+  }
+
+  /** Returns true if the client closed a lasting watch because of a failure, so that it must return. */
+  #isCleanup({ range, since, watch, closed }: Subscription): boolean {
+    return (
+      closed?.isDisturbed === true &&
+      since.atUs - this.#startedAtUs < STARTUP_US &&
+      !this.#temporary.has(patternOf(range.key)) &&
+      // A watch that ends right after an event was waiting for that event.
+      closed.atUs - watch.sentAtUs > SECOND_US
+    );
   }
 
   /** Records that the client learned the state of a range at a revision. */
@@ -295,11 +348,13 @@ export class WatchTracker {
     const isSkipped = oldest.revision < watch.fromRevision;
     if (isolatedUs > 0 && !isSkipped) {
       const waitedUs = Math.min(isolatedUs, situation.now.clockUs - oldest.clockUs);
+      const isFrozen = situation.isFrozen(watch.nodeId);
+      const staleUs = watch.end === null && !watch.requireLeader ? STALE_US : STALE_AFTER_END_US;
       return {
         ...common,
-        ...staleDefect(subscription, waitedUs),
-        id: `stale ${rangeId(range)}`,
-        timeoutUs: watch.end === null && !watch.requireLeader ? STALE_US : STALE_AFTER_END_US,
+        ...(isFrozen ? frozenDefect : staleDefect)(subscription, waitedUs),
+        id: `${isFrozen ? "frozen" : "stale"} ${rangeId(range)}`,
+        timeoutUs: isFrozen ? situation.recoveryUs : staleUs,
         doubt: this.#missingFacts(subscription),
       };
     }
@@ -413,6 +468,23 @@ function staleDefect({ range, watch, missed }: Subscription, waitedUs: number): 
       end === null
         ? `The watch stayed open${requireLeader ? "" : ", and it does not require a leader"}.`
         : `The watch ended because ${end}, and the program did not move it to another node.`,
+      `${changeText(missed[0]!)}, and the program had not learned of it after ${waited}.`,
+    ],
+    atUs: missed[0]!.atUs,
+    waitedUs,
+  };
+}
+
+function frozenDefect(
+  { range, watch: { nodeId }, missed }: Subscription,
+  waitedUs: number,
+): Defect {
+  const waited = secondsText(waitedUs);
+  return {
+    kind: "stuck-on-frozen-node",
+    summary: `the watch on ${rangeText(range)} stayed on frozen node ${nodeId} for ${waited}`,
+    evidence: [
+      `Node ${nodeId} served the watch and stopped responding, while its connections stayed open.`,
       `${changeText(missed[0]!)}, and the program had not learned of it after ${waited}.`,
     ],
     atUs: missed[0]!.atUs,

@@ -24,8 +24,7 @@ export class WriteTracker {
   writeCount = 0;
   /** The time of the last transaction that changed a key without a lease. */
   transactionAtUs = -Infinity;
-  /** The number of writes whose response was lost, and the time of the last one. */
-  lostCount = 0;
+  /** The time of the last write whose response was lost. */
   lostAtUs = -Infinity;
   readonly #digests = new Set<string>();
   /** For the pattern of each written key, the key of a lock that was held at every such write. */
@@ -55,7 +54,6 @@ export class WriteTracker {
     if (isData) this.#checkLock(write, registrations, now);
     if (isData && write.method === "txn") this.transactionAtUs = now.atUs;
     if (write.response === "lost") {
-      this.lostCount += 1;
       this.lostAtUs = now.atUs;
       // A client that has sent the same request before sends it routinely.
       const isUnique = !write.inSession && !this.#digests.has(write.digest);
@@ -115,19 +113,18 @@ export class WriteTracker {
 
   #checkLock(write: Write, registrations: readonly Registration[], now: Moment): void {
     const locks = registrations.filter(({ lock, isWaiting, isReleased }) => {
-      return lock !== null && !isWaiting && isReleased !== true;
+      return lock !== null && !isWaiting && !isReleased;
     });
     // A delete is usually the cleanup of a leader that steps down.
     for (const { key } of write.changes.filter(({ deletes }) => !deletes)) {
       const pattern = parentPatternOf(key);
       const guards = this.#guards.get(pattern);
       const guarding = locks.filter(({ lock }) => guards?.has(lock!.key) ?? true);
-      const held =
-        guards === undefined ? guarding.filter(({ lease }) => lease.end === null) : guarding;
+      const held = guards === undefined ? guarding.filter(({ lost }) => lost === null) : guarding;
       this.#guards.set(pattern, new Set(held.map(({ lock }) => lock!.key)));
       dropOldest(this.#guards, PATTERNS_MAX);
       const lost = held[0];
-      if (lost === undefined || held.some(({ lease }) => lease.end === null)) continue;
+      if (lost === undefined || held.some((each) => each.lost === null)) continue;
       // A comparison of the written key is a compare-and-swap, which is safe without the lock.
       const isFenced = write.compared.some((it) => overlaps(it, lost.lock!) || contains(it, key));
       if (!isFenced && this.#gapAtUs < lost.putAtUs) this.#reportUnlocked(key, write, lost, now);
@@ -135,15 +132,17 @@ export class WriteTracker {
   }
 
   #reportUnlocked(key: string, write: Write, lost: Registration, now: Moment): void {
-    const end = lost.lease.end!;
+    const { end } = lost.lease;
     const name = keyText(lost.lock!.key.replace(/\/$/u, ""));
-    const waitedUs = Math.max(0, now.atUs - end.atUs);
+    const waitedUs = Math.max(0, now.atUs - lost.lost!.atUs);
     this.#report(lost.lock!.key, {
       kind: "write-without-lock",
       summary: `${keyText(key)} was written after the lock ${name} was lost`,
       evidence: [
         `The program had written such keys only while it held the lock ${name}.`,
-        `The lease of ${keyText(lost.key)} ${end.how}, so another client could take the lock.`,
+        end === null
+          ? `Another client replaced ${keyText(lost.key)}.`
+          : `The lease of ${keyText(lost.key)} ${end.how}, so another client could take the lock.`,
         `The program wrote ${keyText(key)} at revision ${write.revision}, ${secondsText(waitedUs)} later, without comparing the lock's key.`,
       ],
       atUs: now.atUs,

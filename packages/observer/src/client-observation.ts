@@ -11,13 +11,23 @@ export interface ClientIdentity {
   readonly host: string;
   /** The user agent of the client's first request. May be empty. */
   readonly agent: string;
-  /**
-   * The process id, or 0 if it is unknown. A program that the playground's process started is one
-   * client together with all of its descendants.
-   */
+  /** The process id, or 0 if it is unknown. */
   readonly pid: number;
   /** The name of the process's executable, or empty if it is unknown. */
   readonly command: string;
+  /**
+   * The ancestor of the process that the playground's process started, such as a shell script. A
+   * fault of that ancestor also applies to the client.
+   */
+  readonly programPid?: number;
+}
+
+/** Returns the ids whose faults apply to a client, in the order of their precedence. */
+export function faultIdsOf({
+  id,
+  programPid,
+}: Pick<ClientIdentity, "id" | "programPid">): string[] {
+  return programPid === undefined ? [id] : [id, processClientId(programPid)];
 }
 
 export function processClientId(pid: number): string {
@@ -77,13 +87,28 @@ export interface KeyChange extends KeySpan {
   readonly valueDigest: string;
 }
 
+/** Stands for the method of a request that HTTP/2 itself refused, before its headers were read. */
+export const MALFORMED_CALL = "HTTP/2";
+
 /** The number of calls of one method that failed with one status. */
 export interface RejectedCalls {
-  /** The method, such as "Put" or "Watch". */
+  /** The method, such as "Put" or "Watch", or `MALFORMED_CALL`. */
   readonly method: string;
   /** The name of the gRPC status, such as "UNAVAILABLE". A watch may also be "COMPACTED" or "REFUSED". */
   readonly code: string;
   readonly count: number;
+}
+
+/** The calls with which a client repeated one request, such as a read of one key, after a response. */
+export interface RepeatedCalls {
+  readonly method: string;
+  /** The status of the responses, as in `RejectedCalls`, or empty if they were successes. */
+  readonly code: string;
+  readonly count: number;
+  /** The median time from a response to the next attempt at the same node. */
+  readonly pauseUs: number;
+  /** The total of the pauses that were long enough to be a backoff. */
+  readonly idleUs: number;
 }
 
 /** The classes of events that have separate rate limits. */
@@ -142,6 +167,8 @@ export type ClientEvent =
       readonly serializable: boolean;
       /** True if the response lacks values or keys of the range, because of a limit or an option. */
       readonly partial: boolean;
+      /** For a partial read, the part of the range whose keys it returned. Absent if there is none. */
+      readonly returned?: KeySpan;
     }
   /** A put, a delete, or a transaction with a write in either branch, which was committed. */
   | {
@@ -178,6 +205,8 @@ export type ClientEvent =
       readonly durationUs: number;
       readonly okCount: number;
       readonly rejected: readonly RejectedCalls[];
+      /** The request that the client repeated most often, if it repeated one several times. */
+      readonly repeated?: RepeatedCalls;
     }
   /**
    * Events of one class exceeded a limit and were not reported. The first one is announced at once,

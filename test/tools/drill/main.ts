@@ -134,7 +134,10 @@ async function run({ variants, jobCount, out }: Options): Promise<number> {
       const name = `${variant.name.replace("/", "-")}-${at + 1}`;
       const command = [...commands.get(variant.program)!, ...variant.args];
       const only = variant.bug === null ? [] : ["--only", PROVOKING_SCENARIOS[variant.bug]!];
-      const report = await drill([...only, "--", ...command], join(reportDirectory, name));
+      const report = await drill(
+        [...only, ...(variant.program.options ?? []), "--", ...command],
+        join(reportDirectory, name),
+      );
       reports.get(variant)!.push(report);
       const result = tally(variant.bug, [report]).isExpected ? "ok" : "UNEXPECTED";
       process.stderr.write(`${name}: ${result}\n`);

@@ -10,6 +10,8 @@ export interface Program {
   readonly correct: readonly string[];
   /** Maps the kind of each bug's finding to the arguments that enable the bug. */
   readonly bugs: Readonly<Record<string, readonly string[]>>;
+  /** The options of the drill. */
+  readonly options?: readonly string[];
   /** Builds the program in a directory that is kept between campaigns. Returns its command. */
   readonly build: (directory: string) => Promise<readonly string[]>;
 }
@@ -20,9 +22,11 @@ export const PROVOKING_SCENARIOS: Readonly<Record<string, string>> = {
   "watch-not-resumed": "no-quorum",
   "compaction-ignored": "compaction",
   "events-skipped": "write-before-watch",
+  "calls-not-resumed": "token-expired",
   "busy-loop": "no-quorum",
   "no-failover": "node-down",
   "stale-on-isolated-node": "isolated-node",
+  "stuck-on-frozen-node": "frozen-node",
   "write-without-lock": "lease-revoked",
   "write-repeated": "lost-response",
   exited: "disconnect",
@@ -49,6 +53,11 @@ async function buildCopy(
   }
 }
 
+async function buildGo(directory: string): Promise<readonly string[]> {
+  await buildCopy("go", directory, ["go", "build", "-buildvcs=false", "-o", "service", "."]);
+  return [join(directory, "service")];
+}
+
 export const PROGRAMS: readonly Program[] = [
   {
     name: "go",
@@ -59,12 +68,22 @@ export const PROGRAMS: readonly Program[] = [
       "events-skipped",
       "busy-loop",
       "stale-on-isolated-node",
+      "stuck-on-frozen-node",
       "write-without-lock",
     ),
-    async build(directory) {
-      await buildCopy("go", directory, ["go", "build", "-buildvcs=false", "-o", "service", "."]);
-      return [join(directory, "service")];
-    },
+    build: buildGo,
+  },
+  {
+    name: "go-pair",
+    ...withSwitch("write-without-lock"),
+    options: ["--instances", "2", "--tls", "--user", "orders:secret"],
+    build: buildGo,
+  },
+  {
+    name: "poller",
+    ...withSwitch("calls-not-resumed", "busy-loop", "stuck-on-frozen-node"),
+    options: ["--user", "visits:secret"],
+    build: async () => [process.execPath, join(SOURCES, "poller.ts")],
   },
   {
     name: "python",

@@ -3,13 +3,24 @@ import { accessSync, constants, statSync } from "node:fs";
 import { delimiter, resolve } from "node:path";
 import { OPERATOR_VARIABLE } from "@raftarium/protocol/headers";
 import { UsageError } from "@raftarium/system/command-line";
+import type { User } from "../scenarios/scenario.ts";
 
 const EXECUTABLE = "an executable";
 const MISSING = "no such file";
 
-/** Returns the environment of a command, given the nodes' `host:port` addresses. */
+/** The addresses and credentials with which a command uses the cluster. */
+export interface Access {
+  /** The nodes' `host:port` addresses. */
+  readonly endpoints: readonly string[];
+  /** The files of the CA, and of a client's certificate and key. Omitted without `--tls`. */
+  readonly tls?: Readonly<Record<"cacert" | "cert" | "key", string>> | undefined;
+  readonly user?: User | undefined;
+  /** The number of the program's instance, from 1. */
+  readonly instance?: number;
+}
+
 export function environmentFor(
-  endpoints: readonly string[],
+  { endpoints, tls, user, instance }: Access,
   inherited: NodeJS.ProcessEnv = process.env,
 ): NodeJS.ProcessEnv {
   // The operator key would give the program permissions that it does not have in production.
@@ -24,14 +35,24 @@ export function environmentFor(
     ...(hasProxy && noProxy !== "*,127.0.0.1" && { no_proxy: noProxy, NO_PROXY: noProxy }),
     ETCD_ENDPOINTS: endpoints.join(","),
     ETCDCTL_ENDPOINTS: endpoints.join(","),
+    ...(tls && { ETCDCTL_CACERT: tls.cacert, ETCDCTL_CERT: tls.cert, ETCDCTL_KEY: tls.key }),
+    ...(user && { ETCDCTL_USER: `${user.name}:${user.password}` }),
+    ...(instance !== undefined && { RAFTARIUM_DRILL_INSTANCE: String(instance) }),
   };
 }
 
-/** Replaces `{endpoints}` and `{urls}` in an argument. */
-export function expandPlaceholders(argument: string, endpoints: readonly string[]): string {
-  return argument
-    .replaceAll("{endpoints}", endpoints.join(","))
-    .replaceAll("{urls}", endpoints.map((endpoint) => `http://${endpoint}`).join(","));
+/** Replaces the placeholders in an argument, such as `{endpoints}`. Others stay as they are. */
+export function expandPlaceholders(argument: string, { endpoints, tls, instance }: Access): string {
+  const urls = endpoints.map((endpoint) => `${tls === undefined ? "http" : "https"}://${endpoint}`);
+  const values = new Map(
+    Object.entries({
+      endpoints: endpoints.join(","),
+      urls: urls.join(","),
+      instance: instance?.toString(),
+      ...tls,
+    }),
+  );
+  return argument.replaceAll(/\{(\w+)\}/g, (text, name: string) => values.get(name) ?? text);
 }
 
 /** @throws UsageError unless `command` is an executable file, or the name of one on the PATH. */

@@ -1,11 +1,11 @@
-/** Runs the shell commands of `--setup` and `--load`. */
+/** Runs the shell commands of `--setup`, `--ready` and `--load`. */
 import { setTimeout } from "node:timers/promises";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import type { Launcher } from "./launcher.ts";
 import { OutputLog } from "./output-log.ts";
 
 const SETUP_SECONDS_MAX = 120;
-const LOAD_PAUSE_MS = 1_000;
+const RETRY_PAUSE_MS = 1_000;
 const LONG_RUN_MS = 10_000;
 const EXCERPT_LINES = 10;
 
@@ -43,6 +43,33 @@ export async function runSetup(command: string, context: HookContext): Promise<P
   return { message, output: lastLines(output) };
 }
 
+/** Runs the readiness command until it succeeds or `context.signal` aborts. Returns null on success. */
+export async function awaitReady(
+  command: string,
+  context: HookContext,
+  seconds: number,
+): Promise<Problem | null> {
+  const { launcher, env, signal } = context;
+  const deadlineMs = performance.now() + seconds * 1000;
+  for (;;) {
+    const output = new OutputLog(nowUs);
+    const job = await launcher.start(["/bin/sh", "-c", command], env, output);
+    const limitMs = Math.max(deadlineMs - performance.now(), RETRY_PAUSE_MS);
+    const exit = await Promise.race([
+      job.exited,
+      setTimeout(limitMs, null, { signal, ref: false }),
+    ]).catch(() => null);
+    await job.stop();
+    signal.throwIfAborted();
+    if (exit?.code === 0) return null;
+    if (performance.now() >= deadlineMs) {
+      const message = `The --ready command did not succeed within ${seconds} s (${exit?.cause ?? "it was still running"}). Raise --connect-timeout if the program starts slowly.`;
+      return { message, output: lastLines(output) };
+    }
+    await setTimeout(RETRY_PAUSE_MS, null, { signal });
+  }
+}
+
 export interface Load {
   /** Returns a problem if every run of the command has failed, so that there was no load. */
   problem(): Problem | null;
@@ -66,7 +93,7 @@ export function startLoad(command: string, { launcher, env, signal }: HookContex
       hasWorked ||= code === 0;
       const message = `The --load command failed every time (${cause}).`;
       failure = { message, output: lastLines(output) };
-      await setTimeout(LOAD_PAUSE_MS, null, { signal });
+      await setTimeout(RETRY_PAUSE_MS, null, { signal });
     }
   }
   repeat().catch((error: Error) => {

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import { startWatchdog } from "@raftarium/supervisor";
 import { sleep } from "@raftarium/app-playground/base/clock";
-import type { OutputLog } from "./output-log.ts";
+import type { OutputSink } from "./output-log.ts";
 import { MARKER_VARIABLE, ProcessTree, ownStartTicks } from "./process-tree.ts";
 
 /** How long a command may take to exit after SIGTERM, before it gets SIGKILL. */
@@ -33,7 +33,7 @@ export interface Job {
 
 export interface Launcher {
   /** Starts a command. Rejects with the system's error if it cannot be executed. */
-  start(argv: readonly string[], env: NodeJS.ProcessEnv, output: OutputLog): Promise<Job>;
+  start(argv: readonly string[], env: NodeJS.ProcessEnv, output: OutputSink): Promise<Job>;
   /** Stops all jobs. Later calls to `start` reject. */
   close(): Promise<void>;
 }

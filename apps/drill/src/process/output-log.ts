@@ -25,19 +25,26 @@ const SILENCE_MS = 500;
 const NEWLINE = 0x0a;
 const EMPTY: Buffer = Buffer.alloc(0);
 
+export type OutputSink = Pick<OutputLog, "read">;
+
 export class OutputLog {
   readonly #nowUs: () => number;
-  readonly #onLine: (line: OutputLine) => void;
+  readonly #onLine: (line: OutputLine, source: number) => void;
   #lines: OutputLine[] = [];
 
-  constructor(nowUs: () => number, onLine: (line: OutputLine) => void = () => {}) {
+  constructor(nowUs: () => number, onLine: (line: OutputLine, source: number) => void = () => {}) {
     this.#nowUs = nowUs;
     this.#onLine = onLine;
   }
 
+  /** Returns a sink for one of several commands, whose lines begin with `label`. */
+  labeled(source: number, label: string): OutputSink {
+    return { read: (pipe, stream) => this.read(pipe, stream, source, label) };
+  }
+
   /** Reads a pipe until it closes. */
-  read(pipe: Readable, stream: OutputLine["stream"]): void {
-    const reader = new LineReader(this.#nowUs, (text) => this.#add(stream, text));
+  read(pipe: Readable, stream: OutputLine["stream"], source = 0, label = ""): void {
+    const reader = new LineReader(this.#nowUs, (text) => this.#add(stream, label + text, source));
     const silence = setTimeout(() => reader.endFlood(), SILENCE_MS).unref();
     pipe.on("data", (chunk: Buffer) => {
       reader.push(chunk);
@@ -51,10 +58,10 @@ export class OutputLog {
     return this.#lines.filter(({ timeUs }) => timeUs >= fromUs && timeUs <= toUs);
   }
 
-  #add(stream: OutputLine["stream"], text: string): void {
+  #add(stream: OutputLine["stream"], text: string, source: number): void {
     const line = { timeUs: this.#nowUs(), stream, text };
     if (this.#lines.push(line) > 2 * LINES_MAX) this.#lines = this.#lines.slice(-LINES_MAX);
-    this.#onLine(line);
+    this.#onLine(line, source);
   }
 }
 

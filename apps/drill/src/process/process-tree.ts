@@ -133,7 +133,7 @@ function readProcFile(pid: number, name: string): string | null {
 }
 
 /** Signals a process, or a process group if `target` is negative. Returns false on failure. */
-function send(target: number, signal: NodeJS.Signals | 0): boolean {
+export function send(target: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(target, signal);
   } catch {

@@ -6,7 +6,7 @@ import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { OPERATOR_VARIABLE } from "@raftarium/protocol/headers";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import { environmentFor, expandPlaceholders, requireExecutable } from "./environment.ts";
-import { runSetup, startLoad } from "./hooks.ts";
+import { awaitReady, runSetup, startLoad } from "./hooks.ts";
 import { createLauncher } from "./launcher.ts";
 import { OutputLog } from "./output-log.ts";
 import { ProcessTree } from "./process-tree.ts";
@@ -155,14 +155,14 @@ test("a command gets the endpoints, but neither the operator key nor a proxy for
     HTTPS_PROXY: "p",
     NO_PROXY: "a",
   };
-  const env = environmentFor(endpoints, inherited);
+  const env = environmentFor({ endpoints }, inherited);
   expect(env).toMatchObject({
     ETCD_ENDPOINTS: "127.0.0.1:1,127.0.0.1:2",
     ETCDCTL_ENDPOINTS: "127.0.0.1:1,127.0.0.1:2",
     no_proxy: "a,127.0.0.1",
   });
   expect(env).not.toHaveProperty(OPERATOR_VARIABLE);
-  expect(expandPlaceholders("--a={endpoints} --b={urls}", endpoints)).toBe(
+  expect(expandPlaceholders("--a={endpoints} --b={urls}", { endpoints })).toBe(
     "--a=127.0.0.1:1,127.0.0.1:2 --b=http://127.0.0.1:1,http://127.0.0.1:2",
   );
 });
@@ -175,4 +175,11 @@ test.each([
   ["node ./service.mjs", "got a shell command"],
 ])("the command %s is rejected: %s", (command, message) => {
   expect(() => requireExecutable(command)).toThrow(message);
+});
+
+test("a --ready command that never succeeds is a problem", async () => {
+  expect(await awaitReady("true", createContext(), 60)).toBeNull();
+  expect(await awaitReady("exit 7", createContext(), 0)).toMatchObject({
+    message: expect.stringContaining("The --ready command did not succeed"),
+  });
 });

@@ -1,16 +1,15 @@
-/** The process of the program under test, across its restarts. */
+/** One instance of the program under test, across its restarts. */
 import { processClientId } from "@raftarium/observer";
 import { UsageError } from "@raftarium/system/command-line";
 import { sleep } from "@raftarium/app-playground/base/clock";
-import type { Program } from "../scenarios/scenario.ts";
 import { requireExecutable } from "./environment.ts";
 import type { Job, Launcher } from "./launcher.ts";
-import type { OutputLog } from "./output-log.ts";
+import type { OutputSink } from "./output-log.ts";
 
 /** The interval at which a daemon is checked, since only a child process reports its exit. */
 const DAEMON_POLL_MS = 250;
 
-export class ProgramProcess implements Program {
+export class ProgramProcess {
   readonly #start: () => Promise<Job>;
   readonly #command: string;
   readonly #onRestart: () => void;
@@ -22,7 +21,7 @@ export class ProgramProcess implements Program {
     launcher: Launcher,
     argv: readonly string[],
     env: NodeJS.ProcessEnv,
-    output: OutputLog,
+    output: OutputSink,
     onRestart: () => void = () => {},
   ) {
     this.#onRestart = onRestart;

@@ -13,6 +13,7 @@ const FINDING: ReportedFinding = {
   evidence: ["The lease expired.", "No key returned."],
   waitedMs: 35_000,
   fix: "Register again.",
+  allowed: false,
   scenario: "cut-off",
   run: 1,
   atSeconds: 12.34,
@@ -41,6 +42,7 @@ function reportOf(statuses: readonly Row["status"][], changes: Partial<Report> =
     repeat: statuses.length,
     startedAt: "2026-01-02T03:04:05.000Z",
     durationMs: 9_000,
+    load: 0,
     profile: null,
     problems: [],
     rows: statuses.map((status, index) => rowOf(status, index + 1)),
@@ -58,6 +60,11 @@ test.each([
   [["fail", "inconclusive"], { problems }, "failed"],
   [["ok", "inconclusive"], {}, "inconclusive"],
   [["ok"], { problems }, "inconclusive"],
+  [
+    ["fail"],
+    { strict: true, rows: [{ ...rowOf("fail"), findings: [{ ...FINDING, allowed: true }] }] },
+    "passed",
+  ],
   [["not-exercised"], {}, "inconclusive"],
 ] as const)(
   "scenarios that end %j with %j have the verdict %s in every format",

@@ -10,6 +10,8 @@ export interface ReportedLine {
 }
 
 export interface ReportedFinding extends Omit<Finding, "atUs"> {
+  /** True if `--allow` accepts the finding, so that it does not fail the drill. */
+  readonly allowed: boolean;
   readonly scenario: string;
   /** The repetition of the scenario, from 1. */
   readonly run: number;
@@ -38,6 +40,8 @@ export interface Report {
   readonly repeat: number;
   readonly startedAt: string;
   readonly durationMs: number;
+  /** The host's mean load average for each CPU core. Above `BUSY_LOAD`, a busy loop is harder to see. */
+  readonly load: number;
   /** The program's watches, leases and locks, or null if it never became steady. */
   readonly profile: Profile | null;
   /** Failures outside the scenarios, each of which makes the drill inconclusive. */
@@ -47,6 +51,8 @@ export interface Report {
   readonly recording: string | null;
 }
 
+export const BUSY_LOAD = 1;
+
 export type Verdict = "passed" | "failed" | "inconclusive";
 
 export const EXIT_CODES: Readonly<Record<Verdict, number>> = {
@@ -55,8 +61,8 @@ export const EXIT_CODES: Readonly<Record<Verdict, number>> = {
   inconclusive: 2,
 };
 
-export function isFailing({ severity }: ReportedFinding, strict: boolean): boolean {
-  return severity === "failure" || strict;
+export function isFailing({ severity, allowed }: ReportedFinding, strict: boolean): boolean {
+  return !allowed && (severity === "failure" || strict);
 }
 
 export function findingsOf({ rows }: Pick<Report, "rows">): readonly ReportedFinding[] {

@@ -3,7 +3,14 @@ import { styleText } from "node:util";
 import { sanitizeOutput } from "@raftarium/system";
 import type { Problem } from "../process/hooks.ts";
 import type { Profile, Scenario } from "../scenarios/index.ts";
-import { findingsOf, verdictOf, type Report, type ReportedFinding, type Row } from "./report.ts";
+import {
+  BUSY_LOAD,
+  findingsOf,
+  verdictOf,
+  type Report,
+  type ReportedFinding,
+  type Row,
+} from "./report.ts";
 
 export interface TextStyle {
   readonly hasColors: boolean;
@@ -117,17 +124,23 @@ export class Table {
   }
 }
 
-function severityLabel({ severity }: ReportedFinding, style: TextStyle): string {
+function severityLabel({ severity, allowed }: ReportedFinding, style: TextStyle): string {
+  if (allowed) return paint(style, "dim", "PASS");
   return severity === "failure"
     ? paint(style, ["bold", "red"], "FAIL")
     : paint(style, ["bold", "yellow"], "WARN");
 }
 
+const allowedNote = ({ allowed }: ReportedFinding): string => (allowed ? "(allowed) " : "");
+
 /** Formats the result of a scenario, which begins at column `indent`. */
 export function formatResult(row: Row, indent: number, style: TextStyle): string {
   if (row.findings.length > 0) {
     return row.findings
-      .map((each) => `${severityLabel(each, style)}  ${wrap(each.summary, indent + 6, style)}`)
+      .map(
+        (each) =>
+          `${severityLabel(each, style)}  ${wrap(allowedNote(each) + each.summary, indent + 6, style)}`,
+      )
       .join(`\n${" ".repeat(indent)}`);
   }
   if (row.status === "ok") {
@@ -153,7 +166,7 @@ export function formatFinding(finding: ReportedFinding, style: TextStyle, seen =
     ({ atSeconds, text }) =>
       `${paint(style, "dim", `${atSeconds.toFixed(1)} s`)}  ${displayText(text)}`,
   );
-  const heading = wrap(`${finding.kind}: ${finding.summary}`, 6, style);
+  const heading = wrap(`${allowedNote(finding)}${finding.kind}: ${finding.summary}`, 6, style);
   return [
     `${severityLabel(finding, style)}  ${paint(style, "bold", heading)}`,
     ...field("scenario", [`${finding.scenario}${seen}, at ${finding.atSeconds.toFixed(1)} s`]),
@@ -188,13 +201,15 @@ export function formatProblem({ message, output }: Problem, style: TextStyle): s
 }
 
 function formatVerdict(report: Report, style: TextStyle): string {
-  const findings = findingsOf(report);
+  const findings = findingsOf(report).filter(({ allowed }) => !allowed);
+  const allowedCount = findingsOf(report).length - findings.length;
   const failureCount = findings.filter(({ severity }) => severity === "failure").length;
   const rowCount = (status: Row["status"]) =>
     report.rows.filter((row) => row.status === status).length;
   const counts = [
     countOf(failureCount, "failure"),
     countOf(findings.length - failureCount, "warning"),
+    ...(allowedCount > 0 ? [`${allowedCount} allowed`] : []),
     `${rowCount("ok")} ok`,
     ...(rowCount("not-exercised") > 0 ? [`${rowCount("not-exercised")} not exercised`] : []),
     ...(rowCount("inconclusive") > 0 ? [`${rowCount("inconclusive")} inconclusive`] : []),
@@ -224,6 +239,11 @@ export function formatConclusion(
   const findings = findingsOf(report);
   const scenarios = [...new Set(findings.map(({ scenario }) => scenario))].join(",");
   const hints = [
+    ...(report.load > BUSY_LOAD && report.rows.length > 0
+      ? [
+          `The machine was busy (a load average of ${report.load} for each core), which can hide a busy loop.`,
+        ]
+      : []),
     ...(findings.length > 0 ? [`To repeat only these scenarios, add: --only ${scenarios}`] : []),
     ...(openCommand === null || report.rows.length === 0
       ? []

@@ -12,15 +12,14 @@ const ISOLATION_US_MAX = 25 * SECOND_US;
 const RESUME_US = 3 * SECOND_US;
 
 export async function requireActivity(run: Run): Promise<void> {
-  const isActive = (): boolean => run.model.needsCluster(nowUs());
+  const isActive = (): boolean => run.models.some((model) => model.needsCluster(nowUs()));
   if (await run.until("waiting for the program's next request", isActive, RESUME_US)) return;
   throw new NotExercised("the program has no watch, and makes no regular calls; try --load");
 }
 
 export async function requireWatch(run: Run): Promise<void> {
-  const { watches } = run.model;
-  const isWatching = (): boolean => watches.subscriptions().length > 0;
-  const limitUs = watches.hasSubscribed ? RESUME_US : 0;
+  const isWatching = (): boolean => run.subscriptions().length > 0;
+  const limitUs = run.models.some(({ watches }) => watches.hasSubscribed) ? RESUME_US : 0;
   if (await run.until("waiting for a watch", isWatching, limitUs)) return;
   throw new NotExercised("the program has no watch");
 }
@@ -31,9 +30,13 @@ function requireNodes(run: Run, count: number): void {
 }
 
 /** Returns the nodes that the program depends on, starting with those that serve its watches. */
-function usedNodeIds({ model: { watches, traffic } }: Run): readonly number[] {
-  const watching = watches.subscriptions().map(({ nodeId }) => nodeId);
-  const all = new Set([...watching, traffic.lastNodeId, ...traffic.connectedNodeIds()]);
+function usedNodeIds(run: Run): readonly number[] {
+  const watching = run.subscriptions().map(({ nodeId }) => nodeId);
+  const others = run.models.flatMap(({ traffic }) => [
+    traffic.lastNodeId,
+    ...traffic.connectedNodeIds(),
+  ]);
+  const all = new Set([...watching, ...others]);
   return [...all].filter((nodeId) => nodeId !== 0);
 }
 
@@ -46,10 +49,10 @@ export const LEADER_CRASH: Script = {
     await requireActivity(run);
     const leaderId = run.leaderId();
     run.beginFault();
-    await run.cluster.crash(leaderId);
+    await run.crash(leaderId);
     await run.awaitQuorum();
     await run.probe();
-    await run.cluster.restart(leaderId);
+    await run.restart(leaderId);
     await run.recover();
   },
 };
@@ -61,17 +64,18 @@ export const NODE_DOWN: Script = {
   async play(run) {
     requireNodes(run, 3);
     await requireActivity(run);
+    const isStranded = (): boolean => run.models.some(({ traffic }) => traffic.hasMissedFailover);
     const done = new Set<number>();
     const next = (): number | undefined => usedNodeIds(run).find((nodeId) => !done.has(nodeId));
     for (let nodeId = next(); nodeId !== undefined && !run.isDecided; nodeId = next()) {
       done.add(nodeId);
       run.beginFault();
-      await run.cluster.crash(nodeId);
+      await run.crash(nodeId);
       await run.awaitQuorum();
       await run.probe();
-      await run.settle(() => run.model.traffic.hasMissedFailover);
-      const hasMissedFailover = run.model.traffic.hasMissedFailover;
-      await run.cluster.restart(nodeId);
+      await run.settle(isStranded);
+      const hasMissedFailover = isStranded();
+      await run.restart(nodeId);
       if (hasMissedFailover) break;
       await run.awaitAllNodes();
     }
@@ -97,21 +101,43 @@ export const ISOLATED_NODE: Script = {
   },
 };
 
+export const FROZEN_NODE: Script = {
+  name: "frozen-node",
+  title: "its node freezes",
+  description:
+    "Suspends the program's node, whose connections stay open, and changes a watched key.",
+  async play(run) {
+    requireNodes(run, 3);
+    await requireActivity(run);
+    const nodeId = usedNodeIds(run)[0]!;
+    run.beginFault();
+    await run.cluster.pause(nodeId);
+    await run.awaitQuorum();
+    await run.probe();
+    await run.settle(() => run.has("stuck-on-frozen-node"), run.recoveryUs + RESUME_US);
+    await run.cluster.resume(nodeId);
+    await run.recover();
+  },
+};
+
+/** Cuts all links between the nodes for a time, and waits for the program to recover. */
+export async function loseQuorum(run: Run, durationUs: number): Promise<void> {
+  requireNodes(run, 2);
+  await requireActivity(run);
+  run.beginFault();
+  await run.cluster.partition(run.nodeIds().map((nodeId) => [nodeId]));
+  await run.hold("the cluster has no quorum", durationUs);
+  await run.cluster.heal();
+  await run.awaitQuorum();
+  await run.probe();
+  await run.recover();
+}
+
 export const NO_QUORUM: Script = {
   name: "no-quorum",
   title: `no quorum for ${secondsText(NO_QUORUM_US)}`,
   description: "Cuts all links between the nodes, so that calls are rejected or time out.",
-  async play(run) {
-    requireNodes(run, 2);
-    await requireActivity(run);
-    run.beginFault();
-    await run.cluster.partition(run.nodeIds().map((nodeId) => [nodeId]));
-    await run.hold("the cluster has no quorum", NO_QUORUM_US);
-    await run.cluster.heal();
-    await run.awaitQuorum();
-    await run.probe();
-    await run.recover();
-  },
+  play: (run) => loseQuorum(run, NO_QUORUM_US),
 };
 
 export const CLUSTER_RESTART: Script = {
@@ -121,9 +147,9 @@ export const CLUSTER_RESTART: Script = {
   async play(run) {
     await requireActivity(run);
     run.beginFault();
-    await Promise.all(run.nodeIds().map(run.cluster.crash));
+    await Promise.all(run.nodeIds().map((nodeId) => run.crash(nodeId)));
     await run.hold("all nodes are down", SECOND_US);
-    await Promise.all(run.nodeIds().map(run.cluster.restart));
+    await Promise.all(run.nodeIds().map((nodeId) => run.restart(nodeId)));
     await run.awaitQuorum();
     await run.probe();
     await run.recover();

@@ -3,6 +3,7 @@ import { SECOND_US, secondsText } from "@raftarium/drill";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import { requireActivity, requireWatch } from "./cluster-failures.ts";
 import { NotExercised, type Script } from "./run.ts";
+import { sumOf } from "./subject.ts";
 
 /** Long enough for three of gRPC's reconnection attempts to fail, and shorter than most leases. */
 const DISCONNECT_US = 4 * SECOND_US;
@@ -35,20 +36,21 @@ export const COMPACTION: Script = {
   description: "Withholds changes from the program, compacts them, and resets its connections.",
   async play(run) {
     await requireWatch(run);
-    const { watches, traffic } = run.model;
-    const count = watches.compactionCount;
+    const compactions = (): number => sumOf(run.models, ({ watches }) => watches.compactionCount);
+    const reads = (): number => sumOf(run.models, ({ traffic }) => traffic.readCount);
+    const count = compactions();
     run.beginFault();
     await run.setFault("hold-responses");
     // A compaction keeps its own revision, so only the first of two changes is discarded.
     await run.change();
     await run.change();
     await run.cluster.compact();
-    const { readCount } = traffic;
+    const readCount = reads();
     await run.setFault("reset");
     await run.setFault("restore");
     await run.recover();
-    if (watches.compactionCount > count) return;
-    if (traffic.readCount === readCount) {
+    if (compactions() > count) return;
+    if (reads() === readCount) {
       throw new NotExercised("the program's watch resumed or ended without a compaction error");
     }
     run.remark = "the program read the keys again, so it received no compaction error";
@@ -61,14 +63,13 @@ export const WRITE_BEFORE_WATCH: Script = {
   description: "Restarts the program, and changes a key between its first read and its watch.",
   async play(run) {
     await requireWatch(run);
-    const former = run.model;
-    const ranges = former.watches
-      .subscriptions()
-      .filter(({ range }) => former.watches.lastReadOf(range) !== undefined);
+    const former = run.models;
+    const ranges = former.flatMap(({ watches }) =>
+      watches.subscriptions().filter(({ range }) => watches.lastReadOf(range) !== undefined),
+    );
     if (ranges.length === 0) throw new NotExercised("the program does not read what it watches");
     await run.restartProgram("hold-watches");
-    const { watches } = run.model;
-    const isHeld = (): boolean => watches.heldCount > 0;
+    const isHeld = (): boolean => run.models.some(({ watches }) => watches.heldCount > 0);
     const wasHeld = await run.until("waiting for a watch request", isHeld, WATCH_REQUEST_US_MAX);
     // The other watches of the program, and their reads, usually follow at once.
     await run.hold("holding the program's watch requests", SECOND_US / 2);
@@ -87,15 +88,17 @@ export const LOST_RESPONSE: Script = {
   title: "the response to a write is lost",
   description: "Lets a transaction commit, discards its response, and resets the connection.",
   async play(run) {
-    const { writes } = run.model;
-    const count = writes.lostCount;
-    const isExpected = nowUs() - writes.transactionAtUs < RECENT_US;
+    const startedUs = nowUs();
+    const lostAtUs = (): number => Math.max(...run.models.map(({ writes }) => writes.lostAtUs));
+    const isExpected = run.models.some(
+      ({ writes }) => startedUs - writes.transactionAtUs < RECENT_US,
+    );
     const limitUs = isExpected ? TRANSACTION_US_MAX : FIRST_TRANSACTION_US_MAX;
     await run.setFault("lose-txn-response");
-    if (!(await run.until("waiting for a transaction", () => writes.lostCount > count, limitUs))) {
+    if (!(await run.until("waiting for a transaction", () => lostAtUs() >= startedUs, limitUs))) {
       throw new NotExercised("the program sent no transaction");
     }
-    run.beginFault(writes.lostAtUs);
+    run.beginFault(lostAtUs());
     await run.setFault("restore");
     await run.probe();
     await run.hold("waiting for a retry of the transaction", RETRY_US);

@@ -1,6 +1,7 @@
 /** The scenarios in which the program loses its leases. */
 import { SECOND_US, renewalIntervalUs, secondsText, type Lease } from "@raftarium/drill";
 import { nowUs } from "@raftarium/app-playground/base/clock";
+import { loseQuorum, requireActivity } from "./cluster-failures.ts";
 import { NotExercised, type Run, type Script } from "./run.ts";
 
 /** The drill lets a lease with at most this TTL expire, and revokes a longer one. */
@@ -13,30 +14,37 @@ const PAST_TTL_US = 4 * SECOND_US;
 const INTERVAL_US_MAX = 60 * SECOND_US;
 const FIRST_RENEWAL_US_MAX = 30 * SECOND_US;
 
+/** The long outage exceeds the TTL by this much, which exhausts five attempts with a backoff. */
+const LONG_PAST_TTL_US = 35 * SECOND_US;
+
+const registrationsOf = (run: Run) => run.models.flatMap(({ leases }) => leases.registrations());
+const maintainedOf = (run: Run) => run.models.flatMap(({ leases }) => leases.maintained());
+
 /** Returns the leases whose loss the program can be expected to notice and repair. */
 function testableLeases(run: Run): readonly Lease[] {
-  const { leases } = run.model;
   const intervalUsMax = Math.max(INTERVAL_US_MAX, run.recoveryUs);
-  return leases.maintained().filter((lease) => {
-    const keys = leases.registrations().filter((each) => each.lease === lease);
-    const onlyWaits = keys.length > 0 && keys.every(({ isWaiting }) => isWaiting);
-    return !onlyWaits && renewalIntervalUs(lease) <= intervalUsMax;
-  });
+  return (run.active() ?? run.models)
+    .flatMap(({ leases }) => leases.maintained())
+    .filter((lease) => {
+      const keys = registrationsOf(run).filter((each) => each.lease === lease);
+      const onlyWaits = keys.length > 0 && keys.every(({ isWaiting }) => isWaiting);
+      return !onlyWaits && renewalIntervalUs(lease) <= intervalUsMax;
+    });
 }
 
 /** Returns the testable leases, after waiting for a first renewal. Throws if there are none. */
 async function requireLeases(run: Run): Promise<readonly Lease[]> {
-  const { leases } = run.model;
   const mayBeRenewed = ({ isUsed, renewalCount, grantedAtUs, ttlUs }: Lease): boolean =>
     isUsed && renewalCount === 0 && nowUs() - grantedAtUs < Math.min(ttlUs, FIRST_RENEWAL_US_MAX);
   const isKnown = (): boolean =>
-    testableLeases(run).length > 0 || !leases.leases().some(mayBeRenewed);
+    testableLeases(run).length > 0 ||
+    !run.models.some(({ leases }) => leases.leases().some(mayBeRenewed));
   await run.until("waiting for a lease to be renewed", isKnown, FIRST_RENEWAL_US_MAX);
   const testable = testableLeases(run);
   if (testable.length > 0) return testable;
-  const [maintained] = leases.maintained();
+  const [maintained] = maintainedOf(run);
   if (maintained === undefined) {
-    const hasKeys = leases.registrations().length > 0;
+    const hasKeys = registrationsOf(run).length > 0;
     throw new NotExercised(
       hasKeys ? "the program has not renewed its lease" : "the program has no leased key",
     );
@@ -51,8 +59,7 @@ async function requireLeases(run: Run): Promise<readonly Lease[]> {
 
 /** Returns the testable leases with which the program holds a lock. */
 function lockLeases(run: Run): readonly Lease[] {
-  const registrations = run.model.leases.registrations();
-  const held = registrations.filter(({ lock, isWaiting }) => lock !== null && !isWaiting);
+  const held = registrationsOf(run).filter(({ lock, isWaiting }) => lock !== null && !isWaiting);
   return testableLeases(run).filter((lease) => held.some((each) => each.lease === lease));
 }
 
@@ -87,14 +94,15 @@ export const CUT_OFF: Script = {
   name: "cut-off",
   title: "cut off past its lease",
   description:
-    "Drops the program's traffic until its leases have ended, and changes a watched key.",
+    "Drops the program's traffic for longer than its leases last, and changes a watched key.",
   async play(run) {
-    const hasWatch = run.model.watches.subscriptions().length > 0;
-    const leases = hasWatch ? testableLeases(run) : await requireLeases(run);
+    // A lease that is renewed rarely does not make the program active.
+    if (testableLeases(run).length === 0) await requireActivity(run);
+    const leases = testableLeases(run);
     const durationUs = expiredTtlUs(leases) + PAST_TTL_US;
     run.title = `cut off for ${secondsText(durationUs)}`;
     run.beginFault();
-    await run.setFault("cut");
+    await run.setFault("cut", run.active());
     await run.probe();
     await run.hold("the program is cut off", durationUs);
     await revokeRemaining(run, leases);
@@ -108,19 +116,37 @@ export const PAUSE: Script = {
   title: "paused while it holds a lock",
   description: "Suspends the program until it has lost its lock, and then lets it continue.",
   async play(run) {
-    const { leases } = run.model;
-    if (leases.locks().length === 0) throw new NotExercised("the program takes no lock");
+    if (run.models.every(({ leases }) => leases.locks().length === 0))
+      throw new NotExercised("the program takes no lock");
     await requireLeases(run);
     const isHeld = (): boolean => lockLeases(run).length > 0;
     await run.until("waiting for the program to hold a lock", isHeld, DEFAULT_TTL_US);
     const holding = lockLeases(run);
     if (holding.length === 0) throw new NotExercised("the program did not hold a lock");
     run.beginFault();
-    run.pauseProgram();
+    run.pauseProgram(run.active());
     const hasEnded = (): boolean => holding.every(({ end }) => end !== null);
     await run.until("the program is suspended", hasEnded, expiredTtlUs(holding) + SECOND_US);
     await revokeRemaining(run, holding);
     run.resumeProgram();
     await run.recover();
+  },
+};
+
+export const LONG_OUTAGE: Script = {
+  name: "long-outage",
+  title: "a long outage",
+  description: "Leaves the cluster without a quorum for long enough to exhaust limited retries.",
+  async play(run) {
+    const { outageMs, hasGivenUp } = run.settings;
+    if (hasGivenUp && outageMs === undefined) {
+      throw new NotExercised("the program has already given up after the loss of a lease");
+    }
+    const durationUs =
+      outageMs === undefined
+        ? expiredTtlUs(testableLeases(run)) + LONG_PAST_TTL_US
+        : outageMs * 1000;
+    run.title = `no quorum for ${secondsText(durationUs)}`;
+    await loseQuorum(run, durationUs);
   },
 };

@@ -66,8 +66,11 @@ export class Prober {
   readonly #created = new Set<string>();
   /** The values of keys that were rewritten, by range. A created key gets a value like theirs. */
   readonly #values = new Map<string, Uint8Array>();
+  readonly #value: Uint8Array | undefined;
 
-  constructor(transport: () => Transport) {
+  /** @param value the value of a created key, instead of one like those of its range. */
+  constructor(transport: () => Transport, value?: string) {
+    this.#value = value === undefined ? undefined : Buffer.from(value);
     this.#transport = transport;
   }
 
@@ -113,7 +116,7 @@ export class Prober {
     const key = keyBytes(name);
     const value = exists
       ? { key, ignoreValue: true, ignoreLease: true, prevKv: true }
-      : { key, value: this.#values.get(range.key) ?? PROBE_VALUE };
+      : { key, value: this.#value ?? this.#values.get(range.key) ?? PROBE_VALUE };
     const put = [{ request: { case: "requestPut" as const, value } }];
     // The default comparison is "version equals 0", which holds if the key does not exist.
     const compare = [{ key, targetUnion: { case: "version" as const, value: 0n } }];

@@ -13,7 +13,7 @@ const LEASE_ID = "1f";
 const AGENT = "orders/1.0";
 
 /** Returns a drill whose program has registered a key from the process `pid`. */
-function drillOf(pid = PID) {
+function drillOf(pid = PID, load = 0) {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const view = clusterOf([{ role: "leader", leaderId: 1 }, { leaderId: 1 }, { leaderId: 1 }]);
@@ -34,24 +34,44 @@ function drillOf(pid = PID) {
   };
   const playground = { cluster, stream, stopLiveFindings() {} } as unknown as Playground;
   const exit = vi.fn<Program["exit"]>(() => null);
+  const isRunning = vi.fn<Program["isRunning"]>(() => true);
   const signals = { restart: async () => {}, pause() {}, resume() {} };
-  const program: Program = { exit, pid: () => PID, pids: () => [DAEMON_PID], ...signals };
+  const program: Program = {
+    exit,
+    rootPids: () => [PID],
+    isRunning,
+    pids: () => [DAEMON_PID],
+    ...signals,
+  };
   const { signal } = new AbortController();
-  const drill = createDrill({ playground, program, progress() {}, signal, writesProbes: false });
+  const drill = createDrill({
+    playground,
+    program,
+    progress() {},
+    signal,
+    writesProbes: false,
+    hostLoad: () => load,
+  });
   const clientId = processClientId(pid);
   const report = (event: ClientEvent, id = clientId): void => {
     const body = { kind: "client-event", clientId: id, event } as const;
     listener!(view, [{ nodeId: 1, incarnation: 1, sequence: 1, timeUs: nowUs(), body }]);
   };
-  const register = (leaseId: string, id = clientId): void => {
-    const changes = [{ key: "services/a", rangeEnd: "", deletes: false, leaseId, valueDigest: "" }];
+  const register = (leaseId: string, id = clientId, key = "services/a"): void => {
+    const changes = [{ key, rangeEnd: "", deletes: false, leaseId, valueDigest: "" }];
     const result = { succeeded: true, revision: 2, response: "sent", inSession: false } as const;
     report({ kind: "lease-granted", leaseId, ttlSeconds: 60 }, id);
     report({ kind: "write", method: "put", changes, compared: [], digest: leaseId, ...result }, id);
     report({ kind: "lease-renewed", leaseId, ttlSeconds: 60 }, id);
   };
-  const client = { id: clientId, host: "127.0.0.1", agent: AGENT, pid, command: "" };
-  report({ kind: "connected", address: "127.0.0.1:50000", client });
+  /** Connects a process, and returns its client id. */
+  const connect = (own: number, program: { programPid?: number } = {}): string => {
+    const id = processClientId(own);
+    const client = { id, host: "127.0.0.1", agent: AGENT, pid: own, command: "", ...program };
+    report({ kind: "connected", address: `127.0.0.1:${own}`, client }, id);
+    return id;
+  };
+  connect(pid);
   register(LEASE_ID);
 
   const watchRef = { streamId: 1, watchId: "0" };
@@ -77,7 +97,7 @@ function drillOf(pid = PID) {
     await vi.advanceTimersByTimeAsync(120_000);
     return result;
   }
-  return { run, cluster, emitted, exit, report, register, watch, change };
+  return { run, cluster, emitted, exit, isRunning, connect, report, register, watch, change };
 }
 
 test("a scenario ends as soon as the program has recovered, and reports the outage", async () => {
@@ -188,4 +208,43 @@ test("a program may exit once it has lost its lease", async () => {
   const result = await run("lease-revoked", () => exit.mockReturnValue("exit code 1"));
   expect(result).toMatchObject({ status: "ok", findings: [], needsRestart: true });
   expect(result.reason).toContain("needs a supervisor");
+});
+
+test("a process continues the part of one that has exited, but not of one that is running", async () => {
+  for (const hasExited of [true, false]) {
+    const { run, isRunning, connect, register } = drillOf();
+    const result = await run("lease-revoked", () => {
+      isRunning.mockImplementation((pid) => !hasExited || pid !== PID);
+      register("2f", connect(DAEMON_PID), "services/b");
+    });
+    expect(result.status).toBe(hasExited ? "ok" : "fail");
+  }
+});
+
+test("the long outage is skipped once the program has given up after a lost lease", async () => {
+  const { run } = drillOf();
+  await run("lease-revoked");
+  const result = await run("long-outage");
+  expect(result.status).toBe("not-exercised");
+  expect(result.reason).toContain("already given up");
+});
+
+test.each([
+  [0.5, "ok"],
+  [4, "inconclusive"],
+])("retries after 12 ms at a load of %d are %s", async (load, status) => {
+  const { run, register, report } = drillOf(PID, load);
+  const repeated = { method: "Put", code: "ABORTED", count: 60, pauseUs: 12_000, idleUs: 0 };
+  const calls = {
+    kind: "calls",
+    durationUs: 1_000_000,
+    okCount: 0,
+    rejected: [],
+    repeated,
+  } as const;
+  const result = await run("lease-revoked", () => {
+    for (let second = 0; second < 6; second += 1) setTimeout(() => report(calls), second * 1000);
+    setTimeout(() => register("2f"), 6000);
+  });
+  expect(result.status).toBe(status);
 });

@@ -5,7 +5,9 @@ import {
   SEVERITIES,
   exitDefect,
   isDue,
+  rangeText,
   secondsText,
+  stretchedPauseUs,
   type ClientModel,
   type Concern,
   type Defect,
@@ -19,9 +21,10 @@ import { nowUs, sleep } from "@raftarium/app-playground/base/clock";
 import type { Cluster } from "@raftarium/app-playground/cluster/cluster";
 import { Canary } from "./canary.ts";
 import type { Prober, ProtectedKeys } from "./probes.ts";
-import type { DrillContext, Finding, Scenario, ScenarioResult } from "./scenario.ts";
+import { reservePort } from "./port-reservation.ts";
+import type { DrillContext, DrillSettings, Finding, Scenario, ScenarioResult } from "./scenario.ts";
 import { POLL_MS, waitUntilSteady } from "./startup.ts";
-import type { Subject } from "./subject.ts";
+import { sumOf, type Subject } from "./subject.ts";
 
 export interface Script extends Scenario {
   /** Injects the faults and waits for the program. The caller removes any faults that remain. */
@@ -34,6 +37,8 @@ export interface DrillState extends DrillContext {
   readonly prober: Prober;
   /** The ids of the concerns that became findings in earlier scenarios. */
   readonly known: Set<string>;
+  /** True once the program has exited or stayed unregistered because it lost a lease. */
+  hasGivenUp: boolean;
 }
 
 /** Ends a scenario that does not apply to the program. */
@@ -45,8 +50,6 @@ class ProgramExited extends Error {}
 const CLUSTER_US_MAX = 60 * SECOND_US;
 /** The program has recovered once it has had no concern for this long. */
 const SETTLED_US = 0.4 * SECOND_US;
-/** The drill waits for the renewal of a lease with at most this TTL before it moves on. */
-const CONFIRMED_TTL_US_MAX = 30 * SECOND_US;
 /** A wait may take this many times as long as planned if the host stalls. */
 const SLOWDOWN_MAX = 3;
 const LOAD_US_MAX = 10 * SECOND_US;
@@ -65,12 +68,12 @@ export class Run {
   readonly #findings = new Map<string, Finding>();
   readonly #doubts: Doubt[] = [];
   readonly #canary: Canary;
+  /** For each node that is down, the function that frees its port. */
+  readonly #reservations = new Map<number, () => Promise<void>>();
   #changeCount: number;
   #concerns: readonly Concern[] = [];
-  #model: ClientModel;
-  /** True if the program only polled when the scenario began. */
-  readonly #isPoller: boolean;
-  readonly #hadLease: boolean;
+  /** The processes that called on a schedule when the scenario began. */
+  readonly #scheduled: readonly ClientModel[];
   #faultAtUs = this.#startedUs;
   #outageUs: number | null = null;
   #sampledAtUs = 0;
@@ -79,22 +82,37 @@ export class Run {
   /** True while the program is being restarted on purpose. */
   #isRestarting = false;
 
-  constructor(state: DrillState, model: ClientModel, title: string) {
+  constructor(state: DrillState, title: string) {
     this.#state = state;
-    this.#model = model;
     this.title = title;
     this.cluster = state.playground.cluster;
+    for (const { loops } of this.models) loops.shortestPauseUs = Infinity;
     this.#canary = new Canary(this.cluster);
-    this.#changeCount = model.watches.changeCount;
+    this.#changeCount = this.changeCount();
     const recoveryUs = state.recoveryMs === undefined ? RECOVERY_US : state.recoveryMs * 1000;
     // A defect that is found during this scenario must not shorten its other waits.
     this.#waitPolicy = { recoveryUs, known: new Set(state.known) };
-    this.#hadLease = model.leases.maintained().length > 0;
-    this.#isPoller = !model.hasStreams && model.needsCluster(this.#startedUs);
+    this.#scheduled = this.models.filter(
+      ({ leases, traffic }) => traffic.isPoller || leases.maintained().length > 0,
+    );
   }
 
-  get model(): ClientModel {
-    return this.#model;
+  /** The models of the program's processes. */
+  get models(): readonly ClientModel[] {
+    return this.#state.subject.models();
+  }
+
+  get settings(): DrillSettings & Pick<DrillState, "hasGivenUp"> {
+    return this.#state;
+  }
+
+  subscriptions(): readonly (WatchedRange & { readonly nodeId: number })[] {
+    return this.models.flatMap(({ watches }) => watches.subscriptions());
+  }
+
+  /** Returns the number of changes that the program's processes had to learn about. */
+  changeCount(): number {
+    return sumOf(this.models, ({ watches }) => watches.changeCount);
   }
 
   get recoveryUs(): number {
@@ -121,7 +139,7 @@ export class Run {
   /** Marks the start of a failure, from which its outage is measured. */
   beginFault(atUs = nowUs()): void {
     this.#faultAtUs = atUs;
-    this.model.traffic.longestPauseUs = 0;
+    for (const { traffic } of this.models) traffic.longestPauseUs = 0;
   }
 
   /** Discards the measured outage, for a scenario in which nothing fails. */
@@ -129,18 +147,38 @@ export class Run {
     this.#outageUs = null;
   }
 
-  setFault(fault: ClientFaultAction): Promise<void> {
-    return this.#state.subject.setFault(fault);
+  /** Kills a node, and keeps its port from other programs until `restart`. */
+  async crash(nodeId: number): Promise<void> {
+    await this.cluster.crash(nodeId);
+    this.#reservations.set(nodeId, await reservePort(this.cluster.process(nodeId).address));
   }
 
-  pauseProgram(): void {
-    this.model.isSuspended = true;
-    this.#state.program.pause();
+  async restart(nodeId: number): Promise<void> {
+    await this.#reservations.get(nodeId)?.();
+    this.#reservations.delete(nodeId);
+    await this.cluster.restart(nodeId);
+  }
+
+  /** Returns the processes other than standbys, which then can take over. Undefined stands for all. */
+  active(): readonly ClientModel[] | undefined {
+    const active = this.models.filter(({ isStandby }) => !isStandby);
+    return active.length > 0 && active.length < this.models.length ? active : undefined;
+  }
+
+  setFault(fault: ClientFaultAction, models?: readonly ClientModel[]): Promise<void> {
+    return this.#state.subject.setFault(fault, models);
+  }
+
+  pauseProgram(models?: readonly ClientModel[]): void {
+    const { program, subject } = this.#state;
+    for (const model of models ?? this.models) model.isSuspended = true;
+    const pids = models?.map((model) => subject.identityOf(model).pid);
+    program.pause(pids?.includes(0) === true ? undefined : pids);
   }
 
   resumeProgram(): void {
     this.#state.program.resume();
-    this.model.isSuspended = false;
+    for (const model of this.models) model.isSuspended = false;
   }
 
   /** Restarts the program with a fault in place from its first call. */
@@ -151,9 +189,8 @@ export class Run {
     program.pause();
     await Promise.all([subject.setFault(fault), subject.revokeFormerLeases()]);
     program.resume();
-    const isConnected = (): boolean => subject.model() !== undefined;
+    const isConnected = (): boolean => this.models.length > 0;
     await this.require("the restarted program to connect", isConnected);
-    this.#model = subject.model()!;
     this.#changeCount = 0;
     this.#isRestarting = false;
   }
@@ -216,20 +253,27 @@ export class Run {
 
   /** Waits for a restarted program to finish its startup. */
   async awaitSteady(): Promise<void> {
-    await waitUntilSteady(this.#state, this.#state.subject, 0);
+    const startup = await waitUntilSteady(this.#state, this.#state.subject, 0);
+    if (startup.state === "not-ready") throw new Error(startup.problem.message);
     this.#assess();
   }
 
   /** Changes a key in each range. Returns the number of ranges in which that was possible. */
   async probe(
-    ranges: readonly WatchedRange[] = this.model.watches.subscriptions(),
-    { leases }: ClientModel = this.model,
+    ranges: readonly WatchedRange[] = this.subscriptions(),
+    models: readonly ClientModel[] = this.models,
   ): Promise<number> {
     const { prober, subject, writesProbes = true } = this.#state;
     if (!writesProbes) return 0;
-    const avoided: ProtectedKeys = { locks: leases.locks(), reserved: leases.reserved() };
+    const avoided: ProtectedKeys = {
+      locks: models.flatMap(({ leases }) => leases.locks()),
+      reserved: models.flatMap(({ leases }) => leases.reserved()),
+    };
+    const distinct = new Map(
+      ranges.map((each) => [JSON.stringify([each.range, each.noPut, each.noDelete]), each]),
+    );
     let count = 0;
-    for (const watched of ranges.slice(0, PROBED_RANGES_MAX)) {
+    for (const watched of [...distinct.values()].slice(0, PROBED_RANGES_MAX)) {
       const sentUs = nowUs();
       const probes = await prober.probe(watched, avoided).catch(async () => {
         // A leader change can fail the first attempt.
@@ -246,10 +290,9 @@ export class Run {
 
   /** Causes a change that the program must see, by a probe or by waiting for another writer. */
   async change(): Promise<void> {
-    const { watches } = this.model;
-    const count = watches.changeCount;
+    const count = this.changeCount();
     if ((await this.probe()) > 0) return;
-    const hasChanged = (): boolean => watches.changeCount > count;
+    const hasChanged = (): boolean => this.changeCount() > count;
     if (await this.until("waiting for a watched key to change", hasChanged, LOAD_US_MAX)) return;
     throw new NotExercised(
       "no watched key changed, and the drill wrote none; use --load to make changes",
@@ -257,19 +300,23 @@ export class Run {
   }
 
   /**
-   * Waits until the program has dealt with everything so far, or has run out of time to do so.
+   * Waits until the program is in its steady state again, or has run out of time to get there.
    *
    * @param isOver ends the wait early, as does `durationUsMax`.
+   * @param sinceUs the time since which the program must have shown that state.
    */
-  async settle(isOver: () => boolean = () => false, durationUsMax = Infinity): Promise<void> {
-    const sinceUs = nowUs();
+  async settle(
+    isOver: () => boolean = () => false,
+    durationUsMax = Infinity,
+    sinceUs = nowUs(),
+  ): Promise<void> {
     const { cluster } = this.#state.subject.detector;
     const startedUs = cluster.now.clockUs;
     let busyUs = startedUs - SETTLED_US / 2;
     let activity = "waiting for the program to recover";
     const isSettled = (): boolean => {
       const { clockUs } = cluster.now;
-      const awaited = this.#awaited(sinceUs, clockUs - startedUs);
+      const awaited = this.#awaited(sinceUs);
       if (awaited !== null) [busyUs, activity] = [clockUs, `waiting for ${awaited}`];
       if (nowUs() - this.#quorumAtUs > CLUSTER_US_MAX)
         throw new Error("the cluster lost its leader");
@@ -286,17 +333,21 @@ export class Run {
   /** Waits for the program to recover, and then verifies that new changes reach it. */
   async recover(): Promise<void> {
     await this.awaitQuorum();
+    const sinceUs = nowUs();
     await this.settle();
     const outageUs = this.#outageUs;
     // This probe comes last, because the read that it may cause would hide a skipped change.
-    if (!this.#isDamaged() && (await this.probe()) > 0) await this.settle();
+    if (!this.#isDamaged() && (await this.probe()) > 0)
+      await this.settle(undefined, Infinity, sinceUs);
     this.#outageUs = outageUs;
-    const { watches, traffic } = this.model;
-    if (watches.changeCount > this.#changeCount) return;
-    if (traffic.servedAtUs < this.#startedUs) {
+    const unwatched = this.models.flatMap(({ watches }) => watches.unwatched())[0];
+    if (unwatched !== undefined)
+      this.remark = `the program no longer watches ${rangeText(unwatched)}, but its reads find the changes`;
+    if (this.changeCount() > this.#changeCount) return;
+    if (this.models.every(({ traffic }) => traffic.servedAtUs < this.#startedUs)) {
       throw new NotExercised("no watched key changed, and the program made no call; try --load");
     }
-    if (watches.subscriptions().length > 0) {
+    if (this.subscriptions().length > 0) {
       this.remark = "no watched key changed, so its watches were not checked; try --load";
     }
   }
@@ -319,6 +370,7 @@ export class Run {
       stop = error;
     }
     const findings = [...this.#findings.values()];
+    this.#state.hasGivenUp ||= this.has("registration-lost");
     const verdict = this.#verdict(findings, stop);
     const isMeasured = verdict.status === "ok" || verdict.status === "warn";
     return {
@@ -341,6 +393,11 @@ export class Run {
       stop === null || stop instanceof NotExercised || stop instanceof ProgramExited;
     if (!isPlanned) return { status: "inconclusive", reason: ConnectError.from(stop).rawMessage };
     if (gap !== undefined) return { status: "inconclusive", reason: gap.reason };
+    const pauseUs = Math.min(...this.models.map(({ loops }) => loops.shortestPauseUs));
+    if (pauseUs < stretchedPauseUs(this.#state.hostLoad?.() ?? 0)) {
+      const reason = `the program kept repeating a request after ${Math.round(pauseUs / 1000)} ms, and the machine is too busy to tell whether it paused`;
+      return { status: "inconclusive", reason };
+    }
     if (findings.length > 0) return { status: "warn", reason: "" };
     const reason = stop instanceof NotExercised ? stop.message : this.#doubts[0]?.reason;
     return reason === undefined
@@ -354,50 +411,48 @@ export class Run {
   }
 
   /** Returns what the program has yet to do to show that it works, or null if there is nothing. */
-  #awaited(sinceUs: number, waitedUs: number): string | null {
+  #awaited(sinceUs: number): string | null {
     const [concern] = this.#concerns;
     if (concern !== undefined)
       return `${concern.awaited} (${Math.floor(concern.waitedUs / SECOND_US)} s)`;
-    const { leases, traffic, writes } = this.model;
-    if (writes.hasPendingReport) return "the program's next write";
+    if (this.models.some(({ writes }) => writes.hasPendingReport))
+      return "the program's next write";
     if (this.#isDamaged()) return null;
-    // A lease that is no longer renewed would otherwise expire during the next scenario.
-    const isReplacing = this.#hadLease && leases.maintained().length === 0;
-    const isUnconfirmed = leases.leases().some(({ isUsed, renewalCount, renewedAtUs, ttlUs }) => {
-      // A lease that replaces a renewed one has yet to show that it is renewed too.
-      const isDueNow = renewalCount > 0 ? renewedAtUs < sinceUs : isReplacing;
-      return isUsed && isDueNow && ttlUs <= CONFIRMED_TTL_US_MAX && waitedUs < 1.5 * ttlUs;
-    });
-    if (isUnconfirmed) return "the program to renew its lease";
-    if (!this.#isPoller || this.model.hasStreams || traffic.servedAtUs >= sinceUs) return null;
-    if (waitedUs < this.recoveryUs + traffic.usualPauseUs) return "the program's next request";
-    const reason = `the program had called regularly, but made no successful call for ${secondsText(waitedUs)}`;
-    this.#doubts.push({ about: "facts", reason });
-    return null;
+    return this.models.map((model) => model.unconfirmed(sinceUs)).find((it) => it !== null) ?? null;
   }
 
   /** Turns the concerns that are due into findings. Throws if the program has exited. */
   #assess(): void {
-    const { subject, program, known } = this.#state;
+    const { subject, program } = this.#state;
     subject.advance();
     if (subject.detector.cluster.hasQuorum) this.#quorumAtUs = nowUs();
     if (program.exit() !== null) throw new ProgramExited();
     if (this.#isRestarting) return;
-    const concerns = this.model.concerns(this.#waitPolicy);
-    this.#concerns = concerns.filter((concern) => !isDue(concern));
-    for (const concern of concerns.filter(isDue)) {
-      concern.dismiss();
-      if (concern.doubt === null) {
-        known.add(concern.id);
-        this.#report(concern.id, this.#withWaitNote(concern));
-      } else this.#doubts.push(concern.doubt);
-    }
+    this.#concerns = this.models.flatMap((model) => {
+      const concerns = model.concerns(this.#waitPolicy);
+      for (const concern of concerns.filter(isDue)) this.#decide(model, concern);
+      return concerns.filter((concern) => !isDue(concern));
+    });
     this.#sampleCpu();
     const { cluster } = subject.detector;
     const isWaiting =
       cluster.isServing && this.#concerns.some(({ waitedUs }) => waitedUs > SECOND_US);
     cluster.isOverloaded = isWaiting && this.#canary.isSlow();
     if (!cluster.isOverloaded) this.#responsiveAtUs = nowUs();
+  }
+
+  #decide(model: ClientModel, concern: Concern): void {
+    const { subject, known } = this.#state;
+    concern.dismiss();
+    if (concern.doubt !== null) this.#doubts.push(concern.doubt);
+    else if (concern.timeoutUs > 0 && this.models.length > 1 && subject.hasEnded(model)) {
+      const reason =
+        "one of the program's processes exited and was not replaced, which needs a supervisor";
+      this.#doubts.push({ about: "intent", reason });
+    } else {
+      known.add(concern.id);
+      this.#report(model, concern.id, this.#withWaitNote(concern));
+    }
   }
 
   #withWaitNote(concern: Concern): Defect {
@@ -413,48 +468,66 @@ export class Run {
     if (atUs - this.#sampledAtUs < SECOND_US) return;
     this.#sampledAtUs = atUs;
     const cpuMs = this.#state.program.cpuMs?.() ?? null;
-    const defect = cpuMs === null ? null : this.model.spin.add({ atUs, cpuUs: cpuMs * 1000 });
+    // The CPU time is that of the whole program, so the first process stands for it.
+    const [model] = this.models;
+    if (model === undefined || cpuMs === null) return;
+    const defect = model.spin.add({ atUs, cpuUs: cpuMs * 1000 });
     const isStuck =
       atUs - this.#quorumAtUs >= SPIN_US ||
       this.#concerns.some(({ waitedUs }) => waitedUs >= SPIN_US);
-    if (defect !== null && isStuck && !this.has("busy-loop")) this.#report("busy-loop ", defect);
+    if (defect !== null && isStuck && !this.has("busy-loop"))
+      this.#report(model, "busy-loop ", defect);
   }
 
-  #report(id: string, defect: Defect): void {
+  #report(model: ClientModel, id: string, defect: Defect): void {
     if (this.#findings.has(id)) return;
     const { subject, playground } = this.#state;
-    const finding = { ...this.model.findingOf(defect), clientId: subject.clientId() };
+    const finding = { ...model.findingOf(defect), clientId: subject.identityOf(model).id };
     playground.stream.emit(0, 1, { kind: "client-finding", finding });
     const { clientId: client, waitedUs, ...rest } = finding;
     this.#findings.set(id, { ...rest, kind: defect.kind, client, waitedMs: waitedUs / 1000 });
-    if (defect.kind === "stale-on-isolated-node") this.#outageUs = waitedUs;
+    if (["stale-on-isolated-node", "stuck-on-frozen-node"].includes(defect.kind))
+      this.#outageUs = waitedUs;
   }
 
   async #checkExit(): Promise<void> {
-    const { program, playground } = this.#state;
+    const { program, playground, subject } = this.#state;
     const [cause, atUs] = [program.exit()!, nowUs()];
+    // The other instances are still running.
+    const ended = this.models.filter((model) => subject.hasEnded(model));
+    const models = ended.length > 0 ? ended : this.models;
     await playground.stream.caughtUp();
     this.#outageUs = null;
     // A defect that needs no waiting may have been the program's last act.
-    for (const concern of this.model.concerns(this.#waitPolicy)) {
-      if (concern.timeoutUs === 0) this.#report(concern.id, concern);
+    for (const model of this.models) {
+      for (const concern of model.concerns(this.#waitPolicy)) {
+        if (concern.timeoutUs === 0) this.#decide(model, concern);
+      }
     }
-    const defect = exitDefect(this.model.leases, { cause, atUs, faultAtUs: this.#faultAtUs });
-    if (defect !== null) this.#report("exited", defect);
-    else
+    const defects = models.map(({ leases }) =>
+      exitDefect(leases, { cause, atUs, faultAtUs: this.#faultAtUs }),
+    );
+    if (defects.includes(null)) {
+      this.#state.hasGivenUp = true;
       this.remark = `the program exited (${cause}) after it lost its lease, which needs a supervisor`;
+    } else if (models.length > 0) this.#report(models[0]!, "exited", defects[0]!);
+    else this.#doubts.push({ about: "facts", reason: `the restarted program ended (${cause})` });
   }
 
   #measureOutage(): void {
-    const { watches, leases, traffic } = this.model;
-    const recoveredUs = Math.max(watches.deliveredAtUs, leases.restoredAtUs) - this.#faultAtUs;
-    const { usualPauseUs, longestPauseUs } = traffic;
-    // A pause between calls is an outage only for a program that calls on a schedule.
-    const isUnusual =
-      (this.#isPoller || this.#hadLease) && usualPauseUs > 0 && longestPauseUs > 1.5 * usualPauseUs;
-    const pauseUs = isUnusual ? Math.min(longestPauseUs, traffic.servedAtUs - this.#faultAtUs) : 0;
-    const outageUs = Math.max(recoveredUs, pauseUs, this.#outageUs ?? 0);
-    if (outageUs > 0) this.#outageUs = outageUs;
+    for (const model of this.models) {
+      const { watches, leases, traffic } = model;
+      const recoveredUs = Math.max(watches.deliveredAtUs, leases.restoredAtUs) - this.#faultAtUs;
+      const { usualPauseUs, longestPauseUs } = traffic;
+      // A pause between calls is an outage only for a program that calls on a schedule.
+      const isUnusual =
+        this.#scheduled.includes(model) && usualPauseUs > 0 && longestPauseUs > 1.5 * usualPauseUs;
+      const pauseUs = isUnusual
+        ? Math.min(longestPauseUs, traffic.servedAtUs - this.#faultAtUs)
+        : 0;
+      const outageUs = Math.max(recoveredUs, pauseUs, this.#outageUs ?? 0);
+      if (outageUs > 0) this.#outageUs = outageUs;
+    }
   }
 
   #isClusterReady(): boolean {
@@ -471,7 +544,11 @@ export class Run {
     await subject.setFault("restore");
     await this.cluster.heal();
     const down = this.cluster.processes().filter(({ health }) => health !== "running");
-    await Promise.all(down.map(({ nodeId }) => this.cluster.restart(nodeId)));
+    await Promise.all(
+      down.map(({ nodeId, health }) =>
+        health === "paused" ? this.cluster.resume(nodeId) : this.restart(nodeId),
+      ),
+    );
     await playground.stream.caughtUp();
     const deadlineUs = nowUs() + CLUSTER_US_MAX;
     for (subject.advance(); !this.#isClusterReady(); subject.advance()) {

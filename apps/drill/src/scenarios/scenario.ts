@@ -1,19 +1,22 @@
 /** The contract between the drill's run loop and its scenarios. */
 import type { FindingKind } from "@raftarium/drill";
 import type { Playground } from "@raftarium/app-playground/playground";
+import type { RejectedCalls } from "@raftarium/observer";
+import type { Problem } from "../process/hooks.ts";
 
 /** The program under test. The run loop owns its process. */
 export interface Program {
   /** Describes how the process ended, such as "exit code 1" or "SIGSEGV". Null while it runs. */
   exit(): string | null;
-  /** Returns the id of the process that was spawned last, or 0 before the first start. */
-  pid(): number;
+  /** Returns the id of the process that was spawned last for each instance. */
+  rootPids(): readonly number[];
+  isRunning(pid: number): boolean;
   /** Returns the ids of all of the program's processes, including daemons. */
   pids(): readonly number[];
   /** Stops the process if it is running, and starts it again. Resolves once it was spawned. */
   restart(): Promise<void>;
-  /** Suspends the process and its children with SIGSTOP. */
-  pause(): void;
+  /** Suspends these processes, or else all of the program's, with SIGSTOP. */
+  pause(pids?: readonly number[]): void;
   /** Continues the process and its children with SIGCONT. */
   resume(): void;
   /**
@@ -23,7 +26,25 @@ export interface Program {
   cpuMs?(): number | null;
 }
 
-export interface DrillContext {
+export interface User {
+  readonly name: string;
+  readonly password: string;
+}
+
+export interface DrillSettings {
+  /** How long the program may take to recover after a fault has ended. The default is 35 s. */
+  readonly recoveryMs?: number | undefined;
+  /** The length of the long outage. By default it depends on the program's leases. */
+  readonly outageMs?: number | undefined;
+  /** False if the drill must not write keys, so that all changes come from `--load`. */
+  readonly writesProbes?: boolean | undefined;
+  /** The value of a key that a probe creates. */
+  readonly probeValue?: string | undefined;
+  /** The program's user, if auth is enabled. */
+  readonly user?: User | undefined;
+}
+
+export interface DrillContext extends DrillSettings {
   /** A ready playground that runs at real time. */
   readonly playground: Playground;
   readonly program: Program;
@@ -31,10 +52,10 @@ export interface DrillContext {
   readonly progress: (text: string) => void;
   /** Aborts the drill. Pending calls then reject with the signal's reason. */
   readonly signal: AbortSignal;
-  /** How long the program may take to recover after a fault has ended. The default is 35 s. */
-  readonly recoveryMs?: number | undefined;
-  /** False if the drill must not write keys, so that all changes come from `--load`. */
-  readonly writesProbes?: boolean | undefined;
+  /** Waits until the program says that it is ready, or `signal` aborts. Resolves with null if it is. */
+  readonly awaitReady?: ((signal: AbortSignal) => Promise<Problem | null>) | undefined;
+  /** Returns the host's load average for each CPU core. */
+  readonly hostLoad?: () => number;
 }
 
 /** The program's use of the cluster, as the drill has learned it. Keys and ranges are display text. */
@@ -61,7 +82,9 @@ export interface Profile {
 export type Startup =
   | { readonly state: "steady"; readonly profile: Profile }
   | { readonly state: "exited"; readonly exit: string }
-  | { readonly state: "not-connected"; readonly waitedMs: number };
+  | { readonly state: "not-ready"; readonly problem: Problem }
+  /** `rejected` is the most frequent failure if the program called, but was never served. */
+  | { readonly state: "not-connected"; readonly rejected: RejectedCalls | undefined };
 
 export type { FindingKind };
 

@@ -32,12 +32,43 @@ function awaitsRenewal({ leases }: ClientModel, nowUs: number): boolean {
 }
 
 export async function waitUntilSteady(
+  context: DrillContext,
+  subject: Subject,
+  connectTimeoutMs: number,
+): Promise<Startup> {
+  await subject.revokeFormerLeases();
+  return (await waitUntilReady(context)) ?? learn(context, subject, connectTimeoutMs);
+}
+
+/** Returns null once the program is ready, or if it has no command that says so. */
+async function waitUntilReady({
+  awaitReady,
+  program,
+  progress,
+  signal,
+}: DrillContext): Promise<Startup | null> {
+  if (awaitReady === undefined) return null;
+  progress("waiting for the --ready command to succeed");
+  const ended = new AbortController();
+  const ready = awaitReady(AbortSignal.any([signal, ended.signal]));
+  try {
+    for (;;) {
+      const problem = await Promise.race([ready, sleep(POLL_MS)]);
+      const exit = program.exit();
+      if (exit !== null) return { state: "exited", exit };
+      if (problem !== undefined) return problem && { state: "not-ready", problem };
+    }
+  } finally {
+    ended.abort();
+  }
+}
+
+async function learn(
   { program, progress, signal }: DrillContext,
   subject: Subject,
   connectTimeoutMs: number,
 ): Promise<Startup> {
   const { cluster } = subject.detector;
-  await subject.revokeFormerLeases();
   subject.advance();
   const startedUs = cluster.now.clockUs;
   let connectedUs: number | null = null;
@@ -46,23 +77,31 @@ export async function waitUntilSteady(
   for (; ; await sleep(POLL_MS)) {
     signal.throwIfAborted();
     subject.advance();
-    const [exit, model, { clockUs, atUs }] = [program.exit(), subject.model(), cluster.now];
+    const [exit, models, { clockUs, atUs }] = [program.exit(), subject.models(), cluster.now];
     if (exit !== null) return { state: "exited", exit };
-    if (model === undefined) {
-      const waitedMs = (clockUs - startedUs) / 1000;
-      if (waitedMs >= connectTimeoutMs) return { state: "not-connected", waitedMs };
+    const [rejected] = models.flatMap(({ loops, wasServed }) =>
+      wasServed ? [] : (loops.rejections() ?? []),
+    );
+    const isServed = models.some(({ wasServed }) => wasServed);
+    const isLate = clockUs - startedUs >= connectTimeoutMs * 1000;
+    if (!isServed && (models.length === 0 || rejected !== undefined)) {
+      if (isLate) return { state: "not-connected", rejected };
       progress("waiting for the program to connect");
       continue;
     }
     connectedUs ??= clockUs;
     // A shape that recurs belongs to the program's routine, such as reopening a watch.
-    if (!shapes.has(shapeOf(model))) changedUs = clockUs;
-    shapes.add(shapeOf(model));
-    const quietUs = model.hasStreams ? QUIET_US : POLLER_QUIET_US;
+    const shape = models.map(shapeOf).join();
+    if (!shapes.has(shape)) changedUs = clockUs;
+    shapes.add(shape);
+    const quietUs = models.some(({ hasStreams }) => hasStreams) ? QUIET_US : POLLER_QUIET_US;
     const isSteady =
-      clockUs - changedUs >= quietUs && model.needsCluster(atUs) && !awaitsRenewal(model, atUs);
+      clockUs - changedUs >= quietUs &&
+      (isLate || models.length >= program.rootPids().length) &&
+      models.some((model) => model.needsCluster(atUs)) &&
+      !models.some((model) => awaitsRenewal(model, atUs));
     if (isSteady || clockUs - changedUs >= IDLE_US || clockUs - connectedUs >= STARTUP_US_MAX) {
-      return { state: "steady", profile: profileOf(model) };
+      return { state: "steady", profile: profileOf(models) };
     }
     progress("learning the program's watches, leases and locks");
   }

@@ -1,21 +1,38 @@
-/** Follows the program under test in the observations, as one client however many processes it has. */
+/**
+ * Follows the program under test in the observations. Processes that run at the same time are
+ * separate clients, and a process that follows one that has exited continues its part.
+ */
 import { Detector, keyText, rangeText, type ClientModel } from "@raftarium/drill";
 import type { ClientFaultAction } from "@raftarium/faults";
-import { processClientId, type ClientIdentity, type Observation } from "@raftarium/observer";
+import {
+  dropOldest,
+  processClientId,
+  type ClientIdentity,
+  type Observation,
+} from "@raftarium/observer";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import type { DrillContext, Profile } from "./scenario.ts";
 
-/** Limits the number of a program's clients, each of which needs its own fault. */
-const CLIENTS_MAX = 16;
+/** Limits the number of a program's models, each of which needs its own fault. */
+const MEMBERS_MAX = 16;
+const CLIENTS_MAX = 256;
+
+/** One of the program's concurrent processes, together with its predecessors. */
+interface Member {
+  readonly modelId: string;
+  /** The identity of the latest process. */
+  identity: ClientIdentity;
+}
 
 export class Subject {
   readonly detector = new Detector();
   readonly #context: Pick<DrillContext, "playground" | "program">;
-  /** The process whose clients are in `#clients`. */
-  #pid = 0;
-  /** The identities under which the nodes know the program. A daemon has its own. */
-  readonly #clients = new Map<string, ClientIdentity>();
-  /** The models of earlier processes, whose leases may still exist. */
+  /** The instances to which `#members` belong. */
+  #rootPids: readonly number[] = [];
+  #members: Member[] = [];
+  /** The member of each client of the program. It is null if the nodes could not tell which it is. */
+  readonly #byClientId = new Map<string, Member | null>();
+  /** The models of earlier starts, whose leases may still exist. */
   #formerIds: string[] = [];
   readonly #faulty = new Set<string>();
   #isClosed = false;
@@ -29,45 +46,56 @@ export class Subject {
     });
   }
 
-  /** Returns the model of the current process, or undefined if it has made no call. */
-  model(): ClientModel | undefined {
-    return this.detector.client(this.#modelId());
+  /** Returns the models of the processes that have made a call since the program was last started. */
+  models(): readonly ClientModel[] {
+    return this.#currentMembers().flatMap(({ modelId }) => this.detector.client(modelId) ?? []);
   }
 
-  /** Returns the id under which the web UI shows the program. */
-  clientId(): string {
-    const id = this.#modelId();
-    return this.#clients.has(id) ? id : (this.#clients.keys().next().value ?? id);
+  /** Returns the identity of a model's latest process, under whose id the web UI shows it. */
+  identityOf(model: ClientModel): ClientIdentity {
+    return this.#members.find(({ modelId }) => modelId === model.id)?.identity ?? model.identity!;
+  }
+
+  /** Returns true if a model's process has exited, and no other process has continued its part. */
+  hasEnded(model: ClientModel): boolean {
+    const { pid } = this.identityOf(model);
+    return pid !== 0 && !this.#context.program.isRunning(pid);
   }
 
   advance(): void {
     this.detector.advance(this.#context.playground.stream.view(), nowUs());
   }
 
-  /** Sets a fault on all of the program's clients, or ends it on all that had one. */
-  async setFault(fault: ClientFaultAction): Promise<void> {
+  /**
+   * Sets a fault, or ends all faults.
+   *
+   * @param models the processes that get the fault. By default these are all, including later ones.
+   */
+  async setFault(fault: ClientFaultAction, models?: readonly ClientModel[]): Promise<void> {
     const { cluster } = this.#context.playground;
-    const ids =
-      fault === "restore" ? [...this.#faulty] : [this.#modelId(), ...this.#clients.keys()];
+    const own = (models ?? this.models()).map((model) => this.identityOf(model).id);
+    const unknown = [...this.#byClientId]
+      .filter(([id]) => !id.startsWith("pid-"))
+      .map(([id]) => id);
+    const all =
+      models === undefined ? [...own, ...unknown, ...this.#rootPids.map(processClientId)] : own;
+    const ids = fault === "restore" ? [...this.#faulty] : all;
     if (fault === "restore") this.#faulty.clear();
     else if (fault !== "reset") for (const id of ids) this.#faulty.add(id);
     await Promise.all([...new Set(ids)].map((id) => cluster.setClientFault(id, fault)));
   }
 
-  /** Revokes the leases of earlier processes, whose locks would delay the current one. */
+  /** Revokes the leases of earlier processes, whose locks would delay the current ones. */
   async revokeFormerLeases(): Promise<void> {
     const { cluster, stream } = this.#context.playground;
     await stream.caughtUp();
-    this.#modelId();
+    // A lease may have expired in the meantime, or a new process may have adopted it.
+    const adopted = new Set(
+      this.models().flatMap(({ leases }) => leases.leases().map(({ leaseId }) => leaseId)),
+    );
     const leases = this.#formerIds.flatMap((id) => this.detector.client(id)?.leases.leases() ?? []);
     for (const id of this.#formerIds) this.detector.forget(id);
     this.#formerIds = [];
-    // A lease may have expired in the meantime, or the new process may have adopted it.
-    const adopted = new Set(
-      this.model()
-        ?.leases.leases()
-        .map(({ leaseId }) => leaseId),
-    );
     const former = leases.filter(({ leaseId }) => !adopted.has(leaseId));
     await Promise.allSettled(former.map(({ leaseId }) => cluster.revokeLease(leaseId)));
   }
@@ -76,53 +104,100 @@ export class Subject {
     this.#isClosed = true;
   }
 
-  /** Returns the id of the current process's model, after noticing a restart. */
-  #modelId(): string {
-    const pid = this.#context.program.pid();
-    if (pid !== this.#pid) {
-      this.#formerIds.push(processClientId(this.#pid));
-      this.#clients.clear();
-      this.#pid = pid;
-      this.detector.pinnedId = processClientId(pid);
+  /** Returns the members, after noticing a restart. */
+  #currentMembers(): readonly Member[] {
+    const rootPids = this.#context.program.rootPids();
+    if (rootPids.join() !== this.#rootPids.join()) {
+      this.#formerIds.push(...this.#members.map(({ modelId }) => modelId));
+      this.#byClientId.clear();
+      [this.#members, this.#rootPids] = [[], rootPids];
     }
-    return processClientId(pid);
+    return this.#members;
   }
 
   #attribute(observation: Observation): Observation {
-    const { body } = observation;
+    const { body, timeUs } = observation;
     if (body.kind !== "client-event") return observation;
-    const clientId = this.#modelId();
-    if (body.event.kind === "connected" && this.#isNewClient(body.event.client)) {
-      this.#clients.set(body.clientId, body.event.client);
+    const [{ clientId, event }, members] = [body, this.#currentMembers()];
+    if (
+      event.kind === "connected" &&
+      !this.#byClientId.has(clientId) &&
+      this.#isProgram(event.client)
+    ) {
+      this.#byClientId.set(clientId, this.#memberFor(event.client));
+      dropOldest(this.#byClientId, CLIENTS_MAX);
     }
-    if (body.clientId === clientId || !this.#clients.has(body.clientId)) return observation;
-    return { ...observation, body: { ...body, clientId } };
+    const member = this.#byClientId.get(clientId);
+    if (member === undefined) return observation;
+    // Short-lived processes must not displace one that keeps calling.
+    this.#byClientId.delete(clientId);
+    this.#byClientId.set(clientId, member);
+    if (member !== null) return { ...observation, body: { ...body, clientId: member.modelId } };
+    if (["write", "read", "watch-created"].includes(event.kind)) {
+      const now = { ...this.detector.cluster.now, atUs: timeUs };
+      for (const { modelId } of members)
+        this.detector.client(modelId)?.gap(["watch", "read", "write"], now);
+    }
+    return observation;
   }
 
-  #isNewClient({ id, pid, agent }: ClientIdentity): boolean {
-    if (this.#pid === 0 || this.#clients.has(id) || this.#clients.size >= CLIENTS_MAX) return false;
-    if (pid !== 0) return pid === this.#pid || this.#context.program.pids().includes(pid);
+  #isProgram({ pid, programPid = pid, agent }: ClientIdentity): boolean {
+    if (this.#rootPids.length === 0) return false;
+    if (pid !== 0)
+      return this.#rootPids.includes(programPid) || this.#context.program.pids().includes(pid);
     // Where the nodes cannot find any process, every client counts as the program. If only one
     // search has failed, the user agent decides.
-    const known = [...this.#clients.values()];
+    const known = this.#members.map(({ identity }) => identity);
     return known.every((each) => each.pid === 0) || known.some((each) => each.agent === agent);
+  }
+
+  #memberFor(identity: ClientIdentity): Member | null {
+    const members = this.#members;
+    const alike = members.filter((each) => each.identity.agent === identity.agent);
+    if (identity.pid === 0 && members.length > 0)
+      return alike.length > 1 ? null : (alike[0] ?? members[0]!);
+    const predecessor = alike.find(({ identity: { pid, programPid } }) => {
+      return (
+        pid === 0 || (programPid === identity.programPid && !this.#context.program.isRunning(pid))
+      );
+    });
+    if (predecessor !== undefined) return Object.assign(predecessor, { identity });
+    if (members.length >= MEMBERS_MAX) return members.at(-1)!;
+    const member = { modelId: `program ${identity.id} ${this.#rootPids.join()}`, identity };
+    members.push(member);
+    this.detector.pinnedIds.add(member.modelId);
+    return member;
   }
 }
 
-export function profileOf(model: ClientModel): Profile {
-  const { agents, language, watches, leases, traffic, writes } = model;
-  const registrations = leases.registrations();
+export function profileOf(models: readonly ClientModel[]): Profile {
+  const distinct = (of: (model: ClientModel) => readonly string[]): string[] => [
+    ...new Set(models.flatMap(of)),
+  ];
   return {
-    agents: [...agents],
-    language,
-    watches: [...new Set(watches.subscriptions().map(({ range }) => rangeText(range)))],
-    leases: leases.leases().map((lease) => ({
-      ttlMs: lease.ttlUs / 1000,
-      isRenewed: lease.renewalCount > 0,
-      keys: registrations.filter((each) => each.lease === lease).map(({ key }) => keyText(key)),
-    })),
-    locks: leases.locks().map(({ key }) => keyText(key.replace(/\/$/u, ""))),
-    readCount: traffic.readCount,
-    writeCount: writes.writeCount,
+    agents: distinct(({ agents }) => [...agents]),
+    language: models.find(({ language }) => language !== null)?.language ?? null,
+    watches: distinct(({ watches }) =>
+      watches.subscriptions().map(({ range }) => rangeText(range)),
+    ),
+    leases: models.flatMap(({ leases }) =>
+      leases.leases().map((lease) => ({
+        ttlMs: lease.ttlUs / 1000,
+        isRenewed: lease.renewalCount > 0,
+        keys: leases
+          .registrations()
+          .filter((each) => each.lease === lease)
+          .map(({ key }) => keyText(key)),
+      })),
+    ),
+    locks: distinct(({ leases }) =>
+      leases.locks().map(({ key }) => keyText(key.replace(/\/$/u, ""))),
+    ),
+    readCount: sumOf(models, ({ traffic }) => traffic.readCount),
+    writeCount: sumOf(models, ({ writes }) => writes.writeCount),
   };
+}
+
+export function sumOf(models: readonly ClientModel[], of: (model: ClientModel) => number): number {
+  return models.reduce((sum, model) => sum + of(model), 0);
 }

@@ -298,18 +298,23 @@ test("a storm of compacted watches is counted exactly, and few of them are repor
 });
 
 /** Forwards a port to a node from a grandchild process, which is then the client of the node. */
-async function startRelay(address: string): Promise<{ id: string; url: string }> {
+async function startRelay(
+  address: string,
+): Promise<{ id: string; programId: string; url: string }> {
   const relay = `
     const net = require("node:net");
     const server = net.createServer((client) => {
       const node = net.connect(${address.split(":")[1]}, "127.0.0.1");
       require("node:stream").pipeline(client, node, client, () => {});
-    }).listen(0, "127.0.0.1", () => console.log(String(server.address().port)));
+    }).listen(0, "127.0.0.1", () => console.log(server.address().port + " " + process.pid));
     process.stdin.on("end", () => process.exit()).resume();`;
   const child = spawn("sh", ["-c", '"$0" -e "$1"; exit', process.execPath, relay]);
   onTestFinished(() => void child.stdin.end());
-  const [port] = (await once(child.stdout, "data")) as [Buffer];
-  return { id: processClientId(child.pid!), url: `http://127.0.0.1:${Number(String(port))}` };
+  const [port, pid] = String((await once(child.stdout, "data"))[0])
+    .split(" ")
+    .map(Number);
+  const [id, programId] = [processClientId(pid!), processClientId(child.pid!)];
+  return { id, programId, url: `http://127.0.0.1:${port}` };
 }
 
 test("a process that is cut off gets no ping or handshake answered, even by a restarted node", async ({
@@ -318,7 +323,7 @@ test("a process that is cut off gets no ping or handshake answered, even by a re
   skip(!["linux", "darwin"].includes(process.platform), "it requires Linux or macOS");
   const { cluster } = playground;
   const nodeId = followerId();
-  const { id, url } = await startRelay(cluster.process(nodeId).address);
+  const { id, programId, url } = await startRelay(cluster.process(nodeId).address);
   const answers: string[] = [];
   const connect = (name: string) => {
     const session = connectHttp2(url).on("error", () => {});
@@ -337,16 +342,29 @@ test("a process that is cut off gets no ping or handshake answered, even by a re
   await cluster.setClientFault("relay", "restore");
   await expect.poll(() => answers.toSorted()).toEqual(["idle", "new", "ping"]);
 
-  await cluster.setClientFault("relay", "refuse");
+  // A fault of the program that started the process applies too.
+  await cluster.setClientFault(programId, "refuse");
   await cluster.crash(nodeId);
   await cluster.restart(nodeId);
   const read = () => fetch(`${url}/v3/kv/range`, { method: "POST", body: '{"key":"YQ=="}' });
   await expect(read()).rejects.toThrow("fetch failed");
-  await cluster.setClientFault("relay", "restore");
+  await cluster.setClientFault(programId, "restore");
   await expect.poll(async () => (await read()).status).toBe(200);
   await expect
     .poll(() => clientById(playground.stream.view(), id))
     .toMatchObject({ name: "relay", command: "node", connections: [{ nodeId }] });
+});
+
+test("a request that HTTP/2 refuses as malformed is counted", async () => {
+  const session = connectHttp2(`http://${playground.cluster.process(followerId()).address}`);
+  onTestFinished(() => session.destroy());
+  session
+    .request({ ":method": "POST", ":authority": "#initially=[a;b]" })
+    .on("error", () => {})
+    .end();
+  await expect
+    .poll(() => playground.stream.view().clients?.flatMap(({ rejected }) => rejected))
+    .toContainEqual({ method: "HTTP/2", code: "PROTOCOL_ERROR", count: 1 });
 });
 
 test("a fault of an unknown client is rejected with the known ids", async () => {

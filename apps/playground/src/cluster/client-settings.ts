@@ -1,6 +1,6 @@
 /** Holds the names and faults of clients, and sends the faults to the nodes' client gates. */
 import { validateAction, type ClientFaultAction } from "@raftarium/faults";
-import type { ClientSettings, Observation } from "@raftarium/observer";
+import { clientById, faultIdsOf, type ClientSettings, type Observation } from "@raftarium/observer";
 import { awaitNodeCall, failedPrecondition, invalidArgument } from "../base/errors.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import type { Connections } from "./connections.ts";
@@ -68,9 +68,11 @@ export function createClientSettings(parts: ClientSettingsParts) {
   function endLoss({ nodeId, body }: Observation): void {
     if (body.kind !== "client-event") return;
     if (body.event.kind !== "write" || body.event.response !== "lost") return;
-    const settings = byId.get(body.clientId);
-    if (settings?.fault !== "lose-response" && settings?.fault !== "lose-txn-response") return;
-    store({ clientId: settings.clientId, name: settings.name });
+    const losing = faultIdsOf(clientById(stream.view(), body.clientId) ?? { id: body.clientId })
+      .flatMap((id) => byId.get(id) ?? [])
+      .filter(({ fault }) => fault === "lose-response" || fault === "lose-txn-response");
+    if (losing.length === 0) return;
+    for (const { clientId, name } of losing) store({ clientId, name });
     // The reporting node resets the connection when it learns that the fault has ended. It learns
     // that last, so that no other node loses the response to the client's retry.
     const others = nodeIds().filter((each) => each !== nodeId);

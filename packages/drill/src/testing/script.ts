@@ -7,6 +7,7 @@ import {
   type KeyChange,
   type KeySpan,
   type ObservationBody,
+  type RepeatedCalls,
 } from "@raftarium/observer";
 import { cut, health, killed, links, nodeView, running } from "@raftarium/observer/testing";
 import type { ClientModel } from "../client.ts";
@@ -107,6 +108,10 @@ export class Script {
     this.emit(nodeId, killed);
   }
 
+  freeze(nodeId: number): void {
+    this.emit(nodeId, health("paused"));
+  }
+
   restart(nodeId: number): void {
     this.#incarnations.set(nodeId, (this.#incarnations.get(nodeId) ?? 1) + 1);
     this.emit(nodeId, health("running"));
@@ -179,6 +184,23 @@ export class Script {
 
   expire(leaseId: string): void {
     this.emit(1, { kind: "leases-changed", leases: [], otherCount: 0, expired: [leaseId] });
+  }
+
+  /** Reports one second in which the client repeated a request after pauses of `pauseMs`. */
+  repeats(count: number, pauseMs: number, changes: Partial<RepeatedCalls> = {}): void {
+    this.wait(1);
+    const repeated = {
+      method: "Put",
+      code: "UNAVAILABLE",
+      count,
+      pauseUs: pauseMs * 1000,
+      idleUs: 0,
+      ...changes,
+    };
+    const rejected =
+      repeated.code === "" ? [] : [{ method: repeated.method, code: repeated.code, count }];
+    const okCount = rejected.length === 0 ? count : 0;
+    this.event({ kind: "calls", durationUs: SECOND_US, okCount, rejected, repeated });
   }
 
   /** Reports one second of calls, which all succeed or are all rejected with `code`. */

@@ -18,8 +18,9 @@ export class ClientConnection {
   readonly socket: GatedSocket;
   /** The node's port. */
   readonly localPort: number;
-  /** Null until the client's process or user agent is known. */
-  clientId: string | null = null;
+  readonly acceptedMs = performance.now();
+  /** The client's id and that of its program. Empty until its process or user agent is known. */
+  ids: readonly string[] = [];
   client: Client | null = null;
   /** The search for the client's process, once it has started. */
   lookup: Promise<ClientProcess | null> | null = null;
@@ -34,8 +35,8 @@ export class ClientConnection {
   #settledListeners: (() => void)[] = [];
   readonly #faultListeners = new Set<() => void>();
 
-  constructor(socket: Socket) {
-    this.socket = new GatedSocket(socket);
+  constructor(socket: Socket, tcp: Socket) {
+    this.socket = new GatedSocket(socket, tcp);
     this.#tcp = socket;
     this.localPort = socket.localPort ?? 0;
     // This precedes the listener that closes the calls, which ask why they were closed.
@@ -77,7 +78,8 @@ export class ClientConnection {
   }
 
   onClose(listener: () => void): void {
-    this.#tcp.once("close", listener);
+    if (this.isClosed) listener();
+    else this.#tcp.once("close", listener);
   }
 
   /** Silences the connection for good. The caller resets it later. */

@@ -12,15 +12,16 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { DescMethod, DescService } from "@bufbuild/protobuf";
 import { toStatusError } from "@raftarium/grpc";
 import type { BidiStreamCall, Call, Respond, ServiceHandlers } from "@raftarium/grpc";
-import { agentClientId, processClientId } from "@raftarium/observer";
-import type { ClientFault, ClientSettings, ObservationBody } from "@raftarium/observer";
+import { MALFORMED_CALL, agentClientId, faultIdsOf, processClientId } from "@raftarium/observer";
+import type { ClientFault, ClientSettings, ClientView, ObservationBody } from "@raftarium/observer";
 import { FORWARDED_HEADER, PLAYGROUND_AGENT } from "@raftarium/protocol/headers";
 import { clientOf, setClientId } from "../rpc/client-info.ts";
 import { ClientConnection, type Client } from "./connection.ts";
 import { ProcessLookup, type ClientProcess } from "./process-lookup.ts";
+import { scanForProtocolError } from "./protocol-errors.ts";
 import { ClientReporter } from "./reporter.ts";
 import { codeOf, tapStream } from "./stream-calls.ts";
-import { tapResponse } from "./unary-calls.ts";
+import { subjectOf, tapResponse } from "./unary-calls.ts";
 
 /**
  * A restarted node must not serve a client that is cut off, so calls wait this long for the
@@ -42,9 +43,9 @@ export class ClientGate {
   /** The open connections, by `Caller.peer`. */
   readonly #connections = new Map<string, ClientConnection>();
   readonly #reporters = new Map<string, ClientReporter>();
-  #faults = new Map<string | null, ClientFault | undefined>();
-  /** For each client that has just lost a response, the function that resets that connection. */
-  readonly #losses = new Map<string, () => void>();
+  #faults = new Map<string, ClientFault | undefined>();
+  /** For each client that has just lost a response, its connection and the function that resets it. */
+  readonly #losses = new Map<string, readonly [ClientConnection, () => void]>();
   readonly #configured: Promise<void>;
   #onConfigured!: () => void;
   #streamCount = 0;
@@ -55,9 +56,16 @@ export class ClientGate {
     setTimeout(this.#onConfigured, FIRST_SETTINGS_MS_MAX).unref();
   }
 
-  /** Returns the stream that the node's servers use instead of the socket. */
-  accept(socket: Socket): Duplex {
-    const connection = new ClientConnection(socket);
+  /**
+   * Returns the stream that the node's servers use instead of the socket.
+   *
+   * @param tcp the connection below `socket` if that is a TLS socket.
+   */
+  accept(socket: Socket, tcp = socket): Duplex {
+    const connection = new ClientConnection(socket, tcp);
+    connection.socket.onResponse = scanForProtocolError(
+      () => void this.#reportMalformed(connection),
+    );
     const peer = `${connection.socket.remoteAddress}:${connection.socket.remotePort}`;
     this.#connections.set(peer, connection);
     socket.once("close", () => {
@@ -76,8 +84,9 @@ export class ClientGate {
     const faulty = clients.filter(({ fault }) => fault !== undefined);
     this.#faults = new Map(faulty.map(({ clientId, fault }) => [clientId, fault]));
     this.#onConfigured();
-    for (const [clientId, reset] of this.#losses) if (!this.#isLosing(clientId)) reset();
-    const identified = [...this.#connections.values()].filter(({ clientId }) => clientId !== null);
+    for (const [connection, reset] of this.#losses.values())
+      if (!this.#isLosing(connection)) reset();
+    const identified = [...this.#connections.values()].filter(({ ids }) => ids.length > 0);
     for (const connection of identified) this.#applyFault(connection);
     if (this.#faults.size > 0) await this.#identifyAll(() => {});
   }
@@ -85,7 +94,7 @@ export class ClientGate {
   /** Resets the open connections of a client. */
   reset(clientId: string): Promise<void> {
     return this.#identifyAll((connection) => {
-      if (connection.clientId === clientId) connection.reset();
+      if (connection.ids.includes(clientId)) connection.reset();
     });
   }
 
@@ -106,8 +115,12 @@ export class ClientGate {
       caller.header(FORWARDED_HEADER) !== undefined;
     const connection = isExempt ? undefined : this.#connections.get(caller.peer);
     if (connection === undefined) return handle(call, done);
+    // The search for the process is the node's delay, and not a pause of the client.
+    const arrivedMs = connection.client === null ? connection.acceptedMs : performance.now();
     const serve = (client: Client): void => {
       setClientId(caller, client.identity.id);
+      const subject = method.methodKind === "unary" ? subjectOf(call.request) : "";
+      client.reporter.attempt(method.name, subject, arrivedMs);
       this.#serve(method, handle, call, done, connection, client);
     };
     if (connection.client !== null && connection.fault !== "cut") return serve(connection.client);
@@ -125,7 +138,7 @@ export class ClientGate {
     const isNamed = ownClientNameOf(caller.header("user-agent") ?? "") !== undefined;
     void Promise.all([isNamed ? null : this.#findProcess(connection), this.#configured]).then(
       ([found]) => {
-        if (!connection.isClosed) serveUnlessCut(this.#clientOf(connection, found, call));
+        if (!connection.isClosed) serveUnlessCut(this.#clientOf(connection, found, clientOf(call)));
       },
     );
   }
@@ -149,7 +162,7 @@ export class ClientGate {
       }
     }
     const respond: Respond<unknown> = (error, response) => {
-      reporter.count(method.name, codeOf(error));
+      reporter.count(method.name, codeOf(error), subjectOf(call.request));
       if (error === null) {
         const lose = this.#losses.has(id) ? null : () => this.#loseResponse(id, connection);
         tapResponse({ method, call, response, connection, reporter, lose });
@@ -163,8 +176,20 @@ export class ClientGate {
     }
   }
 
-  #isLosing(clientId: string): boolean {
-    return this.#faults.get(clientId)?.startsWith("lose-") === true;
+  /** Counts a request that never became a call, because HTTP/2 itself refused it. */
+  async #reportMalformed(connection: ClientConnection): Promise<void> {
+    const { remoteAddress, remotePort } = connection.socket;
+    const peer = { address: `${remoteAddress}:${remotePort}`, agent: "" };
+    const { reporter } = this.#clientOf(connection, await this.#findProcess(connection), peer);
+    reporter.count(MALFORMED_CALL, "PROTOCOL_ERROR");
+  }
+
+  #faultOf({ ids }: ClientConnection): ClientFault | null {
+    return ids.map((id) => this.#faults.get(id)).find((fault) => fault !== undefined) ?? null;
+  }
+
+  #isLosing(connection: ClientConnection): boolean {
+    return this.#faultOf(connection)?.startsWith("lose-") === true;
   }
 
   /**
@@ -176,18 +201,18 @@ export class ClientGate {
     const reset = (): void => {
       clearTimeout(timer);
       this.#losses.delete(clientId);
-      if (this.#isLosing(clientId)) this.#faults.delete(clientId);
+      if (this.#isLosing(connection)) for (const id of connection.ids) this.#faults.delete(id);
       connection.reset();
       for (const each of this.#connections.values()) {
-        if (each.clientId === clientId) this.#applyFault(each);
+        if (each.ids.some((id) => connection.ids.includes(id))) this.#applyFault(each);
       }
     };
     const timer = setTimeout(reset, LOST_RESPONSE_MS_MAX).unref();
-    this.#losses.set(clientId, reset);
+    this.#losses.set(clientId, [connection, reset]);
   }
 
   #applyFault(connection: ClientConnection): void {
-    connection.setFault(this.#faults.get(connection.clientId) ?? null);
+    connection.setFault(this.#faultOf(connection));
   }
 
   /**
@@ -207,7 +232,7 @@ export class ClientGate {
     const isOpen = (): boolean => !connection.isClosed;
     return (connection.lookup ??= this.#lookup.find({ ...ports, isOpen }).then((found) => {
       if (found !== null) {
-        connection.clientId = processClientId(found.pid);
+        connection.ids = faultIdsOf({ ...found, id: processClientId(found.pid) });
         this.#applyFault(connection);
       }
       return found;
@@ -215,12 +240,16 @@ export class ClientGate {
   }
 
   /** Returns the connection's client. For its first call, identifies and reports the client. */
-  #clientOf(connection: ClientConnection, found: ClientProcess | null, call: Call): Client {
+  #clientOf(
+    connection: ClientConnection,
+    found: ClientProcess | null,
+    { address, agent }: ClientView,
+  ): Client {
     if (connection.client !== null) return connection.client;
-    const { address, agent } = clientOf(call);
     const host = address.slice(0, address.lastIndexOf(":"));
-    const id = (connection.clientId ??= ownClientNameOf(agent) ?? agentClientId(host, agent));
-    const identity = { id, host, agent, pid: found?.pid ?? 0, command: found?.command ?? "" };
+    const id = connection.ids[0] ?? ownClientNameOf(agent) ?? agentClientId(host, agent);
+    if (connection.ids.length === 0) connection.ids = [id];
+    const identity = { id, host, agent, pid: 0, command: "", ...found };
     const reporter = this.#reporterOf(id);
     connection.client = { identity, reporter };
     this.#applyFault(connection);

@@ -18,7 +18,10 @@ const ignore = (): void => undefined;
 export class GatedSocket extends Duplex {
   readonly remoteAddress: string;
   readonly remotePort: number;
+  /** Sees the bytes that the node sends. */
+  onResponse: (bytes: Buffer) => void = ignore;
   readonly #socket: Socket;
+  readonly #tcp: Socket;
   #flow: Flow = "both";
   #requests: Buffer[] = [];
   #requestBytes = 0;
@@ -27,9 +30,11 @@ export class GatedSocket extends Duplex {
   /** The callback of the write or the end that waits until responses pass again. */
   #blocked: Done | null = null;
 
-  constructor(socket: Socket) {
+  /** @param tcp the connection below `socket` if that is a TLS socket, which cannot be reset. */
+  constructor(socket: Socket, tcp: Socket) {
     super({ allowHalfOpen: false });
     this.#socket = socket;
+    this.#tcp = tcp;
     this.remoteAddress = socket.remoteAddress ?? "unknown";
     this.remotePort = socket.remotePort ?? 0;
     socket.on("data", (bytes: Buffer) => this.#receive(bytes));
@@ -62,7 +67,7 @@ export class GatedSocket extends Duplex {
     if (socket.destroyed) return;
     // A socket that is shutting down cannot be reset.
     if (socket.writableEnded) socket.destroy();
-    else socket.resetAndDestroy();
+    else this.#tcp.resetAndDestroy();
   }
 
   /** The HTTP/1.1 server calls this, as on a socket. */
@@ -96,6 +101,7 @@ export class GatedSocket extends Duplex {
 
   override _writev(writes: { chunk: Buffer }[], done: Done): void {
     const chunks = writes.map(({ chunk }) => chunk);
+    for (const chunk of chunks) this.onResponse(chunk);
     if (this.#flow === "both") {
       // A failed write closes the socket, which closes this stream.
       this.#socket.write(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks), () => done());

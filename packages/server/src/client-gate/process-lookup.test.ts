@@ -28,13 +28,13 @@ describe.each([
   ["/proc", new ProcTables(), process.platform === "linux"],
   ["lsof", LSOF_TABLES, hasLsof],
 ])("with %s", (name, tables, isAvailable) => {
-  test("a client is its process, or the playground's child above it", async ({ skip }) => {
+  test("a client is its own process, and names the playground's child", async ({ skip }) => {
     skip(!isAvailable && process.env["CI"] !== "true", `${name} is not available`);
     const { ports, shellPid, pid } = await connectFromGrandchild();
     const find = (playgroundPid: number, client = ports.client) =>
       new ProcessLookup(playgroundPid, tables).find({ ...ports, client });
     expect(await find(-1)).toMatchObject({ pid });
-    expect(await find(process.pid)).toMatchObject({ pid: shellPid });
+    expect(await find(process.pid)).toMatchObject({ pid, programPid: shellPid });
     expect(await find(pid)).toBeNull();
     expect(await find(-1, 1)).toBeNull();
   });

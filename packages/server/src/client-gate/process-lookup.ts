@@ -12,6 +12,8 @@ import { setImmediate } from "node:timers/promises";
 export interface ClientProcess {
   readonly pid: number;
   readonly command: string;
+  /** The child of the playground that is among the process's ancestors, if there is one. */
+  readonly programPid?: number;
 }
 
 /** The ports of a connection, by which its client is found. */
@@ -48,10 +50,7 @@ export class ProcessLookup {
     this.#tables = tables;
   }
 
-  /**
-   * Returns the client's process or, if a child of the playground is among its ancestors, that child.
-   * Returns null if the process is unknown or is the playground, which runs several clients.
-   */
+  /** Returns null if the process is unknown or is the playground, which runs several clients. */
   find(ports: Ports): Promise<ClientProcess | null> {
     const tables = this.#tables;
     if (tables === null) return Promise.resolve(null);
@@ -81,15 +80,16 @@ export class ProcessLookup {
   ): ClientProcess | null {
     const own = pid === undefined || pid === this.#playgroundPid ? undefined : describe(pid);
     if (own === undefined) return null;
+    const found = { pid: own.pid, command: own.command };
     // A process whose parent has exited is still in the process group of its program.
     for (let entry of [own, describe(own.groupPid)]) {
       for (let depth = 0; entry !== undefined && depth < ANCESTORS_MAX; depth += 1) {
         if (entry.parentPid === this.#playgroundPid)
-          return { pid: entry.pid, command: own.command };
+          return entry.pid === own.pid ? found : { ...found, programPid: entry.pid };
         entry = describe(entry.parentPid);
       }
     }
-    return { pid: own.pid, command: own.command };
+    return found;
   }
 }
 

@@ -49,3 +49,17 @@ test("frequent updates are merged, and the latest value of each is reported", ()
   expect(reported.flat().length).toBeLessThan(200);
   expect(vi.getTimerCount()).toBe(0);
 });
+
+test("the pause between a response and the same request is reported, however slow the response is", () => {
+  for (let count = 0; count < 10; count += 1) {
+    reporter.attempt("Put", "a");
+    reporter.attempt("Put", `other ${count}`);
+    vi.advanceTimersByTime(50);
+    reporter.count("Put", "UNAVAILABLE", "a");
+    reporter.count("Put", "UNAVAILABLE", `other ${count}`);
+    vi.advanceTimersByTime(count === 3 ? 200 : 2);
+  }
+  vi.advanceTimersByTime(1000);
+  const repeated = { method: "Put", code: "UNAVAILABLE", count: 9, pauseUs: 2000, idleUs: 200_000 };
+  expect(events).toMatchObject([{ kind: "calls", repeated }]);
+});

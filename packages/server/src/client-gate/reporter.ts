@@ -3,6 +3,7 @@
  * that a reader never mistakes an omitted event for one that did not happen.
  */
 import type { ClientEvent, ClientEventClass, RejectedCalls } from "@raftarium/observer";
+import { RepeatTimer } from "./repeats.ts";
 
 /** The token bucket of each class of events. */
 export const EVENT_BURST = 500;
@@ -44,6 +45,7 @@ export class ClientReporter {
   readonly #buckets = new Map<ClientEventClass, TokenBucket>();
   readonly #omitted = new Map<ClientEventClass, number>();
   readonly #rejected = new Map<string, Omit<RejectedCalls, "count"> & { count: number }>();
+  readonly #repeats = new RepeatTimer();
   #okCount = 0;
   #countTimer: NodeJS.Timeout | null = null;
   #countingSinceMs = 0;
@@ -71,9 +73,15 @@ export class ClientReporter {
     this.#startCounting();
   }
 
+  /** Records the arrival of a call. `subject` distinguishes the requests of one method. */
+  attempt(method: string, subject = "", atMs = performance.now()): void {
+    this.#repeats.attempted(method, subject, atMs);
+  }
+
   /** Counts an answered call. `code` is null if the call succeeded. */
-  count(method: string, code: string | null): void {
+  count(method: string, code: string | null, subject = ""): void {
     this.#startCounting();
+    this.#repeats.responded(method, subject, code, performance.now());
     if (code === null) this.#okCount += 1;
     else {
       const key = `${method} ${code}`;
@@ -120,7 +128,9 @@ export class ClientReporter {
     if (this.#okCount > 0 || this.#rejected.size > 0) {
       const durationUs = Math.round((performance.now() - this.#countingSinceMs) * 1000);
       const rejected = [...this.#rejected.values()];
-      this.report({ kind: "calls", durationUs, okCount: this.#okCount, rejected });
+      const repeated = this.#repeats.take();
+      const counts = { durationUs, okCount: this.#okCount, rejected };
+      this.report({ kind: "calls", ...counts, ...(repeated !== undefined && { repeated }) });
     }
     for (const [eventClass, count] of this.#omitted) {
       if (count > 0) this.report({ kind: "omitted", eventClass, count });

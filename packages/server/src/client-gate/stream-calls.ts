@@ -16,7 +16,8 @@ import type { RangeRequest, WatchCreateRequest, WatchRequest } from "@raftarium/
 import type { WatchTap } from "../services/watch.ts";
 import type { ClientConnection } from "./connection.ts";
 import type { ClientReporter } from "./reporter.ts";
-import { isReportable, reportRead, spanOf, summarizeRange } from "./unary-calls.ts";
+import { isReportable, spanOf } from "./key-spans.ts";
+import { emptySummary, reportRead, summarizeRange } from "./reads.ts";
 
 type Stream = BidiStreamCall<unknown, unknown>;
 
@@ -83,7 +84,11 @@ class TappedStream implements Stream {
   }
 
   onRequest(listener: (request: unknown) => void): void {
-    this.call.onRequest(listener);
+    const { method, reporter } = this.context;
+    this.call.onRequest((request) => {
+      reporter.attempt(method.name);
+      listener(request);
+    });
   }
 
   onRequestsEnd(listener: () => void): void {
@@ -123,18 +128,14 @@ class TappedKeepAlive extends TappedStream {
 }
 
 class TappedRangeStream extends TappedStream {
-  #summary = { revision: 0, more: false };
+  readonly #summary = emptySummary();
 
   override write(response: unknown, onSent?: () => void): boolean {
     // The only field of the message is a part of a RangeResponse.
     const reader = new BinaryReader(encodeResponse(this.context.method.output, response as never));
     while (reader.pos < reader.len) {
       reader.tag();
-      const { revision, more } = summarizeRange(reader.bytes());
-      this.#summary = {
-        revision: revision || this.#summary.revision,
-        more: more || this.#summary.more,
-      };
+      summarizeRange(reader.bytes(), this.request as unknown as RangeRequest, this.#summary);
     }
     return super.write(response, onSent);
   }

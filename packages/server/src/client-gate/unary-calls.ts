@@ -2,11 +2,10 @@
 import { createHash } from "node:crypto";
 import { fromBinary } from "@bufbuild/protobuf";
 import type { DescMessage, DescMethod, MessageShape } from "@bufbuild/protobuf";
-import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
-import { Chunks, encodeRequest, encodeResponse, viewAsBuffer, type Call } from "@raftarium/grpc";
+import { Chunks, encodeRequest, encodeResponse, type Call } from "@raftarium/grpc";
 import type { ClientEvent, ClientEventOf, KeyChange, KeySpan } from "@raftarium/observer";
 import { Election } from "@raftarium/protocol/election";
-import { KV, Lease, ResponseHeaderSchema } from "@raftarium/protocol/etcd";
+import { KV, Lease } from "@raftarium/protocol/etcd";
 import type {
   DeleteRangeRequest,
   LeaseRevokeRequest,
@@ -19,14 +18,12 @@ import { SESSION_HEADER } from "@raftarium/protocol/headers";
 import { Lock } from "@raftarium/protocol/lock";
 import { RenewalService } from "@raftarium/protocol/machine";
 import type { ClientConnection } from "./connection.ts";
+import { KEY_BYTES_MAX, isReportable, nameOf, spanOf } from "./key-spans.ts";
+import { reportRead, summarizeDecoded, summarizeRange, type RangeSummary } from "./reads.ts";
 import type { ClientReporter } from "./reporter.ts";
 
-/** The event of a call with a longer key, or with more keys in total, is omitted. */
-const KEY_BYTES_MAX = 1024;
-const EVENT_KEY_BYTES_MAX = 16 * 1024;
 /** The events of a larger response are omitted, because decoding it would stall the node. */
 const DECODED_BYTES_MAX = 1024 * 1024;
-const NO_END = new Uint8Array(0);
 
 export interface AnsweredCall {
   readonly method: DescMethod;
@@ -44,8 +41,9 @@ export function tapResponse(answered: AnsweredCall): void {
   const { method, call, response, connection, reporter } = answered;
   if (method === KV.method.range) {
     if (call.cancelled) return;
-    const summary = summarizeRange(encodeResponse(method.output, response as never));
-    return reportRead(answered, call.request as RangeRequest, summary);
+    const request = call.request as RangeRequest;
+    const summary = summarizeRange(encodeResponse(method.output, response as never), request);
+    return reportRead(answered, request, summary);
   }
   if (method === KV.method.put || method === KV.method.deleteRange || method === KV.method.txn) {
     return tapWrite(answered);
@@ -59,19 +57,15 @@ export function tapResponse(answered: AnsweredCall): void {
   });
 }
 
-export function spanOf(range: { key: Uint8Array; rangeEnd?: Uint8Array }): KeySpan {
-  return { key: nameOf(range.key), rangeEnd: nameOf(range.rangeEnd ?? NO_END) };
-}
-
-export function isReportable(spans: readonly KeySpan[]): boolean {
-  const lengths = spans.flatMap(({ key, rangeEnd }) => [key.length, rangeEnd.length]);
-  const total = lengths.reduce((sum, length) => sum + length, 0);
-  return total <= EVENT_KEY_BYTES_MAX && lengths.every((length) => length <= KEY_BYTES_MAX);
-}
-
-/** Returns one character for each byte, and just enough of a long key to show that it is too long. */
-function nameOf(key: Uint8Array): string {
-  return viewAsBuffer(key).toString("latin1", 0, KEY_BYTES_MAX + 1);
+/** Returns what a request is about, by which a repeat of it is recognized: its key or its lease. */
+export function subjectOf(request: unknown): string {
+  const { key, name, ID, compare, success } = request as Partial<
+    Pick<TxnRequest, "compare" | "success"> & { key: unknown; name: unknown; ID: bigint }
+  >;
+  const bytes = key ?? name ?? compare?.[0]?.key;
+  if (bytes instanceof Uint8Array) return nameOf(bytes);
+  const operation = success?.[0]?.request.value;
+  return operation === undefined ? String(ID ?? "") : subjectOf(operation);
 }
 
 function digestOf(bytes: Uint8Array): string {
@@ -80,44 +74,6 @@ function digestOf(bytes: Uint8Array): string {
 
 function decode<D extends DescMessage>(desc: D, response: unknown): MessageShape<D> {
   return fromBinary(desc, encodeResponse(desc, response as never));
-}
-
-export interface RangeSummary {
-  readonly revision: number;
-  readonly more: boolean;
-}
-
-/** Reads the header and `more` of an encoded RangeResponse, and skips its keys and values. */
-export function summarizeRange(encoded: Uint8Array): RangeSummary {
-  const { header, more } = KV.method.range.output.field;
-  const summary = { revision: 0, more: false };
-  for (const reader = new BinaryReader(encoded); reader.pos < reader.len;) {
-    const [number, type] = reader.tag();
-    if (number === more.number) summary.more = reader.bool();
-    else if (type === WireType.Varint) reader.uint64();
-    else if (number !== header.number) reader.bytes();
-    else summary.revision = Number(fromBinary(ResponseHeaderSchema, reader.bytes()).revision);
-  }
-  return summary;
-}
-
-export function reportRead(
-  { connection, reporter }: Pick<AnsweredCall, "connection" | "reporter">,
-  request: RangeRequest,
-  summary: RangeSummary,
-): void {
-  const { serializable, keysOnly, countOnly } = request;
-  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
-  const filters = [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision];
-  const partial = summary.more || keysOnly || countOnly || filters.some((bound) => bound > 0n);
-  const revision = request.revision > 0n ? Number(request.revision) : summary.revision;
-  const range = spanOf(request);
-  connection.whenDelivered(() => {
-    if (!isReportable([range])) reporter.omit("read");
-    else if (reporter.admits("read")) {
-      reporter.report({ kind: "read", range, revision, serializable, partial });
-    }
-  });
 }
 
 /** The effects of a committed write. */
@@ -198,8 +154,7 @@ function effectsOf(
       } else if (op.case === "requestTxn" && result?.case === "responseTxn") {
         txn(op.value, result.value);
       } else if (op.case === "requestRange" && result?.case === "responseRange") {
-        const { header, more } = result.value;
-        onRead(op.value, { revision: Number(header?.revision ?? 0n) || effects.revision, more });
+        onRead(op.value, summarizeDecoded(result.value, effects.revision));
       }
     });
   };

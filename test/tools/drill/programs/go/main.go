@@ -4,6 +4,8 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"log"
 	"os"
@@ -29,18 +31,27 @@ func main() {
 	if len(os.Args) > 1 {
 		bug = os.Args[1]
 	}
-	client, err := clientv3.New(clientv3.Config{
-		Endpoints:            strings.Split(os.Getenv("ETCD_ENDPOINTS"), ","),
-		DialKeepAliveTime:    10 * time.Second,
-		DialKeepAliveTimeout: requestTimeout,
-		Logger:               zap.NewNop(),
-	})
+	client, err := clientv3.New(configure())
 	if err != nil {
 		log.Fatal(err)
 	}
 	go repeat("registration", client, register)
 	go repeat("lock", client, lead)
 	repeat("watch", client, cache)
+}
+
+// configure follows etcdctl's environment variables for TLS and auth.
+func configure() clientv3.Config {
+	config := clientv3.Config{Endpoints: strings.Split(os.Getenv("ETCD_ENDPOINTS"), ","), Logger: zap.NewNop()}
+	config.Username, config.Password, _ = strings.Cut(os.Getenv("ETCDCTL_USER"), ":")
+	if bug != "stuck-on-frozen-node" {
+		config.DialKeepAliveTime, config.DialKeepAliveTimeout = 10*time.Second, requestTimeout
+	}
+	if authority, err := os.ReadFile(os.Getenv("ETCDCTL_CACERT")); err == nil {
+		config.TLS = &tls.Config{RootCAs: x509.NewCertPool()}
+		config.TLS.RootCAs.AppendCertsFromPEM(authority)
+	}
+	return config
 }
 
 func repeat(name string, client *clientv3.Client, task func(*clientv3.Client) error) {

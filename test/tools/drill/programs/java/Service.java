@@ -6,6 +6,7 @@ import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +30,12 @@ public class Service {
         Arrays.stream(System.getenv("ETCD_ENDPOINTS").split(","))
             .map(endpoint -> "http://" + endpoint)
             .toArray(String[]::new);
-    client = Client.builder().endpoints(endpoints).build();
+    client =
+        Client.builder()
+            .endpoints(endpoints)
+            .keepaliveTime(Duration.ofSeconds(10))
+            .keepaliveTimeout(Duration.ofSeconds(REQUEST_TIMEOUT_SECONDS))
+            .build();
     new Thread(() -> repeat("registration", Service::register)).start();
     repeat("watch", Service::cache);
   }

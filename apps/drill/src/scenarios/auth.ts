@@ -1,0 +1,43 @@
+/** Enables auth for `--user`, and defines the scenario in which the program's tokens expire. */
+import { randomUUID } from "node:crypto";
+import { createClient } from "@connectrpc/connect";
+import type { Cluster } from "@raftarium/app-playground/cluster/cluster";
+import { Auth } from "@raftarium/protocol/etcd";
+import { requireActivity } from "./cluster-failures.ts";
+import { NotExercised, type Script } from "./run.ts";
+import type { User } from "./scenario.ts";
+
+const ROOT = "root";
+const CALL_OPTIONS = { timeoutMs: 30_000 };
+
+const authOf = (cluster: Cluster) => createClient(Auth, cluster.route(null).transport);
+
+/** Creates the user with full access, and enables auth. */
+export async function enableAuth(cluster: Cluster, user: User): Promise<void> {
+  const auth = authOf(cluster);
+  const users = user.name === ROOT ? [user] : [user, { name: ROOT, password: randomUUID() }];
+  await auth.roleAdd({ name: ROOT }, CALL_OPTIONS);
+  for (const { name, password } of users) {
+    await auth.userAdd({ name, password }, CALL_OPTIONS);
+    await auth.userGrantRole({ user: name, role: ROOT }, CALL_OPTIONS);
+  }
+  await auth.authEnable({}, CALL_OPTIONS);
+}
+
+export const TOKEN_EXPIRED: Script = {
+  name: "token-expired",
+  title: "its auth token expires",
+  description: "Invalidates the program's auth tokens, and resets its connections. Needs --user.",
+  async play(run) {
+    const { user } = run.settings;
+    if (user === undefined) throw new NotExercised("auth is not enabled; use --user");
+    await requireActivity(run);
+    run.beginFault();
+    // Setting the same password again makes the nodes reject older tokens as they reject expired ones.
+    await authOf(run.cluster).userChangePassword(user, CALL_OPTIONS);
+    // An open stream outlives its token, so the program meets the expiry when it reconnects.
+    await run.setFault("reset");
+    await run.probe();
+    await run.recover();
+  },
+};

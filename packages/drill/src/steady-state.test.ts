@@ -1,0 +1,254 @@
+/** Tests that a client must return to its steady state after a failure, and stay there. */
+import { describe, expect, test } from "vitest";
+import { singleKey } from "./keys.ts";
+import { CONFIG, Script, put } from "./testing/script.ts";
+
+const [OLD, NEW, RIVAL] = ["694d7a1b2c3d4e01", "694d7a1b2c3d4e02", "694d7a1b2c3d4e00"];
+const KEY = "services/orders/1";
+
+function renewFor(script: Script, leaseId: string, seconds: number): void {
+  for (let second = 0; second < seconds; second += 2) {
+    script.wait(2);
+    script.renew(leaseId);
+  }
+}
+
+function registered(key = KEY, isLock = false): Script {
+  const script = new Script();
+  script.register(key, OLD, { isLock });
+  renewFor(script, OLD, 4);
+  return script;
+}
+
+function fail(script: Script, seconds = 4): void {
+  script.setFault("refuse");
+  script.wait(seconds);
+  script.setFault();
+}
+
+describe("a registered key", () => {
+  test.each([
+    [
+      "revokes its lease",
+      (script: Script) => script.event({ kind: "lease-revoked", leaseId: OLD }),
+    ],
+    ["deletes it", (script: Script) => script.write([{ ...put(KEY), deletes: true }])],
+  ])("must return if the client %s before it has recovered, but not afterwards", (_title, end) => {
+    for (const hasRecovered of [false, true]) {
+      const script = registered();
+      fail(script);
+      if (hasRecovered) renewFor(script, OLD, 4);
+      else script.wait(4);
+      end(script);
+      expect(script.kindsAfter(40)).toEqual(hasRecovered ? [] : ["registration-lost"]);
+    }
+  });
+
+  test("may be revoked by a steady client, even if the leader's list reports that first", () => {
+    const script = registered();
+    script.revoke(OLD);
+    script.event({ kind: "lease-revoked", leaseId: OLD });
+    expect(script.concerns()).toEqual([]);
+  });
+
+  function restored(): Script {
+    const script = registered();
+    script.revoke(OLD);
+    script.register(KEY, NEW);
+    return script;
+  }
+
+  test("is confirmed only once it has lasted for longer than its TTL", () => {
+    const script = restored();
+    const sinceUs = script.nowUs;
+    renewFor(script, NEW, 10);
+    expect(script.model.unconfirmed(sinceUs)).toBe(`${KEY} to last for its TTL`);
+    script.wait(1);
+    expect(script.model.unconfirmed(sinceUs)).toBeNull();
+  });
+
+  test.each([0, 2])("is lost if its new lease is renewed for only %i s", (seconds) => {
+    const script = restored();
+    renewFor(script, NEW, seconds);
+    script.wait(10);
+    script.expire(NEW);
+    expect(script.kindsAfter(36)).toEqual(["registration-lost"]);
+  });
+
+  test("is lost if a late cleanup deletes its successor", () => {
+    const script = restored();
+    renewFor(script, NEW, 4);
+    script.write([{ ...put(KEY), deletes: true }]);
+    expect(script.kindsAfter(36)).toEqual(["registration-lost"]);
+  });
+
+  test("is lost if it keeps returning on leases that are never renewed", () => {
+    const script = restored();
+    script.wait(10);
+    script.expire(NEW);
+    expect(script.kindsAfter(1)).toEqual([]);
+    script.register(KEY, RIVAL);
+    script.wait(10);
+    script.expire(RIVAL);
+    expect(script.findings()).toMatchObject([
+      { summary: expect.stringContaining("keeps expiring") },
+    ]);
+  });
+});
+
+describe("a watched range", () => {
+  test("must be watched again if the client cancels its watch because of a failure", () => {
+    for (const wasSatisfied of [false, true]) {
+      const script = new Script();
+      const watch = script.watch();
+      fail(script);
+      if (wasSatisfied) watch.send(script.probe());
+      watch.end("client");
+      script.wait(5);
+      script.probe();
+      expect(script.kindsAfter(36)).toEqual(wasSatisfied ? [] : ["watch-not-resumed"]);
+    }
+  });
+
+  test.each([
+    ["no key", undefined, 1],
+    ["other keys", { key: "config/", rangeEnd: "config/a\0" }, 1],
+    ["the changed key", { key: "config/", rangeEnd: "config/b\0" }, 0],
+  ])(
+    "is not covered by a partial read, except for what it returned: %s",
+    (_title, returned, count) => {
+      const script = new Script();
+      script.watch().end("closed", "reset");
+      const read = { range: CONFIG, revision: script.probe("config/b"), serializable: false };
+      script.event({ kind: "read", ...read, partial: true, ...(returned && { returned }) });
+      expect(script.concerns()).toHaveLength(count);
+    },
+  );
+
+  test("on a frozen node gets the whole wait for a keep-alive", () => {
+    const script = new Script();
+    script.watch();
+    script.freeze(2);
+    script.probe();
+    expect(script.kindsAfter(34)).toEqual([]);
+    expect(script.kindsAfter(1)).toEqual(["stuck-on-frozen-node"]);
+  });
+});
+
+describe("a client that has lost its lock", () => {
+  function takeAsRival(script: Script, key: string): void {
+    script.event({ kind: "lease-granted", leaseId: RIVAL, ttlSeconds: 10 }, "pid-8");
+    script.write([put(key, RIVAL)], { compared: [singleKey(key)] }, "pid-8");
+  }
+
+  test.each(["controller/leader", "controller/owner"])(
+    "need not watch while another holds %s",
+    (key) => {
+      for (const hasRival of [true, false]) {
+        const script = registered(key, true);
+        script.write([], { compared: [singleKey(key)], succeeded: false }, "pid-8");
+        script.write([put("active/1", OLD)]);
+        script.watch().end("closed", "reset");
+        script.revoke(OLD);
+        if (hasRival) takeAsRival(script, key);
+        else script.register(key, NEW, { isLock: true });
+        script.probe();
+        expect(script.kindsAfter(36)).toEqual(
+          hasRival ? [] : ["registration-lost", "watch-not-resumed"],
+        );
+      }
+    },
+  );
+
+  test("writes without it even if another client has taken it meanwhile", () => {
+    const script = registered("leader", true);
+    script.write([put("report")]);
+    script.revoke(OLD);
+    takeAsRival(script, "leader");
+    script.wait(1);
+    script.write([put("report")]);
+    expect(script.kindsAfter(40)).toEqual(["write-without-lock"]);
+  });
+});
+
+describe("a client that only reads", () => {
+  function poll(script: Script, seconds: number): Script {
+    for (let second = 0; second < seconds; second += 1) {
+      script.wait(1);
+      script.read();
+    }
+    return script;
+  }
+
+  test.each([
+    [0, ["calls-not-resumed"]],
+    [1, ["calls-not-resumed"]],
+    [5, []],
+  ])("and stops %i s after a failure has the findings %j", (seconds, kinds) => {
+    const script = poll(new Script(), 10);
+    fail(script);
+    expect(poll(script, seconds).kindsAfter(40)).toEqual(kinds);
+  });
+
+  test("may stop after a short startup", () => {
+    const script = poll(new Script(), 5);
+    fail(script);
+    expect(script.kindsAfter(40)).toEqual([]);
+  });
+
+  test("must leave a frozen node", () => {
+    for (const moves of [false, true]) {
+      const script = poll(new Script(), 10);
+      script.freeze(2);
+      script.nodeId = 3;
+      poll(script, moves ? 1 : 0);
+      expect(script.kindsAfter(36)).toEqual(moves ? [] : ["stuck-on-frozen-node"]);
+    }
+  });
+});
+
+describe("a request that is repeated", () => {
+  function kindsAfter(seconds: number, script: Script, ...repeats: Parameters<Script["repeats"]>) {
+    for (let second = 0; second < seconds; second += 1) script.repeats(...repeats);
+    return script.kindsAfter(0);
+  }
+
+  test("without a pause is a busy loop, even at the low rate of a slow host", () => {
+    expect(kindsAfter(4, new Script(), 30, 2)).toEqual(["busy-loop"]);
+  });
+
+  test("at each node in turn is a busy loop", () => {
+    const script = new Script();
+    for (let count = 0; count < 9; count += 1) {
+      script.nodeId = 1 + (count % 2);
+      script.repeats(30, 12);
+    }
+    expect(script.kindsAfter(0)).toEqual(["busy-loop"]);
+  });
+
+  test("after a backoff, in bursts, or by etcd's Go client is no busy loop", () => {
+    expect(kindsAfter(8, new Script(), 40, 25)).toEqual([]);
+    expect(kindsAfter(8, new Script(), 60, 1, { idleUs: 900_000 })).toEqual([]);
+    expect(kindsAfter(8, new Script(), 160, 1, { method: "Range" })).toEqual([]);
+  });
+
+  test("after a pause that a slow host could have stretched is only suspect", () => {
+    const script = new Script();
+    expect(kindsAfter(5, script, 60, 12)).toEqual([]);
+    expect(script.model.loops.shortestPauseUs).toBe(12_000);
+    const starved = new Script();
+    expect(kindsAfter(5, starved, 6, 150, { idleUs: 900_000 })).toEqual([]);
+    expect(starved.model.loops.shortestPauseUs).toBe(150_000);
+  });
+
+  test("successfully for 10 s is a busy loop, unless the healthy client did so too", () => {
+    const success = { method: "Range", code: "" };
+    for (const wasUsual of [false, true]) {
+      const script = new Script();
+      if (wasUsual) kindsAfter(3, script, 100, 1, success);
+      fail(script);
+      expect(kindsAfter(8, script, 100, 1, success)).toEqual([]);
+      expect(kindsAfter(3, script, 100, 1, success)).toEqual(wasUsual ? [] : ["busy-loop"]);
+    }
+  });
+});
