@@ -1,17 +1,16 @@
-/** Tests how quickly a node recovers after a long network partition. */
+/** Tests that recovery from a long network partition does not depend on TCP's retransmissions. */
+import { execFileSync } from "node:child_process";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { expect, onTestFinished } from "vitest";
 import type { Member } from "../processes/cluster.ts";
 import { eventually } from "../processes/spawn.ts";
 import { startNetworkCluster } from "./cluster.ts";
+import { namespaceOf } from "./namespace.ts";
 import { networkTest } from "./network-test.ts";
 
-/** The duration of the partition, which is longer than any connection attempt of a node. */
-const PARTITION_MS = 9000;
-
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
-const shortDeadline = (): { deadline: number } => ({ deadline: Date.now() + 500 });
+const shortDeadline = (): { deadline: number } => ({ deadline: Date.now() + 2000 });
 
 const put = ({ client }: Member, value: string) =>
   callUnary(client, KV.method.put, { key: bytes("key"), value: bytes(value) }, shortDeadline());
@@ -23,40 +22,56 @@ async function localValue({ client }: Member): Promise<string | undefined> {
   return kvs[0] === undefined ? undefined : new TextDecoder().decode(kvs[0].value);
 }
 
-networkTest("a node recovers from a long partition well before TCP would retransmit", async () => {
+type SocketState = "established" | "syn-sent";
+
+/** Returns the local addresses of the sockets with which one node dials another. */
+function socketsOf(from: Member, to: Member, state: SocketState): string[] {
+  const filter = ["--no-header", "--tcp", "--numeric", "state", state, "dst", to.address];
+  const [program, ...args] = namespaceOf(from.process!.pid).inside("ss", filter);
+  return execFileSync(program, args, { encoding: "utf8" }).match(/\S+(?=\s+\S+\s*$)/gm) ?? [];
+}
+
+/**
+ * Waits until a node dials a silent peer again, and then replaces that attempt with another. If the
+ * node left either to the kernel, it would recover only at the next of ever rarer retransmissions.
+ */
+async function expectRedialing(from: Member, to: Member): Promise<void> {
+  const link = `from node ${from.id} to node ${to.id}`;
+  const attempts = () => socketsOf(from, to, "syn-sent");
+  const first = await eventually(`a connection attempt ${link}`, () => attempts().at(0));
+  await eventually(`another attempt ${link} in place of the first`, () => {
+    const now = attempts();
+    return now.length > 0 && !now.includes(first);
+  });
+}
+
+networkTest("nodes keep dialing each other during a partition, and recover after it", async () => {
   const cluster = await startNetworkCluster(3);
   onTestFinished(() => cluster.close());
   const { members, network } = cluster;
-  const leader = await cluster.leader();
-  for (const victim of [members.find((member) => member !== leader)!, leader]) {
+  for (const role of ["follower", "leader"]) {
+    const leader = await cluster.leader();
+    const follower = members.find((member) => member !== leader)!;
+    const [victim, other] = role === "leader" ? [leader, follower] : [follower, leader];
+    await eventually("connections in both directions", () =>
+      [socketsOf(victim, other, "established"), socketsOf(other, victim, "established")].every(
+        ({ length }) => length > 0,
+      ),
+    );
     await network.isolate(victim.id);
-    await new Promise((resolve) => setTimeout(resolve, PARTITION_MS));
-    const [other, third] = members.filter((member) => member !== victim);
-    const value = `without node ${victim.id}`;
-    await eventually("a write without the isolated node", () => put(other!, value));
+    await expectRedialing(victim, other);
+    await expectRedialing(other, victim);
+    const value = `without the ${role}`;
+    await eventually("a write without the isolated node", () => put(other, value));
+    const output = (): string => victim.process?.output() ?? "";
+    await expect
+      .poll(output)
+      .toMatch(/no leader for \d+ s: can reach 1 of 3 voters \(itself\); 2 are needed; node/);
+    await expect.poll(output).toMatch(/cannot reach a peer/);
 
     await network.heal();
-    const healedMs = performance.now();
-    const since = (): number => Math.round(performance.now() - healedMs);
-    const seen = eventually("the missed write on the isolated node", async () =>
-      (await localValue(victim)) === value ? since() : undefined,
-    );
-    const written = eventually("a write through the isolated node", () =>
-      put(victim, value).then(since),
-    );
-    const [seenMs, writtenMs] = await Promise.all([seen, written]);
-    const role = victim === leader ? "the leader" : "a follower";
-    process.stdout.write(
-      `${role} was isolated for ${PARTITION_MS} ms, caught up after ${seenMs} ms and accepted a write after ${writtenMs} ms\n`,
-    );
-    // With TCP's retransmission backoff alone, recovery would take about as long as the partition.
-    expect(Math.max(seenMs, writtenMs)).toBeLessThan(PARTITION_MS / 3);
-    await put(third!, "all are there");
-    const output = victim.process?.output() ?? "";
-    expect(output).toMatch(
-      /no leader for \d+ s: can reach 1 of 3 voters \(itself\); 2 are needed; node/,
-    );
-    expect(output).toMatch(/cannot reach a peer/);
+    await expect.poll(() => localValue(victim)).toBe(value);
+    await eventually("a write through the formerly isolated node", () => put(victim, value));
   }
   for (const { id, process: node } of members) {
     expect(node?.child.exitCode, `node ${id}: ${node?.output()}`).toBeNull();
