@@ -7,7 +7,7 @@ import { spawnSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import { testUnless } from "../../support/requirements.ts";
 import { missingNamespace } from "../network/namespace.ts";
-import { eventually } from "../processes/spawn.ts";
+import { eventually, type Running } from "../processes/spawn.ts";
 import { blocks, commandsOf, shellBlocks, type Block } from "./markdown.ts";
 import { Terminals } from "./terminal.ts";
 
@@ -16,6 +16,8 @@ const terminalTest = testUnless(missing);
 
 /** Matches the output with which a server announces that it is ready. */
 const READY = /"event":"listening"|Raftarium is ready at/;
+/** Matches the output with which a command announces the address that it serves. */
+const SERVING = /is ready at|http:\/\//;
 /**
  * Rewrites a simulation command to run only two seeds, because the commands in the docs run
  * thousands.
@@ -34,27 +36,34 @@ function missingProgram(block: Block): string | undefined {
   return absent && `${absent} is not installed`;
 }
 
+/** Starts a command and waits until its output matches `ready`. */
+async function start(terminals: Terminals, command: string, ready: RegExp): Promise<Running> {
+  const running = terminals.start(command);
+  const ended = running.ended.then((exit) => {
+    throw new Error(`${command}: exit ${exit}\n${running.output()}`);
+  });
+  await Promise.race([
+    eventually(`output from ${command}`, () => ready.test(running.output())),
+    ended,
+  ]);
+  return running;
+}
+
 async function runBlock(terminals: Terminals, block: Block): Promise<void> {
-  for (const command of commandsOf(block)) {
-    if (block.annotations.has("terminals") || command.includes("# until Ctrl-C")) {
-      const running = terminals.start(command);
-      const readyOutput = (): string | undefined => {
-        const output = running.output();
-        return (block.annotations.has("terminals") ? READY.test(output) : output !== "")
-          ? output
-          : undefined;
-      };
-      const ended = running.ended.then((exit) => {
-        throw new Error(`${command}: exit ${exit}\n${running.output()}`);
-      });
-      await Promise.race([eventually(`output from ${command}`, readyOutput, 60_000), ended]);
-      if (!block.annotations.has("terminals")) {
-        running.child.kill("SIGINT");
-        expect(await running.ended.catch(() => null), command).toBe(0);
-      }
-    } else if (block.annotations.has("again")) {
-      await eventually(command, () => terminals.exec(command));
-    } else await terminals.exec(withFewerSeeds(command));
+  const { annotations } = block;
+  const lines = commandsOf(block);
+  // Each command has its own shell, so it repeats the block's `cd`.
+  let prefix = "";
+  for (const line of lines) {
+    const command = prefix + line;
+    if (line.startsWith("cd ")) prefix = `${command} && `;
+    else if (annotations.has("terminals")) await start(terminals, command, READY);
+    else if (annotations.has("serves") && line === lines.at(-1)) {
+      await terminals.interrupt(await start(terminals, command, SERVING));
+    } else if (line.includes("# until Ctrl-C")) {
+      expect(await terminals.interrupt(await start(terminals, command, /./)), command).toBe(0);
+    } else if (annotations.has("again")) await eventually(command, () => terminals.exec(command));
+    else await terminals.exec(withFewerSeeds(command));
   }
 }
 

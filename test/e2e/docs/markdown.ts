@@ -7,6 +7,7 @@
  *     ```sh with=nodes              run while the setup "nodes" is running
  *     ```sh with=nodes again        may fail at first; retry until it succeeds
  *     ```sh after=nodes             run after the setup "nodes" has exited
+ *     ```sh serves                  the last command prints its address, and is then interrupted
  *     ```sh skip="ten minutes"      do not run, for this reason; options are checked against --help
  *     ```yaml file=node4.yaml       save the block under this file name
  */

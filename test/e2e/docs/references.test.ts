@@ -15,7 +15,8 @@ const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
 };
 
 /**
- * The `pnpm` commands that the docs mention in inline code or in code blocks that the tests skip.
+ * The `pnpm` commands in inline code, and the `pnpm` and `raftarium` commands in code blocks that the
+ * tests skip.
  */
 const mentionedCommands = [
   ...shellBlocks.filter(({ annotations }) => annotations.has("skip")).flatMap(commandsOf),
@@ -23,7 +24,11 @@ const mentionedCommands = [
     [...text.matchAll(/`(pnpm [^`]+)`/g)].map(([, code = ""]) => code),
   ),
 ]
-  .map((command) => command.replace(/^npx --yes pnpm@12/, "pnpm").replace(/ +#.*/, ""))
+  .flatMap((pipeline) => pipeline.split(" | "))
+  .map((command) => command.replace(/^npx --yes pnpm@12/, "pnpm"))
+  .map((command) => command.replace(/^raftarium /, "pnpm raftarium "))
+  // Drop comments, quoted arguments and the command line of another program.
+  .map((command) => command.replaceAll(/ +#.*| '[^']*'| -- .*/g, ""))
   .filter((command) => command.startsWith("pnpm ") && !command.startsWith("pnpm exec "));
 
 /** The options that the docs pass to each script or subcommand. */
@@ -38,9 +43,13 @@ for (const command of mentionedCommands) {
   optionsByCommand.set(key, options);
 }
 
+const PATH = String.raw`((?:apps|config|packages|protos|test)/[\w./-]+)`;
+const PATH_IN_CODE = new RegExp(`\`${PATH}\``, "g");
+const PATH_IN_COMMAND = new RegExp(`^pnpm [^#\\n]*? ${PATH}`, "gm");
+
 test("every file that the docs mention exists", () => {
   const missing = documents.flatMap(({ file, text }) =>
-    [...text.matchAll(/`((?:apps|config|packages|protos|test)\/[\w./-]+)`/g)]
+    [...text.matchAll(PATH_IN_CODE), ...text.matchAll(PATH_IN_COMMAND)]
       .map(([, path = ""]) => path)
       .filter((path) => !existsSync(join(root, path)))
       .map((path) => `${file}: ${path}`),

@@ -42,6 +42,13 @@ export class Terminals {
     writeProgram(join(folder, ".bin/pnpm"), pnpmScript());
     writeProgram(join(folder, ".bin/npx"), 'shift 2; exec pnpm "$@"');
     writeProgram(join(folder, ".bin/raftarium"), 'exec pnpm raftarium "$@"');
+    // The checkout stands in for a global installation of the package.
+    mkdirSync(join(folder, ".global"));
+    symlinkSync(root, join(folder, ".global/raftarium"));
+    writeProgram(
+      join(folder, ".bin/npm"),
+      `[ "$*" = "root --global" ] && echo '${folder}/.global'`,
+    );
     return new Terminals(folder, await openNamespace());
   }
 
@@ -66,6 +73,12 @@ export class Terminals {
     const exit = await running.ended;
     if (exit !== 0) throw new Error(`${command}: exit ${exit}\n${running.output()}`);
     return running.output();
+  }
+
+  /** Sends SIGINT to all processes of a command, as Ctrl-C does, and returns how it exited. */
+  interrupt({ pid, ended }: Running): Promise<number | string> {
+    process.kill(-pid, "SIGINT");
+    return ended;
   }
 
   /** Sends SIGINT to every running command and returns how each one exited. */
@@ -94,7 +107,10 @@ function pnpmScript(): string {
   const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as {
     readonly scripts: Readonly<Record<string, string>>;
   };
-  const cases = Object.entries(scripts).map(([name, text]) => `${name}) exec ${text} "$@" ;;`);
+  const cases = Object.entries(scripts).map(
+    ([name, text]) =>
+      `${name}) exec ${text.replace(/ (?=(apps|packages|test)\/)/, ` '${root}'/`)} "$@" ;;`,
+  );
   return [
     `PATH=${join(root, "node_modules/.bin")}:$PATH`,
     "name=$1; shift",
