@@ -17,6 +17,8 @@ export interface FileResult {
   readonly failures: readonly Failure[];
   /** The reason for each skipped test. */
   readonly skips: readonly string[];
+  /** The annotations of the tests, which advise without failing. */
+  readonly notes: readonly string[];
 }
 
 export type Message = { readonly files: number } | FileResult;
@@ -68,8 +70,12 @@ function resultOf(module: TestModule): FileResult {
     else if (result.state === "failed") addFailure(`${file}: ${test.fullName}`, result.errors);
     else skips.push((result.state === "skipped" ? result.note : undefined) ?? unexplainedSkip);
   }
+  const annotations = [...module.children.allTests()].flatMap((test) => test.annotations());
+  const notes = annotations
+    .filter(({ type }) => type === "notice")
+    .map(({ message }) => `${file}: ${message}`);
   const { collectDuration, duration } = module.diagnostic();
-  return { file, durationMs: collectDuration + duration, passed, failures, skips };
+  return { file, durationMs: collectDuration + duration, passed, failures, skips, notes };
 }
 
 /** Returns an error's whole message, its line in the test file, its diff and its causes. */

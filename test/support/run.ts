@@ -2,11 +2,13 @@
  * `pnpm test` and `pnpm test:slow`. Each runs two sequences of test groups side by side: the tests
  * that wait for real processes, and at a lower priority the CPU-bound ones, which use the idle time.
  */
+import { rmSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { ensureWebUiBuilt } from "../../apps/playground/src/web-ui/build.ts";
 import { installBrowser, findBrowser } from "../e2e/browser/find-browser.ts";
+import { buildSiteIn } from "../e2e/browser/static-site.ts";
 import { runCommand } from "./command.ts";
 import { VERSION_TESTS, installNodeVersions } from "./node-versions.ts";
 import { REPORTS } from "./reports.ts";
@@ -23,13 +25,16 @@ const LEFT_OUT = `Left out: planted bugs, deep model checking, most process and 
 faults, packaging, the docs' commands and other Node.js versions. To run them: npx --yes pnpm@12 test:slow`;
 
 const CORES = availableParallelism();
+/** The limit for end-to-end test files, each of which may run a cluster and a browser. */
+const WORKERS_MAX = 12;
 
 const projects = (...names: string[]): string[] => names.map((name) => `--project=${name}`);
 
 const realTime = (name: string, selection: readonly string[]): Group => ({
   name,
   selection,
-  workers: CORES,
+  // These tests spend much of their time waiting.
+  workers: Math.min(2 * CORES, WORKERS_MAX),
   isBackground: false,
 });
 
@@ -60,8 +65,8 @@ async function runSlowTests(): Promise<number> {
   const run = new TestRun(join(REPORTS, "slow"));
   const nodeVersions = installNodeVersions();
   const runRealTime = async (): Promise<void> => {
-    await prepareBrowserTests();
-    await run.runGroup({ ...realTime("e2e", projects("e2e:slow")), workers: CORES + 1 });
+    await Promise.all([prepareBrowserTests(), prepareStaticSite()]);
+    await run.runGroup(realTime("e2e", projects("e2e:slow")));
   };
   const runCpuBound = async (): Promise<void> => {
     await run.runGroup({ ...cpuBound("sim", projects("sim:slow")), workers: Math.ceil(CORES / 2) });
@@ -96,6 +101,14 @@ async function prepareBrowserTests(): Promise<void> {
     process.env["CHROMIUM"] = browser.value;
   }
   if (webUi.status === "fulfilled") process.env["BUILT_PAGE"] = webUi.value;
+}
+
+/** Builds the static site once. After a failure here, its tests try again and report the cause. */
+async function prepareStaticSite(): Promise<void> {
+  const directory = resolve("node_modules/.cache/static-site");
+  rmSync(directory, { recursive: true, force: true });
+  const [built] = await Promise.allSettled([buildSiteIn(directory)]);
+  if (built.status === "fulfilled") process.env["BUILT_SITE"] = directory;
 }
 
 // Share a compile cache, because most test files start their own process and load the same modules.

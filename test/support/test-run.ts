@@ -100,15 +100,16 @@ export class TestRun {
     this.#passed += result.passed;
     this.#skips.push(...result.skips);
     for (const { name, message } of result.failures) {
+      this.#display.print(`FAIL ${name}`);
       this.addFailure({ name: `${name} (${group})`, message });
     }
   }
 
   /**
-   * Prints the skips, the failures, `note` and the counts, and returns the exit code. The failures
+   * Prints the notes, skips and failures, `leftOut` and the counts, and returns the exit code. The failures
    * come last and in full, because often only the end of a long output is kept.
    */
-  finish(note: string): number {
+  finish(leftOut: string): number {
     const durations = this.#files
       .toSorted((a, b) => b.durationMs - a.durationMs)
       .map(({ file, durationMs }) => `${(durationMs / 1000).toFixed(1).padStart(6)} s  ${file}\n`);
@@ -116,6 +117,7 @@ export class TestRun {
 
     const skipped = this.#skips.length === 0 ? "" : `, ${this.#skips.length} skipped`;
     const summary = [
+      ...this.#files.flatMap(({ notes }) => notes.map((text) => `note: ${text}`)),
       ...[...new Set(this.#skips)].map(
         (reason) => `skipped ${this.#skips.filter((each) => each === reason).length}: ${reason}`,
       ),
@@ -123,7 +125,7 @@ export class TestRun {
         ({ name, message }) => `failed: ${name}\n${message.trimEnd().replaceAll(/^/gm, "  ")}`,
       ),
       `The run took ${formatDuration(performance.now())}. Its complete output is in ${this.#directory}.`,
-      note,
+      leftOut,
       `${this.#passed} passed, ${this.#failures.length} failed${skipped}`,
     ].join("\n");
     writeFileSync(join(this.#directory, "summary.txt"), `${summary}\n`);

@@ -17,6 +17,8 @@ import { readOptions } from "../../tools/mutants/options.ts";
 import { overlayOf } from "../../tools/mutants/ordinary.ts";
 
 const SEEDS_MAX = 1000;
+/** A bug that one of this many first seeds exposes needs no entry in `SHOWN_BY`. */
+const CHEAP_SEEDS = 20;
 
 function optionsOf(seed: number) {
   return { seed, nodeCount: nodeCountOf(seed), seconds: SIMULATED_SECONDS, eventsMax: EVENTS_MAX };
@@ -96,7 +98,7 @@ describe("the simulator detects an injected bug", () => {
   for (const mutant of MUTANTS) {
     const { bug, unreachable } = mutant;
     if (unreachable !== undefined) continue;
-    test(bug, { timeout: 300_000 }, async () => {
+    test(bug, { timeout: 300_000 }, async ({ annotate }) => {
       using loaded = await loadMutant(mutant);
       let killedBy = "";
       const [, first = 1] = SHOWN_BY.find(([part]) => bug.includes(part)) ?? [];
@@ -104,7 +106,11 @@ describe("the simulator detects an injected bug", () => {
       for (const seed of seeds) {
         const result = simulate({ ...optionsOf(seed), sabotage: loaded.sabotage });
         killedBy = result.violation?.invariant ?? "";
-        if (killedBy !== "") break;
+        if (killedBy === "") continue;
+        if (seed !== first && seed > CHEAP_SEEDS) {
+          await annotate(`to save a search, list seed ${seed} in SHOWN_BY for "${bug}"`);
+        }
+        break;
       }
       expect(killedBy).not.toBe("");
     });

@@ -4,7 +4,7 @@
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startPlayground, type Playground } from "../processes/playground.ts";
-import { ACTION_TIMEOUT_MS, launch } from "./recorded-page.ts";
+import { ACTION_TIMEOUT_MS, launch, limitFrameRate } from "./recorded-page.ts";
 
 const ARGUMENTS = ["--nodes", "3", "--speed", "1"];
 
@@ -16,6 +16,7 @@ const errors: string[] = [];
 beforeAll(async () => {
   [playground, browser] = await Promise.all([startPlayground(ARGUMENTS), launch()]);
   const context = await browser.newContext({ viewport: { width: 1280, height: 720 } });
+  await limitFrameRate(context);
   page = await context.newPage();
   page.setDefaultTimeout(ACTION_TIMEOUT_MS);
   page.on("pageerror", (error) => errors.push(error.message));

@@ -8,7 +8,13 @@ import { readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { extname, join } from "node:path";
 import type { Observation } from "@raftarium/observer";
-import { chromium, type Browser, type BrowserContextOptions, type Page } from "playwright-core";
+import {
+  chromium,
+  type Browser,
+  type BrowserContext,
+  type BrowserContextOptions,
+  type Page,
+} from "playwright-core";
 import { installBrowser, findBrowser } from "./find-browser.ts";
 
 const WEB = join(import.meta.dirname, "../../../apps/web");
@@ -89,7 +95,18 @@ export function collectConsoleErrors(page: Page): readonly string[] {
  */
 export const ACTION_TIMEOUT_MS = 120_000;
 
-/** Opens `url` in a new browser context. */
+/**
+ * Limits animations to 15 frames per second. Without a GPU, drawing a running cluster at the full
+ * rate takes more CPU time than the cluster itself.
+ */
+export async function limitFrameRate(context: BrowserContext): Promise<void> {
+  await context.addInitScript(`
+    window.requestAnimationFrame = (draw) => setTimeout(() => draw(performance.now()), 1000 / 15);
+    window.cancelAnimationFrame = (id) => clearTimeout(id);
+  `);
+}
+
+/** Opens `url` in a new browser context, at a limited frame rate. */
 export async function openPage(
   browser: Browser,
   url: string,
@@ -97,6 +114,7 @@ export async function openPage(
 ): Promise<OpenedPage> {
   const context = await browser.newContext({ viewport });
   context.setDefaultTimeout(ACTION_TIMEOUT_MS);
+  await limitFrameRate(context);
   const page = await context.newPage();
   const consoleErrors = collectConsoleErrors(page);
   await page.goto(url);

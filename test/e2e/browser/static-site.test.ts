@@ -11,7 +11,12 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { findAxeViolations } from "./accessibility.ts";
 import { followLesson } from "./lesson-page.ts";
 import { BASE_PATH, buildSite, type Site } from "./static-site.ts";
-import { ACTION_TIMEOUT_MS, collectConsoleErrors, launch } from "./recorded-page.ts";
+import {
+  ACTION_TIMEOUT_MS,
+  collectConsoleErrors,
+  launch,
+  limitFrameRate,
+} from "./recorded-page.ts";
 
 let site: Site;
 let directory: string;
@@ -36,6 +41,7 @@ async function visit<Result>(
   address = url,
 ): Promise<Result> {
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+  await limitFrameRate(context);
   await context.grantPermissions(["clipboard-read", "clipboard-write"]);
   const page = await context.newPage();
   page.setDefaultTimeout(ACTION_TIMEOUT_MS);

@@ -1,11 +1,12 @@
 /** Builds the static site (`pnpm build:static`) and serves it from a plain file server. */
-import { spawnSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { extname, join } from "node:path";
+import { promisify } from "node:util";
 import { CONTENT_TYPES } from "./recorded-page.ts";
 
 /**
@@ -40,20 +41,26 @@ export interface Site {
   close(): void;
 }
 
-export async function buildSite({ manual = false } = {}): Promise<Site> {
-  const directory = mkdtempSync(join(tmpdir(), "raftarium-public-"));
+/** Runs `pnpm build:static`. */
+export async function buildSiteIn(directory: string, { manual = false } = {}): Promise<void> {
   const script = join(import.meta.dirname, "../../../apps/web/bin/build-static.ts");
   const args = [script, "--out", directory, ...(manual ? [] : ["--no-manual"])];
-  const built = spawnSync(process.execPath, args, { encoding: "utf8" });
-  if (built.stderr !== "")
-    throw new Error(`expected the static site to build, got: ${built.stderr}`);
+  const { stderr } = await promisify(execFile)(process.execPath, args);
+  if (stderr !== "") throw new Error(`expected the static site to build, got: ${stderr}`);
+}
+
+/** Builds and serves the site. `BUILT_SITE` may name a shared build without the manual. */
+export async function buildSite({ manual = false } = {}): Promise<Site> {
+  const shared = manual ? undefined : process.env["BUILT_SITE"];
+  const directory = shared ?? mkdtempSync(join(tmpdir(), "raftarium-public-"));
+  if (shared === undefined) await buildSiteIn(directory, { manual });
   const server = await serve(directory);
   return {
     directory,
     url: `http://localhost:${(server.address() as AddressInfo).port}${BASE_PATH}`,
     close() {
       server.close();
-      rmSync(directory, { recursive: true, force: true });
+      if (shared === undefined) rmSync(directory, { recursive: true, force: true });
     },
   };
 }

@@ -3,19 +3,32 @@
  * installed.
  */
 import { writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { build } from "esbuild";
 import { stringify } from "yaml";
 import { beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { BANNER } from "../../../apps/playground/src/local/bundle.ts";
 import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
 import { nodeProgram, startCluster, type TestCluster } from "./cluster.ts";
 import { freePorts } from "./ports.ts";
 import { end, eventually, run, type Running } from "./spawn.ts";
 
-const program = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
+const program = join(tmpdir(), "raft-client.mjs");
 const missingEtcdctl = missingCommand("etcdctl", "version");
 let cluster: TestCluster;
 
 beforeAll(async () => {
+  // The tests run the client about 60 times, and a bundle starts much faster than the sources.
+  await build({
+    entryPoints: [join(import.meta.dirname, "../../../apps/cli/src/main.ts")],
+    outfile: program,
+    bundle: true,
+    platform: "node",
+    format: "esm",
+    logLevel: "error",
+    banner: { js: BANNER },
+  });
   cluster = await startCluster(3);
   await cluster.leader();
   return () => cluster.close();

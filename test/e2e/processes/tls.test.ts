@@ -17,6 +17,7 @@ import { connectNodes, type ConnectOptions } from "@raftarium/client/connect";
 import { createAuthority, type TestAuthority } from "@raftarium/grpc/testing";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
+import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { playgroundOf } from "./playground.ts";
 import { end, eventually, run } from "./spawn.ts";
@@ -123,7 +124,8 @@ test("a client that offers h2 and http/1.1 can use gRPC and JSON on one connecti
   expect((await once(grpc, "trailers"))[0]).toMatchObject({ "grpc-status": "0" });
 });
 
-test("etcdctl needs a client certificate and is authenticated as the user that the certificate names", async () => {
+test("etcdctl needs a client certificate and is authenticated as the user that the certificate names", async (context) => {
+  skipIfMissing(context, missingCommand("etcdctl", "version"));
   const endpoints = cluster.addresses.map((address) => `https://${address}`);
   const etcdctl = async (...args: readonly string[]): Promise<string> => {
     const all = ["--endpoints", endpoints.join(), "--cacert", ann.trustedCaFile, ...args];

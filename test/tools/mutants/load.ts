@@ -1,9 +1,17 @@
 /** Patches a temporary copy of a package's source and imports the copy. */
 import type { Patch } from "./mutant.ts";
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { build, type Plugin } from "esbuild";
 import type * as Kv from "@raftarium/kv";
 import type * as Node from "@raftarium/node";
 import type * as Raft from "@raftarium/raft";
@@ -59,6 +67,37 @@ export function applyPatch(
 }
 
 /**
+ * Bundles a package without its dependencies. One bundle loads several times faster than a copy of
+ * every source file.
+ *
+ * @param patched the contents that replace the files at these paths
+ */
+async function bundle(
+  entry: string,
+  patched: ReadonlyMap<string, string>,
+  outfile: string,
+): Promise<void> {
+  const overlay: Plugin = {
+    name: "overlay",
+    setup: (bundler) =>
+      bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => {
+        const contents = patched.get(path);
+        return contents === undefined ? undefined : { contents, loader: "ts" };
+      }),
+  };
+  await build({
+    entryPoints: [entry],
+    outfile,
+    bundle: true,
+    packages: "external",
+    format: "esm",
+    target: "node24",
+    logLevel: "silent",
+    plugins: [overlay],
+  });
+}
+
+/**
  * Imports a patched copy of a package. `title` identifies the patches in error messages.
  *
  * @throws Error if a patch no longer matches the source.
@@ -68,15 +107,20 @@ export async function loadPatched(
   patches: readonly Patch[],
   title: string,
 ): Promise<LoadedPackage> {
+  const home = fileURLToPath(new URL(`${packageName}/`, PACKAGES));
+  const patched = new Map<string, string>();
+  for (const patch of patches) {
+    const path = realpathSync(join(home, "src", patch.file));
+    const source = patched.get(path) ?? readFileSync(path, "utf8");
+    patched.set(path, applyPatch(source, patch, packageName, title));
+  }
   const directory = mkdtempSync(join(tmpdir(), "raftarium-mutant-"));
   const remove = (): void => rmSync(directory, { recursive: true, force: true });
   try {
-    const home = new URL(`${packageName}/`, PACKAGES).pathname;
-    cpSync(join(home, "src"), join(directory, "src"), { recursive: true });
+    const outfile = join(directory, `${packageName}.mjs`);
+    await bundle(join(home, "src/index.ts"), patched, outfile);
     symlinkSync(join(home, "node_modules"), join(directory, "node_modules"));
-    writeFileSync(join(directory, "package.json"), '{ "type": "module" }\n');
-    patchSources(join(directory, "src"), packageName, patches, title);
-    const url = pathToFileURL(join(directory, "src/index.ts")).href;
+    const url = pathToFileURL(outfile).href;
     const exports: unknown = await import(/* @vite-ignore */ url);
     return { exports, [Symbol.dispose]: remove };
   } catch (error) {

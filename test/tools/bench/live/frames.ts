@@ -6,7 +6,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { launch, openPage } from "../../../e2e/browser/recorded-page.ts";
+import { launch } from "../../../e2e/browser/recorded-page.ts";
 import { startPlayground } from "../../../e2e/processes/playground.ts";
 
 const WARM_UP_MS = 5000;
@@ -35,7 +35,8 @@ const COUNT_FRAMES = `new Promise((resolve) => {
 const playground = await startPlayground(["--nodes", values.nodes, "--speed", "1"]);
 const browser = await launch();
 try {
-  const { page } = await openPage(browser, playground.url, { width: 1440, height: 900 });
+  const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
+  await page.goto(playground.url);
   await playground.call("SetLoad", { requestsPerSecond: writes });
   await sleep(WARM_UP_MS);
   const before = await playground.leader();
