@@ -1,7 +1,9 @@
 /** `raftarium/raft`: the Raft core, a deterministic state machine that performs no I/O. */
+export { createRaft } from "@raftarium/node";
+export type { DeclaredMove, DeclaredMoves, Effect, Input } from "@raftarium/node";
+export type { Raft, RaftOptions, RaftStatus, Sender } from "@raftarium/node";
 export {
   AssertionError,
-  createRaft,
   decodeConfiguration,
   encodeConfiguration,
   isMember,
@@ -17,13 +19,11 @@ export type {
   ConfigurationChange,
   CoreObservation,
   DirectoryId,
-  Effect,
   Entry,
   EntryKind,
   Exclusion,
   HardState,
   Identities,
-  Input,
   InstallSnapshot,
   InstallSnapshotResponse,
   LogIndex,
@@ -33,9 +33,6 @@ export type {
   PeerProgress,
   Proposal,
   ProposalRefusal,
-  Raft,
-  RaftOptions,
-  RaftStatus,
   RaftTimes,
   Random,
   ReadIndex,
@@ -48,7 +45,6 @@ export type {
   RequestVoteResponse,
   Role,
   RoleReason,
-  Sender,
   SnapshotChunk,
   SnapshotMetadata,
   Term,

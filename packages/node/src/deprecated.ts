@@ -1,5 +1,4 @@
 /** Aliases that keep the names of earlier releases working. */
-import { keepsEndpoints, addressOverridesOf, endpointsOf } from "@raftarium/raft";
 import { confirmLeadership } from "./requests/confirm-leadership.ts";
 import type { CooperativeSchedulerPorts } from "./requests/cooperative-scheduler.ts";
 import type {
@@ -8,12 +7,6 @@ import type {
   RequestMetadata,
 } from "./requests/open-request.ts";
 
-/** @deprecated Use `keepsEndpoints`. */
-export const addsPlaces = keepsEndpoints;
-/** @deprecated Use `addressOverridesOf`. */
-export const newsOf = addressOverridesOf;
-/** @deprecated Use `endpointsOf`. */
-export const placesOf = endpointsOf;
 /** @deprecated Use `confirmLeadership`. */
 export const askAsLeader = confirmLeadership;
 export {

@@ -237,44 +237,33 @@ describe("state changes while a write is pending", () => {
     }
   });
 
-  test("a pre-candidate becomes the leader when a late vote completes its earlier election in the same term", () => {
+  test("a pre-candidate ignores a vote from its earlier election in the same term", () => {
     const node = new Driver(optionsFor(1, { preVote: true }));
     node.timeOut();
     node.receive(2, vote(1, true, true));
     node.timeOut();
-    expect(node.raft.status()).toMatchObject({ role: "pre-candidate", term: 1 });
     node.receive(3, vote(1, true));
-    expect(node.raft.status()).toMatchObject({ role: "leader", term: 1 });
+    expect(node.raft.status()).toMatchObject({ role: "pre-candidate", term: 1, votesGranted: [1] });
   });
 
-  test("a pre-candidate ignores a late vote if it has followed a leader since that election", () => {
-    const node = new Driver(optionsFor(1, { preVote: true }));
+  test("a disk stall does not lengthen the election timeout that follows it", () => {
+    const node = new Driver(optionsFor(1), false);
     node.timeOut();
-    node.receive(2, vote(1, true, true));
-    node.receive(2, append(1, [0, 0]));
-    node.timeOut();
-    node.receive(3, vote(1, true));
-    expect(node.raft.status()).toMatchObject({ role: "pre-candidate", term: 1 });
+    node.tick(3000);
+    node.persist();
+    node.tick(19);
+    expect(node.raft.status().term).toBe(2);
   });
 
-  test("a node that once won with a late vote does not count pre-votes as votes in a later term", () => {
-    const node = new Driver(
-      optionsFor(1, { preVote: true, initialConfiguration: voters(1, 2, 3, 4, 5) }),
-    );
-    node.timeOut();
-    for (const from of [2, 3]) node.receive(from, vote(1, true, true));
-    node.timeOut();
-    for (const from of [2, 3]) node.receive(from, vote(1, true));
-    expect(node.raft.status()).toMatchObject({ role: "leader", term: 1 });
-    // The node loses the election of term 3 to node 2.
-    node.receive(2, append(2, [1, 1]));
-    node.timeOut();
-    for (const from of [3, 4]) node.receive(from, vote(3, true, true));
-    node.receive(2, append(3, [1, 1]));
-    node.timeOut();
-    node.receive(3, vote(4, true, true));
-    node.receive(4, vote(3, true));
-    expect(node.raft.status()).toMatchObject({ role: "pre-candidate", term: 3 });
+  test("failed elections double the election timeout up to eight times, until a leader is known", () => {
+    const node = new Driver(optionsFor(1, { electionTicksMax: 10 }));
+    const nextTimeout = () => {
+      node.timeOut();
+      return node.raft.status().electionTimeoutTicks;
+    };
+    expect(Array.from({ length: 5 }, nextTimeout)).toEqual([10, 20, 40, 80, 80]);
+    node.receive(2, append(5, [0, 0]));
+    expect([node.raft.status().electionTimeoutTicks, nextTimeout()]).toEqual([10, 10]);
   });
 
   test("a deposed leader's pending write does not make the new leader's entries durable", () => {

@@ -81,6 +81,12 @@ describe("a vote request from a removed node", () => {
   });
 });
 
+test("a voter ignores the term of a non-member whose log is behind its own", () => {
+  const node = member(1);
+  expect(responsesOf(node, 4, requestVote(9, [1, 1]), {})).toEqual([]);
+  expect(node.raft.basicStatus().term).toBe(1);
+});
+
 describe("receiving a removal notice", () => {
   const notice = { ...removalNotice, term: 5, preVote: false } as Message;
   const candidate = (overrides: Partial<RaftOptions> = {}): Driver => {

@@ -208,6 +208,7 @@ describe("§7 InstallSnapshot: the follower", () => {
     expect(node.raft.status().configuration.voters).toEqual([2, 7]);
     const snapshot = metadata(10, 4, { configuration: voters(1, 2, 3, 4), configurationIndex: 8 });
     node.receive(1, chunk(snapshot, 0, 5));
+    node.persist();
     const effects = node.receive(1, chunk(snapshot, 5, 10));
     expect(only(effects, "configuration")).toMatchObject([{ index: 8 }]);
     expect(node.raft.status()).toMatchObject({
@@ -223,6 +224,16 @@ describe("§7 InstallSnapshot: the follower", () => {
     expect(only(done, "restore")).toEqual([{ kind: "restore", snapshot }]);
     expect(messages(done, "install-snapshot-response").at(-1)).toMatchObject({ done: true });
     expect(node.raft.status().durableIndex).toBe(10);
+  });
+
+  test("a follower does not install a snapshot while an earlier chunk can still fail", () => {
+    const node = new Driver(optionsFor(2), false);
+    const snapshot = metadata(10, 4);
+    node.receive(1, chunk(snapshot, 0, 5));
+    node.receive(1, chunk(snapshot, 5, 10));
+    node.step({ kind: "snapshot-dropped" });
+    expect(only(node.persist(), "restore")).toEqual([]);
+    expect(node.raft.status()).toMatchObject({ commitIndex: 0, snapshotIndex: 0 });
   });
 
   test("the state machine is restored before any entry after the snapshot is applied", () => {

@@ -25,8 +25,7 @@ export function waitingOf(core: Core): Waiting {
 
 /** Returns a copy of the node's full status, for diagnostics. */
 export function statusOf(core: Core): RaftStatus {
-  const { log, strangers, named, hints, misplaced, exclusion } = core;
-  const [expectedAt] = core.leaderId === null ? core.expectedAt.values() : [];
+  const { log, mismatchedPeers, exclusion } = core;
   const status = {
     id: core.id,
     role: core.role,
@@ -50,16 +49,10 @@ export function statusOf(core: Core): RaftStatus {
     transferTargetId: core.transfer?.targetId ?? null,
     progress: [...core.peers.values()].map((peer) => progressOf(core, peer)),
   };
-  const isUsual =
-    strangers.size + named.size + hints.size + misplaced.size === 0 && exclusion === null;
-  if (isUsual && expectedAt === undefined) return status;
+  if (mismatchedPeers.size === 0 && exclusion === null) return status;
   return {
     ...status,
-    ...(strangers.size > 0 && { strangers: [...strangers] }),
-    ...(named.size > 0 && { namedAddresses: Object.fromEntries(named) }),
-    ...(hints.size > 0 && { addressHints: Object.fromEntries(hints) }),
-    ...(misplaced.size > 0 && { misplaced: Object.fromEntries(misplaced) }),
-    ...(expectedAt !== undefined && { expectedAt }),
+    ...(mismatchedPeers.size > 0 && { strangers: [...mismatchedPeers] }),
     ...(exclusion !== null && { exclusion }),
   };
 }

@@ -30,7 +30,7 @@ const PER_STEP = ["effects"];
 const LEASE_TIME = [
   "now",
   "leaderLeaseUntilTick",
-  "questionTick",
+  "requestTick",
   "roundTicks",
   "tick",
   "leaseTick",
@@ -44,7 +44,7 @@ const TIME = [
   "now",
   "electionElapsedTicks",
   "electionTimeoutTicks",
-  "voteWriteTicks",
+  "electionCount",
   "leaderLeaseUntilTick",
   "heartbeatElapsedTicks",
   "lastHeardTick",
@@ -52,7 +52,7 @@ const TIME = [
   "caughtUpTick",
   "catchUpRound",
   "sinceTick",
-  "questionTick",
+  "requestTick",
   "roundTicks",
   "leaseTick",
   "leaseVoid",
@@ -161,7 +161,6 @@ class Encoder {
     return `${id}${this.#fields(core, (name) => {
       if (name === "id") return false;
       if (name === "votes") return isCandidate;
-      if (name === "lateVotes") return role === "pre-candidate";
       if (name === "reads") return hasReads;
       return name !== "termStartIndex" || role === "leader";
     })}`;

@@ -9,19 +9,6 @@ import type { Mutant } from "./mutant.ts";
 
 export const BLIND_MUTANTS: readonly Mutant[] = [
   {
-    bug: "a late vote from an earlier term is counted by a pre-candidate",
-    // A pre-candidate whose election in term T timed out counts a delayed vote from term T-1 and
-    // leads term T beside the real winner.
-    packageName: "raft",
-    patches: [
-      {
-        file: "election.ts",
-        from: 'core.role === "pre-candidate" && !preVote && term === core.term',
-        to: 'core.role === "pre-candidate" && !preVote',
-      },
-    ],
-  },
-  {
     bug: "a vote in an already known term is not written to disk",
     // A node adopts term T while rejecting one candidate, votes for a second without a write,
     // restarts and votes for a third.
@@ -29,8 +16,8 @@ export const BLIND_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "core.ts",
-        from: "return this.term !== this.hardStateGiven.term || this.votedFor !== this.hardStateGiven.votedFor;",
-        to: "return this.term !== this.hardStateGiven.term;",
+        from: "return this.term !== term || this.votedFor !== votedFor;",
+        to: "return this.term !== term;",
       },
     ],
   },
@@ -168,8 +155,8 @@ export const BLIND_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "core.ts",
-        from: "this.question = (incarnation - 1) * READ_INDEX_IDS_MAX;",
-        to: "this.question = 0;",
+        from: "this.requestId = (incarnation - 1) * READ_INDEX_IDS_MAX;",
+        to: "this.requestId = 0;",
       },
     ],
   },

@@ -19,8 +19,8 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "persistence.ts",
-        from: "hardState: includesHardState ? core.hardStateGiven : null,",
-        to: "hardState: includesHardState ? { ...core.hardStateGiven, votedFor: null } : null,",
+        from: "hardState: includesHardState ? core.submittedHardState : null,",
+        to: "hardState: includesHardState ? { ...core.submittedHardState, votedFor: null } : null,",
       },
     ],
   },
@@ -30,7 +30,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "core.ts",
-        from: "this.term !== this.hardStateGiven.term || ",
+        from: "this.term !== term || ",
         to: "",
       },
     ],

@@ -11,8 +11,8 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "identity.ts",
-        from: "expected === directoryId)",
-        to: "true)",
+        from: "expected === directoryId);",
+        to: "true);",
       },
       {
         file: "identity.ts",
@@ -45,25 +45,67 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a copy of a data directory votes for the original from another address",
-    packageName: "raft",
+    packageName: "node",
     patches: [
       {
-        file: "address.ts",
-        from: "const isLogged = isSameAddress(address, logged);",
+        file: "addresses/address-filter.ts",
+        from: "const isLogged = book.isLogged(from, address);",
         to: "const isLogged = true;",
       },
     ],
   },
   {
+    bug: "a copy that its own log places elsewhere gets the vote of a lagging node",
+    packageName: "node",
+    patches: [
+      {
+        file: "addresses/address-filter.ts",
+        from: "if (isUnlisted) return message.preVote &&",
+        to: "if (false) return message.preVote &&",
+      },
+    ],
+  },
+  {
+    bug: "a leader moves a member to a copy of it without joint consensus",
+    packageName: "node",
+    patches: [
+      {
+        file: "addresses/address-filter.ts",
+        from: "proposeMove(core, from, address, false)",
+        to: "proposeMove(core, from, address, true)",
+      },
+    ],
+  },
+  {
+    bug: "a voter that has missed a move ignores the moved candidate",
+    packageName: "node",
+    patches: [
+      {
+        file: "addresses/address-filter.ts",
+        from: "return isLogged || hasNewerLog(message, this.#core.status());",
+        to: "return isLogged;",
+      },
+    ],
+  },
+  {
     bug: "a node that is catching up rejects its leader because of an outdated address",
-    unreachable:
-      "the simulated operator corrects every configuration file, which then admits the leader",
+    packageName: "node",
+    patches: [
+      {
+        file: "addresses/address-filter.ts",
+        from: "return isLogged || !isUnlisted || this.#requesters.get(from) === sender.address;",
+        to: "return isLogged;",
+      },
+    ],
+  },
+  {
+    bug: "a node that joins a recovered cluster takes the old cluster id from the log",
     packageName: "raft",
     patches: [
       {
-        file: "address.ts",
-        from: "(leads && core.followed?.nodeId === from && core.followed.address === address)",
-        to: "false",
+        file: "identity.ts",
+        from: "return wasAdded ? committed.identities.clusterId : 0;",
+        to: "return committed.identities.clusterId;",
       },
     ],
   },

@@ -11,7 +11,7 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "reads.ts",
-        from: "if (confirmedRound(core) < reads.roundAsked) return;",
+        from: "if (confirmedRound(core) < reads.inflightRound) return;",
         to: "if (confirmedRound(core) < 0) return;",
       },
     ],
@@ -49,9 +49,9 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "reads.ts",
-        from: "if (reads.waiting.length > 0 && reads.asked.length === 0) startRound(core);",
+        from: "if (reads.waiting.length > 0 && reads.inflight.length === 0) startRound(core);",
         to:
-          "if (reads.asked.length > 0) reads.asked.push(...reads.waiting.splice(0)); " +
+          "if (reads.inflight.length > 0) reads.inflight.push(...reads.waiting.splice(0)); " +
           "else if (reads.waiting.length > 0) startRound(core);",
       },
     ],

@@ -68,7 +68,8 @@ export function unexpectedAddressText({
   return (
     `is excluded: the others expect node ${id} at ${expectedAt}, not here. If this is a copy of its ` +
     `data, stop it. To move node ${id} here, stop the process at the old address, and update the member ` +
-    `(raftarium client member update ${id} ADDRESS); without a leader, correct its address in the configuration ` +
-    "files of the other nodes, and restart them"
+    `(raftarium client member update ${id} ADDRESS); without a leader, list every member with its current ` +
+    "address under peers on all nodes, and restart them. If peers is already correct, delete the file " +
+    "addresses in their data directories first"
   );
 }

@@ -1,9 +1,9 @@
-/** Tests which configured addresses a node remembers as unconfirmed across restarts. */
+/** Tests which entries of `peers` declare a move, across restarts. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { createOverrideTracker, loadAddressOverrides } from "./addresses.ts";
+import { createMoveTracker, loadDeclaredMoves } from "./addresses.ts";
 
 const EMPTY = {
   hardState: { term: 0, votedFor: null, commitIndex: 0 },
@@ -28,31 +28,32 @@ function listing(address: string) {
   return { ...EMPTY, snapshot: { index: 5, term: 1, configuration, configurationIndex: 1 } };
 }
 
-test("a joining node keeps an address as a hint across restarts while its log has an older one", () => {
+const MOVE = { 1: { from: "old:1", to: "new:1" } };
+
+test("an entry that has not changed since the first start declares no move", () => {
   const config = createConfig();
-  const overrides = loadAddressOverrides(config, EMPTY);
-  createOverrideTracker(config)(overrides);
-  expect(loadAddressOverrides(config, listing("old:1"))).toEqual({
-    namedAddresses: {},
-    addressHints: { 1: "new:1" },
-  });
+  expect(loadDeclaredMoves(config, EMPTY, true)).toEqual({});
+  const peers = [...config.peers, { id: 2, address: "added:1" }];
+  expect(loadDeclaredMoves({ ...config, peers }, listing("old:1"), false)[1]).toBeUndefined();
 });
 
-test("an address that the log has confirmed is no hint after the member has moved again", () => {
+test("a changed entry declares a move across restarts, until the node reports that it has ended", () => {
   const config = createConfig();
-  loadAddressOverrides(config, EMPTY);
-  createOverrideTracker(config)({});
-  expect(loadAddressOverrides(config, listing("newer:1"))).toEqual({
-    namedAddresses: {},
-    addressHints: {},
-  });
+  loadDeclaredMoves({ ...config, peers: [{ id: 1, address: "old:1" }] }, EMPTY, true);
+  expect(loadDeclaredMoves(config, listing("old:1"), false)).toEqual(MOVE);
+  createMoveTracker(config)({ namedAddresses: { 1: "new:1" } });
+  expect(loadDeclaredMoves(config, listing("old:1"), false)).toEqual(MOVE);
+  createMoveTracker(config)({});
+  expect(loadDeclaredMoves(config, listing("old:1"), false)).toEqual({});
 });
 
-test("the record of an older version, which has no hints, stays valid", () => {
+test.each([
+  ["a settled entry of version 0.2.0", '{"file":{"1":"new:1"},"settled":[1]}', {}],
+  ["a hint of version 0.2.0", '{"file":{"1":"new:1"},"settled":[],"hinted":[1]}', {}],
+  ["an override of version 0.2.0", '{"file":{"1":"new:1"},"settled":[],"hinted":[]}', MOVE],
+  ["nothing readable", '{"file":', MOVE],
+])("the moves that follow from an `addresses` file with %s", (_, text, moves) => {
   const config = createConfig();
-  writeFileSync(join(config.dataDir, "addresses"), '{"file":{"1":"new:1"},"settled":[1]}\n');
-  expect(loadAddressOverrides(config, listing("newer:1"))).toEqual({
-    namedAddresses: {},
-    addressHints: {},
-  });
+  writeFileSync(join(config.dataDir, "addresses"), text);
+  expect(loadDeclaredMoves(config, listing("old:1"), false)).toEqual(moves);
 });

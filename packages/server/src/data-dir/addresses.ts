@@ -1,34 +1,26 @@
 /**
- * Determines this node's address and the peer addresses in its configuration file, which the core
- * compares with those in the log.
+ * Determines this node's address, and keeps the `addresses` file, which shows which entries of
+ * `peers` have changed since the last start.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { addressOverridesOf, endpointsOf, settleAddresses } from "@raftarium/node";
-import type { Configuration, NodeId, RaftStatus, Storage } from "@raftarium/node";
+import { declareMoves, endpointsOf, withPendingMoves } from "@raftarium/node";
+import type { AddressRecord, DeclaredMoves, RaftStatus, Storage } from "@raftarium/node";
+import { z } from "zod";
 import { splitAddress } from "../base/address.ts";
 import type { NodeConfig } from "../config/load.ts";
 import { writeDurably } from "../base/durable-file.ts";
 
-type Addresses = Configuration["addresses"];
-
 /**
- * The content of the `addresses` file: the peer addresses from the last configuration file, and the
- * members whose address in the log has since matched the configured one.
+ * The content of the `addresses` file. `settled` lists the entries of `file` that declare no move.
+ * Version 0.2.0 wrote no `moves`, and listed the entries that its log lacked in `hinted`.
  */
-interface AddressRecord {
-  readonly file: Addresses;
-  readonly settled: readonly NodeId[];
-  /** The members whose configured address is a hint that the log has not confirmed yet. */
-  readonly hinted: readonly NodeId[];
-}
-
-export interface AddressOverrides {
-  /** The addresses in the configuration file that override those in the log. */
-  readonly namedAddresses: Addresses;
-  /** The addresses in the configuration file of members that the log does not list yet. */
-  readonly addressHints: Addresses;
-}
+const STORED_RECORD = z.object({
+  file: z.record(z.string(), z.string()),
+  settled: z.array(z.number()),
+  hinted: z.array(z.number()).default([]),
+  moves: z.record(z.string(), z.object({ from: z.string(), to: z.string() })).default({}),
+});
 
 const ANY_HOST: ReadonlySet<string> = new Set(["0.0.0.0", "::"]);
 
@@ -49,41 +41,27 @@ export function ownAddress({ id, listen, peers }: Pick<NodeConfig, "id" | "liste
   return ANY_HOST.has(host) ? `:${port}` : listen;
 }
 
-/**
- * Returns the configured addresses that differ from those in the log and are newer, so they
- * override them, and hints for the members that the log does not list yet.
- */
-export function loadAddressOverrides(
+/** Returns the moves that changes to `peers` have declared, and records them for the next start. */
+export function loadDeclaredMoves(
   config: AddressConfig,
   recovered: Storage["recovered"],
-): AddressOverrides {
-  const file = addressesIn(config);
-  const record = readRecord(pathIn(config));
-  const before = JSON.stringify(record?.file) === JSON.stringify(file) ? record : null;
-  const { settled, ...overrides } = addressOverridesOf(
-    file,
-    recovered,
-    before?.settled ?? [],
-    before?.hinted,
-  );
-  const hinted = Object.keys(overrides.addressHints).map(Number);
-  updateRecord(config, record, { file, settled, hinted });
-  return overrides;
+  isFirstStart: boolean,
+): DeclaredMoves {
+  const file = Object.fromEntries(config.peers.map(({ id, address }) => [id, address]));
+  const before = readRecord(config);
+  const record = isFirstStart ? { file, moves: {} } : declareMoves(file, before, recovered);
+  return updateRecord(config, before, record).moves;
 }
 
-/**
- * Returns a function to call with the node's status. The function records each address override or
- * hint that is no longer needed because the log now has the same address.
- */
-export function createOverrideTracker(
+/** Returns a function to call with the node's status, which records the moves that have ended. */
+export function createMoveTracker(
   config: AddressConfig,
-): (status: Pick<RaftStatus, "namedAddresses" | "addressHints">) => void {
-  let record = readRecord(pathIn(config));
+): (status: Pick<RaftStatus, "namedAddresses">) => void {
+  let record = readRecord(config);
   return (status) => {
     if (record === null) return;
-    const { file } = record;
     try {
-      record = updateRecord(config, record, { file, ...settleAddresses(file, record, status) });
+      record = updateRecord(config, record, withPendingMoves(record, status));
     } catch (error) {
       // A full disk must not stop the node. The next call writes the record again.
       if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
@@ -95,32 +73,29 @@ type AddressConfig = Pick<NodeConfig, "dataDir" | "peers">;
 
 const pathIn = ({ dataDir }: AddressConfig): string => join(dataDir, "addresses");
 
-function addressesIn({ peers }: AddressConfig): Addresses {
-  return Object.fromEntries(peers.map(({ id, address }) => [id, address]));
-}
-
 /** Writes the record if it has changed, and returns it. */
 function updateRecord(
   config: AddressConfig,
   before: AddressRecord | null,
   record: AddressRecord,
 ): AddressRecord {
-  const text = JSON.stringify(record);
-  if (text !== JSON.stringify(before)) writeDurably(pathIn(config), `${text}\n`);
+  if (JSON.stringify(record) === JSON.stringify(before)) return record;
+  const ids = Object.keys(record.file).map(Number);
+  const settled = ids.filter((id) => !(id in record.moves));
+  writeDurably(pathIn(config), `${JSON.stringify({ ...record, settled })}\n`);
   return record;
 }
 
-/**
- * Returns null if the `addresses` file is missing or corrupt. All configured addresses then count
- * as new.
- */
-function readRecord(path: string): AddressRecord | null {
+/** Returns null if the `addresses` file is missing or corrupt. */
+function readRecord(config: AddressConfig): AddressRecord | null {
   try {
-    const found = JSON.parse(readFileSync(path, "utf8")) as Partial<AddressRecord> | null;
-    // Older versions wrote no `hinted` field.
-    const { file, settled, hinted = [] } = found ?? {};
-    if (typeof file !== "object" || !Array.isArray(settled) || !Array.isArray(hinted)) return null;
-    return { file, settled, hinted };
+    const text = readFileSync(pathIn(config), "utf8");
+    const { file, settled, hinted, moves } = STORED_RECORD.parse(JSON.parse(text));
+    // Leave out an override of version 0.2.0, so that it counts as a changed entry.
+    const isKnown = (id: number): boolean =>
+      settled.includes(id) || hinted.includes(id) || id in moves;
+    const known = Object.entries(file).filter(([id]) => isKnown(Number(id)));
+    return { file: Object.fromEntries(known), moves };
   } catch {
     return null;
   }

@@ -2,15 +2,16 @@
 import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import { loggedDirectory } from "@raftarium/node";
-import type { DirectoryId, LogIndex, Storage, Term } from "@raftarium/node";
+import type { DeclaredMoves, DirectoryId, LogIndex, Storage, Term } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
 import { readNumber, writeDurably } from "../base/durable-file.ts";
-import { nextIncarnation } from "../base/incarnation.ts";
-import { loadAddressOverrides, type AddressOverrides } from "./addresses.ts";
+import { hasStartedBefore, nextIncarnation } from "../base/incarnation.ts";
+import { loadDeclaredMoves } from "./addresses.ts";
 
-export interface ProcessIdentity extends AddressOverrides {
+export interface ProcessIdentity {
   readonly incarnation: number;
   readonly directoryId: DirectoryId;
+  readonly declaredMoves: DeclaredMoves;
   /** True if the directory has no data from an earlier start. */
   readonly isNew: boolean;
   /** The term and the last log index that were recovered from the directory. */
@@ -30,10 +31,11 @@ export function identifyProcess(
   const { hardState, entries, snapshot } = recovered;
   const isNew = hardState.term === 0 && entries.length === 0 && snapshot === null;
   const logged = loggedDirectory(recovered, id);
+  const isFirstStart = !hasStartedBefore(dataDir);
   return {
     incarnation: nextIncarnation(dataDir, isNew, knownStartCount),
     directoryId: directoryIdOf(dataDir, isNew, logged),
-    ...loadAddressOverrides(config, recovered),
+    declaredMoves: loadDeclaredMoves(config, recovered, isFirstStart),
     isNew,
     started: {
       term: Math.max(hardState.term, snapshot?.term ?? 0),

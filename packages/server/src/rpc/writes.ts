@@ -91,7 +91,7 @@ export interface WriteKind<I extends DescMessage, O extends DescMessage, Result 
 
 type WriteApi = Pick<
   NodeApi<unknown>,
-  "basicStatus" | "configuration" | "follow" | "propose" | "read" | "status"
+  "addressOf" | "basicStatus" | "configuration" | "follow" | "propose" | "read" | "status"
 >;
 
 export class Writes {
@@ -109,7 +109,7 @@ export class Writes {
     const forwarder = new Forwarder(
       requests.host,
       // A removed member's address is the empty string.
-      (nodeId) => node.configuration().addresses[nodeId] || undefined,
+      (nodeId) => node.addressOf(nodeId) || undefined,
       (index) => this.acknowledged.record(index),
     );
     this.#forwarder = forwarder;

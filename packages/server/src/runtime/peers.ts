@@ -39,8 +39,7 @@ export function createPeers({
     if (removed.length > 0) timer = setTimeout(update, POLL_INTERVAL_MS).unref();
   };
   return ({ addresses }) => {
-    // Addresses in the Raft log take precedence over those in the configuration file, unless the
-    // file's are newer. A removed member has an empty address.
+    // A removed member has an empty address.
     const members = Object.entries(addresses).filter(([, address]) => address !== "");
     const known = members.map(([id, at]) => [Number(id), addressOf(Number(id)) ?? at] as const);
     memberPeers = known.length > 0 ? new Map(known) : configured;

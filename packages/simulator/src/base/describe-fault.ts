@@ -46,7 +46,7 @@ function describeAction({ fault, deed: action }: InjectedFault): string {
     case "swapped directories":
       return `${fault}: ${action.nodeIds.join(" and ")}; ${action.newIds.join(" and ")} will replace them`;
     case "copy":
-      return `${fault}: a copy of the data directory of ${action.nodeId} starts ${action.laterUs / 1000} ms later`;
+      return `${fault}: a copy of the data directory of ${action.nodeId} starts ${action.laterUs / 1000} ms later${action.stopsOriginal === true ? ", while the original is down" : ""}`;
     case "move":
       return `${fault}: new address for ${action.nodeIds.join(", ")}; ${KNOWN_ADDRESSES[action.corrected]}`;
     case "lost directory":

@@ -52,16 +52,27 @@ export type FaultAction = Readonly<
   | ({ kind: "members" } & MembershipRequest)
   /**
    * Copies the node's data directory now, and starts the copy at another address after `laterUs`.
+   * With `stopsOriginal`, this is a move after which the old machine boots when the fault ends.
    */
-  | { kind: "copy"; nodeId: number; laterUs: number }
+  | {
+      kind: "copy";
+      nodeId: number;
+      laterUs: number;
+      stopsOriginal?: boolean;
+      laterEdits?: FileEdits;
+    }
   /**
-   * Restarts the nodes at new addresses. `corrected` selects which configuration files are updated
-   * immediately; the rest are updated when the fault ends.
+   * Restarts the nodes at new addresses. `corrected` selects which configuration files are updated.
    * - `own`: each moved node knows only its own new address.
    * - `theirs`: the moved nodes know all new addresses.
    * - `all`: every node knows all new addresses.
    */
-  | { kind: "move"; nodeIds: readonly number[]; corrected: "own" | "theirs" | "all" }
+  | {
+      kind: "move";
+      nodeIds: readonly number[];
+      corrected: "own" | "theirs" | "all";
+      laterEdits?: FileEdits;
+    }
   /**
    * Transfers leadership over a slow link, so the target may receive the request after the leader
    * has aborted the transfer. Messages to the old leader are then delayed too, so that it learns of
@@ -76,6 +87,9 @@ export type FaultAction = Readonly<
 >;
 
 type Pair = readonly [number, number];
+
+/** The entries of `peers` that are brought up to date when a fault ends. */
+export type FileEdits = readonly (readonly [editorId: number, memberId: number])[];
 
 /** A requested membership change. */
 export interface MembershipRequest {

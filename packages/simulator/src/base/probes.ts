@@ -13,7 +13,7 @@ export const PROBES_BY_AREA = {
     "a vote is requested from a node that has just restarted",
     "a candidate wins while the voters change",
     "a candidate wins with uncommitted entries",
-    "a candidate wins after its election timed out",
+    "a vote arrives after its candidate has timed out",
     "a leader steps down for lack of a quorum",
     "a leader transfers leadership of its own accord",
     "a leader sends TimeoutNow",

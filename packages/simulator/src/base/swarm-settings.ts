@@ -146,6 +146,8 @@ export interface Swarm extends NodeSettings {
   readonly triggers: readonly FaultTrigger[];
   /** Maximum number of concurrent, uncoordinated membership change requests. */
   readonly operators: number;
+  /** If true, the run ends with a disaster recovery from one node instead of the liveness phase. */
+  readonly recovers?: boolean;
   readonly clientCount: number;
   readonly keyCount: number;
   /** Mean think time of a client between two operations in a burst. */

@@ -46,6 +46,18 @@ class CoreChecks {
     this.#clusterCommitIndex = this.#monitor.run.checker.commitIndex;
   }
 
+  /** Returns true if a message is not from the copy of its sender that the configuration names. */
+  #isFromCopy(
+    { from, message }: Input & { kind: "message" },
+    address: string | undefined,
+  ): boolean {
+    const { serverIdAt } = this.#monitor;
+    const logged = this.#step.configurationBefore.addresses[from] ?? "";
+    // Only a leader sends this response, and a lagging follower may not know it as a member yet.
+    if (logged === "" || message.type === "read-index-response") return false;
+    return serverIdAt(from, address) !== serverIdAt(from, logged);
+  }
+
   afterStep(effects: readonly Effect[]): void {
     const step = this.#step;
     const { input } = step;
@@ -57,8 +69,9 @@ class CoreChecks {
       step.message = input.message;
       step.from = input.from;
       step.sentAtUs = envelope!.sentAtUs;
-      step.isFromMember = run.impostorEnvelopes.size === 0 || !run.impostorEnvelopes.has(envelope!);
-      if (!step.isFromMember) this.#monitor.reach("a node receives a message from an impostor");
+      const isImpostor = run.impostorEnvelopes.size > 0 && run.impostorEnvelopes.has(envelope!);
+      step.isFromMember = !isImpostor && !this.#isFromCopy(input, envelope!.sender?.address);
+      if (isImpostor) this.#monitor.reach("a node receives a message from an impostor");
     }
     this.#elections.onInput();
     this.#replication.onInput(this.#clusterCommitIndex);

@@ -111,8 +111,11 @@ export class ElectionChecks {
     if (!voteGranted || !isFromMember) return;
     if (preVote) {
       if (term === termBefore + 1) this.#preVotes.add(from);
-    } else if (term === termBefore) this.#votes.add(from);
-    else this.#monitor.reach("a vote arrives after its election has ended");
+    } else if (term === termBefore) {
+      this.#votes.add(from);
+      if (this.#step.roleBefore !== "pre-candidate") return;
+      this.#monitor.reach("a vote arrives after its candidate has timed out");
+    } else this.#monitor.reach("a vote arrives after its election has ended");
   }
 
   /** Checks a vote for another node. */
@@ -163,7 +166,8 @@ export class ElectionChecks {
     const isElectedBy = (): boolean =>
       isQuorum(step.configurationBefore, (voter) => votes.has(voter));
     const isElectedByOthers = isElectedBy();
-    if (monitor.run.checker.hasDurableVote(nodeId, core.term, nodeId)) votes.add(nodeId);
+    const hasOwnVote = monitor.run.checker.hasDurableVote(monitor.serverId, core.term, nodeId);
+    if (hasOwnVote && monitor.isListedIn(step.configurationBefore)) votes.add(nodeId);
     if (!isElectedBy()) {
       monitor.fail(
         "election safety",
@@ -177,9 +181,6 @@ export class ElectionChecks {
     if (areVotersChanging(core)) monitor.reach("a candidate wins while the voters change");
     if (step.lastIndexBefore > core.commitIndex) {
       monitor.reach("a candidate wins with uncommitted entries");
-    }
-    if (step.roleBefore === "pre-candidate") {
-      monitor.reach("a candidate wins after its election timed out");
     }
   }
 
@@ -218,9 +219,9 @@ export class ElectionChecks {
 
   #checkRequest(request: VoteRequest): void {
     const { term, preVote, lastLogIndex, lastLogTerm, leadershipTransfer } = request;
-    const { nodeId, run } = this.#monitor;
+    const { nodeId, serverId, run } = this.#monitor;
     const { role, log } = this.#core;
-    if (!preVote && !run.checker.hasDurableVote(nodeId, term, nodeId)) {
+    if (!preVote && !run.checker.hasDurableVote(serverId, term, nodeId)) {
       const detail = `requests votes in term ${term} before its own vote is durable`;
       this.#monitor.fail("persist before promise", detail);
     }

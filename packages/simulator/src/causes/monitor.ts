@@ -6,6 +6,8 @@
 import type { InvariantChecker, Violation } from "@raftarium/checker";
 import type { KvResult } from "@raftarium/kv";
 import type { Envelope, SessionNotice } from "@raftarium/node";
+import type { Configuration } from "@raftarium/raft";
+import type { ServerIdentity } from "../base/environment.ts";
 import type { Probe } from "../base/probes.ts";
 import { Probes } from "../base/probes.ts";
 import type { Timeline } from "../base/timeline.ts";
@@ -52,8 +54,8 @@ export class Monitor {
     this.proposals = new ProposalLedger(checker);
   }
 
-  forNode(nodeId: number): NodeMonitor {
-    return new NodeMonitor(this, nodeId);
+  forNode(nodeId: number, server: ServerIdentity): NodeMonitor {
+    return new NodeMonitor(this, nodeId, server);
   }
 
   report(violation: Violation): void {
@@ -66,18 +68,28 @@ export class NodeMonitor {
   readonly checks: typeof CHECKS = CHECKS;
   readonly run: Monitor;
   readonly nodeId: number;
+  /** The ID under which the invariant checker knows this process. */
+  readonly serverId: number;
+  readonly serverIdAt: ServerIdentity["serverIdAt"];
   /** The message that the node is processing, or the last one that it processed. */
   envelope: Envelope | null = null;
 
-  constructor(run: Monitor, nodeId: number) {
+  constructor(run: Monitor, nodeId: number, { serverId, serverIdAt }: ServerIdentity) {
     this.run = run;
     this.nodeId = nodeId;
+    this.serverId = serverId;
+    this.serverIdAt = serverIdAt;
+  }
+
+  /** Returns true if this process, and no other copy of it, is the configuration's member. */
+  isListedIn({ addresses }: Configuration): boolean {
+    return this.serverIdAt(this.nodeId, addresses[this.nodeId]) === this.serverId;
   }
 
   /** Reports a violation. The text is prefixed with "node N", so it should begin with a verb. */
   fail(invariant: Violation["invariant"], detail: string): void {
-    const { nodeId } = this;
-    this.run.report({ invariant, explanation: `node ${nodeId} ${detail}`, nodeIds: [nodeId] });
+    const { nodeId, serverId } = this;
+    this.run.report({ invariant, explanation: `node ${serverId} ${detail}`, nodeIds: [nodeId] });
   }
 
   reach(probe: Probe): void {

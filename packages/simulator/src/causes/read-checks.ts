@@ -194,17 +194,17 @@ export class ReadChecks {
   }
 
   #onRequest(requestId: number): void {
-    const { nodeId, run } = this.#monitor;
+    const { serverId, run } = this.#monitor;
     this.#lastRequestId = requestId;
     this.#requestUs.set(requestId, run.timeline.nowUs());
-    const used = run.readIndexIds.get(nodeId) ?? new Set();
+    const used = run.readIndexIds.get(serverId) ?? new Set();
     if (used.has(requestId)) {
       this.#monitor.fail(
         "read quorum",
         `reuses ${requestId} as the ID of a ReadIndex request, so an old response could confirm new reads`,
       );
     }
-    run.readIndexIds.set(nodeId, used.add(requestId));
+    run.readIndexIds.set(serverId, used.add(requestId));
   }
 
   #take(from: NodeId, id: number): Read | undefined {

@@ -100,9 +100,9 @@ class RecoveryTrial {
       if (!mayRefuse || !("code" in recovered)) this.#fail(event, recovered.message);
       return null;
     }
-    const { nodeId, run } = this.#ports.monitor;
+    const { serverId, run } = this.#ports.monitor;
     const start = startFactOf(recovered);
-    const problem = run.checker.recoveryProblem(nodeId, start);
+    const problem = run.checker.recoveryProblem(serverId, start);
     if (problem !== null) this.#fail(event, `it would restart ${problem}`);
     return start;
   }

@@ -59,6 +59,7 @@ export class ReplicationChecks {
       this.#acknowledged.clear();
       this.#receivedIndex = 0;
     }
+    if (core.configuration !== step.configurationBefore) this.#forgetReplacedPeers();
     if (step.message !== null) this.#onMessage(step.message);
     if (core.commitIndex > step.commitIndexBefore) {
       const isLeading = step.roleBefore === "leader" && core.term === step.termBefore;
@@ -69,6 +70,18 @@ export class ReplicationChecks {
     if (step.roleBefore !== "leader" || core.configuration !== step.configurationBefore) {
       this.#leadsSinceTick = step.ticks;
     } else if (step.input.kind === "tick") this.#onLeaderTick();
+  }
+
+  /** A copy that replaces a member does not inherit its acknowledgements. */
+  #forgetReplacedPeers(): void {
+    const { serverIdAt } = this.#monitor;
+    const before = this.#step.configurationBefore.addresses;
+    for (const nodeId of this.#acknowledged.keys()) {
+      const address = this.#core.configuration.addresses[nodeId] ?? "";
+      if (address === "" || (before[nodeId] ?? "") === "") continue;
+      if (serverIdAt(nodeId, address) === serverIdAt(nodeId, before[nodeId])) continue;
+      this.#acknowledged.delete(nodeId);
+    }
   }
 
   #onMessage(message: Message): void {
@@ -99,8 +112,8 @@ export class ReplicationChecks {
 
   /** Returns true if the log had the entry before this step, according to the invariant checker. */
   #hadEntry(index: LogIndex, term: number): boolean {
-    const { nodeId, run } = this.#monitor;
-    return index <= this.#step.lastIndexBefore && run.checker.termInLog(nodeId, index) === term;
+    const { serverId, run } = this.#monitor;
+    return index <= this.#step.lastIndexBefore && run.checker.termInLog(serverId, index) === term;
   }
 
   #onAcknowledgement(index: LogIndex): void {
@@ -126,8 +139,8 @@ export class ReplicationChecks {
 
   /** Returns true if this leader may count the voter as storing the log through `index`. */
   #stores(voter: NodeId, index: LogIndex): boolean {
-    const { nodeId, run } = this.#monitor;
-    if (voter === nodeId) return run.checker.durableIndexOf(nodeId) >= index;
+    const { nodeId, serverId, run } = this.#monitor;
+    if (voter === nodeId) return run.checker.durableIndexOf(serverId) >= index;
     return (this.#acknowledged.get(voter) ?? 0) >= index;
   }
 
@@ -164,8 +177,8 @@ export class ReplicationChecks {
   }
 
   #checkDurableIndex(): void {
-    const { nodeId, run } = this.#monitor;
-    const [believed, actual] = [this.#core.log.durableIndex, run.checker.durableIndexOf(nodeId)];
+    const { serverId, run } = this.#monitor;
+    const [believed, actual] = [this.#core.log.durableIndex, run.checker.durableIndexOf(serverId)];
     if (believed <= actual) return;
     this.#monitor.fail(
       "persist before promise",
@@ -279,7 +292,7 @@ export class ReplicationChecks {
 
   onSend(to: NodeId, message: Message): void {
     const core = this.#core;
-    const { nodeId, run } = this.#monitor;
+    const { serverId, run } = this.#monitor;
     switch (message.type) {
       case "append-entries":
         if (message.entries.length > 0) this.#checkBacktracking(to, message.prevLogIndex);
@@ -291,7 +304,7 @@ export class ReplicationChecks {
         if (message.success) this.#checkAcknowledgement(to, message.matchIndex);
         return;
       case "install-snapshot-response":
-        if (!message.done || message.snapshotIndex <= run.checker.durableIndexOf(nodeId)) return;
+        if (!message.done || message.snapshotIndex <= run.checker.durableIndexOf(serverId)) return;
         return this.#monitor.fail(
           "persist before promise",
           `acknowledges the snapshot at index ${message.snapshotIndex} before it is durable`,

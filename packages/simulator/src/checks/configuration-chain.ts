@@ -126,6 +126,14 @@ export class ConfigurationChain {
     return this.#removedIds.has(nodeId);
   }
 
+  /** Returns true if a committed configuration has the node as a voter without its directory ID. */
+  hasVotedUnregistered(nodeId: number): boolean {
+    return this.#all.some(
+      ({ configuration: { voters, identities } }) =>
+        voters.includes(nodeId) && identities?.directories[nodeId] === undefined,
+    );
+  }
+
   /**
    * Returns true if the node can never be a member again. Either it was removed, or its addition
    * never committed and the log has since recorded its ID or a higher one. IDs are never reused.

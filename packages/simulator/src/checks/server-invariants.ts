@@ -109,15 +109,7 @@ function createMatchChecks(initialAddresses: Addresses, fail: (detail: string) =
     );
   }
 
-  /**
-   * Resets the match index of a peer whose message came from an unexpected address. If the peer has
-   * moved, it may have lost entries that it acknowledged.
-   */
-  function ignored(from: NodeId): void {
-    acknowledged.delete(from);
-  }
-
-  /** Resets the match index of each peer that a new configuration moves, for the same reason. */
+  /** Resets the match index of each moved peer, which may be a copy with a shorter log. */
   function addressesChanged(next: Addresses): void {
     for (const nodeId of acknowledged.keys()) {
       if (next[nodeId] !== addresses[nodeId]) acknowledged.delete(nodeId);
@@ -125,5 +117,5 @@ function createMatchChecks(initialAddresses: Addresses, fail: (detail: string) =
     addresses = next;
   }
 
-  return { recordMatch, ignored, addressesChanged, sent };
+  return { recordMatch, addressesChanged, sent };
 }

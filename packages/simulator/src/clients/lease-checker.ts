@@ -41,7 +41,7 @@ export class LeaseChecker {
   }
 
   now(): TickCounts {
-    return new Map(this.#fleet().all.map(({ ticks }) => [ticks, ticks.count]));
+    return new Map(this.#fleet().processes.map(({ ticks }) => [ticks, ticks.count]));
   }
 
   /** Starts tracking a lease before its grant is requested. */
@@ -91,7 +91,7 @@ export class LeaseChecker {
   /** Returns true if the lease's holder can be sure that no node has expired the lease yet. */
   isHeld(id: bigint): boolean {
     const { ttlTicks, sent, isGivenUp } = this.#leases.get(id)!;
-    const { all } = this.#fleet();
+    const all = this.#fleet().processes;
     return !isGivenUp && all.every(({ ticks }) => ticks.count - (sent.get(ticks) ?? 0) < ttlTicks);
   }
 

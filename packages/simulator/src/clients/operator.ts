@@ -18,7 +18,9 @@ interface Task {
 }
 
 /** The targets of fault injection: the processes and the operator. */
-export type FaultTargets = Pick<RunContext, "fleet" | "swarm"> & { readonly operator: Operator };
+export type FaultTargets = Pick<RunContext, "fleet" | "swarm" | "chain"> & {
+  readonly operator: Operator;
+};
 
 export type Operator = ReturnType<typeof createOperator>;
 

@@ -4,6 +4,7 @@ import type { FaultTargets } from "../clients/operator.ts";
 import type { Rng } from "../base/rng.ts";
 import type { FaultAction, VirtualDiskFault } from "../base/faults.ts";
 import type { VirtualProcess } from "../environment/process.ts";
+import { chooseLostDirectory, chooseMove } from "./choose-identity-fault.ts";
 import type { FaultKind } from "../base/swarm-settings.ts";
 
 const RESTART_US_MAX = 20_000;
@@ -96,12 +97,13 @@ export function chooseAction(
       return onNode({ kind, step, restartUs: rng.integer(0, RESTART_US_MAX) }, anyId());
     }
     case "bit rot":
-    case "lost directory":
     case "second founder":
     case "add member":
     case "remove member":
     case "swap members":
       return chooseMembers(kind, targets, rng);
+    case "lost directory":
+      return chooseLostDirectory(targets, rng);
     case "copy":
     case "move":
       return chooseMove(kind, targets, rng);
@@ -250,7 +252,7 @@ function pairs(sources: readonly number[], targets: readonly number[]): Pair[] {
 
 type MembersKind = Extract<
   FaultKind,
-  "bit rot" | "lost directory" | "second founder" | "add member" | "remove member" | "swap members"
+  "bit rot" | "second founder" | "add member" | "remove member" | "swap members"
 >;
 
 /** Clusters of this size or smaller are not shrunk by removing a member. */
@@ -279,17 +281,6 @@ function chooseMembers(kind: MembersKind, targets: FaultTargets, rng: Rng): Faul
       const place = rng.fraction();
       return { kind, nodeId, place, bit: rng.integer(0, 7), newId: nextId };
     }
-    case "lost directory": {
-      if (voters.length < VOTERS_MIN || nextId === null) return null;
-      // Peers can detect that a node lost its data directory only if they know that directory's ID.
-      const isGuarded = voters.every((nodeId) => fleet.find(nodeId)?.knowsDirectories(voters));
-      if (!isGuarded) return null;
-      const [one = 0, other = 0] = rng.shuffled(voters);
-      // Only a minority of the voters may lose their data at the same time.
-      if (voters.length < 5 || !rng.happens(0.3)) return { kind, nodeId: one, newId: nextId };
-      const newIds = [nextId, nextId + 1] as const;
-      return { kind: "swapped directories", nodeIds: [one, other], newIds };
-    }
     case "second founder":
       return nextId === null ? null : { kind, nodeId: nextId };
     case "add member":
@@ -308,24 +299,4 @@ function chooseMembers(kind: MembersKind, targets: FaultTargets, rng: Rng): Faul
       return { kind: "members", joining, leaving, atOnce: rng.happens(0.7) };
     }
   }
-}
-
-/**
- * Chooses a fault that starts a copy of a node or moves nodes to new addresses. Returns null until
- * the voters know each other's directory IDs, because a copy would otherwise look like a new
- * member.
- */
-function chooseMove(kind: "copy" | "move", { fleet }: FaultTargets, rng: Rng): FaultAction | null {
-  const { voters } = fleet.all[0]!.configuration.configuration;
-  const isGuarded = voters.every((nodeId) => fleet.find(nodeId)?.knowsDirectories(voters));
-  if (voters.length === 0 || !isGuarded) return null;
-  if (kind === "copy") {
-    // A copy of the only voter is a quorum by itself, which no protocol can prevent.
-    if (voters.length === 1) return null;
-    return { kind, nodeId: rng.pick(voters), laterUs: rng.integer(1, 2_000_000) };
-  }
-  const corrected = rng.pick(["own", "theirs", "all"] as const);
-  const count = corrected === "own" ? 1 : rng.integer(1, voters.length);
-  const nodeIds = corrected === "all" ? voters : rng.shuffled(voters).slice(0, count);
-  return { kind, nodeIds, corrected };
 }

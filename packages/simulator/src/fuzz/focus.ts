@@ -153,11 +153,15 @@ const identities: ApplyFocus = (swarm, rng) => {
   const kind = rng.pick([...IDENTITY_KINDS, "move", "copy"] as const);
   return {
     clientCount: 1,
+    recovers: rng.happens(0.2),
     // A node that catches up entry by entry passes through every earlier configuration.
     ...(rng.happens(0.5) && { entriesPerAppendMax: 1, snapshotEntries: 100_000 }),
     faults: [
       ...samplePlans(swarm, rng, [kind], { share: 1, every: 3, lasts: [1.5, 4] }),
-      ...samplePlans(swarm, rng, MEMBER_KINDS, { share: kind === "move" ? 0.7 : 0.1, every: 4 }),
+      ...samplePlans(swarm, rng, IDENTITY_KINDS, { share: 0.2, every: 5, lasts: [1.5, 4] }),
+      ...samplePlans(swarm, rng, MEMBER_KINDS, { share: kind === "move" ? 0.5 : 0.25, every: 4 }),
+      // A node that is down for long misses moves and membership changes.
+      ...samplePlans(swarm, rng, ["crash"], { share: 0.5, every: 8, lasts: [4, 10] }),
       ...samplePlans(swarm, rng, LEADER_KINDS, { share: 0.6, every: kind === "copy" ? 2 : 4 }),
     ],
   };

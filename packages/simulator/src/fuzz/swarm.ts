@@ -235,7 +235,17 @@ export function withOverrides(swarm: Swarm, overrides: Partial<Swarm>): Swarm {
     overrides.snapshotReadUsMax ??
     (overrides.snapshotChunkBytes === undefined ? changed.snapshotReadUsMax : 0);
   const answerBytesMax = responseBytesMaxOf(changed.valueBytesMax);
-  return { ...changed, triggers, leaseReads, sessions, snapshotReadUsMax, answerBytesMax };
+  const recovers =
+    overrides.recovers ?? (overrides.faults === undefined && swarm.recovers === true);
+  return {
+    ...changed,
+    recovers,
+    triggers,
+    leaseReads,
+    sessions,
+    snapshotReadUsMax,
+    answerBytesMax,
+  };
 }
 
 /** Returns an upper bound on the size of a response, which has at most two values and a header. */

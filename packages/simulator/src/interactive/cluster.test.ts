@@ -110,7 +110,8 @@ function createGenerousRaft(options: RaftOptions): Raft {
     entries: (from, to) => raft.entries(from, to),
     snapshotMetadata: (index) => raft.snapshotMetadata(index),
     senderTo: (target) => raft.senderTo(target),
-    addressOf: (target) => raft.addressOf(target),
+    activeConfiguration: () => raft.activeConfiguration(),
+    committedConfiguration: () => raft.committedConfiguration(),
     setObserving: (observing) => raft.setObserving(observing),
     inside: () => raft.inside(),
   };

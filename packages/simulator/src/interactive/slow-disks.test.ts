@@ -27,8 +27,9 @@ describe.each([100, 360, 1000])("with an fsync latency of %i ms", (delayMs) => {
         const fromUs = sim.run(2).cluster.nowUs;
         sim.act({ kind: "crash", nodeId: sim.leaderId });
         let result = sim.ask(PUT);
-        while (result?.outcome !== "ok") result = sim.ask(PUT);
-        const seconds = (sim.cluster.nowUs - fromUs) / 1_000_000;
+        const secondsPassed = (): number => (sim.cluster.nowUs - fromUs) / 1_000_000;
+        while (result?.outcome !== "ok" && secondsPassed() < 60) result = sim.ask(PUT);
+        const seconds = secondsPassed();
         // Allow for repeated elections after a split vote.
         expect(seconds).toBeLessThan(3 * (ELECTION_SECONDS + (SYNCS * delayMs) / 1000));
       }

@@ -1,0 +1,121 @@
+/**
+ * Decides whether a process is the member that the active configuration names. The log has one
+ * address for each member, and only a declared move lets another address stand in for it.
+ */
+import type { Addresses, ConfigurationAt, NodeId, Raft } from "@raftarium/raft";
+import { hasHost, isSameAddress, keepsEndpoints } from "./endpoints.ts";
+import type { DeclaredMove, RaftOptions } from "./types.ts";
+
+type Configurations = Pick<Raft, "activeConfiguration" | "committedConfiguration">;
+
+export class AddressBook {
+  /** The address that this node announces. */
+  readonly ownAddress: string;
+  readonly #id: NodeId;
+  readonly #core: Configurations;
+  readonly #moves = new Map<NodeId, DeclaredMove>();
+  /** The logged address at which a peer has reached this process, however it spells its own. */
+  #reachedAt: string | null = null;
+
+  constructor(core: Configurations, options: RaftOptions, address: string) {
+    const { id, declaredMoves = {}, namedAddresses = {} } = options;
+    this.#id = id;
+    this.#core = core;
+    for (const [key, to] of Object.entries(namedAddresses)) {
+      this.#moves.set(Number(key), { from: this.loggedAddressOf(Number(key)), to });
+    }
+    for (const [key, move] of Object.entries(declaredMoves)) this.#moves.set(Number(key), move);
+    // The node's own entry in `peers` can differ from `listen` if traffic is forwarded to it.
+    this.ownAddress = this.#moves.get(id)?.to ?? address;
+  }
+
+  /** Returns a member's address in the active configuration, or "" if it has none. */
+  loggedAddressOf(nodeId: NodeId): string {
+    return this.#core.activeConfiguration().configuration.addresses[nodeId] ?? "";
+  }
+
+  /** True if the active configuration has an address for this node that is not this process's. */
+  get isUnlisted(): boolean {
+    return !this.#isListedIn(this.#core.activeConfiguration());
+  }
+
+  /** True until this node knows that an entry with its current address is committed. */
+  get hasMoved(): boolean {
+    const committed = this.#core.committedConfiguration();
+    const isLogged =
+      committed.configurationIndex > 0 && this.#id in committed.configuration.addresses;
+    return !isLogged || this.isUnlisted || !this.#isListedIn(committed);
+  }
+
+  #isListedIn({ configuration, configurationIndex }: ConfigurationAt): boolean {
+    const logged = configuration.addresses[this.#id] ?? "";
+    if (logged === "" || logged === this.#reachedAt) return true;
+    // The initial configuration comes from the node's own file, so it moves with the node.
+    if (configurationIndex === 0 && this.#moves.has(this.#id)) return false;
+    return hasHost(this.ownAddress) && isSameAddress(this.ownAddress, logged);
+  }
+
+  /** Records the address that a peer has dialed to reach this process. */
+  recordReachedAt(address: string | undefined): void {
+    const logged = this.loggedAddressOf(this.#id);
+    if (address === undefined || logged === this.#reachedAt) return;
+    // A list that also has a declared address does not show which one was dialed.
+    if (keepsEndpoints(address, logged)) this.#reachedAt = logged;
+  }
+
+  /** Returns true if `address` is the member's logged address, or if the log has none for it. */
+  isLogged(nodeId: NodeId, address: string): boolean {
+    const logged = this.loggedAddressOf(nodeId);
+    return logged === "" || isSameAddress(address, logged);
+  }
+
+  /** Returns true if another member has one of the endpoints of `address`. */
+  isTaken(nodeId: NodeId, address: string): boolean {
+    return Object.entries(this.#core.activeConfiguration().configuration.addresses).some(
+      ([other, taken]) => Number(other) !== nodeId && isSameAddress(address, taken),
+    );
+  }
+
+  /** Returns the address to which a member is declared to have moved from its logged one. */
+  declaredAddressOf(nodeId: NodeId): string | undefined {
+    const move = this.#moves.get(nodeId);
+    if (move === undefined) return undefined;
+    if (nodeId === this.#id) return this.isUnlisted ? move.to : undefined;
+    const isInitial = this.#core.activeConfiguration().configurationIndex === 0;
+    return isInitial || move.from === this.loggedAddressOf(nodeId) ? move.to : undefined;
+  }
+
+  /** Returns the address to dial for a member, or undefined if it is unknown. */
+  addressOf(nodeId: NodeId): string | undefined {
+    const logged = this.#core.activeConfiguration().configuration.addresses[nodeId];
+    const declared = this.declaredAddressOf(nodeId);
+    if (declared === undefined || logged === undefined || logged === "") return logged;
+    // The operator may have declared the move before making it.
+    return declared === logged ? logged : `${logged},${declared}`;
+  }
+
+  /** Ends a declared move that has turned out to be false. */
+  discardMove(nodeId: NodeId): void {
+    this.#moves.delete(nodeId);
+  }
+
+  /** Ends each declared move whose member has another address in the committed log. */
+  endMoves(): void {
+    if (this.#moves.size === 0) return;
+    const { configuration, configurationIndex } = this.#core.committedConfiguration();
+    if (configurationIndex === 0) return;
+    for (const [nodeId, { from, to }] of this.#moves) {
+      const committed = configuration.addresses[nodeId] ?? "";
+      if (committed !== this.loggedAddressOf(nodeId)) continue;
+      // This node knows where it is, even if its log passes through an earlier move.
+      const isOver = nodeId === this.#id ? isSameAddress(to, committed) : committed !== from;
+      if (isOver) this.#moves.delete(nodeId);
+    }
+  }
+
+  /** Returns the new addresses of the declared moves that have not ended, or null if none is left. */
+  pendingAddresses(): Addresses | null {
+    if (this.#moves.size === 0) return null;
+    return Object.fromEntries([...this.#moves].map(([nodeId, { to }]) => [nodeId, to]));
+  }
+}

@@ -1,0 +1,259 @@
+/**
+ * Tells a member from other processes that use its id, such as a copy of its data directory.
+ *
+ * To Raft, each address is a different server, and a configuration names one of them for each id.
+ * The filter stands between the network and the core. It drops messages, addresses responses and
+ * proposes ordinary membership changes, all of which Raft tolerates. It drops whatever would let a
+ * process count as a member that it is not. docs/internals/safety.md has the argument.
+ */
+import { isReply } from "@raftarium/observer";
+import { createRaft as createCore } from "@raftarium/raft";
+import type * as Core from "@raftarium/raft";
+import type { Message, NodeId, RequestVote, Term } from "@raftarium/raft";
+import { AddressBook } from "./address-book.ts";
+import { isSameAddress, keepsEndpoints } from "./endpoints.ts";
+import { hasMemberIds, mayMoveTo, proposeMove } from "./moves.ts";
+import type { Effect, Input, MessageInput, Raft } from "./types.ts";
+import type { RaftOptions, RaftStatus, Sender } from "./types.ts";
+
+/**
+ * Creates a Raft node from the state recovered from storage, which is empty on the first start. The
+ * state machine must have been restored from `recovered.snapshot`; later entries are applied again
+ * as they become known to be committed.
+ *
+ * @throws RangeError if an option is invalid.
+ */
+export function createRaft(options: RaftOptions): Raft {
+  return withAddresses(createCore(options), options);
+}
+
+/** Puts the address filter in front of a core. Without `options.address`, every message passes. */
+export function withAddresses(core: Core.Raft, options: RaftOptions): Raft {
+  const book = new AddressBook(core, options, options.address ?? "");
+  const filter = options.address === undefined ? null : new AddressFilter(core, book, options.id);
+  const target = filter ?? core;
+  return {
+    ...core,
+    step(input) {
+      if (input.kind !== "change-configuration") return target.step(input);
+      const { id, change } = input;
+      if (change.kind !== "move") return target.step(input);
+      const { role, leaderId } = core.basicStatus();
+      if (role === "leader" && book.isTaken(change.nodeId, change.address)) {
+        return [{ kind: "proposal-refused", id, reason: "invalid", leaderId }];
+      }
+      // A member keeps its vote throughout a move that only adds endpoints.
+      const isSameNode = keepsEndpoints(book.loggedAddressOf(change.nodeId), change.address);
+      return target.step(isSameNode ? { ...input, change: { ...change, isSameNode } } : input);
+    },
+    status: () => target.status(),
+    senderTo: (nodeId) => target.senderTo(nodeId),
+    addressOf: (nodeId) => book.addressOf(nodeId),
+  };
+}
+
+class AddressFilter {
+  readonly #core: Core.Raft;
+  readonly #book: AddressBook;
+  readonly #id: NodeId;
+  /** The address of the last request that passed under each id. Responses go there. */
+  readonly #requesters = new Map<NodeId, string>();
+  /** The process that received this node's last vote. The core records only the candidate's id. */
+  #vote: { readonly term: Term; readonly address: string | undefined } | null = null;
+  /** The address of each ignored process, until the member itself sends a message. */
+  readonly #misplaced = new Map<NodeId, string>();
+  /** The peers that ignore this process, and the address at which each expects this node. */
+  readonly #expectedAt = new Map<NodeId, string>();
+  readonly #senders = new Map<NodeId, Sender>();
+
+  constructor(core: Core.Raft, book: AddressBook, id: NodeId) {
+    this.#core = core;
+    this.#book = book;
+    this.#id = id;
+  }
+
+  step(input: Input): readonly Effect[] {
+    const book = this.#book;
+    let effects = input.kind === "message" ? this.#receive(input) : this.#core.step(input);
+    if (effects.length === 0) return effects;
+    const address = book.declaredAddressOf(this.#id);
+    if (address !== undefined) {
+      effects = [...effects, ...proposeMove(this.#core, this.#id, address, true)];
+    }
+    book.endMoves();
+    return this.#addressResponses(effects);
+  }
+
+  #receive(input: MessageInput): readonly Effect[] {
+    const [core, book] = [this.#core, this.#book];
+    const { from, message, sender } = input;
+    if (sender?.address === undefined || from === this.#id) {
+      this.#requesters.delete(from);
+      return this.#deliver(input, undefined);
+    }
+    const { address } = sender;
+    const isResponse = isReply(message);
+    const isLogged = book.isLogged(from, address);
+    const declared = book.declaredAddressOf(from);
+    const isAtDeclared = declared !== undefined && isSameAddress(address, declared);
+    const isDeclared = isAtDeclared && sender.moved === true;
+    if (!isResponse) book.recordReachedAt(sender.targetAddress);
+    this.#recordExpectation(from, sender);
+    if (this.#misplaced.size > 0 && (isLogged || isDeclared)) this.#misplaced.delete(from);
+
+    let effects: readonly Effect[] = [];
+    if (isDeclared || this.#admits(input, sender, isLogged)) {
+      if (!isResponse) this.#requesters.set(from, address);
+      effects = this.#deliver(input, address);
+    } else if (!isLogged && !isResponse) {
+      effects = this.#turnAway(input, sender, address);
+    }
+    if (isLogged || !isAtDeclared) return effects;
+    if (isDeclared) {
+      if (!hasMemberIds(core, from, sender)) return effects;
+      return [...effects, ...proposeMove(core, from, declared, true)];
+    }
+    // The process there has not moved, so the entry in `peers` leads to an old data directory, or
+    // the log is behind. The effect makes the caller stop dialing that address.
+    book.discardMove(from);
+    const { configuration, configurationIndex: index } = core.activeConfiguration();
+    return [{ kind: "configuration", configuration, index }, ...effects];
+  }
+
+  /** Returns true if the core may see a message that no declared move covers. */
+  #admits({ from, message }: MessageInput, sender: Sender, isLogged: boolean): boolean {
+    // Version 0.2.0 sends only `moved`.
+    const isUnlisted = sender.unlisted ?? sender.moved === true;
+    switch (message.type) {
+      case "request-vote":
+        // An unlisted candidate would count its own vote for a member that it is not. Its pre-vote
+        // passes if this log has no address for it, so that a removed node learns of its removal.
+        if (isUnlisted) return message.preVote && this.#book.loggedAddressOf(from) === "";
+        // A candidate with a newer log may have been moved by an entry that this node has missed.
+        return isLogged || hasNewerLog(message, this.#core.status());
+      case "append-entries":
+      case "install-snapshot":
+      case "timeout-now":
+        // Only declared moves can elect an unlisted leader. If this node's operator has declared
+        // none, the leader may belong to a clone of the cluster.
+        return isLogged || !isUnlisted || this.#requesters.get(from) === sender.address;
+      case "request-vote-response":
+        return isLogged || !message.voteGranted;
+      case "append-entries-response":
+      case "install-snapshot-response":
+      case "read-index":
+        return isLogged;
+      case "read-index-response":
+        return true;
+    }
+  }
+
+  /** Passes a message to the core, and keeps a vote from going to two processes with one id. */
+  #deliver(input: MessageInput, address: string | undefined): readonly Effect[] {
+    const core = this.#core;
+    const { from, message } = input;
+    if (message.type !== "request-vote" || message.preVote) return core.step(input);
+    const hasVote = (): boolean => {
+      const { term, votedFor } = core.basicStatus();
+      return term === message.term && votedFor === from;
+    };
+    const isRepeat = this.#vote?.term === message.term && this.#vote.address === address;
+    if (hasVote() && !isRepeat) return [];
+    const effects = core.step(input);
+    if (hasVote()) this.#vote = { term: message.term, address };
+    return effects;
+  }
+
+  /**
+   * Handles a request from an unexpected address. A leader moves the member there if it may.
+   * Otherwise a candidate gets a rejection, whose sender metadata names the expected address.
+   */
+  #turnAway({ from, message }: MessageInput, sender: Sender, address: string): readonly Effect[] {
+    const core = this.#core;
+    if (sender.moved === true && mayMoveTo(core, from, sender)) {
+      const effects = proposeMove(core, from, address, false);
+      if (effects.length > 0) return effects;
+    }
+    this.#misplaced.set(from, address);
+    if (message.type !== "request-vote") return [];
+    // A rejected pre-vote promises nothing, so it need not wait for the term to be durable.
+    const { term } = core.basicStatus();
+    const type = "request-vote-response";
+    const rejection: Message = { type, term, preVote: true, voteGranted: false };
+    return [{ kind: "send", to: from, message: rejection, address }];
+  }
+
+  /** Adds to each response the address of the process that it is meant for. */
+  #addressResponses(effects: readonly Effect[]): readonly Effect[] {
+    let addressed: Effect[] | null = null;
+    for (let at = 0; at < effects.length; at += 1) {
+      const effect = effects[at]!;
+      if (effect.kind !== "send" || !isReply(effect.message) || "address" in effect) continue;
+      const { to, message } = effect;
+      // Only the member's own ReadIndex requests pass, so their responses go to its address.
+      let address = message.type === "read-index-response" ? undefined : this.#requesters.get(to);
+      if (message.type === "request-vote-response" && message.voteGranted && !message.preVote) {
+        // A vote that waited for the disk until after a later one has no known receiver.
+        address = this.#vote?.term === message.term ? this.#vote.address : "";
+      }
+      if (address === undefined || address === this.#book.addressOf(to)) continue;
+      addressed ??= [...effects];
+      addressed[at] = { ...effect, address };
+    }
+    return addressed ?? effects;
+  }
+
+  #recordExpectation(from: NodeId, { misplaced, targetAddress }: Sender): void {
+    // The flag also reaches the real member, while a peer ignores a copy of it.
+    const isAboutThisProcess =
+      misplaced === true &&
+      targetAddress !== undefined &&
+      (this.#book.isUnlisted || !this.#book.isLogged(this.#id, targetAddress));
+    if (isAboutThisProcess) this.#expectedAt.set(from, targetAddress);
+    else if (this.#expectedAt.size > 0) this.#expectedAt.delete(from);
+  }
+
+  senderTo(target: NodeId): Sender {
+    const book = this.#book;
+    const { directoryId, clusterId, targetDirectoryId } = this.#core.senderTo(target);
+    const targetAddress = book.addressOf(target);
+    const misplaced = this.#misplaced.has(target) || undefined;
+    const moved = book.hasMoved || undefined;
+    const unlisted = moved === true && book.isUnlisted;
+    const cached = this.#senders.get(target);
+    const isSame =
+      cached?.clusterId === clusterId &&
+      cached.targetDirectoryId === targetDirectoryId &&
+      cached.targetAddress === targetAddress &&
+      cached.misplaced === misplaced &&
+      cached.moved === moved &&
+      cached.unlisted === unlisted;
+    if (isSame) return cached;
+    // Every field is always set, so that the object has a single shape on the hot path.
+    const ids = { directoryId, clusterId, targetDirectoryId };
+    const sender = { ...ids, address: book.ownAddress, targetAddress, misplaced, moved, unlisted };
+    this.#senders.set(target, sender);
+    return sender;
+  }
+
+  status(): RaftStatus {
+    const status = this.#core.status();
+    const namedAddresses = this.#book.pendingAddresses();
+    const [expectedAt] = status.leaderId === null ? this.#expectedAt.values() : [];
+    const misplaced = this.#misplaced;
+    if (namedAddresses === null && misplaced.size === 0 && expectedAt === undefined) return status;
+    return {
+      ...status,
+      ...(namedAddresses !== null && { namedAddresses }),
+      ...(misplaced.size > 0 && { misplaced: Object.fromEntries(misplaced) }),
+      ...(expectedAt !== undefined && { expectedAt }),
+    };
+  }
+}
+
+function hasNewerLog(
+  { lastLogTerm, lastLogIndex }: RequestVote,
+  { lastTerm, lastIndex }: Core.RaftStatus,
+): boolean {
+  return lastLogTerm === lastTerm ? lastLogIndex > lastIndex : lastLogTerm > lastTerm;
+}

@@ -1,0 +1,213 @@
+/** Tests whole clusters in which nodes move, are copied or wiped, and have stale files. */
+import { recoverAlone } from "@raftarium/raft";
+import type { Addresses } from "@raftarium/raft";
+import { describe, expect, test } from "vitest";
+import { AddressCluster, type Host } from "../testing/address-cluster.ts";
+
+const THREE = { 1: "a:1", 2: "b:1", 3: "c:1" };
+const FIVE = { ...THREE, 4: "d:1", 5: "e:1" };
+const MOVED = { 1: "a:2", 2: "b:2", 3: "c:2" };
+
+function found(peers: Addresses): [AddressCluster, Host, Host, Host, Host, Host] {
+  const cluster = new AddressCluster();
+  const hosts = Object.keys(peers).map((id) => cluster.start(Number(id), peers));
+  expect(cluster.commits(...hosts)).toBe(true);
+  return [cluster, ...(hosts as [Host, Host, Host, Host, Host])];
+}
+
+function addVoter(cluster: AddressCluster, nodeId: number, address: string): Host {
+  const host = cluster.start(nodeId, { [nodeId]: address }, { join: true });
+  cluster.change({ kind: "add-learner", nodeId, address }, { kind: "promote", nodeId });
+  return host;
+}
+
+const addressesAt = ({ raft }: Host): Addresses => raft.status().configuration.addresses;
+
+describe("the three ways to move nodes", () => {
+  test("the leader replaces a silent member with the node that has its directory at a new address", () => {
+    const [cluster, one, two, three] = found(THREE);
+    const moved = cluster.start(2, { ...THREE, 2: "b:2" }, { directory: cluster.stop(two) });
+    cluster.settle();
+    expect(addressesAt(three)).toEqual({ ...THREE, 2: "b:2" });
+    cluster.stop(three);
+    expect(cluster.commits(one, moved)).toBe(true);
+  });
+
+  test("a member whose move was announced loses its vote until it runs at the new address", () => {
+    const [cluster, ...hosts] = found(THREE);
+    const { leader } = cluster;
+    const [mover, other] = hosts.filter((host) => host !== leader) as [Host, Host];
+    cluster.change({ kind: "move", nodeId: mover.id, address: "new:1" });
+    expect(mover.raft.status().expectedAt).toBe("new:1");
+    cluster.stop(other);
+    expect(cluster.commits(leader, mover)).toBe(false);
+    const peers = { ...THREE, [mover.id]: "new:1" };
+    const moved = cluster.start(mover.id, peers, { directory: cluster.stop(mover) });
+    expect(cluster.commits(leader, moved)).toBe(true);
+  });
+
+  test("a majority that moves with corrected files elects a leader, and the declarations end", () => {
+    const [cluster, ...hosts] = found(THREE);
+    const directories = hosts.map((host) => cluster.stop(host));
+    const moved = [1, 2].map((id) => cluster.start(id, MOVED, { directory: directories[id - 1]! }));
+    expect(cluster.commits(...moved)).toBe(true);
+    moved.push(cluster.start(3, MOVED, { directory: directories[2]! }));
+    cluster.settle();
+    for (const host of moved) {
+      expect(addressesAt(host)).toEqual(MOVED);
+      expect(host.raft.status().namedAddresses).toBeUndefined();
+    }
+  });
+
+  test("nodes that restart one at a time with corrected files keep the cluster available", () => {
+    const [cluster, ...all] = found(THREE);
+    const hosts = [...all];
+    for (const [at, host] of all.entries()) {
+      const directory = cluster.stop(host);
+      expect(cluster.commits(...hosts.filter((other) => other !== host))).toBe(true);
+      hosts[at] = cluster.start(host.id, MOVED, { directory });
+      cluster.settle();
+    }
+    expect(addressesAt(hosts[0]!)).toEqual(MOVED);
+  });
+
+  test("one of two nodes moves only once the other's file declares it", () => {
+    const [cluster, one, two] = found({ 1: "a:1", 2: "b:1" });
+    const peers = { 1: "a:1", 2: "b:2" };
+    const moved = cluster.start(2, peers, { directory: cluster.stop(two) });
+    expect(cluster.commits(one, moved)).toBe(false);
+    expect(moved.raft.status().expectedAt).toBe("b:1");
+    const edited = cluster.start(1, peers, { directory: cluster.stop(one) });
+    expect(cluster.commits(edited, moved)).toBe(true);
+    expect(addressesAt(edited)).toEqual(peers);
+  });
+
+  test("the only voter writes its new address to the log", () => {
+    const [cluster, one] = found({ 1: "a:1" });
+    const moved = cluster.start(1, { 1: "a:2" }, { directory: cluster.stop(one) });
+    expect(cluster.commits(moved)).toBe(true);
+    expect(addressesAt(moved)).toEqual({ 1: "a:2" });
+  });
+
+  test.each([":1", "alias:1"])(
+    "nodes that call themselves %s lead once a peer has dialed them",
+    (address) => {
+      const cluster = new AddressCluster();
+      const hosts = [1, 2, 3].map((id) => cluster.start(id, THREE, { address }));
+      expect(cluster.commits(...hosts)).toBe(true);
+      expect(addressesAt(hosts[0]!)).toEqual(THREE);
+    },
+  );
+});
+
+describe("stale files and old data directories", () => {
+  test.each([
+    ["an unchanged entry", THREE],
+    ["an entry that is added later", { 1: "a:1", 3: "c:1" }],
+  ])("%s with a member's old address does not admit its old machine", (_, fileOfThree) => {
+    const [cluster, one, two, first] = found(THREE);
+    const three = cluster.start(3, fileOfThree, { directory: cluster.stop(first) });
+    const leftBehind = cluster.stop(two);
+    const moved = cluster.start(2, { ...THREE, 2: "b:2" }, { directory: { ...leftBehind } });
+    cluster.settle();
+    const edited = cluster.start(3, { ...THREE, 4: "d:1" }, { directory: cluster.stop(three) });
+    cluster.settle();
+    cluster.step(cluster.leader, { kind: "transfer-leadership", to: 3 });
+    expect(cluster.leader).toBe(edited);
+
+    const oldMachine = cluster.start(2, THREE, { directory: leftBehind });
+    cluster.partition(edited, oldMachine);
+    expect(cluster.commits(edited, oldMachine)).toBe(false);
+    expect(cluster.commits(one, moved)).toBe(true);
+    expect(edited.raft.addressOf(2)).toBe("b:2");
+  });
+
+  test("a copy cannot lead with the vote of a node that has missed the original's addition", () => {
+    const [cluster, one, two, three] = found(THREE);
+    const directoryOfThree = cluster.stop(three);
+    cluster.settle();
+    const four = addVoter(cluster, 4, "d:1");
+    cluster.change({ kind: "remove", nodeId: 1 });
+    cluster.stop(one);
+    const directory = cluster.copy(four);
+    expect(cluster.commits(two, four)).toBe(true);
+
+    const copy = cluster.start(4, { 4: "copy:1" }, { directory, join: true });
+    const lagging = cluster.start(3, THREE, { directory: directoryOfThree });
+    cluster.partition(copy, lagging);
+    expect(cluster.commits(copy, lagging)).toBe(false);
+  });
+
+  test("a copy from before the first configuration entry cannot lead", () => {
+    const cluster = new AddressCluster();
+    const [one, two] = [1, 2].map((id) => cluster.start(id, THREE)) as [Host, Host];
+    expect(cluster.commits(one, two)).toBe(true);
+    const directory = cluster.copy(two);
+    expect(cluster.commits(one, two)).toBe(true);
+    const side = [
+      cluster.start(2, { ...THREE, 2: "copy:1" }, { directory }),
+      cluster.start(3, THREE),
+    ];
+    cluster.partition(...side);
+    expect(cluster.commits(...side)).toBe(false);
+  });
+
+  test("a copy does not displace a member that responds", () => {
+    const [cluster, one, two] = found(THREE);
+    const copy = cluster.start(2, { ...THREE, 2: "copy:1" }, { directory: cluster.copy(two) });
+    cluster.settle();
+    expect(addressesAt(one)).toEqual(THREE);
+    expect(copy.raft.status().expectedAt).toBe("b:1");
+  });
+
+  test("a voter that has missed the moves of the other two elects one of them", () => {
+    const [cluster, one, two, three, four, five] = found(FIVE);
+    const directoryOfThree = cluster.stop(three);
+    const moved = [four, five].map((host) => {
+      const directory = cluster.stop(host);
+      const started = cluster.start(
+        host.id,
+        { ...FIVE, [host.id]: `new:${host.id}` },
+        { directory },
+      );
+      cluster.settle();
+      return started;
+    });
+    cluster.stop(one);
+    cluster.stop(two);
+    const lagging = cluster.start(3, FIVE, { directory: directoryOfThree });
+    expect(cluster.commits(lagging, ...moved)).toBe(true);
+    expect(addressesAt(lagging)).toEqual({ ...THREE, 4: "new:4", 5: "new:5" });
+  });
+});
+
+describe("lost data directories", () => {
+  test("wiped founders whose files say `join` form no second cluster", () => {
+    const [cluster, one, two, three] = found(THREE);
+    const others = [three, addVoter(cluster, 4, "d:1"), addVoter(cluster, 5, "e:1")];
+    // A founder keeps working with `join`, because its log has the membership.
+    const restarted = cluster.start(1, THREE, { directory: cluster.stop(one), join: true });
+    cluster.settle();
+    expect(restarted.raft.status().configuration.voters).toEqual([1, 2, 3, 4, 5]);
+    for (const host of [restarted, two]) cluster.stop(host);
+    const wiped = [1, 2].map((id) => cluster.start(id, THREE, { join: true }));
+    cluster.partition(...wiped);
+    expect(cluster.commits(...wiped)).toBe(false);
+    expect(cluster.commits(...others)).toBe(true);
+  });
+
+  test("a recovered node adds a member that replays the old cluster's log entry by entry", () => {
+    const [cluster, ...hosts] = found(THREE);
+    const { configuration } = hosts[2].raft.status();
+    const directory = hosts.map((host) => cluster.stop(host))[2]!;
+    const survivor = { id: 3, address: "c:1", directoryId: directory.directoryId, clusterId: 7 };
+    const write = recoverAlone({ ...directory, snapshot: null }, configuration, survivor);
+    directory.hardState = write.hardState;
+    directory.entries = [...directory.entries, ...write.entries];
+    const recovered = cluster.start(3, THREE, { directory });
+    cluster.settle();
+    const four = addVoter(cluster, 4, "a:1");
+    expect(four.raft.status().configuration.voters).toEqual([3, 4]);
+    expect(cluster.commits(recovered, four)).toBe(true);
+  });
+});

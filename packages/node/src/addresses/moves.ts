@@ -1,0 +1,50 @@
+/** Lets a leader write a member's new address to the log, as an ordinary membership change. */
+import type { Effect, NodeId, Raft } from "@raftarium/raft";
+import { hasHost } from "./endpoints.ts";
+import type { Sender } from "./types.ts";
+
+/** The request id of these changes. No caller waits for their outcome. */
+const MOVE_REQUEST_ID = -1;
+
+/** Returns false if a process belongs to another cluster, or lacks the member's data directory. */
+export function hasMemberIds(core: Raft, nodeId: NodeId, sender: Sender): boolean {
+  const { clusterId, targetDirectoryId } = core.senderTo(nodeId);
+  if (sender.clusterId !== 0 && sender.clusterId !== clusterId) return false;
+  return targetDirectoryId === 0 || targetDirectoryId === sender.directoryId;
+}
+
+/**
+ * Returns true if this node, as the leader, should replace a member with the process that asks for
+ * its place. The change is safe in any case. These conditions keep a copy from displacing a running
+ * member, and keep the leader from starting a change that it could not commit.
+ */
+export function mayMoveTo(core: Raft, nodeId: NodeId, sender: Sender): boolean {
+  const { id, role, configuration, progress } = core.status();
+  if (role !== "leader" || sender.address === undefined || !hasHost(sender.address)) return false;
+  if (!hasMemberIds(core, nodeId, sender)) return false;
+  const isActive = (member: NodeId): boolean =>
+    member === id || progress.some((peer) => peer.nodeId === member && peer.recentlyActive);
+  // The new node does not count, because it may first need a snapshot.
+  const { voters } = configuration;
+  return !isActive(nodeId) && voters.filter(isActive).length * 2 > voters.length;
+}
+
+/**
+ * Proposes a move and returns its effects. There are none if this node cannot change the membership
+ * now; the member's next message then leads to another attempt.
+ */
+export function proposeMove(
+  core: Raft,
+  nodeId: NodeId,
+  address: string,
+  isSameNode: boolean,
+): readonly Effect[] {
+  const isPending =
+    core.activeConfiguration().configurationIndex >
+    core.committedConfiguration().configurationIndex;
+  if (isPending || core.basicStatus().role !== "leader") return [];
+  const change = { kind: "move", nodeId, address, isSameNode } as const;
+  return core
+    .step({ kind: "change-configuration", id: MOVE_REQUEST_ID, change })
+    .filter((effect) => !("id" in effect && effect.id === MOVE_REQUEST_ID));
+}

@@ -1,0 +1,163 @@
+/** A cluster of filtered cores on instant disks, whose messages are routed by address. */
+import type { Addresses, ConfigurationChange, Entry, HardState, NodeId } from "@raftarium/raft";
+import { createRaft } from "../addresses/address-filter.ts";
+import { declareMoves, withPendingMoves } from "../addresses/declared-moves.ts";
+import type { AddressRecord } from "../addresses/declared-moves.ts";
+import { endpointsOf } from "../addresses/endpoints.ts";
+import type { Effect, Input, Raft, RaftOptions } from "../addresses/types.ts";
+import { createRandom } from "../random.ts";
+
+export interface DataDirectory {
+  readonly directoryId: number;
+  hardState: HardState;
+  entries: readonly Entry[];
+  record: AddressRecord | null;
+  incarnation: number;
+}
+
+export interface Host {
+  readonly id: NodeId;
+  /** The address at which the process can be dialed. */
+  readonly address: string;
+  readonly raft: Raft;
+  readonly directory: DataDirectory;
+}
+
+export const SETTINGS = {
+  heartbeatTicks: 2,
+  electionTicksMin: 10,
+  electionTicksMax: 20,
+  preVote: true,
+  checkQuorum: true,
+  leaseReads: false,
+  priority: 0,
+  observing: false,
+  entriesPerAppendMax: 1,
+  bytesPerAppendMax: 1000,
+  inflightAppendsMax: 8,
+  inflightBytesMax: 8000,
+  uncommittedBytesMax: 8000,
+  snapshotChunkBytes: 1000,
+  trailingEntries: 0,
+} as const;
+
+/** Twenty maximum election timeouts, which is the simulator's bound for progress. */
+const SETTLE_TICKS = 20 * SETTINGS.electionTicksMax;
+
+interface StartOptions extends Partial<RaftOptions> {
+  readonly directory?: DataDirectory;
+  readonly join?: boolean;
+}
+
+export class AddressCluster {
+  #hosts: Host[] = [];
+  #queue: { readonly from: Host; readonly effect: Extract<Effect, { kind: "send" }> }[] = [];
+  #partition: readonly Host[] = [];
+  #startCount = 0;
+
+  /** Starts a process at its own entry of `peers`, with an empty data directory by default. */
+  start(id: NodeId, peers: Addresses, { join, directory, ...overrides }: StartOptions = {}): Host {
+    this.#startCount += 1;
+    const own = directory ?? {
+      directoryId: 100 + this.#startCount,
+      hardState: { term: 0, votedFor: null, commitIndex: 0 },
+      entries: [],
+      record: { file: peers, moves: {} },
+      incarnation: 0,
+    };
+    const recovered = { hardState: own.hardState, snapshot: null, entries: [...own.entries] };
+    own.record = declareMoves(peers, own.record, recovered);
+    own.incarnation += 1;
+    const addresses = join === true ? {} : peers;
+    const voters = Object.keys(addresses).map(Number);
+    const raft = createRaft({
+      ...SETTINGS,
+      id,
+      address: peers[id]!,
+      directoryId: own.directoryId,
+      incarnation: own.incarnation,
+      declaredMoves: own.record.moves,
+      initialConfiguration: { voters, votersOutgoing: [], learners: [], addresses },
+      recovered,
+      random: createRandom(this.#startCount),
+      ...overrides,
+    });
+    const host = { id, address: peers[id]!, raft, directory: own };
+    this.#hosts.push(host);
+    return host;
+  }
+
+  /** Stops a process, and returns a copy of its data directory. */
+  stop(host: Host): DataDirectory {
+    this.#hosts = this.#hosts.filter((other) => other !== host);
+    return this.copy(host);
+  }
+
+  copy({ directory, raft }: Host): DataDirectory {
+    return { ...directory, record: withPendingMoves(directory.record!, raft.status()) };
+  }
+
+  /** Cuts the links between `side` and all other processes. */
+  partition(...side: Host[]): void {
+    this.#partition = side;
+  }
+
+  settle(): void {
+    for (let tick = 0; tick < SETTLE_TICKS; tick += 1) {
+      for (const host of this.#hosts) this.step(host, { kind: "tick" });
+    }
+  }
+
+  /** Lets the cluster settle, and returns true if one of `hosts` then commits a write. */
+  commits(...hosts: Host[]): boolean {
+    this.settle();
+    const leader = hosts.find(({ raft }) => raft.basicStatus().role === "leader");
+    if (leader === undefined) return false;
+    this.step(leader, { kind: "propose", proposals: [{ id: 1, data: new Uint8Array(1) }] });
+    const { commitIndex, lastIndex } = leader.raft.status();
+    return commitIndex === lastIndex;
+  }
+
+  get leader(): Host {
+    return this.#hosts.find(({ raft }) => raft.basicStatus().role === "leader")!;
+  }
+
+  change(...changes: ConfigurationChange[]): void {
+    for (const change of changes) {
+      this.step(this.leader, { kind: "change-configuration", id: 1, change });
+      this.settle();
+    }
+  }
+
+  /** Passes an input to a process, and delivers all messages that follow from it. */
+  step(host: Host, input: Input): void {
+    this.#run(host, input);
+    for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
+      const { from, effect } = next;
+      const { to, message } = effect;
+      const sender = from.raft.senderTo(to);
+      const reachable = this.#hosts.filter(
+        (one) => one.id === to && this.#partition.includes(one) === this.#partition.includes(from),
+      );
+      const [target] = endpointsOf(effect.address ?? sender.targetAddress ?? "").flatMap((at) =>
+        reachable.filter(({ address }) => address === at),
+      );
+      if (target === undefined) continue;
+      // As in the transport, a process is known by the address at which it can be dialed.
+      const reached = { ...sender, address: from.address };
+      this.#run(target, { kind: "message", from: from.id, message, sender: reached });
+    }
+  }
+
+  #run(host: Host, input: Input): void {
+    const { directory } = host;
+    for (const effect of host.raft.step(input)) {
+      if (effect.kind === "send") this.#queue.push({ from: host, effect });
+      if (effect.kind !== "persist") continue;
+      const keptCount = (effect.entries[0]?.index ?? Infinity) - 1;
+      directory.entries = [...directory.entries.slice(0, keptCount), ...effect.entries];
+      directory.hardState = effect.hardState ?? directory.hardState;
+      this.#run(host, { kind: "persisted", ticket: effect.ticket });
+    }
+  }
+}

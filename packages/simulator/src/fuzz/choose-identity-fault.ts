@@ -1,0 +1,54 @@
+/**
+ * Chooses the faults that wipe, copy or move data directories. They happen at any time, except in the
+ * cases that the fault model in docs/internals/safety.md excludes.
+ */
+import type { FaultAction, FileEdits } from "../base/faults.ts";
+import type { Rng } from "../base/rng.ts";
+import type { FaultTargets } from "../clients/operator.ts";
+import { areMajority, requiredConfigurations } from "./healing.ts";
+
+/** Chooses one voter that loses its data directory, or two that swap theirs. */
+export function chooseLostDirectory({ fleet, chain }: FaultTargets, rng: Rng): FaultAction | null {
+  const { nextId } = fleet;
+  const { voters, identities } = chain.committed.configuration;
+  const victimIds = rng.shuffled(voters).slice(0, rng.happens(0.3) && voters.length >= 5 ? 2 : 1);
+  const usable = fleet.all.filter(({ nodeId }) => fleet.isUsable(nodeId));
+  const survivors = usable.filter(({ nodeId }) => !victimIds.includes(nodeId));
+  if (nextId === null || survivors.length + victimIds.length > usable.length) return null;
+  if (!areMajority(survivors, requiredConfigurations(usable, chain.committed))) return null;
+  // A node that counts a member's vote must know its directory ID. Promotion registers the ID, so
+  // only a founder or a directly added voter has to wait until every node has stored it.
+  const isProtected = (nodeId: number): boolean =>
+    identities?.directories[nodeId] !== undefined &&
+    (!chain.hasVotedUnregistered(nodeId) ||
+      fleet.processes.every((one) => one.retired || one.isImpostor || one.knowsDirectory(nodeId)));
+  if (!victimIds.every(isProtected)) return null;
+  const [one = 0, other] = victimIds;
+  if (other === undefined) return { kind: "lost directory", nodeId: one, newId: nextId };
+  return { kind: "swapped directories", nodeIds: [one, other], newIds: [nextId, nextId + 1] };
+}
+
+/** Chooses a fault that starts a copy of a node, or moves nodes to new addresses. */
+export function chooseMove(
+  kind: "copy" | "move",
+  { fleet }: FaultTargets,
+  rng: Rng,
+): FaultAction | null {
+  const nodeIds = fleet.all.map(({ nodeId }) => nodeId).filter((nodeId) => fleet.isUsable(nodeId));
+  if (nodeIds.length === 0) return null;
+  const laterEdits: FileEdits = Array.from({ length: rng.pick([0, 0, 1, 3]) }, () => [
+    rng.pick(nodeIds),
+    rng.pick(nodeIds),
+  ]);
+  if (kind === "copy") {
+    const nodeId = rng.pick(nodeIds);
+    // A copy of the only voter is a quorum by itself, which no protocol can prevent.
+    if (fleet.find(nodeId)!.configuration.configuration.voters.join() === `${nodeId}`) return null;
+    const stopsOriginal = rng.happens(0.5);
+    const laterUs = rng.integer(1, stopsOriginal ? 20_000 : 2_000_000);
+    return { kind, nodeId, laterUs, stopsOriginal, laterEdits };
+  }
+  const corrected = rng.pick(["own", "own", "own", "theirs", "all"] as const);
+  const count = corrected === "own" ? 1 : rng.integer(1, nodeIds.length);
+  return { kind, nodeIds: rng.shuffled(nodeIds).slice(0, count), corrected, laterEdits };
+}

@@ -1,0 +1,23 @@
+/** Describes a process's state for comparisons and violation reports. */
+import { fingerprintOf } from "../base/trace-hash.ts";
+import { concatenate } from "../checks/divergence.ts";
+import type { VirtualProcess } from "../environment/process.ts";
+import type { RunningNode } from "../environment/running-node.ts";
+
+/** Returns the size and hash of the state machine's snapshot, which must be equal on every node. */
+export function snapshotFingerprintOf(running: RunningNode | null | undefined): string {
+  // The chunk boundaries may differ between nodes, so only the concatenation is compared.
+  const bytes = concatenate([...(running?.machine.snapshot() ?? [])]);
+  return `${bytes.length} bytes, ${fingerprintOf(bytes).toString(16)}`;
+}
+
+/** Summarizes a node's status for a violation report. */
+export function describeProcess({ nodeId, health, running, address }: VirtualProcess): string {
+  if (running === null) return `node ${nodeId} ${health}`;
+  const status = running.node.status();
+  return (
+    `node ${nodeId} ${health} at ${address}, ${status.role} of term ${status.term}, leader ` +
+    `${status.leaderId}, last ${status.lastIndex}, commit ${status.commitIndex}, ` +
+    `applied ${status.appliedIndex}, durable ${status.durableIndex}`
+  );
+}
