@@ -1,0 +1,150 @@
+/**
+ * Runs the procedures of the membership, backup and recovery guides to their last step, under write
+ * load, with snapshots and with more log than fits in one message.
+ */
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { newPeers, OperatedCluster } from "./operated-cluster.ts";
+import type { Peers } from "./operated-cluster.ts";
+import { eventually } from "./spawn.ts";
+
+test("members are added, replaced and removed without losing a write", async () => {
+  const { cluster, peers, writers } = await OperatedCluster.found();
+  const added = await newPeers(4, 5);
+  await cluster.addVoter(4, added[4]!, { 1: peers[1]! });
+
+  // The fifth node becomes a voter directly, and then leads.
+  await cluster.start({ id: 5, address: added[5]!, name: "node-5", peers, join: true });
+  await cluster.change("add", { peerURLs: [`http://${added[5]}`] }, (members) => 5 in members);
+  await cluster.expectServing({ ...peers, ...added });
+  await cluster.client("move-leader", "5");
+
+  // Node 4 loses its data directory, and a new member takes over its address.
+  await cluster.stop("node-4");
+  rmSync(join(cluster.folder, "node-4"), { recursive: true });
+  const wiped = await cluster.start({
+    id: 4,
+    address: added[4]!,
+    name: "node-4",
+    peers,
+    join: true,
+  });
+  await eventually("node 4 to be excluded", () => wiped.output().includes("is excluded"));
+  await cluster.stop("node-4");
+  await cluster.change("remove", { ID: 4 }, (members) => !(4 in members));
+  await cluster.addVoter(6, added[4]!, { 5: added[5]! });
+
+  await cluster.client("member", "voters", "1,5,6");
+  for (const ID of [2, 3]) await cluster.change("remove", { ID }, (members) => !(ID in members));
+  await cluster.stop("node-2", "node-3");
+  await cluster.expectServing({ 1: peers[1]!, 5: added[5]!, 6: added[4]! });
+  await writers.stop();
+  await writers.expectNothingLost();
+});
+
+test("nodes move in each documented way, and an old machine that boots stays excluded", async () => {
+  const { cluster, peers: founded, writers } = await OperatedCluster.found();
+  const moved = await newPeers(2, 3);
+
+  // One node: only its own file is corrected.
+  await cluster.stop("node-2");
+  cluster.copyDirectory("node-2", "moved-2");
+  let peers: Peers = { ...founded, 2: moved[2]! };
+  await cluster.start({ id: 2, address: moved[2]!, name: "moved-2", peers });
+  await cluster.expectServing(peers);
+
+  // Node 1's file is edited but keeps the old address, at which the old machine then boots.
+  await cluster.stop("node-1");
+  const edited = { ...founded, ...(await newPeers(9)) };
+  await cluster.start({ id: 1, address: founded[1]!, name: "node-1", peers: edited });
+  const oldMachine = await cluster.start({
+    id: 2,
+    address: founded[2]!,
+    name: "node-2",
+    peers: founded,
+  });
+  await eventually("the old machine to be rejected", () =>
+    /older copy|expect node 2 at/.test(oldMachine.output()),
+  );
+  await cluster.expectServing(peers);
+  await cluster.stop("node-2");
+
+  // One node, announced in advance.
+  peers = { ...peers, 3: moved[3]! };
+  await eventually("node 3's new address to be announced", async () => {
+    // A leader cannot move itself.
+    await cluster.client("move-leader", "1");
+    const update = ["client", "--endpoints", founded[1]!, "member", "update", "3", moved[3]!];
+    await cluster.raftarium(...update).catch(() => undefined);
+    return (await cluster.members())[3] === moved[3];
+  });
+  await cluster.stop("node-3");
+  await cluster.start({ id: 3, address: moved[3]!, name: "node-3", peers });
+  await cluster.expectServing(peers);
+
+  // All nodes at once, with every member's new address in all files.
+  await cluster.stop("node-1", "moved-2", "node-3");
+  peers = await newPeers(1, 2, 3);
+  for (const [at, name] of ["node-1", "moved-2", "node-3"].entries()) {
+    await cluster.start({ id: at + 1, address: peers[at + 1]!, name, peers });
+  }
+  await cluster.expectServing(peers);
+
+  // All files get other names for the same addresses, so each node responds at two.
+  await cluster.stop("node-1", "moved-2", "node-3");
+  const renamed = Object.fromEntries(
+    Object.entries(peers).map(([id, address]) => [id, address.replace("127.0.0.1", "localhost")]),
+  );
+  for (const [at, name] of ["node-1", "moved-2", "node-3"].entries()) {
+    await cluster.start({ id: at + 1, address: peers[at + 1]!, name, peers: renamed });
+  }
+  await writers.waitForWrites(10);
+  await writers.stop();
+  await writers.expectNothingLost();
+});
+
+test("a recovered node grows into a cluster of three again, and a backup of it restores another", async () => {
+  const { cluster, peers, writers: first } = await OperatedCluster.found();
+  // Node 3 must have these writes. Recovery may lose later ones.
+  const beforeDisaster = new Map(first.acknowledged);
+  await cluster.expectServing(peers);
+  await cluster.stop("node-1", "node-2", "node-3");
+  const survivor = { id: 3, address: peers[3]!, name: "node-3", peers };
+  const recover = ["node", "--config", cluster.configure(survivor), "--recover"];
+  expect(await cluster.raftarium(...recover)).toContain("is unreachable");
+  await cluster.raftarium(...recover, "--accept-data-loss");
+  await first.stop();
+
+  const writers = cluster.startWriters("recovered");
+  await cluster.start(survivor);
+  await cluster.addVoter(4, peers[1]!, { 3: peers[3]! });
+  await cluster.addVoter(5, peers[2]!, { 3: peers[3]! });
+  await cluster.expectServing({ 3: peers[3]!, 4: peers[1]!, 5: peers[2]! });
+  await cluster.stop("node-3");
+  await writers.waitForWrites(10);
+
+  // The backup comes from one node, so a linearizable read first brings both up to date.
+  const beforeBackup = new Map(writers.acknowledged);
+  for (let count = 0; count < 2; count += 1) await cluster.get("up");
+  await cluster.client("snapshot", "save", "backup.db");
+  await writers.stop();
+  await writers.expectNothingLost();
+  await cluster.stop("node-4", "node-5");
+
+  const restored = await newPeers(1, 2, 3);
+  const files = [1, 2, 3].map((id) => ({
+    id,
+    address: restored[id]!,
+    name: `restored-${id}`,
+    peers: restored,
+  }));
+  for (const file of files) {
+    const flags = ["--bump-revision", "1000000000", "--mark-compacted"];
+    await cluster.raftarium("restore", "backup.db", "--config", cluster.configure(file), ...flags);
+  }
+  for (const file of files) await cluster.start(file);
+  await cluster.expectServing(restored);
+  for (const [key, value] of [...beforeDisaster, ...beforeBackup])
+    expect(await cluster.get(key), key).toBe(value);
+});
