@@ -22,8 +22,8 @@ export const KNOWN_BUG_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "snapshot-taker.ts",
-        from: "          this.#onSaved(snapshot.index, ",
-        to: "          if (isCurrent) this.#onSaved(snapshot.index, ",
+        from: "this.#onSaved(snapshot.index, ",
+        to: "if (isCurrent) this.#onSaved(snapshot.index, ",
       },
     ],
   },
