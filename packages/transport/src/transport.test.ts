@@ -191,6 +191,14 @@ describe("handshake", () => {
     }
   });
 
+  test("once a state machine has switched versions, a peer that would skip its entries is refused", async () => {
+    const one = await startPeer(1, { usesMachineVersions: () => true });
+    const two = await startPeer(2, { peers: new Map([[1, one.address]]) });
+    await expect
+      .poll(() => two.transport.unreachableReasons().get(1))
+      .toContain("have timestamps and checksums");
+  });
+
   test.each([
     ["the same state machine", { stateMachine: "custom:counter" }],
     ["an unnamed module", { stateMachine: "custom" }],
