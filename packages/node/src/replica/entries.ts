@@ -8,7 +8,7 @@
  *
  * Numbers take eight bytes and checksums four (little-endian).
  */
-import { getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
+import { EMPTY, SMALL_BYTES, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
 
 /** The checksums of consecutive log entries. */
 export interface ChecksumRange {
@@ -26,8 +26,19 @@ const [STAMPED, SWITCH, CHECKPOINT] = [5, 6, 7] as const;
 /** The size of the type code and the first number. */
 const HEAD_BYTES = 10;
 
+/** Small entries share buffers, as Node.js's Buffers do, because allocating one costs a microsecond. */
+const POOL_BYTES = 16 * 1024;
+let pool = EMPTY;
+let poolOffset = 0;
+
+function allocate(length: number): Uint8Array {
+  if (length <= SMALL_BYTES || length > POOL_BYTES / 4) return new Uint8Array(length);
+  if (poolOffset + length > pool.length) [pool, poolOffset] = [new Uint8Array(POOL_BYTES), 0];
+  return pool.subarray(poolOffset, (poolOffset += length));
+}
+
 function entryOf(type: number, first: number, restBytes: number): Uint8Array {
-  const bytes = new Uint8Array(HEAD_BYTES + restBytes);
+  const bytes = allocate(HEAD_BYTES + restBytes);
   bytes[1] = type;
   putU64(bytes, 2, first);
   return bytes;
@@ -49,6 +60,10 @@ export function checkpointEntry({ firstIndex, checksums }: ChecksumRange): Uint8
   const bytes = entryOf(CHECKPOINT, firstIndex, 4 * checksums.length);
   for (const [at, checksum] of checksums.entries()) putU32(bytes, HEAD_BYTES + 4 * at, checksum);
   return bytes;
+}
+
+export function isSwitch(bytes: Uint8Array): boolean {
+  return bytes[0] === 0 && bytes[1] === SWITCH;
 }
 
 /** Decodes a log entry. Clients cannot forge these types, because their commands are escaped. */

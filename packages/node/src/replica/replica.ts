@@ -15,7 +15,7 @@ import { SESSION_LIMITS, type SessionLimits } from "../sessions/table.ts";
 import { withHeader, withSessions } from "../sessions/with-sessions.ts";
 import type { Steps } from "../steps.ts";
 import { PendingChecksums, REJECTED, UNKNOWN, checksumOf } from "./checksums.ts";
-import { readEntry, type ChecksumRange } from "./entries.ts";
+import { isSwitch, readEntry, type ChecksumRange } from "./entries.ts";
 import { decodeHeader, encodeHeader, headerBytesIn } from "./snapshot-header.ts";
 import { FIRST_VERSION_ONLY, missingVersion, type Versions } from "./versions.ts";
 
@@ -225,11 +225,10 @@ export class Replica implements SnapshotGate {
     context?: ApplyContext,
   ): Steps<Applied<Result>> | null {
     // Fast path: only a switch takes steps, unless the state machine has its own.
-    if (this.#machine.applyInSteps === undefined && this.versions === FIRST_VERSION_ONLY)
-      return null;
+    if (this.#machine.applyInSteps === undefined && !isSwitch(bytes)) return null;
     const entry = readEntry(bytes);
     if (entry.kind === "switch") return this.#switch(entry.version, entry.seed, index);
-    if (entry.kind === "checkpoint" || this.#machine.applyInSteps === undefined) return null;
+    if (entry.kind === "checkpoint") return null;
     return this.#sessions.applyInSteps!(
       entry.bytes,
       index,
