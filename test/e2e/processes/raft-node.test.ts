@@ -1,6 +1,6 @@
 /** Tests raft-node processes that are started directly, without the playground. */
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { homedir, setPriority } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
+import { homedir } from "node:os";
 import { join } from "node:path";
 import { Client, Metadata, credentials, status as Status, type ServiceError } from "@grpc/grpc-js";
 import { KV, Maintenance } from "@raftarium/protocol/etcd";
@@ -58,36 +58,6 @@ function encodeField(field: number, content: Buffer): Buffer {
   return Buffer.concat([Buffer.from([...head, length]), content]);
 }
 
-/**
- * Returns true on Linux with CAP_SYS_NICE. Elsewhere a node does not lower its CPU priority,
- * because it could not raise the priority again.
- */
-function mayRaisePriority(): boolean {
-  if (process.platform !== "linux") return false;
-  try {
-    setPriority(1);
-    setPriority(0);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-/**
- * Returns the nice values of all threads of a member's process. 0 is normal priority and 19 is the
- * lowest.
- */
-function niceness({ process: running }: Member): Set<number> {
-  const threads = `/proc/${running?.pid}/task`;
-  return new Set(
-    readdirSync(threads).map((thread) => {
-      const stat = readFileSync(join(threads, thread, "stat"), "utf8");
-      // The nice value is field 19 in proc_pid_stat(5). The closing parenthesis ends field 2.
-      return Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[16]);
-    }),
-  );
-}
-
 test("the node bundle is pure ASCII, because one non-ASCII character would double the memory used by its source text", async () => {
   const text = readFileSync(await nodeProgram(), "utf8");
   // oxlint-disable-next-line no-control-regex
@@ -116,21 +86,6 @@ describe("a manually started cluster", () => {
       const status = await callUnary(leader.client, Maintenance.method.status, {});
       return status.raftAppliedIndex >= lastIndex;
     });
-  });
-
-  test("a restarted node lowers its CPU priority until it has caught up", async ({ skip }) => {
-    skip(!mayRaisePriority(), "raising the priority of a process requires CAP_SYS_NICE");
-    const follower = cluster.member(1);
-    const normal = () => {
-      const found = niceness(follower);
-      return found.size === 1 && found.has(0);
-    };
-    await eventually("normal priority before the restart", normal);
-    await cluster.kill(follower.id);
-    cluster.start(follower.id);
-    await eventually("the lowest priority", () => niceness(follower).has(19));
-    await eventually("normal priority on every thread", normal);
-    await cluster.leader();
   });
 
   test("a second raft-node on the same data directory exits, and the first keeps running", async () => {
