@@ -34,6 +34,8 @@ export class LeaderInvariants {
   #term: Term = 0;
   #lastIndex: LogIndex = 0;
   readonly #peers = new Map<NodeId, Peer>();
+  /** The server behind each peer, if that is not the one with the peer's ID. */
+  readonly #servers = new Map<NodeId, number>();
   #diskFull = false;
   /**
    * The target of the last explicitly requested leadership transfer. Such a transfer is not
@@ -49,6 +51,15 @@ export class LeaderInvariants {
 
   tick(): void {
     this.#now += 1;
+  }
+
+  /** Forgets each peer that a copy has replaced, because the copy may lack the peer's snapshot. */
+  serversChanged(serverOf: (peerId: NodeId) => number): void {
+    for (const peerId of this.#peers.keys()) {
+      const serverId = serverOf(peerId);
+      if (serverId !== (this.#servers.get(peerId) ?? peerId)) this.#peers.delete(peerId);
+      this.#servers.set(peerId, serverId);
+    }
   }
 
   /** Records the input of a step, after the core has processed it. */
