@@ -18,7 +18,7 @@ reports the first failing seed, the violated invariant, the CPU time and the sha
 
   --list            print the descriptions of the bugs and exit
   --only TEXT       run only the bugs whose description contains TEXT (may be repeated)
-  --blind           take the 30 bugs that were written without seeing the simulator
+  --blind           take the 29 bugs that were written without seeing the simulator
   --bugs FILE       take the bugs from a JSON file:
                     [{"bug", "packageName", "patches": [{"file", "from", "to"}]}]
   --first N         start at the Nth bug (default 1)
