@@ -69,13 +69,6 @@ export class AddressBook {
     return logged === "" || isSameAddress(address, logged);
   }
 
-  /** Returns true if another member has one of the endpoints of `address`. */
-  isTaken(nodeId: NodeId, address: string): boolean {
-    return Object.entries(this.#core.activeConfiguration().configuration.addresses).some(
-      ([other, taken]) => Number(other) !== nodeId && isSameAddress(address, taken),
-    );
-  }
-
   /** Returns the address to which a member is declared to have moved from its logged one. */
   declaredAddressOf(nodeId: NodeId): string | undefined {
     const move = this.#moves.get(nodeId);

@@ -11,7 +11,7 @@ import { createRaft as createCore } from "@raftarium/raft";
 import type * as Core from "@raftarium/raft";
 import type { Message, NodeId, RequestVote, Term } from "@raftarium/raft";
 import { AddressBook } from "./address-book.ts";
-import { isSameAddress, keepsEndpoints } from "./endpoints.ts";
+import { isAddressTaken, isSameAddress, keepsEndpoints } from "./endpoints.ts";
 import { hasMemberIds, mayMoveTo, proposeMove } from "./moves.ts";
 import type { Effect, Input, MessageInput, Raft } from "./types.ts";
 import type { RaftOptions, RaftStatus, Sender } from "./types.ts";
@@ -39,7 +39,8 @@ export function withAddresses(core: Core.Raft, options: RaftOptions): Raft {
       const { id, change } = input;
       if (change.kind !== "move") return target.step(input);
       const { role, leaderId } = core.basicStatus();
-      if (role === "leader" && book.isTaken(change.nodeId, change.address)) {
+      const { configuration } = core.activeConfiguration();
+      if (role === "leader" && isAddressTaken(configuration, change.nodeId, change.address)) {
         return [{ kind: "proposal-refused", id, reason: "invalid", leaderId }];
       }
       // A member keeps its vote throughout a move that only adds endpoints.

@@ -1,4 +1,5 @@
 /** Compares member addresses. An address is a comma-separated list of `host:port` endpoints. */
+import type { Configuration, NodeId } from "@raftarium/raft";
 
 export function endpointsOf(address: string): string[] {
   return address.split(",");
@@ -13,6 +14,17 @@ export function isSameAddress(address: string, expected: string): boolean {
   const endpoints = endpointsOf(expected);
   return endpointsOf(address).some((own) =>
     endpoints.some((endpoint) => own === endpoint || (!hasHost(own) && endpoint.endsWith(own))),
+  );
+}
+
+/** Returns true if a member other than `nodeId` has one of the endpoints of `address`. */
+export function isAddressTaken(
+  { addresses }: Configuration,
+  nodeId: NodeId,
+  address: string,
+): boolean {
+  return Object.entries(addresses).some(
+    ([other, taken]) => Number(other) !== nodeId && isSameAddress(address, taken),
   );
 }
 

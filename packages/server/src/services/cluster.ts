@@ -3,7 +3,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import {
   keepsEndpoints,
-  isSameAddress,
+  isAddressTaken,
   endpointsOf,
   type Configuration,
   type NodeId,
@@ -183,11 +183,9 @@ function addressIn(urls: readonly string[]): string {
 }
 
 /** @throws StatusError if another member has this address */
-function assertAddressFree({ addresses }: Configuration, nodeId: NodeId, address: string): void {
-  const isTaken = Object.entries(addresses).some(
-    ([other, taken]) => Number(other) !== nodeId && isSameAddress(address, taken),
-  );
-  if (isTaken) throw failed(Status.FAILED_PRECONDITION, "etcdserver: Peer URLs already exists");
+function assertAddressFree(configuration: Configuration, nodeId: NodeId, address: string): void {
+  if (!isAddressTaken(configuration, nodeId, address)) return;
+  throw failed(Status.FAILED_PRECONDITION, "etcdserver: Peer URLs already exists");
 }
 
 /**
