@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 
 test("the generated reference is up to date (if not, run `pnpm docs:generate`)", () => {
-  const generator = join(import.meta.dirname, "../tools/docs/main.ts");
+  const generator = join(import.meta.dirname, "../../tools/docs/main.ts");
   const { status, stderr } = spawnSync(process.execPath, [generator, "--check"], {
     encoding: "utf8",
   });

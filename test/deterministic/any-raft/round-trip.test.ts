@@ -5,10 +5,10 @@
 import { verdictOf } from "@raftarium/any-raft";
 import { createFold, type ClusterView } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
-import { MUTANTS } from "../../tools/mutants/mutants.ts";
-import { SECONDS, detect, falseAlarms } from "../../tools/see/campaign.ts";
-import { readBack } from "../../tools/see/read-back.ts";
-import { VARIATIONS } from "../../tools/see/variations.ts";
+import { MUTANTS } from "../../../tools/mutants/mutants.ts";
+import { SECONDS, detect, falseAlarms } from "../../../tools/see/campaign.ts";
+import { readBack } from "../../../tools/see/read-back.ts";
+import { VARIATIONS } from "../../../tools/see/variations.ts";
 
 /**
  * Extracts the part of each node's state that the any-raft event format can express. Entries that a

@@ -4,7 +4,7 @@
  */
 import type { Raft } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
-import { MUTANTS } from "../../tools/mutants/mutants.ts";
+import { MUTANTS } from "../../../tools/mutants/mutants.ts";
 import { ELECTIONS_ONLY } from "./bounds.ts";
 import type { Bounds } from "./bounds.ts";
 import { EMPTY_DISK } from "./disk.ts";

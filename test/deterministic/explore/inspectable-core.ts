@@ -3,8 +3,8 @@
  * tell states apart. Optional patches inject a bug into the copy.
  */
 import type { createRaft, Raft } from "@raftarium/raft";
-import { loadPatched } from "../../tools/mutants/load.ts";
-import type { Patch } from "../../tools/mutants/mutant.ts";
+import { loadPatched } from "../../../tools/mutants/load.ts";
+import type { Patch } from "../../../tools/mutants/mutant.ts";
 
 /** A `Raft` that exposes its core. Only the fields that the search reads directly are typed. */
 export type InspectableRaft = Raft & { readonly core: { readonly withheld: readonly unknown[] } };

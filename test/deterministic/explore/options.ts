@@ -1,7 +1,7 @@
 /** The command-line options of `pnpm explore`. */
 import { parseArgs } from "node:util";
-import { MUTANTS } from "../../tools/mutants/mutants.ts";
-import type { Mutant } from "../../tools/mutants/mutant.ts";
+import { MUTANTS } from "../../../tools/mutants/mutants.ts";
+import type { Mutant } from "../../../tools/mutants/mutant.ts";
 import { COUNTER_MAX, COUNTED_EVENTS, ELECTIONS_ONLY } from "./bounds.ts";
 import type { Bounds, CountedEvent } from "./bounds.ts";
 import { THREE_NEW_NODES } from "./initial-states.ts";

@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import type { Bug } from "../../tools/mutants/mutant.ts";
-import { overlayOf, simulateWith } from "../../tools/mutants/ordinary.ts";
+import type { Bug } from "../../../tools/mutants/mutant.ts";
+import { overlayOf, simulateWith } from "../../../tools/mutants/ordinary.ts";
 
-const MUTANTS_MAIN = join(import.meta.dirname, "../../tools/mutants/main.ts");
+const MUTANTS_MAIN = join(import.meta.dirname, "../../../tools/mutants/main.ts");
 const SIMULATE_MAIN = join(import.meta.dirname, "../../../apps/simulate/src/main.ts");
 
 function createDirectory(): string {

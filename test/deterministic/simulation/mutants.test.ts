@@ -4,17 +4,17 @@
  */
 import { nodeCountOf, simulate } from "@raftarium/simulator";
 import { describe, expect, test } from "vitest";
-import { loadMutant } from "../../tools/mutants/load.ts";
-import { MUTANTS } from "../../tools/mutants/mutants.ts";
+import { loadMutant } from "../../../tools/mutants/load.ts";
+import { MUTANTS } from "../../../tools/mutants/mutants.ts";
 import {
   EVENTS_MAX,
   oracleOf,
   ORACLES,
   runOracles,
   SIMULATED_SECONDS,
-} from "../../tools/mutants/oracles.ts";
-import { readOptions } from "../../tools/mutants/options.ts";
-import { overlayOf } from "../../tools/mutants/ordinary.ts";
+} from "../../../tools/mutants/oracles.ts";
+import { readOptions } from "../../../tools/mutants/options.ts";
+import { overlayOf } from "../../../tools/mutants/ordinary.ts";
 
 const SEEDS_MAX = 1000;
 /** A bug that one of this many first seeds exposes needs no entry in `SHOWN_BY`. */

@@ -3,8 +3,8 @@ import { createObservationChecker } from "@raftarium/checker";
 import { nodeCountOf, simulate } from "@raftarium/simulator";
 import type { Sabotage } from "@raftarium/simulator";
 import { expect, test } from "vitest";
-import { loadMutant } from "../../tools/mutants/load.ts";
-import { MUTANTS } from "../../tools/mutants/mutants.ts";
+import { loadMutant } from "../../../tools/mutants/load.ts";
+import { MUTANTS } from "../../../tools/mutants/mutants.ts";
 
 /**
  * Runs a seed and returns the violations that the observation checker finds. The run stops at the

@@ -3,7 +3,7 @@
  * load. RAFTARIUM_BUG selects the mutant by a prefix of its name.
  */
 import { registerHooks } from "node:module";
-import { MUTANTS } from "../../tools/mutants/mutants.ts";
+import { MUTANTS } from "../../../tools/mutants/mutants.ts";
 
 const bugPrefix = process.env["RAFTARIUM_BUG"] ?? "";
 const mutant = MUTANTS.find(({ bug }) => bugPrefix !== "" && bug.startsWith(bugPrefix));

@@ -43,7 +43,7 @@ for (const command of mentionedCommands) {
   optionsByCommand.set(key, options);
 }
 
-const PATH = String.raw`((?:apps|config|packages|protos|test)/[\w./-]+)`;
+const PATH = String.raw`((?:apps|config|packages|protos|test|tools)/[\w./-]+)`;
 const PATH_IN_CODE = new RegExp(`\`${PATH}\``, "g");
 const PATH_IN_COMMAND = new RegExp(`^pnpm [^#\\n]*? ${PATH}`, "gm");
 

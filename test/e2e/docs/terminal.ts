@@ -109,7 +109,7 @@ function pnpmScript(): string {
   };
   const cases = Object.entries(scripts).map(
     ([name, text]) =>
-      `${name}) exec ${text.replace(/ (?=(apps|packages|test)\/)/, ` '${root}'/`)} "$@" ;;`,
+      `${name}) exec ${text.replace(/ (?=(apps|packages|test|tools)\/)/, ` '${root}'/`)} "$@" ;;`,
   );
   return [
     `PATH=${join(root, "node_modules/.bin")}:$PATH`,

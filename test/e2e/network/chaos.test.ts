@@ -5,7 +5,7 @@ import { run } from "../processes/spawn.ts";
 import { REPORTS } from "../../support/reports.ts";
 import { networkTest } from "./network-test.ts";
 
-const main = join(import.meta.dirname, "../../tools/chaos/main.ts");
+const main = join(import.meta.dirname, "../../../tools/chaos/main.ts");
 
 networkTest(
   "a short chaos run with mixed faults finds no violation, lost write or unexpected exit",

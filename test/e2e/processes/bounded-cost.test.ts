@@ -7,10 +7,10 @@ import { callUnary } from "@raftarium/grpc";
 import { KV, Maintenance } from "@raftarium/protocol/etcd";
 import { expect, onTestFinished, test } from "vitest";
 import { missingCommand, testUnless } from "../../support/requirements.ts";
-import { freeSpace, startCappedCluster } from "../../tools/stress/capped-cluster.ts";
-import { generateCases } from "../../tools/stress/cases.ts";
-import { REWRITTEN_KEY, rewriteUntilRejected } from "../../tools/stress/quota-scenario.ts";
-import { fill, runCases, type CaseResult } from "../../tools/stress/run.ts";
+import { freeSpace, startCappedCluster } from "../../../tools/stress/capped-cluster.ts";
+import { generateCases } from "../../../tools/stress/cases.ts";
+import { REWRITTEN_KEY, rewriteUntilRejected } from "../../../tools/stress/quota-scenario.ts";
+import { fill, runCases, type CaseResult } from "../../../tools/stress/run.ts";
 import { startCluster, type Member } from "./cluster.ts";
 import { eventually } from "./spawn.ts";
 

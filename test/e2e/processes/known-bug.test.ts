@@ -3,7 +3,7 @@
  * checker reports it.
  */
 import { expect, test } from "vitest";
-import { SHOWN_NAMES, shownBug } from "../../tools/mutants/shown.ts";
+import { SHOWN_NAMES, shownBug } from "../../../tools/mutants/shown.ts";
 import { startPlayground } from "./playground.ts";
 import { end, eventually, run } from "./spawn.ts";
 import { join } from "node:path";

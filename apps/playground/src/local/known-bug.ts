@@ -1,6 +1,6 @@
 /**
  * Implements `--bug NAME`, which bundles one node with a classic Raft bug to demonstrate the
- * invariant checker. The patches come from test/tools/mutants, so the flag exists only in a source
+ * invariant checker. The patches come from tools/mutants, so the flag exists only in a source
  * checkout.
  */
 import { readFile } from "node:fs/promises";
@@ -16,7 +16,7 @@ interface Patch {
   readonly to: string;
 }
 
-/** A known bug, as defined in test/tools/mutants/shown.ts. */
+/** A known bug, as defined in tools/mutants/shown.ts. */
 interface KnownBug {
   readonly bug: string;
   readonly see: string;
@@ -41,7 +41,7 @@ export function addBugOption(command: Command): void {
 
 /** Looks up a known bug by name. Rejects with the list of valid names if there is none. */
 export async function findBug(root: string, name: string): Promise<KnownBug> {
-  const file = pathToFileURL(join(root, "test/tools/mutants/shown.ts")).href;
+  const file = pathToFileURL(join(root, "tools/mutants/shown.ts")).href;
   const { shownBug, SHOWN_NAMES } = (await import(file)) as BugCatalog;
   const found = shownBug(name);
   if (found !== null) return found;

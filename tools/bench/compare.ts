@@ -1,0 +1,209 @@
+/**
+ * Measures the throughput, latency and CPU time of clusters in alternating rounds, such as
+ * Raftarium and etcd. Requests go either to all nodes, as client libraries send them, or only to
+ * the leader.
+ */
+import type { Member, TestCluster } from "../../test/e2e/processes/cluster.ts";
+import type { EtcdCluster } from "./etcd.ts";
+import type { LoadClient } from "./go-client.ts";
+import {
+  median,
+  quantile,
+  runLoad,
+  type LoadOptions,
+  type LoadResult,
+  type Operation,
+} from "./load.ts";
+import { cpuTimeUs } from "./node-stats.ts";
+
+/** A cluster under measurement. */
+export interface BenchCluster extends Pick<LoadOptions, "trust"> {
+  readonly name: string;
+  /** Returns the members, with the current leader first. */
+  readonly members: () => Promise<EtcdCluster["members"]>;
+}
+
+export type RestartableCluster = BenchCluster & Pick<EtcdCluster, "restartLast">;
+
+export type Target = "all" | "leader";
+
+export interface ComparisonOptions {
+  readonly operations: readonly Operation[];
+  readonly targets: readonly Target[];
+  readonly clients: readonly number[];
+  readonly seconds: number;
+  readonly rounds: number;
+  /** The warm-up time for each operation before measurement starts. */
+  readonly warmUpSeconds: number;
+}
+
+export interface Measurement extends LoadResult {
+  /** The CPU time per operation of each process in microseconds, with the leader first. */
+  readonly processorUs: readonly number[];
+}
+
+interface Workload {
+  readonly operation: Operation;
+  readonly target: Target;
+  readonly clients: number;
+}
+
+export interface ComparisonRow extends Workload {
+  /** Each cluster's measurement from its median benchmark round, keyed by cluster name. */
+  readonly results: Readonly<Record<string, Measurement>>;
+  /**
+   * The ratios of the first cluster to the second, each the median of the per-round ratios. Null if
+   * there is only one cluster.
+   */
+  readonly ratios: Readonly<Record<keyof typeof RATIOS, number>> | null;
+}
+
+export function benchClusters(
+  ours: TestCluster,
+  etcd: EtcdCluster | null,
+): readonly RestartableCluster[] {
+  const ordered = async (): Promise<Member[]> => {
+    const leader = await ours.leader();
+    return [leader, ...ours.members.filter((member) => member !== leader)];
+  };
+  const raftarium: RestartableCluster = {
+    name: "raftarium",
+    members: async () =>
+      (await ordered()).map(({ address, process }) => ({ address, pid: process?.pid ?? 0 })),
+    async restartLast() {
+      const last = (await ordered()).at(-1)!;
+      await ours.kill(last.id);
+      ours.start(last.id);
+      return last.process?.pid ?? 0;
+    },
+  };
+  if (etcd === null) return [raftarium];
+  return [raftarium, { ...etcd, name: "etcd", members: async () => etcd.members }];
+}
+
+/** The default warm-up time. A server gets faster once V8 has compiled its hot code. */
+export const WARM_UP_SECONDS = 3;
+
+/**
+ * Settings for comparing two Raftarium clusters that differ in one respect, using many short
+ * rounds.
+ */
+export const AB_COMPARISON = {
+  client: { description: "The load generator is grpc-js.", run: runLoad },
+  shape: {
+    operations: ["put"],
+    targets: ["leader"],
+    clients: [64, 256],
+    seconds: 1,
+    rounds: 15,
+    warmUpSeconds: WARM_UP_SECONDS,
+  },
+} as const;
+
+/**
+ * Measures the clusters in alternating rounds. The order is reversed in every other round, so that
+ * a temporary slowdown of the host affects them equally.
+ */
+export async function compare(
+  clusters: readonly BenchCluster[],
+  client: LoadClient,
+  options: ComparisonOptions,
+  log: (line: string) => void,
+): Promise<ComparisonRow[]> {
+  const load = { valueBytes: 256, keys: 10_000 };
+  const measure = async (
+    cluster: BenchCluster,
+    { target, ...workload }: Workload,
+    seconds = options.seconds,
+  ): Promise<Measurement> => {
+    const members = await cluster.members();
+    const targets = target === "all" ? members : members.slice(0, 1);
+    const addresses = targets.map(({ address }) => address);
+    const before = members.map(({ pid }) => cpuTimeUs(pid));
+    const {
+      slowest: _slowest,
+      typical: _typical,
+      ...result
+    } = await client.run({
+      ...load,
+      ...workload,
+      seconds,
+      addresses,
+      trust: cluster.trust,
+    });
+    const used = members.map(({ pid }, at) => cpuTimeUs(pid) - before[at]!);
+    return { ...result, processorUs: used.map((us) => us / result.count) };
+  };
+  // Warm up every operation first, so that no cluster is measured cold.
+  for (const operation of options.operations) {
+    const warming = { operation, target: "all", clients: 256 } as const;
+    for (const cluster of clusters) await measure(cluster, warming, options.warmUpSeconds);
+  }
+  const rows: ComparisonRow[] = [];
+  for (const operation of options.operations) {
+    for (const target of options.targets) {
+      for (const clients of options.clients) {
+        const workload = { operation, target, clients };
+        const results = new Map(clusters.map((cluster) => [cluster, [] as Measurement[]]));
+        for (let round = 0; round < options.rounds; round += 1) {
+          for (const cluster of round % 2 === 0 ? clusters : clusters.toReversed()) {
+            results.get(cluster)!.push(await measure(cluster, workload));
+          }
+        }
+        const row = rowOf(workload, results);
+        rows.push(row);
+        for (const line of describeRow(row)) log(line);
+      }
+    }
+  }
+  return rows;
+}
+
+const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0);
+
+const RATIOS = {
+  throughput: ({ operationsPerSecond }: Measurement) => operationsPerSecond,
+  p50: ({ p50Ms }: Measurement) => p50Ms,
+  p99: ({ p99Ms }: Measurement) => p99Ms,
+  "processor time": ({ processorUs: each }: Measurement) => sum(each),
+};
+
+function rowOf(
+  workload: Workload,
+  results: ReadonlyMap<BenchCluster, readonly Measurement[]>,
+): ComparisonRow {
+  const medians = [...results].map(([{ name }, rounds]) => [name, median(rounds)]);
+  const [ours = [], theirs] = results.values();
+  const ratios = Object.entries(RATIOS).map(([name, of]) => {
+    const ofRounds = ours.map((each, round) => of(each) / of(theirs?.[round] ?? each));
+    return [name, quantile(ofRounds, 0.5)];
+  });
+  return {
+    ...workload,
+    results: Object.fromEntries(medians) as ComparisonRow["results"],
+    ratios: theirs === undefined ? null : (Object.fromEntries(ratios) as ComparisonRow["ratios"]),
+  };
+}
+
+function describeRow({ operation, target, clients, results, ratios }: ComparisonRow): string[] {
+  const where = target === "all" ? "sending to all nodes" : "sending to the leader";
+  const ratio = Object.entries(ratios ?? {}).map(([name, value]) => `${name} ${value.toFixed(2)}`);
+  return [
+    `${operation}, ${clients} ${clients === 1 ? "client" : "clients"} ${where}`,
+    ...Object.entries(results).map(
+      ([name, measured]) => `  ${name.padEnd(11)} ${describeMeasurement(measured)}`,
+    ),
+    ...(ratios === null ? [] : [`  ratio       ${ratio.join(", ")}`]),
+  ];
+}
+
+function describeMeasurement(measured: Measurement): string {
+  const { operationsPerSecond, p50Ms, p99Ms, errors, processorUs: each } = measured;
+  const [leader = Number.NaN, ...followers] = each.map((us) => us.toFixed(0));
+  return (
+    `${operationsPerSecond.toFixed(0).padStart(7)}/s  p50 ${p50Ms.toFixed(2).padStart(6)} ms  ` +
+    `p99 ${p99Ms.toFixed(2).padStart(6)} ms  ${sum(each).toFixed(0).padStart(5)} µs of CPU ` +
+    `time per operation (leader ${leader}, followers ${followers.join(" and ")})` +
+    (errors > 0 ? `  ${errors} errors ${measured.firstError ?? ""}` : "")
+  );
+}

@@ -1,0 +1,75 @@
+/** Starts an etcd cluster for comparison, on the same host and file system as Raftarium. */
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { Client, credentials } from "@grpc/grpc-js";
+import { Maintenance } from "@raftarium/protocol/etcd";
+import { callUnary } from "@raftarium/grpc";
+import { freePorts } from "../../test/e2e/processes/ports.ts";
+import { end, eventually, run, type Running } from "../../test/e2e/processes/spawn.ts";
+
+export interface EtcdCluster {
+  /** The members, with the leader first. */
+  readonly members: readonly { readonly address: string; readonly pid: number }[];
+  /** Kills and restarts the last member, and returns its new process id. */
+  restartLast(): Promise<number>;
+  close(): Promise<void>;
+}
+
+const url = (port: number): string => `http://127.0.0.1:${port}`;
+
+/** Starts etcd with its default heartbeat and election timeouts. Requires `etcd` on PATH. */
+export async function startEtcd(directory: string, count: number): Promise<EtcdCluster> {
+  mkdirSync(directory, { recursive: true });
+  const clientPorts = await freePorts(count);
+  const peerPorts = await freePorts(count);
+  const initial = peerPorts.map((port, index) => `m${index}=${url(port)}`).join(",");
+  const start = (port: number, index: number): Running => {
+    const peer = url(peerPorts[index] as number);
+    return run("etcd", [
+      `--name=m${index}`,
+      `--data-dir=${join(directory, `m${index}`)}`,
+      `--listen-client-urls=${url(port)}`,
+      `--advertise-client-urls=${url(port)}`,
+      `--listen-peer-urls=${peer}`,
+      `--initial-advertise-peer-urls=${peer}`,
+      `--initial-cluster=${initial}`,
+      "--initial-cluster-state=new",
+      "--log-level=error",
+    ]);
+  };
+  const processes = clientPorts.map(start);
+  const addresses = clientPorts.map((port) => `127.0.0.1:${port}`);
+  const leaderAddress = await eventually("etcd's leader", async () => {
+    for (const address of addresses) {
+      const client = new Client(address, credentials.createInsecure());
+      try {
+        const { leader, header } = await callUnary(
+          client,
+          Maintenance.method.status,
+          {},
+          { deadline: Date.now() + 1000 },
+        );
+        if (leader !== 0n && header?.memberId === leader) return address;
+      } finally {
+        client.close();
+      }
+    }
+    return undefined;
+  });
+  const members = addresses.map((address, at) => ({ address, pid: processes[at]?.pid ?? 0 }));
+  const isLeader = ({ address }: { address: string }): boolean => address === leaderAddress;
+  const ordered = [...members.filter(isLeader), ...members.filter((member) => !isLeader(member))];
+  return {
+    members: ordered,
+    async restartLast() {
+      const at = members.indexOf(ordered[ordered.length - 1]!);
+      processes[at]!.child.kill("SIGKILL");
+      await processes[at]!.ended;
+      processes[at] = start(clientPorts[at]!, at);
+      return processes[at].pid;
+    },
+    async close() {
+      await Promise.all(processes.map((each) => end(each)));
+    },
+  };
+}

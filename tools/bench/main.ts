@@ -1,0 +1,186 @@
+/**
+ * `pnpm bench`: benchmarks three durable node processes under load. With `--against etcd` it also
+ * runs three etcd processes in alternating rounds and prints the ratios.
+ */
+import { rmSync } from "node:fs";
+import { cpus } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { startCluster } from "../../test/e2e/processes/cluster.ts";
+import { benchCore } from "./core.ts";
+import {
+  WARM_UP_SECONDS,
+  compare,
+  benchClusters,
+  type ComparisonOptions,
+  type Target,
+} from "./compare.ts";
+import { measureEmbedded, measureEmbeddedIdle } from "./embedded/measure.ts";
+import { startEtcd, type EtcdCluster } from "./etcd.ts";
+import { measureFailover } from "./failover.ts";
+import { measureFollowers } from "./followers.ts";
+import { createLoadClient } from "./go-client.ts";
+import { benchHistory } from "./history.ts";
+import { measureIdle } from "./idle.ts";
+import { measureLarge } from "./large-store.ts";
+import { measureLargeValues } from "./large-values.ts";
+import { currentTerm } from "./node-stats.ts";
+import { measureLimits } from "../stress/benchmark.ts";
+import { measureMemory } from "./memory.ts";
+import { measureObservers } from "./observers.ts";
+import type { Operation } from "./load.ts";
+import { measureStalls } from "./stalls.ts";
+import { measureTail } from "./tail/attribution.ts";
+import { measureWatchers } from "./watchers.ts";
+import { measureManyWatches } from "./watches/scenarios.ts";
+import { measureTls } from "./tls.ts";
+
+const HELP = `usage: pnpm bench [options]
+
+Measures the throughput and latency of three durable nodes.
+
+  --against etcd     also measure three etcd processes in the same run, and print the ratios
+  --clients LIST     numbers of concurrent clients (default 1,64,1000)
+  --operations LIST  operations to measure: put, get (default put,get)
+  --at LIST          where to send requests: all (round-robin), leader (default all,leader)
+  --seconds S        duration of each measurement (default 4)
+  --rounds N         number of alternating rounds; the median is reported (default 3)
+  --warm S           warm-up time for each operation (default ${WARM_UP_SECONDS})
+  --no-failover      skip the failover measurement
+
+Each of these options runs a different benchmark instead:
+
+  --embedded         proposals at embedded nodes, beside hashicorp/raft; with --idle, what an idle one costs
+  --idle             CPU and memory usage of idle nodes
+  --memory           resident memory when idle and after a million puts
+  --large            resident memory and restart time with a million keys
+  --large-values     throughput, errors and elections with 1 MiB puts from 64 clients
+  --tail             what the nodes do during the slowest 1 % of requests
+  --followers        throughput while a follower catches up or is paused
+  --observers        overhead of observing the nodes, as the web UI does
+  --tls              overhead of TLS on puts
+  --watchers         overhead of 100 watchers on a node
+  --many-watches     bursts, writes and a 1 MiB put with 10,000 to 50,000 watches
+  --stalls           longest event loop stall for each kind of request
+  --limits           cost of rejecting oversized txns, and of reaching the quota under a memory limit
+  --core             throughput of the Raft core, with three in-memory nodes in one process
+  --history          run time of raft-client check-history on valid and corrupted histories
+
+Other options:
+
+  --keys N           number of keys for --stalls (default 1000000)
+  --seeds N          number of histories per case for --history (default 1)
+  --only TEXT        run only the cases of --many-watches, --history or --stalls whose name contains TEXT
+  --json             print one JSON document on standard output`;
+
+const { values } = parseArgs({
+  options: {
+    against: { type: "string" },
+    clients: { type: "string", default: "1,64,1000" },
+    at: { type: "string", default: "all,leader" },
+    operations: { type: "string", default: "put,get" },
+    seconds: { type: "string", default: "4" },
+    rounds: { type: "string", default: "3" },
+    warm: { type: "string", default: String(WARM_UP_SECONDS) },
+    "no-failover": { type: "boolean", default: false },
+    embedded: { type: "boolean", default: false },
+    idle: { type: "boolean", default: false },
+    memory: { type: "boolean", default: false },
+    large: { type: "boolean", default: false },
+    "large-values": { type: "boolean", default: false },
+    tail: { type: "boolean", default: false },
+    followers: { type: "boolean", default: false },
+    observers: { type: "boolean", default: false },
+    tls: { type: "boolean", default: false },
+    watchers: { type: "boolean", default: false },
+    "many-watches": { type: "boolean", default: false },
+    stalls: { type: "boolean", default: false },
+    limits: { type: "boolean", default: false },
+    keys: { type: "string", default: "1000000" },
+    core: { type: "boolean", default: false },
+    history: { type: "boolean", default: false },
+    seeds: { type: "string", default: "1" },
+    only: { type: "string", default: "" },
+    json: { type: "boolean", default: false },
+    help: { type: "boolean", default: false },
+  },
+});
+
+const log = (line: string): void => {
+  if (!values.json) process.stdout.write(`${line}\n`);
+};
+
+if (values.help) process.stdout.write(`${HELP}\n`);
+else {
+  const figures = await measure();
+  if (values.json) process.stdout.write(`${JSON.stringify(figures, null, 2)}\n`);
+}
+
+async function measure(): Promise<unknown> {
+  if (values.against !== undefined && values.against !== "etcd") {
+    throw new Error(`--against: expected etcd, got ${values.against}`);
+  }
+  if (values.core) return benchCore(log);
+  if (values.history) return benchHistory({ seeds: Number(values.seeds), only: values.only }, log);
+  const directory = join(process.cwd(), ".raftarium", `bench-${process.pid}`);
+  log(`${cpus().length} x ${cpus()[0]?.model ?? "?"}, Node.js ${process.version}, fdatasync on`);
+  try {
+    if (values.embedded && values.idle) return await measureEmbeddedIdle(directory, log);
+    if (values.embedded) return await measureEmbedded(directory, comparisonOptions(), log);
+    if (values.observers) return await measureObservers(directory, log);
+    if (values.tail) {
+      const client = await createLoadClient(join(process.cwd(), ".raftarium"));
+      return await measureTail(directory, client, comparisonOptions(), log);
+    }
+    if (values.tls) return await measureTls(directory, log);
+    if (values.watchers) return await measureWatchers(directory, log);
+    if (values.limits) return await measureLimits(directory, log);
+    if (values["many-watches"]) {
+      const options = { againstEtcd: values.against === "etcd", only: values.only };
+      return await measureManyWatches(directory, options, log);
+    }
+    if (values.stalls) {
+      const options = { keys: Number(values.keys), only: values.only };
+      return await measureStalls(directory, options, log);
+    }
+    return await measureCluster(directory);
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+/** Runs the benchmarks that use a three-node cluster, and an etcd cluster if requested. */
+async function measureCluster(directory: string): Promise<unknown> {
+  const ours = await startCluster(3, { log: { level: "warn" } }, join(directory, "raftarium"));
+  let etcd: EtcdCluster | null = null;
+  try {
+    if (values.memory) return await measureMemory(ours, log);
+    if (values.followers) return await measureFollowers(ours, log);
+    if (values.against === "etcd") etcd = await startEtcd(join(directory, "etcd"), 3);
+    const clusters = benchClusters(ours, etcd);
+    if (values.idle) return await measureIdle(clusters, log);
+    if (values.large) return await measureLarge(clusters, log);
+    const client = await createLoadClient(join(process.cwd(), ".raftarium"));
+    log(client.description);
+    if (values["large-values"]) {
+      const termOf = async (): Promise<number> => currentTerm((await ours.leader()).client);
+      return await measureLargeValues(clusters, client, termOf, log);
+    }
+    const rows = await compare(clusters, client, comparisonOptions(), log);
+    return { rows, failover: values["no-failover"] ? null : await measureFailover(ours, log) };
+  } finally {
+    await ours.close();
+    await etcd?.close();
+  }
+}
+
+function comparisonOptions(): ComparisonOptions {
+  return {
+    operations: values.operations.split(",") as Operation[],
+    targets: values.at.split(",") as Target[],
+    clients: values.clients.split(",").map(Number),
+    seconds: Number(values.seconds),
+    rounds: Number(values.rounds),
+    warmUpSeconds: Number(values.warm),
+  };
+}

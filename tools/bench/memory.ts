@@ -1,0 +1,52 @@
+/**
+ * Measures the resident memory of three nodes when idle and after a million puts over 10,000 keys.
+ */
+import type { TestCluster } from "../../test/e2e/processes/cluster.ts";
+import { runLoad } from "./load.ts";
+import { residentMb } from "./node-stats.ts";
+
+const PUTS = 1_000_000;
+const KEYS = 10_000;
+const CLIENTS = 512;
+/** How long the load runs between two progress lines. */
+const INTERVAL_SECONDS = 10;
+
+export interface MemoryFigures {
+  readonly idleMb: readonly number[];
+  readonly loadedMb: readonly number[];
+  /** The peak resident memory of each node. */
+  readonly peakMb: readonly number[];
+  readonly puts: number;
+}
+
+function residentOf(cluster: TestCluster, field?: "VmHWM"): number[] {
+  return cluster.members.map(({ process: running }) => residentMb(running?.pid ?? 0, field));
+}
+
+const megabytes = (values: readonly number[]): string =>
+  `${values.map((mb) => mb.toFixed(0)).join(", ")} MB`;
+
+export async function measureMemory(
+  cluster: TestCluster,
+  log: (line: string) => void,
+): Promise<MemoryFigures> {
+  const leader = await cluster.leader();
+  const idleMb = residentOf(cluster);
+  log(`idle ${megabytes(idleMb)}`);
+  let puts = 0;
+  while (puts < PUTS) {
+    const { count } = await runLoad({
+      addresses: [leader.address],
+      operation: "put",
+      clients: CLIENTS,
+      seconds: INTERVAL_SECONDS,
+      valueBytes: 256,
+      keys: KEYS,
+    });
+    puts += count;
+    log(`${puts} puts, resident ${megabytes(residentOf(cluster))}`);
+  }
+  const peakMb = residentOf(cluster, "VmHWM");
+  log(`peak ${megabytes(peakMb)}`);
+  return { idleMb, loadedMb: residentOf(cluster), peakMb, puts };
+}

@@ -1,0 +1,47 @@
+/** `pnpm docs:generate`: updates the generated parts of docs/reference from the code. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";
+import { limitsTable, servicesTable } from "./api.ts";
+import { commandSections, commandsTable } from "./commands.ts";
+import { configurationTable } from "./configuration.ts";
+import { exportSections } from "./libraries.ts";
+import { fillPage } from "./markdown.ts";
+import { metricsTables } from "./metrics.ts";
+
+const root = join(import.meta.dirname, "../..");
+
+/** Maps each page to its generated parts, by the names in the page's markers. */
+async function generateParts(): Promise<Record<string, Record<string, string>>> {
+  return {
+    "commands.md": { "command list": commandsTable(), commands: commandSections() },
+    "configuration.md": { keys: configurationTable() },
+    "api.md": { services: servicesTable(), limits: limitsTable() },
+    "metrics.md": await metricsTables(),
+    "libraries.md": { exports: exportSections(join(root, "apps/raftarium/libraries")) },
+  };
+}
+
+process.exitCode = await runCommand(async () => {
+  const command = defineCommand("pnpm docs:generate")
+    .description("Update the generated parts of docs/reference from the code.")
+    .option("--check", "write nothing, and exit with 1 if a page is out of date", false);
+  const { check } = parseArguments<{ check: boolean }>(command, process.argv.slice(2));
+  let exitCode = 0;
+  for (const [name, parts] of Object.entries(await generateParts())) {
+    const file = `docs/reference/${name}`;
+    const page = readFileSync(join(root, file), "utf8");
+    const updated = fillPage(file, page, parts);
+    if (updated === page) continue;
+    if (check) {
+      process.stderr.write(
+        `${file} is out of date: run pnpm docs:generate and commit the result\n`,
+      );
+      exitCode = 1;
+    } else {
+      writeFileSync(join(root, file), updated);
+      process.stdout.write(`updated ${file}\n`);
+    }
+  }
+  return exitCode;
+});

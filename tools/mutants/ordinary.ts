@@ -1,0 +1,99 @@
+/**
+ * Implements `pnpm mutants --ordinary`, which measures the share of bugs that `pnpm simulate` finds
+ * with its default settings.
+ */
+import { spawnSync } from "node:child_process";
+import type { SpawnSyncReturns } from "node:child_process";
+import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { print, row } from "../../test/support/command.ts";
+import { applyPatch } from "./load.ts";
+import type { Bug } from "./mutant.ts";
+import type { Options } from "./options.ts";
+
+const ROOT = realpathSync(join(import.meta.dirname, "../.."));
+
+/** The source of modified files, by absolute path. */
+export type Overlay = ReadonlyMap<string, string>;
+
+/** The fields of the output of `pnpm simulate --json` that are used here. */
+interface Campaign {
+  readonly processorSeconds: number;
+  readonly failures: readonly { readonly seed: number; readonly invariant: string }[];
+  readonly overBudget: readonly { readonly seed: number; readonly budget: string }[];
+  readonly story?: readonly string[];
+}
+
+/** Returns the files that a bug changes. Throws if a patch does not match exactly once. */
+export function overlayOf({ bug, packageName, patches }: Bug): Overlay {
+  const overlay = new Map<string, string>();
+  for (const patch of patches) {
+    const path = join(ROOT, "packages", packageName, "src", patch.file);
+    const source = overlay.get(path) ?? readFileSync(path, "utf8");
+    overlay.set(path, applyPatch(source, patch, packageName, bug));
+  }
+  return overlay;
+}
+
+/** Runs `pnpm simulate` as if the files of `overlay` were on disk. */
+export function simulateWith(
+  overlay: Overlay,
+  args: readonly string[],
+  stderr: "pipe" | "inherit" = "pipe",
+): SpawnSyncReturns<string> {
+  const directory = mkdtempSync(join(tmpdir(), "raftarium-overlay-"));
+  try {
+    const file = join(directory, "overlay.json");
+    const sources = [...overlay].map(([path, source]) => [pathToFileURL(path).href, source]);
+    writeFileSync(file, JSON.stringify(Object.fromEntries(sources)));
+    const preload = new URL("overlay.ts", import.meta.url).href;
+    const program = join(ROOT, "apps/simulate/src/main.ts");
+    return spawnSync(process.execPath, ["--import", preload, program, ...args], {
+      encoding: "utf8",
+      stdio: ["ignore", "pipe", stderr],
+      env: { ...process.env, RAFTARIUM_OVERLAY: file },
+    });
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+/** Prints one row for each bug, and returns the exit code. */
+export function runOrdinarySeeds(options: Options): number {
+  const { firstSeed, seedsMax, jobs, explain } = options;
+  const chosen = options.chosen.filter(({ unreachable }) => unreachable === undefined);
+  const overlays = chosen.map(overlayOf);
+  const args = ["--seed", firstSeed, "--seeds", seedsMax, "--jobs", jobs, "--bail", "--json"];
+  args.push(explain ? "--explain" : "--whole");
+  print(row(["Bug", "first failing seed", "invariant", "CPU seconds"]));
+  print(row(["---", "---", "---", "---"]));
+  let foundCount = 0;
+  let totalSeconds = 0;
+  for (const [index, { bug }] of chosen.entries()) {
+    const { status, stdout, stderr } = simulateWith(overlays[index]!, args.map(String));
+    if (stdout === "" || (status !== 0 && status !== 1)) {
+      throw new Error(`expected a result of the simulation of "${bug}", got:\n${stderr}`);
+    }
+    const { failures, overBudget, processorSeconds, story } = JSON.parse(stdout) as Campaign;
+    const [first] = [
+      ...failures,
+      ...overBudget.map(({ seed, budget }) => ({ seed, invariant: `(budget of ${budget})` })),
+    ].toSorted((left, right) => left.seed - right.seed);
+    if (first !== undefined) foundCount += 1;
+    totalSeconds += processorSeconds;
+    const seed = first === undefined ? `none of ${seedsMax}` : String(first.seed);
+    print(row([bug, seed, first?.invariant ?? "", processorSeconds.toFixed(1)]));
+    if (first !== undefined && story !== undefined) print(`\n${story.join("\n")}`);
+  }
+  for (const { bug, unreachable } of options.chosen) {
+    if (unreachable !== undefined) print(row([bug, `not counted: ${unreachable}`, "", ""]));
+  }
+  const percent = ((100 * foundCount) / Math.max(1, chosen.length)).toFixed(1);
+  print(
+    `\n${foundCount} of ${chosen.length} found (${percent} %) by seeds ${firstSeed} to ` +
+      `${firstSeed + seedsMax - 1}, in ${totalSeconds.toFixed(0)} CPU seconds.`,
+  );
+  return foundCount === chosen.length ? 0 : 1;
+}

@@ -1,0 +1,63 @@
+/**
+ * The entry point of `pnpm stryker`, which runs mutation testing on the core. See `options.ts` for
+ * its options.
+ */
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { Stryker } from "@stryker-mutator/core";
+import { print, runCommand } from "../../test/support/command.ts";
+import { readOptions, USAGE } from "./options.ts";
+import type { Options } from "./options.ts";
+import { summarize } from "./summary.ts";
+
+const SCORE_MIN = 90;
+const ROOT = join(import.meta.dirname, "../..");
+const CACHE_DIRECTORY = join(ROOT, ".stryker");
+const INCREMENTAL_FILE = join(CACHE_DIRECTORY, "known.json");
+/** The document that explains why each surviving mutant is not killed. */
+const DOCUMENT = join(ROOT, "tools/stryker/survivors.md");
+/** These files contain only type declarations. */
+const NOT_MUTATED = ["types.ts", "messages.ts"];
+
+await runCommand({ usage: USAGE, readOptions, run: main });
+
+async function main(options: Options): Promise<number> {
+  if (!options.summary) await mutate(options);
+  if (!existsSync(INCREMENTAL_FILE))
+    throw new Error("cannot summarize: expected an earlier run, found none");
+  const summary = summarize(readFileSync(INCREMENTAL_FILE, "utf8"), readFileSync(DOCUMENT, "utf8"));
+  const { table, survivors, unexplained, outdated, score } = summary;
+  print(`\n${table}\n\nSurvivors: ${survivors.length}`);
+  list("Not explained in tools/stryker/survivors.md:", unexplained);
+  list("Explained in tools/stryker/survivors.md, but no longer surviving:", outdated);
+  return score >= SCORE_MIN && unexplained.length === 0 ? 0 : 1;
+}
+
+function list(title: string, lines: readonly string[]): void {
+  if (lines.length > 0) print(`\n${title}\n\n${lines.map((line) => `- ${line}`).join("\n")}`);
+}
+
+async function mutate({ files, force }: Options): Promise<void> {
+  // Stryker copies the working directory and looks for tests in it.
+  process.chdir(join(ROOT, "packages/raft"));
+  const all = ["src/**/*.ts", ...["*.test.ts", ...NOT_MUTATED].map((name) => `!src/${name}`)];
+  await new Stryker({
+    mutate: files.length > 0 ? files.map((file) => `src/${file}`) : all,
+    ignorePatterns: ["dist", "tsconfig*.json", "*.md"],
+    testRunner: "vitest",
+    plugins: ["@stryker-mutator/vitest-runner", join(import.meta.dirname, "ignore-messages.ts")],
+    ignorers: ["messages"],
+    vitest: { configFile: join(import.meta.dirname, "vitest.config.ts"), related: false },
+    coverageAnalysis: "perTest",
+    disableTypeChecks: false,
+    concurrency: 1,
+    incremental: true,
+    incrementalFile: INCREMENTAL_FILE,
+    force,
+    tempDirName: join(CACHE_DIRECTORY, "copy"),
+    reporters: ["progress-append-only"],
+    timeoutMS: 5000,
+    timeoutFactor: 2,
+    allowEmpty: true,
+  }).runMutationTest();
+}
