@@ -19,7 +19,7 @@ import { gunzipSync, gzipSync } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { Scene } from "../support/fixtures/scene.ts";
 
-/** A random action on the cluster, and the time for which the cluster runs afterwards. */
+/** A random action on the cluster, and the time for which the cluster runs afterward. */
 const actionArbitrary = fc.record({
   kind: fc.constantFrom("put", "crash", "restart", "pause", "resume", "cut", "heal"),
   nodeId: fc.integer({ min: 1, max: 3 }),
@@ -154,7 +154,7 @@ describe("recording files", () => {
     return (error as RecordingError).message;
   };
 
-  test("a recording file written incrementally during a run equals one saved afterwards", async () => {
+  test("a recording file written incrementally during a run equals one saved afterward", async () => {
     const parts: Uint8Array<ArrayBuffer>[] = [];
     const writer = createFileWriter(1, gzipSync, (part) => void parts.push(part));
     const chunker = createChunker({ chunkSize: 64, onChunk: writer.take });
@@ -244,7 +244,7 @@ test("a recording over its size limit shrinks but keeps its start and the role c
   const recording = createRecordingFrom(observations, { chunkSize: 200, bytesMax });
   const packedCount = () => recording.summaries().reduce((sum, { count }) => sum + count, 0);
   await expect.poll(packedCount, POLL_OPTIONS).toBeGreaterThan(observations.length - 201);
-  // Allow a 20 % margin, because the recording's newest chunk does not count towards the size
+  // Allow a 20 % margin, because the recording's newest chunk does not count toward the size
   // limit.
   await expect
     .poll(async () => bytesOf(await recording.packed()), POLL_OPTIONS)

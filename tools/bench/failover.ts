@@ -48,7 +48,7 @@ export async function measureFailover(
 
 /**
  * Sends a write to every surviving node every few milliseconds, and returns the time of the first
- * acknowledgement.
+ * acknowledgment.
  */
 function nextWrite(clients: readonly Client[], trial: number): Promise<number> {
   const key = new TextEncoder().encode("failover");

@@ -99,7 +99,7 @@ async function measureCatchUp(cluster: TestCluster, log: Log) {
   stopLoad.abort();
   await loading;
   const down = perSecond(killed, missing);
-  const afterwards = perSecond(caughtUp, end);
+  const afterward = perSecond(caughtUp, end);
   const figures = {
     entriesMissed,
     bySnapshot,
@@ -110,13 +110,13 @@ async function measureCatchUp(cluster: TestCluster, log: Log) {
       down,
       starting: perSecond(started, responding),
       catchingUp: perSecond(responding, caughtUp),
-      afterwards,
+      afterward,
     },
     /**
      * The throughput from the follower's restart until it caught up, relative to the throughput
-     * afterwards.
+     * afterward.
      */
-    kept: perSecond(started, caughtUp) / afterwards,
+    kept: perSecond(started, caughtUp) / afterward,
     /**
      * The relative throughput while an unrelated CPU-bound process runs. This control shows how
      * much of the throughput loss is due to sharing a host.

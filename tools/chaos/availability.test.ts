@@ -15,11 +15,11 @@ describe("isQuorumConnected", () => {
     expect(isQuorumConnected(5, [1, 3], everywhere)).toBe(false);
   });
 
-  test("a quorum is connected on the majority side of a partition, even an overlapping one, but not if each host reaches only its neighbours", () => {
+  test("a quorum is connected on the majority side of a partition, even an overlapping one, but not if each host reaches only its neighbors", () => {
     expect(isQuorumConnected(5, all, among([1, 2], [3, 4, 5]))).toBe(true);
     expect(isQuorumConnected(5, [1, 2, 3, 4], among([1, 2], [3, 4, 5]))).toBe(false);
     expect(isQuorumConnected(5, [1, 2, 3], among([1, 2, 3], [3, 4, 5]))).toBe(true);
-    // Neighbours reach each other, but no three hosts are fully connected.
+    // Neighbors reach each other, but no three hosts are fully connected.
     expect(isQuorumConnected(5, all, among([1, 2], [2, 3], [3, 4], [4, 5]))).toBe(false);
   });
 

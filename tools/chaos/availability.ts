@@ -31,7 +31,7 @@ export interface Outage {
  */
 export class Availability {
   readonly #writes: number[] = [];
-  /** The time of each change in the cluster, and whether a quorum was connected afterwards. */
+  /** The time of each change in the cluster, and whether a quorum was connected afterward. */
   readonly #changes: { readonly atMs: number; readonly connected: boolean }[] = [];
 
   recordWrite(atMs: number): void {

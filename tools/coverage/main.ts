@@ -63,7 +63,7 @@ function main({ seeds, jobs, uncovered }: ReturnType<typeof readOptions>): numbe
   const directory = mkdtempSync(join(tmpdir(), "raftarium-coverage-"));
   process.env["RAFTARIUM_COVERAGE"] = directory;
   try {
-    const args = ["--seeds", String(seeds), "--jobs", String(jobs), "--whole"];
+    const args = ["--seeds", String(seeds), "--jobs", String(jobs), "--no-shrink"];
     const { status, stdout } = simulateWith(overlay, args, "inherit");
     if (status !== 0) {
       print(stdout);

@@ -136,7 +136,7 @@ export const BLIND_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a late acknowledgement of a snapshot is credited to a newer transfer",
-    // A delayed final acknowledgement of an older snapshot sets matchIndex to the index of the
+    // A delayed final acknowledgment of an older snapshot sets matchIndex to the index of the
     // snapshot in transfer, which the follower lacks.
     packageName: "raft",
     patches: [

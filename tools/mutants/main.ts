@@ -2,6 +2,7 @@
  * The `pnpm mutants` command, which reports the checks that detect each mutant. See `options.ts`
  * for its flags.
  */
+import { invariantName } from "@raftarium/narration";
 import { print, row, runCommand } from "../../test/support/command.ts";
 import { findViolation } from "../../test/deterministic/explore/find-violation.ts";
 import { loadInspectableCore } from "../../test/deterministic/explore/inspectable-core.ts";
@@ -111,7 +112,7 @@ async function runModelChecker(mutant: Mutant): Promise<string> {
   if (found === null || found.found === null)
     return `${NONE} in ${states.toLocaleString("en-US")} states`;
   const { path, violation } = found.found;
-  return `${path.length}: ${violation.invariant}`;
+  return `${path.length}: ${invariantName(violation.invariant)}`;
 }
 
 function runTests(mutant: Mutant): { readonly isFound: boolean; readonly text: string } {

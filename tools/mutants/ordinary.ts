@@ -8,6 +8,7 @@ import { mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { invariantName } from "@raftarium/narration";
 import { print, row } from "../../test/support/command.ts";
 import { applyPatch } from "./load.ts";
 import type { Bug } from "./mutant.ts";
@@ -66,7 +67,7 @@ export function runOrdinarySeeds(options: Options): number {
   const chosen = options.chosen.filter(({ unreachable }) => unreachable === undefined);
   const overlays = chosen.map(overlayOf);
   const args = ["--seed", firstSeed, "--seeds", seedsMax, "--jobs", jobs, "--bail", "--json"];
-  args.push(explain ? "--explain" : "--whole");
+  args.push(explain ? "--explain" : "--no-shrink");
   print(row(["Bug", "first failing seed", "invariant", "CPU seconds"]));
   print(row(["---", "---", "---", "---"]));
   let foundCount = 0;
@@ -84,7 +85,7 @@ export function runOrdinarySeeds(options: Options): number {
     if (first !== undefined) foundCount += 1;
     totalSeconds += processorSeconds;
     const seed = first === undefined ? `none of ${seedsMax}` : String(first.seed);
-    print(row([bug, seed, first?.invariant ?? "", processorSeconds.toFixed(1)]));
+    print(row([bug, seed, invariantName(first?.invariant ?? ""), processorSeconds.toFixed(1)]));
     if (first !== undefined && story !== undefined) print(`\n${story.join("\n")}`);
   }
   for (const { bug, unreachable } of options.chosen) {

@@ -12,7 +12,7 @@ import type { Case } from "./cases.ts";
 import { toJson, toProtobuf } from "./messages.ts";
 
 const CONNECTIONS_MAX = 4;
-/** The methods whose valid calls may never end. They are cancelled after `OPEN_MS`. */
+/** The methods whose valid calls may never end. They are canceled after `OPEN_MS`. */
 const BLOCKING: ReadonlySet<DescMethod> = new Set<DescMethod>([
   Watch.method.watch,
   Lock.method.lock,

@@ -1,5 +1,5 @@
 /**
- * A Stryker plugin that ignores the message strings of assertions and errors. The core's behaviour
+ * A Stryker plugin that ignores the message strings of assertions and errors. The core's behavior
  * does not depend on them, and a test that compared them would only repeat them.
  */
 

@@ -48,7 +48,7 @@ async function main(): Promise<number | null> {
       process.stdout.write(`${report}\n`);
       return 0;
     }
-    const { config: configFile, playground = false, keepRunning = false, starts = 0 } = args;
+    const { config: configFile, playground = false, keepRunning = false, previousStarts } = args;
     const podSettings = pod && { ...flags, ...(await pod.resolvePodSettings(config, log)) };
     await startProcess({
       config: podSettings === null ? config : loadConfig(configFile, podSettings).config,
@@ -56,7 +56,7 @@ async function main(): Promise<number | null> {
       playground,
       // A playground's node exits when the playground closes its standard input.
       keepRunning: keepRunning || playground,
-      knownStartCount: starts,
+      knownStartCount: previousStarts,
       log: podSettings === null ? log : createLog(config.log.level, podSettings.id),
       onStarted: pod?.startReconciling,
     });

@@ -32,7 +32,7 @@ public class See {
     /** Call for each entry that the state machine applies, in that order, and restored when it loads a snapshot that ends at index. */
     public void applied(long index, Object command) { print("applied", Map.of("index", index, "command", command == null ? "" : command)); }
     public void restored(long index) { print("applied", Map.of("index", index, "snapshot", true)); }
-    /** Marks the node as stopped. Whatever it prints afterwards is not held against it. */
+    /** Marks the node as stopped. Whatever it prints afterward is not held against it. */
     public void stop() { print("stop"); }
 
     @SafeVarargs private void print(String kind, Map<String, Object>... parts) {

@@ -75,7 +75,7 @@ func (s *See) Applied(index int, command interface{}) {
 // Restored must be called when the state machine loads a snapshot that ends at index.
 func (s *See) Restored(index int) { s.print("applied", seeEvent{"index": index, "snapshot": true}) }
 
-// Stop marks the node as killed. Whatever it prints afterwards is not held against it.
+// Stop marks the node as killed. Whatever it prints afterward is not held against it.
 func (s *See) Stop() { s.print("stop", seeEvent{}) }
 
 func (s *See) print(kind string, event seeEvent) {

@@ -54,6 +54,6 @@ public:
     print("applied", json("index", index, "command", std::quoted(command)));
   }
   void restored(long index) const { print("applied", json("index", index, "snapshot", true)); }
-  // Marks the node as stopped. Whatever it prints afterwards is not held against it.
+  // Marks the node as stopped. Whatever it prints afterward is not held against it.
   void stop() const { print("stop", ""); }
 };

@@ -79,7 +79,7 @@ class See:
         self._print("applied", index=index, snapshot=True)
 
     def stop(self):
-        """Marks the node as stopped. Whatever it prints afterwards is not held against it."""
+        """Marks the node as stopped. Whatever it prints afterward is not held against it."""
         self._print("stop")
 
     def _print(self, kind, **fields):

@@ -67,7 +67,7 @@ impl See {
     /// Call for each entry that the state machine applies, in that order, and restored when it loads a snapshot that ends at index.
     pub fn applied(&self, index: usize, command: impl Display) { self.print("applied", format!(",\"index\":{},\"command\":{}", index, quoted(command))); }
     pub fn restored(&self, index: usize) { self.print("applied", format!(",\"index\":{},\"snapshot\":true", index)); }
-    /// Marks the node as stopped. Whatever it prints afterwards is not held against it.
+    /// Marks the node as stopped. Whatever it prints afterward is not held against it.
     pub fn stop(&self) { self.print("stop", String::new()); }
     fn print(&self, kind: &str, fields: String) {
         let line = format!("{{\"raft\":\"{}\",\"node\":{},\"life\":\"{}\",\"us\":{}{}}}\n", kind, self.node, self.life, now_us(), fields);

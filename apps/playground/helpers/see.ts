@@ -43,7 +43,7 @@ export function createSee(node: Name, peers: number | readonly Name[], nowUs = c
     applied: (index: number, command: unknown) => print("applied", { index, command }),
     /** Call when the state machine loads a snapshot that ends at `index`. */
     restored: (index: number) => print("applied", { index, snapshot: true }),
-    /** Marks the node as stopped. Whatever it prints afterwards is not held against it. */
+    /** Marks the node as stopped. Whatever it prints afterward is not held against it. */
     stop: () => print("stop", {}),
   };
 }

@@ -1,7 +1,9 @@
 /**
  * The labels of a campaign's counters in the text summary. The keys are part of the released JSON
- * output, so they keep their wording. A counter that is not listed is labelled with its key.
+ * output, so they keep their wording. A counter that is not listed is a fault, or needs no label.
  */
+import { faultName } from "@raftarium/simulator";
+
 const LABELS: ReadonlyMap<string, string> = new Map([
   ["client asked again", "request resent by the client library"],
   ["client had revisions forgotten", "compaction requested by a client"],
@@ -19,11 +21,11 @@ const LABELS: ReadonlyMap<string, string> = new Map([
   ["session begun", "session opened"],
   ["told that it was removed", "removed node notified of its removal"],
   ["torn tail cut", "torn WAL tail truncated"],
-  ["watch met a compaction", "watch cancelled by a compaction"],
+  ["watch met a compaction", "watch canceled by a compaction"],
   ["watch went on at another node", "watch resumed from a revision"],
   ["writes went on beside a full disk", "writes committed despite a full disk"],
 ]);
 
 export function labelOfCount(key: string): string {
-  return LABELS.get(key) ?? key;
+  return LABELS.get(key) ?? faultName(key);
 }

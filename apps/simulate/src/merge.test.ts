@@ -68,7 +68,7 @@ function resultOf(args: string, broken: readonly number[] = []): string {
 }
 
 /**
- * Runs `simulate --merge` on files with the given contents. It passes `--whole`, so that failing
+ * Runs `simulate --merge` on files with the given contents. It passes `--no-shrink`, so that failing
  * seeds are not rerun.
  */
 function merge(texts: readonly string[], ...options: string[]): Promise<number> {
@@ -77,7 +77,7 @@ function merge(texts: readonly string[], ...options: string[]): Promise<number> 
     writeFileSync(path, `${text}\n`);
     return path;
   });
-  return main(["--merge", ...paths, "--whole", ...options]);
+  return main(["--merge", ...paths, "--no-shrink", ...options]);
 }
 
 const PARTS = ["--seeds 10 --shard 1/3", "--seeds 10 --shard 2/3", "--seeds 10 --shard 3/3"];

@@ -1,6 +1,6 @@
 /** Formats the text and JSON output of `raftarium simulate`. */
 import { escapeControlCharacters } from "@raftarium/bytes";
-import { COMMAND_COUNTS, PROBES, listFaults } from "@raftarium/simulator";
+import { invariantName, COMMAND_COUNTS, PROBES, listFaults } from "@raftarium/simulator";
 import { shellQuote } from "@raftarium/system/command-line";
 import type { OverBudget } from "./budget.ts";
 import { labelOfCount } from "./count-labels.ts";
@@ -139,7 +139,7 @@ export function formatFailure(
   if (violation === null || reportedCount > FAILURES_REPORTED_MAX) return null;
   const url = failureUrl(options, result);
   return (
-    `seed ${seed} violates ${violation.invariant} at ${(simulatedUs / 1_000_000).toFixed(6)} s: ` +
+    `seed ${seed} violates ${invariantName(violation.invariant)} at ${(simulatedUs / 1_000_000).toFixed(6)} s: ` +
     `${violation.explanation}\n  replay: ${replayCommand(options, result)}` +
     (url === null ? "" : `\n  web UI: ${url}`)
   );
@@ -179,7 +179,7 @@ export function formatCoverageWarning(
  */
 export function failureUrl(options: Options, { seed, nodeCount }: Failure): string | null {
   if (options.stateMachine !== null) return null;
-  const address = new URL(options.page);
+  const address = new URL(options.webUrl);
   address.search = `life=${seed}&nodes=${nodeCount}&seconds=${options.seconds}`;
   return address.href;
 }

@@ -7,8 +7,8 @@ const NODE_MENTION =
   /[[(<{]\s*(?:[a-z]+[ :=#]*)?([\w.-]{1,20})\s*[\])>}]|\b(?:node|server|peer|raft|replica|s|n)[ :=#_-]*(\d+|[a-z]\d*)\b/gi;
 
 export function nodeNamedIn(text: string, idOf: (name: string) => NodeId | null): NodeId | null {
-  for (const [, bracketed, labelled] of text.slice(0, SEARCHED_LENGTH_MAX).matchAll(NODE_MENTION)) {
-    const nodeId = idOf(bracketed ?? labelled ?? "");
+  for (const [, bracketed, labeled] of text.slice(0, SEARCHED_LENGTH_MAX).matchAll(NODE_MENTION)) {
+    const nodeId = idOf(bracketed ?? labeled ?? "");
     if (nodeId !== null) return nodeId;
   }
   return null;

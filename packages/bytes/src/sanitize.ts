@@ -12,7 +12,7 @@ const CONTROL =
   "[\\p{Cc}\\p{Cs}\\u00ad\\u061c\\u180e\\u200b\\u200e\\u200f\\u2028-\\u202e\\u2060-\\u206f\\ufeff" +
   "\\ufff9-\\ufffb\\ufffe\\uffff\\u{e0000}-\\u{e007f}]";
 
-/** Right-to-left scripts: Hebrew, Arabic and the neighbouring Unicode blocks. */
+/** Right-to-left scripts: Hebrew, Arabic and the neighboring Unicode blocks. */
 const RTL =
   "[\\u0590-\\u08ff\\ufb1d-\\ufdff\\ufe70-\\ufefc\\u{10800}-\\u{10fff}\\u{1e800}-\\u{1efff}]";
 /** A run of right-to-left words, including the spaces and digits between them. */

@@ -148,19 +148,19 @@ describe("durability", () => {
     expect(violated()).toEqual(["committed is durable"]);
   });
 
-  test("sending a vote or acknowledgement before it is durable is a violation", () => {
+  test("sending a vote or acknowledgment before it is durable is a violation", () => {
     start(2, [1]);
     checker.hardStateChanged(2, 3, 1);
     append(2, 2, 3);
     checker.hardStateDurable(2, 3, 1);
     checker.logDurable(2, 2);
     checker.voteSent(2, 3, 1);
-    checker.acknowledgementSent(2, 3, 2);
+    checker.acknowledgmentSent(2, 3, 2);
     expect(violated()).toEqual([]);
     checker.hardStateChanged(2, 4, 3);
     checker.voteSent(2, 4, 3);
     append(2, 3, 3);
-    checker.acknowledgementSent(2, 3, 3);
+    checker.acknowledgmentSent(2, 3, 3);
     expect(violated()).toEqual(["persist before promise", "persist before promise"]);
   });
 

@@ -1,6 +1,9 @@
-/** The catalogue of invariants, and the types that describe a violation. */
+/** The catalog of invariants, and the types that describe a violation. */
 
-/** A short statement of each invariant, keyed by its name, for display next to a violation. */
+/**
+ * A short statement of each invariant, keyed by its id, for display next to a violation. Reports
+ * show some ids under another name; docs/reference/glossary.md lists them.
+ */
 export const INVARIANTS = {
   // The first five invariants are the properties in Figure 3 of the Raft paper.
   "election safety":
@@ -13,7 +16,7 @@ export const INVARIANTS = {
   "committed is durable": "A committed entry is on the disks of a majority, and stays there.",
   monotonic: "A node's term, commit index and applied index never decrease.",
   "persist before promise":
-    "A node sends a vote or an acknowledgement only after the state behind it is on disk, so " +
+    "A node sends a vote or an acknowledgment only after the state behind it is on disk, so " +
     "that it survives a crash.",
   recovery: "A restarted node recovers everything that its storage had reported as durable.",
   "one snapshot":
@@ -51,7 +54,7 @@ export const INVARIANTS = {
   "application invariant": "The state machine's own invariant holds after every command.",
 } as const;
 
-/** The name of an invariant. The set is fixed so that violations can be counted by name. */
+/** The id of an invariant. The set is fixed so that violations can be counted by id. */
 export type Invariant = keyof typeof INVARIANTS;
 
 /** Structured details of a violation, for callers that write their own explanation. */

@@ -64,7 +64,7 @@ export class WatchChecker {
     const from = this.next;
     this.next = Math.max(from, revision);
     if (revision > from) return null;
-    return `a watch that expected revision ${from} was cancelled by a compaction at ${revision}`;
+    return `a watch that expected revision ${from} was canceled by a compaction at ${revision}`;
   }
 
   #expected(through: number): WatchedEvent[] {

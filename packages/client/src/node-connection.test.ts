@@ -73,7 +73,7 @@ test("a request right after a ping timeout does not cause an unhandled error", a
   await once(server, "stream");
 
   // Fire both silence timers (send a ping, then time out) before the event loop can deliver the
-  // ping's acknowledgement.
+  // ping's acknowledgment.
   vi.advanceTimersByTime(20_000);
   const aborting = new AbortController();
   const second = client.put({ key }, { signal: aborting.signal });

@@ -33,7 +33,7 @@ describe("a registered key", () => {
       (script: Script) => script.event({ kind: "lease-revoked", leaseId: OLD }),
     ],
     ["deletes it", (script: Script) => script.write([{ ...put(KEY), deletes: true }])],
-  ])("must return if the client %s before it has recovered, but not afterwards", (_title, end) => {
+  ])("must return if the client %s before it has recovered, but not afterward", (_title, end) => {
     for (const hasRecovered of [false, true]) {
       const script = registered();
       fail(script);

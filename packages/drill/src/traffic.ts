@@ -223,7 +223,7 @@ export class TrafficTracker {
       return [];
     }
     const id = "no-failover";
-    const reason = `the program was silent while node ${nodeId} was down, and also afterwards`;
+    const reason = `the program was silent while node ${nodeId} was down, and also afterward`;
     return [
       {
         id,

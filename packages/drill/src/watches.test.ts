@@ -59,7 +59,7 @@ describe("a watch that is not resumed", () => {
   });
 
   test.each([
-    ["cancelled the watch", "client", ""],
+    ["canceled the watch", "client", ""],
     ["closed its stream", "closed", "stream"],
     ["closed its connection without any failure", "closed", "connection"],
   ] as const)("is no finding if the client %s", (_title, cause, reason) => {
@@ -138,7 +138,7 @@ describe("skipped events", () => {
     expect(script.concerns()).toEqual([]);
   });
 
-  test("are not found if the client watches first and reads afterwards", () => {
+  test("are not found if the client watches first and reads afterward", () => {
     const { script } = disconnected();
     script.watch();
     script.wait(20);

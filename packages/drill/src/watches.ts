@@ -224,7 +224,7 @@ export class WatchTracker {
     if (watch === undefined || watch.end !== null) return;
     const { cause, reason, compactRevision } = event;
     watch.end = {
-      client: "the program cancelled it",
+      client: "the program canceled it",
       closed: reason === "reset" ? "its connection was reset" : "its connection was closed",
       compacted: `the revisions before ${compactRevision} had been compacted`,
       server: `the node ended it${reason === "" ? "" : ` (${reason})`}`,

@@ -13,7 +13,7 @@ const UNITS: Readonly<Record<string, number>> = {
 
 /**
  * Returns the deadline in milliseconds since the epoch, or Infinity if the client set none. The
- * client is responsible for cancelling a call that exceeds its deadline.
+ * client is responsible for canceling a call that exceeds its deadline.
  */
 export function parseDeadline(headers: IncomingHttpHeaders): number {
   const timeout = String(headers["grpc-timeout"] ?? "");

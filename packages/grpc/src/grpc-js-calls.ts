@@ -72,7 +72,7 @@ class GrpcJsCall implements Omit<BidiStreamCall<unknown, unknown>, "request">, C
   }
 
   onClose(listener: () => void): () => void {
-    // grpc-js emits this event at the end of every call, not only when a call is cancelled.
+    // grpc-js emits this event at the end of every call, not only when a call is canceled.
     this.#call.once("cancelled", listener);
     return () => void this.#call.off("cancelled", listener);
   }

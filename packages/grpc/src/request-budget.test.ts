@@ -44,7 +44,7 @@ test("a connection may use half of the budget, and does not delay other connecti
   expect(events()).toEqual(["a3"]);
 });
 
-test("waiting connections take turns, and a cancelled request leaves the queue", () => {
+test("waiting connections take turns, and a canceled request leaves the queue", () => {
   const { send, end, events } = createBudget();
   send("x1", 100);
   for (const name of ["a1", "a2", "a3", "b1", "b2"]) send(name, 10);

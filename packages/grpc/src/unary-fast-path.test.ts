@@ -188,7 +188,7 @@ test("a handler is notified when the client cancels the call", async () => {
   const { dial } = await serve((call, done) => {
     call.onClose(() => {
       cancelled(call.cancelled);
-      // Responding to a cancelled call must be harmless.
+      // Responding to a canceled call must be harmless.
       done(null, {});
     });
     client.abort();

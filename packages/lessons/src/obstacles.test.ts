@@ -27,10 +27,10 @@ test.each([
     "color",
     "red",
     3,
-    "You used the key color, but this step needs colour. Correct it and send it again.",
+    "You used the key color, but this step needs color. Correct it and send it again.",
   ],
   [
-    "colour",
+    "color",
     "red ",
     3,
     "You used the value red␣, but this step needs red. Correct it and send it again.",
@@ -39,15 +39,15 @@ test.each([
     "{leader}`",
     "red",
     3,
-    "You used the key {leader}', but this step needs colour. Correct it and send it again.",
+    "You used the key {leader}', but this step needs color. Correct it and send it again.",
   ],
-  ["colour", "red", 1, "Your put went to node 1. Set Endpoint to node 3 and send it again."],
+  ["color", "red", 1, "Your put went to node 1. Set Endpoint to node 3 and send it again."],
 ])("a put of '%s' = '%s' at node %i is explained until it is corrected", (key, value, at, text) => {
   const student = start("a-leader");
   put(student, key, value, at);
   student.wait(1);
   expect(student.obstacle).toBe(text);
-  put(student, "colour", "red", 3);
+  put(student, "color", "red", 3);
   expect(student.obstacle).toBe("");
   student.wait(1);
   expect(student.isDone).toBe(true);
@@ -100,7 +100,7 @@ test("'Do it for me' rewinds a step whose moment has passed", () => {
 test("a step that stays incomplete for an unforeseen reason says so after a while", () => {
   const student = start("a-leader");
   student.act({ kind: "link", link: { ...NO_LINK_FAULT, source: 2, target: 1, dropRate: 1 } });
-  put(student, "colour", "red", 3);
+  put(student, "color", "red", 3);
   student.wait(10);
   expect(student.obstacle).toBe("");
   student.wait(15);

@@ -16,7 +16,7 @@ import {
   formatDuration,
   describeBar,
 } from "./history.ts";
-import { COLOURS, GUTTER, ROW, TOP, paint } from "./paint.ts";
+import { COLORS, GUTTER, ROW, TOP, paint } from "./paint.ts";
 
 const stage = byId("stage");
 const canvas = byId("canvas") as HTMLCanvasElement;
@@ -196,7 +196,7 @@ for (const button of document.querySelectorAll<HTMLElement>("[data-bar]")) {
 for (const [at, key] of keys.slice(0, 60).entries()) {
   const button = document.createElement("button");
   const swatch = document.createElement("i");
-  swatch.style.background = `var(--k${at % COLOURS})`;
+  swatch.style.background = `var(--k${at % COLORS})`;
   button.type = "button";
   button.append(swatch, key);
   button.setAttribute("aria-pressed", "true");

@@ -22,7 +22,7 @@ export const GUTTER = 64;
 export const TOP = 38;
 export const ROW = 24;
 const BAR = 16;
-export const COLOURS = 7;
+export const COLORS = 7;
 const TEXT = "11px Inter, system-ui, sans-serif";
 const CODE = "11px 'JetBrains Mono', ui-monospace, monospace";
 
@@ -39,11 +39,11 @@ export interface View {
   readonly hidden: ReadonlySet<number>;
 }
 
-/** Reads the current theme colours from the style sheet. */
+/** Reads the current theme colors from the style sheet. */
 function readTheme() {
   const style = getComputedStyle(document.documentElement);
   const of = (name: string) => style.getPropertyValue(`--${name}`).trim();
-  const keys = Array.from({ length: COLOURS }, (_, at) => of(`k${at}`));
+  const keys = Array.from({ length: COLORS }, (_, at) => of(`k${at}`));
   const [ground, line, text] = [of("ground"), of("line"), of("text")];
   return { ground, line, text, muted: of("muted"), broken: of("broken"), keys };
 }
@@ -121,21 +121,21 @@ class Painter {
     return times;
   }
 
-  #fill(colour: string, x: number, y: number, width: number, height: number): void {
-    this.#context.fillStyle = colour;
+  #fill(color: string, x: number, y: number, width: number, height: number): void {
+    this.#context.fillStyle = color;
     this.#context.fillRect(x, y, width, height);
   }
 
-  #write(text: string, x: number, y: number, colour: string, font = TEXT): void {
+  #write(text: string, x: number, y: number, color: string, font = TEXT): void {
     this.#context.font = font;
-    this.#context.fillStyle = colour;
+    this.#context.fillStyle = color;
     this.#context.fillText(text, x, y);
   }
 
-  #paintLabel(text: string, x: number, y: number, colour: string): void {
+  #paintLabel(text: string, x: number, y: number, color: string): void {
     this.#context.font = TEXT;
     this.#fill(this.#theme.ground, x - 3, y - 11, this.#context.measureText(text).width + 6, 14);
-    this.#write(text, x, y, colour);
+    this.#write(text, x, y, color);
   }
 
   /**
@@ -169,41 +169,41 @@ class Painter {
     if (stop < GUTTER - 4) return;
     const y = TOP + laneOf(bar) * ROW - top + (ROW - BAR) / 2;
     const length = Math.max(3, stop - x);
-    const colour = this.#theme.keys[bar.k % COLOURS]!;
+    const color = this.#theme.keys[bar.k % COLORS]!;
     const isHollow = bar.op === "get" || bar.refused === true;
     const isPale = inWindow.length > 0 && !bar.window;
     this.#context.globalAlpha = isPale ? 0.35 : 1;
     if (bar.outcome === "fail") this.#fill(this.#theme.muted, x, y + BAR / 2, length, 1);
-    else if (isUnknown) this.#paintUnknown(x, y, Math.min(length, width + 60 - x), colour);
-    else if (isHollow) this.#paintHollow(x, y, length, colour, bar.refused === true);
-    else this.#fill(colour, x, y, length, BAR);
+    else if (isUnknown) this.#paintUnknown(x, y, Math.min(length, width + 60 - x), color);
+    else if (isHollow) this.#paintHollow(x, y, length, color, bar.refused === true);
+    else this.#fill(color, x, y, length, BAR);
     const ink = isHollow || isUnknown || isPale ? this.#theme.text : this.#theme.ground;
     this.#paintOnBar(bar, x, Math.min(stop, x + length), y, ink);
     this.#context.globalAlpha = 1;
   }
 
   /** Draws an operation of unknown outcome as a bar that fades out. */
-  #paintUnknown(x: number, y: number, length: number, colour: string): void {
+  #paintUnknown(x: number, y: number, length: number, color: string): void {
     const context = this.#context;
     const solid = Math.min(160, length);
     const fade = context.createLinearGradient(x, 0, x + solid, 0);
-    fade.addColorStop(0, colour);
+    fade.addColorStop(0, color);
     fade.addColorStop(1, "transparent");
     context.fillStyle = fade;
     context.fillRect(x, y, solid, BAR);
     const alpha = context.globalAlpha;
     context.globalAlpha = alpha * 0.5;
     for (let dot = x + 160; dot < x + length; dot += 8) {
-      if (dot > GUTTER) this.#fill(colour, dot, y + BAR / 2, 2, 1.5);
+      if (dot > GUTTER) this.#fill(color, dot, y + BAR / 2, 2, 1.5);
     }
     context.globalAlpha = alpha;
-    this.#fill(colour, x, y, 2, BAR);
+    this.#fill(color, x, y, 2, BAR);
   }
 
-  #paintHollow(x: number, y: number, length: number, colour: string, isRefused: boolean): void {
+  #paintHollow(x: number, y: number, length: number, color: string, isRefused: boolean): void {
     this.#fill(this.#theme.ground, x, y, length, BAR);
     const context = this.#context;
-    context.strokeStyle = colour;
+    context.strokeStyle = color;
     context.lineWidth = 1.5;
     context.setLineDash(isRefused ? [3, 2] : []);
     context.strokeRect(x + 0.75, y + 0.75, Math.max(1, length - 1.5), BAR - 1.5);

@@ -5,6 +5,7 @@ import { event, shared, type FeedEvent } from "./feed-event.ts";
 import type { Describers, DescribedEvent } from "./feed-event.ts";
 import { richText, strong } from "./spans.ts";
 import { EXCLUSION_TEXTS, speedText } from "./format.ts";
+import { invariantName } from "./invariant-names.ts";
 
 function formatExit({ health, cause, lastWords }: BodyOf<"health-changed">): string {
   if (health === "stopped")
@@ -131,7 +132,7 @@ export const clusterDescribers: Describers = {
   },
   "invariant-violated"({ body: { invariant, explanation }, timeUs, view }) {
     if (isKnownViolation(view, explanation, timeUs)) return null;
-    const words = richText`${strong(`Invariant violated: ${invariant}. `)}${explanation}`;
+    const words = richText`${strong(`Invariant violated: ${invariantName(invariant)}. `)}${explanation}`;
     return event(null, words, { tone: "broken" });
   },
   gap() {

@@ -18,7 +18,7 @@ import type { NodeId } from "@raftarium/raft";
 import { describeObservation, isSilent } from "./describe.ts";
 import type { FeedEvent, FeedTone } from "./feed-event.ts";
 import { richText, strong, spansToText, type TextSpan } from "./spans.ts";
-import { capitalised, formatNodes } from "./format.ts";
+import { capitalized, formatNodes } from "./format.ts";
 
 export interface FeedLine {
   /** The line's id, which stays the same when events are merged into the line. */
@@ -72,7 +72,7 @@ interface Line {
 function subject(nodeIds: readonly NodeId[], nodeCount: number): readonly TextSpan[] {
   if (nodeIds.length === 0) return [];
   const areAll = nodeIds.length >= ALL_MIN && nodeIds.length === nodeCount;
-  return richText`${strong(areAll ? "All nodes" : capitalised(formatNodes(nodeIds)))} `;
+  return richText`${strong(areAll ? "All nodes" : capitalized(formatNodes(nodeIds)))} `;
 }
 
 function union(a: readonly NodeId[], b: readonly NodeId[]): readonly NodeId[] {

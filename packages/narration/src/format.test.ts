@@ -85,7 +85,7 @@ describe("cluster summary", () => {
     );
   });
 
-  test("the summary names an excluded node and does not count it towards a majority", () => {
+  test("the summary names an excluded node and does not count it toward a majority", () => {
     const leader: Given = { role: "leader", term: 2, commitIndex: 3 };
     const lost: Given = { exclusion: "forgotten" };
     expect(sentence(cluster([leader, lost, F]))).toBe(

@@ -109,7 +109,7 @@ export function speedText(speed: number): string {
   return `${Number(speed.toPrecision(2))}×`;
 }
 
-export function capitalised(text: string): string {
+export function capitalized(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
 

@@ -5,6 +5,7 @@ export { describeObservation } from "./describe.ts";
 export { commandText, requestText } from "./describe-requests.ts";
 export { plainTerm, richText, strong, spansToText, type TextSpan } from "./spans.ts";
 export { messageText } from "./describe-messages.ts";
+export { invariantName } from "./invariant-names.ts";
 export { dueText } from "./due-text.ts";
 export { formatDiagnosisNote, formatDiagnosis, type DiagnosisNote } from "./format-diagnosis.ts";
 export {

@@ -1,13 +1,13 @@
 /**
  * Represents sentences as lists of text spans: plain text, emphasized text, and term numbers in
- * their colour.
+ * their color.
  */
 import { sanitizeForDisplay } from "@raftarium/bytes";
 import type { Term } from "@raftarium/raft";
 
 export interface TextSpan {
   readonly text: string;
-  /** The term whose colour the span has, or null for the default colour. */
+  /** The term whose color the span has, or null for the default color. */
   readonly term: Term | null;
   readonly strong?: boolean;
 }

@@ -149,7 +149,7 @@ export type ClientEvent =
   | (WatchRef & {
       readonly kind: "watch-ended";
       /**
-       * `client`: the client cancelled the watch. `closed`: the stream closed, and `reason` is
+       * `client`: the client canceled the watch. `closed`: the stream closed, and `reason` is
        * "stream" if the client closed it, "connection" if it closed the whole connection, and
        * "reset" if a fault did. `server`: the node ended the watch or its stream, for `reason`.
        */

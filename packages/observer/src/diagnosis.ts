@@ -5,7 +5,7 @@
 import type { Exclusion, LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { Health, RefusedVote } from "./observation.ts";
 
-/** Progress towards a quorum: `has` out of `of` voters agree, and `needed` are required. */
+/** Progress toward a quorum: `has` out of `of` voters agree, and `needed` are required. */
 export interface QuorumCount {
   readonly has: number;
   readonly of: number;

@@ -7,7 +7,7 @@ describe("messages in flight", () => {
   const heartbeat = message(1, 2, 7);
   const sent = { kind: "message-sent", ...heartbeat } as const;
 
-  test("a message is tracked from sending to delivery and stays in the view briefly afterwards", () => {
+  test("a message is tracked from sending to delivery and stays in the view briefly afterward", () => {
     const emit = observer();
     const folding = createFold();
     folding.apply(emit(1, sent, 1, 1000));

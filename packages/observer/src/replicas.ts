@@ -23,7 +23,7 @@ export function voterSetsAt(view: ClusterView, index: LogIndex): readonly (reado
 
 /**
  * Returns the nodes that are known to have the entry with this index and term on disk. A busy
- * node's own report can arrive late, so an acknowledgement that a leader counted is proof too.
+ * node's own report can arrive late, so an acknowledgment that a leader counted is proof too.
  */
 export function holdersOf(view: ClusterView, index: LogIndex, term: Term): readonly NodeId[] {
   const acknowledged = view.nodes.flatMap((node) => acknowledgersAt(node, index, term));

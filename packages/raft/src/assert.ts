@@ -2,7 +2,7 @@
 
 /**
  * Thrown when an invariant of the core is violated. The process must exit; every vote and
- * acknowledgement that it sent is already durable.
+ * acknowledgment that it sent is already durable.
  */
 export class AssertionError extends Error {
   override readonly name = "AssertionError";

@@ -217,7 +217,7 @@ describe("the in-flight window of a peer", () => {
     expect(progress.ready).toBe(false);
   });
 
-  test("an acknowledgement frees only the in-flight appends that it covers", () => {
+  test("an acknowledgment frees only the in-flight appends that it covers", () => {
     const progress = progressOf({ inflightAppendsMax: 2 });
     progress.sent(3, 1);
     progress.sent(5, 1);
@@ -245,7 +245,7 @@ describe("the in-flight window of a peer", () => {
     }
   });
 
-  test("an acknowledgement beyond the last sent entry advances nextIndex", () => {
+  test("an acknowledgment beyond the last sent entry advances nextIndex", () => {
     const progress = progressOf();
     progress.sent(5, 1);
     progress.acknowledged(6);
@@ -310,7 +310,7 @@ describe("persisting before responding (Figure 2)", () => {
     expect(response).toEqual(vote(1, true));
   });
 
-  test("a withheld acknowledgement is dropped after a term change", () => {
+  test("a withheld acknowledgment is dropped after a term change", () => {
     const node = new Driver(optionsFor(2), false);
     node.receive(1, append(1, [0, 0], logOf(1)));
     node.receive(3, append(2, [0, 0]));

@@ -88,7 +88,7 @@ describe("probe and replicate", () => {
     expect(rejectLate(5)).toBe(5);
   });
 
-  test("the leader ignores a rejection that arrives after a newer acknowledgement", () => {
+  test("the leader ignores a rejection that arrives after a newer acknowledgment", () => {
     const node = leader();
     node.propose("a");
     node.acknowledge(2, 2);
@@ -148,7 +148,7 @@ describe("probe and replicate", () => {
     expect(node.sentOf("append-entries", 2)).toMatchObject([{ entries: [{ index: 2 }] }]);
   });
 
-  test("the next heartbeat response makes up for a lost acknowledgement", () => {
+  test("the next heartbeat response makes up for a lost acknowledgment", () => {
     const node = leader();
     node.propose("x");
     node.tick(2);

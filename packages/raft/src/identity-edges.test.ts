@@ -85,7 +85,7 @@ test("until a peer's directory id is registered, the leader trusts the first id 
   expect(node.raft.status().commitIndex).toBe(1);
 });
 
-test("a voter added without a directory id is registered after its first acknowledgement", () => {
+test("a voter added without a directory id is registered after its first acknowledgment", () => {
   const node = new Driver(optionsFor(1, { directoryId: 101 })).lead(2);
   for (const index of [1, 2]) for (const from of [2, 3]) acknowledge(node, from, index);
   // The learner's directory id is unknown, but the leader registers the other ids without waiting

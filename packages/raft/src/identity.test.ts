@@ -64,7 +64,7 @@ describe("a node with a mismatched directory id", () => {
     expect(node.raft.status().role).toBe("leader");
   });
 
-  test("a leader ignores an acknowledgement from a mismatched directory", () => {
+  test("a leader ignores an acknowledgment from a mismatched directory", () => {
     const node = member(1);
     node.step({ kind: "campaign" });
     receive(node, 3, vote(2, true), {});

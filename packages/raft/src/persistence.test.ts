@@ -195,7 +195,7 @@ describe("state changes while a write is pending", () => {
     ]);
   });
 
-  test("an acknowledgement from an earlier term is dropped because its entries may be overwritten", () => {
+  test("an acknowledgment from an earlier term is dropped because its entries may be overwritten", () => {
     const node = new Driver(optionsFor(2), false);
     node.receive(1, append(1, [0, 0], logOf(1, 1)));
     node.receive(3, append(2, [0, 0], [command(1, 2)]));

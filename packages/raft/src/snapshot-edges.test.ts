@@ -111,7 +111,7 @@ describe("the leader's side", () => {
     expect(reads(node.receive(3, rejection()))).toEqual([]);
     expect(reads(node.acknowledge(3, 0))).toEqual([]);
     expect(state()).toBe("snapshot");
-    // An acknowledgement that reaches the snapshot's index ends the snapshot transfer.
+    // An acknowledgment that reaches the snapshot's index ends the snapshot transfer.
     node.acknowledge(3, 5);
     expect(state()).toBe("replicate");
   });
@@ -162,7 +162,7 @@ describe("pipelining", () => {
     };
   }
 
-  test("the window grows by one chunk per acknowledgement, up to the append window", () => {
+  test("the window grows by one chunk per acknowledgment, up to the append window", () => {
     const { respond } = transferOf(400);
     expect([4, 8, 12, 16].map(respond)).toEqual([[4, 8], [12, 16], [20, 24], [28]]);
   });

@@ -167,7 +167,7 @@ describe("§7 InstallSnapshot: the leader", () => {
     expect(only(node.effects, "read-snapshot-chunk")).toHaveLength(1);
   });
 
-  test("an acknowledgement of an entry that is still in the log ends the snapshot transfer", () => {
+  test("an acknowledgment of an entry that is still in the log ends the snapshot transfer", () => {
     const node = leader();
     node.receive(2, rejection());
     node.acknowledge(2, 11);

@@ -1,6 +1,6 @@
 /**
  * Draws each message at its current position or, in reduced-motion mode, as a highlighted link
- * labelled with the message's age.
+ * labeled with the message's age.
  */
 import type { MessageFlight } from "@raftarium/observer";
 import { drawCross } from "./draw-nodes.ts";
@@ -8,7 +8,7 @@ import { translate, vectorBetween, interpolate } from "./geometry.ts";
 import { angleAt, laneOf } from "./lanes.ts";
 import { formatLatency } from "./motion.ts";
 import type { Font, Pen, Placement } from "./pen.ts";
-import { termColour, type Palette } from "./palette.ts";
+import { termColor, type Palette } from "./palette.ts";
 import type { Scene } from "./scene.ts";
 import type { Layout, MessageMark, MessageShape, PulseMark } from "./types.ts";
 
@@ -25,45 +25,45 @@ const AGE_STEP_US = 50_000;
 export function drawShape(
   pen: Pen,
   shape: MessageShape,
-  colour: string,
+  color: string,
   ground: string,
   placement: Placement,
   opacity = 1,
 ): void {
   const { outline, inner, filled, dashed } = shape;
   if (!filled || dashed) {
-    // Fill with the background colour first, to hide whatever is drawn underneath.
+    // Fill with the background color first, to hide whatever is drawn underneath.
     pen.path("message", outline, { fill: ground, opacity }, placement);
     pen.path(
       "message",
       outline,
       {
-        stroke: colour,
+        stroke: color,
         strokeWidth: 1.7,
         round: true,
         opacity,
-        ...(filled ? { fill: colour, fillOpacity: 0.35 } : {}),
+        ...(filled ? { fill: color, fillOpacity: 0.35 } : {}),
         ...(dashed ? { dash: OUTLINE_DASH } : {}),
       },
       placement,
     );
-  } else pen.path("message", outline, { fill: colour, opacity }, placement);
+  } else pen.path("message", outline, { fill: color, opacity }, placement);
   if (inner === "") return;
   pen.path("inner", inner, { stroke: ground, strokeWidth: 1.6, round: true, opacity }, placement);
 }
 
 export function drawMessage(pen: Pen, mark: MessageMark, layout: Layout, palette: Palette): void {
   const { x, y, angle, opacity } = mark;
-  const colour = termColour(palette, mark.term);
-  const tail = { stroke: colour, strokeWidth: 1.5, round: true, opacity: opacity * 0.45 };
+  const color = termColor(palette, mark.term);
+  const tail = { stroke: color, strokeWidth: 1.5, round: true, opacity: opacity * 0.45 };
   pen.line("tail", mark.tail, mark, tail);
   const scale = Math.max(layout.scale, SCALE_MIN);
-  drawShape(pen, mark.shape, colour, palette.ground, { x, y, angle, scale }, opacity);
+  drawShape(pen, mark.shape, color, palette.ground, { x, y, angle, scale }, opacity);
   if (mark.sign !== "") {
     // Put the message's sign to the left of the direction of travel, away from the messages that
     // travel the other way.
     const at = { x: x + Math.sin(angle) * 13, y: y - Math.cos(angle) * 13 + 4.5 };
-    pen.text("sign", at, mark.sign, SIGN, { fill: colour, opacity });
+    pen.text("sign", at, mark.sign, SIGN, { fill: color, opacity });
   }
   if (!mark.crossed) return;
   drawCross(pen, mark, 5, { stroke: palette.text, strokeWidth: 1.6, round: true, opacity });
@@ -86,13 +86,13 @@ export function drawStillMessage(
   const { length, along, aside } = vectorBetween(from, to);
   const rim = layout.timerRadius + 8;
   const at = (fraction: number) => translate(interpolate(from, to, fraction), aside, 7);
-  const colour = termColour(palette, mark.term);
-  const lit = { stroke: colour, strokeWidth: 1.3, opacity: 0.5 };
+  const color = termColor(palette, mark.term);
+  const lit = { stroke: color, strokeWidth: 1.3, opacity: 0.5 };
   pen.line("tail", at(rim / length), at(1 - rim / length), lit);
   const middle = at(0.5);
   const angle = Math.atan2(along.y, along.x);
   const scale = Math.max(layout.scale, SCALE_MIN);
-  drawShape(pen, mark.shape, colour, palette.ground, { ...middle, angle, scale });
+  drawShape(pen, mark.shape, color, palette.ground, { ...middle, angle, scale });
   // The label is empty for a message that is younger than AGE_STEP_US.
   const ageText = formatLatency(
     Math.floor((timeUs - mark.flight.sentAtUs) / AGE_STEP_US) * AGE_STEP_US,
@@ -123,7 +123,7 @@ export function drawMarkedMessage(
 
 export function drawPulse(pen: Pen, pulse: PulseMark, palette: Palette): void {
   pen.line("pulse", pulse.from, pulse.to, {
-    stroke: termColour(palette, pulse.term),
+    stroke: termColor(palette, pulse.term),
     strokeWidth: 1.2 + Math.min(2.4, pulse.count * 0.08),
     round: true,
     opacity: pulse.opacity * 0.9,

@@ -1,7 +1,7 @@
-/** Draws nodes. A node's circle shows its id, its shape the role, and its colour the term. */
+/** Draws nodes. A node's circle shows its id, its shape the role, and its color the term. */
 import { hasProcess, isCampaigning } from "@raftarium/observer";
 import type { Font, Style, Pen } from "./pen.ts";
-import { termColour, termHue, type Palette } from "./palette.ts";
+import { termColor, termHue, type Palette } from "./palette.ts";
 import { raysPath } from "./shapes.ts";
 import type { NodeMark, Point, StripCell, TimerMark, VoteDot } from "./types.ts";
 
@@ -18,14 +18,14 @@ export function isHollow(mark: NodeMark): boolean {
   return mark.excluded || !hasProcess(mark);
 }
 
-function ringStyle(mark: NodeMark, colour: string, palette: Palette): Style {
+function ringStyle(mark: NodeMark, color: string, palette: Palette): Style {
   const campaigning = isCampaigning(mark);
   const strokeWidth = campaigning ? 2 : 1.6;
   if (isHollow(mark)) {
     return { stroke: palette.muted, strokeWidth, dash: [0.5, 5.5], round: true };
   }
   const dash = campaigning ? { dash: mark.role === "candidate" ? [8, 5] : [3, 5] } : {};
-  return { stroke: colour, strokeWidth, ...dash };
+  return { stroke: color, strokeWidth, ...dash };
 }
 
 /** Returns a node's opacity. Paused, starting and unresponsive nodes are dimmed. */
@@ -38,7 +38,7 @@ function nodeOpacity({ health }: NodeMark): number {
  * Draws a node's disc. It always emits the same elements in the same order, so that the web UI can
  * animate transitions.
  */
-function drawDisc(pen: Pen, mark: NodeMark, colour: string, palette: Palette): void {
+function drawDisc(pen: Pen, mark: NodeMark, color: string, palette: Palette): void {
   const { radius, timerRadius } = mark;
   const hollow = isHollow(mark);
   const leads = mark.role === "leader" && !hollow;
@@ -46,29 +46,29 @@ function drawDisc(pen: Pen, mark: NodeMark, colour: string, palette: Palette): v
   const track = { stroke: palette.hairline, strokeWidth: 2.5 };
   pen.circle("track", mark, timerRadius, { ...track, opacity: hollow || leads ? HIDDEN : 1 });
   const fillOpacity = hollow ? HIDDEN : leads ? 1 : 0.12;
-  pen.circle("disc", mark, radius, { fill: colour, fillOpacity, opacity });
-  pen.circle("ring", mark, radius, { ...ringStyle(mark, colour, palette), opacity });
+  pen.circle("disc", mark, radius, { fill: color, fillOpacity, opacity });
+  pen.circle("ring", mark, radius, { ...ringStyle(mark, color, palette), opacity });
   const raysOpacity = !leads ? HIDDEN : mark.health === "paused" ? 0.4 : 1;
-  const rays = { stroke: colour, strokeWidth: 2, round: true, opacity: raysOpacity };
+  const rays = { stroke: color, strokeWidth: 2, round: true, opacity: raysOpacity };
   pen.path("rays", raysPath(radius), rays, { x: mark.x, y: mark.y });
 }
 
-function drawVote(pen: Pen, dot: VoteDot, radius: number, colour: string, palette: Palette): void {
+function drawVote(pen: Pen, dot: VoteDot, radius: number, color: string, palette: Palette): void {
   const rejected = dot.state === "rejected";
   pen.circle(`vote ${dot.state}`, dot, radius, {
-    fill: dot.state === "granted" ? colour : "transparent",
-    stroke: rejected ? palette.muted : colour,
+    fill: dot.state === "granted" ? color : "transparent",
+    stroke: rejected ? palette.muted : color,
     strokeWidth: Math.min(1.4, radius * 0.7),
     ...(rejected ? { dash: [1.4, 1.6] } : {}),
   });
 }
 
 /** Draws the indicator below the id: pause bars, a cross if the node is down, or the votes. */
-function drawSlot(pen: Pen, mark: NodeMark, colour: string, palette: Palette): void {
+function drawSlot(pen: Pen, mark: NodeMark, color: string, palette: Palette): void {
   const y = mark.y + mark.radius * 0.5;
   if (mark.health === "paused") {
     const [width, height] = [mark.radius * 0.1, mark.radius * 0.36];
-    const fill = mark.role === "leader" ? palette.text : colour;
+    const fill = mark.role === "leader" ? palette.text : color;
     for (const side of [-1.6, 0.6]) {
       pen.rect("bar", { x: mark.x + side * width, y: y - height / 2 }, width, height, { fill });
     }
@@ -82,7 +82,7 @@ function drawSlot(pen: Pen, mark: NodeMark, colour: string, palette: Palette): v
       Math.max(2, mark.radius * 0.066),
       (mark.radius * 0.55) / mark.votes.length,
     );
-    for (const dot of mark.votes) drawVote(pen, dot, radius, colour, palette);
+    for (const dot of mark.votes) drawVote(pen, dot, radius, color, palette);
   }
 }
 
@@ -93,7 +93,7 @@ export function drawCross(pen: Pen, at: Point, arm: number, style: Style): void 
   });
 }
 
-function nameColour(mark: NodeMark, palette: Palette): string {
+function nameColor(mark: NodeMark, palette: Palette): string {
   if (isHollow(mark)) return palette.muted;
   return mark.role === "leader" && mark.health !== "paused" ? palette.ground : palette.text;
 }
@@ -106,14 +106,14 @@ function drawName(pen: Pen, mark: NodeMark, palette: Palette): void {
   const size = Math.min(radius * (slotted ? 0.7 : 0.9), fitting);
   const at = { x, y: y + size * 0.36 - (slotted ? radius * 0.28 : 0) };
   const font: Font = { family: "sans", size, weight: 600 };
-  pen.text("id", at, name, font, { fill: nameColour(mark, palette) });
+  pen.text("id", at, name, font, { fill: nameColor(mark, palette) });
 }
 
 export function drawNode(pen: Pen, mark: NodeMark, palette: Palette): void {
   const { textAnchor: anchor, term } = mark;
-  const colour = termColour(palette, term);
+  const color = termColor(palette, term);
   const hollow = isHollow(mark);
-  drawDisc(pen, mark, colour, palette);
+  drawDisc(pen, mark, color, palette);
   drawName(pen, mark, palette);
   const font: Font = { family: "sans", size: 12, weight: 500, anchor, rim: palette.ground };
   const wordFont = mark.role === "leader" && !hollow ? { ...font, weight: 600 } : font;
@@ -122,7 +122,7 @@ export function drawNode(pen: Pen, mark: NodeMark, palette: Palette): void {
   });
   const ink = (hollow ? undefined : palette.termInks[termHue(term)]) ?? palette.muted;
   pen.text("term", mark.termAt, `term ${term}`, { ...font, size: 11 }, { fill: ink });
-  drawSlot(pen, mark, colour, palette);
+  drawSlot(pen, mark, color, palette);
 }
 
 /**
@@ -132,7 +132,7 @@ export function drawNode(pen: Pen, mark: NodeMark, palette: Palette): void {
 export function drawTimer(pen: Pen, timer: TimerMark, palette: Palette, still: boolean): void {
   const left = still ? Math.ceil(timer.remaining * 8) / 8 : timer.remaining;
   pen.arc("timer", timer, timer.radius, left, {
-    stroke: termColour(palette, timer.term),
+    stroke: termColor(palette, timer.term),
     strokeWidth: 2.5,
     round: true,
     opacity: timer.faint ? 0.4 : 1,
@@ -149,14 +149,14 @@ export function drawStripCell(
   still: boolean,
 ): void {
   const { x, y, width, height } = cell;
-  const colour = termColour(palette, cell.term);
+  const color = termColor(palette, cell.term);
   const opacity = cell.faint ? 0.4 : 1;
   if (!cell.committed) {
-    const style = { stroke: colour, dash: UNCOMMITTED_DASH, round: true, opacity };
+    const style = { stroke: color, dash: UNCOMMITTED_DASH, round: true, opacity };
     pen.rect("entry", { x: x + 0.5, y: y + 0.5 }, width - 1, height - 1, style);
     return;
   }
-  pen.rect("entry", cell, width, height, { fill: colour, opacity });
+  pen.rect("entry", cell, width, height, { fill: color, opacity });
   const flash = 1 - (timeUs - cell.committedAtUs) / FLASH_US;
   if (flash <= 0 || flash > 1 || still) return;
   const style = { fill: palette.text, opacity: flash };

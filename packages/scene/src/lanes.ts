@@ -69,10 +69,10 @@ export function laneLength(lane: Lane): number {
  * Returns the fraction of a path at which it first comes within `radius` of a point, or null if it
  * never does.
  */
-export function approach(lane: Lane, centre: Point, radius: number): number | null {
+export function approach(lane: Lane, center: Point, radius: number): number | null {
   for (let step = 0; step <= 60; step += 1) {
     const at = pointAt(lane, step / 60);
-    if (Math.hypot(at.x - centre.x, at.y - centre.y) <= radius) return step / 60;
+    if (Math.hypot(at.x - center.x, at.y - center.y) <= radius) return step / 60;
   }
   return null;
 }

@@ -43,9 +43,9 @@ const TAIL = 26;
  * The minimum length of a link that gets a latency label, in pixels. On shorter links the label
  * would overlap a node's name.
  */
-const LABELLED_LANE_LENGTH_MIN = 100;
+const LABELED_LANE_LENGTH_MIN = 100;
 /**
- * A message's latency is labelled only if it exceeds both this value and twice the expected
+ * A message's latency is labeled only if it exceeds both this value and twice the expected
  * latency, so that only outliers get labels.
  */
 const SLOW_US_MIN = 5000;
@@ -106,8 +106,8 @@ function progressOf(
   const at = ended && !received ? (flight.endedAtUs ?? timeUs) : timeUs;
   // A message that the link gate is holding back is drawn just short of its receiver.
   const limit = flight.held ? 0.86 : 1;
-  const travelled = (at - flight.sentAtUs) / Math.max(due - flight.sentAtUs, 1);
-  const fraction = Math.max(0, Math.min(limit, travelled));
+  const traveled = (at - flight.sentAtUs) / Math.max(due - flight.sentAtUs, 1);
+  const fraction = Math.max(0, Math.min(limit, traveled));
   if (!ended) {
     // An overdue message fades out if its receiver has no process.
     const overdueUs = gone && stop === 1 ? timeUs - due : 0;
@@ -173,7 +173,7 @@ function pulseOf(state: LaneState, timeUs: number, options: MotionOptions): Puls
     label: {
       x: middle.x + Math.sin(tilt) * (10 + 18 * Math.abs(Math.sin(tilt))),
       y: middle.y - Math.cos(tilt) * 12 + 3,
-      text: isSlow && length >= LABELLED_LANE_LENGTH_MIN ? formatLatency(tookUs) : "",
+      text: isSlow && length >= LABELED_LANE_LENGTH_MIN ? formatLatency(tookUs) : "",
     },
   };
 }

@@ -19,7 +19,7 @@ export interface Note {
   readonly text: string;
 }
 
-/** A note, broken into lines and positioned by its centre. */
+/** A note, broken into lines and positioned by its center. */
 export interface NoteMark extends Note, Point {
   readonly lines: readonly string[];
 }
@@ -73,7 +73,7 @@ function findBox(
   { lines, isNamed }: Wording,
   taken: readonly Box[],
 ) {
-  const { centre, ringX, ringY, positions } = layout;
+  const { center, ringX, ringY, positions } = layout;
   const halfWidth = (Math.max(...lines.map((line) => line.length)) * CHARACTER_WIDTH) / 2;
   const halfHeight = (lines.length * LINE_HEIGHT) / 2 + 1;
   const all = [...positions.values()];
@@ -86,7 +86,7 @@ function findBox(
     for (let dx = -REACH; dx <= REACH; dx += GRID) {
       for (let dy = -REACH; dy <= REACH; dy += GRID) {
         const box = { x: label.x + dx, y: label.y + dy, halfWidth, halfHeight };
-        const inRing = Math.hypot((box.x - centre.x) / ringX, (box.y - centre.y) / ringY) < 1;
+        const inRing = Math.hypot((box.x - center.x) / ringX, (box.y - center.y) / ringY) < 1;
         const cost = Math.hypot(dx, dy) + (inRing ? INSIDE_RING_COST : 0);
         if (cost >= least || !isInside(layout, box)) continue;
         // A note that is closer to another node would seem to be about that node.

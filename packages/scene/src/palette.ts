@@ -1,10 +1,10 @@
 /**
- * The colour palettes. The UI itself is neutral: a hue always identifies a term, and red always
+ * The color palettes. The UI itself is neutral: a hue always identifies a term, and red always
  * means an invariant violation.
  *
- * The term hues come from Okabe and Ito's palette for colour-blind readers ("Color Universal
+ * The term hues come from Okabe and Ito's palette for color-blind readers ("Color Universal
  * Design") and also differ in lightness. A web UI test checks that they stay distinguishable under
- * colour blindness.
+ * color blindness.
  */
 import type { Term } from "./types.ts";
 
@@ -12,14 +12,14 @@ export interface Palette {
   readonly ground: string;
   readonly raised: string;
   readonly hairline: string;
-  /** The colour of links that delay or lose messages. Defaults to `muted`. */
+  /** The color of links that delay or lose messages. Defaults to `muted`. */
   readonly lane?: string;
   readonly text: string;
   readonly muted: string;
   readonly broken: string;
-  /** The colours of terms 1, 2, 3 and so on. They repeat cyclically. */
+  /** The colors of terms 1, 2, 3 and so on. They repeat cyclically. */
   readonly terms: readonly string[];
-  /** The same colours with enough contrast for small text. */
+  /** The same colors with enough contrast for small text. */
   readonly termInks: readonly string[];
 }
 
@@ -47,11 +47,11 @@ export const LIGHT: Palette = {
   termInks: ["#0071bb", "#9b6000", "#8a2984", "#317969", "#696100", "#4d49bc", "#741e00"],
 };
 
-/** Returns the index of a term's colour, or -1 for term 0, which precedes the first election. */
+/** Returns the index of a term's color, or -1 for term 0, which precedes the first election. */
 export function termHue(term: Term): number {
   return term <= 0 ? -1 : (term - 1) % DARK.terms.length;
 }
 
-export function termColour(palette: Palette, term: Term): string {
+export function termColor(palette: Palette, term: Term): string {
   return palette.terms[termHue(term)] ?? palette.muted;
 }

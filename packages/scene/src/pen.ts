@@ -5,7 +5,7 @@
 import type { Point } from "./types.ts";
 
 export interface Style {
-  /** The fill and stroke colours. If one is omitted, the shape has no fill or no outline. */
+  /** The fill and stroke colors. If one is omitted, the shape has no fill or no outline. */
   readonly fill?: string;
   readonly stroke?: string;
   readonly fillOpacity?: number;
@@ -23,7 +23,7 @@ export interface Font {
   readonly weight: number;
   /** The horizontal alignment of the text relative to its position. Defaults to "middle". */
   readonly anchor?: "start" | "middle" | "end";
-  /** The colour of a halo that keeps the text readable on top of lines. */
+  /** The color of a halo that keeps the text readable on top of lines. */
   readonly rim?: string;
 }
 
@@ -48,9 +48,9 @@ export interface Pen {
   line(part: string, from: Point, to: Point, style: Style): void;
   /** Draws many lines in one style. `ends` holds x1, y1, x2 and y2 for each line. */
   lines(part: string, ends: readonly number[], style: Style): void;
-  circle(part: string, centre: Point, radius: number, style: Style): void;
+  circle(part: string, center: Point, radius: number, style: Style): void;
   /** Draws a fraction (0 to 1) of a circle, clockwise from the top. */
-  arc(part: string, centre: Point, radius: number, fraction: number, style: Style): void;
+  arc(part: string, center: Point, radius: number, fraction: number, style: Style): void;
   rect(part: string, corner: Point, width: number, height: number, style: Style): void;
   /** Draws a path that is given as SVG path data. */
   path(part: string, path: string, style: Style, placement?: Placement): void;

@@ -1,5 +1,5 @@
 /**
- * Tests reduced-motion mode, in which a message is drawn as a highlighted link labelled with the
+ * Tests reduced-motion mode, in which a message is drawn as a highlighted link labeled with the
  * message's age.
  */
 import { createFold } from "@raftarium/observer";

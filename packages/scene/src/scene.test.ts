@@ -127,9 +127,9 @@ describe("ring layout", () => {
   });
 
   test("the first node is placed at the top and the others follow clockwise", () => {
-    const { positions, centre } = layoutOf([1, 2, 3, 4, 5], SIZE);
+    const { positions, center } = layoutOf([1, 2, 3, 4, 5], SIZE);
     const at = (id: number) => positions.get(id) ?? { x: 0, y: 0 };
-    expect(at(1).x).toBeCloseTo(centre.x);
+    expect(at(1).x).toBeCloseTo(center.x);
     expect(at(2).x).toBeGreaterThan(at(1).x);
     expect(at(5).x).toBeLessThan(at(1).x);
     expect(at(1).y).toBeLessThan(at(2).y);
@@ -317,7 +317,7 @@ describe("walls", () => {
     expect(isBeside && Math.abs(wordY - y) < 25).toBe(false);
   });
 
-  test("a delayed link is drawn bent and labelled, but without a barrier", () => {
+  test("a delayed link is drawn bent and labeled, but without a barrier", () => {
     const slow = { ...cut(1, 2), cut: false, delayMs: 120 };
     const stage = stageOf(fiveWith(slow), SIZE);
     expect(stage.walls).toEqual([]);
@@ -355,7 +355,7 @@ describe("election timer", () => {
   });
 });
 
-test("terms cycle through the palette's colours, and term 0 has no colour", () => {
+test("terms cycle through the palette's colors, and term 0 has no color", () => {
   expect([0, 1, 7, 8, 15].map(termHue)).toEqual([-1, 0, 6, 0, 0]);
 });
 

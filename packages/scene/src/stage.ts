@@ -47,15 +47,15 @@ function bendOf(delayMs: number, scale: number): number {
  * cluster.
  */
 function votesOf(node: ClusterNode, layout: Layout, position: NodePosition): readonly VoteDot[] {
-  const { positions, centre, ringX, ringY, nodeRadius } = layout;
+  const { positions, center, ringX, ringY, nodeRadius } = layout;
   if (!isCampaigning(node) || ringY === 0) return [];
   const voters = node.configuration.voters;
   const radius = nodeRadius * 0.27;
   return (voters.length > 0 ? voters : [...positions.keys()]).flatMap((voterId) => {
     const at = positions.get(voterId);
     if (at === undefined) return [];
-    const x = position.x + ((at.x - centre.x) / ringX) * radius * 1.15;
-    const y = position.y + nodeRadius * 0.43 + ((at.y - centre.y) / ringY) * radius * 0.85;
+    const x = position.x + ((at.x - center.x) / ringX) * radius * 1.15;
+    const y = position.y + nodeRadius * 0.43 + ((at.y - center.y) / ringY) * radius * 0.85;
     const ungrantedState = node.votesRejected.includes(voterId) ? "rejected" : "pending";
     return [
       { x, y, state: node.votesGranted.includes(voterId) ? "granted" : ungrantedState } as const,
@@ -172,7 +172,7 @@ function linkMark(
   layout: Layout,
   a: ClusterNode,
   b: ClusterNode,
-  isLabelled: boolean,
+  isLabeled: boolean,
 ): LinkMark {
   const labels: (Point & { text: string })[] = [];
   const lanes: { path: string; lossy: boolean }[] = [];
@@ -187,7 +187,7 @@ function linkMark(
     if (lane === null) continue;
     if (bend > 0 || lossy) lanes.push({ path: lanePath(lane), lossy });
     const text = formatLinkFault(view, source, target);
-    if (text === "" || isLabelled) continue;
+    if (text === "" || isLabeled) continue;
     const at = pointAt(lane, 0.5);
     const straight = pointAt(laneOf(layout, source, target) ?? lane, 0.5);
     const middle = pointAt(laneOf(layout, target, source) ?? lane, 0.5);
@@ -195,8 +195,8 @@ function linkMark(
     const { x, y } = translate(at, away, 13 + Math.abs(away.x) * text.length * 2.6);
     labels.push({ x, y: y + 4, text });
   }
-  const from = layout.positions.get(a.nodeId) ?? layout.centre;
-  const to = layout.positions.get(b.nodeId) ?? layout.centre;
+  const from = layout.positions.get(a.nodeId) ?? layout.center;
+  const to = layout.positions.get(b.nodeId) ?? layout.center;
   const { length, along } = vectorBetween(from, to);
   const rim = Math.min(layout.timerRadius + 6, length / 2);
   const cut = (source: NodeId, target: NodeId) =>
@@ -223,9 +223,9 @@ function networkOf(view: ClusterView, size: Size): Network {
   );
   // If all links have the same fault, omit the individual labels. The caller shows the fault once
   // instead.
-  const isLabelled = commonLinkFault(view) !== "";
+  const isLabeled = commonLinkFault(view) !== "";
   const links = view.nodes.flatMap((node, at) =>
-    view.nodes.slice(at + 1).map((other) => linkMark(view, layout, node, other, isLabelled)),
+    view.nodes.slice(at + 1).map((other) => linkMark(view, layout, node, other, isLabeled)),
   );
   const bends = new Map<string, number>();
   for (const [key, link] of view.links) {

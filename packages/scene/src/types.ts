@@ -40,7 +40,7 @@ export interface NodePosition extends Point {
 
 export interface Layout {
   readonly size: Size;
-  readonly centre: Point;
+  readonly center: Point;
   /** The semi-axes of the ellipse on which the nodes are placed. */
   readonly ringX: number;
   readonly ringY: number;
@@ -146,7 +146,7 @@ export interface MessageMark extends Point {
   readonly angle: number;
   /** The far end of the trail that is drawn behind the message. */
   readonly tail: Point;
-  /** The message's shape, centred on (0, 0) and pointing along the x axis. See `shapes.ts`. */
+  /** The message's shape, centered on (0, 0) and pointing along the x axis. See `shapes.ts`. */
   readonly shape: MessageShape;
   /** The opacity from 0 to 1. It drops below 1 once the message has ended. */
   readonly opacity: number;
@@ -166,7 +166,7 @@ export interface MessageShape {
 
 /**
  * A brief flash of a link, which stands for messages that were too fast or too many to draw
- * individually. The flash is labelled with the measured latency if the latency is unusually high.
+ * individually. The flash is labeled with the measured latency if the latency is unusually high.
  */
 export interface PulseMark {
   readonly key: string;

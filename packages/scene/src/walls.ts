@@ -39,7 +39,7 @@ function partitionWall(layout: Layout, key: string, allDots: readonly Point[]): 
 function isolationWall(layout: Layout, nodeId: NodeId, radius: number): WallMark | null {
   const position = layout.positions.get(nodeId);
   if (position === undefined) return null;
-  const middle = Math.atan2(layout.centre.y - position.y, layout.centre.x - position.x);
+  const middle = Math.atan2(layout.center.y - position.y, layout.center.x - position.x);
   let half = 0.5;
   for (const other of layout.positions.values()) {
     if (other.nodeId === nodeId) continue;

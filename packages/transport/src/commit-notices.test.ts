@@ -24,7 +24,7 @@ function sentThisTurn(): Envelope[] {
 
 /**
  * Simulates frequent writes before each test: index 1 is committed, and index 2 is sent immediately
- * afterwards.
+ * afterward.
  */
 beforeEach(() => {
   vi.useFakeTimers();

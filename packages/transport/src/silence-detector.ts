@@ -11,14 +11,14 @@
 export const CHECKS_MIN = 4;
 
 /**
- * A stream whose liveness can be probed. Any received byte counts, including ping acknowledgements.
+ * A stream whose liveness can be probed. Any received byte counts, including ping acknowledgments.
  */
 export interface PingableStream {
   readonly receivedBytes: number;
   ping(): void;
 }
 
-/** An upper bound on the size of a ping acknowledgement, including framing. */
+/** An upper bound on the size of a ping acknowledgment, including framing. */
 const PING_ACK_BYTES_MAX = 32;
 /**
  * An idle stream is pinged again only after this many liveness checks, because each ping wakes both

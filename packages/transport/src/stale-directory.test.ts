@@ -3,7 +3,7 @@ import type { Envelope, Message } from "@raftarium/node";
 import type { Hello } from "@raftarium/protocol";
 import { expect, test } from "vitest";
 import { StaleDirectoryDetector } from "./stale-directory.ts";
-import { acknowledgement, envelope, vote, voteResponse } from "@raftarium/node/testing";
+import { acknowledgment, envelope, vote, voteResponse } from "@raftarium/node/testing";
 
 const sender = { directoryId: 102, clusterId: 0, targetDirectoryId: 0 };
 
@@ -21,8 +21,8 @@ function hello(term: number, index: number, directoryId = 102): Hello {
 test("a peer that restarts with a shorter log or older term than it acknowledged is rejected for having a stale data directory", () => {
   const detector = new StaleDirectoryDetector();
   expect(detector.checkHello(hello(0, 0))).toBeNull();
-  detector.observe(from2(acknowledgement(7, 120)));
-  detector.observe(from2(acknowledgement(7, 80)));
+  detector.observe(from2(acknowledgment(7, 120)));
+  detector.observe(from2(acknowledgment(7, 80)));
   expect(detector.checkHello(hello(7, 120))).toBeNull();
   expect(detector.checkHello(hello(7, 119))).toContain("expected entry 120 of term 7");
   expect(detector.checkHello(hello(6, 500))).toContain("found entry 500 of term 6");
@@ -35,12 +35,12 @@ test("a peer process that passed the stale directory check may reconnect after a
   const detector = new StaleDirectoryDetector();
   const first = hello(0, 0);
   expect(detector.checkHello(first)).toBeNull();
-  detector.observe(from2(acknowledgement(7, 120)));
+  detector.observe(from2(acknowledgment(7, 120)));
   expect(detector.checkHello(first)).toBeNull();
   expect(detector.checkHello(hello(0, 0))).toContain("older copy");
 });
 
-test("a vote response counts as an acknowledgement, but a vote request or pre-vote response does not", () => {
+test("a vote response counts as an acknowledgment, but a vote request or pre-vote response does not", () => {
   const detector = new StaleDirectoryDetector();
   detector.observe(from2(vote(9)));
   detector.observe(from2({ ...voteResponse(9), preVote: true } as Message));
@@ -49,8 +49,8 @@ test("a vote response counts as an acknowledgement, but a vote request or pre-vo
   expect(detector.checkHello(hello(8, 0))).toContain("older copy");
 });
 
-test("a peer with a different directory id is not checked against the old directory's acknowledgements", () => {
+test("a peer with a different directory id is not checked against the old directory's acknowledgments", () => {
   const detector = new StaleDirectoryDetector();
-  detector.observe(from2(acknowledgement(7, 120)));
+  detector.observe(from2(acknowledgment(7, 120)));
   expect(detector.checkHello(hello(0, 0, 999))).toBeNull();
 });

@@ -78,7 +78,7 @@ const DIAGNOSTICS = ["refusal"];
 
 /**
  * The fields that the state encoding ignores, at any nesting depth in the Raft core. They do not
- * affect behaviour as long as membership changes and lease reads are disabled.
+ * affect behavior as long as membership changes and lease reads are disabled.
  */
 export const IGNORED_FIELDS: ReadonlySet<string> = new Set([
   ...DERIVED,

@@ -5,7 +5,7 @@ import type { Disk } from "./disk.ts";
 import type { NodeState } from "./steps.ts";
 
 /**
- * Checks that a granted vote or an acknowledgement is on stable storage before it is sent (Figure
+ * Checks that a granted vote or an acknowledgment is on stable storage before it is sent (Figure
  * 2).
  */
 export function checkDurableBeforeSend(

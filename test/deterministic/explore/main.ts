@@ -2,6 +2,7 @@
  * The entry point of `pnpm explore`, which runs bounded model checking on the core. See
  * `options.ts` for its options.
  */
+import { invariantName } from "@raftarium/narration";
 import { print, runCommand } from "../../support/command.ts";
 import { explore } from "./explore.ts";
 import type { ExploreResult } from "./explore.ts";
@@ -58,7 +59,9 @@ function printResult(preset: Preset, result: ExploreResult, seconds: number): vo
       `${grouped(steps)} steps, depth ${depth}; ${seconds.toFixed(1)} s, ${grouped(rate)} states/s`,
   );
   if (found !== null) {
-    print(`  VIOLATION of ${found.violation.invariant}, ${found.path.length} steps from the start`);
+    print(
+      `  VIOLATION of ${invariantName(found.violation.invariant)}, ${found.path.length} steps from the start`,
+    );
     print("");
     for (const line of trace) print(line);
   } else if (isExhausted) {

@@ -1,5 +1,6 @@
 /** Formats a counterexample as a readable step-by-step trace. */
 import type { ConfigurationChange, Message } from "@raftarium/raft";
+import { invariantName } from "@raftarium/narration";
 import type { NodeStates, SentMessage, Transition } from "./node-states.ts";
 import type { NodeState, Step } from "./steps.ts";
 import type { ClusterEvent } from "./steps.ts";
@@ -28,7 +29,7 @@ export function formatTrace(nodes: NodeStates, { path, violation }: Counterexamp
       lines.push(`      → ${result}`);
     }
   }
-  lines.push("", `      ${violation.invariant}: ${violation.explanation}`, "");
+  lines.push("", `      ${invariantName(violation.invariant)}: ${violation.explanation}`, "");
   for (const state of states) lines.push(`      ${describeNode(state)}`);
   lines.push(LEGEND);
   if (setup.length > 0) lines.push("      (· marks setup steps, which ran before the search)");

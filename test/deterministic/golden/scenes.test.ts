@@ -43,10 +43,10 @@ for (const [name, scenario] of Object.entries(scenarios)) {
   });
 }
 
-test("the light theme draws the same scene as the dark theme, in different colours", async () => {
+test("the light theme draws the same scene as the dark theme, in different colors", async () => {
   const { observations } = healthy();
   const light = picture(observations, LIGHT);
   await expect(light).toMatchFileSnapshot("scenes/healthy-light.svg");
-  const withoutColours = (svg: string) => svg.replaceAll(/#[0-9a-f]{6}/g, "#");
-  expect(withoutColours(light)).toBe(withoutColours(picture(observations, DARK)));
+  const withoutColors = (svg: string) => svg.replaceAll(/#[0-9a-f]{6}/g, "#");
+  expect(withoutColors(light)).toBe(withoutColors(picture(observations, DARK)));
 });

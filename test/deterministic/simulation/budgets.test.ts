@@ -98,7 +98,7 @@ test("mutants --ordinary reports which bugs of a file are found", () => {
   writeFileSync(file, JSON.stringify(bugs));
   const args = [MUTANTS_MAIN, "--ordinary", "--bugs", file, "--seeds", "1"];
   const { status, stdout } = spawnSync(process.execPath, args, { encoding: "utf8" });
-  expect(stdout).toMatch(/^\| throws \| 1 \| no crash of its own \| \d+\.\d \|$/m);
+  expect(stdout).toMatch(/^\| throws \| 1 \| no unexpected exception \| \d+\.\d \|$/m);
   expect(stdout).toContain("| harmless | none of 1 |");
   expect(stdout).toContain("1 of 2 found (50.0 %) by seeds 1 to 1");
   expect(status).toBe(1);

@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { INVARIANTS } from "@raftarium/checker";
-import type { Invariant } from "@raftarium/checker";
 import { beforeAll, describe, expect, test } from "vitest";
+import { invariantName } from "@raftarium/narration";
 
 const PROGRAM = fileURLToPath(new URL("../../../apps/simulate/src/main.ts", import.meta.url));
 const SABOTAGE = new URL("sabotage.ts", import.meta.url).href;
@@ -46,11 +46,12 @@ function capture(text: string, pattern: RegExp): readonly string[] {
 
 /** Asserts that a trace ends with the given invariant, its definition and the explanation. */
 function expectViolation(trace: string, invariant: string, explanation: string): void {
+  const [, statement] = Object.entries(INVARIANTS).find(([id]) => invariantName(id) === invariant)!;
   const [atSeconds = ""] = capture(trace, /^VIOLATION at (\d+\.\d{6}) s: /m);
   const sentence = `${explanation.charAt(0).toUpperCase()}${explanation.slice(1)}`;
   expect(trace.slice(trace.indexOf("VIOLATION")).trimEnd().split("\n")).toEqual([
     `VIOLATION at ${atSeconds} s: ${invariant}.`,
-    `Invariant:     ${INVARIANTS[invariant as Invariant]}`,
+    `Invariant:     ${statement}`,
     expect.stringMatching(/^What happened: /),
   ]);
   expect(trace).toContain(`What happened: ${sentence}`);
@@ -126,12 +127,12 @@ describe("a core that grants votes without checking the candidate's log", () => 
     }
   });
 
-  test("the replay command reproduces the failure, and --whole skips shrinking", () => {
+  test("the replay command reproduces the failure, and --no-shrink skips shrinking", () => {
     const [line = "", invariant = "", explanation = ""] = capture(
       result.output,
       new RegExp(`^(seed ${seed} violates (.+?) at .+? s: (.+))$`, "m"),
     );
-    const whole = run(BUG, `${replay} --whole`);
+    const whole = run(BUG, `${replay} --no-shrink`);
     expect(whole.exitCode).toBe(1);
     expect(whole.output).toContain(`${line}\n`);
     expect(whole.output).not.toContain("shrunk in");
@@ -189,14 +190,14 @@ describe("--state-machine", () => {
   test("a non-deterministic module fails, and the printed command replays the failure", () => {
     const file = join(mkdtempSync(join(tmpdir(), "dice-")), "dice.ts");
     writeFileSync(file, DICE);
-    const { exitCode, output } = run("", `--state-machine ${file} --seeds 2 --jobs 1 --whole`);
+    const { exitCode, output } = run("", `--state-machine ${file} --seeds 2 --jobs 1 --no-shrink`);
     expect(exitCode).toBe(1);
     const [failure = "", replay = ""] = capture(
       output,
       /^(seed \d+ violates determinism .*, `6`: .*Math\.random.*)\n {2}replay: pnpm simulate (.*)$/m,
     );
     expect(output).not.toContain("web UI");
-    const replayed = run("", `${replay} --whole`).output;
+    const replayed = run("", `${replay} --no-shrink`).output;
     expect(replayed).toContain(failure);
     expect(replayed).toMatch(/node \d +appended \d+:\d+ 6( \(session .*)?$/m);
   });

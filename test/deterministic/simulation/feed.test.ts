@@ -125,7 +125,7 @@ function checkSeed(seed: number): { readonly problems: readonly string[]; readon
  */
 const SEEDS = [1, 2, 3, 4, 5, 6, 20];
 
-test("each feed line is true at its timestamp and does not change afterwards", () => {
+test("each feed line is true at its timestamp and does not change afterward", () => {
   const counts: number[] = [];
   for (const seed of SEEDS) {
     const { problems, count } = checkSeed(seed);

@@ -4,19 +4,19 @@ import type { Page } from "playwright-core";
 
 type AxeViolations = [rule: string, elements: string[]][];
 
-/** The axe rules whose results depend on the colour theme. */
-const COLOUR_RULES = ["color-contrast", "link-in-text-block"];
+/** The axe rules whose results depend on the color theme. */
+const COLOR_RULES = ["color-contrast", "link-in-text-block"];
 
 /**
  * Returns the violated axe rules, each with the offending elements. The check runs with reduced
- * motion so that axe does not measure colours in the middle of an animation.
+ * motion so that axe does not measure colors in the middle of an animation.
  */
 export function findAxeViolations(page: Page): Promise<AxeViolations> {
   return runAxe(page);
 }
 
 /**
- * Checks each theme in turn and leaves the last one active. After the first theme, only the colour
+ * Checks each theme in turn and leaves the last one active. After the first theme, only the color
  * rules run.
  */
 export async function findAxeViolationsInThemes(
@@ -27,7 +27,7 @@ export async function findAxeViolationsInThemes(
   for (const [at, colorScheme] of themes.entries()) {
     await page.emulateMedia({ colorScheme, reducedMotion: "reduce" });
     await page.locator(`html[data-theme=${colorScheme}]`).waitFor();
-    found.push(...(await runAxe(page, at === 0 ? undefined : COLOUR_RULES)));
+    found.push(...(await runAxe(page, at === 0 ? undefined : COLOR_RULES)));
   }
   return found;
 }

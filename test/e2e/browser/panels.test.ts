@@ -244,7 +244,7 @@ describe("panels on recordings", () => {
     });
   });
 
-  test("the timeline draws a coloured band for each term and a marker for the crash in the 'evening' scenario", async () => {
+  test("the timeline draws a colored band for each term and a marker for the crash in the 'evening' scenario", async () => {
     await withRecording(evening(), DESKTOP, async (page) => {
       const countMarks = (selector: string) => page.locator(`.tape-paint ${selector}`).count();
       await expect.poll(() => countMarks(".band")).toBeGreaterThanOrEqual(3);

@@ -94,7 +94,7 @@ async function injectFaults(playground: Playground, page: Page): Promise<void> {
   });
 }
 
-/** Records a leader crash and the next election, and restarts the crashed node afterwards. */
+/** Records a leader crash and the next election, and restarts the crashed node afterward. */
 async function recordFailover(playground: Playground, page: Page, file: string): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-frames-"));
   const frames: string[] = [];

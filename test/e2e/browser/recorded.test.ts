@@ -213,14 +213,14 @@ test("the cluster and the logs fit on one printed page, in the light theme", asy
 test("log entries, the commit line and the selected tab are visible in forced-colors mode", async () => {
   const forced = { ...DESKTOP, colorScheme: "dark", forcedColors: "active" } as const;
   await withScenario(healthy, forced, async (page) => {
-    const colour = (selector: string, property: string) =>
+    const color = (selector: string, property: string) =>
       page.evaluate(`getComputedStyle(document.querySelector('${selector}')).${property}`);
-    const background = await colour("body", "backgroundColor");
-    expect(await colour(".cell.committed", "backgroundColor")).not.toBe(background);
-    expect(await colour(".commit-line", "backgroundColor")).not.toBe(background);
+    const background = await color("body", "backgroundColor");
+    expect(await color(".cell.committed", "backgroundColor")).not.toBe(background);
+    expect(await color(".commit-line", "backgroundColor")).not.toBe(background);
     const [chosen, other] = ["[aria-selected=true]", "[aria-selected=false]"];
-    expect(await colour(`[role=tab]${other}`, "borderBottomColor")).toBe(background);
-    expect(await colour(`[role=tab]${chosen}`, "borderBottomColor")).not.toBe(background);
+    expect(await color(`[role=tab]${other}`, "borderBottomColor")).toBe(background);
+    expect(await color(`[role=tab]${chosen}`, "borderBottomColor")).not.toBe(background);
   });
 });
 

@@ -167,12 +167,12 @@ describe("a manually started cluster", () => {
   test("raft-node reports each configuration error and exits with code 64", async () => {
     const member = cluster.member(1);
     const config = writeModifiedConfig(member, (text) =>
-      `${text}colour: red\n`.replace(/^id: 1$/m, "id: one"),
+      `${text}color: red\n`.replace(/^id: 1$/m, "id: one"),
     );
     const { code, output } = await runUntilExit(["--config", config]);
     expect(code).toBe(64);
     expect(output).toContain('id: expected a whole number from 1 to 2^53 - 1, got "one"');
-    expect(output).toContain("colour: unknown key; expected one of cluster,");
+    expect(output).toContain("color: unknown key; expected one of cluster,");
     expect((await runUntilExit([])).output).toContain("expected --config FILE");
   });
 });

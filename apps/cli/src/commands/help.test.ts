@@ -43,7 +43,7 @@ describe("help and global options", () => {
     "snapshot save FILE",
     "import --once --from ADDRESS",
     "--recording FILE --playground http://ADDRESS",
-  ])("%s honours --timeout and --output json if the server never responds", async (typed) => {
+  ])("%s honors --timeout and --output json if the server never responds", async (typed) => {
     const server = createServer((socket) => socket.on("error", () => {})).listen(0, "127.0.0.1");
     onTestFinished(() => void server.close());
     await once(server, "listening");

@@ -16,7 +16,7 @@ function createLog() {
   };
 }
 
-test("lines are joined across chunks, without colours and carriage returns", () => {
+test("lines are joined across chunks, without colors and carriage returns", () => {
   const { write, close, texts } = createLog();
   for (const byte of Buffer.from("\u001b[31mgrün\u001b[0m\r\n\nlast")) write(Buffer.of(byte));
   close();

@@ -62,15 +62,15 @@ export class ProcessTree {
 
   /** Sends a signal that cannot be handled, also to processes that are forked meanwhile. */
   force(name: "SIGKILL" | "SIGSTOP"): void {
-    const signalled = new Set<number>();
+    const signaled = new Set<number>();
     for (let round = 0; round < KILL_ROUNDS_MAX; round += 1) {
       // List the members first, because a killed parent no longer leads to its children.
-      const pids = this.pids().filter((pid) => !signalled.has(pid));
+      const pids = this.pids().filter((pid) => !signaled.has(pid));
       if (pids.length === 0) return;
       for (const pid of this.#rootPids) send(-pid, name);
       for (const pid of pids) {
         send(pid, name);
-        signalled.add(pid);
+        signaled.add(pid);
       }
     }
   }

@@ -220,10 +220,10 @@ class SeeCommand {
   }
 
   #print(runs: readonly Run[], server: SeeServer | null): void {
-    const isColoured = process.stdout.isTTY && process.stdout.hasColors();
+    const isColored = process.stdout.isTTY && process.stdout.hasColors();
     const addressOf = server === null ? null : server.addressOf;
     process.stdout.write(
-      `\n${formatTable(runs, { isColoured, addressOf, files: this.#options.files })}\n`,
+      `\n${formatTable(runs, { isColored, addressOf, files: this.#options.files })}\n`,
     );
   }
 

@@ -12,10 +12,10 @@ import {
   type SkippedLines,
 } from "@raftarium/any-raft";
 import { sanitizeOutput } from "@raftarium/system";
-import { spansToText } from "@raftarium/narration";
+import { invariantName, spansToText } from "@raftarium/narration";
 
 export interface TableOptions {
-  readonly isColoured: boolean;
+  readonly isColored: boolean;
   /** Returns the web UI's URL for a moment in a run. Null if the web UI is not served. */
   readonly addressOf: ((runId: number, atSeconds: number | null) => string) | null;
   /** The names of the input files. */
@@ -117,7 +117,7 @@ function formatVerdict(runs: readonly Run[], { files }: TableOptions, paint: Pai
 
 export function formatTable(runs: readonly Run[], options: TableOptions): string {
   const paint: Paint = (style, text) =>
-    options.isColoured ? styleText(style, text, { validateStream: false }) : text;
+    options.isColored ? styleText(style, text, { validateStream: false }) : text;
   const shown = runs.length <= ROWS_MAX ? runs : runs.filter((run) => !isClean(run));
   const width = shown.reduce((widest, run) => Math.max(widest, nameOf(run).length), 3);
   /** The causes of findings that were already explained, so that each is explained only once. */
@@ -125,16 +125,16 @@ export function formatTable(runs: readonly Run[], options: TableOptions): string
   const lines = [paint("dim", `${"run".padEnd(width)}  result  findings`)];
   for (const run of shown) {
     const result = (run.outcome ?? "").padEnd(6);
-    const coloured = run.outcome === "failed" ? paint("red", result) : result;
+    const colored = run.outcome === "failed" ? paint("red", result) : result;
     const findings = firstOfEach(run.findings);
-    const head = `${nameOf(run).padEnd(width)}  ${coloured}`;
+    const head = `${nameOf(run).padEnd(width)}  ${colored}`;
     const known =
       run.known.logs || !run.isChecked ? "" : paint("dim", "  only elections were logged");
     const note = run.skipped.length > 0 ? paint("yellow", "  inconclusive") : known;
     if (findings.length === 0) lines.push(`${head}${note}`.trimEnd());
     for (const [at, finding] of findings.entries()) {
       const seconds = secondsInto(run, finding.atUs);
-      const title = `${finding.name} at ${seconds.toFixed(3)} s`;
+      const title = `${invariantName(finding.name)} at ${seconds.toFixed(3)} s`;
       const named = finding.kind === "promise" ? paint("red", title) : paint("yellow", title);
       lines.push(`${at === 0 ? head : " ".repeat(width + 8)}  ${named}`);
       lines.push(...indented(spansToText(finding.sentence)));

@@ -28,7 +28,7 @@ test("at most three calls run concurrently, and a queued call starts when one fi
   await Promise.all(calls);
 });
 
-test("a failed call no longer counts towards the concurrency limit", async () => {
+test("a failed call no longer counts toward the concurrency limit", async () => {
   const failing = () => Promise.reject(new Error("no"));
   for (let count = 0; count < 4; count += 1) {
     await expect(withConcurrencyLimit(failing)).rejects.toThrow("no");

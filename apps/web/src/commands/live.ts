@@ -4,7 +4,7 @@
  */
 import { createClient, type Transport } from "@connectrpc/connect";
 import { formatAction, type ActionKind, type RpcAction } from "@raftarium/faults";
-import { capitalised } from "@raftarium/narration";
+import { capitalized } from "@raftarium/narration";
 import { callOf, runUntilToWire } from "@raftarium/protocol/actions";
 import { PlaygroundService } from "@raftarium/protocol/playground";
 import { KV_PROTOCOL, createRequestSender } from "./client.ts";
@@ -29,7 +29,7 @@ async function command(description: string, call: () => Promise<unknown>): Promi
     await call();
     return DONE;
   } catch (error) {
-    return { ok: false, message: capitalised(formatRpcError(error, description)) };
+    return { ok: false, message: capitalized(formatRpcError(error, description)) };
   }
 }
 

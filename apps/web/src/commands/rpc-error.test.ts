@@ -13,14 +13,14 @@ test.each([
     "node 3 is paused",
   ],
   [
-    "an etcd error loses its prefix and is labelled with the operation",
+    "an etcd error loses its prefix and is labeled with the operation",
     new ConnectError("etcdserver: member not found", Code.NotFound, {
       "grpc-message": "etcdserver",
     }),
     "cannot crash node 3: member not found",
   ],
   [
-    "a client timeout is labelled with the operation",
+    "a client timeout is labeled with the operation",
     new ConnectError("the operation timed out", Code.DeadlineExceeded),
     "cannot crash node 3: the operation timed out",
   ],

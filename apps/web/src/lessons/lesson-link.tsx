@@ -1,6 +1,6 @@
 /**
  * A link that opens a lesson without a page load. Modified clicks keep the browser's default
- * behaviour.
+ * behavior.
  */
 import type { MouseEvent, ReactNode } from "react";
 import { createSimulation } from "../sources/simulation.ts";

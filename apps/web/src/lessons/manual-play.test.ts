@@ -52,7 +52,7 @@ class User extends Student {
     this.act({ kind: "links", links });
   }
 
-  /** Returns the side that the Partition button cuts off: the leader and its neighbour. */
+  /** Returns the side that the Partition button cuts off: the leader and its neighbor. */
   get minority(): readonly number[] {
     const leaderId = leaderOf(this.view)?.nodeId ?? 1;
     return [leaderId, (leaderId % this.nodeIds.length) + 1];
@@ -224,7 +224,7 @@ const MISTAKES: Record<string, Way> = {
     user.wait(6);
     return true;
   },
-  "works through the list backwards": (user) => {
+  "works through the list backward": (user) => {
     for (const task of stepOf(user.progress).tasks.toReversed()) {
       const control = task.moves && task.control({ view: user.view, names: user.progress.names });
       if (control && !user.isDone) user.use(control, task);
@@ -235,7 +235,7 @@ const MISTAKES: Record<string, Way> = {
 
 /** Claims that results make about a key, each with the value that the key must then have. */
 const CLAIMS: readonly (readonly [pattern: RegExp, key: string, value: string | null])[] = [
-  [/four followers copied it/u, "colour", "red"],
+  [/four followers copied it/u, "color", "red"],
   [/fruit is still pear|the pear stays|The plum is lost|The entry survived/u, "fruit", "pear"],
   [/and have the pear|The write took effect|The pear survived/u, "fruit", "pear"],
   [/The key does not exist|The entry is lost/u, "fruit", null],

@@ -32,7 +32,7 @@ export interface Focus {
 
 /**
  * Returns the action for a key press in lecture mode, or null if the key keeps its normal
- * behaviour.
+ * behavior.
  */
 export function remoteActionOf(
   key: string,

@@ -1,6 +1,6 @@
 /**
  * The headline of the displayed run. A violation is shown in red, and its suspected cause in the
- * normal text colour.
+ * normal text color.
  */
 import { mainFinding, type Run } from "@raftarium/any-raft";
 import { spansToText } from "@raftarium/narration";

@@ -4,6 +4,7 @@
  */
 import { mainFinding, type Run } from "@raftarium/any-raft";
 import { useState } from "react";
+import { invariantName } from "@raftarium/narration";
 import { TextButton } from "../ui/button.tsx";
 import { useOutput } from "./context.ts";
 import { countsOf, formatRunTime } from "./format.ts";
@@ -38,7 +39,7 @@ function RunLine({ run }: { readonly run: Run }) {
         ) : null}
         {finding === null ? null : (
           <span className={finding.kind === "promise" ? "run-finding broken" : "run-finding"}>
-            {finding.name}, {formatRunTime(at)}
+            {invariantName(finding.name)}, {formatRunTime(at)}
           </span>
         )}
       </button>

@@ -19,7 +19,7 @@ import { useOutput } from "./context.ts";
 import { messageLabel } from "./format.ts";
 
 /**
- * Draws an arrow for each message that is labelled with a letter. If several such messages have the
+ * Draws an arrow for each message that is labeled with a letter. If several such messages have the
  * same sender and receiver, only the last is drawn.
  */
 function LetteredArrows({ layout }: { readonly layout: Layout }) {

@@ -106,7 +106,7 @@ export default function Help() {
       <article>
         <h2 id="help-title">{title}</h2>
         <p className="lead">
-          {description} Each message is drawn at its true position. Colour always shows the term, so
+          {description} Each message is drawn at its true position. Color always shows the term, so
           a stale node, message or entry stands out.
         </p>
         <h3 className="part">What you see</h3>

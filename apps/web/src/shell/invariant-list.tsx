@@ -1,7 +1,7 @@
 /** The popover that lists the checked invariants, or their violations. */
 import { INVARIANTS } from "@raftarium/checker";
 import { customMachineOf, type ViolationView } from "@raftarium/observer";
-import { capitalised } from "@raftarium/narration";
+import { invariantName, capitalized } from "@raftarium/narration";
 import { formatClock } from "../ui/format.ts";
 import { Button } from "../ui/button.tsx";
 import { seekTo } from "../state/seek.ts";
@@ -17,7 +17,10 @@ const RAFT_SAFETY_PROPERTIES = [
 ] as const;
 
 function nameOf(invariant: string): string {
-  return RAFT_SAFETY_PROPERTIES.find(([id]) => id === invariant)?.[1] ?? capitalised(invariant);
+  return (
+    RAFT_SAFETY_PROPERTIES.find(([id]) => id === invariant)?.[1] ??
+    capitalized(invariantName(invariant))
+  );
 }
 
 function Violation({ violation }: { readonly violation: ViolationView }) {
@@ -27,7 +30,7 @@ function Violation({ violation }: { readonly violation: ViolationView }) {
   return (
     <li>
       <b className="broken">{nameOf(invariant)}</b>
-      <p>{capitalised(explanation)}</p>
+      <p>{capitalized(explanation)}</p>
       <p className="muted">{INVARIANTS[invariant as keyof typeof INVARIANTS]}</p>
       <Button
         popoverTarget="invariants"

@@ -1,5 +1,6 @@
 /** The status indicator for the invariant checks, which turns red on a violation. */
 import { useState } from "react";
+import { invariantName } from "@raftarium/narration";
 import { useTimeline } from "../state/hooks.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 
@@ -12,7 +13,7 @@ export function InvariantStatus() {
     view.nodes.some((node) => node.known && !node.program),
   );
   const [opened, setOpened] = useState(false);
-  const label = broken === null ? "Safety checks: passing" : `Violated: ${broken}`;
+  const label = broken === null ? "Safety checks: passing" : `Violated: ${invariantName(broken)}`;
   if (!isCheckable) return null;
   return (
     <>

@@ -52,7 +52,7 @@ function MoreItems({ anchor, onClose }: OpenMenuProps) {
       : [{ name: "Inspect a client", hint: "", run: () => inspectClient(clientId) }]),
     { name: "Click to crash", hint: hammer ? "on (K)" : "K", run: toggleHammer },
     ...(live ? [{ name: "Hold the view", hint: "the cluster runs on", run: hold }] : []),
-    // In a high-contrast theme, the system controls the colours.
+    // In a high-contrast theme, the system controls the colors.
     ...(contrastQuery.matches
       ? []
       : [{ name: `Use the ${other} theme`, hint: "", run: () => chooseTheme(other) }]),

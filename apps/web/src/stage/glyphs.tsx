@@ -1,4 +1,4 @@
-/** Small, uncoloured icons of the message shapes, for the legend and the help dialog. */
+/** Small, uncolored icons of the message shapes, for the legend and the help dialog. */
 import { drawShape, shapeOf } from "@raftarium/scene";
 import { BLANK_SUMMARY, type MessageKind } from "@raftarium/observer";
 import { GlossaryText } from "../ui/glossary-text.tsx";

@@ -30,7 +30,7 @@ export function Legend({ layout }: { readonly layout: Layout }) {
       <Notes />
       <div className="legend-room">
         <div className="legend">
-          <p>Colour = term. Shape = message type.</p>
+          <p>Color = term. Shape = message type.</p>
           <Glyphs of={SHAPES} />
           {/* Users would not discover these gestures otherwise. */}
           {unavailable === null ? <p>Click a node. Drag to cut links.</p> : null}

@@ -1,6 +1,6 @@
 /** The popover that shows the fields of one Raft message. */
 import { nodeById, type MessageFlight, type MessageSummary } from "@raftarium/observer";
-import { capitalised } from "@raftarium/narration";
+import { capitalized } from "@raftarium/narration";
 import { useEffect, useRef } from "react";
 import { Button } from "../ui/button.tsx";
 import { reportResult } from "../ui/notices.tsx";
@@ -83,7 +83,7 @@ function Steps({ flight, onClose }: Pick<MessagePopoverProps, "flight" | "onClos
             reportResult(commands.act({ kind: "step", step }));
           }}
         >
-          {capitalised(step.what)}
+          {capitalized(step.what)}
         </Button>
       ))}
     </div>

@@ -28,7 +28,7 @@ function useGrowing(count: number): boolean {
   return grown.recent;
 }
 
-/** Renders its children while a counter grows, and briefly afterwards. */
+/** Renders its children while a counter grows, and briefly afterward. */
 function Growing({ count, children }: { readonly count: number; readonly children: ReactNode }) {
   return useGrowing(count) ? <p>{children}</p> : null;
 }

@@ -73,12 +73,12 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageFor) {
    */
   function fitTo(layout: Layout): void {
     const half = layout.ringX + layout.timerRadius + RING_MARGIN;
-    const { hasColumn, clients, centre } = layout;
-    const beside = Math.min(hasColumn ? clients.x - 10 : Infinity, centre.x - half);
+    const { hasColumn, clients, center } = layout;
+    const beside = Math.min(hasColumn ? clients.x - 10 : Infinity, center.x - half);
     const left = Math.max(0, Math.floor(beside));
     // If the layout has no column for the clients, their count is drawn in the corner, so the
     // canvas needs the full width.
-    const right = hasColumn ? Math.ceil(centre.x + half) : Infinity;
+    const right = hasColumn ? Math.ceil(center.x + half) : Infinity;
     const width = Math.min(size.width, right) - left;
     resizeCanvas(canvas, width, size.height, ratio);
     canvas.style.left = `${left}px`;

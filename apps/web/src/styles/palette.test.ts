@@ -1,11 +1,11 @@
-/** Tests that the CSS colours match the scene's palette and are accessible. */
+/** Tests that the CSS colors match the scene's palette and are accessible. */
 import { readFileSync } from "node:fs";
 import { DARK, LIGHT, type Palette } from "@raftarium/scene";
 import { expect, test } from "vitest";
 
 const css = readFileSync(new URL("tokens.css", import.meta.url), "utf8");
 
-/** Returns one theme's colour variables. Term colours are named like `term-1` and `term-1-ink`. */
+/** Returns one theme's color variables. Term colors are named like `term-1` and `term-1-ink`. */
 function themeVariables(theme: "dark" | "light"): Map<string, string> {
   const terms = css.replaceAll(
     /\[data-hue="(\d)"\] \{([^}]*)\}/g,
@@ -26,22 +26,22 @@ function weighted(rows: readonly Triple[], [x, y, z]: Triple): Triple {
   return rows.map(([a, b, c]) => a * x + b * y + c * z) as unknown as Triple;
 }
 
-/** Converts an sRGB hex colour to linear RGB in the range 0 to 1. */
-function linearRgb(colour: string): Triple {
+/** Converts an sRGB hex color to linear RGB in the range 0 to 1. */
+function linearRgb(color: string): Triple {
   return [1, 3, 5].map((at) => {
-    const value = Number.parseInt(colour.slice(at, at + 2), 16) / 255;
+    const value = Number.parseInt(color.slice(at, at + 2), 16) / 255;
     return value <= 0.04045 ? value / 12.92 : ((value + 0.055) / 1.055) ** 2.4;
   }) as unknown as Triple;
 }
 
 /** Returns the relative luminance as defined by WCAG 2.2. */
-function luminance(colour: string): number {
-  const [red, green, blue] = linearRgb(colour);
+function luminance(color: string): number {
+  const [red, green, blue] = linearRgb(color);
   return 0.2126 * red + 0.7152 * green + 0.0722 * blue;
 }
 
 /**
- * Matrices that simulate colour vision deficiencies (Machado, Oliveira and Fernandes 2009, severity
+ * Matrices that simulate color vision deficiencies (Machado, Oliveira and Fernandes 2009, severity
  * 1).
  */
 const VISION_MATRICES: Readonly<Record<string, readonly Triple[]>> = {
@@ -68,10 +68,10 @@ const VISION_MATRICES: Readonly<Record<string, readonly Triple[]>> = {
 };
 
 /**
- * Converts a colour, as perceived with the given vision, to the perceptually uniform Oklab space.
+ * Converts a color, as perceived with the given vision, to the perceptually uniform Oklab space.
  */
-function toOklab(colour: string, vision: readonly Triple[]): Triple {
-  const clamped = weighted(vision, linearRgb(colour)).map((value) =>
+function toOklab(color: string, vision: readonly Triple[]): Triple {
+  const clamped = weighted(vision, linearRgb(color)).map((value) =>
     Math.min(1, Math.max(0, value)),
   );
   const cones = weighted(
@@ -93,7 +93,7 @@ function toOklab(colour: string, vision: readonly Triple[]): Triple {
 }
 
 /**
- * Returns the Oklab distance, where black to white is 100. Adjacent colours are distinguishable
+ * Returns the Oklab distance, where black to white is 100. Adjacent colors are distinguishable
  * from about 2.
  */
 function distance(a: string, b: string, vision: readonly Triple[]): number {
@@ -118,13 +118,13 @@ for (const [theme, palette] of themes) {
       expect(variables.get(name), name).toBe(palette[name]);
     }
     expect(variables.get("line-strong")).toBe(palette.lane);
-    palette.terms.forEach((colour, at) => {
-      expect(variables.get(`term-${at + 1}`), `term ${at + 1}`).toBe(colour);
+    palette.terms.forEach((color, at) => {
+      expect(variables.get(`term-${at + 1}`), `term ${at + 1}`).toBe(color);
       expect(variables.get(`term-${at + 1}-ink`), `term ${at + 1}`).toBe(palette.termInks[at]);
     });
   });
 
-  test(`${theme} theme: text colours meet WCAG AA contrast on both backgrounds`, () => {
+  test(`${theme} theme: text colors meet WCAG AA contrast on both backgrounds`, () => {
     const variables = themeVariables(theme);
     const inks = ["text", "muted", "broken", ...palette.terms.map((_, at) => `term-${at + 1}-ink`)];
     for (const ink of inks) {
@@ -135,7 +135,7 @@ for (const [theme, palette] of themes) {
   });
 
   for (const [kind, vision] of Object.entries(VISION_MATRICES)) {
-    test(`${theme} theme: term colours differ from each other and from the violation colour with ${kind}`, () => {
+    test(`${theme} theme: term colors differ from each other and from the violation color with ${kind}`, () => {
       for (const [at, term] of palette.terms.entries()) {
         for (const other of palette.terms.slice(at + 1)) {
           expect(distance(term, other, vision), `${term} ${other}`).toBeGreaterThan(9);

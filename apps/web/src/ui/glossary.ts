@@ -49,7 +49,7 @@ export const GLOSSARY: readonly Definition[] = [
   {
     term: "Learner",
     pattern: "learners?",
-    meaning: "A non-voting member. It receives the log, but does not count towards a quorum.",
+    meaning: "A non-voting member. It receives the log, but does not count toward a quorum.",
     source: "Raft paper, §6; thesis, §4.2.1",
   },
   {

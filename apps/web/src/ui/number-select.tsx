@@ -1,4 +1,4 @@
-/** A labelled dropdown for numeric settings. */
+/** A labeled dropdown for numeric settings. */
 
 interface NumberSelectProps {
   readonly label: string;

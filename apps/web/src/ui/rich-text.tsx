@@ -1,9 +1,9 @@
-/** Renders text in which Raft terms are shown in their colours. */
+/** Renders text in which Raft terms are shown in their colors. */
 import { termHue } from "@raftarium/scene";
 import type { TextSpan } from "@raftarium/narration";
 import { GlossaryText } from "./glossary-text.tsx";
 
-/** Returns the `data-hue` value that gives an element a term's colour. See tokens.css. */
+/** Returns the `data-hue` value that gives an element a term's color. See tokens.css. */
 export function hueOf(term: number): number | undefined {
   const hue = termHue(term);
   return hue < 0 ? undefined : hue + 1;
@@ -20,7 +20,7 @@ interface RichTextProps {
   readonly glossary?: "keyboard" | "pointer";
 }
 
-/** Renders a sequence of text spans, colouring those that refer to a term. */
+/** Renders a sequence of text spans, coloring those that refer to a term. */
 export function RichText({ spans, glossary }: RichTextProps) {
   return spans.map(({ text, term, strong, code }, at) => {
     const Name = strong === true ? "b" : code === true ? "code" : "span";

@@ -1,4 +1,4 @@
-/** The explanation of an invariant violation, and the catalogue of usual causes. */
+/** The explanation of an invariant violation, and the catalog of usual causes. */
 import type { Finding } from "../run.ts";
 
 export type Explanation = Pick<Finding, "sentence" | "steps" | "section" | "cause" | "lessonId">;

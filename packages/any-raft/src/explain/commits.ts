@@ -1,7 +1,7 @@
 /** Explains violations in which a committed entry is missing from a log or differs in it. */
 import type { ViolationFacts } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
-import { capitalised, plainTerm, richText } from "@raftarium/narration";
+import { capitalized, plainTerm, richText } from "@raftarium/narration";
 import type { FindingStep } from "../run.ts";
 import {
   isUpToDate,
@@ -142,7 +142,7 @@ export function explainMissing(
   const although =
     voters.length === 0
       ? ""
-      : ` ${capitalised(naming.nodes(voters))} voted for it although ${
+      : ` ${capitalized(naming.nodes(voters))} voted for it although ${
           voters.length === 1 ? "its log is" : "their logs are"
         } more up to date.`;
   const other = causeOf(index, timeline);

@@ -3,7 +3,7 @@
  */
 import type { Violation } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
-import { capitalised, plainTerm, richText } from "@raftarium/narration";
+import { capitalized, plainTerm, richText } from "@raftarium/narration";
 import type { FindingStep } from "../run.ts";
 import type { Timeline } from "./timeline.ts";
 import { electionSteps, explainCommitted, explainMissing } from "./commits.ts";
@@ -66,7 +66,7 @@ export function explainViolation(
     case "forgot-entries":
     case "hole":
     case undefined:
-      return { sentence: richText`${capitalised(explanation)}.`, steps: [], ...CAUSES.unknown };
+      return { sentence: richText`${capitalized(explanation)}.`, steps: [], ...CAUSES.unknown };
   }
 }
 
@@ -101,7 +101,7 @@ function twoLeaders(
   );
   const both = doubleVote === undefined ? "" : ` ${naming.Node(doubleVote.nodeId)} voted for both.`;
   return {
-    sentence: richText`${capitalised(naming.nodes([otherId, nodeId]))} both lead ${plainTerm(electionTerm)}.${both}`,
+    sentence: richText`${capitalized(naming.nodes([otherId, nodeId]))} both lead ${plainTerm(electionTerm)}.${both}`,
     steps: elections.flatMap(({ steps }) => steps).toSorted((a, b) => a.atUs - b.atUs),
     ...(doubleVote === undefined ? CAUSES.voteCount : CAUSES.votedFor),
   };

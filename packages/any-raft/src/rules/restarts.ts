@@ -27,22 +27,22 @@ interface Evidence {
   readonly term: Term;
 }
 
-interface Acknowledgement extends Evidence {
+interface Acknowledgment extends Evidence {
   index: LogIndex;
 }
 
 class Obligations {
   term: Evidence | null = null;
   vote: (Evidence & { readonly candidateId: NodeId }) | null = null;
-  entries: Acknowledgement | null = null;
+  entries: Acknowledgment | null = null;
   /** The highest index that the node has committed as a leader. */
   ledCommitIndex: LogIndex = 0;
   /** The highest of those indexes whose majority included the node's own copy. */
   countedIndex: LogIndex = 0;
   /** The votes in the node's printed states, by term. */
   readonly printedVotes = new Map<Term, NodeId>();
-  /** The acknowledgements of the latest term that have not been received yet, oldest first. */
-  undelivered: Acknowledgement[] = [];
+  /** The acknowledgments of the latest term that have not been received yet, oldest first. */
+  undelivered: Acknowledgment[] = [];
 }
 
 const UNDELIVERED_MAX = 1000;

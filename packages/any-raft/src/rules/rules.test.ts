@@ -253,7 +253,7 @@ describe("restarts", () => {
     expect(first(cluster)).toBe(arrives ? lost : null);
   });
 
-  test("a killed instance's acknowledgement is not mistaken for an earlier one in flight", () => {
+  test("a killed instance's acknowledgment is not mistaken for an earlier one in flight", () => {
     const cluster = led();
     const success = { term: 1, success: true };
     cluster.state(0, { log: [A, B] });

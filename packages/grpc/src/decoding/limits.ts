@@ -9,7 +9,7 @@ export const NESTING_MAX = 100;
 export interface RequestLimits {
   /**
    * The maximum length of a list. As in etcd's transactions, a message's longest list counts
-   * towards the lists of the messages nested in it.
+   * toward the lists of the messages nested in it.
    */
   readonly elementsMax: number;
   /** The maximum number of fields and list elements at all depths, including unknown fields. */

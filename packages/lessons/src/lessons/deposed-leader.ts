@@ -65,7 +65,7 @@ export const staleLeaderLesson: Lesson = {
     },
     {
       title: "Reconnect it",
-      text: "Watch the colours: node {leader} is in {leader.term}, and the others are in {heir.term}.",
+      text: "Watch the colors: node {leader} is in {leader.term}, and the others are in {heir.term}.",
       tasks: [reconnect("leader"), stepUntil("it follows node {heir}")],
       until: follows("leader", "heir"),
       requires: [stillLeads("heir")],

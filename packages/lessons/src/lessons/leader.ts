@@ -21,7 +21,7 @@ export const leaderLesson: Lesson = {
       text:
         "Each circle is a computer, called a node. All five keep a copy of the same data, so " +
         "the data survives the failure of any one.",
-      tasks: [put("colour", "red", { to: "a", as: "red" }), waitUntil("every node has it")],
+      tasks: [put("color", "red", { to: "a", as: "red" }), waitUntil("every node has it")],
       until: all(succeeded("red"), converged),
       requires: [stillLeads("leader")],
       result:
@@ -33,8 +33,8 @@ export const leaderLesson: Lesson = {
       title: "Send conflicting writes",
       text: "Two clients write different values through different nodes. Which value wins?",
       tasks: [
-        put("colour", "green", { to: "a", as: "green" }),
-        put("colour", "blue", { to: "b", as: "blue", inAnyOrder: true }),
+        put("color", "green", { to: "a", as: "green" }),
+        put("color", "blue", { to: "b", as: "blue", inAnyOrder: true }),
         waitUntil("every node has both"),
       ],
       until: all(succeeded("green"), succeeded("blue"), converged),
@@ -51,12 +51,12 @@ export const leaderLesson: Lesson = {
     tasks: [
       freeze,
       crash("leader"),
-      put("colour", "black", { to: "a", as: "black" }),
+      put("color", "black", { to: "a", as: "black" }),
       unfreeze,
       waitUntil("the write completes"),
     ],
     until: all(leader({ not: ["leader"], as: "heir" }), succeeded("black")),
-    meanwhile: all(noLeader, putInFlight("colour", "waiting")),
+    meanwhile: all(noLeader, putInFlight("color", "waiting")),
     result: [
       when(
         isBound("waiting"),

@@ -70,7 +70,7 @@ export const preVoteLesson: Lesson = {
   ],
   question: {
     title: "What happens when it comes back?",
-    text: "Wait as long as you like. Who leads afterwards?",
+    text: "Wait as long as you like. Who leads afterward?",
     tasks: [reconnect("a"), waitUntil("all nodes agree on a leader")],
     until: all(converged, follows("a", "heir")),
     requires: [stillLeads("heir")],

@@ -89,7 +89,7 @@ export function reconnect(node: string): Task {
   }));
 }
 
-/** Separates the leader and its neighbour `a` from the rest, as the Partition button does. */
+/** Separates the leader and its neighbor `a` from the rest, as the Partition button does. */
 export const partition: Task = {
   text: "Press Partition, or drag a line that separates nodes {leader} and {a} from the rest.",
   isDone: cutOff("leader", "a"),

@@ -1,5 +1,5 @@
 /**
- * Style sheet of the HTML report, in the web UI's theme. Colours identify keys; red marks errors.
+ * Style sheet of the HTML report, in the web UI's theme. Colors identify keys; red marks errors.
  */
 
 export const REPORT_STYLE = `

@@ -119,7 +119,7 @@ describe("votes", () => {
     expect(sent[0]).toMatchObject({ ...granted, address: "new:1" });
   });
 
-  test("votes and acknowledgements from another address do not count", () => {
+  test("votes and acknowledgments from another address do not count", () => {
     const { raft, step, receive } = createNode();
     step({ kind: "campaign" });
     receive(2, vote(2, true), { address: "new:1" });
@@ -170,7 +170,7 @@ describe("moves", () => {
     expect(raft.status().configuration.addresses).toEqual(ADDRESSES);
   });
 
-  test("a member's replacement inherits neither its acknowledgements nor its pending reads", () => {
+  test("a member's replacement inherits neither its acknowledgments nor its pending reads", () => {
     const { raft, step, receive } = createNode();
     step({ kind: "campaign" });
     receive(3, vote(2, true));

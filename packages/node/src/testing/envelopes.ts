@@ -27,7 +27,7 @@ export const vote = (term = 1): Message => messages.requestVote(term, [0, 0]);
 
 export const voteResponse = (term = 1): Message => messages.vote(term, true);
 
-export const acknowledgement = (term: number, matchIndex: number): Message =>
+export const acknowledgment = (term: number, matchIndex: number): Message =>
   messages.appendResponse(term, { matchIndex });
 
 export function snapshotChunk(offset: number, bytes: number): Message {

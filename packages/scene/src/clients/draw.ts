@@ -1,5 +1,5 @@
 /**
- * Draws clients and their requests. They use the text colour, because a client request has no term.
+ * Draws clients and their requests. They use the text color, because a client request has no term.
  */
 import { drawCross } from "../draw-nodes.ts";
 import { angleAt, pointAt } from "../lanes.ts";
@@ -112,7 +112,7 @@ function endsOf(route: Lane, done: number): readonly number[] {
 }
 
 /**
- * Draws the path of a client request: solid along the part that was travelled, and faint along the
+ * Draws the path of a client request: solid along the part that was traveled, and faint along the
  * rest.
  */
 function drawRoute(pen: Pen, route: Lane, done: number, { text }: Palette, opacity: number): void {

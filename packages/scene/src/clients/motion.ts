@@ -91,7 +91,7 @@ function requestMarksOf(
     const backUs = finishedAtUs === null ? Infinity : Math.max(finishedAtUs, arrivedUs);
     const goneUs = timeUs - backUs - LEG_US;
     // If the leader has proposed the forwarded request, it was delivered, even if the link was cut
-    // afterwards.
+    // afterward.
     const isDelivered = forwardedTo === null || index !== null;
     const stop = isDelivered ? 1 : (stops.get(linkKey(nodeId, forwardedTo)) ?? 1);
     if (goneUs > FADE_US || request.abandoned === true) continue;

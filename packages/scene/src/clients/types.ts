@@ -2,7 +2,7 @@
 import type { Lane, Point } from "../types.ts";
 
 /**
- * A row of the client list. `y` is the row's vertical centre, and the paths of the client's
+ * A row of the client list. `y` is the row's vertical center, and the paths of the client's
  * requests start at `x`.
  */
 export interface ClientMark extends Point {
@@ -77,7 +77,7 @@ export interface ClientRequestMark {
 export interface WatchEventMark {
   readonly key: string;
   readonly route: Lane;
-  /** The event's progress towards the client, from 0 to 1. */
+  /** The event's progress toward the client, from 0 to 1. */
   readonly back: number;
 }
 

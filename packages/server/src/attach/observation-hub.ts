@@ -345,7 +345,7 @@ function renumbered(subscriber: Subscriber, batch: readonly Observation[]): Obse
   });
 }
 
-/** Returns an observation's weight towards the busy threshold: 1, plus 1 for each log entry. */
+/** Returns an observation's weight toward the busy threshold: 1, plus 1 for each log entry. */
 function weightOf(body: ObservationBody): number {
   return body.kind === "log-appended" ? 1 + body.entries.length : 1;
 }

@@ -7,7 +7,7 @@ const ADDRESS_PATTERN = /^(\[[0-9a-fA-F:.]+\]|[^\s:/?#@[\]\\]+):\d{1,5}$/;
 
 /** Returns true if the text has the syntax of an address. The range of the port is not checked. */
 export function hasAddressForm(text: string): boolean {
-  // The URL parser validates the host: a host that it rejects cannot be dialled.
+  // The URL parser validates the host: a host that it rejects cannot be dialed.
   return (
     text.length <= LENGTH_MAX &&
     ADDRESS_PATTERN.test(text) &&

@@ -1,6 +1,6 @@
 /**
  * A connection whose bytes the client gate can hold. The HTTP servers read this stream instead of the
- * socket, so a fault also silences what they send by themselves, such as HTTP/2 ping acknowledgements.
+ * socket, so a fault also silences what they send by themselves, such as HTTP/2 ping acknowledgments.
  */
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";

@@ -21,7 +21,7 @@ const log = createLog("silent", 1);
 const temporary = (): string => mkdtempSync(join(tmpdir(), "raftarium-machine-"));
 const COUNTER = join(import.meta.dirname, "../../../../examples/counter/counter.ts");
 
-/** Writes a module with the counter's behaviour, at a new path. */
+/** Writes a module with the counter's behavior, at a new path. */
 function moduleWith(source: string): string {
   const file = join(temporary(), "machine.mjs");
   writeFileSync(file, `export { default } from ${JSON.stringify(COUNTER)};\n${source}\n`);
@@ -123,7 +123,7 @@ describe("a directory with a record", () => {
     expect(await start(dataDir, COUNTER)).toBe("custom:counter");
   });
 
-  test("a state-machine file that the operator wrote is honoured, and a damaged one is ignored", async () => {
+  test("a state-machine file that the operator wrote is honored, and a damaged one is ignored", async () => {
     const dataDir = await fill([PUT]);
     writeFileSync(join(dataDir, "state-machine"), "custom:counter\n");
     expect(await start(dataDir, COUNTER)).toBe("custom:counter");

@@ -257,7 +257,7 @@ test("an unknown path gets 404 for any method, and only /metrics is served for o
   }
 });
 
-test("JSON escapes do not count towards the size limit of a value", async () => {
+test("JSON escapes do not count toward the size limit of a value", async () => {
   const { request } = await serve();
   const put = (quartet: string, bytes: number) =>
     request("/v3/kv/put", `{"key":"YQ==","value":"${quartet.repeat(bytes / 3)}"}`);
@@ -310,7 +310,7 @@ test("one HTTP/2 connection carries JSON calls, JSON streams and gRPC calls", as
   ).toBe(403);
 });
 
-test("an HTTP/2 request that is cancelled before its end is not executed", async () => {
+test("an HTTP/2 request that is canceled before its end is not executed", async () => {
   const { request, session } = await serveHttp2();
   const cancel = new AbortController();
   const put = session.request(

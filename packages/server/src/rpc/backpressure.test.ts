@@ -124,7 +124,7 @@ test("the response bytes per event loop turn are bounded, and clients are served
   expect([first.length, second.length]).toEqual([100, 100]);
 });
 
-test("cancelled calls leave no state behind, whether they were waiting, buffered or not yet counted", async () => {
+test("canceled calls leave no state behind, whether they were waiting, buffered or not yet counted", async () => {
   const backpressure = new Backpressure(LIMITS);
   const served = sendRequests(backpressure, "gone", 4);
   const waiting = new FakeCall("gone");

@@ -13,7 +13,7 @@ export interface BackpressureLimits {
 }
 
 /**
- * The minimum size of a response that counts towards the limits. Most responses are smaller, and
+ * The minimum size of a response that counts toward the limits. Most responses are smaller, and
  * take less memory than the call itself.
  */
 export const COUNTED_BYTES_MIN = 1024;
@@ -90,7 +90,7 @@ export class Backpressure {
    * the response exceeds the limits and must not be sent.
    */
   add(call: TrackedCall, bytes: number): boolean {
-    // Do not count a cancelled call, because it holds no memory and would never report that it has
+    // Do not count a canceled call, because it holds no memory and would never report that it has
     // closed.
     if (bytes < COUNTED_BYTES_MIN || call.cancelled) return true;
     const account = this.#accountOf(call);
@@ -148,7 +148,7 @@ export class Backpressure {
     );
   }
 
-  /** Drops the queued requests that were cancelled or have otherwise ended. */
+  /** Drops the queued requests that were canceled or have otherwise ended. */
   sweep(): void {
     for (const account of this.#accounts.values()) {
       if (account.waiting.length === 0) continue;

@@ -32,7 +32,7 @@ type OnAccepted = (index: LogIndex, term: Term) => void;
 export interface WriteKind<I extends DescMessage, O extends DescMessage, Result = unknown> {
   readonly method: DescMethodUnary<I, O>;
   /**
-   * Overrides the default behaviour of proposing the command to Raft. `hasEnded` returns true once
+   * Overrides the default behavior of proposing the command to Raft. `hasEnded` returns true once
    * the request is abandoned.
    */
   propose?(done: OnOutcome<Result>, onAccepted: OnAccepted, hasEnded: () => boolean): void;

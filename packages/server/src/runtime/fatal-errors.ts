@@ -30,7 +30,7 @@ export function isNetworkError(error: unknown): boolean {
 }
 
 /**
- * Exits with code 70 on an uncaught error, because the node's behaviour is undefined after a broken
+ * Exits with code 70 on an uncaught error, because the node's behavior is undefined after a broken
  * invariant.
  */
 export function exitOnFatalErrors(log: Log): void {

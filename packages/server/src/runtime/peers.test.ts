@@ -30,13 +30,13 @@ test("the membership in the log overrides the configured peers", () => {
   expect(current()).toEqual([1, 3]);
 });
 
-test("the configured peers are dialled until the log has a membership", () => {
+test("the configured peers are dialed until the log has a membership", () => {
   const { changed, current } = peersOf(1, 2);
   changed();
   expect(current()).toEqual([1, 2]);
 });
 
-test("a removed member with an empty address is not dialled", () => {
+test("a removed member with an empty address is not dialed", () => {
   const { peers, current } = peersOf(1);
   peers({ addresses: { 1: "at:1", 2: "at:2", 5: "" } });
   expect(current()).toEqual([1, 2]);

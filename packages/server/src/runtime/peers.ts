@@ -8,7 +8,7 @@ import type { Configuration, NodeId } from "@raftarium/node";
 const POLL_INTERVAL_MS = 100;
 
 export interface PeersOptions {
-  /** The peers in the configuration file. They are dialled until the log contains a membership. */
+  /** The peers in the configuration file. They are dialed until the log contains a membership. */
   readonly configured: ReadonlyMap<NodeId, string>;
   /**
    * Returns the address that this node uses for a member, or undefined to use the address in the

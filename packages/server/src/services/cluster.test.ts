@@ -173,7 +173,7 @@ test("a member can have several peer URLs, which are sorted and must be unique i
   const peerURLs = ["http://10.1.0.3:7101", "http://10.0.0.3:7101"];
   const update = (ID: bigint, urls: string[]) =>
     callUnary(node.client, Cluster.method.memberUpdate, { ID, peerURLs: urls });
-  // The updated member keeps its old address among the new ones, so it still counts towards the
+  // The updated member keeps its old address among the new ones, so it still counts toward the
   // quorum.
   node.active = [3];
   await update(3n, peerURLs);

@@ -96,7 +96,7 @@ export function clusterService(
         assertAddressFree(configuration, nodeId, address);
         if (keepsEndpoints(addresses[nodeId] ?? "", address) || !voters.includes(nodeId))
           return { change };
-        // A moved voter cannot vote until it runs at its new address, so it does not count towards
+        // A moved voter cannot vote until it runs at its new address, so it does not count toward
         // the quorum.
         const running = voters.map((voter) => (voter === nodeId ? NO_NODE : voter));
         return { change, voters: running, advice: MOVE_ADVICE };

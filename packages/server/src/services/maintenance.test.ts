@@ -80,7 +80,7 @@ test("a snapshot stream beyond the limit starts when an earlier one ends", async
   for (const stream of streams) stream.cancel();
 });
 
-test("cancelling a snapshot stream releases the history that it pinned", async () => {
+test("canceling a snapshot stream releases the history that it pinned", async () => {
   await using node = await serveScriptedNode(1);
   const { machine, client } = node;
   const value = new Uint8Array(2 ** 20);

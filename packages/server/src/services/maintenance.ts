@@ -54,7 +54,7 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
     }),
     downgrade(call, done) {
       const { action, version } = call.request;
-      // A downgrade is never in progress, so cancelling one always succeeds.
+      // A downgrade is never in progress, so canceling one always succeeds.
       const isDone = action === DowngradeRequest_DowngradeAction.CANCEL;
       if (isDone) done(null, { header: header(), version: CLUSTER_VERSION });
       else done(downgradeError(version));

@@ -92,7 +92,7 @@ test.for(EXAMPLES.filter(({ field }) => field.enum !== undefined).map(titled))(
   },
 );
 
-/** Sends the example to a fresh node. The text covers the response and the node's state afterwards. */
+/** Sends the example to a fresh node. The text covers the response and the node's state afterward. */
 async function outcomeOf({ method, field, decision, embed }: Example, value?: JsonValue) {
   const { base, setup } = decision!;
   const request = embed(value === undefined ? base : { ...base, [field.jsonName]: value });

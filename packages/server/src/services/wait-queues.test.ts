@@ -92,7 +92,7 @@ test("an election has one leader at a time, which can proclaim new values until 
   observing.cancel();
 });
 
-test("responses to internal calls stop counting towards backpressure once they are delivered", async () => {
+test("responses to internal calls stop counting toward backpressure once they are delivered", async () => {
   const backpressureLimits = { unsentBytesPerClientMax: 300_000, unsentBytesMax: 1_000_000 };
   await using node = await serveScriptedNode(1, { backpressureLimits });
   const { client } = node;

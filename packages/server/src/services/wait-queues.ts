@@ -145,7 +145,7 @@ export class WaitQueues {
     return this.#txnIgnoringCancellation(call, dequeue(entry));
   }
 
-  /** Runs a txn as the caller, even if the call has been cancelled. */
+  /** Runs a txn as the caller, even if the call has been canceled. */
   #txnIgnoringCancellation({ caller }: Call, txn: QueueTxn) {
     return this.txn(txn, { caller, cancelled: false });
   }
@@ -199,7 +199,7 @@ export class WaitQueues {
     setImmediate(() => this.#wakeSome());
   }
 
-  /** @throws StatusError if the call was cancelled or the node is stopping */
+  /** @throws StatusError if the call was canceled or the node is stopping */
   assertActive(call: Call): void {
     if (call.cancelled) throw failed(Status.CANCELLED, "context canceled");
     if (this.#isClosed) throw failureOf("stopped");

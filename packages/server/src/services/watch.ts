@@ -161,7 +161,7 @@ const ignore = (): void => undefined;
 
 /**
  * The code is UNAVAILABLE because clients then log in again and resume their watches, whereas
- * cancelling the watches would be final.
+ * canceling the watches would be final.
  */
 const LOGIN_REQUIRED = failed(
   Status.UNAVAILABLE,

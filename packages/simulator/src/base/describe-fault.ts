@@ -4,6 +4,7 @@ import { normalizeFault } from "../fuzz/legacy-faults.ts";
 import type { ScheduledFault } from "../fuzz/legacy-faults.ts";
 import type { InjectedFault } from "./faults.ts";
 import { isTruncation } from "../environment/bit-rot.ts";
+import { faultName } from "./fault-names.ts";
 
 const KNOWN_ADDRESSES = {
   own: "each moved node knows only its own new address",
@@ -17,7 +18,8 @@ export function describeFault(injected: ScheduledFault): string {
   return injected.trigger === undefined ? text : `${text} (when ${injected.trigger})`;
 }
 
-function describeAction({ fault, deed: action }: InjectedFault): string {
+function describeAction({ fault: kind, deed: action }: InjectedFault): string {
+  const fault = faultName(kind);
   switch (action.kind) {
     case "crash":
       return `${fault}: ${action.victims.map(({ nodeId }) => nodeId).join(", ")}${action.isShutdown === true ? ", after stopping" : ""}`;

@@ -80,7 +80,7 @@ export function createServerInvariants(
   return { afterStep, onReceived, ...matchChecks };
 }
 
-/** Tracks the acknowledgements of each peer, and checks the leader's requests against them. */
+/** Tracks the acknowledgments of each peer, and checks the leader's requests against them. */
 function createMatchChecks(initialAddresses: Addresses, fail: (detail: string) => void) {
   /** The match index that each peer has acknowledged in `termAcknowledged`. */
   const acknowledged = new Map<NodeId, LogIndex>();

@@ -166,7 +166,7 @@ export class WatchClient {
   /**
    * Updates the revision at which the watch resumes, in the same way as etcd's Go client. That
    * client trusts the server, so a progress response sets the resume revision even if it moves
-   * backwards. A watch without a start revision resumes at the revision of its creation, not after
+   * backward. A watch without a start revision resumes at the revision of its creation, not after
    * it.
    */
   #updateResumeRevision({ created, canceled, compactRevision = 0n, revision }: WatchNotice): void {

@@ -29,7 +29,7 @@ export function hostCustomMachine(
     apply(command, index) {
       if (nodeId === null) replica.apply(command, new EntryContext(index, 0, EPOCH_MS));
       else checker.apply(nodeId, replica, command, index);
-      // The checker has compared the result, so the client gets only an acknowledgement.
+      // The checker has compared the result, so the client gets only an acknowledgment.
       const response = { kind: "put", revision: index, prevKv: null } as const;
       return { result: { ok: true, response }, changes: [], isPartial: true };
     },

@@ -1,6 +1,6 @@
 /**
  * Queues the events that reach a process while it is paused or busy, and runs them in order
- * afterwards. Each incarnation of a process has its own backlog.
+ * afterward. Each incarnation of a process has its own backlog.
  */
 import type { Timeline } from "../base/timeline.ts";
 

@@ -190,7 +190,7 @@ export class ClientGate implements Endpoints {
       });
     this.#pending.add(broken);
     this.#toNode(() => {
-      // The client has cancelled a call that the gate held beyond its deadline.
+      // The client has canceled a call that the gate held beyond its deadline.
       if (timeline.nowUs() > deadlineUs) return end(null);
       this.#reportConnection(process);
       if (!process.ask(request, null, end)) end(null);

@@ -1,6 +1,7 @@
 /** Tests the event trace that `explain` prints. */
 import { INVARIANTS } from "@raftarium/checker";
 import { expect, test } from "vitest";
+import { invariantName } from "@raftarium/narration";
 import { explain } from "./explain.ts";
 import { describeFault } from "../base/describe-fault.ts";
 import { shrink } from "./shrinking.ts";
@@ -40,7 +41,7 @@ test(
     const at = (result.simulatedUs / 1_000_000).toFixed(6);
     const sentence = explanation.charAt(0).toUpperCase() + explanation.slice(1);
     expect(trace).toContain(
-      `\nVIOLATION at ${at} s: ${invariant}.\nInvariant:     ${INVARIANTS[invariant]}\n` +
+      `\nVIOLATION at ${at} s: ${invariantName(invariant)}.\nInvariant:     ${INVARIANTS[invariant]}\n` +
         `What happened: ${sentence}`,
     );
     // Every node involved in the violation appears in the trace and in the final summary.

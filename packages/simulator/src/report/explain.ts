@@ -1,6 +1,6 @@
 /** Formats a run's settings and event trace, up to the first invariant violation. */
 import { INVARIANTS } from "@raftarium/checker";
-import { capitalised } from "@raftarium/narration";
+import { invariantName, capitalized } from "@raftarium/narration";
 import type { SimulationOptions, SimulationResult } from "../fuzz/simulation.ts";
 import { EventTrace, formatSeconds } from "./event-trace.ts";
 import { describeSettings } from "./describe-settings.ts";
@@ -44,8 +44,8 @@ function formatOutcome({ violation, simulatedUs }: SimulationResult): string {
   }
   const { invariant, explanation } = violation;
   return [
-    `VIOLATION at ${formatSeconds(simulatedUs)} s: ${invariant}.`,
+    `VIOLATION at ${formatSeconds(simulatedUs)} s: ${invariantName(invariant)}.`,
     `Invariant:     ${INVARIANTS[invariant]}`,
-    `What happened: ${capitalised(explanation)}.`,
+    `What happened: ${capitalized(explanation)}.`,
   ].join("\n");
 }

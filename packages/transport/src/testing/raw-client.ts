@@ -55,9 +55,9 @@ export function dialRaw(peer: Peer): RawCall {
 
 /** Opens an Exchange stream to the peer and sends a Hello. */
 export function greet(peer: Peer, overrides: Partial<Hello> = {}): RawCall {
-  const dialled = dialRaw(peer);
-  dialled.call.write(encodeHello(hello(overrides)));
-  return dialled;
+  const dialed = dialRaw(peer);
+  dialed.call.write(encodeHello(hello(overrides)));
+  return dialed;
 }
 
 export function hello(overrides: Partial<Hello> = {}): Hello {

@@ -1,6 +1,6 @@
 /**
  * Shows the branches of a simulation ("futures" in the UI) below the timeline bar. Each branch is a
- * line that starts at its fork point, labelled with the action that created it and with its last
+ * line that starts at its fork point, labeled with the action that created it and with its last
  * state.
  */
 import { formatAction } from "@raftarium/faults";

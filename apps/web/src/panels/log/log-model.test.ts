@@ -84,7 +84,7 @@ describe("log table", () => {
     expect(table.firstIndex).toBe(1);
   });
 
-  test("a killed node's log row is dimmed and labelled as crashed", () => {
+  test("a killed node's log row is dimmed and labeled as crashed", () => {
     const [row] = logTableOf(clusterOf([{ entries: entries(1, 2) }], [[1, killed]])).rows;
     expect(row).toMatchObject({ faint: true, status: "crashed" });
   });
@@ -104,8 +104,8 @@ test("a log entry's table cell shows its key and value, and truncates both if th
   expect(put("a long key", "a long value")).toBe("a …ey=a …e");
   expect(put("🍐🍐🍐", "a long value")).toBe("🍐🍐🍐=a l…ue");
   expect(put("schlüssel \u2068שלום\u2069", "1")).toBe("schl…\u2068לום\u2069=1");
-  expect(put("colour-1", "london-red")).not.toBe(put("colour-2", "london-red"));
-  expect(put("colour-1", "london-red")).not.toBe(put("colour-1", "london-blue"));
+  expect(put("color-1", "london-red")).not.toBe(put("color-2", "london-red"));
+  expect(put("color-1", "london-red")).not.toBe(put("color-1", "london-blue"));
   const key = "late/545a284c554cbb37";
   const description = `txn if create(${key})=0: ${key}=, get late/*; else get late/545a28…`;
   const intent = { ...intentTo(key, ""), conditional: true };

@@ -27,7 +27,7 @@ const LINK_SETTINGS = [
 
 const SHAPE_LABELS: Record<Shape, readonly [string, string]> = {
   halves: ["halves", "Two groups that don't hear each other"],
-  ring: ["ring", "Each node hears only its two neighbours"],
+  ring: ["ring", "Each node hears only its two neighbors"],
   bridge: ["bridge", "Two groups, and one node that hears both"],
   "one-way": ["one way", "The leader can send, but receives nothing"],
 };

@@ -97,7 +97,7 @@ function PlayButton({ live, playing, startUs, toggle }: Tape) {
 }
 
 function LiveButton({ live, timeline }: Tape) {
-  // A simulated copy of a live cluster is not labelled "Live", to avoid confusing the two.
+  // A simulated copy of a live cluster is not labeled "Live", to avoid confusing the two.
   const now = useServices().simulation?.origin == null ? "live" : "now";
   const lost = useTimeline((state) => state.connection.state === "lost");
   if (live) return <span className="live panel-title">{lost ? "offline" : now}</span>;

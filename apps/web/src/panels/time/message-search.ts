@@ -1,6 +1,6 @@
 /** Describes messages in the time diagram, and matches them against search queries. */
 import type { MessageFlight } from "@raftarium/observer";
-import { capitalised, messageText } from "@raftarium/narration";
+import { capitalized, messageText } from "@raftarium/narration";
 import { formatDeliveryStatus } from "../../stage/delivery-status.ts";
 import { nodeName } from "../../state/node-names.ts";
 import type { EntryRef } from "../../state/ui.ts";
@@ -11,7 +11,7 @@ export function describeFlight(flight: MessageFlight): readonly [string, string,
   const { source, target, message } = flight;
   return [
     `From node ${nodeName(source)} to node ${nodeName(target)}`,
-    capitalised(messageText(message)),
+    capitalized(messageText(message)),
     formatDeliveryStatus(flight),
   ];
 }
