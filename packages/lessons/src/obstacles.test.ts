@@ -24,10 +24,10 @@ const checksOf = ({ progress }: Student) => checklistOf(progress).map(({ isDone 
 
 test.each([
   [
-    "color",
+    "Color",
     "red",
     3,
-    "You used the key color, but this step needs color. Correct it and send it again.",
+    "You used the key Color, but this step needs color. Correct it and send it again.",
   ],
   [
     "color",
