@@ -1,29 +1,10 @@
 /** Mutants for leader election and log replication. */
+import { VARIANTS } from "@raftarium/simulator/variants";
 import type { Mutant } from "./mutant.ts";
 
 export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
-  {
-    bug: "a leader commits entries of earlier terms by counting replicas (section 5.4.2)",
-    packageName: "raft",
-    patches: [
-      {
-        file: "replication.ts",
-        from: "index > core.commitIndex && core.log.term(index) === core.term",
-        to: "index > core.commitIndex",
-      },
-    ],
-  },
-  {
-    bug: "a vote is not on disk before it is granted",
-    packageName: "raft",
-    patches: [
-      {
-        file: "persistence.ts",
-        from: "hardState: includesHardState ? core.submittedHardState : null,",
-        to: "hardState: includesHardState ? { ...core.submittedHardState, votedFor: null } : null,",
-      },
-    ],
-  },
+  VARIANTS["commit-current-term"],
+  VARIANTS["persist-vote"],
   {
     bug: "a new term is not written to disk",
     packageName: "raft",
@@ -46,24 +27,8 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
       },
     ],
   },
-  {
-    bug: "votes are given without looking at the candidate's log",
-    packageName: "raft",
-    patches: [
-      { file: "election.ts", from: "if (!isUpToDate(core, message))", to: "if (!mayVote)" },
-    ],
-  },
-  {
-    bug: "logs are compared by length only, not by last term",
-    packageName: "raft",
-    patches: [
-      {
-        file: "election.ts",
-        from: "message.lastLogTerm > lastTerm ||",
-        to: "message.lastLogIndex > lastIndex ||",
-      },
-    ],
-  },
+  VARIANTS["up-to-date"],
+  VARIANTS["terms-first"],
   {
     bug: "a node votes for two candidates in one term",
     packageName: "raft",
@@ -75,28 +40,8 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
       },
     ],
   },
-  {
-    bug: "votes of an earlier election are counted",
-    packageName: "raft",
-    patches: [
-      {
-        file: "election.ts",
-        from: "term === core.term + 1 : term === core.term;",
-        to: "term <= core.term + 1 : term <= core.term;",
-      },
-    ],
-  },
-  {
-    bug: "a follower truncates on every append, even without a conflict",
-    packageName: "raft",
-    patches: [
-      {
-        file: "follower.ts",
-        from: "if ((log.term(index) ?? term) !== term) {",
-        to: "if (index > core.commitIndex) {",
-      },
-    ],
-  },
+  VARIANTS["stale-replies"],
+  VARIANTS["truncate-on-conflict"],
   {
     bug: "a follower keeps its own entry when it conflicts with the leader's",
     packageName: "raft",
@@ -108,17 +53,7 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
       },
     ],
   },
-  {
-    bug: "prevLogIndex is checked, prevLogTerm is not",
-    packageName: "raft",
-    patches: [
-      {
-        file: "follower.ts",
-        from: "log.term(prevLogIndex) === prevLogTerm;",
-        to: "log.term(prevLogIndex) !== null;",
-      },
-    ],
-  },
+  VARIANTS["consistency-check"],
   {
     bug: "a follower commits beyond the last entry that the leader has sent it",
     packageName: "raft",

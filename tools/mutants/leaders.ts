@@ -2,20 +2,11 @@
  * Mutants for a leader's duties other than log replication: reads, snapshots, membership changes
  * and timers.
  */
+import { VARIANTS } from "@raftarium/simulator/variants";
 import type { Mutant } from "./mutant.ts";
 
 export const LEADER_MUTANTS: readonly Mutant[] = [
-  {
-    bug: "a leader serves reads without confirming its leadership",
-    packageName: "raft",
-    patches: [
-      {
-        file: "reads.ts",
-        from: "if (confirmedRound(core) < reads.inflightRound) return;",
-        to: "if (confirmedRound(core) < 0) return;",
-      },
-    ],
-  },
+  VARIANTS["confirm-reads"],
   {
     bug: "a leader serves reads before it has committed an entry of its own term",
     packageName: "raft",

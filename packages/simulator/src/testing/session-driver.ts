@@ -1,8 +1,10 @@
 /** Drives a simulation session in tests as the web UI does, and collects its output. */
 import { createFold } from "@raftarium/observer";
 import type { ClusterView } from "@raftarium/observer";
+import type { Sabotage } from "../base/environment.ts";
 import type { FromSession, Moment, SimulatedRun, ToSession } from "../interactive/messages.ts";
 import { Session } from "../interactive/session.ts";
+import type { RemovableRule } from "../interactive/variants.ts";
 
 const SLOW = { speed: 1 / 20, frozen: false };
 
@@ -13,6 +15,8 @@ const SLOW = { speed: 1 / 20, frozen: false };
 export class SessionDriver {
   readonly received: FromSession[] = [];
   nowMs = 1000;
+  /** Add a variant here before beginning a run that has a `missingRule`. */
+  readonly variants = new Map<RemovableRule, Sabotage>();
   #fold = createFold();
   readonly session = new Session(
     (message) => {
@@ -22,6 +26,7 @@ export class SessionDriver {
       for (const observation of message.observations) this.#fold.apply(observation);
     },
     () => this.nowMs,
+    this.variants,
   );
 
   get view(): ClusterView {
