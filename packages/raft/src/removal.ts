@@ -6,8 +6,9 @@
 import { configurationAt } from "./configurations.ts";
 import type { Core } from "./core.ts";
 import { clusterIdOf, exclude, senderTo } from "./identity.ts";
-import { isRetiredId, isMember } from "./quorum.ts";
+import { isMember } from "./quorum.ts";
 import type { Message, NodeId, Sender } from "./types.ts";
+import { isRetiredId } from "./used-ids.ts";
 
 /**
  * Handles a removal notice, or a message from a removed node. Returns true if the message needs no

@@ -1,5 +1,5 @@
 /** Classifies a node's membership, and explains to the operator why a node is excluded. */
-import type { Exclusion, NodeId, RaftStatus } from "@raftarium/node";
+import { isRetiredId, type Exclusion, type NodeId, type RaftStatus } from "@raftarium/node";
 
 /**
  * A node's membership. It is `awaited` until it learns that it was added, and `removed` once its
@@ -22,12 +22,10 @@ export type MembershipStatus = Pick<
 export function membershipOf(status: Omit<MembershipStatus, "term" | "leaderId">): Membership {
   const { id, role, configuration, configurationIndex, commitIndex, exclusion } = status;
   if (exclusion !== undefined) return exclusion;
-  const { voters, votersOutgoing, learners, addresses } = configuration;
+  const { voters, votersOutgoing, learners } = configuration;
   if (voters.includes(id) || votersOutgoing.includes(id)) return "voter";
   if (learners.includes(id)) return "learner";
-  // Member ids only increase, and the configuration keeps the highest one, so a node with a higher
-  // id has not been added yet.
-  if (!Object.keys(addresses).some((known) => Number(known) >= id)) return "awaited";
+  if (!isRetiredId(configuration, id)) return "awaited";
   // A leader that is being removed leads until the removal is committed. An uncommitted removal may
   // still be undone.
   return role === "leader" || configurationIndex > commitIndex ? "voter" : "removed";

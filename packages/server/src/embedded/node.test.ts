@@ -7,7 +7,7 @@ import type { StateMachine } from "@raftarium/node";
 import { defineStateMachine } from "@raftarium/node/machine";
 import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import type { NodeConfig } from "../config/load.ts";
-import { alone, errorOf, patience, timing } from "../testing/embedded.ts";
+import { alone, errorOf, pollTimeout, timing } from "../testing/embedded.ts";
 import {
   RaftError,
   startCluster,
@@ -347,12 +347,31 @@ describe("a test cluster", () => {
     ).rejects.toThrow('expected the cluster "d"');
     await using second = await startNode(options);
     await expect
-      .poll(() => first.status().members.map(({ isLearner }) => isLearner), patience)
+      .poll(() => first.status().members.map(({ isLearner }) => isLearner), pollTimeout)
       .toEqual([false, false]);
     expect(await second.propose({ add: 1 })).toBe(8);
     await second.stop();
     await using again = await startNode({ ...options, listen: second.address });
     expect(await again.propose({ add: 1 })).toBe(9);
+  });
+
+  test("unused ids are accepted in any order, and a removed one is refused", async () => {
+    const settings = { stateMachine: counter, timing, cluster: "c" };
+    await using cluster = await startCluster({ nodes: 1, ...settings });
+    const first = cluster.node(1);
+    const joiner = (id: number) => {
+      const { peers: _peers, ...own } = alone();
+      return { ...own, ...settings, id, join: first.address };
+    };
+    await using ninth = await startNode(joiner(9));
+    await expect.poll(() => ninth.status().role, pollTimeout).toBe("follower");
+    await using second = await startNode(joiner(2));
+    expect(await second.propose({ add: 1 })).toBe(1);
+    await expect
+      .poll(() => first.status().members.map(({ isLearner }) => isLearner), pollTimeout)
+      .toEqual([false, false, false]);
+    await first.removeMember(2);
+    await expect(startNode(joiner(2))).rejects.toThrow("a removed node may have had this id");
   });
 
   test("the leader reports a follower that is unreachable and lags", async () => {
@@ -362,13 +381,13 @@ describe("a test cluster", () => {
     await cluster.crash(3);
     await cluster.node(1).propose({ add: 1 });
     const down = expect.objectContaining({ id: 3, isReachable: false });
-    await expect.poll(() => followers, patience).toContainEqual(down);
+    await expect.poll(() => followers, pollTimeout).toContainEqual(down);
     const third = async () =>
       (await cluster.leader()).status().followers.find(({ id }) => id === 3);
     expect((await third())?.lag).toBeGreaterThan(0);
     await cluster.restart(3);
     await expect
-      .poll(third, patience)
+      .poll(third, pollTimeout)
       .toEqual({ id: 3, isReachable: true, lag: 0, isLagging: false });
   });
 

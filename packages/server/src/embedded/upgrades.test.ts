@@ -1,7 +1,7 @@
 /** Tests upgrades of a state machine and the detection of divergence, on real sockets and disks. */
 import { defineStateMachine } from "@raftarium/node/machine";
 import { describe, expect, test, vi } from "vitest";
-import { alone, errorOf, patience, timing } from "../testing/embedded.ts";
+import { alone, errorOf, pollTimeout, timing } from "../testing/embedded.ts";
 import { startCluster, startNode, type EmbeddedNode } from "./index.ts";
 
 /** Returns a release that has not raised its version. A bonus of 0 means that it lacks that command. */
@@ -45,7 +45,7 @@ describe("versions", () => {
     expect(await cluster.node(2).propose("deposit")).toBe(2);
 
     await cluster.restart(3, { stateMachine: second });
-    await expect.poll(versionsOf(cluster.nodes), patience).toEqual([2, 2, 2]);
+    await expect.poll(versionsOf(cluster.nodes), pollTimeout).toEqual([2, 2, 2]);
     expect(await cluster.node(3).propose("bonus")).toBe(205);
     await cluster.node(3).snapshot();
     await expect(cluster.restart(3, { stateMachine: wallet() })).rejects.toThrow(
@@ -69,7 +69,9 @@ describe("versions", () => {
     await first.stop();
     const stateMachine = defineStateMachine({ ...inCents, previous: wallet() });
     await using node = await startNode({ ...options, stateMachine, logger });
-    await expect.poll(() => logger.error.mock.calls, patience).toEqual([logged("found no cents")]);
+    await expect
+      .poll(() => logger.error.mock.calls, pollTimeout)
+      .toEqual([logged("found no cents")]);
     expect(await node.propose("deposit")).toBe(2);
   });
 

@@ -4,6 +4,7 @@ import { status as Status } from "@grpc/grpc-js";
 import {
   keepsEndpoints,
   isAddressTaken,
+  isRetiredId,
   endpointsOf,
   type Configuration,
   type NodeId,
@@ -215,9 +216,8 @@ function planAddition(
   if (voters.includes(nodeId) || learners.includes(nodeId)) {
     throw failed(Status.FAILED_PRECONDITION, "etcdserver: member ID already exist");
   }
-  const unused = unusedId(configuration);
-  if (nodeId < unused) {
-    const text = `cannot add node ${nodeId}: a removed node may have had this id; expected ${unused} or more`;
+  if (isRetiredId(configuration, nodeId)) {
+    const text = `cannot add node ${nodeId}: a removed node may have had this id; expected an unused id, such as ${unusedId(configuration)}`;
     throw failed(Status.FAILED_PRECONDITION, text);
   }
   assertAddressFree(configuration, nodeId, address);

@@ -28,4 +28,4 @@ export const errorOf = (promise: Promise<unknown>): Promise<RaftError> =>
   );
 
 /** The options of `expect.poll`. */
-export const patience = { timeout: 60_000, interval: 10 };
+export const pollTimeout = { timeout: 60_000, interval: 10 };
