@@ -32,8 +32,8 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "requests/dispatcher.ts",
-        from: "    request.inFlight = true;\n    write.propose",
-        to: "    write.propose",
+        from: "    request.inFlight = true;\n    return false",
+        to: "    return false",
       },
     ],
   },

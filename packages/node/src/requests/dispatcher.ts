@@ -1,6 +1,6 @@
 /**
- * Dispatches a client request until it has a response: reads or proposes locally, forwards a write
- * to the leader, retries while there is no leader, or fails. A write is retried only if the last
+ * Dispatches a client request until it has a response: reads locally, forwards a write to the
+ * leader, retries while there is no leader, or fails. A write is retried only if the last
  * attempt cannot have taken effect, or if the write is idempotent.
  */
 import type { LogIndex, NodeId, ProposalRefusal } from "@raftarium/raft";
@@ -10,8 +10,9 @@ import type { OpenRequest, RequestEnd } from "./open-request.ts";
 /** The delay before a request is retried, in milliseconds. */
 export const RETRY_MS = 20;
 
-export interface Write<Failure> {
-  readonly request: OpenRequest<Failure>;
+/** What the dispatcher needs to know to route a write. */
+export interface RoutedWrite<Failure, Request = OpenRequest<Failure>> {
+  readonly request: Request;
   /**
    * If true, the write is first proposed locally, and forwarded as a separate call only if that is
    * rejected.
@@ -19,10 +20,11 @@ export interface Write<Failure> {
   readonly ownCall: boolean;
   /** True if the request may be forwarded again after an unknown outcome, as a lease renewal may. */
   readonly isIdempotent?: boolean;
-  propose(done: (outcome: ProposalOutcome<unknown>) => void): void;
-  respondApplied(outcome: Extract<ProposalOutcome<unknown>, { readonly kind: "applied" }>): void;
-  /** Returns the error to send if the core rejects the proposal as invalid. */
-  invalid(): Failure;
+  /**
+   * Makes an attempt: calls `forwardToLeader`, and proposes the write if that returns false. The
+   * dispatcher calls it for each retry.
+   */
+  attempt(): void;
 }
 
 /** The failure of a write that was forwarded to the leader, or that could not be forwarded. */
@@ -52,7 +54,7 @@ export interface DispatcherPorts<Sent, Failure> {
 /** Rejections after which a retry may succeed, on another leader or on the same one later. */
 const RETRYABLE: ReadonlySet<ProposalRefusal> = new Set(["not-leader", "transferring"]);
 
-export class RequestDispatcher<Sent extends Write<Failure>, Failure> {
+export class RequestDispatcher<Sent extends RoutedWrite<Failure>, Failure> {
   readonly #node: Pick<NodeApi<unknown>, "basicStatus" | "read">;
   readonly #ports: DispatcherPorts<Sent, Failure>;
 
@@ -64,16 +66,21 @@ export class RequestDispatcher<Sent extends Write<Failure>, Failure> {
     this.#ports = ports;
   }
 
-  write(write: Sent): void {
+  /**
+   * Forwards the write if another node is the leader. Otherwise returns false, and the caller must
+   * propose the write and pass any outcome but `applied` to `retryOrFail`.
+   */
+  forwardToLeader(write: Sent): boolean {
     const { request, ownCall } = write;
     request.isWrite = true;
     const { id, leaderId } = this.#node.basicStatus();
     const isLeaderRemote = leaderId !== null && leaderId !== id;
     if (isLeaderRemote && !ownCall && request.forwardedBy === null) {
-      return this.#forward(write, leaderId);
+      this.#forward(write, leaderId);
+      return true;
     }
     request.inFlight = true;
-    write.propose((outcome) => this.#handleOutcome(write, outcome));
+    return false;
   }
 
   /** Calls `execute` once this node's state is recent enough for a linearizable read. */
@@ -88,17 +95,15 @@ export class RequestDispatcher<Sent extends Write<Failure>, Failure> {
     });
   }
 
-  #handleOutcome(write: Sent, outcome: ProposalOutcome<unknown>): void {
-    if (outcome.kind === "applied") return write.respondApplied(outcome);
+  /** Handles a local proposal that was not applied. */
+  retryOrFail(write: Sent, outcome: Exclude<ProposalOutcome<unknown>, { kind: "applied" }>): void {
     const { request } = write;
     const { requests, forwardedBy } = request;
     if (outcome.kind === "unknown") return request.fail(requests.unknown("leader-failed"));
     request.inFlight = false;
     const { leaderId } = outcome;
     const refusal = outcome.kind === "refused" ? outcome.reason : null;
-    if (refusal !== null && !RETRYABLE.has(refusal)) {
-      return request.fail(refusal === "invalid" ? write.invalid() : requests.failed(refusal));
-    }
+    if (refusal !== null && !RETRYABLE.has(refusal)) return request.fail(requests.failed(refusal));
     // A forwarded write is retried by the node that forwarded it, not by this one.
     if (forwardedBy !== null) return request.fail(requests.failed("not-leader"));
     const exclusion = leaderId === null ? this.#ports.exclusion() : null;
@@ -107,7 +112,7 @@ export class RequestDispatcher<Sent extends Write<Failure>, Failure> {
       return this.#forward(write, leaderId);
     }
     const failure = requests.failed(refusal === null ? "leader-changed" : "no-leader");
-    this.#retry(request, failure, () => this.write(write));
+    this.#retry(request, failure, () => write.attempt());
   }
 
   #forward(write: Sent, leaderId: NodeId): void {
@@ -121,7 +126,7 @@ export class RequestDispatcher<Sent extends Write<Failure>, Failure> {
       // requests.
       const exclusion = this.#ports.exclusion();
       if (exclusion !== null) request.fail(exclusion);
-      else this.#retry(request, failure, () => this.write(write));
+      else this.#retry(request, failure, () => write.attempt());
     };
     if (write.isIdempotent === true) this.#forwardIdempotent(write, leaderId, onFailure);
     else this.#ports.forward(write, leaderId, onFailure);

@@ -72,7 +72,7 @@ const REJECT_EARLY_FRACTION = 0.25;
  * The set of open requests. `close` ends them all, with an unknown outcome for those that may have
  * taken effect.
  */
-export abstract class OpenRequests<Failure> {
+export abstract class RequestTracker<Failure> {
   readonly host: RequestHost;
   /**
    * The open requests, unordered. A Set is avoided because frequent inserts and deletes retain its
@@ -146,7 +146,7 @@ export abstract class OpenRequests<Failure> {
 }
 
 export abstract class OpenRequest<Failure> {
-  readonly requests: OpenRequests<Failure>;
+  readonly requests: RequestTracker<Failure>;
   readonly startedMs: number;
   deadlineMs: number;
   /**
@@ -170,10 +170,10 @@ export abstract class OpenRequest<Failure> {
   inFlight = false;
   /** The error of the last attempt. It is sent if the request times out before the next attempt. */
   lastFailure: Failure | null = null;
-  /** The request's index in the list of open requests, maintained by `OpenRequests`. */
+  /** The request's index in the list of open requests, maintained by `RequestTracker`. */
   listIndex = -1;
 
-  constructor(requests: OpenRequests<Failure>, metadata: RequestMetadata) {
+  constructor(requests: RequestTracker<Failure>, metadata: RequestMetadata) {
     const { clientTimeoutMs } = metadata;
     this.requests = requests;
     this.startedMs = requests.nowMs();

@@ -2,8 +2,8 @@
 import type { ObservationBody } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import type { ProposalOutcome, ReadOutcome } from "../api.ts";
-import { RequestDispatcher, type ForwardFailure, type Write } from "./dispatcher.ts";
-import { OpenRequest, OpenRequests, type RequestMetadata } from "./open-request.ts";
+import { RequestDispatcher, type ForwardFailure, type RoutedWrite } from "./dispatcher.ts";
+import { OpenRequest, RequestTracker, type RequestMetadata } from "./open-request.ts";
 
 const FROM_CLIENT: RequestMetadata = {
   forwardedBy: null,
@@ -12,7 +12,7 @@ const FROM_CLIENT: RequestMetadata = {
   hasClientTimeout: false,
 };
 
-class Requests extends OpenRequests<string> {
+class Requests extends RequestTracker<string> {
   ms = 0;
   readonly observed: ObservationBody[] = [];
   nowMs = (): number => this.ms;
@@ -59,7 +59,7 @@ function dispatchWrite(
     basicStatus: () => ({ id: 1, leaderId }) as never,
     read: (done: (outcome: ReadOutcome) => void) => done({ kind: "ready", index: 1 }),
   };
-  const dispatcher = new RequestDispatcher<Write<string>, string>(node, {
+  const dispatcher = new RequestDispatcher<RoutedWrite<string>, string>(node, {
     later: (task) => task(),
     forward(write, target, onFailure) {
       tried.push(`forward to ${target}`);
@@ -69,17 +69,18 @@ function dispatchWrite(
     },
     exclusion: () => exclusion,
   });
-  dispatcher.write({
+  const write: RoutedWrite<string> = {
     request,
     ownCall: false,
-    propose(done) {
+    attempt() {
+      if (dispatcher.forwardToLeader(write)) return;
       tried.push("propose");
       const outcome = proposals.shift();
-      if (outcome !== undefined) done(outcome);
+      if (outcome?.kind === "applied") request.responses.push(`applied at ${outcome.index}`);
+      else if (outcome !== undefined) dispatcher.retryOrFail(write, outcome);
     },
-    respondApplied: ({ index }) => void request.responses.push(`applied at ${index}`),
-    invalid: () => "invalid",
-  });
+  };
+  write.attempt();
   return { requests, request, tried };
 }
 

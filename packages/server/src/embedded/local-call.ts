@@ -1,6 +1,6 @@
 /** The `Call` adapter for requests that a host program makes of its own embedded node. */
 import { CloseListeners, type Caller } from "@raftarium/grpc";
-import type { Request, TrackingCall } from "../rpc/request.ts";
+import type { Rpc, TrackingCall } from "../rpc/request.ts";
 
 export type Headers = Readonly<Record<string, string>>;
 
@@ -21,7 +21,7 @@ export class LocalCall implements Attempt, TrackingCall, Caller {
   cancelled = false;
   readonly #headers: Headers;
   readonly #closeListeners = new CloseListeners();
-  #tracked: Request | null = null;
+  #tracked: Rpc | null = null;
 
   constructor(request: unknown, headers: Headers) {
     this.request = request;
@@ -36,7 +36,7 @@ export class LocalCall implements Attempt, TrackingCall, Caller {
     return this.#closeListeners.add(listener);
   }
 
-  track(request: Request): void {
+  track(request: Rpc): void {
     this.#tracked = request;
   }
 

@@ -3,9 +3,10 @@
  * an established connection, and is retried only if it is certain that the leader did not process
  * it.
  */
-import type { DescMethodUnary } from "@bufbuild/protobuf";
+import type { DescMethodUnary, Message } from "@bufbuild/protobuf";
 import { status as Status, type ServiceError } from "@grpc/grpc-js";
-import { endpointsOf, type LogIndex, type NodeId, type ForwardFailure } from "@raftarium/node";
+import { endpointsOf } from "@raftarium/node";
+import type { ForwardFailure, LogIndex, NodeId, RoutedWrite } from "@raftarium/node";
 import type { StatusError } from "@raftarium/grpc";
 import { encodeRequest, viewAsBuffer } from "@raftarium/grpc";
 import {
@@ -21,7 +22,7 @@ import type { ServiceHost } from "./host.ts";
 import { metadataOf } from "./forwarded-calls.ts";
 import { FORWARDED_HEADER, LOG_INDEX_HEADER, TIMEOUT_HEADER } from "@raftarium/protocol/headers";
 import { PeerConnection, type PeerResult } from "./peer-connection.ts";
-import type { Request, ServedWrite } from "./request.ts";
+import type { Rpc } from "./request.ts";
 
 /**
  * The timeout for connecting to the leader, after which the request looks up the leader again. The
@@ -33,7 +34,7 @@ type OnFailure = (failure: ForwardFailure<StatusError>) => void;
 type RemoteError = Pick<ServiceError, "code" | "details" | "metadata">;
 
 /** Returns the time left until the request's deadline, in milliseconds. */
-function remainingMsOf({ deadlineMs }: Request): number {
+function remainingMsOf({ deadlineMs }: Rpc): number {
   return Math.max(1, Math.ceil(deadlineMs - performance.now()));
 }
 
@@ -74,11 +75,15 @@ export class Forwarder {
    * Forwards a write. `onFailure` is called at most once, if the write does not get a successful
    * response.
    */
-  forward(write: ServedWrite, leaderId: NodeId, onFailure: OnFailure): void {
-    if (!write.ownCall && this.#forwardOnStream(write, leaderId, onFailure)) return;
+  forward(
+    { request, ownCall }: RoutedWrite<StatusError, Rpc>,
+    leaderId: NodeId,
+    onFailure: OnFailure,
+  ): void {
+    if (!ownCall && this.#forwardOnStream(request, leaderId, onFailure)) return;
     const address = this.#addressOf(leaderId);
     if (address === undefined) onFailure(notSent());
-    else this.#forwardAsCall(endpointsOf(address), write, leaderId, onFailure);
+    else this.#forwardAsCall(endpointsOf(address), request, leaderId, onFailure);
   }
 
   /**
@@ -87,17 +92,17 @@ export class Forwarder {
    */
   #forwardAsCall(
     [endpoint, ...others]: string[],
-    write: ServedWrite,
+    request: Rpc,
     leaderId: NodeId,
     onFailure: OnFailure,
   ): void {
     if (endpoint === undefined) return onFailure(notSent());
     const connection = this.#connectionTo(leaderId, endpoint);
-    if (connection === null) return this.#forwardAsCall(others, write, leaderId, onFailure);
+    if (connection === null) return this.#forwardAsCall(others, request, leaderId, onFailure);
     connection.whenReady((isReady) => {
-      if (write.request.over) return;
-      if (isReady) this.#send(connection, write, leaderId, onFailure);
-      else this.#forwardAsCall(others, write, leaderId, onFailure);
+      if (request.over) return;
+      if (isReady) this.#send(connection, request, leaderId, onFailure);
+      else this.#forwardAsCall(others, request, leaderId, onFailure);
     });
   }
 
@@ -117,16 +122,12 @@ export class Forwarder {
   }
 
   /** Forwards a write on the existing peer stream. Returns false if it could not be sent. */
-  #forwardOnStream(
-    { request, method, message }: ServedWrite,
-    leaderId: NodeId,
-    onFailure: OnFailure,
-  ): boolean {
+  #forwardOnStream(request: Rpc, leaderId: NodeId, onFailure: OnFailure): boolean {
     const { sendToPeer, isCut } = this.#host;
     if (sendToPeer === undefined) return false;
     const forwarded = {
-      method: pathOf(method),
-      message: encodeRequest(method.input, message),
+      method: pathOf(request.method),
+      message: encodeRequest(request.method.input, request.call.request as Message),
       patienceMs: remainingMsOf(request),
       headers: request.forwardingHeaders(),
     };
@@ -146,12 +147,7 @@ export class Forwarder {
     return sent;
   }
 
-  #send(
-    connection: PeerConnection,
-    { request, method, message }: ServedWrite,
-    leaderId: NodeId,
-    onFailure: OnFailure,
-  ): void {
+  #send(connection: PeerConnection, request: Rpc, leaderId: NodeId, onFailure: OnFailure): void {
     const headers: Record<string, string> = { [FORWARDED_HEADER]: String(this.#host.nodeId) };
     for (const { name, value } of request.forwardingHeaders()) headers[name] = value;
     const leftMs = remainingMsOf(request);
@@ -161,8 +157,8 @@ export class Forwarder {
     if (mayFreeze) headers[TIMEOUT_HEADER] = String(leftMs);
     request.forwarded(leaderId);
     const call = {
-      path: pathOf(method),
-      message: encodeRequest(method.input, message),
+      path: pathOf(request.method),
+      message: encodeRequest(request.method.input, request.call.request as Message),
       headers,
       timeoutMs: mayFreeze ? undefined : leftMs,
     };

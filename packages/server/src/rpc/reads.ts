@@ -5,12 +5,12 @@ import type { DescMethodUnary } from "@bufbuild/protobuf";
 import type { GuardedRequest } from "@raftarium/kv";
 import type { Steps } from "@raftarium/node";
 import type { Chunks, StatusError, Call, Respond } from "@raftarium/grpc";
-import { Request, type Requests } from "./request.ts";
-import type { Writes } from "./writes.ts";
+import { Rpc, type RpcTracker } from "./request.ts";
+import type { WritePath } from "./writes.ts";
 
 type ReadResult<Response> = Response | Chunks | StatusError | Promise<Response>;
 
-export interface Read<Response> {
+export interface ReadOperation<Response> {
   readonly method: DescMethodUnary;
   /** The permission that the caller needs when the read executes, or null if it needs none. */
   readonly permission: GuardedRequest | null;
@@ -26,17 +26,17 @@ export interface Read<Response> {
   execute(): ReadResult<Response> | Steps<ReadResult<Response>>;
 }
 
-export class Reads {
-  readonly #requests: Requests;
-  readonly #writes: Pick<Writes, "dispatcher" | "acknowledged">;
+export class ReadPath {
+  readonly #requests: RpcTracker;
+  readonly #writes: Pick<WritePath, "dispatcher" | "acknowledged">;
 
-  constructor(requests: Requests, writes: Pick<Writes, "dispatcher" | "acknowledged">) {
+  constructor(requests: RpcTracker, writes: Pick<WritePath, "dispatcher" | "acknowledged">) {
     this.#requests = requests;
     this.#writes = writes;
   }
 
-  read<O>(read: Read<O>, call: Call, done: Respond<O>): void {
-    const request = new Request(this.#requests, read.method, call, done);
+  read<O>(read: ReadOperation<O>, call: Call, done: Respond<O>): void {
+    const request = new Rpc(this.#requests, read.method, call, done);
     request.start(() => {
       const { serializable } = read;
       const facts = { description: read.describe(), write: false, serializable };
@@ -54,7 +54,7 @@ export class Reads {
    * Executes a read once backpressure allows it. A delay is harmless, because the read then sees
    * newer state.
    */
-  #execute<O>(read: Read<O>, request: Request): void {
+  #execute<O>(read: ReadOperation<O>, request: Rpc): void {
     if (request.over) return;
     request.whenWritable(() => {
       this.#requests.longReads.read(

@@ -2,19 +2,17 @@
  * Adapts the node's request tracking to gRPC calls, and adds auth, backpressure and incremental
  * responses.
  */
-import type { DescMethodUnary, Message } from "@bufbuild/protobuf";
+import type { DescMethodUnary } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { RESPONSE_BYTES_MAX, type GuardedRequest, type Principal } from "@raftarium/kv";
 import {
   LongReads,
   OpenRequest,
-  OpenRequests,
+  RequestTracker,
   CooperativeScheduler,
   isSteps,
 } from "@raftarium/node";
 import type {
-  RequestDispatcher,
-  Write,
   IndeterminateReason,
   FailureReason,
   NodeId,
@@ -52,7 +50,8 @@ import { Backpressure } from "./backpressure.ts";
 /** The interval at which open requests are checked for timeouts. */
 const SWEEP_INTERVAL_MS = 100;
 
-export class Requests extends OpenRequests<StatusError> {
+/** The open RPCs of a node, and the resources that they share. */
+export class RpcTracker extends RequestTracker<StatusError> {
   declare readonly host: ServiceHost;
   readonly backpressure: Backpressure;
   readonly scheduler = new CooperativeScheduler({
@@ -76,7 +75,7 @@ export class Requests extends OpenRequests<StatusError> {
     this.backpressure = new Backpressure(host.backpressureLimits);
   }
 
-  override add(request: Request): void {
+  override add(request: Rpc): void {
     super.add(request);
     this.#sweepSoon();
   }
@@ -135,65 +134,65 @@ function metadataOf(call: Call): RequestMetadata {
 
 /** A call from the node's own process. It can tell whether its request may have taken effect. */
 export interface TrackingCall extends Call {
-  track(request: Request): void;
+  track(request: Rpc): void;
 }
 
 /** A unary call from a client, from its arrival until its response. */
-export class Request extends OpenRequest<StatusError> {
-  declare readonly requests: Requests;
-  readonly #method: DescMethodUnary;
-  readonly #call: Call;
+export class Rpc extends OpenRequest<StatusError> {
+  declare readonly requests: RpcTracker;
+  readonly method: DescMethodUnary;
+  readonly call: Call;
   readonly #done: Respond<never>;
   #isBackpressured = false;
 
-  constructor(requests: Requests, method: DescMethodUnary, call: Call, done: Respond<never>) {
+  constructor(requests: RpcTracker, method: DescMethodUnary, call: Call, done: Respond<never>) {
     super(requests, metadataOf(call));
-    this.#method = method;
-    this.#call = call;
+    this.method = method;
+    this.call = call;
     this.#done = done;
     (call as Partial<TrackingCall>).track?.(this);
   }
 
   /** Identifies the client's connection. */
   get client(): string {
-    return this.#call.caller.peer;
+    return this.call.caller.peer;
   }
 
   get over(): boolean {
-    return this.finished || this.#call.cancelled;
+    return this.finished || this.call.cancelled;
   }
 
   protected override describeClient(): ClientView | undefined {
-    const client = clientOf(this.#call);
+    const client = clientOf(this.call);
     return client.agent === PLAYGROUND_AGENT ? undefined : client;
   }
 
   /** The caller's principal, or an error if its credentials are invalid. */
   get principal(): Principal | StatusError {
-    return this.requests.authenticator.authenticate(this.#call);
+    return this.requests.authenticator.authenticate(this.call);
   }
 
   /**
    * Returns the error to fail the request with, or null if the caller currently has the permission.
    */
   authorize(operation: GuardedRequest): StatusError | null {
-    return this.requests.authenticator.authorize(this.#call, operation);
+    return this.requests.authenticator.authorize(this.call, operation);
   }
 
   /** Returns the headers to send with the request when it is forwarded. */
   forwardingHeaders(): Header[] {
     const headers: Header[] = [];
-    const token = this.requests.authenticator.forwardingToken(this.#call);
+    const token = this.requests.authenticator.forwardingToken(this.call);
     if (token !== undefined) headers.push({ name: TOKEN_HEADER, value: token });
     if (this.observedId !== null) headers.push({ name: REQUEST_ID_HEADER, value: this.observedId });
     for (const name of [MEMBER_ID_HEADER, ...SESSION_HEADERS]) {
-      const value = this.#call.caller.header(name);
+      const value = this.call.caller.header(name);
       if (value !== undefined) headers.push({ name, value });
     }
     // Forward the client's identity so that the leader can show who owns a lease. KV calls skip
     // this, because they are the hot path.
-    if (this.#method.parent !== KV) {
-      headers.push({ name: CLIENT_HEADER, value: formatClientHeader(clientOf(this.#call)) });
+    if (this.method.parent !== KV) {
+      headers.push({ name: CLIENT_HEADER, value: formatClientHeader(clientOf(this.call)) });
     }
     return headers;
   }
@@ -211,7 +210,7 @@ export class Request extends OpenRequest<StatusError> {
       }
       proceed();
     };
-    if (backpressure.whenWritable(this.#call, () => this.over, resume)) return;
+    if (backpressure.whenWritable(this.call, () => this.over, resume)) return;
     this.#isBackpressured = true;
     this.deadlineMs = Infinity;
   }
@@ -219,7 +218,7 @@ export class Request extends OpenRequest<StatusError> {
   override expire(reason: "timed-out" | "stopped"): void {
     if (this.inFlight || !this.#isBackpressured || reason === "stopped")
       return super.expire(reason);
-    const text = this.requests.backpressure.reason(this.#call);
+    const text = this.requests.backpressure.reason(this.call);
     this.fail(failed(Status.RESOURCE_EXHAUSTED, text));
   }
 
@@ -253,7 +252,7 @@ export class Request extends OpenRequest<StatusError> {
       bytes =
         response instanceof Chunks
           ? response
-          : encodeResponse(this.#method.output, response as Record<string, unknown>);
+          : encodeResponse(this.method.output, response as Record<string, unknown>);
     } catch (error) {
       const text = `cannot send the response: ${toStatusError(error).details}`;
       this.fail(this.inFlight ? unknown(text, Status.INTERNAL) : failed(Status.INTERNAL, text));
@@ -268,8 +267,8 @@ export class Request extends OpenRequest<StatusError> {
       return;
     }
     const { backpressure } = this.requests;
-    if (!backpressure.add(this.#call, bytes.length)) {
-      const text = backpressure.reason(this.#call);
+    if (!backpressure.add(this.call, bytes.length)) {
+      const text = backpressure.reason(this.call);
       const code = Status.RESOURCE_EXHAUSTED;
       this.fail(
         this.inFlight ? unknown(`${text}; the write took effect`, code) : failed(code, text),
@@ -289,15 +288,6 @@ export class Request extends OpenRequest<StatusError> {
 
   #ended(code: string): void {
     const { requestEnded } = this.requests.host;
-    requestEnded?.(this.#method.name, code, (performance.now() - this.startedMs) / 1000, this);
+    requestEnded?.(this.method.name, code, (performance.now() - this.startedMs) / 1000, this);
   }
 }
-
-/** A write that arrived as a gRPC call, with the original message for forwarding. */
-export interface ServedWrite extends Write<StatusError> {
-  readonly request: Request;
-  readonly method: DescMethodUnary;
-  readonly message: Message;
-}
-
-export type ServedAttempts = RequestDispatcher<ServedWrite, StatusError>;

@@ -1,172 +1,210 @@
 /**
- * The write path: a write is proposed locally on the leader, and forwarded to the leader otherwise.
+ * The write path. A write is validated, authenticated, admitted, encoded, dispatched and responded
+ * to, in that order. A follower stops after the second step, and forwards the client's request to
+ * the leader, which takes it through all steps.
  */
-import type {
-  DescMessage,
-  DescMethodUnary,
-  MessageInitShape,
-  MessageShape,
-} from "@bufbuild/protobuf";
+import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
-import { ERRORS, type GuardedRequest, type Principal } from "@raftarium/kv";
+import { ERRORS, type Principal } from "@raftarium/kv";
 import {
   RequestDispatcher,
   RETRY_MS,
+  confirmLeadership,
   isSessionNotice,
   loggedCommand,
   ownedBy,
 } from "@raftarium/node";
-import type { LogIndex, NodeApi, NodeId, ProposalOutcome, Steps, Term } from "@raftarium/node";
-import type { CommandIntent } from "@raftarium/observer";
+import type {
+  LogIndex,
+  NodeApi,
+  NodeId,
+  ProposalOutcome,
+  RequestDescription,
+  RoutedWrite,
+  SessionPosition,
+  Steps,
+  Term,
+} from "@raftarium/node";
 import { StatusError, type Chunks, type Call, type Respond } from "@raftarium/grpc";
+import { Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
+import { MembershipService, StateMachineService } from "@raftarium/protocol/machine";
 import { AcknowledgedWrites } from "./acknowledged-writes.ts";
-import { failed, failureOf, kvFailure, exclusionErrorOf } from "../base/errors.ts";
+import { failed, kvFailure, exclusionErrorOf } from "../base/errors.ts";
 import { Forwarder } from "./forwarding.ts";
 import { sessionPositionOf, sessionErrorOf } from "./session-headers.ts";
-import { Request, type Requests, type ServedAttempts, type ServedWrite } from "./request.ts";
+import { Rpc, type RpcTracker } from "./request.ts";
 
-type OnOutcome<Result> = (outcome: ProposalOutcome<Result>) => void;
-type OnAccepted = (index: LogIndex, term: Term) => void;
+/** The result of a write, and the log entry that produced it. */
+export interface WriteResult<Result> {
+  readonly result: Result;
+  readonly index: LogIndex;
+  readonly term: Term;
+}
 
-/** Defines how one kind of write is proposed, described and responded to. */
-export interface WriteKind<I extends DescMessage, O extends DescMessage, Result = unknown> {
-  readonly method: DescMethodUnary<I, O>;
+/** An error, a function that releases what the write has reserved, or null if it reserved nothing. */
+export type Admission = StatusError | (() => void) | null;
+
+/** What the leader does for a write. */
+export type LeaderAction =
+  /** Proposes a command for the state machine, or one that opens or closes a session. */
+  | { readonly kind: "command" | "session-command"; encode(): Uint8Array }
+  /** Confirms its leadership and appends nothing, so the request is idempotent. */
+  | { readonly kind: "leader-read" }
+  /** Changes the membership. `propose` either fails the RPC or calls `done`. */
+  | {
+      readonly kind: "membership";
+      propose(rpc: Rpc, done: (outcome: ProposalOutcome<unknown>) => void): void;
+    };
+
+/** One write, as its service defines it after checking the request's fields. */
+export type WriteOperation<O extends DescMessage, Result = unknown> = LeaderAction & {
+  readonly method: DescMethodUnary<DescMessage, O>;
+  /** True if the response may be large because it contains stored data. */
+  readonly mayHaveLargeResponse?: boolean;
+  /** Describes the write for observers. */
+  describe(): Pick<RequestDescription, "description" | "intent">;
+  /** Decides, before each proposal, whether the write may be proposed at the moment. */
+  admit?(): Admission;
   /**
-   * Overrides the default behavior of proposing the command to Raft. `hasEnded` returns true once
-   * the request is abandoned.
-   */
-  propose?(done: OnOutcome<Result>, onAccepted: OnAccepted, hasEnded: () => boolean): void;
-  /** True if the request appends nothing to the log and may be sent again after an unknown outcome. */
-  readonly isIdempotent?: true;
-  /**
-   * True if the commands open or close sessions. By default, commands are for the state machine.
-   */
-  readonly isForSessions?: true;
-  /** True if the write may be sent in a session, for deduplication. */
-  readonly takesSession?: true;
-  /**
-   * Returns the permission to check before responding. By default, permissions are checked only
-   * when the command is applied.
-   */
-  permission?(message: MessageShape<I>): GuardedRequest;
-  /** Returns an error if the write must not be proposed at the moment, and null otherwise. */
-  precheck?(message: MessageShape<I>): StatusError | null;
-  /**
-   * Runs after `precheck`, for a write that holds a resource until its outcome. Returns an error, or
-   * a callback that wraps `done`.
-   */
-  admit?(call: Call<MessageShape<I>>, done: OnOutcome<unknown>): OnOutcome<unknown> | StatusError;
-  describe(command: Uint8Array): string;
-  /**
-   * Returns the command's intended effect on keys, for observers. Omitted if there is none or it is
-   * unknown.
-   */
-  intent?(command: Uint8Array): CommandIntent | undefined;
-  /**
-   * Returns true if the response may be large because it contains stored data. Defaults to false.
-   */
-  mayHaveLargeResponse?(request: MessageShape<I>): boolean;
-  /**
-   * Forwards the write as a separate gRPC call. By default it uses the peer stream, which closes
-   * when either node leaves the cluster.
-   */
-  readonly ownCall?: true;
-  /**
-   * Returns the error for a proposal that the core rejects as invalid. Defaults to a generic error.
-   */
-  invalidError?(): StatusError;
-  /**
-   * Builds the response or the error from the state machine's result, incrementally if it may be
-   * large.
+   * Builds the response, incrementally if it may be large.
    *
    * @param contactedId the node that the client contacted, or null for this node
    */
   toResponse(
-    result: Result,
-    index: LogIndex,
-    term: Term,
+    applied: WriteResult<Result>,
     contactedId: NodeId | null,
-  ): MessageInitShape<O> | StatusError | Steps<Chunks>;
+  ): MessageInitShape<O> | StatusError | Steps<Chunks> | Promise<MessageInitShape<O>>;
+};
+
+/** The services whose writes may be sent in a session, for deduplication. */
+const SERVICES_WITH_SESSIONS = new Set<object>([KV, StateMachineService]);
+/**
+ * The services whose writes are forwarded as separate gRPC calls. The peer stream closes when either
+ * node leaves the cluster, and older versions do not serve alarms on it.
+ */
+const SERVICES_WITH_OWN_CALLS = new Set<object>([Cluster, MembershipService, Maintenance]);
+
+/** A write between authentication and its response. */
+interface PendingWrite extends RoutedWrite<StatusError, Rpc> {
+  readonly operation: WriteOperation<DescMessage>;
+  readonly principal: Principal;
+  readonly position: SessionPosition | null;
 }
 
-type WriteApi = Pick<
+type ProposingNode = Pick<
   NodeApi<unknown>,
   "addressOf" | "basicStatus" | "configuration" | "follow" | "propose" | "read" | "status"
 >;
 
-export class Writes {
-  readonly #requests: Requests;
-  readonly #propose: WriteApi["propose"];
+export class WritePath {
+  readonly #requests: RpcTracker;
+  readonly #node: ProposingNode;
+  readonly #proposer: Pick<ProposingNode, "propose">;
   readonly #forwarder: Forwarder;
-  readonly dispatcher: ServedAttempts;
+  readonly dispatcher: RequestDispatcher<PendingWrite, StatusError>;
   readonly acknowledged: AcknowledgedWrites;
 
-  constructor(requests: Requests, node: WriteApi, propose?: WriteApi["propose"]) {
+  /** @param propose replaces the node's own `propose` */
+  constructor(requests: RpcTracker, node: ProposingNode, propose?: ProposingNode["propose"]) {
     this.#requests = requests;
-    this.#propose =
-      propose ?? ((command, done, onAccepted) => node.propose(command, done, onAccepted));
+    this.#node = node;
+    this.#proposer = propose === undefined ? node : { propose };
     this.acknowledged = new AcknowledgedWrites(node, requests.host.requestTimeoutMs);
-    const forwarder = new Forwarder(
+    this.#forwarder = new Forwarder(
       requests.host,
       // A removed member's address is the empty string.
       (nodeId) => node.addressOf(nodeId) || undefined,
       (index) => this.acknowledged.record(index),
     );
-    this.#forwarder = forwarder;
     this.dispatcher = new RequestDispatcher(node, {
       later: (task) => void setTimeout(task, RETRY_MS),
-      forward: (write, leaderId, ended) => forwarder.forward(write, leaderId, ended),
+      forward: (write, leaderId, ended) => this.#forwarder.forward(write, leaderId, ended),
       exclusion: () => exclusionErrorOf(node),
     });
   }
 
-  /**
-   * Executes a write. If another node is the leader, the call's original request is forwarded to
-   * it.
-   *
-   * @param command the command, or a function that encodes it, which spares a follower that work
-   */
-  write<I extends DescMessage, O extends DescMessage>(
-    kind: WriteKind<I, O>,
-    command: Uint8Array | (() => Uint8Array),
-    call: Call<MessageShape<I>>,
+  write<O extends DescMessage, Result>(
+    operation: WriteOperation<O, Result>,
+    call: Call,
     done: Respond<MessageInitShape<O>>,
   ): void {
-    const request = new Request(this.#requests, kind.method, call, done);
-    let encoded = command;
-    const encode = (): Uint8Array =>
-      (encoded = typeof encoded === "function" ? encoded() : encoded);
-    request.start(() => {
-      const intent = kind.intent?.(encode());
-      const description = { description: kind.describe(encode()), write: true };
-      return intent === undefined ? description : { ...description, intent };
-    });
-    if (request.finished) return;
-    const source = request.forwardedBy;
+    const { method, kind, mayHaveLargeResponse = false } = operation;
+    const rpc = new Rpc(this.#requests, method, call, done);
+    rpc.start(() => ({ ...operation.describe(), write: true }));
+    if (rpc.finished) return;
     // If an injected fault has cut the link from the forwarding node, drop the request without
     // responding.
-    if (source !== null && this.#requests.host.isCut?.(source) === true) return;
+    if (rpc.forwardedBy !== null && this.#requests.host.isCut?.(rpc.forwardedBy) === true) return;
+
+    // 1. Validate.
     const position = sessionPositionOf(call.caller);
-    if (position instanceof StatusError) return request.fail(position);
-    if (position !== null && kind.takesSession !== true) {
-      const text = `${kind.method.name}: expected no session, got ${position.session}`;
-      return request.fail(failed(Status.INVALID_ARGUMENT, text));
+    if (position instanceof StatusError) return rpc.fail(position);
+    if (position !== null && !SERVICES_WITH_SESSIONS.has(method.parent)) {
+      const text = `${method.name}: expected no session, got ${position.session}`;
+      return rpc.fail(failed(Status.INVALID_ARGUMENT, text));
     }
-    const { principal } = request;
-    if (principal instanceof StatusError) return request.fail(principal);
-    const usesSession = kind.isForSessions === true || position !== null;
-    const owner = usesSession && typeof principal === "object" ? principal.name : "";
-    const toLogged = (): Uint8Array => {
-      const signed =
-        kind.isForSessions === true
-          ? encode()
-          : this.#requests.authenticator.attachPrincipal(principal, encode());
-      return ownedBy(owner, kind.takesSession === true ? loggedCommand(signed, position) : signed);
+
+    // 2. Authenticate. Permissions are checked when the command is applied.
+    const { principal } = rpc;
+    if (principal instanceof StatusError) return rpc.fail(principal);
+
+    const write: PendingWrite = {
+      request: rpc,
+      operation,
+      principal,
+      position,
+      // On the peer stream, a large response would delay Raft's messages.
+      ownCall: mayHaveLargeResponse || SERVICES_WITH_OWN_CALLS.has(method.parent),
+      isIdempotent: kind === "leader-read",
+      attempt: () => this.#attempt(write),
     };
-    const isLarge = kind.mayHaveLargeResponse?.(call.request) === true;
-    const write = this.#writeOf(kind, toLogged, call, request, isLarge, principal);
-    if (isLarge) request.whenWritable(() => this.dispatcher.write(write));
-    else this.dispatcher.write(write);
+    if (mayHaveLargeResponse) rpc.whenWritable(() => this.#attempt(write));
+    else this.#attempt(write);
+  }
+
+  /** Runs the leader's steps. They are repeated if an attempt cannot have taken effect. */
+  #attempt(write: PendingWrite): void {
+    if (this.dispatcher.forwardToLeader(write)) return;
+    const { request: rpc, operation } = write;
+
+    // 3. Admit.
+    const release = operation.admit?.() ?? null;
+    if (release instanceof StatusError) return rpc.fail(release);
+
+    // 4. Encode.
+    const command = "encode" in operation ? this.#toLogged(write, operation.encode()) : null;
+
+    // 5. Dispatch.
+    const done = (outcome: ProposalOutcome<unknown>): void => {
+      release?.();
+      if (outcome.kind === "applied") this.#respond(write, outcome);
+      else this.dispatcher.retryOrFail(write, outcome);
+    };
+    if (command !== null) {
+      this.#proposer.propose(command, done, (index, term) => rpc.proposed(index, term));
+    } else if (operation.kind === "membership") operation.propose(rpc, done);
+    else confirmLeadership(this.#node, done);
+  }
+
+  // 6. Respond.
+  #respond({ request: rpc, operation, principal }: PendingWrite, applied: WriteResult<unknown>) {
+    const { result, index } = applied;
+    if (belongsToOtherUser(result, principal)) return rpc.fail(kvFailure(ERRORS.permissionDenied));
+    if (rpc.forwardedBy !== null && operation.kind !== "leader-read") rpc.call.setLogIndex?.(index);
+    rpc.respond(
+      operation.kind === "command" && isSessionNotice(result)
+        ? sessionErrorOf(result)
+        : operation.toResponse(applied, rpc.forwardedBy),
+    );
+  }
+
+  /** Prefixes a command with its principal and its position in a session. */
+  #toLogged({ operation, principal, position }: PendingWrite, command: Uint8Array): Uint8Array {
+    const user = typeof principal === "object" ? principal.name : "";
+    if (operation.kind === "session-command") return ownedBy(user, command);
+    const signed = this.#requests.authenticator.attachPrincipal(principal, command);
+    if (!SERVICES_WITH_SESSIONS.has(operation.method.parent)) return signed;
+    return ownedBy(position === null ? "" : user, loggedCommand(signed, position));
   }
 
   unreachable(nodeId: NodeId): void {
@@ -176,50 +214,6 @@ export class Writes {
   close(): void {
     this.#forwarder.close();
     this.acknowledged.close();
-  }
-
-  #writeOf<I extends DescMessage, O extends DescMessage>(
-    kind: WriteKind<I, O>,
-    toLogged: () => Uint8Array,
-    call: Call<MessageShape<I>>,
-    request: Request,
-    isLarge: boolean,
-    principal: Principal,
-  ): ServedWrite {
-    const message = call.request;
-    const isIdempotent = kind.isIdempotent === true;
-    const onAccepted: OnAccepted = (index, term) => request.proposed(index, term);
-    return {
-      request,
-      method: kind.method,
-      message,
-      isIdempotent,
-      // Forward the request as a separate gRPC call if its response may be large, because on the
-      // peer stream that response would delay Raft's messages.
-      ownCall: kind.ownCall ?? isLarge,
-      propose: (done) => {
-        const admitted = kind.precheck?.(message) ?? kind.admit?.(call, done) ?? done;
-        if (admitted instanceof StatusError) request.fail(admitted);
-        else if (kind.propose === undefined) this.#propose(toLogged(), admitted, onAccepted);
-        else kind.propose(admitted, onAccepted, () => request.over);
-      },
-      respondApplied({ result, index, term }) {
-        const required = kind.permission?.(message);
-        const refused = belongsToOtherUser(result, principal)
-          ? kvFailure(ERRORS.permissionDenied)
-          : required === undefined
-            ? null
-            : request.authorize(required);
-        if (refused !== null) return request.fail(refused);
-        const response =
-          kind.takesSession === true && isSessionNotice(result)
-            ? sessionErrorOf(result)
-            : kind.toResponse(result, index, term, request.forwardedBy);
-        if (request.forwardedBy !== null && !isIdempotent) call.setLogIndex?.(index);
-        request.respond(response);
-      },
-      invalid: () => kind.invalidError?.() ?? failureOf("invalid"),
-    };
   }
 }
 

@@ -5,7 +5,7 @@
  */
 import { status as Status } from "@grpc/grpc-js";
 import { ALARM_TYPES, encodeCommand, type Alarm, type KvResult } from "@raftarium/kv";
-import { confirmLeadership, type NodeId, type RaftStatus } from "@raftarium/node";
+import type { NodeId, RaftStatus } from "@raftarium/node";
 import {
   AlarmRequest_AlarmAction as Action,
   AlarmType,
@@ -17,19 +17,18 @@ import { headerToWire } from "@raftarium/protocol/kv";
 import { failed, kvFailure } from "../base/errors.ts";
 import type { Hosted, ServiceHost } from "../rpc/host.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
-import type { WriteKind, Writes } from "../rpc/writes.ts";
+import type { WriteOperation, WritePath } from "../rpc/writes.ts";
 import type { StorageQuota } from "./quota.ts";
 
 const { alarm: method } = Maintenance.method;
-const NO_COMMAND = new Uint8Array(0);
 
-type AlarmKind<Result> = WriteKind<typeof method.input, typeof method.output, Result>;
+type AlarmOperation<Result> = WriteOperation<typeof method.output, Result>;
 
 export interface AlarmParts {
   readonly host: ServiceHost;
   readonly hosted: Hosted;
   readonly headers: ResponseHeaders;
-  readonly writes: Writes;
+  readonly writes: WritePath;
   /** Null for a custom state machine, which has no quota and no replicated alarms. */
   readonly quota: StorageQuota | null;
 }
@@ -52,25 +51,21 @@ export function alarmHandler(parts: AlarmParts): ServiceHandlers<typeof Maintena
     }
     const type = ALARM_TYPES[alarm - 1];
     if (action === Action.GET || type === undefined || quota === null || hosted.kind !== "kv")
-      return writes.write(listKind(parts, call.request), NO_COMMAND, call, done);
+      return writes.write(listAlarms(parts, call.request), call, done);
     const change = action === Action.ACTIVATE ? "activate" : "deactivate";
     const command = encodeCommand({ kind: "alarm", action: change, type, memberId });
-    writes.write(changeKind(parts, quota, call.request), command, call, done);
+    writes.write(changeAlarm(parts, quota, call.request, command), call, done);
   };
 }
 
 /** Defines a request that changes no alarm. The leader serves it, because only it knows all disks. */
-function listKind(parts: AlarmParts, request: AlarmRequest): AlarmKind<null> {
+function listAlarms(parts: AlarmParts, request: AlarmRequest): AlarmOperation<null> {
   const { host, hosted, headers } = parts;
   const { action, alarm } = request;
   return {
     method,
-    describe: () => "list the alarms",
-    isIdempotent: true,
-    propose: (outcome) => confirmLeadership(hosted.node, outcome),
-    // Forward this as a separate gRPC call, because older versions do not serve this method on the
-    // peer stream.
-    ownCall: true,
+    kind: "leader-read",
+    describe: () => ({ description: "list the alarms" }),
     toResponse() {
       const active = action === Action.GET ? activeAlarms(host, hosted, hosted.node.status()) : [];
       // As in etcd, the request's member id does not filter the list.
@@ -85,30 +80,32 @@ function listKind(parts: AlarmParts, request: AlarmRequest): AlarmKind<null> {
   };
 }
 
-function changeKind(
+function changeAlarm(
   parts: AlarmParts,
   quota: StorageQuota,
   request: AlarmRequest,
-): AlarmKind<KvResult> {
+  command: Uint8Array,
+): AlarmOperation<KvResult> {
   const { action, alarm, memberID } = request;
   const isRaised = action === Action.ACTIVATE;
   return {
     method,
-    describe: (command) => parts.hosted.machine.describe(command),
-    ownCall: true,
-    precheck() {
+    kind: "command",
+    encode: () => command,
+    describe: () => ({ description: parts.hosted.machine.describe(command) }),
+    admit() {
       if (parts.hosted.node.basicStatus().role !== "leader") return null;
       return isRaised ? quota.checkSupport() : fullDiskError(parts, request);
     },
-    // A put that follows the disarm should find the space that a compaction before it has freed.
-    admit: (_call, done) => (outcome) =>
-      isRaised ? done(outcome) : quota.whenReclaimed(() => done(outcome)),
-    toResponse(result, _index, term, contactedId) {
+    toResponse({ result, term }, contactedId) {
       if (!result.ok) return kvFailure(result);
       const { response } = result;
       const header = headerToWire(response.revision, parts.headers.inTerm(term, contactedId));
       const isListed = isRaised || (response.kind === "alarm" && response.wasActive);
-      return { header, alarms: isListed ? [{ memberID, alarm }] : [] };
+      const message = { header, alarms: isListed ? [{ memberID, alarm }] : [] };
+      if (isRaised) return message;
+      // A put that follows the disarm should find the space that a compaction before it has freed.
+      return new Promise((resolve) => quota.whenReclaimed(() => resolve(message)));
     },
   };
 }

@@ -36,9 +36,9 @@ import { InnerCall } from "../rpc/inner-call.ts";
 import type { KvServiceParts } from "./kv.ts";
 import { checkLeaseSupport } from "./lease.ts";
 import { unimplementedService } from "./unimplemented.ts";
-import { Request } from "../rpc/request.ts";
+import { Rpc } from "../rpc/request.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
-import type { WriteKind } from "../rpc/writes.ts";
+import type { WriteOperation } from "../rpc/writes.ts";
 
 const NOT_ENABLED = failed(Status.FAILED_PRECONDITION, "etcdserver: authentication is not enabled");
 const WRONG_PASSWORD = failed(
@@ -125,17 +125,19 @@ export class AuthService {
 
   #change(name: WriteMethod): UnaryHandler<never, object> {
     const { hosted, host, headers, writes } = this.#parts;
-    const kind: WriteKind<DescMessage, DescMessage, KvResult> = {
+    const operationOf = (command: Uint8Array): WriteOperation<DescMessage, KvResult> => ({
       method: Auth.method[name],
-      describe: (command) => hosted.machine.describe(command),
-      precheck: () => checkLeaseSupport(hosted, host),
-      toResponse(result, _index, term, contactedId) {
+      kind: "command",
+      encode: () => command,
+      describe: () => ({ description: hosted.machine.describe(command) }),
+      admit: () => checkLeaseSupport(hosted, host),
+      toResponse({ result, term }, contactedId) {
         if (!result.ok) return kvFailure(result);
         return {
           header: headerToWire(result.response.revision, headers.inTerm(term, contactedId)),
         };
       },
-    };
+    });
     const commandOf = COMMANDS[name] as (
       request: never,
     ) => ReturnType<(typeof COMMANDS)[WriteMethod]>;
@@ -145,7 +147,7 @@ export class AuthService {
       if (isTooLarge) return done(kvFailure(ERRORS.requestTooLarge));
       const isFull = this.#users.byteCount + command.length > AUTH_STORE_BYTES_MAX;
       if (isFull && ADDING_METHODS.has(name)) return done(AUTH_STORE_FULL);
-      writes.write(kind, command, call, done);
+      writes.write(operationOf(command), call, done);
     };
   }
 
@@ -183,7 +185,7 @@ export class AuthService {
   #authenticate(): Implementation["authenticate"] {
     const { requests, writes } = this.#parts;
     return (call, done) => {
-      const request = new Request(requests, Auth.method.authenticate, call, done);
+      const request = new Rpc(requests, Auth.method.authenticate, call, done);
       request.start(() => ({ description: "log in", write: false, serializable: false }));
       if (request.finished) return;
       // Only the client's deadline applies. etcd's Go client ends its watches when a login fails,

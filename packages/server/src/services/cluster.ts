@@ -24,8 +24,8 @@ import {
   type PlannedChange,
 } from "./member-change.ts";
 import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
-import type { Reads } from "../rpc/reads.ts";
-import type { Writes } from "../rpc/writes.ts";
+import type { ReadPath } from "../rpc/reads.ts";
+import type { WritePath } from "../rpc/writes.ts";
 
 type Member = MessageInitShape<typeof MemberSchema>;
 type MemberHost = Pick<ServiceHost, "isSecure" | "clientUrlsOf">;
@@ -33,8 +33,8 @@ type MemberHost = Pick<ServiceHost, "isSecure" | "clientUrlsOf">;
 export function clusterService(
   node: MembershipApi,
   headers: ResponseHeaders,
-  reads: Reads,
-  writes: Writes,
+  reads: ReadPath,
+  writes: WritePath,
   host: MemberHost,
 ): ServiceHandlers<typeof Cluster> {
   // Responses about members carry no revision, as in etcd.

@@ -24,8 +24,9 @@ import type {
   TxnRequest as TxnOfRanges,
 } from "@raftarium/kv";
 import type { Chunks, StatusError, ServiceHandlers, Respond, Call } from "@raftarium/grpc";
+import type { NodeId } from "@raftarium/node";
 import { KV } from "@raftarium/protocol/etcd";
-import type { DeleteRangeRequest, TxnRequest } from "@raftarium/protocol/etcd";
+import type { TxnRequest } from "@raftarium/protocol/etcd";
 import type { Responder } from "@raftarium/protocol/kv";
 import {
   compactFromWire,
@@ -41,29 +42,28 @@ import { SEQUENCE_HEADER } from "@raftarium/protocol/headers";
 import { RangeResponseEncoder, encodeResponseIncrementally } from "@raftarium/protocol/kv-steps";
 import { failed, kvFailure } from "../base/errors.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
-import { checkLeaseSupport } from "./lease.ts";
+import { checkLeaseSupport, describeCommand } from "./lease.ts";
 import type { StorageQuota } from "./quota.ts";
 import { ResponseReservations } from "../rpc/response-reservations.ts";
 import { rangeStream } from "./range-stream.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
-import type { Reads } from "../rpc/reads.ts";
-import { Request, type Requests } from "../rpc/request.ts";
-import type { WriteKind, Writes } from "../rpc/writes.ts";
+import type { ReadPath } from "../rpc/reads.ts";
+import { Rpc, type RpcTracker } from "../rpc/request.ts";
+import type { Admission, WriteResult, WritePath } from "../rpc/writes.ts";
 
 export interface KvServiceParts {
   readonly hosted: HostedKv;
   readonly host: Pick<ServiceHost, "membersWithoutLeases">;
   readonly headers: ResponseHeaders;
-  readonly requests: Requests;
-  readonly reads: Reads;
-  readonly writes: Writes;
+  readonly requests: RpcTracker;
+  readonly reads: ReadPath;
+  readonly writes: WritePath;
   readonly quota: StorageQuota;
 }
 
 export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
   const { hosted, headers, requests, reads, writes } = parts;
   const { machine, limits } = hosted;
-  const { put, deleteRange, txn, compact } = writeKindsOf(parts);
   const reservations = new ResponseReservations(limits.responseBytesMax ?? Infinity);
 
   /**
@@ -78,7 +78,7 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
   ): request is Parsed => {
     const failure = "ok" in request ? request : validate(request, limits);
     if (failure === null) return true;
-    const refused = new Request(requests, method, call, done);
+    const refused = new Rpc(requests, method, call, done);
     refused.start(() => ({
       description: "ok" in request ? method.name : describeRequest(request),
       write: method !== KV.method.range,
@@ -106,26 +106,22 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
     put(call, done) {
       const request = putFromWire(call.request);
       if (!accepted(KV.method.put, request, call, done)) return;
-      const { key, value, prevKv, ignoreValue, ignoreLease, lease = 0n } = request;
-      const command = (): Uint8Array =>
-        lease === 0n
-          ? encodePut(key, value, prevKv, ignoreValue, ignoreLease)
-          : encodeCommand(request);
-      writes.write(put, command, call, done);
+      writes.write(new KvWrite(parts, KV.method.put, request, call, putToWire), call, done);
     },
     deleteRange(call, done) {
+      const { deleteRange: method } = KV.method;
       const request = deleteRangeFromWire(call.request);
-      if (accepted(KV.method.deleteRange, request, call, done))
-        writes.write(deleteRange, encodeCommand(request), call, done);
+      if (!accepted(method, request, call, done)) return;
+      const operation = new KvWrite(parts, method, request, call, encodeResponseIncrementally);
+      writes.write(operation, call, done);
     },
     txn(call, done) {
       const request = txnFromWire(call.request);
       if (!accepted(KV.method.txn, request, call, done)) return;
       if (!isReadOnly(request)) {
         const bytes = RESPONSE_COPIES_MAX * rangeBytesMaxOf(request, machine.stats().byteCount);
-        return reservations.run(bytes, call, done, (respond) =>
-          writes.write(txn, encodeCommand(request), call, respond),
-        );
+        const txn = new KvWrite(parts, KV.method.txn, request, call, encodeResponseIncrementally);
+        return reservations.run(bytes, call, done, (respond) => writes.write(txn, call, respond));
       }
       const execute = () => readTxnInSteps(parts, request);
       const describe = (): string => describeRequest(request);
@@ -135,47 +131,98 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
     },
     compact(call, done) {
       const request = compactFromWire(call.request);
-      if (accepted(KV.method.compact, request, call, done))
-        writes.write(compact, encodeCommand(request), call, done);
+      if (!accepted(KV.method.compact, request, call, done)) return;
+      writes.write(new KvWrite(parts, KV.method.compact, request, call, compactToWire), call, done);
     },
   };
   return handlers;
 }
 
-function writeKindsOf(parts: KvServiceParts) {
-  const { hosted, quota } = parts;
-  const { machine, limits } = hosted;
-  const put: WriteKind<typeof KV.method.put.input, typeof KV.method.put.output, KvResult> = {
-    ...writeKind(parts, KV.method.put, "put", putToWire),
-    mayHaveLargeResponse: ({ prevKv }) => prevKv,
-    precheck: ({ lease }) => (lease === 0n ? null : checkLeaseSupport(hosted, parts.host)),
-    admit: (call, done) => quota.admit(machine.costOf(putFromWire(call.request)), call, done),
-  };
-  const deleteRange = {
-    ...writeKind(parts, KV.method.deleteRange, "delete-range", encodeResponseIncrementally),
-    mayHaveLargeResponse: ({ prevKv }: DeleteRangeRequest) => prevKv,
-  };
-  const txn: WriteKind<typeof KV.method.txn.input, typeof KV.method.txn.output, KvResult> = {
-    ...writeKind(parts, KV.method.txn, "txn", encodeResponseIncrementally),
-    mayHaveLargeResponse: () => true,
-    precheck(request) {
-      const error = checkLeaseSupport(hosted, parts.host);
-      if (error === null || hasLease(request)) return error;
-      const parsed = txnFromWire(request);
-      return !("ok" in parsed) && putsDeletedKey(parsed) ? error : null;
-    },
-    admit(call, done) {
-      const request = txnFromWire(call.request);
-      if ("ok" in request) return kvFailure(request);
-      const mayBeLong = limits.txnOperationsMax > DEFAULT_LIMITS.txnOperationsMax;
-      const unsupported = mayBeLong ? quota.checkSupport() : null;
-      if (unsupported !== null && validate(request) === ERRORS.tooManyOperations)
-        return unsupported;
-      return quota.admit(machine.costOf(request), call, done);
-    },
-  };
-  const compact = writeKind(parts, KV.method.compact, "compact", compactToWire);
-  return { put, deleteRange, txn, compact };
+type KvCommand = Extract<Command, { readonly kind: "put" | "delete-range" | "txn" | "compact" }>;
+type ResponseTo<C extends KvCommand> = Extract<KvResponse, { readonly kind: C["kind"] }>;
+type ToWire<O extends DescMessage, C extends KvCommand> = (
+  response: ResponseTo<C>,
+  headerFields: Responder,
+) => MessageInitShape<O> | Steps<Chunks>;
+
+/** The `WriteOperation` of a valid put, delete, transaction or compaction. */
+class KvWrite<O extends DescMessage, C extends KvCommand> {
+  readonly kind = "command";
+  readonly method: DescMethodUnary<DescMessage, O>;
+  readonly mayHaveLargeResponse: boolean;
+  readonly #parts: KvServiceParts;
+  readonly #command: KvCommand;
+  readonly #call: Call;
+  readonly #toWire: ToWire<O, C>;
+
+  constructor(
+    parts: KvServiceParts,
+    method: DescMethodUnary<DescMessage, O>,
+    command: C,
+    call: Call,
+    toWire: ToWire<O, C>,
+  ) {
+    this.#parts = parts;
+    this.method = method;
+    this.#command = command;
+    this.#call = call;
+    this.#toWire = toWire;
+    this.mayHaveLargeResponse = command.kind === "txn" || ("prevKv" in command && command.prevKv);
+  }
+
+  describe() {
+    return describeCommand(this.#parts.hosted, this.encode());
+  }
+
+  admit(): Admission {
+    const command = this.#command;
+    if (command.kind !== "put" && command.kind !== "txn") return null;
+    const { hosted, quota } = this.#parts;
+    return (
+      checkSupport(this.#parts, command, this.#call) ??
+      quota.admit(hosted.machine.costOf(command), this.#call)
+    );
+  }
+
+  encode(): Uint8Array {
+    const command = this.#command;
+    if (command.kind !== "put" || (command.lease ?? 0n) !== 0n) return encodeCommand(command);
+    const { key, value, prevKv, ignoreValue, ignoreLease } = command;
+    return encodePut(key, value, prevKv, ignoreValue, ignoreLease);
+  }
+
+  toResponse({ result, term }: WriteResult<KvResult>, contactedId: NodeId | null) {
+    if (!result.ok) return kvFailure(result);
+    const { response } = result;
+    if (response.kind !== this.#command.kind) {
+      // The session returned the cached result of an earlier write with the same sequence number.
+      const text =
+        `${SEQUENCE_HEADER}: expected a unique number for each write of a session, got the number ` +
+        `of an earlier ${response.kind}`;
+      return failed(Status.INVALID_ARGUMENT, text);
+    }
+    return this.#toWire(response as ResponseTo<C>, this.#parts.headers.inTerm(term, contactedId));
+  }
+}
+
+/** Returns an error if some member may run a version that would apply the command differently. */
+function checkSupport(
+  { hosted, host, quota }: KvServiceParts,
+  command: Extract<KvCommand, { readonly kind: "put" | "txn" }>,
+  call: Call,
+): StatusError | null {
+  if (command.kind === "put") {
+    return (command.lease ?? 0n) === 0n ? null : checkLeaseSupport(hosted, host);
+  }
+  const error = checkLeaseSupport(hosted, host);
+  if (error !== null && (hasLease(call.request as TxnRequest) || putsDeletedKey(command))) {
+    return error;
+  }
+  const mayBeLong = hosted.limits.txnOperationsMax > DEFAULT_LIMITS.txnOperationsMax;
+  const unsupported = mayBeLong ? quota.checkSupport() : null;
+  return unsupported !== null && validate(command) === ERRORS.tooManyOperations
+    ? unsupported
+    : null;
 }
 
 /** The most memory that one pair takes in a response. A larger value is shared with the store. */
@@ -214,36 +261,6 @@ function* readTxnInSteps(
   return result.ok
     ? yield* encodeResponseIncrementally(result.response, headers.now())
     : kvFailure(result);
-}
-
-function writeKind<I extends DescMessage, O extends DescMessage, Kind extends KvResponse["kind"]>(
-  { hosted, headers }: KvServiceParts,
-  method: DescMethodUnary<I, O>,
-  kind: Kind,
-  toWire: (
-    response: Extract<KvResponse, { readonly kind: Kind }>,
-    headerFields: Responder,
-  ) => MessageInitShape<O> | Steps<Chunks>,
-): WriteKind<I, O, KvResult> {
-  return {
-    method,
-    takesSession: true,
-    describe: (command) => hosted.machine.describe(command),
-    intent: (command) => hosted.machine.intent(command),
-    toResponse: (result, _index, term, contactedId) =>
-      responseOf(result, (response) => {
-        if (response.kind !== kind) {
-          // The session returned the cached result of an earlier write with the same sequence
-          // number.
-          const text =
-            `${SEQUENCE_HEADER}: expected a unique number for each write of a session, got the number ` +
-            `of an earlier ${response.kind}`;
-          return failed(Status.INVALID_ARGUMENT, text);
-        }
-        const expected = response as Extract<KvResponse, { readonly kind: Kind }>;
-        return toWire(expected, headers.inTerm(term, contactedId));
-      }),
-  };
 }
 
 function responseOf<Response extends KvResponse, Wire>(

@@ -8,13 +8,14 @@ import type { MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import {
   Lessor,
+  type Command,
   type GuardedRequest,
   encodeCommand,
   sortNames,
   validate,
   type KvResult,
 } from "@raftarium/kv";
-import { confirmLeadership, type NodeId, type Steps } from "@raftarium/node";
+import type { NodeId, RequestDescription, Steps } from "@raftarium/node";
 import { Lease, LeaseKeepAliveRequestSchema } from "@raftarium/protocol/etcd";
 import type { LeaseKeepAliveRequest } from "@raftarium/protocol/etcd";
 import type { Chunks, ServiceHandlers, StatusError, BidiStreamCall, Call } from "@raftarium/grpc";
@@ -25,10 +26,10 @@ import { failed, kvFailure } from "../base/errors.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
 import { InnerCall } from "../rpc/inner-call.ts";
 import { encodeListResponse } from "../rpc/list-response.ts";
-import type { Reads } from "../rpc/reads.ts";
-import { setHeaderMemberId } from "../rpc/request.ts";
+import type { ReadPath } from "../rpc/reads.ts";
+import { setHeaderMemberId, type RpcTracker } from "../rpc/request.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
-import type { WriteKind, Writes } from "../rpc/writes.ts";
+import type { Admission, WriteOperation, WritePath } from "../rpc/writes.ts";
 import type { StorageQuota } from "./quota.ts";
 
 /** The minimum TTL in seconds, as in etcd. A shorter lease would not survive a leader change. */
@@ -36,14 +37,14 @@ const TTL_SECONDS_MIN = 2;
 /** A keep-alive stream is not read while this many of its renewals have no response sent yet. */
 export const OPEN_RENEWALS_MAX = 512;
 const describeList = (): string => "list the leases";
-const NO_COMMAND = new Uint8Array(0);
 
 export interface LeaseServiceParts {
   readonly hosted: HostedKv;
   readonly host: ServiceHost;
   readonly headers: ResponseHeaders;
-  readonly reads: Reads;
-  readonly writes: Writes;
+  readonly requests: Pick<RpcTracker, "authenticator">;
+  readonly reads: ReadPath;
+  readonly writes: WritePath;
   readonly quota: StorageQuota;
 }
 
@@ -86,26 +87,23 @@ export class LeaseService {
         const command = { kind: "lease-grant", id, ttl } as const;
         const refused = validate(command);
         if (refused !== null) return done(kvFailure(refused));
-        const kind = this.#kind(method.leaseGrant, (header) => {
+        const grant = this.#change(method.leaseGrant, command, (header) => {
           this.lessor.heldBy(id, clientOf(call));
           return { header, ID: id, TTL: BigInt(ttl) };
         });
-        const precheck = (): StatusError | null =>
+        const admit = (): Admission =>
           checkLeaseSupport(parts.hosted, parts.host) ??
-          (id < 0n ? checkNegativeIdSupport(parts.hosted, parts.host) : null);
-        const admit: typeof kind.admit = (_call, onOutcome) =>
-          parts.quota.admit(machine.costOf(command), call, onOutcome);
-        writes.write({ ...kind, precheck, admit }, encodeCommand(command), call, done);
+          (id < 0n ? checkNegativeIdSupport(parts.hosted, parts.host) : null) ??
+          parts.quota.admit(machine.costOf(command), call);
+        writes.write({ ...grant, admit }, call, done);
       },
       leaseRevoke: (call, done) => {
         const command = { kind: "lease-revoke", id: call.request.ID } as const;
-        const kind = this.#kind(method.leaseRevoke, (header) => ({ header }));
-        writes.write(kind, encodeCommand(command), call, done);
+        const revoke = this.#change(method.leaseRevoke, command, (header) => ({ header }));
+        writes.write(revoke, call, done);
       },
-      leaseTimeToLive: (call, done) => {
-        const kind = { ...timeToLive(call), mayHaveLargeResponse: () => call.request.keys };
-        writes.write(kind, NO_COMMAND, call, done);
-      },
+      leaseTimeToLive: (call, done) =>
+        writes.write({ ...timeToLive(call), mayHaveLargeResponse: call.request.keys }, call, done),
       leaseLeases: (call, done) => {
         const execute = () =>
           encodeListResponse(
@@ -129,7 +127,7 @@ export class LeaseService {
       leaseKeepAlive: (call) => this.#keepAlive(call),
     };
     this.renewals = {
-      renew: (call, done) => writes.write(renew(call), NO_COMMAND, call, done),
+      renew: (call, done) => writes.write(renew(call), call, done),
     };
   }
 
@@ -151,17 +149,19 @@ export class LeaseService {
     });
   }
 
-  #kind<I extends DescMessage, O extends DescMessage>(
-    method: DescMethodUnary<I, O>,
+  #change<O extends DescMessage>(
+    method: DescMethodUnary<DescMessage, O>,
+    command: Command,
     toResponse: (header: ReturnType<typeof headerToWire>) => MessageInitShape<O>,
-  ): WriteKind<I, O, KvResult> {
+  ): WriteOperation<O, KvResult> {
     const { hosted, headers, host } = this.#parts;
     return {
       method,
-      describe: (command) => hosted.machine.describe(command),
-      intent: (command) => hosted.machine.intent(command),
-      precheck: () => checkLeaseSupport(hosted, host),
-      toResponse: (result, _index, term, contactedId) =>
+      kind: "command",
+      encode: () => encodeCommand(command),
+      describe: () => describeCommand(hosted, encodeCommand(command)),
+      admit: () => checkLeaseSupport(hosted, host),
+      toResponse: ({ result, term }, contactedId) =>
         result.ok
           ? toResponse(headerToWire(result.response.revision, headers.inTerm(term, contactedId)))
           : kvFailure(result),
@@ -181,15 +181,17 @@ export class LeaseService {
       contactedId: NodeId | null,
     ) => MessageInitShape<O> | Steps<Chunks>,
   ) {
-    const { node } = this.#parts.hosted;
-    return (call: Call<MessageShape<I>>): WriteKind<I, O> => ({
+    const { authenticator } = this.#parts.requests;
+    return (call: Call<MessageShape<I>>): WriteOperation<O> => ({
       method,
-      permission,
-      describe: () => `${verb} lease ${leaseIdOf(call)}`,
-      intent: () => ({ writes: [], conditional: false, leaseId: leaseIdOf(call) }),
-      isIdempotent: true,
-      propose: (done) => confirmLeadership(node, done),
-      toResponse: (_result, _index, _term, contactedId) => {
+      kind: "leader-read",
+      describe: () => ({
+        description: `${verb} lease ${leaseIdOf(call)}`,
+        intent: { writes: [], conditional: false, leaseId: leaseIdOf(call) },
+      }),
+      toResponse: (_applied, contactedId) => {
+        const refused = authenticator.authorize(call, permission(call.request));
+        if (refused !== null) return refused;
         this.#expireLeases();
         return toResponse(call.request, call, contactedId);
       },
@@ -259,6 +261,16 @@ export function checkLeaseSupport(
     "raftarium: the first lease, user or txn that puts a key it deletes needs every member to run this " +
     `version, which is not confirmed for ${nodes}: start or upgrade each of these members, or remove it`;
   return failed(Status.UNAVAILABLE, text);
+}
+
+/** Describes an encoded command of the key-value store for observers. */
+export function describeCommand(
+  { machine }: HostedKv,
+  command: Uint8Array,
+): Pick<RequestDescription, "description" | "intent"> {
+  const description = machine.describe(command);
+  const intent = machine.intent(command);
+  return intent === undefined ? { description } : { description, intent };
 }
 
 /** Older versions reject a negative id when they apply the grant, so their state would diverge. */

@@ -12,7 +12,7 @@ import { nowUs } from "../base/clock.ts";
 import { activeAlarms, alarmHandler, alarmText, type AlarmParts } from "./alarms.ts";
 import { TEXT, failed, kvFailure } from "../base/errors.ts";
 import type { Hosted } from "../rpc/host.ts";
-import type { Reads } from "../rpc/reads.ts";
+import type { ReadPath } from "../rpc/reads.ts";
 import { unexpectedAddressText } from "../base/membership.ts";
 import { snapshotHandler } from "./snapshot-stream.ts";
 import { diagnoseLocally } from "./diagnosis.ts";
@@ -25,7 +25,7 @@ const TRANSFER_POLL_MS = 10;
 const { hash, hashKV } = Maintenance.method;
 
 export interface MaintenanceParts extends AlarmParts {
-  readonly reads: Reads;
+  readonly reads: ReadPath;
 }
 
 export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typeof Maintenance> {

@@ -14,7 +14,6 @@ import { RETRY_MS } from "@raftarium/node";
 import type {
   Configuration,
   ConfigurationChange,
-  LogIndex,
   NodeApi,
   NodeId,
   PeerProgress,
@@ -23,7 +22,8 @@ import type {
 } from "@raftarium/node";
 import { toStatusError, type StatusError, type Call, type UnaryHandler } from "@raftarium/grpc";
 import { failed } from "../base/errors.ts";
-import type { Writes } from "../rpc/writes.ts";
+import type { Rpc } from "../rpc/request.ts";
+import type { WriteOperation, WritePath } from "../rpc/writes.ts";
 
 export type MembershipApi = Pick<
   NodeApi<unknown>,
@@ -38,8 +38,6 @@ export const NOT_IN_SYNC =
  * be committed or undone.
  */
 const NOT_ENOUGH_STARTED = "etcdserver: re-configuration failed due to not enough started members";
-
-const NO_COMMAND = new Uint8Array(0);
 
 /** The advice for the operator if too few voters would be running after a membership change. */
 export const RESTART_ADVICE = "restart the unavailable members first";
@@ -63,22 +61,21 @@ type Plan = (configuration: Configuration) => PlannedChange;
 /** Returns the handler of a method that changes the membership. */
 export function memberChangeHandler<I extends DescMessage, O extends DescMessage>(
   node: MembershipApi,
-  writes: Writes,
+  writes: WritePath,
   method: DescMethodUnary<I, O>,
   plan: (configuration: Configuration, call: Call<MessageShape<I>>) => PlannedChange,
   toResponse: (change: ConfigurationChange) => MessageInitShape<O>,
 ): UnaryHandler<MessageShape<I>, MessageInitShape<O>> {
   return (call, done) => {
     const change = new MemberChange(node, (configuration) => plan(configuration, call));
-    const kind = {
+    const operation: WriteOperation<O> = {
       method,
-      propose: change.propose,
-      ownCall: true,
-      describe: () => describeChange(change.latest),
-      invalidError: () => change.error ?? coreRejectionOf(change.latest),
+      kind: "membership",
+      propose: (rpc, onOutcome) => change.propose(rpc, onOutcome),
+      describe: () => ({ description: describeChange(change.latest) }),
       toResponse: () => toResponse(change.latest),
-    } as const;
-    writes.write(kind, NO_COMMAND, call, done);
+    };
+    writes.write(operation, call, done);
   };
 }
 
@@ -90,8 +87,6 @@ class MemberChange {
    * planned when the request arrived.
    */
   latest: ConfigurationChange;
-  /** The error if the change has become invalid since the request arrived. */
-  error: StatusError | null = null;
   /** Each voter's `lastHeardTick` when this request first checked it in the current term. */
   readonly #initialHeardTicks = new Map<NodeId, number>();
   #term: Term = 0;
@@ -105,33 +100,33 @@ class MemberChange {
     this.#canCommit(planned);
   }
 
-  readonly propose = (
-    done: (outcome: ProposalOutcome<null>) => void,
-    onAccepted: (index: LogIndex, term: Term) => void,
-    hasEnded: () => boolean,
-  ): void => {
-    if (hasEnded()) return;
+  propose(rpc: Rpc, done: (outcome: ProposalOutcome<null>) => void): void {
+    if (rpc.over) return;
+    const reject = (error: StatusError): void => {
+      rpc.inFlight = false;
+      rpc.fail(error);
+    };
     try {
       const planned = this.#plan(this.#node.configuration());
       if (!this.#canCommit(planned)) {
         // Retry later: the silent voters will either respond to the next heartbeat or soon count as
         // inactive.
-        setTimeout(() => this.propose(done, onAccepted, hasEnded), RETRY_MS);
+        setTimeout(() => this.propose(rpc, done), RETRY_MS);
         return;
       }
       this.latest = planned.change;
     } catch (error) {
-      this.error = toStatusError(error);
-      done({ kind: "refused", reason: "invalid", leaderId: null });
-      return;
+      return reject(toStatusError(error));
     }
     const change = this.latest;
     this.#node.changeConfiguration(change, (result) => {
       const outcome = noOpOutcomeOf(result, change, this.#node) ?? result;
-      if (outcome.kind === "applied") onAccepted(outcome.index, outcome.term);
-      done(outcome);
+      if (outcome.kind === "applied") rpc.proposed(outcome.index, outcome.term);
+      const isInvalid = outcome.kind === "refused" && outcome.reason === "invalid";
+      if (isInvalid) reject(coreRejectionOf(change));
+      else done(outcome);
     });
-  };
+  }
 
   /**
    * Returns true once a majority of the new voters has responded to the leader since the request

@@ -11,7 +11,7 @@ import { memberOf } from "./cluster.ts";
 import { failed } from "../base/errors.ts";
 import { RESTART_ADVICE, NOT_IN_SYNC, memberChangeHandler } from "./member-change.ts";
 import type { MembershipApi, PlannedChange } from "./member-change.ts";
-import type { Writes } from "../rpc/writes.ts";
+import type { WritePath } from "../rpc/writes.ts";
 
 const { setVoters } = MembershipService.method;
 type SetVotersRequest = MessageShape<typeof setVoters.input>;
@@ -21,7 +21,7 @@ const LAG_ENTRIES_MAX = 1000;
 
 export function membershipService(
   node: MembershipApi,
-  writes: Writes,
+  writes: WritePath,
 ): ServiceHandlers<typeof MembershipService> {
   const plan = (
     configuration: Configuration,

@@ -7,14 +7,13 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { ERRORS, encodeCommand } from "@raftarium/kv";
 import type { Call, StatusError } from "@raftarium/grpc";
-import type { NodeId, ProposalOutcome } from "@raftarium/node";
+import type { NodeId } from "@raftarium/node";
 import { AlarmRequest_AlarmAction, AlarmType, Maintenance } from "@raftarium/protocol/etcd";
 import { SESSION_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import type { Tokens } from "../auth/tokens.ts";
 import { TEXT, failed, kvFailure } from "../base/errors.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
-
-type OnOutcome = (outcome: ProposalOutcome<unknown>) => void;
+import type { Admission } from "../rpc/writes.ts";
 
 /** The number of pruning steps, of at most a millisecond each, to run at once when space is needed. */
 const RECLAIM_STEPS = 8;
@@ -40,16 +39,13 @@ export class StorageQuota {
     this.close = host.onTimeAdvance(() => this.#checkUsage());
   }
 
-  /**
-   * Decides whether a write that adds `cost` bytes may be proposed. Returns an error, or the callback
-   * to propose it with.
-   */
-  admit(cost: number, call: Call, done: OnOutcome): OnOutcome | StatusError {
+  /** Decides whether a write that adds `cost` bytes may be proposed, and reserves them if so. */
+  admit(cost: number, call: Call): Admission {
     const { machine, node } = this.#hosted;
-    if (cost === 0 || node.basicStatus().role !== "leader") return done;
+    if (cost === 0 || node.basicStatus().role !== "leader") return null;
     if (machine.alarms().has("no-space")) {
       // A retry in a session must get its cached response, so the state machine has to see it.
-      return call.caller.header(SESSION_HEADER) === undefined ? kvFailure(ERRORS.noSpace) : done;
+      return call.caller.header(SESSION_HEADER) === undefined ? kvFailure(ERRORS.noSpace) : null;
     }
     const space = this.#spaceFor(this.#reservedBytes + cost);
     if (space === "reclaiming") {
@@ -58,12 +54,11 @@ export class StorageQuota {
     }
     if (space === "exceeded") {
       // The write follows the alarm in the log and fails there, so its client finds the alarm active.
-      return this.#raise(this.#host.nodeId) ? done : kvFailure(ERRORS.noSpace);
+      return this.#raise(this.#host.nodeId) ? null : kvFailure(ERRORS.noSpace);
     }
     this.#reservedBytes += cost;
-    return (outcome) => {
+    return () => {
       this.#reservedBytes -= cost;
-      done(outcome);
     };
   }
 

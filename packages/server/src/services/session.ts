@@ -8,21 +8,23 @@ import { closeSession, isSessionNotice, openSession, type SessionNotice } from "
 import type { ServiceHandlers } from "@raftarium/grpc";
 import { SessionService } from "@raftarium/protocol/machine";
 import { failed } from "../base/errors.ts";
-import type { WriteKind, Writes } from "../rpc/writes.ts";
+import type { WriteOperation, WritePath } from "../rpc/writes.ts";
 
-export function sessionService(writes: Writes): ServiceHandlers<typeof SessionService> {
-  const open = kindOf(SessionService.method.openSession, "open a session", (notice) =>
+export function sessionService(writes: WritePath): ServiceHandlers<typeof SessionService> {
+  const { method } = SessionService;
+  const open = operationOf(method.openSession, openSession(), "open a session", (notice) =>
     notice.session === "opened" ? { session: BigInt(notice.id) } : null,
   );
-  const close = kindOf(SessionService.method.closeSession, "close a session", (notice) =>
-    notice.session === "closed" ? {} : null,
-  );
+  const close = (session: number) =>
+    operationOf(method.closeSession, closeSession(session), "close a session", (notice) =>
+      notice.session === "closed" ? {} : null,
+    );
   return {
-    openSession: (call, done) => writes.write(open, openSession(), call, done),
+    openSession: (call, done) => writes.write(open, call, done),
     closeSession(call, done) {
       const session = Number(call.request.session);
       if (Number.isSafeInteger(session)) {
-        writes.write(close, closeSession(session), call, done);
+        writes.write(close(session), call, done);
         return;
       }
       const text = `session: expected a whole number up to 2^53 - 1, got ${call.request.session}`;
@@ -31,16 +33,18 @@ export function sessionService(writes: Writes): ServiceHandlers<typeof SessionSe
   };
 }
 
-function kindOf<I extends DescMessage, O extends DescMessage>(
-  method: DescMethodUnary<I, O>,
+function operationOf<O extends DescMessage>(
+  method: DescMethodUnary<DescMessage, O>,
+  command: Uint8Array,
   description: string,
   toResponse: (notice: SessionNotice) => MessageInitShape<O> | null,
-): WriteKind<I, O> {
+): WriteOperation<O> {
   return {
     method,
-    isForSessions: true,
-    describe: () => description,
-    toResponse: (result) =>
+    kind: "session-command",
+    encode: () => command,
+    describe: () => ({ description }),
+    toResponse: ({ result }) =>
       (isSessionNotice(result) ? toResponse(result) : null) ??
       failed(
         Status.INTERNAL,

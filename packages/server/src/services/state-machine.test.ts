@@ -7,11 +7,11 @@ import { StateMachineService } from "@raftarium/protocol/machine";
 import { expect, test } from "vitest";
 import { withSafeDescribe } from "../runtime/state-machine-loader.ts";
 import { describeQuery, stateMachineService } from "./state-machine.ts";
-import { Reads } from "../rpc/reads.ts";
-import { Requests } from "../rpc/request.ts";
+import { ReadPath } from "../rpc/reads.ts";
+import { RpcTracker } from "../rpc/request.ts";
 import { Authenticator } from "../auth/principals.ts";
 import type { ServiceHost } from "../rpc/host.ts";
-import { Writes } from "../rpc/writes.ts";
+import { WritePath } from "../rpc/writes.ts";
 
 /** A state machine that throws on an empty query. */
 const throwingMachine: StateMachine = {
@@ -29,7 +29,7 @@ const throwingMachine: StateMachine = {
 /** Returns the response, or the error's code, message and outcome. */
 function query(question: Uint8Array, serializable: boolean): unknown {
   const host = { requestTimeoutMs: () => 1000, observing: () => false } as Partial<ServiceHost>;
-  const requests = new Requests(host as ServiceHost, new Authenticator(null), () => undefined);
+  const requests = new RpcTracker(host as ServiceHost, new Authenticator(null), () => undefined);
   const node = {
     read: (done) => done({ kind: "ready", index: 1 }),
     basicStatus: () => ({ appliedIndex: 1 }),
@@ -42,10 +42,10 @@ function query(question: Uint8Array, serializable: boolean): unknown {
     node,
     commandBytesMax: 10,
   } as unknown;
-  const writes = new Writes(requests, node);
+  const writes = new WritePath(requests, node);
   const service = stateMachineService(
     hosted as Parameters<typeof stateMachineService>[0],
-    new Reads(requests, writes),
+    new ReadPath(requests, writes),
     writes,
   );
   const call = {

@@ -11,8 +11,8 @@ import type { ServiceHandlers, StatusError } from "@raftarium/grpc";
 import { failed } from "../base/errors.ts";
 import { divergenceText } from "../replica/reports.ts";
 import type { HostedCustom } from "../rpc/host.ts";
-import type { Reads } from "../rpc/reads.ts";
-import type { WriteKind, Writes } from "../rpc/writes.ts";
+import type { ReadPath } from "../rpc/reads.ts";
+import type { WriteOperation, WritePath } from "../rpc/writes.ts";
 
 type Propose = typeof StateMachineService.method.propose;
 
@@ -33,21 +33,22 @@ export function describeQuery(question: Uint8Array, isDefined: boolean): string 
 
 export function stateMachineService(
   { machine, isDefined, commandBytesMax, replica, node }: HostedCustom,
-  reads: Reads,
-  writes: Writes,
+  reads: ReadPath,
+  writes: WritePath,
 ): ServiceHandlers<typeof StateMachineService> {
-  const propose: WriteKind<Propose["input"], Propose["output"], Uint8Array> = {
+  const proposal = (command: Uint8Array): WriteOperation<Propose["output"], Uint8Array> => ({
     method: StateMachineService.method.propose,
-    takesSession: true,
-    describe: (command) => machine.describe(command),
-    mayHaveLargeResponse: () => true,
-    toResponse: (result, index, term) => ({
+    kind: "command",
+    encode: () => command,
+    describe: () => ({ description: machine.describe(command) }),
+    mayHaveLargeResponse: true,
+    toResponse: ({ result, index, term }) => ({
       result,
       index: BigInt(index),
       term: BigInt(term),
       isConfirmed: replica.isConfirmed(index),
     }),
-  };
+  });
   return {
     propose(call, done) {
       const { command } = call.request;
@@ -56,7 +57,7 @@ export function stateMachineService(
         done(failed(Status.INVALID_ARGUMENT, text));
         return;
       }
-      writes.write(propose, command, call, done);
+      writes.write(proposal(command), call, done);
     },
     query(call, done) {
       const { question, serializable } = call.request;

@@ -26,11 +26,11 @@ import { WatchResponseEncoder, type WatchEventBatch } from "@raftarium/protocol/
 import { failureOf, exclusionErrorOf, failed, goStatusName } from "../base/errors.ts";
 import { clientOf } from "../rpc/client-info.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
-import type { Requests } from "../rpc/request.ts";
+import type { RpcTracker } from "../rpc/request.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import type { StreamAccount, StreamBudget } from "../rpc/stream-budget.ts";
 import { WatchMemory } from "../rpc/watch-memory.ts";
-import type { Writes } from "../rpc/writes.ts";
+import type { WritePath } from "../rpc/writes.ts";
 
 /** The approximate memory of a stream without watches. */
 const STREAM_BYTES = 8 * 1024;
@@ -41,8 +41,8 @@ export interface WatchServiceParts {
   readonly hosted: HostedKv;
   readonly host: Pick<ServiceHost, "frozen" | "observing" | "schedulePoll" | "watchSettings">;
   readonly headers: ResponseHeaders;
-  readonly writes: Pick<Writes, "acknowledged">;
-  readonly requests: Pick<Requests, "scheduler" | "authenticator">;
+  readonly writes: Pick<WritePath, "acknowledged">;
+  readonly requests: Pick<RpcTracker, "scheduler" | "authenticator">;
   readonly streamBudget: StreamBudget;
 }
 

@@ -9,7 +9,7 @@ import {
   isSessionNotice,
   LongReads,
   OpenRequest,
-  OpenRequests,
+  RequestTracker,
   textOf,
 } from "@raftarium/node";
 import type {
@@ -25,7 +25,7 @@ import type {
   Steps,
   CooperativeScheduler,
   ForwardFailure,
-  Write,
+  RoutedWrite,
 } from "@raftarium/node";
 import type { ObservationBody } from "@raftarium/observer";
 import { clientOf } from "./requests.ts";
@@ -96,12 +96,11 @@ interface ReadResult {
   readonly result: KvResult;
 }
 
-interface SentWrite extends Write<Rejection> {
+interface SentWrite extends RoutedWrite<Rejection, Request> {
   readonly nodeRequest: NodeRequest;
-  readonly request: Request;
 }
 
-export class RequestHandler extends OpenRequests<Rejection> {
+export class RequestHandler extends RequestTracker<Rejection> {
   readonly #served: ServedNode;
   readonly #ports: RequestHandlerPorts;
   readonly #attempts: RequestDispatcher<SentWrite, Rejection>;
@@ -184,25 +183,15 @@ export class RequestHandler extends OpenRequests<Rejection> {
     );
     request.start(() => this.#factsOf(nodeRequest));
     this.#sweepAt(Math.min(request.rejectAtMs, request.deadlineMs));
-    const write = { nodeRequest, request, ownCall: false, invalid: () => this.failed("invalid") };
-    const { node, kv } = this.#served;
-    if (renews !== undefined) {
-      return this.#attempts.write({
-        ...write,
-        isIdempotent: true,
-        propose: (done) => confirmLeadership(node, done),
-        respondApplied: ({ index }) => {
-          const ttl = this.services.renew(renews, nodeRequest.client);
-          request.succeed(index, { kind: "renewed", revision: kv.stats().revision, ttl });
-        },
-      });
-    }
-    if (command !== null) {
-      return this.#attempts.write({
-        ...write,
-        propose: (done) => this.#propose(command, request, done),
-        respondApplied: (outcome) => this.#respond(request, outcome),
-      });
+    if (renews !== undefined || command !== null) {
+      const write: SentWrite = {
+        nodeRequest,
+        request,
+        ownCall: false,
+        isIdempotent: renews !== undefined,
+        attempt: () => this.#attempt(write),
+      };
+      return write.attempt();
     }
     const read = (readIndex: number): void =>
       this.#longReads.read(
@@ -212,6 +201,21 @@ export class RequestHandler extends OpenRequests<Rejection> {
       );
     if (nodeRequest.serializable) read(0);
     else this.#attempts.read(request, read);
+  }
+
+  #attempt(write: SentWrite): void {
+    if (this.#attempts.forwardToLeader(write)) return;
+    const { request, nodeRequest } = write;
+    const { command, renews, client } = nodeRequest;
+    const { node, kv } = this.#served;
+    const onOutcome = (outcome: ProposalOutcome<unknown>): void => {
+      if (outcome.kind !== "applied") return this.#attempts.retryOrFail(write, outcome);
+      if (renews === undefined) return this.#respond(request, outcome);
+      const ttl = this.services.renew(renews, client);
+      request.succeed(outcome.index, { kind: "renewed", revision: kv.stats().revision, ttl });
+    };
+    if (renews === undefined) this.#propose(command!, request, onOutcome);
+    else confirmLeadership(node, onOutcome);
   }
 
   /**
