@@ -6,15 +6,9 @@
 import type { Member, TestCluster } from "../../test/e2e/processes/cluster.ts";
 import type { EtcdCluster } from "./etcd.ts";
 import type { LoadClient } from "./go-client.ts";
-import {
-  median,
-  quantile,
-  runLoad,
-  type LoadOptions,
-  type LoadResult,
-  type Operation,
-} from "./load.ts";
+import { runLoad, type LoadOptions, type LoadResult, type Operation } from "./load.ts";
 import { cpuTimeUs } from "./node-stats.ts";
+import { formatRate, formatRatio, geometricMean, ratioOf, type Ratio } from "./ratio.ts";
 
 /** A cluster under measurement. */
 export interface BenchCluster extends Pick<LoadOptions, "trust"> {
@@ -49,13 +43,12 @@ interface Workload {
 }
 
 export interface ComparisonRow extends Workload {
-  /** Each cluster's measurement from its median benchmark round, keyed by cluster name. */
+  /** Each cluster's geometric means over all rounds, and its total counts, by cluster name. */
   readonly results: Readonly<Record<string, Measurement>>;
-  /**
-   * The ratios of the first cluster to the second, each the median of the per-round ratios. Null if
-   * there is only one cluster.
-   */
+  /** The ratios of the first cluster to the second. Null if there is only one cluster. */
   readonly ratios: Readonly<Record<keyof typeof RATIOS, number>> | null;
+  /** The same ratios with their confidence intervals. */
+  readonly intervals: Readonly<Record<keyof typeof RATIOS, Ratio>> | null;
 }
 
 export function benchClusters(
@@ -172,28 +165,51 @@ function rowOf(
   workload: Workload,
   results: ReadonlyMap<BenchCluster, readonly Measurement[]>,
 ): ComparisonRow {
-  const medians = [...results].map(([{ name }, rounds]) => [name, median(rounds)]);
   const [ours = [], theirs] = results.values();
-  const ratios = Object.entries(RATIOS).map(([name, of]) => {
-    const ofRounds = ours.map((each, round) => of(each) / of(theirs?.[round] ?? each));
-    return [name, quantile(ofRounds, 0.5)];
-  });
+  const byFigure = <Value>(pick: (ratio: Ratio) => Value) =>
+    theirs === undefined
+      ? null
+      : (Object.fromEntries(
+          Object.entries(RATIOS).map(([name, of]) => [
+            name,
+            pick(ratioOf(ours.map(of), theirs.map(of))),
+          ]),
+        ) as Record<keyof typeof RATIOS, Value>);
   return {
     ...workload,
-    results: Object.fromEntries(medians) as ComparisonRow["results"],
-    ratios: theirs === undefined ? null : (Object.fromEntries(ratios) as ComparisonRow["ratios"]),
+    results: Object.fromEntries([...results].map(([{ name }, rounds]) => [name, meanOf(rounds)])),
+    ratios: byFigure(({ value }) => value),
+    intervals: byFigure((ratio) => ratio),
   };
 }
 
-function describeRow({ operation, target, clients, results, ratios }: ComparisonRow): string[] {
+function meanOf(rounds: readonly Measurement[]): Measurement {
+  const firstError = rounds.find(({ errors }) => errors > 0)?.firstError;
+  return {
+    operationsPerSecond: geometricMean(rounds.map(RATIOS.throughput)),
+    p50Ms: geometricMean(rounds.map(RATIOS.p50)),
+    p99Ms: geometricMean(rounds.map(RATIOS.p99)),
+    count: sum(rounds.map(({ count }) => count)),
+    errors: sum(rounds.map(({ errors }) => errors)),
+    ...(firstError !== undefined && { firstError }),
+    // An idle follower may use no measurable CPU time in a round, so this mean is arithmetic.
+    processorUs: rounds[0]!.processorUs.map(
+      (_, at) => sum(rounds.map(({ processorUs }) => processorUs[at]!)) / rounds.length,
+    ),
+  };
+}
+
+function describeRow({ operation, target, clients, results, intervals }: ComparisonRow): string[] {
   const where = target === "all" ? "sending to all nodes" : "sending to the leader";
-  const ratio = Object.entries(ratios ?? {}).map(([name, value]) => `${name} ${value.toFixed(2)}`);
+  const ratios = Object.entries(intervals ?? {}).map(
+    ([name, ratio]) => `${name} ${formatRatio(ratio)}`,
+  );
   return [
     `${operation}, ${clients} ${clients === 1 ? "client" : "clients"} ${where}`,
     ...Object.entries(results).map(
       ([name, measured]) => `  ${name.padEnd(11)} ${describeMeasurement(measured)}`,
     ),
-    ...(ratios === null ? [] : [`  ratio       ${ratio.join(", ")}`]),
+    ...(intervals === null ? [] : [`  ratio       ${ratios.join(", ")}`]),
   ];
 }
 
@@ -201,7 +217,7 @@ function describeMeasurement(measured: Measurement): string {
   const { operationsPerSecond, p50Ms, p99Ms, errors, processorUs: each } = measured;
   const [leader = Number.NaN, ...followers] = each.map((us) => us.toFixed(0));
   return (
-    `${operationsPerSecond.toFixed(0).padStart(7)}/s  p50 ${p50Ms.toFixed(2).padStart(6)} ms  ` +
+    `${formatRate(operationsPerSecond).padStart(9)}  p50 ${p50Ms.toFixed(2).padStart(6)} ms  ` +
     `p99 ${p99Ms.toFixed(2).padStart(6)} ms  ${sum(each).toFixed(0).padStart(5)} µs of CPU ` +
     `time per operation (leader ${leader}, followers ${followers.join(" and ")})` +
     (errors > 0 ? `  ${errors} errors ${measured.firstError ?? ""}` : "")

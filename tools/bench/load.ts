@@ -102,9 +102,3 @@ export function quantile(values: readonly number[], fraction: number): number {
   const sorted = Float64Array.from(values).toSorted();
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * fraction))] ?? Number.NaN;
 }
-
-/** Returns the result with the median throughput. */
-export function median<Result extends LoadResult>(results: readonly Result[]): Result {
-  const sorted = results.toSorted((a, b) => a.operationsPerSecond - b.operationsPerSecond);
-  return sorted[Math.floor(sorted.length / 2)] as Result;
-}

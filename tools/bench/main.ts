@@ -43,8 +43,8 @@ Measures the throughput and latency of three durable nodes.
   --clients LIST     numbers of concurrent clients (default 1,64,1000)
   --operations LIST  operations to measure: put, get (default put,get)
   --at LIST          where to send requests: all (round-robin), leader (default all,leader)
-  --seconds S        duration of each measurement (default 4)
-  --rounds N         number of alternating rounds; the median is reported (default 3)
+  --seconds S        duration of each measurement (default 3)
+  --rounds N         number of alternating rounds, which gives each ratio a 95 % interval (default 8)
   --warm S           warm-up time for each operation (default ${WARM_UP_SECONDS})
   --no-failover      skip the failover measurement
 
@@ -79,8 +79,8 @@ const { values } = parseArgs({
     clients: { type: "string", default: "1,64,1000" },
     at: { type: "string", default: "all,leader" },
     operations: { type: "string", default: "put,get" },
-    seconds: { type: "string", default: "4" },
-    rounds: { type: "string", default: "3" },
+    seconds: { type: "string", default: "3" },
+    rounds: { type: "string", default: "8" },
     warm: { type: "string", default: String(WARM_UP_SECONDS) },
     "no-failover": { type: "boolean", default: false },
     embedded: { type: "boolean", default: false },

@@ -1,8 +1,7 @@
 /**
  * A hand-written codec for AppendEntries frames and their responses. They are the hot path, because
  * a leader encodes every entry once per peer. The bytes are identical to those of the generated
- * code, which handles all other messages. `node tools/bench/codec.ts` compares the speed of
- * the two.
+ * code, which handles all other messages.
  */
 import type { AppendEntries, AppendEntriesResponse, Entry, EntryKind } from "@raftarium/raft";
 import type { Envelope } from "./envelope.ts";
