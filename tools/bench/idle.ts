@@ -7,7 +7,7 @@ import { cpuTimeUs, residentMb } from "./node-stats.ts";
 const SETTLING_MS = 60_000;
 const MEASURED_MS = 60_000;
 
-export interface IdleFigures {
+export interface IdleResult {
   readonly name: string;
   /** The CPU usage of each process as a percentage of one core, with the leader first. */
   readonly processorPercent: readonly number[];
@@ -21,7 +21,7 @@ export interface IdleFigures {
 export async function measureIdle(
   clusters: readonly RestartableCluster[],
   log: (line: string) => void,
-): Promise<IdleFigures[]> {
+): Promise<IdleResult[]> {
   log(`leaving the nodes idle for ${(SETTLING_MS + MEASURED_MS) / 1000} s`);
   await sleep(SETTLING_MS);
   const pidsOf = new Map<RestartableCluster, readonly number[]>();

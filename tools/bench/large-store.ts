@@ -16,17 +16,17 @@ const KEYS_PER_LINE = 100_000;
  */
 const STRIDE = 7919;
 
-export interface LargeFigures {
+export interface LargeStoreResult {
   readonly name: string;
   readonly residentMb: readonly number[];
   readonly restartSeconds: number;
 }
 
-export async function measureLarge(
+export async function measureLargeStore(
   clusters: readonly RestartableCluster[],
   log: (line: string) => void,
-): Promise<LargeFigures[]> {
-  const figures: LargeFigures[] = [];
+): Promise<LargeStoreResult[]> {
+  const figures: LargeStoreResult[] = [];
   for (const cluster of clusters) {
     const { name } = cluster;
     const members = await cluster.members();

@@ -22,7 +22,7 @@ import { measureFollowers } from "./followers.ts";
 import { createLoadClient } from "./go-client.ts";
 import { benchHistory } from "./history.ts";
 import { measureIdle } from "./idle.ts";
-import { measureLarge } from "./large-store.ts";
+import { measureLargeStore } from "./large-store.ts";
 import { measureLargeValues } from "./large-values.ts";
 import { currentTerm } from "./node-stats.ts";
 import { measureLimits } from "../stress/benchmark.ts";
@@ -159,7 +159,7 @@ async function measureCluster(directory: string): Promise<unknown> {
     if (values.against === "etcd") etcd = await startEtcd(join(directory, "etcd"), 3);
     const clusters = benchClusters(ours, etcd);
     if (values.idle) return await measureIdle(clusters, log);
-    if (values.large) return await measureLarge(clusters, log);
+    if (values.large) return await measureLargeStore(clusters, log);
     const client = await createLoadClient(join(process.cwd(), ".raftarium"));
     log(client.description);
     if (values["large-values"]) {

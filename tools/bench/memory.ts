@@ -11,7 +11,7 @@ const CLIENTS = 512;
 /** How long the load runs between two progress lines. */
 const INTERVAL_SECONDS = 10;
 
-export interface MemoryFigures {
+export interface MemoryResult {
   readonly idleMb: readonly number[];
   readonly loadedMb: readonly number[];
   /** The peak resident memory of each node. */
@@ -29,7 +29,7 @@ const megabytes = (values: readonly number[]): string =>
 export async function measureMemory(
   cluster: TestCluster,
   log: (line: string) => void,
-): Promise<MemoryFigures> {
+): Promise<MemoryResult> {
   const leader = await cluster.leader();
   const idleMb = residentOf(cluster);
   log(`idle ${megabytes(idleMb)}`);

@@ -31,7 +31,7 @@ interface Stall {
   readonly processorMs: number;
 }
 
-export interface StallFigures extends Stall {
+export interface StallResult extends Stall {
   readonly request: string;
   readonly seconds: number;
   readonly answerBytes: number;
@@ -43,7 +43,7 @@ export async function measureStalls(
   directory: string,
   options: { readonly keys: number; readonly only: string },
   log: (line: string) => void,
-): Promise<StallFigures[]> {
+): Promise<StallResult[]> {
   const ports = await freePorts(3);
   const cluster = await startCluster(
     3,
@@ -68,7 +68,7 @@ class StallBenchmark {
   readonly #keys: number;
   readonly #only: string;
   readonly #log: (line: string) => void;
-  readonly #figures: StallFigures[] = [];
+  readonly #figures: StallResult[] = [];
   #leader!: Member;
   #stolenMs = stolenMs();
 
@@ -85,7 +85,7 @@ class StallBenchmark {
     this.#log = log;
   }
 
-  async measureAll(): Promise<StallFigures[]> {
+  async measureAll(): Promise<StallResult[]> {
     const range = (name: string, more: MessageInitShape<typeof KV.method.range.input> = {}) =>
       this.#measure(`range: ${name}`, () =>
         this.#responseSize(KV.method.range, { ...ALL, ...more }),

@@ -18,7 +18,7 @@ const VALUE = new Uint8Array(256);
 const KEY = new TextEncoder().encode("k");
 const END = new TextEncoder().encode("l");
 
-export interface WatcherFigures {
+export interface WatcherResult {
   /** The node's CPU time per put without watchers, in microseconds. */
   readonly aloneUs: number;
   readonly watchedUs: number;
@@ -27,7 +27,7 @@ export interface WatcherFigures {
 export async function measureWatchers(
   directory: string,
   log: (line: string) => void,
-): Promise<WatcherFigures> {
+): Promise<WatcherResult> {
   const cluster = await startCluster(1, { log: { level: "warn" } }, directory);
   try {
     const figures = await measureAt(await cluster.leader());
@@ -42,7 +42,7 @@ export async function measureWatchers(
   }
 }
 
-async function measureAt({ client, address, process }: Member): Promise<WatcherFigures> {
+async function measureAt({ client, address, process }: Member): Promise<WatcherResult> {
   let responses = 0;
   const write = async (count: number): Promise<void> => {
     for (let left = count; left > 0; left -= 1) {

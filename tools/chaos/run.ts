@@ -15,7 +15,7 @@ import type { PlannedFault } from "./plan.ts";
 import { WatchAndLockWorkload } from "./watch-lock-workload.ts";
 import { RunLog } from "./run-log.ts";
 import { RegisterWorkload } from "./register-workload.ts";
-import { untilAllServe, untilQuiet } from "./stores.ts";
+import { untilAllServe, untilLogStopsGrowing } from "./stores.ts";
 import { report, summaryOf } from "./summary.ts";
 import { UniqueWriteWorkload } from "./unique-write-workload.ts";
 
@@ -54,7 +54,7 @@ async function main(options: Options): Promise<number> {
     print(`inconclusive: some nodes did not start serving; their logs are in ${directory}`);
     return EXIT_INCONCLUSIVE;
   }
-  await untilQuiet(cluster.anyNode, isLate);
+  await untilLogStopsGrowing(cluster.anyNode, isLate);
   runLog.begin();
   const registers = new RegisterWorkload(cluster.clients, seed, runLog.nowNs);
   const writers = new UniqueWriteWorkload(cluster.clients, cluster.anyNode, () =>

@@ -37,7 +37,10 @@ export async function untilAllServe(
  * Waits until the Raft log has stopped growing. A new cluster first commits the id of each member's
  * data directory, and only then can the cluster distinguish a lost directory from a new one.
  */
-export async function untilQuiet(client: RaftClient, isOver: () => boolean): Promise<void> {
+export async function untilLogStopsGrowing(
+  client: RaftClient,
+  isOver: () => boolean,
+): Promise<void> {
   let last = "";
   let quietMs = 0;
   while (quietMs < QUIET_MS && !isOver()) {

@@ -2,12 +2,12 @@
 import type { DescMethod } from "@bufbuild/protobuf";
 import { AlarmRequest_AlarmAction as AlarmAction } from "@raftarium/protocol/etcd";
 import {
-  IMMEDIATE_FIELDS_MAX,
+  EAGER_DECODE_FIELDS_MAX,
   QUEUED_BYTES_MAX,
 } from "../../packages/grpc/src/decoding/decoder.ts";
 import { SCALAR_LENGTH_MAX } from "../../packages/grpc/src/decoding/json-scanner.ts";
 import { DEFAULT_REQUEST_LIMITS, NESTING_MAX } from "../../packages/grpc/src/decoding/limits.ts";
-import { WAITING_FACTOR } from "../../packages/grpc/src/request-budget.ts";
+import { QUEUE_BUDGET_MULTIPLE } from "../../packages/grpc/src/request-budget.ts";
 import { ALARMS_MAX } from "../../packages/kv/src/quota/alarms.ts";
 import { RESPONSE_BYTES_MAX } from "../../packages/kv/src/types.ts";
 import { SESSION_LIMITS } from "../../packages/node/src/sessions/table.ts";
@@ -100,14 +100,14 @@ const LIMITS: readonly (readonly [limit: string, value: string, consequence: str
   ["peer URLs of a member", formatCount(URLS_MAX), INVALID],
   ["revisions, versions and node ids", "2^53 - 1", "a larger revision is a future revision"],
   [
-    `undecoded requests of over ${IMMEDIATE_FIELDS_MAX} fields`,
+    `undecoded requests of over ${EAGER_DECODE_FIELDS_MAX} fields`,
     formatBytes(QUEUED_BYTES_MAX),
     TOO_MANY_REQUESTS,
   ],
   [
     "requests in progress",
     setting("limits.inflightRequestBytesMax"),
-    `the node stops reading; ${TOO_MANY_REQUESTS} once ${WAITING_FACTOR} times as much waits`,
+    `the node stops reading; ${TOO_MANY_REQUESTS} once ${QUEUE_BUDGET_MULTIPLE} times as much waits`,
   ],
   [
     "open requests and streams of a connection",

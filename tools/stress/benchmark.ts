@@ -3,7 +3,7 @@ import { callUnary } from "@raftarium/grpc";
 import { KV } from "@raftarium/protocol/etcd";
 import type { TestCluster } from "../../test/e2e/processes/cluster.ts";
 import { eventually } from "../../test/e2e/processes/spawn.ts";
-import { startCappedCluster, takeCost } from "./capped-cluster.ts";
+import { startCappedCluster, takePeakCosts } from "./capped-cluster.ts";
 import type { Case } from "./cases.ts";
 import type { Message } from "./messages.ts";
 import { REWRITTEN_KEY, rewriteUntilRejected } from "./quota-scenario.ts";
@@ -52,7 +52,7 @@ async function measureRejections(cluster: TestCluster, log: Log): Promise<object
         target: "leader",
       };
       const body = bodyOf(each);
-      const before = await takeCost([leader]);
+      const before = await takePeakCosts([leader]);
       const durations: number[] = [];
       let outcome = "";
       for (let round = 0; round < ROUNDS; round += 1) {
@@ -61,7 +61,7 @@ async function measureRejections(cluster: TestCluster, log: Log): Promise<object
         durations.push(Math.round(performance.now() - startMs));
       }
       const medianMs = durations.toSorted((left, right) => left - right)[ROUNDS >> 1];
-      const { term, ...cost } = await takeCost([leader]);
+      const { term, ...cost } = await takePeakCosts([leader]);
       const elections = term - before.term;
       log(
         `txn of ${name}, ${encoding}, ${(body.length / 1e6).toFixed(1)} MB: ${outcome} after ${medianMs} ms ` +
@@ -76,7 +76,7 @@ async function measureRejections(cluster: TestCluster, log: Log): Promise<object
 async function measureQuota(cluster: TestCluster, log: Log): Promise<object> {
   const leader = await cluster.leader();
   const { puts, error } = await rewriteUntilRejected(leader, MEMORY_MB);
-  const { peakMb } = await takeCost(cluster.members);
+  const { peakMb } = await takePeakCosts(cluster.members);
   log(
     `one 1 MiB key under a limit of ${MEMORY_MB} MB: ${puts} puts, then "${error}", peak ${peakMb} MB`,
   );
@@ -88,7 +88,7 @@ async function measureQuota(cluster: TestCluster, log: Log): Promise<object> {
       callUnary(client, KV.method.range, { key: REWRITTEN_KEY }),
     );
   const restartMs = Math.round(performance.now() - startMs);
-  const { peakMb: restartPeakMb } = await takeCost(cluster.members);
+  const { peakMb: restartPeakMb } = await takePeakCosts(cluster.members);
   log(`after SIGKILL, all nodes serve reads in ${restartMs} ms, peak ${restartPeakMb} MB`);
   return { puts, error, peakMb, restartMs, restartPeakMb };
 }

@@ -45,7 +45,7 @@ export interface NodeCost {
 }
 
 /** Returns the highest costs of the members since the previous call. */
-export async function takeCost(members: readonly Member[]): Promise<NodeCost> {
+export async function takePeakCosts(members: readonly Member[]): Promise<NodeCost> {
   const costs = await Promise.all(members.map(takeCostOf));
   const highest = (name: keyof NodeCost): number =>
     Math.round(Math.max(...costs.map((cost) => cost[name])));

@@ -47,7 +47,11 @@ export interface Case {
 }
 
 /** The data that a cluster holds before the first case. */
-export const STORED = { smallPrefix: "small/", largePrefix: "large/", largeBytes: MIB } as const;
+export const INITIAL_DATA = {
+  smallPrefix: "small/",
+  largePrefix: "large/",
+  largeBytes: MIB,
+} as const;
 
 interface Shape {
   readonly message: Message;
@@ -158,12 +162,15 @@ const GENERIC_SHAPES: Readonly<Record<string, ShapeBuilder>> = {
 
 const text = (name: string, value: string): Field => ({ name, value });
 const ALL_KEYS = [text("key", "\0"), text("range_end", "\0")];
-const SMALL_KEYS = [text("key", STORED.smallPrefix), text("range_end", `${STORED.smallPrefix}~`)];
+const SMALL_KEYS = [
+  text("key", INITIAL_DATA.smallPrefix),
+  text("range_end", `${INITIAL_DATA.smallPrefix}~`),
+];
 const BY_VALUE = [
   { name: "sort_order", value: 2 },
   { name: "sort_target", value: 4 },
 ];
-const LARGE_KEY = text("key", `${STORED.largePrefix}0`);
+const LARGE_KEY = text("key", `${INITIAL_DATA.largePrefix}0`);
 
 function operation(kind: string, request: Message, count = 1): Field {
   return { name: "success", value: [{ name: `request_${kind}`, value: request }], count };

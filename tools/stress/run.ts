@@ -3,8 +3,8 @@ import { callUnary } from "@raftarium/grpc";
 import { KV } from "@raftarium/protocol/etcd";
 import type { TestCluster } from "../../test/e2e/processes/cluster.ts";
 import { eventually } from "../../test/e2e/processes/spawn.ts";
-import { freeSpace, isRunning, takeCost, type NodeCost } from "./capped-cluster.ts";
-import { STORED, type Case } from "./cases.ts";
+import { freeSpace, isRunning, takePeakCosts, type NodeCost } from "./capped-cluster.ts";
+import { INITIAL_DATA, type Case } from "./cases.ts";
 import { send, type Outcomes } from "./send.ts";
 
 const PUTS_PER_TXN = 100;
@@ -36,11 +36,11 @@ export async function fill(
   const write = (success: ReturnType<typeof put>[]) =>
     eventually("a write succeeds", () => callUnary(client, KV.method.txn, { success }));
   for (let at = 0; at < largeCount; at += 1)
-    await write([put(`${STORED.largePrefix}${at}`, STORED.largeBytes)]);
+    await write([put(`${INITIAL_DATA.largePrefix}${at}`, INITIAL_DATA.largeBytes)]);
   for (let from = 0; from < smallCount; from += PUTS_PER_TXN)
     await write(
       Array.from({ length: PUTS_PER_TXN }, (_, at) =>
-        put(`${STORED.smallPrefix}${from + at}`, SMALL_VALUE_BYTES),
+        put(`${INITIAL_DATA.smallPrefix}${from + at}`, SMALL_VALUE_BYTES),
       ),
     );
 }
@@ -52,7 +52,7 @@ export async function* runCases(
 ): AsyncGenerator<CaseResult> {
   const { members } = cluster;
   let leader = await cluster.leader();
-  let before = await takeCost(members);
+  let before = await takePeakCosts(members);
   for (const each of cases) {
     const follower = members.find((member) => member !== leader) ?? leader;
     const outcomes = await send((each.target === "leader" ? leader : follower).address, each);
@@ -63,7 +63,7 @@ export async function* runCases(
         cluster.start(member.id);
       }
       await freeSpace(leader);
-      return takeCost(members);
+      return takePeakCosts(members);
     });
     const leaderStayed = term === before.term;
     yield { name: each.name, outcomes, ...cost, leaderStayed, failures };

@@ -9,7 +9,7 @@ import { explain } from "@raftarium/client";
 import type { CallKind, Failure, Outcome, RaftClient } from "@raftarium/client";
 import { connectNodes, connectPlayground } from "@raftarium/client/connect";
 import type { Credentials } from "@raftarium/client/credentials";
-import { NO_TOKEN } from "@raftarium/client/login";
+import { MISSING_TOKEN_ERROR } from "@raftarium/client/login";
 import { sanitizeOutput } from "@raftarium/system";
 import { EXIT, type ExitCode } from "./exit-code.ts";
 import type { Io } from "./io.ts";
@@ -160,7 +160,7 @@ function hintsFor({ outcome, code, message }: Failure): string[] {
     code === "permission denied" &&
       !message.startsWith("etcdserver") &&
       "A playground started with --listen requires a token. Pass the full URL that it printed to --playground.",
-    message === NO_TOKEN && "Auth is enabled. Name a user with --user.",
+    message === MISSING_TOKEN_ERROR && "Auth is enabled. Name a user with --user.",
     outcome === "unknown" &&
       "It may have taken effect, or may still do so. Check the state before you retry.",
   ].filter((hint) => hint !== false);

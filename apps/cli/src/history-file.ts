@@ -7,7 +7,7 @@ import { HistoryError, parseHistory, parseJepsen, type ParsedHistory } from "@ra
 import {
   EncodingError,
   TEXT_BYTES_MAX,
-  TOO_LARGE,
+  FILE_TOO_LARGE_MESSAGE,
   textOfFile,
 } from "@raftarium/protocol/file-text";
 import { isGzip } from "@raftarium/recording/gzip";
@@ -29,7 +29,7 @@ function decompress(bytes: Uint8Array): Uint8Array {
     return gunzipSync(bytes, { maxOutputLength: TEXT_BYTES_MAX });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE") {
-      throw new HistoryError(1, TOO_LARGE);
+      throw new HistoryError(1, FILE_TOO_LARGE_MESSAGE);
     }
     throw new HistoryError(1, `cannot decompress the gzip data: ${(error as Error).message}`);
   }

@@ -6,7 +6,7 @@ import { dirname, relative } from "node:path";
 import { ignoreOutputErrors, onLauncherExit, printLine } from "@raftarium/system";
 import { UsageError, runCommand, shellQuote } from "@raftarium/system/command-line";
 import type { Assets } from "@raftarium/app-playground/assets";
-import { STDOUT, parseDrillOptions, type DrillOptions } from "./options.ts";
+import { STDOUT_FILE_NAME, parseDrillOptions, type DrillOptions } from "./options.ts";
 import { requireExecutable } from "./process/environment.ts";
 import { VIEWER_PORT, latestRecording, loadRecording, serveRecording } from "./recordings.ts";
 import { formatJunit } from "./report/junit.ts";
@@ -82,7 +82,9 @@ async function test(options: DrillOptions, distribution: DrillDistribution): Pro
   if (options.setup === undefined) requireExecutable(options.command[0] ?? "");
   for (const name of ["json", "junit", "recording"] as const) requireWritable(name, options[name]);
 
-  const screen = [options.json, options.junit].includes(STDOUT) ? process.stderr : process.stdout;
+  const screen = [options.json, options.junit].includes(STDOUT_FILE_NAME)
+    ? process.stderr
+    : process.stdout;
   const progress = createProgress(screen, options.scenarios, options.repeat);
   const assets = distribution.assets((text) => progress.note(text));
   const signal = stopSignal();
@@ -110,7 +112,7 @@ function openCommandFor({ recording }: Report, commandName: string): string | nu
 
 /** Checks an output file before the drill, so that a wrong path does not cost its result. */
 function requireWritable(option: string, path: string | undefined): void {
-  if (path === undefined || path === STDOUT) return;
+  if (path === undefined || path === STDOUT_FILE_NAME) return;
   let problem: string | undefined;
   try {
     mkdirSync(dirname(path), { recursive: true });
@@ -130,7 +132,7 @@ function requireWritable(option: string, path: string | undefined): void {
 /** Returns false after printing an error. */
 function writeReport(path: string | undefined, text: string): boolean {
   try {
-    if (path === STDOUT) process.stdout.write(text);
+    if (path === STDOUT_FILE_NAME) process.stdout.write(text);
     else if (path !== undefined) writeFileSync(path, text);
     return true;
   } catch (error) {

@@ -45,7 +45,7 @@ export interface DrillOptions {
 }
 
 /** The file name that stands for standard output. */
-export const STDOUT = "-";
+export const STDOUT_FILE_NAME = "-";
 
 /** The smallest cluster that survives the loss of a node. */
 const NODES_MIN = 3;
@@ -179,6 +179,7 @@ export function parseDrillOptions(args: readonly string[]): DrillOptions {
   if (new Set(files).size < files.length) {
     command.error("error: expected different files for --json, --junit and --recording");
   }
-  if (flags.recording === STDOUT) command.error("error: expected a file for --recording, got -");
+  if (flags.recording === STDOUT_FILE_NAME)
+    command.error("error: expected a file for --recording, got -");
   return { ...flags, command: command.args, scenarios: only };
 }

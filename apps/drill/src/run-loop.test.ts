@@ -3,14 +3,14 @@ import { expect, test } from "vitest";
 import { OutputLog } from "./process/output-log.ts";
 import { createProgress } from "./report/progress.ts";
 import { runScenarios, type Results } from "./run-loop.ts";
-import type { Profile, ScenarioResult } from "./scenarios/index.ts";
+import type { UsageProfile, ScenarioResult } from "./scenarios/index.ts";
 
 /** Runs the scenarios "breaks" and "harmless" twice each. The program starts `startCount` times. */
 async function runLoop(startCount: number) {
   const calls: string[] = [];
   const results: Results = { profile: null, rows: [], problems: [] };
   const scenarios = ["breaks", "harmless"].map((name) => ({ name, title: name, description: "" }));
-  const profile = { agents: [], watches: [], leases: [], locks: [] } as unknown as Profile;
+  const profile = { agents: [], watches: [], leases: [], locks: [] } as unknown as UsageProfile;
   await runScenarios(
     {
       drill: {

@@ -1,22 +1,22 @@
 /** Runs the scenarios against the program, and restarts the program where one of them broke it. */
 import { MALFORMED_CALL, type RejectedCalls } from "@raftarium/observer";
-import { lastLines, type Problem } from "./process/hooks.ts";
+import { lastLines, type DrillProblem } from "./process/hooks.ts";
 import type { OutputLog } from "./process/output-log.ts";
-import type { Instances } from "./process/instances.ts";
+import type { ProgramInstances } from "./process/instances.ts";
 import type { Progress } from "./report/progress.ts";
 import type { ReportedFinding, ReportedLine, Row } from "./report/report.ts";
-import type { Drill, Finding, Profile, Scenario, ScenarioResult } from "./scenarios/index.ts";
+import type { Drill, Finding, UsageProfile, Scenario, ScenarioResult } from "./scenarios/index.ts";
 
 /** The results so far. The loop adds to them as it goes, so that an interrupted drill has them. */
 export interface Results {
-  profile: Profile | null;
+  profile: UsageProfile | null;
   readonly rows: Row[];
-  readonly problems: Problem[];
+  readonly problems: DrillProblem[];
 }
 
 export interface RunLoopContext {
   readonly drill: Drill;
-  readonly program: Pick<Instances, "exit" | "restart" | "stop" | "markSteady">;
+  readonly program: Pick<ProgramInstances, "exit" | "restart" | "stop" | "markSteady">;
   readonly output: OutputLog;
   readonly progress: Progress;
   readonly scenarios: readonly Scenario[];

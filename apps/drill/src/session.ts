@@ -11,9 +11,9 @@ import { startPlayground, type Playground } from "@raftarium/app-playground/play
 import { generateCertificates, type Certificates } from "./certificates.ts";
 import { currentLoad, measureLoad } from "./host-load.ts";
 import type { DrillOptions } from "./options.ts";
-import { environmentFor, expandPlaceholders, type Access } from "./process/environment.ts";
-import { awaitReady, runSetup, startLoad, type Load, type Problem } from "./process/hooks.ts";
-import { Instances } from "./process/instances.ts";
+import { environmentFor, expandPlaceholders, type ClusterAccess } from "./process/environment.ts";
+import { awaitReady, runSetup, startLoad, type Load, type DrillProblem } from "./process/hooks.ts";
+import { ProgramInstances } from "./process/instances.ts";
 import { createLauncher, type Launcher } from "./process/launcher.ts";
 import { OutputLog } from "./process/output-log.ts";
 import { ProgramProcess } from "./process/program.ts";
@@ -63,7 +63,7 @@ export async function runSession(context: SessionContext): Promise<Report> {
     playground = await startCluster(context, certificates);
     await untilReady(playground, signal);
     if (options.user !== undefined) await enableAuth(playground.cluster, options.user);
-    const access: Access = {
+    const access: ClusterAccess = {
       endpoints: playground.cluster.processes().map(({ address }) => address),
       tls: certificates && {
         cacert: certificates.caFile,
@@ -142,7 +142,7 @@ async function untilReady(playground: Playground, signal: AbortSignal): Promise<
 async function drillProgram(
   { options, progress, signal }: SessionContext,
   playground: Playground,
-  access: Access,
+  access: ClusterAccess,
   launcher: Launcher,
   results: Results,
 ): Promise<void> {
@@ -177,9 +177,9 @@ async function drillProgram(
     const onRestart = () => emitOutput(at, "stderr", "[The drill restarts the program.]");
     return new ProgramProcess(launcher, argv, environmentFor(each), sink, onRestart);
   });
-  const program = new Instances(processes);
+  const program = new ProgramInstances(processes);
   const { ready, connectTimeout } = options;
-  async function awaitInstances(command: string, stop: AbortSignal): Promise<Problem | null> {
+  async function awaitInstances(command: string, stop: AbortSignal): Promise<DrillProblem | null> {
     for (const each of accesses) {
       const context = { launcher, env: environmentFor(each), signal: stop };
       const problem = await awaitReady(

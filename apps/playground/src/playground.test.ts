@@ -20,7 +20,7 @@ import {
 } from "@raftarium/protocol/observer";
 import { StepAction } from "@raftarium/protocol/control";
 import { listenGateway } from "./gateway.ts";
-import { startWithFakeNodes, type Configured } from "./testing/playground.ts";
+import { startWithFakeNodes, type ConfigureCall } from "./testing/playground.ts";
 
 type Playground = Awaited<ReturnType<typeof startWithFakeNodes>>;
 
@@ -201,14 +201,14 @@ test("client API calls go to the node named in the header, or else to the leader
     { key: new TextEncoder().encode("x") },
     { onHeader: (headers) => (respondingNodeId = headers.get("raftarium-node-id")) },
   );
-  expect((JSON.parse(new TextDecoder().decode(kvs[0]?.value)) as Configured).nodeId).toBe(1);
+  expect((JSON.parse(new TextDecoder().decode(kvs[0]?.value)) as ConfigureCall).nodeId).toBe(1);
   expect(respondingNodeId).toBe("1");
 
   await playground.crashNode({ nodeId: 1n });
   const other = await kv.range({ key: new TextEncoder().encode("x") });
-  expect((JSON.parse(new TextDecoder().decode(other.kvs[0]?.value)) as Configured).nodeId).not.toBe(
-    1,
-  );
+  expect(
+    (JSON.parse(new TextDecoder().decode(other.kvs[0]?.value)) as ConfigureCall).nodeId,
+  ).not.toBe(1);
 });
 
 test("the proxy returns a node's error unchanged, and names a node that is unavailable", async () => {

@@ -1,6 +1,6 @@
 /** Bundles the package's libraries and their type declarations, including all dependencies. */
 import { build, type Metafile } from "esbuild";
-import { COMPACT } from "@raftarium/app-playground/local/bundle";
+import { COMPACT_BUILD_OPTIONS } from "@raftarium/app-playground/local/bundle";
 import { buildTypes } from "./types.ts";
 
 const PURE = ["raft", "node", "checker", "simulator"];
@@ -21,7 +21,12 @@ export const BUNDLE_OPTIONS = {
 
 /** @returns esbuild's metafiles, which list the bundled input files. */
 export async function buildLibraries(root: string, outDir: string): Promise<Metafile[]> {
-  const shared = { ...BUNDLE_OPTIONS, ...COMPACT, absWorkingDir: root, outdir: outDir };
+  const shared = {
+    ...BUNDLE_OPTIONS,
+    ...COMPACT_BUILD_OPTIONS,
+    absWorkingDir: root,
+    outdir: outDir,
+  };
   const [pure, forNode] = await Promise.all([
     // These libraries use neither Node.js nor browser APIs, so one build works in both
     // environments.

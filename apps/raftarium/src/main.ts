@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { CACHE_DIR } from "./directories.ts";
 import { selectCommand } from "./dispatch.ts";
 import { createPrograms } from "./programs.ts";
-import { isNewEnough, runOnNewer } from "./runtime.ts";
+import { isVersionAtLeast, rerunOnNewerNode } from "./runtime.ts";
 
 /** Child processes inherit this variable and so share the compile cache. */
 process.env["NODE_COMPILE_CACHE"] ??= join(CACHE_DIR, "compiled");
@@ -38,6 +38,6 @@ const runProgram = createPrograms({
 
 const invocation = selectCommand(process.argv.slice(2), version);
 if (invocation !== null) {
-  if (isNewEnough(nodeVersionMin)) await runProgram(invocation);
-  else runOnNewer(nodeVersionMin);
+  if (isVersionAtLeast(nodeVersionMin)) await runProgram(invocation);
+  else rerunOnNewerNode(nodeVersionMin);
 }

@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { beforeEach, expect, test } from "vitest";
-import { isNewEnough } from "./runtime.ts";
+import { isVersionAtLeast } from "./runtime.ts";
 
 /** A fake npm that installs a fake Node.js, which prints its arguments. */
 const NPM = `#!/bin/sh
@@ -24,8 +24,8 @@ echo "npm error 403 Forbidden by policy" >&2
 exit 1
 `;
 const RUN = `
-import { runOnNewer } from ${JSON.stringify(new URL("runtime.ts", import.meta.url).href)};
-runOnNewer("99.1");
+import { rerunOnNewerNode } from ${JSON.stringify(new URL("runtime.ts", import.meta.url).href)};
+rerunOnNewerNode("99.1");
 `;
 
 let directory = "";
@@ -63,6 +63,6 @@ test.each([
   ["22.13", "22.13.0", true],
   ["22.13", "22.9.0", false],
   ["22.13", "100.0.0", true],
-])("isNewEnough(%s, %s) returns %s", (required, found, expected) => {
-  expect(isNewEnough(required, found)).toBe(expected);
+])("isVersionAtLeast(%s, %s) returns %s", (required, found, expected) => {
+  expect(isVersionAtLeast(required, found)).toBe(expected);
 });

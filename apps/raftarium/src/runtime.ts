@@ -21,7 +21,7 @@ const INSTALL = "install --no-save --no-package-lock --no-audit --no-fund --igno
 const SIGNALS = ["SIGTERM", "SIGHUP", "SIGINT"] as const;
 
 /** Returns true if the version `found` is at least `required`. */
-export function isNewEnough(required: string, found: string = process.versions.node): boolean {
+export function isVersionAtLeast(required: string, found: string = process.versions.node): boolean {
   return required.localeCompare(found, "en", { numeric: true }) <= 0;
 }
 
@@ -30,7 +30,7 @@ export function isNewEnough(required: string, found: string = process.versions.n
  *
  * @param required the minimum Node.js version.
  */
-export function runOnNewer(required: string): void {
+export function rerunOnNewerNode(required: string): void {
   const found = process.versions.node;
   let program: string;
   try {

@@ -3,7 +3,7 @@ import { explain, shrink } from "@raftarium/simulator";
 import type { ShrinkProgress, ShrinkResult } from "@raftarium/simulator";
 import { saveRecording } from "./recording.ts";
 import { machineOptionOf, simulationOptionsOf } from "./run-seed.ts";
-import type { Work } from "./run-seed.ts";
+import type { SeedSettings } from "./run-seed.ts";
 
 export interface InspectionRequest {
   readonly seed: number;
@@ -15,12 +15,12 @@ export interface InspectionRequest {
 }
 
 /** The part of a shrinking result that is reported, which can be sent between threads. */
-export type Shrunk = Omit<ShrinkResult, "options" | "result"> & {
+export type ShrinkSummary = Omit<ShrinkResult, "options" | "result"> & {
   readonly options: Pick<ShrinkResult["options"], "seed" | "schedule">;
 };
 
 export interface Inspection {
-  readonly shrunk: Shrunk | null;
+  readonly shrunk: ShrinkSummary | null;
   /** The event trace, or null if it was not requested. */
   readonly story: string | null;
   /** The reason why the recording could not be saved, if any. */
@@ -29,7 +29,7 @@ export interface Inspection {
 
 /** @param onRun called before each run, with the state of shrinking if the run is part of it. */
 export async function inspect(
-  work: Work,
+  work: SeedSettings,
   { seed, nodeCount, shrinks, explains, recording }: InspectionRequest,
   onRun: (progress: ShrinkProgress | null) => void,
 ): Promise<Inspection> {
@@ -49,7 +49,7 @@ export async function inspect(
   }
 }
 
-function toShrunk({ options, result: _result, ...rest }: ShrinkResult): Shrunk {
+function toShrunk({ options, result: _result, ...rest }: ShrinkResult): ShrinkSummary {
   const { seed, schedule } = options;
   return { ...rest, options: { seed, ...(schedule && { schedule }) } };
 }

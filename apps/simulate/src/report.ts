@@ -4,7 +4,7 @@ import { invariantName, COMMAND_COUNTS, PROBES, listFaults } from "@raftarium/si
 import { shellQuote } from "@raftarium/system/command-line";
 import type { OverBudget } from "./budget.ts";
 import { labelOfCount } from "./count-labels.ts";
-import type { Inspection, Shrunk } from "./inspect.ts";
+import type { Inspection, ShrinkSummary } from "./inspect.ts";
 import type { Options } from "./options.ts";
 import type { SeedResult } from "./run-seed.ts";
 import type { ShardSpec } from "./shard.ts";
@@ -41,7 +41,7 @@ export function emptySummary() {
     /** The seeds of those histories. */
     linearizabilityUnknownSeeds: [] as number[],
     faults: {} as Record<string, number>,
-    /** The number of times that each probe was reached. Probes that never were are absent. */
+    /** The number of times that each coverage point was reached. Coverage points that never were are absent. */
     probes: {} as Record<string, number>,
     /** The seeds that exceeded a budget. They count in `seeds` and `failed`, and nowhere else. */
     overBudget: [] as OverBudget[],
@@ -81,18 +81,18 @@ function probesNeverReached({ probes }: Summary): readonly string[] {
   return PROBES.filter((probe) => probes[probe] === undefined);
 }
 
-/** Lists the probes with their counts. A single seed misses most of them, so those are omitted. */
+/** Lists the coverage points with their counts. A single seed misses most of them, so those are omitted. */
 function formatProbes(summary: Summary): readonly string[] {
   const { probes, seeds } = summary;
   const missed = probesNeverReached(summary);
   const reached = PROBES.filter((probe) => probes[probe] !== undefined);
   const width = Math.max(0, ...reached.map((probe) => probe.length));
   return [
-    `  probes reached: ${reached.length} of ${PROBES.length}`,
+    `  coverage points reached: ${reached.length} of ${PROBES.length}`,
     ...reached.map((probe) => `    ${probe.padEnd(width)} ${probes[probe]}`),
     ...(seeds === 1 || missed.length === 0
       ? []
-      : ["  probes never reached", ...missed.map((probe) => `    ${probe}`)]),
+      : ["  coverage points never reached", ...missed.map((probe) => `    ${probe}`)]),
   ];
 }
 
@@ -273,7 +273,7 @@ export function formatMissingShards(
 }
 
 /** Summarizes the shrinking result. Lists the faults unless the event trace will list them. */
-export function formatShrinkResult(shrunk: Shrunk, hasTrace: boolean): string {
+export function formatShrinkResult(shrunk: ShrinkSummary, hasTrace: boolean): string {
   const { options, faultsBefore, needless, isSmallest, isOverBudget, runCount } = shrunk;
   const { seed, schedule } = options;
   if (schedule === undefined) {

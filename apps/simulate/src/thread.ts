@@ -2,13 +2,13 @@
 import { on } from "node:events";
 import { parentPort, workerData } from "node:worker_threads";
 import { enableCodeCache } from "@raftarium/system";
-import type { Work } from "./run-seed.ts";
+import type { SeedSettings } from "./run-seed.ts";
 import type { Reply, Task } from "./runner.ts";
 
 enableCodeCache();
 const { createSeedRunner } = await import("./run-seed.ts");
 
-const work = workerData as Work;
+const work = workerData as SeedSettings;
 const runSeed = createSeedRunner(work);
 // oxlint-disable-next-line unicorn/require-post-message-target-origin -- no browser's window
 const reply = (message: Reply): void => parentPort!.postMessage(message);

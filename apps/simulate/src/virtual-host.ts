@@ -8,7 +8,7 @@ import type { VirtualHost } from "@raftarium/simulator";
 let current: VirtualHost | null = null;
 let isInstalled = false;
 
-export function runOn<Value>(host: VirtualHost, run: () => Value): Value {
+export function runOnVirtualHost<Value>(host: VirtualHost, run: () => Value): Value {
   const outer = current;
   current = host;
   try {
@@ -19,7 +19,7 @@ export function runOn<Value>(host: VirtualHost, run: () => Value): Value {
 }
 
 /**
- * Replaces the global functions with ones that behave as usual outside `runOn`. Call it before
+ * Replaces the global functions with ones that behave as usual outside `runOnVirtualHost`. Call it before
  * importing the user's module, which may keep references to them.
  */
 export function installVirtualHost(): void {

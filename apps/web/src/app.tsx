@@ -4,7 +4,7 @@ import { useBriefFirstScreen } from "./panels/first-screen.ts";
 import { SidePanels } from "./panels/side.tsx";
 import { TapePanel } from "./panels/tape/tape.tsx";
 import { ErrorBoundary } from "./ui/error-boundary.tsx";
-import { FRAMED } from "./state/framed.ts";
+import { IS_IN_IFRAME } from "./state/framed.ts";
 import { lazyComponent } from "./ui/lazy-component.tsx";
 import { Notices } from "./ui/notices.tsx";
 import { StatusBar } from "./shell/status-bar.tsx";
@@ -24,7 +24,7 @@ export function App() {
     <div
       className="page"
       data-brief={isBrief ? "" : undefined}
-      data-only-shown={FRAMED && recorded ? "" : undefined}
+      data-only-shown={IS_IN_IFRAME && recorded ? "" : undefined}
     >
       <ErrorBoundary>
         <TopBar />

@@ -1,5 +1,5 @@
 /** Parses the log entries that a program prints: `[2, "x=1"]`, or any struct that has a term. */
-import { isFields } from "./events.ts";
+import { isJsonObject } from "./events.ts";
 import { byNormalizedName, integerOf, textOf } from "./fields.ts";
 import type { PrintedEntry } from "./printed-log.ts";
 import type { Vocabulary } from "./vocabulary.ts";
@@ -22,7 +22,7 @@ export function parseEntry(value: unknown, vocabulary: Vocabulary): PrintedEntry
     const command = rest.length > 1 ? rest : rest[0];
     return { term: integerOf(term) ?? 0, description: describeCommand(command) };
   }
-  if (!isFields(value)) return { term: integerOf(value) ?? 0, description: "" };
+  if (!isJsonObject(value)) return { term: integerOf(value) ?? 0, description: "" };
   const fields = vocabulary.message(value);
   const name = COMMANDS.find((each) => fields.has(each));
   const command = name === undefined ? payloadOf(byNormalizedName(value)) : fields.get(name);

@@ -1,8 +1,8 @@
 /** Translates the events that the nodes of one run print into observations. */
 import type { NodeView, ObservationBody } from "@raftarium/observer";
-import { BLANK_NODE } from "@raftarium/observer";
+import { EMPTY_NODE } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import type { Fields } from "./events.ts";
+import type { JsonObject } from "./events.ts";
 import { recordLines } from "./explain/source-lines.ts";
 import { integerOf, nameOf } from "./fields.ts";
 import { IndexConventions, type PrintedChange } from "./index-conventions.ts";
@@ -14,7 +14,7 @@ import { parseMessage } from "./rpc/messages.ts";
 import type { PrintedMessage } from "./rpc/printed-message.ts";
 import { RpcTracker, type Delivery } from "./rpc/rpc-tracker.ts";
 import type { Compaction, Step } from "./step.ts";
-import { SKIPS, type Skip } from "./skips.ts";
+import { SKIP_REASONS, type SkipReason } from "./skips.ts";
 import { parseState, type PrintedState } from "./state-event.ts";
 import type { Vocabulary } from "./vocabulary.ts";
 
@@ -58,10 +58,10 @@ export class EventTranslator {
   }
 
   /** Processes an event. Returns the reason for skipping it, or null if it was used. */
-  take(event: Fields, nowUs: number): Skip | null {
+  take(event: JsonObject, nowUs: number): SkipReason | null {
     this.#nowUs = nowUs;
     const name = nameOf(event["node"]);
-    if (name === null) return SKIPS.noNode;
+    if (name === null) return SKIP_REASONS.noNode;
     const { raft, peers, address } = event;
     if (raft === "alias") {
       this.#names.addAlias(name, nameOf(address) ?? name);
@@ -69,7 +69,7 @@ export class EventTranslator {
     }
     if (raft === "start") this.membership.start(name, peers, nameOf(address));
     const nodeId = this.membership.printerId(name);
-    if (nodeId === null) return SKIPS.tooManyNodes;
+    if (nodeId === null) return SKIP_REASONS.tooManyNodes;
     let node = this.#stateOf(nodeId);
     const incarnationId = nameOf(event["life"]);
     const isStart = raft === "start" && !hasJustStarted(node, event);
@@ -79,7 +79,7 @@ export class EventTranslator {
     return this.#dispatch(node, event);
   }
 
-  #dispatch(node: NodeState, event: Fields): Skip | null {
+  #dispatch(node: NodeState, event: JsonObject): SkipReason | null {
     switch (event["raft"]) {
       case "start":
         // Nodes that list their peers by address learn of each other only as they start.
@@ -105,7 +105,7 @@ export class EventTranslator {
       case "voted":
         return this.#vote(node, event);
       default:
-        return SKIPS.unknownKind;
+        return SKIP_REASONS.unknownKind;
     }
   }
 
@@ -146,15 +146,15 @@ export class EventTranslator {
     if (node.isKnown) this.#emit(node, { kind: "node-view", view: viewOf(node) });
   }
 
-  #takeApplied(node: NodeState, event: Fields): Skip | null {
+  #takeApplied(node: NodeState, event: JsonObject): SkipReason | null {
     const appliedIndex = integerOf(event["index"]);
-    if (appliedIndex === null) return SKIPS.noAppliedIndex;
+    if (appliedIndex === null) return SKIP_REASONS.noAppliedIndex;
     if (node.isKnown && event["snapshot"] !== true)
       this.#emit(node, { kind: "applied", appliedIndex, rows: [] });
     return null;
   }
 
-  #changeMembers(node: NodeState, { peers }: Fields): void {
+  #changeMembers(node: NodeState, { peers }: JsonObject): void {
     this.membership.change(peerList(peers) ?? []);
     this.#updateVoters(node);
   }
@@ -163,7 +163,7 @@ export class EventTranslator {
     const { voters } = this.membership;
     if (!node.isKnown || voters.join() === node.voters.join()) return;
     node.voters = voters;
-    const configuration = { ...BLANK_NODE.configuration, voters };
+    const configuration = { ...EMPTY_NODE.configuration, voters };
     const { lastIndex: index } = node.log;
     this.#emit(node, { kind: "configuration-changed", configuration, index, committed: true });
   }
@@ -172,10 +172,10 @@ export class EventTranslator {
    * Handles a `follows` event, which exists because some libraries log a node's leader but not the
    * message that announced that leader.
    */
-  #follow(node: NodeState, event: Fields): Skip | null {
+  #follow(node: NodeState, event: JsonObject): SkipReason | null {
     const leaderId = this.#names.idOf(nameOf(event["leader"]) ?? "");
     const term = integerOf(event["term"]) ?? node.term;
-    if (leaderId === null) return SKIPS.tooManyNodes;
+    if (leaderId === null) return SKIP_REASONS.tooManyNodes;
     node.lastLeader = { leaderId, term };
     if (node.isKnown && term >= node.term && leaderId !== node.nodeId) {
       const votedFor = term === node.term ? node.votedFor : null;
@@ -188,7 +188,7 @@ export class EventTranslator {
    * Handles a `voted` event, which exists because some libraries log a vote only on the candidate,
    * not on the voter.
    */
-  #vote(node: NodeState, event: Fields): null {
+  #vote(node: NodeState, event: JsonObject): null {
     const votedFor = this.#names.idOf(nameOf(event["vote"]) ?? "");
     const term = integerOf(event["term"]) ?? 0;
     const isNew = term > node.term || (term === node.term && node.votedFor === null);
@@ -196,13 +196,14 @@ export class EventTranslator {
     return null;
   }
 
-  #takeState(node: NodeState, event: Fields): Skip | null {
+  #takeState(node: NodeState, event: JsonObject): SkipReason | null {
     const state = parseState(event, this.#vocabulary, this.conventions);
     if ("reason" in state) return state;
     const { role = node.role, term = node.term } = state;
     this.#hasRoles ||= state.role !== undefined;
-    if (!this.#hasRoles && state.term !== undefined && term > 0) return SKIPS.unknownRole;
-    if (role === "leader" && state.term === undefined && !node.isTermKnown) return SKIPS.noTerm;
+    if (!this.#hasRoles && state.term !== undefined && term > 0) return SKIP_REASONS.unknownRole;
+    if (role === "leader" && state.term === undefined && !node.isTermKnown)
+      return SKIP_REASONS.noTerm;
     if (role === "stopped" && node.isKnown) {
       this.#stop(node);
       return null;
@@ -339,17 +340,17 @@ export class EventTranslator {
     return difference;
   }
 
-  #takeMessage(node: NodeState, event: Fields): Skip | null {
+  #takeMessage(node: NodeState, event: JsonObject): SkipReason | null {
     const message = parseMessage(event["message"], this.#vocabulary);
     if (message === null || "reason" in message) return message;
     const isSent = event["raft"] === "send";
     const name = nameOf(event[isSent ? "to" : "from"]);
-    if (name === null) return SKIPS.noPeer;
+    if (name === null) return SKIP_REASONS.noPeer;
     const peerId = this.membership.peerId(name);
     if (peerId === null) {
-      if (!isAddress(name)) return SKIPS.tooManyNodes;
+      if (!isAddress(name)) return SKIP_REASONS.tooManyNodes;
       // A message to a node that has not started yet is lost anyway.
-      return isSent && this.membership.isAwaitingNodes ? null : SKIPS.unknownAddress;
+      return isSent && this.membership.isAwaitingNodes ? null : SKIP_REASONS.unknownAddress;
     }
     const peer = this.#stateOf(peerId);
     if (isSent) {
@@ -405,9 +406,9 @@ type RoleChange = Pick<NodeState, "role" | "term" | "votedFor">;
 
 function viewOf(node: NodeState): NodeView {
   const { nodeId, incarnation, role, term, votedFor, leaderId, commitIndex, log } = node;
-  const configuration = { ...BLANK_NODE.configuration, voters: node.voters };
+  const configuration = { ...EMPTY_NODE.configuration, voters: node.voters };
   return {
-    ...BLANK_NODE,
+    ...EMPTY_NODE,
     nodeId,
     incarnation,
     role,
@@ -428,7 +429,7 @@ function viewOf(node: NodeState): NodeView {
  * Returns true if the node has only just logged its initial state. Some libraries log that state
  * before they log the node's start.
  */
-function hasJustStarted(node: NodeState, { library }: Fields): boolean {
+function hasJustStarted(node: NodeState, { library }: JsonObject): boolean {
   const { incarnation, isKnown, role, sequence } = node;
   return library === true && incarnation === 0 && isKnown && role === "follower" && sequence <= 3;
 }

@@ -1,5 +1,5 @@
 /** Lenient field access that treats `PrevLogIndex`, `prev_log_index` and `prevLogIndex` alike. */
-import type { Fields } from "./events.ts";
+import type { JsonObject } from "./events.ts";
 
 const normalizedNames = new Map<string, string>();
 /** Size limit of the name cache. A real program uses only a few dozen field names. */
@@ -15,7 +15,7 @@ export function normalizeName(name: string): string {
 }
 
 /** Returns the fields keyed by their normalized names: lower case, without separators. */
-export function byNormalizedName(fields: Fields): ReadonlyMap<string, unknown> {
+export function byNormalizedName(fields: JsonObject): ReadonlyMap<string, unknown> {
   return new Map(Object.entries(fields).map(([name, value]) => [normalizeName(name), value]));
 }
 

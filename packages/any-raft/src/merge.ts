@@ -4,7 +4,7 @@
  */
 import { dropOldest } from "@raftarium/observer";
 import { clockOffsets, type LinkTimestamp } from "./clock-skew.ts";
-import { isFields, splitLine, type Fields } from "./events.ts";
+import { isJsonObject, splitLine, type JsonObject } from "./events.ts";
 import { byNormalizedName, integerOf, nameOf } from "./fields.ts";
 import { parseTimestamp } from "./libraries/timestamp.ts";
 import { readEtcdLine } from "./libraries/etcd-log.ts";
@@ -24,7 +24,7 @@ interface BufferedLine {
   readonly line: string;
   readonly number: number;
   readonly us: number;
-  readonly events: readonly Fields[];
+  readonly events: readonly JsonObject[];
 }
 
 interface Source {
@@ -93,7 +93,7 @@ export class Merger {
     this.#drain();
   }
 
-  #learnNames({ raft, node, address }: Fields): void {
+  #learnNames({ raft, node, address }: JsonObject): void {
     const name = nameOf(node);
     if (name === null || this.#nodes.size >= NAMES_MAX) return;
     this.#nodes.set(name, name);
@@ -107,8 +107,8 @@ export class Merger {
   }
 
   /** Returns a key for the sender, receiver and term of a message, such as "a>b 3". */
-  #linkOf({ raft, node, to, from, message }: Fields): string | null {
-    if (!isFields(message) || (raft !== "send" && raft !== "got")) return null;
+  #linkOf({ raft, node, to, from, message }: JsonObject): string | null {
+    if (!isJsonObject(message) || (raft !== "send" && raft !== "got")) return null;
     const [source, target] = raft === "send" ? [node, to] : [from, node];
     const term = integerOf(byNormalizedName(message).get("term")) ?? 0;
     return `${this.#resolve(source)}>${this.#resolve(target)} ${term}`;
@@ -173,7 +173,7 @@ export class Merger {
     this.#onLine({ line, source: at, number, shiftUs: source.shiftUs });
   }
 
-  #trackMessage(event: Fields): void {
+  #trackMessage(event: JsonObject): void {
     const link = this.#linkOf(event);
     if (link === null) return;
     const isSent = event["raft"] === "send";

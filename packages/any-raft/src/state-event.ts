@@ -1,10 +1,10 @@
 /** Parses and validates the fields of a `state` event. */
 import type { Role, Term } from "@raftarium/raft";
 import { parseEntry } from "./entries.ts";
-import type { Fields } from "./events.ts";
+import type { JsonObject } from "./events.ts";
 import { integerOf, nameOf } from "./fields.ts";
 import type { IndexConventions, PrintedChange } from "./index-conventions.ts";
-import { SKIPS, type Skip } from "./skips.ts";
+import { SKIP_REASONS, type SkipReason } from "./skips.ts";
 import type { Vocabulary } from "./vocabulary.ts";
 
 /** The content of a `state` event. Undefined means that the value was not printed. */
@@ -26,24 +26,24 @@ function parseVote(value: unknown): string | null | undefined {
 }
 
 export function parseState(
-  event: Fields,
+  event: JsonObject,
   vocabulary: Vocabulary,
   conventions: IndexConventions,
-): PrintedState | Skip {
+): PrintedState | SkipReason {
   const role = "role" in event ? vocabulary.role(event["role"]) : undefined;
-  if (role === null) return SKIPS.unknownRole;
+  if (role === null) return SKIP_REASONS.unknownRole;
   const term = "term" in event ? integerOf(event["term"]) : undefined;
-  if (term === null || (term ?? 0) < -1) return SKIPS.noTerm;
+  if (term === null || (term ?? 0) < -1) return SKIP_REASONS.noTerm;
   const [commit, first, from] = ["commit", "first", "from"].map((name) =>
     (event[name] ?? null) === null ? undefined : integerOf(event[name]),
   );
-  if (commit === null || first === null || from === null) return SKIPS.badIndex;
+  if (commit === null || first === null || from === null) return SKIP_REASONS.badIndex;
   // Go prints an empty slice as null.
   const list = event["log"] === null ? [] : event["log"];
-  if (list !== undefined && !Array.isArray(list)) return SKIPS.badLog;
+  if (list !== undefined && !Array.isArray(list)) return SKIP_REASONS.badLog;
   const entries = list?.map((entry) => parseEntry(entry, vocabulary)) ?? null;
   const log = conventions.log(first ?? null, from ?? null, entries);
-  if (log.entries.some((entry) => entry.term <= 0)) return SKIPS.badLog;
+  if (log.entries.some((entry) => entry.term <= 0)) return SKIP_REASONS.badLog;
   const vote = parseVote(event["vote"]);
   return { role, term: term === undefined ? term : Math.max(0, term), vote, commit, log };
 }

@@ -3,7 +3,7 @@ import type { EntryView } from "@raftarium/observer";
 import type { LogIndex, NodeId, Role, Term } from "@raftarium/raft";
 import type { NodeState } from "./node-state.ts";
 import type { LogEnd, PrintedEntry } from "./printed-log.ts";
-import type { Delivery, Sending } from "./rpc/rpc-tracker.ts";
+import type { Delivery, TrackedSend } from "./rpc/rpc-tracker.ts";
 
 export interface Compaction {
   readonly throughIndex: LogIndex;
@@ -16,14 +16,14 @@ export interface Compaction {
 }
 
 /** The first state of an incarnation. */
-export interface Started {
+export interface StartStep {
   readonly kind: "started";
   readonly node: NodeState;
   readonly previous: NodeState | null;
 }
 
 /** A later state. `node` already has the new values. */
-export interface Changed {
+export interface StateChangeStep {
   readonly kind: "changed";
   readonly node: NodeState;
   readonly before: {
@@ -38,16 +38,16 @@ export interface Changed {
   readonly compaction: Compaction | null;
 }
 
-export interface Sent extends Sending {
+export interface Sent extends TrackedSend {
   readonly kind: "sent";
   readonly node: NodeState;
   readonly peer: NodeState;
 }
 
-export interface Received extends Delivery {
+export interface ReceiveStep extends Delivery {
   readonly kind: "received";
   readonly node: NodeState;
   readonly peer: NodeState;
 }
 
-export type Step = Started | Changed | Sent | Received;
+export type Step = StartStep | StateChangeStep | Sent | ReceiveStep;

@@ -3,10 +3,10 @@
  * synonyms and the user's own mappings.
  */
 import type { Role } from "@raftarium/raft";
-import { isFields, type Fields } from "./events.ts";
+import { isJsonObject, type JsonObject } from "./events.ts";
 import { nameOf, normalizeName } from "./fields.ts";
 
-/** The user's mappings, each from a name in the program to one of `MEANINGS`. */
+/** The user's mappings, each from a name in the program to one of `MAPPING_TARGETS`. */
 export type NameMappings = Readonly<Record<string, string>>;
 
 /** The fields of messages and entries, each with its synonyms in normalized form. */
@@ -63,7 +63,7 @@ const KINDS = new Map([
 ]);
 
 /** Everything that a name can be mapped to. `ignore` marks messages that are not part of Raft. */
-export const MEANINGS: readonly string[] = [
+export const MAPPING_TARGETS: readonly string[] = [
   ...new Set([...Object.keys(MESSAGE_FIELDS), ...Object.keys(EVENT_FIELDS)]),
   "follower",
   "pre-candidate",
@@ -73,7 +73,7 @@ export const MEANINGS: readonly string[] = [
   "dead",
   "ignore",
 ];
-const NORMALIZED_MEANINGS = new Set(MEANINGS.map(normalizeName));
+const NORMALIZED_MEANINGS = new Set(MAPPING_TARGETS.map(normalizeName));
 
 function bySynonym(table: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
   return new Map(
@@ -111,7 +111,7 @@ export function parseMappings(text: string): NameMappings {
       throw new Error(`expected NAME=MEANING, such as ack=success, got '${pair}'`);
     }
     if (!NORMALIZED_MEANINGS.has(normalizeName(meaning))) {
-      throw new Error(`expected one of ${MEANINGS.join(", ")} after '=', got '${meaning}'`);
+      throw new Error(`expected one of ${MAPPING_TARGETS.join(", ")} after '=', got '${meaning}'`);
     }
     return [name, meaning] as const;
   });
@@ -130,7 +130,7 @@ export class Vocabulary {
 
   /** Adds mappings. Returns false if one of them is invalid. */
   add(mappings: unknown): boolean {
-    if (!isFields(mappings)) return false;
+    if (!isJsonObject(mappings)) return false;
     return Object.entries(mappings).every(([name, value]) => {
       const meaning = normalizeName(nameOf(value) ?? "");
       const isValid = NORMALIZED_MEANINGS.has(meaning) && this.#mappings.size < MAPPINGS_MAX;
@@ -144,7 +144,7 @@ export class Vocabulary {
   }
 
   /** Returns the event with the documented names for its kind and its fields. */
-  event(printed: Fields): Fields {
+  event(printed: JsonObject): JsonObject {
     let event = printed;
     const kind = String(printed["raft"]).toLowerCase();
     const raft = KINDS.get(kind) ?? kind;
@@ -163,7 +163,7 @@ export class Vocabulary {
    * Returns the fields of a message, keyed by their normalized names in Figure 2. A mapping takes
    * precedence over an exact name, and an exact name over a synonym.
    */
-  message(message: Fields): ReadonlyMap<string, unknown> {
+  message(message: JsonObject): ReadonlyMap<string, unknown> {
     const fields = new Map<string, unknown>();
     const mapped: (readonly [string, unknown])[] = [];
     for (const [name, value] of Object.entries(message)) {
@@ -183,7 +183,7 @@ export class Vocabulary {
    */
   role(value: unknown): Role | "stopped" | null {
     // Serde prints an enum variant that has data as an object with one key.
-    const keys = isFields(value) ? Object.keys(value) : [];
+    const keys = isJsonObject(value) ? Object.keys(value) : [];
     const text = (keys.length === 1 ? keys[0] : nameOf(value))?.slice(0, 100) ?? "";
     const own = this.#mappings.get(normalizeName(text));
     if (own !== undefined) return ROLES.get(own) ?? null;

@@ -1,5 +1,5 @@
 /** Decodes the binary values that `ByteWriter` encodes. */
-import { SMALL_BYTES } from "./byte-writer.ts";
+import { ON_HEAP_BYTES_MAX } from "./byte-writer.ts";
 import { getU32, getU64 } from "./numbers.ts";
 import { decodedText, EMPTY } from "./text.ts";
 
@@ -105,7 +105,7 @@ export class ByteReader {
     const length = this.skipBytes();
     if (this.failed || length === 0) return EMPTY;
     const start = this.#at - length;
-    return isKept || length <= SMALL_BYTES
+    return isKept || length <= ON_HEAP_BYTES_MAX
       ? this.#bytes.slice(start, this.#at)
       : this.#bytes.subarray(start, this.#at);
   }

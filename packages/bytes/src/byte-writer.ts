@@ -3,14 +3,14 @@ import { bytesOf } from "./text.ts";
 import { putU32, putU64 } from "./numbers.ts";
 
 /** JavaScript engines store typed arrays up to this size on the heap, without a separate buffer. */
-export const SMALL_BYTES = 64;
+export const ON_HEAP_BYTES_MAX = 64;
 
 /** A byte array that grows as values are appended. */
 export class ByteWriter {
   #bytes: Uint8Array;
   #length = 0;
 
-  constructor(capacity = SMALL_BYTES) {
+  constructor(capacity = ON_HEAP_BYTES_MAX) {
     this.#bytes = new Uint8Array(capacity);
   }
 

@@ -34,7 +34,7 @@ export function nameOf(bytes: Uint8Array, start = 0, end = bytes.length): string
 }
 
 /** Returns the bytes of a string from `nameOf`. */
-export function bytesOfName(name: string): Uint8Array {
+export function fromBinaryString(name: string): Uint8Array {
   const bytes = new Uint8Array(name.length);
   for (let at = 0; at < name.length; at += 1) bytes[at] = name.charCodeAt(at);
   return bytes;

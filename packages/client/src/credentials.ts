@@ -17,7 +17,7 @@ export interface Credentials {
 }
 
 /** Returns the value of `RAFTARIUM_<suffix>`, or else of `ETCDCTL_<suffix>`. Empty values are ignored. */
-export function variableOf(env: Environment, suffix: string): string | undefined {
+export function readEnvironmentVariable(env: Environment, suffix: string): string | undefined {
   return env[`RAFTARIUM_${suffix}`] || env[`ETCDCTL_${suffix}`] || undefined;
 }
 
@@ -30,7 +30,7 @@ export function credentialsOf(
   flags: { readonly user?: string | undefined; readonly password?: string | undefined },
   env: Environment,
 ): Credentials | undefined {
-  const user = flags.user ?? variableOf(env, "USER");
+  const user = flags.user ?? readEnvironmentVariable(env, "USER");
   if (user === undefined) {
     if (flags.password === undefined) return undefined;
     throw new CredentialsError("expected a user together with the password, got none");
@@ -39,7 +39,7 @@ export function credentialsOf(
   if (flags.password !== undefined) return { name: user, password: flags.password };
   const colon = user.indexOf(":");
   if (colon >= 0) return { name: user.slice(0, colon), password: user.slice(colon + 1) };
-  return { name: user, password: variableOf(env, "PASSWORD") };
+  return { name: user, password: readEnvironmentVariable(env, "PASSWORD") };
 }
 
 /**

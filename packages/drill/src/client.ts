@@ -15,14 +15,14 @@ import {
 } from "@raftarium/observer";
 import type { ClusterState } from "./cluster-state.ts";
 import {
-  AFTERMATH_US,
+  REACTION_WINDOW_US,
   SECOND_US,
   SEVERITIES,
   type Concern,
   type Defect,
   type Moment,
   type WaitPolicy,
-  type Situation,
+  type ClientSituation,
 } from "./concern.ts";
 import { fixFor, languageOf, type Language } from "./fixes.ts";
 import { isQueueKey } from "./keys.ts";
@@ -125,7 +125,7 @@ export class ClientModel {
     this.wasServed ||=
       event.kind === "calls" ? event.okCount > 0 : isCall && event.kind !== "connected";
     if (["read", "write", "lease-granted", "lease-renewed"].includes(event.kind)) {
-      traffic.served(now, this.#disturbedAtUs + AFTERMATH_US);
+      traffic.served(now, this.#disturbedAtUs + REACTION_WINDOW_US);
     }
     if (this.hasStreams) traffic.endPolling();
     else if (event.kind === "read" || event.kind === "write") traffic.polled(now);
@@ -242,7 +242,7 @@ export class ClientModel {
     const cluster = this.#cluster;
     const { from, to } = this.#outage;
     const backoffUs = Math.min((to.atUs - from.atUs) * BACKOFF_FRACTION, BACKOFF_US_MAX);
-    const situation: Situation = {
+    const situation: ClientSituation = {
       ...waitPolicy,
       now: cluster.now,
       availableSinceUs: to.clockUs,
@@ -313,14 +313,14 @@ export class ClientModel {
   }
 
   #isDisturbed(now: Moment): boolean {
-    return this.fault !== undefined || now.atUs - this.#disturbedAtUs < AFTERMATH_US;
+    return this.fault !== undefined || now.atUs - this.#disturbedAtUs < REACTION_WINDOW_US;
   }
 
   #extendOutage(now: Moment): void {
     const { from, to } = this.#outage;
     if (now.atUs < to.atUs) return;
     this.disturb(now);
-    this.#outage = { from: now.atUs - to.atUs <= AFTERMATH_US ? from : now, to: now };
+    this.#outage = { from: now.atUs - to.atUs <= REACTION_WINDOW_US ? from : now, to: now };
   }
 
   /**

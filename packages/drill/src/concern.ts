@@ -5,7 +5,7 @@ export const SECOND_US = 1_000_000;
 export const RECOVERY_US = 35 * SECOND_US;
 
 /** A client's reaction can still be due to a failure for this long after the failure has ended. */
-export const AFTERMATH_US = 3 * SECOND_US;
+export const REACTION_WINDOW_US = 3 * SECOND_US;
 /** A key or a watch from this soon after a client's first call presumably lasts as long as it runs. */
 export const STARTUP_US = 15 * SECOND_US;
 
@@ -38,7 +38,7 @@ export interface Moment {
 }
 
 /** A reason why a concern must not become a finding. */
-export interface Doubt {
+export interface InconclusiveReason {
   /** `facts`: observations are missing. `intent`: a correct client could behave the same way. */
   readonly about: "facts" | "intent";
   readonly reason: string;
@@ -60,7 +60,7 @@ export interface Concern extends Defect {
   /** Completes "waiting for …". */
   readonly awaited: string;
   readonly timeoutUs: number;
-  readonly doubt: Doubt | null;
+  readonly doubt: InconclusiveReason | null;
   /** Stops tracking the concern. */
   readonly dismiss: () => void;
 }
@@ -73,7 +73,7 @@ export interface WaitPolicy {
 }
 
 /** The situation of one client, in which its concerns are assessed. */
-export interface Situation extends WaitPolicy {
+export interface ClientSituation extends WaitPolicy {
   readonly now: Moment;
   /** The detector's time since which the cluster has been available to the client. */
   readonly availableSinceUs: number;
@@ -88,13 +88,13 @@ export interface Situation extends WaitPolicy {
 const KNOWN_RECOVERY_US = 10 * SECOND_US;
 
 /** Returns how long to wait for the concern with this id. */
-export function timeoutFor(id: string, { recoveryUs, known, backoffUs }: Situation): number {
+export function timeoutFor(id: string, { recoveryUs, known, backoffUs }: ClientSituation): number {
   const shortUs = Math.min(recoveryUs, KNOWN_RECOVERY_US);
   return Math.max(known.has(id) ? shortUs : recoveryUs, shortUs + backoffUs);
 }
 
 /** Returns for how long the client has been able to react to something that happened at `since`. */
-export function waitedSince(since: Moment, { now, availableSinceUs }: Situation): number {
+export function waitedSince(since: Moment, { now, availableSinceUs }: ClientSituation): number {
   return Math.max(0, now.clockUs - Math.max(since.clockUs, availableSinceUs));
 }
 
@@ -102,7 +102,7 @@ export function isDue({ waitedUs, timeoutUs }: Concern): boolean {
   return waitedUs >= timeoutUs;
 }
 
-export function missingFacts(what: string): Doubt {
+export function missingObservations(what: string): InconclusiveReason {
   return { about: "facts", reason: `the nodes did not report all of the program's ${what}` };
 }
 

@@ -9,10 +9,10 @@
 export { Detector } from "./detector.ts";
 export type { ClientModel } from "./client.ts";
 export { RECOVERY_US, SECOND_US, SEVERITIES, isDue, secondsText } from "./concern.ts";
-export type { Concern, Defect, Doubt, FindingKind, WaitPolicy } from "./concern.ts";
+export type { Concern, Defect, InconclusiveReason, FindingKind, WaitPolicy } from "./concern.ts";
 export { contains, isQueueKey, keyBytes, keyText, overlaps, rangeText } from "./keys.ts";
 export { renewalIntervalUs, type Lease } from "./leases.ts";
 export { createLiveFindings } from "./live.ts";
-export { stretchedPauseUs } from "./loops.ts";
+export { busyLoopPauseUsMax } from "./loops.ts";
 export { exitDefect } from "./process.ts";
 export type { WatchedRange } from "./watches.ts";

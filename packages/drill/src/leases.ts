@@ -10,19 +10,19 @@ import {
   type KeySpan,
 } from "@raftarium/observer";
 import {
-  AFTERMATH_US,
+  REACTION_WINDOW_US,
   RECOVERY_US,
   SECOND_US,
   STARTUP_US,
   countText,
-  missingFacts,
+  missingObservations,
   timeoutFor,
   secondsText,
   waitedSince,
   type Concern,
-  type Doubt,
+  type InconclusiveReason,
   type Moment,
-  type Situation,
+  type ClientSituation,
 } from "./concern.ts";
 import { contains, keyText, overlaps, parentPatternOf, prefixRange, singleKey } from "./keys.ts";
 
@@ -212,7 +212,7 @@ export class LeaseTracker {
     const lease = known ?? this.granted(leaseId, ttlSeconds, now);
     // etcd's Go client renews a new lease repeatedly until the first response arrives.
     const isRoutine = lease.renewalCount > 0 && now.atUs - lease.grantedAtUs > FIRST_RENEWALS_US;
-    if (isRoutine && this.#disturbedAtUs() + AFTERMATH_US < lease.renewedAtUs) {
+    if (isRoutine && this.#disturbedAtUs() + REACTION_WINDOW_US < lease.renewedAtUs) {
       lease.intervalUs = Math.max(lease.intervalUs, now.atUs - lease.renewedAtUs);
     }
     if (isOverdue(lease, now.atUs)) this.overdueAtUs = now.atUs;
@@ -400,7 +400,7 @@ export class LeaseTracker {
   }
 
   /** @param isStandby true if other clients hold the locks for which this one contends. */
-  concerns(situation: Situation, isStandby: boolean): Concern[] {
+  concerns(situation: ClientSituation, isStandby: boolean): Concern[] {
     const concerns: Concern[] = [];
     for (const registration of this.registrations()) {
       const { key, lease, lock, lost, isWaiting } = registration;
@@ -424,15 +424,15 @@ export class LeaseTracker {
     return session === null ? concerns : [...concerns, session];
   }
 
-  #keyConcern(lost: Registration, end: Moment, situation: Situation): Concern {
+  #keyConcern(lost: Registration, end: Moment, situation: ClientSituation): Concern {
     const { key, lease, lock, putAtUs, restoredAtUs } = lost;
     const id = `registration-lost ${parentPatternOf(key)}`;
     const waitedUs = waitedSince(end, situation);
     const [name, waited] = [keyText(key), secondsText(waitedUs)];
     const hasNewLease = this.leases().some(({ grantedAtUs }) => grantedAtUs > lease.renewedAtUs);
     const verb = lock === null ? "registered" : "acquired";
-    let doubt: Doubt | null = null;
-    if (this.#gapAtUs >= putAtUs) doubt = missingFacts("writes and leases");
+    let doubt: InconclusiveReason | null = null;
+    if (this.#gapAtUs >= putAtUs) doubt = missingObservations("writes and leases");
     else if (this.#temporary.has(parentPatternOf(key))) {
       doubt = { about: "intent", reason: `the program also removes keys like ${name} by itself` };
     } else if (lost.isReleased && !this.#isPermanent(lost)) {
@@ -479,7 +479,7 @@ export class LeaseTracker {
     };
   }
 
-  #sessionConcern(situation: Situation): Concern | null {
+  #sessionConcern(situation: ClientSituation): Concern | null {
     const session = this.#lostSession;
     const end = session?.lease.end ?? null;
     if (session === null || end === null) return null;
@@ -488,7 +488,7 @@ export class LeaseTracker {
     const waitedUs = waitedSince(end, situation);
     const isStillUsed =
       rejectedSeconds >= REJECTED_SECONDS_MIN && situation.now.atUs - rejectedAtUs < waitedUs / 2;
-    const unneeded: Doubt = {
+    const unneeded: InconclusiveReason = {
       about: "intent",
       reason: "the lease that the program lost had no keys",
     };
@@ -505,7 +505,11 @@ export class LeaseTracker {
       waitedUs,
       timeoutUs: leaseTimeoutUs(id, lease, situation),
       doubt:
-        this.#gapAtUs >= lease.renewedAtUs ? missingFacts("leases") : isStillUsed ? null : unneeded,
+        this.#gapAtUs >= lease.renewedAtUs
+          ? missingObservations("leases")
+          : isStillUsed
+            ? null
+            : unneeded,
       dismiss: () => void (this.#lostSession = null),
     };
   }
@@ -574,7 +578,7 @@ export class LeaseTracker {
   /** Records that the client removed a key. That is its intent only if the key was steady. */
   #release(registration: Registration, now: Moment): void {
     const { key, lease, lock, lost, restoredAtUs } = registration;
-    const isCalm = now.atUs - this.#disturbedAtUs() >= AFTERMATH_US;
+    const isCalm = now.atUs - this.#disturbedAtUs() >= REACTION_WINDOW_US;
     if (lost === null && isCalm && this.#isSteady(registration)) this.#markTemporary(key);
     const wasMaintained =
       (lease.renewalCount > 0 || restoredAtUs !== null) &&
@@ -619,7 +623,7 @@ export class LeaseTracker {
 }
 
 /** Allows for a client that notices the loss only at its next renewal, or when the TTL has passed. */
-function leaseTimeoutUs(id: string, lease: Lease, situation: Situation): number {
+function leaseTimeoutUs(id: string, lease: Lease, situation: ClientSituation): number {
   const noticeUs = Math.max(0, renewalIntervalUs(lease) - USUAL_INTERVAL_US);
   const ttlUs = Math.min(lease.ttlUs, TTL_WAITED_US_MAX) + USUAL_INTERVAL_US;
   return Math.max(timeoutFor(id, situation) + noticeUs, situation.known.has(id) ? 0 : ttlUs);

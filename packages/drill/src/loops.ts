@@ -35,7 +35,7 @@ const NOT_RETRIED_BY_GO = new Set(["Watch", "Put", "Txn", "DeleteRange"]);
 const TIME_SLICE_US = 4000;
 
 /** Returns the longest pause that a busy loop may show at this load average for each core. */
-export function stretchedPauseUs(load: number): number {
+export function busyLoopPauseUsMax(load: number): number {
   return load <= 1 ? 0 : Math.max(STRETCHED_PAUSE_US_MAX, load * TIME_SLICE_US);
 }
 

@@ -8,7 +8,7 @@ import {
   type Concern,
   type Defect,
   type Moment,
-  type Situation,
+  type ClientSituation,
 } from "./concern.ts";
 
 const CONNECTIONS_MAX = 256;
@@ -153,7 +153,11 @@ export class TrafficTracker {
   }
 
   /** Returns the concern that a poller has fallen silent since a failure. Otherwise it may stop. */
-  silence(situation: Situation, disturbedAtUs: number, rejections: readonly string[]): Concern[] {
+  silence(
+    situation: ClientSituation,
+    disturbedAtUs: number,
+    rejections: readonly string[],
+  ): Concern[] {
     const last = this.#polled;
     if (last === null || this.isRegular(situation.now.atUs)) return [];
     if (!this.isUnconfirmed(disturbedAtUs)) {
@@ -182,7 +186,7 @@ export class TrafficTracker {
   }
 
   /** Returns the concern that the client has called no other node since its node froze. */
-  stuck({ isFrozen, isolatedUs, recoveryUs, now }: Situation): Concern[] {
+  stuck({ isFrozen, isolatedUs, recoveryUs, now }: ClientSituation): Concern[] {
     const nodeId = this.lastNodeId;
     if (!isFrozen(nodeId) || this.#stuckAtUs === this.heardAtUs) return [];
     const waitedUs = isolatedUs(nodeId);
@@ -212,7 +216,7 @@ export class TrafficTracker {
    *
    * @param aloneUs the time for which the other nodes have been available while its node is down.
    */
-  failover(situation: Situation, aloneUs: (nodeId: number) => number | null): Concern[] {
+  failover(situation: ClientSituation, aloneUs: (nodeId: number) => number | null): Concern[] {
     const stranding = this.#stranding;
     if (stranding === null) return [];
     const { nodeId, since } = stranding;

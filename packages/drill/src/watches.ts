@@ -7,15 +7,15 @@ import {
   SECOND_US,
   STARTUP_US,
   countText,
-  missingFacts,
+  missingObservations,
   timeoutFor,
   secondsText,
   waitedSince,
   type Concern,
   type Defect,
-  type Doubt,
+  type InconclusiveReason,
   type Moment,
-  type Situation,
+  type ClientSituation,
 } from "./concern.ts";
 import { contains, encloses, isQueueKey, keyText, patternOf, rangeId, rangeText } from "./keys.ts";
 
@@ -328,7 +328,7 @@ export class WatchTracker {
     else this.#readGapAtUs = now.atUs;
   }
 
-  concerns(situation: Situation): Concern[] {
+  concerns(situation: ClientSituation): Concern[] {
     const isOverdue = ({ watch, missed: [oldest] }: Subscription): boolean =>
       oldest !== undefined && (watch.end !== null || isNoticeable(oldest, situation.now));
     return [...this.#subscriptions.values()].filter(isOverdue).map((subscription) => {
@@ -337,7 +337,7 @@ export class WatchTracker {
     });
   }
 
-  #concernOf(subscription: Subscription, situation: Situation): Concern {
+  #concernOf(subscription: Subscription, situation: ClientSituation): Concern {
     const { range, watch, missed } = subscription;
     const oldest = missed[0]!;
     const common = {
@@ -355,22 +355,25 @@ export class WatchTracker {
         ...(isFrozen ? frozenDefect : staleDefect)(subscription, waitedUs),
         id: `${isFrozen ? "frozen" : "stale"} ${rangeId(range)}`,
         timeoutUs: isFrozen ? situation.recoveryUs : staleUs,
-        doubt: this.#missingFacts(subscription),
+        doubt: this.#missingObservations(subscription),
       };
     }
     const since = oldest.clockUs > subscription.since.clockUs ? oldest : subscription.since;
     const defect = missedDefect(subscription, waitedSince(since, situation));
     const id = `${defect.kind} ${patternOf(range.key)}`;
-    const doubt = this.#missingFacts(subscription) ?? this.#doubtAbout(subscription, defect);
+    const doubt = this.#missingObservations(subscription) ?? this.#doubtAbout(subscription, defect);
     return { ...common, ...defect, id, timeoutUs: timeoutFor(id, situation), doubt };
   }
 
-  #missingFacts({ watch, missed }: Subscription): Doubt | null {
-    if (this.#watchGapAtUs >= watch.created.atUs - REPORT_LAG_US) return missingFacts("watches");
-    return this.#readGapAtUs >= missed[0]!.atUs - REPORT_LAG_US ? missingFacts("reads") : null;
+  #missingObservations({ watch, missed }: Subscription): InconclusiveReason | null {
+    if (this.#watchGapAtUs >= watch.created.atUs - REPORT_LAG_US)
+      return missingObservations("watches");
+    return this.#readGapAtUs >= missed[0]!.atUs - REPORT_LAG_US
+      ? missingObservations("reads")
+      : null;
   }
 
-  #doubtAbout({ range, watch, missed }: Subscription, { kind }: Defect): Doubt | null {
+  #doubtAbout({ range, watch, missed }: Subscription, { kind }: Defect): InconclusiveReason | null {
     const name = rangeText(range);
     if (watch.end === null && missed[0]!.revision >= watch.fromRevision) {
       const reason = `node ${watch.nodeId} did not send a change to the open watch on ${name}`;

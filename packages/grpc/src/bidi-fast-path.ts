@@ -19,7 +19,7 @@ import {
   beginMessages,
   endMessages,
   refuseStream,
-  takeStreams,
+  interceptStreams,
 } from "./http2-streams.ts";
 import { BUDGETED_BYTES_MIN, type RequestBudget, type Reservation } from "./request-budget.ts";
 import { toMethodDefinition } from "./service.ts";
@@ -45,7 +45,7 @@ interface BidiMethod {
 
 /**
  * Serves the uncompressed calls of a service's bidirectional methods. The preconditions of
- * `takeStreams` also apply here.
+ * `interceptStreams` also apply here.
  */
 export function serveBidiFastPath<S extends DescService>(
   server: Server,
@@ -61,7 +61,7 @@ export function serveBidiFastPath<S extends DescService>(
     );
     const method = { read, write: responseSerialize, messageBytesMax, budget };
     const handle = handlerOf(handlers, desc);
-    takeStreams(server, (stream, headers) => {
+    interceptStreams(server, (stream, headers) => {
       if (headers[":path"] !== path) return false;
       const call = new BidiCall(method, stream, headers);
       runGuarded(handle, call, (error) => call.end(error ?? undefined));

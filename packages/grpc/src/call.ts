@@ -127,7 +127,7 @@ export function handlerOf<S extends DescService>(
  *
  * @param checkFor is called once for each method
  */
-export function withCheck<S extends DescService>(
+export function withPrecheck<S extends DescService>(
   service: S,
   handlers: ServiceHandlers<S>,
   checkFor: (method: S["methods"][number]) => (call: Call) => void,

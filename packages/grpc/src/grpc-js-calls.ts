@@ -21,7 +21,7 @@ import type { StatusError } from "./status-error.ts";
  */
 type NativeCall = ServerDuplexStream<unknown, unknown> & { readonly request?: unknown };
 
-/** Serves the handlers through grpc-js. Calls carry a certificate if the server uses `takeStreams`. */
+/** Serves the handlers through grpc-js. Calls carry a certificate if the server uses `interceptStreams`. */
 export function addHandlers<S extends DescService>(
   server: Server,
   service: S,

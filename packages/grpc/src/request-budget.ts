@@ -12,7 +12,7 @@ export const BUDGETED_BYTES_MIN = 1024;
 /** The most that a waiting request buffers: its flow-control window and its stream's buffer. */
 const WAITING_BYTES_MAX = 128 * 1024;
 /** Waiting requests may buffer this multiple of the budget. Further ones are rejected. */
-export const WAITING_FACTOR = 16;
+export const QUEUE_BUDGET_MULTIPLE = 16;
 /** Overdue requests may hold this multiple of the budget. Further ones are ended. */
 const OVERDUE_FACTOR = 8;
 /** The interval at which reservations are checked while requests wait. */
@@ -94,7 +94,7 @@ export class RequestBudget {
     if (isNext && this.#fitsConnection(reservation) && this.#fitsNode(reservation)) {
       this.#admit(reservation);
     } else {
-      const waitingMax = WAITING_FACTOR * this.#bytesMax;
+      const waitingMax = QUEUE_BUDGET_MULTIPLE * this.#bytesMax;
       if (this.#waitingBytes + account.waitingBytes >= waitingMax) return tooManyRequests();
       account.waiting.add(reservation);
       this.#countWaiting(reservation, 1);

@@ -4,7 +4,7 @@ import { connect, constants, type ClientHttp2Session, type Http2Session } from "
 import { connect as connectSocket } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { servePuts } from "./testing/servers.ts";
-import { takeStreams } from "./http2-streams.ts";
+import { interceptStreams } from "./http2-streams.ts";
 import { DRAIN_PROBE_MS, RESETS_PER_SECOND, RESET_BURST, ResetBudget } from "./reset-limit.ts";
 
 const PUT = "/etcdserverpb.KV/Put";
@@ -60,7 +60,7 @@ test("a client that exceeds the stream reset limit gets a GOAWAY, keeps its open
   const pending: (() => void)[] = [];
   const { server, address } = await servePuts((_call, done) => pending.push(() => done(null, {})));
   let serverSession: Http2Session | undefined;
-  takeStreams(server, (stream) => {
+  interceptStreams(server, (stream) => {
     serverSession = stream.session;
     return false;
   });
@@ -146,7 +146,7 @@ test.each([
     let streamCount = 0;
     const { server, address } = await servePuts(ignore);
     let session: Http2Session | undefined;
-    takeStreams(server, (stream) => {
+    interceptStreams(server, (stream) => {
       session ??= stream.session;
       streamCount += 1;
       return false;

@@ -20,8 +20,8 @@ import {
   sendChunkedResponse,
   sendResponse,
   refuseStream,
-  takeCompressedStreams,
-  takeStreams,
+  interceptCompressedStreams,
+  interceptStreams,
 } from "./http2-streams.ts";
 import {
   BUDGETED_BYTES_MIN,
@@ -34,7 +34,7 @@ import { StatusError } from "./status-error.ts";
 
 /**
  * Serves calls of the given unary methods directly on node:http2, bypassing grpc-js.
- * The preconditions of `takeStreams` also apply here.
+ * The preconditions of `interceptStreams` also apply here.
  * @returns a function that returns the number of calls in flight.
  */
 export function serveUnaryFastPath(
@@ -59,8 +59,8 @@ export function serveUnaryFastPath(
     });
     return true;
   };
-  takeStreams(server, take);
-  takeCompressedStreams(
+  interceptStreams(server, take);
+  interceptCompressedStreams(
     server,
     (stream, headers) => DECOMPRESSORS.has(headers["grpc-encoding"]) && take(stream, headers),
   );

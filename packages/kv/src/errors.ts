@@ -81,7 +81,7 @@ export const REFUSALS = {
  * Human-readable advice by error message. It is separate because the messages themselves must match
  * etcd's.
  */
-export const ADVICE: Readonly<Partial<Record<string, string>>> = {
+export const ADVICE_BY_ERROR: Readonly<Partial<Record<string, string>>> = {
   [ERRORS.emptyUser.message]:
     "authentication is enabled; pass your credentials (raftarium client and etcdctl: --user name:password)",
   [REFUSALS.noSpace]:

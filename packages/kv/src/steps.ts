@@ -8,12 +8,12 @@ import type { KeyValue } from "./types.ts";
 export type Steps<Result> = Generator<undefined, Result, undefined>;
 
 /** The work budget of one step, about a millisecond. One unit is the cost of counting a key. */
-export const STEP_WORK = 8192;
-/** Work units for reading one key. Copying `BYTES_PER_WORK` bytes costs one more unit. */
-export const READ_WORK = 8;
-export const BYTES_PER_WORK = 64;
+export const WORK_UNITS_PER_STEP = 8192;
+/** Work units for reading one key. Copying `BYTES_PER_WORK_UNIT` bytes costs one more unit. */
+export const WORK_UNITS_PER_READ = 8;
+export const BYTES_PER_WORK_UNIT = 64;
 /** Work units for writing one key. */
-export const WRITE_WORK = 32;
+export const WORK_UNITS_PER_WRITE = 32;
 
 /** The estimated size of a pair in a response, without its key and value. */
 const PAIR_BYTES = 16;
@@ -26,7 +26,7 @@ const MERGE_WORK = 4;
  * budget throughout.
  */
 export class WorkBudget {
-  #remaining = STEP_WORK;
+  #remaining = WORK_UNITS_PER_STEP;
   /** The size of the key-value pairs in the response so far. */
   responseBytes = 0;
   /** The size of the pairs that the current range has buffered for sorting. */
@@ -68,7 +68,7 @@ export class WorkBudget {
    */
   *rest(): Steps<void> {
     yield;
-    this.#remaining = STEP_WORK;
+    this.#remaining = WORK_UNITS_PER_STEP;
     this.responseBytesMax = Math.min(this.responseBytesMax, this.#bytesAvailable?.() ?? Infinity);
   }
 }
@@ -97,7 +97,7 @@ export function* sortIndexes(
     const run = from.subarray(start, start + RUN_LENGTH);
     for (let at = 0; at < run.length; at += 1) run[at] = start + at;
     run.sort(inOrder);
-    budget.spend(run.length * READ_WORK);
+    budget.spend(run.length * WORK_UNITS_PER_READ);
     if (budget.isDue) yield* budget.rest();
   }
   let to = new Uint32Array(count);

@@ -8,6 +8,6 @@ export type { Fix, Lesson } from "./lesson.ts";
 export { LESSONS } from "./lessons/index.ts";
 export type { Names } from "./names.ts";
 export * from "./progress.ts";
-export { arrangeFrozen, begin, setUp } from "./setup.ts";
+export { setUpWhileFrozen, begin, setUp } from "./setup.ts";
 export type { Control, FormRequest, Move } from "./task.ts";
 export type { LessonSpan } from "./template.ts";

@@ -229,7 +229,7 @@ export function previousStep(progress: Progress): Progress {
 }
 
 /** Returns true if the current step is a question that needs a rewind before it can begin. */
-export function branchesOff(progress: Progress): boolean {
+export function needsRewind(progress: Progress): boolean {
   const { at, lesson } = progress;
   const isQuestion = at === lesson.steps.length && !isStepComplete(progress);
   return isQuestion && lesson.question.from !== undefined;

@@ -1,5 +1,5 @@
 /** Fills in the {name} placeholders of lesson texts with values from the current run. */
-import { holdersOf, formatList, nodeById, type ClusterView } from "@raftarium/observer";
+import { nodesStoringEntry, formatList, nodeById, type ClusterView } from "@raftarium/observer";
 import { plainTerm, type TextSpan } from "@raftarium/narration";
 import type { Names, Binding } from "./names.ts";
 
@@ -81,7 +81,7 @@ function propertiesOf(
     }
     case "entry": {
       const { index, term } = binding;
-      const holders = holdersOf(view, index, term);
+      const holders = nodesStoringEntry(view, index, term);
       const copies = { copies: String(holders.length), holders: formatList(holders) };
       return { itself: String(index), term: plainTerm(term), ...copies };
     }

@@ -3,7 +3,7 @@
  * proof. Values that were written more than once, and deletions, are left to the search.
  */
 import { formatValue } from "./describe.ts";
-import { ABSENT, UNSEEN } from "./steps.ts";
+import { ABSENT, UNOBSERVED_VALUE } from "./steps.ts";
 import type { Cell, Group, Step } from "./steps.ts";
 
 export interface Contradiction {
@@ -75,7 +75,7 @@ function writersOf(steps: readonly Step[], slot: number): Writers {
     for (const cell of step.writes) {
       if (cell.slot !== slot || cell.value === ABSENT) continue;
       const effectiveBy = step.succeeds === true ? step.return : Number.POSITIVE_INFINITY;
-      const name = cell.value === UNSEEN ? step : cell;
+      const name = cell.value === UNOBSERVED_VALUE ? step : cell;
       writers.set(name, writers.has(name) ? "many" : { step, effectiveBy, witness: step });
     }
   }

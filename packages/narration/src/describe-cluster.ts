@@ -1,7 +1,7 @@
 /** Describes observations about processes, disks, clocks, links and cluster time. */
 import { isKnownViolation, linksByKey, formatList, type BodyOf } from "@raftarium/observer";
 import { describeLinkChanges } from "./describe-links.ts";
-import { event, shared, type FeedEvent } from "./feed-event.ts";
+import { event, sharedEvent, type FeedEvent } from "./feed-event.ts";
 import type { Describers, DescribedEvent } from "./feed-event.ts";
 import { richText, strong } from "./spans.ts";
 import { EXCLUSION_TEXTS, speedText } from "./format.ts";
@@ -19,7 +19,7 @@ function formatExit({ health, cause, lastWords }: BodyOf<"health-changed">): str
 /** Creates an event such as "is up", which reads "are up" once several nodes share it. */
 function sharedState(nodeId: number, state: string): FeedEvent {
   const words: FeedEvent["words"] = ({ many }) => richText`${many ? "are" : "is"} ${state}`;
-  return shared(nodeId, richText`is ${state}`, { words });
+  return sharedEvent(nodeId, richText`is ${state}`, { words });
 }
 
 function describeHealth({

@@ -1,6 +1,6 @@
 /** Describes low-level steps that appear only in traces. The feed reports their results instead. */
 import { formatList } from "@raftarium/observer";
-import { detail, type Describers } from "./feed-event.ts";
+import { traceOnlyEvent, type Describers } from "./feed-event.ts";
 import { formatEntryCount } from "./format.ts";
 import { richText, strongTerm } from "./spans.ts";
 
@@ -9,7 +9,7 @@ export const detailDescribers: Describers = {
     const votes = preVote ? "pre-votes" : "votes";
     const grants = granted.length === 0 ? "none granted" : `granted by ${formatList(granted)}`;
     const rejections = rejected.length === 0 ? "" : `, rejected by ${formatList(rejected)}`;
-    return detail(
+    return traceOnlyEvent(
       nodeId,
       richText`counted ${votes} for ${strongTerm(term)}: ${grants}${rejections}`,
     );
@@ -20,15 +20,15 @@ export const detailDescribers: Describers = {
       ({ index, term, kind, description }) =>
         `${index}:${term} ${kind === "no-op" ? "no-op" : description}`,
     );
-    return detail(nodeId, richText`appended ${list.join(", ")}`);
+    return traceOnlyEvent(nodeId, richText`appended ${list.join(", ")}`);
   },
   "entries-omitted"({ nodeId, body: { runs } }) {
     const list = runs.map(
       ({ firstIndex, count, term }) => `${formatEntryCount(count)} from ${firstIndex}:${term}`,
     );
-    return detail(nodeId, richText`appended ${list.join(", ")}`);
+    return traceOnlyEvent(nodeId, richText`appended ${list.join(", ")}`);
   },
   applied({ nodeId, body: { appliedIndex } }) {
-    return detail(nodeId, richText`applied entries through index ${appliedIndex}`);
+    return traceOnlyEvent(nodeId, richText`applied entries through index ${appliedIndex}`);
   },
 };

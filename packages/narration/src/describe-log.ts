@@ -9,10 +9,17 @@ import {
   type ClusterView,
 } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
-import { counted, detail, event, formatIndexRange, shared, type Describers } from "./feed-event.ts";
+import {
+  counted,
+  traceOnlyEvent,
+  event,
+  formatIndexRange,
+  sharedEvent,
+  type Describers,
+} from "./feed-event.ts";
 import { isLeaseMaintenance } from "./programs.ts";
 import { richText, strong, strongTerm, type TextSpan } from "./spans.ts";
-import { formatCommittedCount, formatMembers, formatNodes, formatShares } from "./format.ts";
+import { formatCommittedCount, formatMembers, formatNodes, formatVoterCounts } from "./format.ts";
 
 /**
  * Returns a suffix such as " of term 3" if the indexes alone are ambiguous, because another
@@ -87,7 +94,7 @@ export const logDescribers: Describers = {
     );
     const all = () => richText`Reported on disk: ${formatDurableIndexes(reached)}`;
     const underLoad = counted(null, "stored", all, { tone: "quiet" });
-    return shared(nodeId, words, { key, tone: "quiet", underLoad });
+    return sharedEvent(nodeId, words, { key, tone: "quiet", underLoad });
   },
   /**
    * Only the leader's commit appears in the feed. A follower that learns of it appears only in
@@ -97,7 +104,7 @@ export const logDescribers: Describers = {
     const from = (node?.commitIndex ?? 0) + 1;
     if (from > commitIndex) return null;
     if (node?.role !== "leader") {
-      return detail(nodeId, richText`advanced its commit index to ${commitIndex}`);
+      return traceOnlyEvent(nodeId, richText`advanced its commit index to ${commitIndex}`);
     }
     const term = entryAt(node, commitIndex)?.term;
     const suffix = termSuffix(view, node, from, commitIndex);
@@ -105,7 +112,7 @@ export const logDescribers: Describers = {
     const copies =
       quorum === undefined
         ? formatCommittedCount(view, commitIndex, term ?? node.term)
-        : formatShares(quorum.acknowledgedBy, [quorum.voters, quorum.votersOutgoing]);
+        : formatVoterCounts(quorum.acknowledgedBy, [quorum.voters, quorum.votersOutgoing]);
     const words = (count: number) =>
       richText`committed ${strong(formatIndexRange(commitIndex - count + 1, commitIndex))}${suffix}`;
     const count = commitIndex - node.commitIndex;
@@ -123,9 +130,9 @@ export const logDescribers: Describers = {
     return event(nodeId, richText`${subject}${suffix}, never committed${cause}`);
   },
   "log-compacted": ({ nodeId, body }) =>
-    shared(nodeId, richText`compacted the log through index ${body.throughIndex}`),
+    sharedEvent(nodeId, richText`compacted the log through index ${body.throughIndex}`),
   restored: ({ nodeId, body }) =>
-    shared(nodeId, richText`restored a snapshot through index ${body.snapshotIndex}`),
+    sharedEvent(nodeId, richText`restored a snapshot through index ${body.snapshotIndex}`),
   "snapshot-transfer"({ nodeId, body, node }) {
     const { direction, peerId, snapshotIndex, done } = body;
     if (direction !== "sending") return null;
@@ -166,6 +173,6 @@ export const logDescribers: Describers = {
       return event(nodeId, richText`${committed ? "committed" : "proposed"} ${members}`);
     }
     const verb = committed ? "learned of the committed" : "uses";
-    return detail(nodeId, richText`${verb} ${members}`);
+    return traceOnlyEvent(nodeId, richText`${verb} ${members}`);
   },
 };

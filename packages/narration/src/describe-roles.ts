@@ -1,7 +1,7 @@
 /** Describes role changes: campaigns, votes, election results and their reasons. */
 import { isCampaigning, reasonText, votersText } from "@raftarium/observer";
 import type { RoleReason, Term } from "@raftarium/raft";
-import { detail, event, formatDuration, shared } from "./feed-event.ts";
+import { traceOnlyEvent, event, formatDuration, sharedEvent } from "./feed-event.ts";
 import type { FeedEvent, DescribedEvent } from "./feed-event.ts";
 import { richText, strong, strongTerm } from "./spans.ts";
 
@@ -107,12 +107,15 @@ function describeFollower(change: Change): FeedEvent | null {
   }
   if (leaderId !== null && leaderId !== nodeId) {
     if (node?.leaderId === leaderId && node.term === term) return describeMinorChange(change);
-    return shared(nodeId, richText`accepted node ${leaderId} as the leader of ${strongTerm(term)}`);
+    return sharedEvent(
+      nodeId,
+      richText`accepted node ${leaderId} as the leader of ${strongTerm(term)}`,
+    );
   }
   if (votedFor === null || (node?.votedFor === votedFor && node.term === term)) {
     return describeMinorChange(change);
   }
-  return shared(nodeId, richText`voted for node ${votedFor} in ${strongTerm(term)}`);
+  return sharedEvent(nodeId, richText`voted for node ${votedFor} in ${strongTerm(term)}`);
 }
 
 /**
@@ -123,8 +126,11 @@ function describeMinorChange(change: Change): FeedEvent {
   const { nodeId, body } = change;
   const { role, term, why } = body;
   return why !== undefined && REASONS_WITHOUT_SUBJECT.has(why.kind)
-    ? detail(nodeId, richText`${formatReason(change, why)}`)
-    : detail(nodeId, richText`is a ${role} in ${strongTerm(term)}${formatReasonSuffix(change)}`);
+    ? traceOnlyEvent(nodeId, richText`${formatReason(change, why)}`)
+    : traceOnlyEvent(
+        nodeId,
+        richText`is a ${role} in ${strongTerm(term)}${formatReasonSuffix(change)}`,
+      );
 }
 
 function describeDefeat(change: Change, lost: string, term: Term): FeedEvent {

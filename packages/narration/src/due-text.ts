@@ -1,12 +1,12 @@
 /** Describes the messages and timers that are pending while time is frozen. */
-import type { Due, MessageSummary } from "@raftarium/observer";
+import type { PendingEvent, MessageSummary } from "@raftarium/observer";
 import { messageName } from "./describe-messages.ts";
 
 /**
  * Formats a pending event, such as "RequestVote reply 4 → 3 (granted)" or "Node 5's election
  * timeout".
  */
-export function dueText(due: Due): string {
+export function dueText(due: PendingEvent): string {
   if (due.kind === "timer") {
     const { nodeId, role } = due.node;
     return `Node ${nodeId}'s ${role === "leader" ? "next heartbeat" : "election timeout"}`;

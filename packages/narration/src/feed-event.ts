@@ -91,7 +91,7 @@ export function event(
 }
 
 /** Creates a feed event whose line is shared by all nodes that do the same thing. */
-export function shared(
+export function sharedEvent(
   nodeId: NodeId,
   one: readonly TextSpan[],
   more: Partial<FeedEvent> = {},
@@ -114,7 +114,7 @@ export function counted(
 }
 
 /** Creates a low-level event that appears only in traces. */
-export function detail(nodeId: NodeId, words: readonly TextSpan[]): FeedEvent {
+export function traceOnlyEvent(nodeId: NodeId, words: readonly TextSpan[]): FeedEvent {
   // Trace-only events are never merged, so they need no key.
   return event(nodeId, words, { key: "", tone: "detail", isBarrier: false });
 }

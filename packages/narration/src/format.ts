@@ -2,10 +2,10 @@
 import {
   voterSetsAt,
   hasProcess,
-  holdersOf,
+  nodesStoringEntry,
   isExcluded,
   formatList,
-  roleNow,
+  displayedRoleOf,
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
@@ -90,7 +90,7 @@ function injectedFaultLabels({ disk, clockRate }: ClusterNode): readonly string[
  */
 export function nodeLabel(node: ClusterNode): string {
   const { nodeId, term, health } = node;
-  const status = formatExclusion(node) ?? roleNow(node);
+  const status = formatExclusion(node) ?? displayedRoleOf(node);
   const buggy = node.bug === undefined ? [] : ["started with a bug"];
   const faults = [...buggy, ...injectedFaultLabels(node)];
   return [`Node ${nodeId}`, status, `term ${term}`, health, ...faults].join(", ");
@@ -141,7 +141,7 @@ export function formatMembers({ voters, votersOutgoing, learners }: Configuratio
  * and 3 of 5".
  */
 export function formatReplicaCount(view: ClusterView, index: LogIndex, term: Term): string {
-  return formatShares(holdersOf(view, index, term), voterSetsAt(view, index));
+  return formatVoterCounts(nodesStoringEntry(view, index, term), voterSetsAt(view, index));
 }
 
 /**
@@ -153,13 +153,13 @@ export function formatCommittedCount(
   index: LogIndex,
   term: Term,
 ): string | null {
-  const [holders, voterSets] = [holdersOf(view, index, term), voterSetsAt(view, index)];
+  const [holders, voterSets] = [nodesStoringEntry(view, index, term), voterSetsAt(view, index)];
   const isQuorum = voterSets.every((voters) => countIn(holders, voters) * 2 > voters.length);
-  return isQuorum ? formatShares(holders, voterSets) : null;
+  return isQuorum ? formatVoterCounts(holders, voterSets) : null;
 }
 
 /** Formats how many of each set of voters are in `holders`. Empty sets are skipped. */
-export function formatShares(
+export function formatVoterCounts(
   holders: readonly NodeId[],
   voterSets: readonly (readonly NodeId[])[],
 ): string {

@@ -9,7 +9,7 @@ import type {
   ClusterView,
   LeaseView,
   LockContender,
-  NotifiedView,
+  WatchDeliveryView,
   RequestView,
 } from "@raftarium/observer";
 
@@ -112,7 +112,7 @@ export interface Program extends ProgramName {
   readonly requests: readonly RequestView[];
   readonly watches: readonly ProgramWatch[];
   /** The program's latest watch notification, or null if there was none recently. */
-  readonly lastEvent: NotifiedView | null;
+  readonly lastEvent: WatchDeliveryView | null;
 }
 
 /** The watches that a program has on one node. */
@@ -130,7 +130,7 @@ interface Draft extends ProgramName {
   readonly addresses: Map<number, Set<string>>;
   readonly requests: RequestView[];
   readonly watches: ProgramWatch[];
-  lastEvent: NotifiedView | null;
+  lastEvent: WatchDeliveryView | null;
 }
 
 function hostOf({ address }: ClientView): string {

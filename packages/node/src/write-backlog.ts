@@ -10,7 +10,7 @@ export const BACKLOG_BYTES_MAX = 16 * 1024 * 1024;
 /** The approximate memory that an entry takes in addition to its data. */
 const ENTRY_OVERHEAD_BYTES = 64;
 /** A full backlog that completes no write for this many election timeouts counts as a hung disk. */
-export const HUNG_TIMEOUTS = 5;
+export const HUNG_DISK_ELECTION_TIMEOUTS = 5;
 
 export class WriteBacklog {
   #bytes = 0;
@@ -33,10 +33,10 @@ export class WriteBacklog {
     this.#stuckTicks = 0;
   }
 
-  /** Counts ticks of a full backlog. Returns true after every `HUNG_TIMEOUTS` without a write. */
+  /** Counts ticks of a full backlog. Returns true after every `HUNG_DISK_ELECTION_TIMEOUTS` without a write. */
   tick(count: number, electionTicks: number): boolean {
     this.#stuckTicks += count;
-    if (this.#stuckTicks < HUNG_TIMEOUTS * electionTicks) return false;
+    if (this.#stuckTicks < HUNG_DISK_ELECTION_TIMEOUTS * electionTicks) return false;
     this.#stuckTicks = 0;
     return true;
   }

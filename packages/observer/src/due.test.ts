@@ -1,6 +1,6 @@
 /** Tests the list of pending events and the stop conditions of a run. */
 import { describe, expect, test } from "vitest";
-import { dueOf, type Due } from "./due.ts";
+import { pendingEventsOf, type PendingEvent } from "./due.ts";
 import { isRunConditionMet } from "./compare.ts";
 import type { MessageSummary } from "./observation.ts";
 import * as fixtures from "./testing/index.ts";
@@ -29,11 +29,11 @@ function pendingMessage(
 
 const vote = { kind: "vote", reply: true, success: true } as const;
 
-function nameOf(due: Due): string {
+function nameOf(due: PendingEvent): string {
   return due.kind === "timer" ? `timer ${due.node.nodeId}` : `message ${due.flight.key}`;
 }
 
-describe("dueOf", () => {
+describe("pendingEventsOf", () => {
   test("pending events are sorted by time, with messages before simultaneous timers and held messages last", () => {
     const view = frozen(
       [1, { kind: "timer-held", leftUs: 30_000 }],
@@ -44,7 +44,7 @@ describe("dueOf", () => {
       pendingMessage(2, 4000, vote),
       pendingMessage(4, 0, { kind: "append", prevLogIndex: 6, entryCount: 1 }),
     );
-    expect(dueOf(view).map(nameOf)).toEqual([
+    expect(pendingEventsOf(view).map(nameOf)).toEqual([
       "message 2.1.4",
       "message 2.1.2",
       "message 2.1.3",
@@ -57,7 +57,7 @@ describe("dueOf", () => {
   test("messages and timers of a paused node are not listed as due", () => {
     const held = { kind: "timer-held", leftUs: 4000 } as const;
     const view = frozen([3, held], pendingMessage(1, 0, vote), [3, fixtures.health("paused")]);
-    expect(dueOf(view)).toEqual([]);
+    expect(pendingEventsOf(view)).toEqual([]);
   });
 
   test("a duplicate of a delivered message is listed as pending again", () => {
@@ -65,9 +65,9 @@ describe("dueOf", () => {
     if (arriving.kind !== "message-arriving") throw new Error("expected a message");
     const { dueAtUs: _, leftUs: __, ...flight } = arriving;
     const received = { ...flight, kind: "message-received" } as const;
-    expect(dueOf(frozen([target, arriving], [target, received]))).toEqual([]);
+    expect(pendingEventsOf(frozen([target, arriving], [target, received]))).toEqual([]);
     const copied = frozen([target, arriving], [target, received], [target, arriving]);
-    expect(dueOf(copied).map(nameOf)).toEqual(["message 2.1.1"]);
+    expect(pendingEventsOf(copied).map(nameOf)).toEqual(["message 2.1.1"]);
   });
 });
 

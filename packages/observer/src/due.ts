@@ -4,7 +4,7 @@
  */
 import { nodeById, type ClusterNode, type ClusterView, type MessageFlight } from "./view.ts";
 
-export type Due =
+export type PendingEvent =
   /**
    * A message that awaits delivery. `leftUs` is the cluster time until delivery, or null if the
    * message is held until the user steps it through.
@@ -16,8 +16,8 @@ export type Due =
  * Returns the pending messages and timers of running nodes, earliest first. Messages that the user
  * must step through come last.
  */
-export function dueOf(view: ClusterView): readonly Due[] {
-  const due: Due[] = [];
+export function pendingEventsOf(view: ClusterView): readonly PendingEvent[] {
+  const due: PendingEvent[] = [];
   for (const flight of view.messages.values()) {
     if (!flight.held || nodeById(view, flight.target)?.health !== "running") continue;
     due.push({ kind: "message", flight, leftUs: flight.leftUs ?? null });
@@ -32,7 +32,7 @@ export function dueOf(view: ClusterView): readonly Due[] {
   );
 }
 
-function compareSimultaneous(a: Due, b: Due): number {
+function compareSimultaneous(a: PendingEvent, b: PendingEvent): number {
   if (a.kind === "timer") return b.kind === "timer" ? a.node.nodeId - b.node.nodeId : 1;
   return b.kind === "timer" ? -1 : a.flight.sentAtUs - b.flight.sentAtUs;
 }

@@ -25,7 +25,11 @@ export function voterSetsAt(view: ClusterView, index: LogIndex): readonly (reado
  * Returns the nodes that are known to have the entry with this index and term on disk. A busy
  * node's own report can arrive late, so an acknowledgment that a leader counted is proof too.
  */
-export function holdersOf(view: ClusterView, index: LogIndex, term: Term): readonly NodeId[] {
+export function nodesStoringEntry(
+  view: ClusterView,
+  index: LogIndex,
+  term: Term,
+): readonly NodeId[] {
   const acknowledged = view.nodes.flatMap((node) => acknowledgersAt(node, index, term));
   return view.nodes
     .filter((node) => acknowledged.includes(node.nodeId) || hasDurableEntry(node, index, term))
@@ -49,5 +53,5 @@ function hasDurableEntry(node: ClusterNode, index: LogIndex, term: Term): boolea
 /** Returns the number of voters that have the entry with this index and term on disk. */
 export function durableReplicaCount(view: ClusterView, index: LogIndex, term: Term): number {
   const [voters = []] = voterSetsAt(view, index);
-  return holdersOf(view, index, term).filter((nodeId) => voters.includes(nodeId)).length;
+  return nodesStoringEntry(view, index, term).filter((nodeId) => voters.includes(nodeId)).length;
 }

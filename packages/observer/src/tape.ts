@@ -6,7 +6,7 @@ import type { Health, Observation } from "./observation.ts";
 import { leaderOf, type ClusterNode, type ClusterView } from "./view.ts";
 
 /** A time range during which one node was leader in one term. */
-export interface Band {
+export interface LeaderBand {
   readonly fromUs: number;
   /** The end of the range, or null if the node is still the leader. */
   readonly toUs: number | null;
@@ -14,16 +14,16 @@ export interface Band {
   readonly leaderId: number;
 }
 
-export interface Kill {
+export interface CrashMarker {
   readonly atUs: number;
   readonly nodeId: number;
 }
 
 export interface TapeModel {
-  readonly bands: readonly Band[];
+  readonly bands: readonly LeaderBand[];
   /** The times at which a leader advanced its commit index, in ascending order. */
   readonly writes: readonly number[];
-  readonly kills: readonly Kill[];
+  readonly kills: readonly CrashMarker[];
 }
 
 export interface Tape {
@@ -72,10 +72,10 @@ function downsample<Mark>(
 }
 
 const identity = (us: number): number => us;
-const killedUs = (kill: Kill): number => kill.atUs;
+const killedUs = (kill: CrashMarker): number => kill.atUs;
 
 /** Downsamples the timeline's leadership periods, preferring the longest ones. */
-function downsampleBands(bands: readonly Band[]): Band[] {
+function downsampleBands(bands: readonly LeaderBand[]): LeaderBand[] {
   return downsample(
     bands,
     ({ fromUs }) => fromUs,
@@ -88,7 +88,7 @@ function downsampleBands(bands: readonly Band[]): Band[] {
  * across a boundary.
  */
 export function joinTapes(parts: readonly TapeModel[]): TapeModel {
-  const bands: Band[] = [];
+  const bands: LeaderBand[] = [];
   for (const band of parts.flatMap((part) => part.bands)) {
     const last = bands.at(-1);
     if (last?.toUs === null) {
@@ -118,9 +118,9 @@ const UNKNOWN = { role: "follower", term: 0, health: "running" } as const;
  */
 export function createTape(start: ClusterView = EMPTY_VIEW, before: TapeModel = EMPTY_TAPE): Tape {
   const nodes = new Map<number, NodeState>(start.nodes.map((node) => [node.nodeId, node]));
-  let bands: Band[] = [...before.bands];
+  let bands: LeaderBand[] = [...before.bands];
   let writes: number[] = [...before.writes];
-  let kills: Kill[] = [...before.kills];
+  let kills: CrashMarker[] = [...before.kills];
   let open = bands.at(-1)?.toUs === null ? (bands.at(-1) ?? null) : null;
   let model: TapeModel | null = null;
 

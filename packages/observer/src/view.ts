@@ -137,7 +137,7 @@ export interface LeasesView extends Pick<BodyOf<"leases-changed">, "leases" | "o
 }
 
 /** A batch of watch events that was sent to a client. */
-export interface NotifiedView extends Omit<BodyOf<"watcher-notified">, "kind"> {
+export interface WatchDeliveryView extends Omit<BodyOf<"watcher-notified">, "kind"> {
   /** The node that sent the watch events. */
   readonly nodeId: NodeId;
   readonly atUs: number;
@@ -237,7 +237,7 @@ export interface ClusterView {
   /** The leases. Omitted if no node has reported any. */
   readonly leases?: LeasesView;
   /** The newest few watch notifications, oldest first. Omitted if there have been none. */
-  readonly notified?: readonly NotifiedView[];
+  readonly notified?: readonly WatchDeliveryView[];
   /** The clients that the nodes have identified, oldest first. Omitted if there have been none. */
   readonly clients?: readonly ClientState[];
   /** The newest outages of clients, oldest first. Omitted if there have been none. */
@@ -316,7 +316,7 @@ export function isCampaigning({ role }: Pick<ClusterNode, "role">): boolean {
  * Returns the role to display. The `role` field of a node that is down holds its last role, which
  * no longer applies.
  */
-export function roleNow({
+export function displayedRoleOf({
   health,
   role,
 }: Pick<ClusterNode, "health" | "role">): ClusterNode["role"] {

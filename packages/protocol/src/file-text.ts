@@ -13,7 +13,7 @@ export const TEXT_BYTES_MAX = 128 * 1024 * 1024;
  * The error message for a file whose text exceeds `TEXT_BYTES_MAX`, whether or not the file is
  * compressed.
  */
-export const TOO_LARGE = `expected at most ${TEXT_BYTES_MAX / 1024 / 1024} MiB of text, got more`;
+export const FILE_TOO_LARGE_MESSAGE = `expected at most ${TEXT_BYTES_MAX / 1024 / 1024} MiB of text, got more`;
 
 /** Thrown when the bytes of a file cannot be decoded as text. */
 export class EncodingError extends Error {
@@ -34,7 +34,7 @@ export class EncodingError extends Error {
  *   not guessed, because too many of them accept the same bytes.
  */
 export function textOfFile(bytes: Uint8Array): string {
-  if (bytes.length > TEXT_BYTES_MAX) throw new EncodingError(1, TOO_LARGE);
+  if (bytes.length > TEXT_BYTES_MAX) throw new EncodingError(1, FILE_TOO_LARGE_MESSAGE);
   const encoding = encodingOf(bytes);
   try {
     // TextDecoder drops the byte order mark.

@@ -14,12 +14,12 @@ import {
 } from "./chunk.ts";
 import {
   isGzip,
-  memberOf,
+  withMemberLength,
   membersOf,
   compressText,
   decompressBytes,
   decompressText,
-  type Members,
+  type GzipMembers,
 } from "./gzip.ts";
 import { observationsOf } from "./lines.ts";
 import { parseRecordedJson } from "./recorded-json.ts";
@@ -78,7 +78,7 @@ export function createFileWriter(
   gzip: (text: string) => Uint8Array,
   write: (part: Uint8Array<ArrayBuffer>) => void,
 ) {
-  const compress = (text: string) => memberOf(gzip(text));
+  const compress = (text: string) => withMemberLength(gzip(text));
   const chunks: IndexEntry[] = [];
   write(compress(headerText(begunUs)));
   return {
@@ -144,7 +144,7 @@ async function decompressPlainGzip(bytes: Uint8Array<ArrayBuffer>): Promise<Uint
   }
 }
 
-async function chunksOf({ members, rest }: Members): Promise<{
+async function chunksOf({ members, rest }: GzipMembers): Promise<{
   readonly begunUs: number;
   readonly chunks: readonly CompressedChunk[];
 }> {

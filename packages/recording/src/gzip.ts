@@ -3,7 +3,7 @@
  * section 2.3.1.1). A reader can find each member without decompressing the earlier ones, while
  * other programs see the concatenated members as one ordinary gzip file.
  */
-import { TEXT_BYTES_MAX, TOO_LARGE } from "@raftarium/protocol/file-text";
+import { TEXT_BYTES_MAX, FILE_TOO_LARGE_MESSAGE } from "@raftarium/protocol/file-text";
 
 const HEADER_BYTES = 10;
 const FLAGS_AT = 3;
@@ -38,7 +38,7 @@ export async function transformBytes(
     if (count <= bytesMax) continue;
     await reader.cancel();
     throw new RangeError(
-      bytesMax === TEXT_BYTES_MAX ? TOO_LARGE : `got more than ${bytesMax} bytes`,
+      bytesMax === TEXT_BYTES_MAX ? FILE_TOO_LARGE_MESSAGE : `got more than ${bytesMax} bytes`,
     );
   }
   const whole = new Uint8Array(count);
@@ -51,7 +51,7 @@ export async function transformBytes(
 }
 
 export async function compressText(text: string): Promise<Uint8Array<ArrayBuffer>> {
-  return memberOf(
+  return withMemberLength(
     await transformBytes(new TextEncoder().encode(text), new CompressionStream("gzip")),
   );
 }
@@ -60,7 +60,7 @@ export async function compressText(text: string): Promise<Uint8Array<ArrayBuffer
  * Adds the length field to a gzip member.
  * @param plain gzip output whose header has no optional fields.
  */
-export function memberOf(plain: Uint8Array): Uint8Array<ArrayBuffer> {
+export function withMemberLength(plain: Uint8Array): Uint8Array<ArrayBuffer> {
   const member = new Uint8Array(plain.length + EXTRA_BYTES);
   const view = new DataView(member.buffer);
   member.set(plain.subarray(0, HEADER_BYTES));
@@ -114,7 +114,7 @@ function lengthAt(bytes: Uint8Array, at: number): number | null {
   return length > BODY_AT ? length : null;
 }
 
-export interface Members {
+export interface GzipMembers {
   readonly members: readonly Uint8Array<ArrayBuffer>[];
   /** The bytes after the last complete gzip member. */
   readonly rest: Uint8Array;
@@ -124,7 +124,7 @@ export interface Members {
  * Splits a gzip file into its members. Returns null if the file does not start with a member that
  * has a length field.
  */
-export function membersOf(bytes: Uint8Array<ArrayBuffer>): Members | null {
+export function membersOf(bytes: Uint8Array<ArrayBuffer>): GzipMembers | null {
   const members: Uint8Array<ArrayBuffer>[] = [];
   let at = 0;
   for (;;) {

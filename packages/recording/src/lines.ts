@@ -4,7 +4,7 @@
  */
 import { linesOf } from "@raftarium/bytes";
 import type { Observation } from "@raftarium/observer";
-import { EncodingError, TOO_LARGE, textOfFile } from "@raftarium/protocol/file-text";
+import { EncodingError, FILE_TOO_LARGE_MESSAGE, textOfFile } from "@raftarium/protocol/file-text";
 import { parseRecordedJson } from "./recorded-json.ts";
 import { RETRY_HINT, RecordingError, checkVersion } from "./recording-error.ts";
 
@@ -30,7 +30,8 @@ function textOf(bytes: Uint8Array): string {
     return textOfFile(bytes);
   } catch (error) {
     if (error instanceof EncodingError) {
-      if (error.message === TOO_LARGE) throw new RecordingError(TOO_LARGE);
+      if (error.message === FILE_TOO_LARGE_MESSAGE)
+        throw new RecordingError(FILE_TOO_LARGE_MESSAGE);
       throw new RecordingError(`${EXPECTED} something that is no text`);
     }
     throw error;

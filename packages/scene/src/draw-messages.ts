@@ -73,7 +73,7 @@ export function drawMessage(pen: Pen, mark: MessageMark, layout: Layout, palette
  * Draws a message in reduced-motion mode: its link is highlighted, with the message's shape and age
  * at the midpoint.
  */
-export function drawStillMessage(
+export function drawReducedMotionMessage(
   pen: Pen,
   mark: MessageMark,
   layout: Layout,

@@ -1,7 +1,7 @@
 /** Draws a whole scene with one pen, from the bottom layer to the top. */
 import { linkKey } from "@raftarium/observer";
 import { drawLink, drawLinkLabels, drawWall } from "./draw-links.ts";
-import { drawMessage, drawPulse, drawStillMessage } from "./draw-messages.ts";
+import { drawMessage, drawPulse, drawReducedMotionMessage } from "./draw-messages.ts";
 import { drawNode, drawStripCell, drawTimer } from "./draw-nodes.ts";
 import type { Palette } from "./palette.ts";
 import type { Pen } from "./pen.ts";
@@ -37,7 +37,7 @@ export function drawMotion(
   );
   for (const pulse of motion.pulses) if (!taken.has(pulse.key)) drawPulse(pen, pulse, palette);
   for (const mark of motion.messages) {
-    if (still) drawStillMessage(pen, mark, stage.layout, palette, timeUs);
+    if (still) drawReducedMotionMessage(pen, mark, stage.layout, palette, timeUs);
     else drawMessage(pen, mark, stage.layout, palette);
   }
 }

@@ -3,7 +3,7 @@
  * them to text.
  */
 import { path as createPath } from "d3-path";
-import { FAMILIES, type Style, type Pen, type Placement } from "./pen.ts";
+import { FONT_FAMILIES, type Style, type Pen, type Placement } from "./pen.ts";
 
 /** SVG attributes with React's names, such as strokeWidth for stroke-width. */
 export type Attributes = Readonly<Record<string, string | number | undefined>>;
@@ -65,7 +65,7 @@ export function createElementPen(add: AddElement): Pen {
       add("path", { className, d, transform, ...styleAttributes(style) });
     },
     text(className, { x, y }, content, { family, size, weight, anchor = "middle", rim }, style) {
-      const font = { fontFamily: FAMILIES[family], fontSize: size, fontWeight: weight };
+      const font = { fontFamily: FONT_FAMILIES[family], fontSize: size, fontWeight: weight };
       const rimmed = rim === undefined ? {} : { stroke: rim, strokeWidth: 4, paintOrder: "stroke" };
       const fontVariant = family === "serif" ? "lining-nums" : undefined;
       const position = { className, x, y, textAnchor: anchor };

@@ -18,7 +18,7 @@ export interface Style {
 }
 
 export interface Font {
-  readonly family: keyof typeof FAMILIES;
+  readonly family: keyof typeof FONT_FAMILIES;
   readonly size: number;
   readonly weight: number;
   /** The horizontal alignment of the text relative to its position. Defaults to "middle". */
@@ -27,7 +27,7 @@ export interface Font {
   readonly rim?: string;
 }
 
-export const FAMILIES = {
+export const FONT_FAMILIES = {
   serif: '"Newsreader", Georgia, "Times New Roman", serif',
   sans: '"Inter", system-ui, sans-serif',
   mono: '"JetBrains Mono", ui-monospace, monospace',

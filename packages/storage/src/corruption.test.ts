@@ -5,7 +5,7 @@
 import { describe, expect, test } from "vitest";
 import { FRAME_HEADER_BYTES, frameSize, getFrameHeader, putFrameHeader } from "./wal/frame.ts";
 import { DURABLE_FILE, segmentName, snapshotName } from "./file-names.ts";
-import { Rig, bytesOf, entries, entry, hardStateOf } from "./testing/rig.ts";
+import { StorageFixture, bytesOf, entries, entry, hardStateOf } from "./testing/rig.ts";
 import {
   FIRST_SEGMENT,
   withThreeEntries,
@@ -31,14 +31,14 @@ function frameOffsets(bytes: Uint8Array): number[] {
  * Returns the data directory of `withThreeEntries` without the `durable` file, which the first
  * release did not write.
  */
-function withoutDurableFile(): Rig {
+function withoutDurableFile(): StorageFixture {
   const rig = withThreeEntries();
   rig.disk.unplace(DURABLE_FILE);
   return rig;
 }
 
-function withContent(rig: Rig, path: string, bytes: Uint8Array): Rig {
-  const other = new Rig(rig);
+function withContent(rig: StorageFixture, path: string, bytes: Uint8Array): StorageFixture {
+  const other = new StorageFixture(rig);
   other.disk.place(path, bytes);
   return other;
 }
@@ -67,7 +67,7 @@ describe("torn tail", () => {
       // Entries written after the truncation are recovered, and the truncated ones are not.
       const next = storage.recovered.entries.length + 1;
       reopened.persist(storage, { hardState: hardStateOf(6, null), entries: [entry(next, 6)] });
-      const again = new Rig(reopened).open().recovered;
+      const again = new StorageFixture(reopened).open().recovered;
       expect(again.entries, `zeros from ${cut}`).toEqual([
         ...storage.recovered.entries,
         entry(next, 6),
@@ -89,7 +89,7 @@ describe("torn tail", () => {
   test("a WAL frame discarded by recovery does not reappear when the frame before it is rewritten identically", () => {
     // The second entry's frame is lost. The third entry's frame survives, but its durability
     // watermark does not cover the second.
-    const source = new Rig();
+    const source = new StorageFixture();
     const first = source.open();
     source.persist(first, { entries: [entry(1, 1)] });
     source.persist(first, { entries: [entry(2, 1)] });
@@ -104,7 +104,7 @@ describe("torn tail", () => {
     const storage = reopened.open();
     expect(storage.recovered.entries).toEqual([entry(1, 1)]);
     reopened.persist(storage, { entries: [entry(2, 1)] });
-    expect(new Rig(reopened).open().recovered.entries).toEqual(entries(1, 2, 1));
+    expect(new StorageFixture(reopened).open().recovered.entries).toEqual(entries(1, 2, 1));
   });
 });
 
@@ -116,7 +116,7 @@ describe("loss of a segment's durable tail", () => {
    * The same directory without the preallocated next segment, as if the disk had no space for that
    * segment.
    */
-  const withoutNextSegment = new Rig(rig);
+  const withoutNextSegment = new StorageFixture(rig);
   withoutNextSegment.disk.unplace(segmentName(2));
 
   test.each([
@@ -144,7 +144,7 @@ describe("loss of a segment's durable tail", () => {
   );
 
   test("a segment truncated under load, before any marker was written, fails with CORRUPT_LOG", () => {
-    const busy = new Rig();
+    const busy = new StorageFixture();
     const storage = busy.open();
     for (let index = 1; index <= 5; index += 1) {
       storage.persist({ hardState: null, entries: [entry(index, 5)] }, () => undefined);
@@ -162,8 +162,9 @@ describe("loss of a segment's durable tail", () => {
     const names = segmentNames(long);
     for (const name of names.slice(1).toReversed()) {
       long.disk.unplace(name);
-      if (name === names.at(-1)) expect(new Rig(long).open().recovered.entries.length).toBe(40);
-      else expect(new Rig(long).openError()).toMatchObject({ code: "MISSING_LOG" });
+      if (name === names.at(-1))
+        expect(new StorageFixture(long).open().recovered.entries.length).toBe(40);
+      else expect(new StorageFixture(long).openError()).toMatchObject({ code: "MISSING_LOG" });
     }
   });
 
@@ -195,7 +196,7 @@ describe("loss of a segment's durable tail", () => {
     const content = long.disk.content(damaged);
     const frameOffset = frameOffsets(content)[2]!;
     long.disk.flipBit(damaged, frameOffset + 50, 1);
-    const { file, offset } = new Rig(long).openError();
+    const { file, offset } = new StorageFixture(long).openError();
     expect([file, offset]).toEqual([damaged, frameOffset]);
     long.disk.place(file, content.slice(0, offset!));
     for (const name of names.slice(3)) long.disk.unplace(name);
@@ -205,7 +206,9 @@ describe("loss of a segment's durable tail", () => {
     expect(storage.recovered.entries).toEqual(entries(21, last.index, 2, 300));
     expect(last.index).toBeGreaterThan(21);
     long.persist(storage, { entries: [entry(last.index + 1, 3)] });
-    expect(new Rig(long).open().recovered.entries.at(-1)).toEqual(entry(last.index + 1, 3));
+    expect(new StorageFixture(long).open().recovered.entries.at(-1)).toEqual(
+      entry(last.index + 1, 3),
+    );
   });
 });
 
@@ -241,7 +244,7 @@ describe("corruption of durable data", () => {
   });
 
   test("a lost write that leaves an old marker frame in place fails with CORRUPT_LOG", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.persist(storage, { entries: [entry(1, 5)] });
     const before = rig.disk.content(FIRST_SEGMENT);
@@ -256,7 +259,7 @@ describe("corruption of durable data", () => {
   });
 
   test("a zeroed tail in a segment that is not the last fails with CORRUPT_LOG", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     for (let index = 1; index <= 30; index += 1) {
       rig.persist(storage, { entries: [entry(index, 1, 300)] });
@@ -269,7 +272,7 @@ describe("corruption of durable data", () => {
 
   test("a valid frame copied from a different log breaks the checksum chain", () => {
     const [one, two] = [1, 2].map((seed) => {
-      const rig = new Rig();
+      const rig = new StorageFixture();
       const storage = rig.open();
       for (let index = 1; index <= 4; index += 1) {
         const data = bytesOf(50, seed);
@@ -280,14 +283,14 @@ describe("corruption of durable data", () => {
     const offsets = frameOffsets(one!);
     const mixed = one!.slice();
     mixed.set(two!.subarray(offsets[2], offsets[3]), offsets[2]);
-    const error = withContent(new Rig(), FIRST_SEGMENT, mixed).openError();
+    const error = withContent(new StorageFixture(), FIRST_SEGMENT, mixed).openError();
     expect(error).toMatchObject({ code: "CORRUPT_LOG", offset: offsets[2] });
     expect(error.message).toContain("expected a frame that follows checksum");
   });
 
   test("a valid segment copied from a different log fails with CORRUPT_LOG", () => {
     const [one, two] = [1, 2].map((seed) => {
-      const rig = new Rig();
+      const rig = new StorageFixture();
       const storage = rig.open();
       for (let index = 1; index <= 30; index += 1) {
         const data = bytesOf(300, seed);
@@ -300,7 +303,7 @@ describe("corruption of durable data", () => {
   });
 
   test("a snapshot that is corrupted or truncated at any byte prevents opening", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 4, 1) });
     rig.snapshot(storage, 3, 1, { data: bytesOf(300, 6) });
@@ -321,7 +324,7 @@ describe("corruption of durable data", () => {
   });
 
   test("a snapshot corrupted after opening causes a fatal error when it is read", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 4, 1) });
     rig.snapshot(storage, 3, 1, { data: bytesOf(300, 6) });

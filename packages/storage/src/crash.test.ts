@@ -19,7 +19,7 @@ import {
   snapshot,
 } from "./testing/reference-model.ts";
 import type { Script, Step } from "./testing/reference-model.ts";
-import { SeededRng, Rig, entries, entry, hardStateOf } from "./testing/rig.ts";
+import { SeededRng, StorageFixture, entries, entry, hardStateOf } from "./testing/rig.ts";
 
 /**
  * Yields one RNG for each power-loss outcome to test. `choices` is roughly the number of unsynced
@@ -49,9 +49,9 @@ interface Plan {
 }
 
 /** Runs the plan and calls `onCrashPoint` after every disk operation. */
-function runPlan(plan: Plan, onCrashPoint: (rig: Rig, script: Script) => void): void {
+function runPlan(plan: Plan, onCrashPoint: (rig: StorageFixture, script: Script) => void): void {
   const script = beginScript({ hardState: hardStateOf(0, null), snapshot: null, entries: [] });
-  const rig = new Rig();
+  const rig = new StorageFixture();
   const opened: OpenedStorage[] = [];
   rig.startOpen((_, storage) => opened.push(storage!));
   while (opened.length === 0 && rig.step()) onCrashPoint(rig, script);
@@ -141,11 +141,11 @@ describe("power loss after every disk operation", () => {
           crashPoints += 1;
           const choices = rig.disk.pendingCount;
           for (const outcome of crashOutcomes(choices, 4, crashPoints)) {
-            const crashed = new Rig(rig);
+            const crashed = new StorageFixture(rig);
             crashed.disk.crash(outcome);
             crashCount += 1;
             const label = `crash point ${crashPoints}, ${outcome.name}`;
-            const before = crashCount % 3 === 0 ? new Rig(crashed) : null;
+            const before = crashCount % 3 === 0 ? new StorageFixture(crashed) : null;
             checkRecovery(crashed, script, label);
             if (before !== null) checkRecoveryIsDurable(before, label);
           }
@@ -161,12 +161,12 @@ describe("power loss after every disk operation", () => {
     runPlan(plans[3]!, (rig, script) => {
       if (rig.disk.pendingCount === 0) return;
       const rng = new SeededRng(rig.completed);
-      const first = new Rig(rig);
+      const first = new StorageFixture(rig);
       first.disk.crash(rng);
       first.startOpen(() => undefined);
       for (let step = 0; first.step(); step += 1) {
         if (first.disk.pendingCount === 0 && step % 4 !== 0) continue;
-        const second = new Rig(first);
+        const second = new StorageFixture(first);
         second.disk.crash(rng);
         crashCount += 1;
         checkRecovery(second, script, `operation ${rig.completed}, then ${step} of recovery`);
@@ -177,9 +177,9 @@ describe("power loss after every disk operation", () => {
 
   test("kill -9 after any disk operation loses no acknowledged write", () => {
     runPlan(plans[3]!, (rig, script) => {
-      const crashed = new Rig(rig);
+      const crashed = new StorageFixture(rig);
       checkRecovery(crashed, script, `operation ${rig.completed}`);
-      checkRecoveryIsDurable(new Rig(rig), `operation ${rig.completed}`);
+      checkRecoveryIsDurable(new StorageFixture(rig), `operation ${rig.completed}`);
     });
   });
 });

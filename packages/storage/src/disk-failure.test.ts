@@ -4,12 +4,12 @@ import { describe, expect, test } from "vitest";
 import { RESERVE_FILE, segmentName, snapshotName } from "./file-names.ts";
 import { MemoryDisk } from "./testing/memory-disk.ts";
 import type { StorageError } from "./errors.ts";
-import { Rig, entries, entry, hardStateOf, snapshotChunk } from "./testing/rig.ts";
+import { StorageFixture, entries, entry, hardStateOf, snapshotChunk } from "./testing/rig.ts";
 
 describe("disk failure", () => {
   for (const kind of ["write", "sync"] as const) {
     test(`a failed ${kind} is reported once as fatal, and is never acknowledged or retried`, () => {
-      const rig = new Rig();
+      const rig = new StorageFixture();
       const storage = rig.open();
       rig.persist(storage, { entries: [entry(1, 1)] });
       let failing = true;
@@ -36,7 +36,7 @@ describe("disk failure", () => {
   }
 
   test("closing completes even if the disk fails meanwhile", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.fault = ({ kind }) => (kind === "sync" ? "EIO" : null);
     storage.persist({ entries: [entry(1, 1)], hardState: hardStateOf(1, 1) }, () => undefined);
@@ -47,7 +47,7 @@ describe("disk failure", () => {
   });
 
   test("data left in the page cache by a failed fsync is made durable when it is recovered", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.persist(storage, { entries: [entry(1, 1)] });
     rig.fault = ({ kind }) => (kind === "sync" ? "EIO" : null);
@@ -55,15 +55,15 @@ describe("disk failure", () => {
     rig.run();
     expect(rig.fatal).toMatchObject([{ code: "DISK_FAILED" }]);
     // The next process recovers the data from the page cache and relies on it. Then power is lost.
-    const next = new Rig(rig);
+    const next = new StorageFixture(rig);
     const found = next.open().recovered;
     expect(found.entries).toEqual([entry(1, 1), entry(2, 2)]);
     next.disk.crash({ integer: (min) => min });
-    expect(new Rig(next).open().recovered).toEqual(found);
+    expect(new StorageFixture(next).open().recovered).toEqual(found);
   });
 
   test("recovery deletes the previous snapshot only after the newest one's name is durable", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 9, 1) });
     rig.snapshot(storage, 4, 1, {});
@@ -83,8 +83,8 @@ describe("disk failure", () => {
   });
 
   test("a failure at any disk operation of a snapshot is fatal and leaves the log recoverable", () => {
-    const runWithFailure = (failAt: number): Rig => {
-      const rig = new Rig();
+    const runWithFailure = (failAt: number): StorageFixture => {
+      const rig = new StorageFixture();
       const storage = rig.open();
       rig.persist(storage, { entries: entries(1, 5, 1) });
       const start = rig.trace.length;
@@ -101,16 +101,16 @@ describe("disk failure", () => {
     for (let failAt = 0; failAt < 5; failAt += 1) {
       const rig = runWithFailure(failAt);
       expect(rig.fatal.length, `operation ${failAt}`).toBe(1);
-      expect(new Rig(rig).open().recovered.entries.length).toBeGreaterThanOrEqual(2);
+      expect(new StorageFixture(rig).open().recovered.entries.length).toBeGreaterThanOrEqual(2);
     }
     expect(runWithFailure(5).fatal).toEqual([]);
   });
 
   test("a disk failure during opening is passed to the open callback instead of onFatal", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     rig.persist(rig.open(), { entries: entries(1, 5, 1) });
     for (let failAt = 0; ; failAt += 1) {
-      const reopened = new Rig(rig);
+      const reopened = new StorageFixture(rig);
       reopened.fault = () => (reopened.trace.length === failAt ? "EIO" : null);
       const results: (StorageError | null)[] = [];
       reopened.startOpen((error) => results.push(error));
@@ -125,7 +125,7 @@ describe("disk failure", () => {
 
 describe("full disk", () => {
   test("on a full disk, writes use the reserve file's space, and storage is not writable until space is freed", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     let index = 0;
     const write = (): boolean => {
@@ -161,11 +161,11 @@ describe("full disk", () => {
     expect(storage.stats().writable).toBe(true);
     expect(rig.disk.files().map((file) => file.path)).toContain(RESERVE_FILE);
     expect(write()).toBe(true);
-    expect(new Rig(rig).open().recovered.entries).toEqual(entries(1, index, 1, 300));
+    expect(new StorageFixture(rig).open().recovered.entries).toEqual(entries(1, index, 1, 300));
   });
 
   test("a write blocked on a full disk is retried by ticks alone once space is freed", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 1, 1) });
     rig.disk.capacityBytes = rig.disk.files().reduce((sum, file) => sum + file.size, 0);
@@ -191,7 +191,7 @@ describe("full disk", () => {
   });
 
   test("a full disk is detected when preallocating the next segment, while votes can still be written", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.disk.capacityBytes = rig.disk.files().reduce((sum, file) => sum + file.size, 0);
     for (let index = 1; storage.stats().writable && index < 100; index += 1) {
@@ -200,11 +200,11 @@ describe("full disk", () => {
     expect(storage.stats().writable).toBe(false);
     expect(rig.disk.files().map((file) => file.path)).toContain(RESERVE_FILE);
     rig.persist(storage, { hardState: hardStateOf(9, 1) });
-    expect(new Rig(rig).open().recovered.hardState).toEqual(hardStateOf(9, 1));
+    expect(new StorageFixture(rig).open().recovered.hardState).toEqual(hardStateOf(9, 1));
   });
 
   test("a snapshot that waits for disk space does not block WAL writes", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 5, 1) });
     rig.disk.capacityBytes = rig.disk.files().reduce((sum, file) => sum + file.size, 0);
@@ -228,7 +228,7 @@ describe("full disk", () => {
   });
 
   test("a WAL write and a snapshot that run out of space together both complete once space is freed", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 5, 1) });
     rig.disk.capacityBytes = rig.disk.files().reduce((sum, file) => sum + file.size, 0);
@@ -249,14 +249,14 @@ describe("full disk", () => {
     expect(rig.fatal).toEqual([]);
     expect(done.toSorted()).toEqual(["entry", "snapshot"]);
     expect(storage.stats().writable).toBe(true);
-    expect(new Rig(rig).open().recovered.entries).toEqual([
+    expect(new StorageFixture(rig).open().recovered.entries).toEqual([
       ...entries(4, 5, 1),
       entry(6, 1, 30_000),
     ]);
   });
 
   test("recovering from a full disk creates no segment before the newest one is durably started", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 3, 1, 1000) });
     rig.fault = ({ kind, path }) => (kind === "write" && path.endsWith(".tmp") ? "ENOSPC" : null);
@@ -278,7 +278,7 @@ describe("full disk", () => {
   });
 
   test("an fsync that fails with ENOSPC is fatal instead of being retried", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.fault = (operation) => (operation.kind === "sync" ? "ENOSPC" : null);
     storage.persist({ hardState: hardStateOf(1, 1), entries: [] }, () => undefined);
@@ -287,10 +287,10 @@ describe("full disk", () => {
   });
 
   test("opening on a full disk fails with DISK_FULL, and close does not wait for a blocked write", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     rig.disk.capacityBytes = 1000;
     expect(rig.openError()).toMatchObject({ code: "DISK_FULL" });
-    const waiting = new Rig();
+    const waiting = new StorageFixture();
     const storage = waiting.open();
     waiting.disk.capacityBytes = 0;
     storage.persist({ hardState: null, entries: [entry(1, 1, 30_000)] }, () => undefined);

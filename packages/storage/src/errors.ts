@@ -61,7 +61,7 @@ export function corruptSnapshot(file: string, offset: number, reason: string): S
   return { code: "CORRUPT_SNAPSHOT", file, offset, message };
 }
 
-export function foreignData(file: string, expected: string, found: string): StorageError {
+export function wrongOwnerError(file: string, expected: string, found: string): StorageError {
   const message =
     `cannot open the data directory: expected files of ${expected}, but ${file} belongs to ${found}; ` +
     "give each node a data directory of its own";

@@ -5,7 +5,7 @@
  */
 import { expect, test } from "vitest";
 
-import { SeededRng, Rig, entry, hardStateOf } from "./testing/rig.ts";
+import { SeededRng, StorageFixture, entry, hardStateOf } from "./testing/rig.ts";
 import {
   beginScript,
   checkRecovery,
@@ -75,7 +75,7 @@ function randomStep(rng: SeededRng, script: Script): Step {
  */
 function runSeed(seed: number): number {
   const rng = new SeededRng(seed);
-  let rig = new Rig();
+  let rig = new StorageFixture();
   let storage = rig.open();
   let interrupted = 0;
   for (let incarnation = 1; incarnation <= INCARNATIONS; incarnation += 1) {

@@ -1,7 +1,7 @@
 /** Tests power loss while a surviving node is converted to a single-member cluster. */
 import { loggedState, recoverAlone } from "@raftarium/node";
 import { expect, test } from "vitest";
-import { SeededRng, Rig, entries, hardStateOf } from "./testing/rig.ts";
+import { SeededRng, StorageFixture, entries, hardStateOf } from "./testing/rig.ts";
 
 const members = {
   voters: [1, 2, 3],
@@ -12,7 +12,7 @@ const members = {
 const survivor = { id: 3, address: "three:1", directoryId: 103, clusterId: 555 };
 
 test("recoverAlone is atomic: after power loss the node has either the old or the new configuration", () => {
-  const rig = new Rig();
+  const rig = new StorageFixture();
   rig
     .open()
     .persist({ hardState: hardStateOf(4, 1), entries: entries(1, 9, 4), sync: true }, () => {});

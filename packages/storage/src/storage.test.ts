@@ -1,7 +1,7 @@
 /** Tests persistence, group commit, compaction and closing. */
 import { describe, expect, test } from "vitest";
 import { DURABLE_FILE, DURABLE_TEMPORARY, RESERVE_FILE, segmentName } from "./file-names.ts";
-import { Rig, bytesOf, entries, entry, hardStateOf, metadata } from "./testing/rig.ts";
+import { StorageFixture, bytesOf, entries, entry, hardStateOf, metadata } from "./testing/rig.ts";
 
 /** Compares byte arrays natively, because `toEqual` takes seconds on large ones. */
 function bytesEqual(a: Uint8Array | null, b: Uint8Array): boolean {
@@ -10,7 +10,7 @@ function bytesEqual(a: Uint8Array | null, b: Uint8Array): boolean {
 
 describe("persistence", () => {
   test("an empty directory opens with term 0, no vote and no entries", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     expect(storage.recovered).toEqual({
       hardState: hardStateOf(0, null),
@@ -21,14 +21,14 @@ describe("persistence", () => {
   });
 
   test("the hard state and entries of every kind are recovered after a restart", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const all = [
       entry(1, 1),
       { index: 2, term: 1, kind: "no-op" as const, data: new Uint8Array(0) },
       { index: 3, term: 2, kind: "configuration" as const, data: bytesOf(9, 5) },
     ];
     rig.persist(rig.open(), { hardState: hardStateOf(2, 5, 3), entries: all });
-    const restarted = new Rig(rig).open();
+    const restarted = new StorageFixture(rig).open();
     expect(restarted.recovered).toEqual({
       hardState: hardStateOf(2, 5, 3),
       snapshot: null,
@@ -37,18 +37,18 @@ describe("persistence", () => {
   });
 
   test("entries from a new leader overwrite the log from their first index", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 9, 1) });
     rig.persist(storage, { hardState: hardStateOf(4, null), entries: entries(4, 5, 4) });
-    expect(new Rig(rig).open().recovered.entries).toEqual([
+    expect(new StorageFixture(rig).open().recovered.entries).toEqual([
       ...entries(1, 3, 1),
       ...entries(4, 5, 4),
     ]);
   });
 
   test("a log that spans many segments is recovered with the latest hard state", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     for (let index = 1; index <= 60; index += 1) {
       rig.persist(storage, {
@@ -59,7 +59,7 @@ describe("persistence", () => {
     expect(rig.disk.files().filter((file) => file.path.startsWith("log-")).length).toBeGreaterThan(
       4,
     );
-    const { recovered } = new Rig(rig).open();
+    const { recovered } = new StorageFixture(rig).open();
     expect(recovered.entries.map((one) => one.index)).toEqual(
       entries(1, 60, 1).map((e) => e.index),
     );
@@ -67,12 +67,12 @@ describe("persistence", () => {
   });
 
   test("an entry larger than a segment is recovered", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     const big = entry(2, 1, 20_000);
     rig.persist(storage, { entries: [entry(1, 1), big, entry(3, 1)] });
     rig.persist(storage, { entries: [entry(4, 1)] });
-    expect(new Rig(rig).open().recovered.entries).toEqual([
+    expect(new StorageFixture(rig).open().recovered.entries).toEqual([
       entry(1, 1),
       big,
       entry(3, 1),
@@ -81,12 +81,12 @@ describe("persistence", () => {
   });
 
   test("the WAL continues in the same segment after a restart", () => {
-    let rig = new Rig();
+    let rig = new StorageFixture();
     let storage = rig.open();
     for (let index = 1; index <= 5; index += 1) {
       rig.persist(storage, { entries: [entry(index, 1)] });
       rig.close(storage);
-      rig = new Rig(rig);
+      rig = new StorageFixture(rig);
       storage = rig.open();
     }
     expect(storage.recovered.entries).toEqual(entries(1, 5, 1));
@@ -99,7 +99,7 @@ describe("persistence", () => {
   });
 
   test("persist throws if an entry would leave a gap in the log", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     expect(() => rig.persist(storage, { entries: [entry(2, 1)] })).toThrow(
       "cannot append entry 2: expected at most 1",
@@ -109,7 +109,7 @@ describe("persistence", () => {
 
 describe("group commit", () => {
   test("writes that arrive during a write are batched into one frame with one fsync", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     const before = rig.trace.length;
     const done: number[] = [];
@@ -128,7 +128,7 @@ describe("group commit", () => {
   });
 
   test("the WAL writes a marker frame only after a tick without writes", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     const before = rig.trace.length;
     const write = (index: number): void => {
@@ -151,7 +151,7 @@ describe("group commit", () => {
   });
 
   test("the durable file is updated periodically under continuous writes", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open({ segmentBytes: 64 * 1024 });
     const before = rig.trace.length;
     for (let index = 1; index <= 250; index += 1) {
@@ -166,11 +166,11 @@ describe("group commit", () => {
   });
 
   test("a write survives a power loss at the moment that it is acknowledged", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     const survivors: unknown[] = [];
     const crashAndRecover = (): void => {
-      const crashed = new Rig(rig);
+      const crashed = new StorageFixture(rig);
       crashed.disk.crash({ integer: (min) => min });
       const { hardState, entries: left } = crashed.open().recovered;
       survivors.push([hardState.votedFor, left.length]);
@@ -189,18 +189,18 @@ describe("group commit", () => {
   });
 
   test("an empty write causes no fsync and does not affect later writes", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.persist(storage, { entries: [entry(1, 1)] });
     const { syncCount } = storage.stats();
     rig.persist(storage, {});
     expect(storage.stats().syncCount).toBe(syncCount);
     rig.persist(storage, { entries: [entry(2, 1)] });
-    expect(new Rig(rig).open().recovered.entries).toEqual(entries(1, 2, 1));
+    expect(new StorageFixture(rig).open().recovered.entries).toEqual(entries(1, 2, 1));
   });
 
   test("a burst of writes is split into frames of bounded size and acknowledged in order", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     const done: number[] = [];
     for (let index = 1; index <= 40; index += 1) {
@@ -212,13 +212,13 @@ describe("group commit", () => {
       ...rig.trace.filter((one) => one.kind === "write").map((one) => one.bytes),
     );
     expect(largest).toBeLessThanOrEqual(2048 + 200);
-    expect(new Rig(rig).open().recovered.entries).toEqual(entries(1, 40, 1, 500));
+    expect(new StorageFixture(rig).open().recovered.entries).toEqual(entries(1, 40, 1, 500));
   });
 });
 
 describe("compaction", () => {
   test("compaction deletes whole segments up to the snapshot and preserves the hard state", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.persist(storage, { hardState: hardStateOf(7, 3) });
     for (let index = 1; index <= 60; index += 1) {
@@ -233,7 +233,7 @@ describe("compaction", () => {
     rig.run();
     const names = rig.disk.files().map((file) => file.path);
     expect(names).not.toContain(segmentName(1));
-    const { recovered } = new Rig(rig).open();
+    const { recovered } = new StorageFixture(rig).open();
     expect(recovered.hardState).toEqual(hardStateOf(7, 3, 40));
     expect(recovered.entries.map((one) => one.index)).toEqual(
       entries(41, 60, 7).map((e) => e.index),
@@ -246,7 +246,7 @@ describe("compaction", () => {
 
 describe("§7 log compaction and snapshots", () => {
   test("[23] log segments are deleted only after the snapshot is durable, whenever power fails", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     for (let index = 1; index <= 60; index += 1) {
       rig.persist(storage, { entries: [entry(index, 7, 300)] });
@@ -270,7 +270,7 @@ describe("§7 log compaction and snapshots", () => {
     while (hasMore) {
       if (!saved) expect(rig.disk.files().length).toBeGreaterThanOrEqual(filesBefore);
       for (const integer of [(min: number) => min, (_: number, max: number) => max]) {
-        const crashed = new Rig(rig);
+        const crashed = new StorageFixture(rig);
         crashed.disk.crash({ integer });
         const reopened = crashed.open();
         const { snapshot, entries: left } = reopened.recovered;
@@ -293,17 +293,17 @@ describe("§7 log compaction and snapshots", () => {
 
 describe("compaction after a restart", () => {
   test("compaction after a restart deletes only the segments that the snapshot covers", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     for (let index = 1; index <= 60; index += 1) {
       rig.persist(storage, { entries: [entry(index, 7, 300)] });
     }
     rig.snapshot(storage, 40, 7, {});
-    const restarted = new Rig(rig);
+    const restarted = new StorageFixture(rig);
     restarted.open().compact(40);
     restarted.run();
     expect(restarted.disk.files().length).toBeLessThan(rig.disk.files().length);
-    const { recovered } = new Rig(restarted).open();
+    const { recovered } = new StorageFixture(restarted).open();
     expect(recovered.entries.map((one) => one.index)).toEqual(
       entries(41, 60, 7).map((e) => e.index),
     );
@@ -312,7 +312,7 @@ describe("compaction after a restart", () => {
 
 describe("closing", () => {
   test("close waits for pending writes and makes them durable", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     const events: string[] = [];
     storage.persist({ hardState: null, entries: entries(1, 2, 1) }, () => events.push("persisted"));

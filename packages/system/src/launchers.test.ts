@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { isLauncher, hasNpxExited, POLL_INTERVAL_MS } from "./launchers.ts";
-import { fromPs, readProcess } from "./process-table.ts";
+import { readProcessWithPs, readProcess } from "./process-table.ts";
 
 const program = fileURLToPath(import.meta.resolve("./testing/ended-with-launchers.ts"));
 /**
@@ -126,11 +126,11 @@ test("if pnpm runs from the npx cache, an npx that exited before the program sta
 test("ps and /proc both report the parent of a live process, and null for an exited one", async () => {
   const own = await readProcess(process.pid);
   expect(own?.parentPid).toBe(process.ppid);
-  const byPs = await fromPs(process.pid);
+  const byPs = await readProcessWithPs(process.pid);
   expect(byPs).toMatchObject({ pid: process.pid, parentPid: process.ppid });
-  expect(await fromPs(process.pid)).toEqual(byPs);
+  expect(await readProcessWithPs(process.pid)).toEqual(byPs);
   const child = spawn(process.execPath, ["--version"], { stdio: "ignore" });
   await new Promise((resolve) => child.once("exit", resolve));
   expect(await readProcess(child.pid ?? 0)).toBeNull();
-  expect(await fromPs(child.pid ?? 0)).toBeNull();
+  expect(await readProcessWithPs(child.pid ?? 0)).toBeNull();
 });

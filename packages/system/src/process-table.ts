@@ -19,7 +19,7 @@ export interface ProcessInfo {
  * Rejects if the system cannot be queried.
  */
 export async function readProcess(pid: number): Promise<ProcessInfo | null> {
-  return process.platform === "linux" ? fromProc(pid) : fromPs(pid);
+  return process.platform === "linux" ? fromProc(pid) : readProcessWithPs(pid);
 }
 
 /**
@@ -65,7 +65,7 @@ function fromProc(pid: number): ProcessInfo | null {
 }
 
 /** Reads a process with ps(1). Exported so that tests can also run it on Linux. */
-export async function fromPs(pid: number): Promise<ProcessInfo | null> {
+export async function readProcessWithPs(pid: number): Promise<ProcessInfo | null> {
   const columns = "ppid=,state=,lstart=,command=";
   const output = await new Promise<string>((resolve, reject) => {
     const env = { ...process.env, LC_ALL: "C" };

@@ -2,7 +2,7 @@
 import type { Envelope } from "@raftarium/node";
 import { append, envelope, vote } from "@raftarium/node/testing";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { CommitNotices, HELD_MS_MAX } from "./commit-notices.ts";
+import { CommitNotices, NOTICE_DELAY_MS_MAX } from "./commit-notices.ts";
 
 let notices: CommitNotices;
 let sent: Envelope[];
@@ -49,14 +49,14 @@ test("under frequent writes, a delayed commit notice is dropped in favor of the 
 
 test("if no append follows, the latest commit notice is sent at the first notice's deadline", () => {
   send(0, 2);
-  vi.advanceTimersByTime(HELD_MS_MAX - 1);
+  vi.advanceTimersByTime(NOTICE_DELAY_MS_MAX - 1);
   const latest = send(0, 3);
   vi.advanceTimersByTime(1);
   expect(sent).toEqual([latest]);
 });
 
 test("after a single, infrequent write, a commit notice waits only one event loop turn", () => {
-  vi.advanceTimersByTime(HELD_MS_MAX);
+  vi.advanceTimersByTime(NOTICE_DELAY_MS_MAX);
   const entries = send(1, 1);
   const notice = send(0, 2);
   expect(sent).toEqual([entries]);

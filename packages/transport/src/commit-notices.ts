@@ -10,7 +10,7 @@ import type { Envelope } from "@raftarium/node";
  * The longest that a commit notice is held, and so the longest added delay for watches on a
  * follower.
  */
-export const HELD_MS_MAX = 2;
+export const NOTICE_DELAY_MS_MAX = 2;
 
 export interface CommitNoticePorts {
   send(envelope: Envelope): void;
@@ -59,14 +59,15 @@ export class CommitNotices {
     this.#term = term;
     this.#leaderCommit = leaderCommit;
     this.#readRound = readRound;
-    if (entries.length > 0) this.#entriesFollow = sentAtUs - this.#noticedAtUs < HELD_MS_MAX * 1000;
+    if (entries.length > 0)
+      this.#entriesFollow = sentAtUs - this.#noticedAtUs < NOTICE_DELAY_MS_MAX * 1000;
     if (entries.length > 0 || !advancesCommit) return this.#sendNow(envelope);
     if (this.#held !== null) this.release();
     this.#held = envelope;
     this.#noticedAtUs = sentAtUs;
     // A commit notice that replaces a held one keeps the held notice's deadline.
     if (this.#timer !== undefined || this.#immediate !== undefined) return;
-    if (mayOmit && this.#entriesFollow) this.#timer = setTimeout(this.release, HELD_MS_MAX);
+    if (mayOmit && this.#entriesFollow) this.#timer = setTimeout(this.release, NOTICE_DELAY_MS_MAX);
     else this.#immediate = setImmediate(this.release);
   }
 

@@ -10,7 +10,7 @@ import { encodeHello, readFrame } from "./exchange.ts";
 import { append, envelope, heartbeat, snapshotChunk, voteResponse } from "@raftarium/node/testing";
 import { bind } from "@raftarium/grpc/testing/servers";
 import { startPeer } from "./testing/peers.ts";
-import { exchange, frameOf, greet, hello, send } from "./testing/raw-client.ts";
+import { exchange, frameOf, openAndSendHello, hello, send } from "./testing/raw-client.ts";
 
 type ServerCall = ServerDuplexStream<Buffer, Buffer>;
 
@@ -82,7 +82,7 @@ describe("backpressure", () => {
 
   test("replies queued for a stream that breaks are dropped and counted as lost", async () => {
     const one = await startPeer(1);
-    const { call } = greet(one);
+    const { call } = openAndSendHello(one);
     call.pause();
     const reply = () => {
       send(one, voteResponse(), { source: 1, target: 7 });

@@ -4,7 +4,7 @@ import { expect, test, vi } from "vitest";
 import type { Responder, RequestToForward, TransportOptions } from "./index.ts";
 import { startPeer } from "./testing/peers.ts";
 import type { Peer } from "./testing/peers.ts";
-import { greet } from "./testing/raw-client.ts";
+import { openAndSendHello } from "./testing/raw-client.ts";
 import { readFrame } from "./exchange.ts";
 import { encodeFrame } from "@raftarium/protocol";
 import { viewAsBuffer } from "@raftarium/grpc";
@@ -64,7 +64,7 @@ test("requests forwarded in one frame get their responses in one frame", async (
   const leader = await startPeer(1, {
     onRequest: (_source, forwarded, responses) => responses.add(echo(forwarded)),
   });
-  const { call, frames } = greet(leader);
+  const { call, frames } = openAndSendHello(leader);
   const requests = ["a", "b", "c"].map((text, id) => ({ ...request(text), id: id + 1 }));
   const bytes = viewAsBuffer(encodeFrame({ kind: "requests", requests }));
   expect(readFrame(bytes)).toEqual({ kind: "requests", requests });

@@ -1,6 +1,6 @@
 /** Tests SilenceDetector and the adaptive SilenceLimit. */
 import { expect, test } from "vitest";
-import { CHECKS_MIN, SilenceLimit, SilenceDetector } from "./silence-detector.ts";
+import { SILENT_CHECKS_MIN, SilenceLimit, SilenceDetector } from "./silence-detector.ts";
 
 test("any received byte resets the count of silent liveness checks, and a stream that is busy or was just pinged is not pinged", () => {
   const stream = { receivedBytes: 0, pings: 0, ping: () => void (stream.pings += 1) };
@@ -21,25 +21,25 @@ test("any received byte resets the count of silent liveness checks, and a stream
 
 test("the silence limit rises to twice a slow peer's delay and then decays", () => {
   const limit = new SilenceLimit();
-  expect(limit.checks).toBe(CHECKS_MIN);
-  limit.onSlowResponse(3 * CHECKS_MIN);
-  expect(limit.checks).toBe(6 * CHECKS_MIN);
-  limit.onSlowResponse(CHECKS_MIN);
-  expect(limit.checks).toBe(6 * CHECKS_MIN);
-  limit.onSlowResponse(1000 * CHECKS_MIN);
+  expect(limit.checks).toBe(SILENT_CHECKS_MIN);
+  limit.onSlowResponse(3 * SILENT_CHECKS_MIN);
+  expect(limit.checks).toBe(6 * SILENT_CHECKS_MIN);
+  limit.onSlowResponse(SILENT_CHECKS_MIN);
+  expect(limit.checks).toBe(6 * SILENT_CHECKS_MIN);
+  limit.onSlowResponse(1000 * SILENT_CHECKS_MIN);
   const highest = limit.checks;
-  expect(highest).toBeLessThan(100 * CHECKS_MIN);
+  expect(highest).toBeLessThan(100 * SILENT_CHECKS_MIN);
   limit.onActivity();
   expect(limit.checks).toBeLessThan(highest);
   for (let check = 0; check < 10_000; check += 1) limit.onActivity();
-  expect(limit.checks).toBe(CHECKS_MIN);
+  expect(limit.checks).toBe(SILENT_CHECKS_MIN);
 });
 
 test("a failed connection attempt resets the silence limit", () => {
   const limit = new SilenceLimit();
-  limit.onSlowResponse(3 * CHECKS_MIN);
+  limit.onSlowResponse(3 * SILENT_CHECKS_MIN);
   limit.onConnectFailed();
-  expect([limit.checks, limit.isPathUp]).toEqual([CHECKS_MIN, false]);
+  expect([limit.checks, limit.isPathUp]).toEqual([SILENT_CHECKS_MIN, false]);
   limit.onActivity();
   expect(limit.isPathUp).toBe(true);
 });

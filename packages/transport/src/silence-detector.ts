@@ -8,7 +8,7 @@
  * The minimum number of consecutive liveness checks without new data before a stream is suspected
  * dead.
  */
-export const CHECKS_MIN = 4;
+export const SILENT_CHECKS_MIN = 4;
 
 /**
  * A stream whose liveness can be probed. Any received byte counts, including ping acknowledgments.
@@ -24,7 +24,7 @@ const PING_ACK_BYTES_MAX = 32;
  * An idle stream is pinged again only after this many liveness checks, because each ping wakes both
  * processes.
  */
-const IDLE_CHECKS = CHECKS_MIN - 1;
+const IDLE_CHECKS = SILENT_CHECKS_MIN - 1;
 
 export class SilenceDetector {
   readonly #stream: PingableStream;
@@ -61,7 +61,7 @@ export class SilenceDetector {
  * The maximum number of liveness checks without new data before a stream counts as dead. This is
  * about ten seconds with the default timeouts.
  */
-const CHECKS_MAX = 16 * CHECKS_MIN;
+const CHECKS_MAX = 16 * SILENT_CHECKS_MIN;
 /**
  * After the silence limit has been raised, each successful liveness check multiplies the limit by
  * this factor. The limit then halves in about 20 seconds.
@@ -74,13 +74,13 @@ const DECAY_FACTOR = 0.995;
  * rather than dead, the limit rises to twice the observed delay.
  */
 export class SilenceLimit {
-  checks = CHECKS_MIN;
+  checks = SILENT_CHECKS_MIN;
   /** True if no connection attempt has failed since the stream last received data. */
   isPathUp = true;
 
   onActivity(): void {
     this.isPathUp = true;
-    this.checks = Math.max(CHECKS_MIN, this.checks * DECAY_FACTOR);
+    this.checks = Math.max(SILENT_CHECKS_MIN, this.checks * DECAY_FACTOR);
   }
 
   /**
@@ -97,6 +97,6 @@ export class SilenceLimit {
    */
   onConnectFailed(): void {
     this.isPathUp = false;
-    this.checks = CHECKS_MIN;
+    this.checks = SILENT_CHECKS_MIN;
   }
 }

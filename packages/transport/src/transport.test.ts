@@ -18,7 +18,7 @@ import {
 import { listen } from "@raftarium/grpc/testing/servers";
 import { startPeer } from "./testing/peers.ts";
 import type { Peer } from "./testing/peers.ts";
-import { dialRaw, frameOf, greet, hello, send } from "./testing/raw-client.ts";
+import { dialRaw, frameOf, openAndSendHello, hello, send } from "./testing/raw-client.ts";
 
 /** Returns a port on which nothing is listening. */
 async function freePort(): Promise<number> {
@@ -131,7 +131,7 @@ describe("handshake", () => {
     "a hello with %s is rejected with FAILED_PRECONDITION and no message is delivered",
     async (_name, overrides, reason) => {
       const one = await startPeer(1);
-      const { call, error } = greet(one, overrides);
+      const { call, error } = openAndSendHello(one, overrides);
       call.write(frameOf(envelope(vote(), { source: 7, target: 1 })));
       const { code, details } = await error;
       expect(code).toBe(status.FAILED_PRECONDITION);
@@ -146,15 +146,15 @@ describe("handshake", () => {
     let hadLeases = false;
     const [one] = await startPair({ hadLeases: () => hadLeases });
     expect(one.transport.knowsLeases(2)).toBe(true);
-    const early = greet(one);
+    const early = openAndSendHello(one);
     // The older peer is accepted while no lease has been used.
     await expect.poll(() => early.frames).toHaveLength(1);
     expect(one.transport.knowsLeases(7)).toBe(false);
     hadLeases = true;
-    expect((await greet(one).error).details).toMatch(
+    expect((await openAndSendHello(one).error).details).toMatch(
       /upgrade it to the version of the other nodes/,
     );
-    greet(one, { source: 8, knowsLeases: true });
+    openAndSendHello(one, { source: 8, knowsLeases: true });
     await expect.poll(() => one.transport.knowsLeases(8)).toBe(true);
   });
 
@@ -162,22 +162,26 @@ describe("handshake", () => {
     let hadNegativeLeaseId = false;
     const [one] = await startPair({ hadNegativeLeaseId: () => hadNegativeLeaseId });
     expect(one.transport.knowsNegativeLeaseIds(2)).toBe(true);
-    const older = greet(one, { knowsLeases: true });
+    const older = openAndSendHello(one, { knowsLeases: true });
     await expect.poll(() => older.frames).toHaveLength(1);
     expect(one.transport.knowsNegativeLeaseIds(7)).toBe(false);
     hadNegativeLeaseId = true;
-    expect((await greet(one, { knowsLeases: true }).error).details).toMatch(/negative id/);
+    expect((await openAndSendHello(one, { knowsLeases: true }).error).details).toMatch(
+      /negative id/,
+    );
   });
 
   test("a peer without support for alarms is rejected once the cluster has raised one", async () => {
     let hadAlarms = false;
     const [one] = await startPair({ hadAlarms: () => hadAlarms });
     expect(one.transport.knowsAlarms(2)).toBe(true);
-    const older = greet(one, { knowsLeases: true });
+    const older = openAndSendHello(one, { knowsLeases: true });
     await expect.poll(() => older.frames).toHaveLength(1);
     expect(one.transport.knowsAlarms(7)).toBe(false);
     hadAlarms = true;
-    expect((await greet(one, { knowsLeases: true }).error).details).toMatch(/raised an alarm/);
+    expect((await openAndSendHello(one, { knowsLeases: true }).error).details).toMatch(
+      /raised an alarm/,
+    );
   });
 
   test("a peer with a different state machine is rejected, and the error names both", async () => {
@@ -213,20 +217,20 @@ describe("handshake", () => {
     const [one, two] = await startPair({ clientUrls });
     for (const { transport } of [one, two]) expect(transport.clientUrlsOf(1)).toEqual(clientUrls);
     expect(one.transport.clientUrlsOf(7)).toBeNull();
-    greet(one);
+    openAndSendHello(one);
     await expect.poll(() => one.transport.clientUrlsOf(7)).toEqual([]);
   });
 
   test("a second process with a connected node's id is rejected, but the same process may reconnect", async () => {
     const one = await startPeer(1);
-    const first = greet(one);
+    const first = openAndSendHello(one);
     await expect.poll(() => first.frames).toHaveLength(1);
 
-    const { code, details } = await greet(one, { instance: 43 }).error;
+    const { code, details } = await openAndSendHello(one, { instance: 43 }).error;
     expect(code).toBe(status.FAILED_PRECONDITION);
     expect(details).toMatch(/another process with this id is connected/);
 
-    const again = greet(one);
+    const again = openAndSendHello(one);
     await expect.poll(() => again.frames).toHaveLength(1);
     // Messages in flight on the first stream are still accepted, and replies use the second stream.
     const late = envelope(vote(), { source: 7, target: 1 });
@@ -241,11 +245,11 @@ describe("handshake", () => {
 
   test("a restarted peer with a newer incarnation replaces its old process, which is rejected from then on", async () => {
     const one = await startPeer(1);
-    const first = greet(one);
+    const first = openAndSendHello(one);
     await expect.poll(() => first.frames).toHaveLength(1);
-    const restarted = greet(one, { instance: 43, incarnation: 2 });
+    const restarted = openAndSendHello(one, { instance: 43, incarnation: 2 });
     await expect.poll(() => restarted.frames).toHaveLength(1);
-    const { code, details } = await greet(one).error;
+    const { code, details } = await openAndSendHello(one).error;
     expect(code).toBe(status.FAILED_PRECONDITION);
     expect(details).toMatch(/expected incarnation 2 or later, got 1/);
   });
@@ -356,9 +360,9 @@ describe("connections", () => {
   test("the stream to a peer is replaced when the peer dials in with a newer incarnation", async () => {
     const [one] = await startPair();
     const before = one.states.length;
-    await greet(one, { source: 2, incarnation: 1 }).error;
+    await openAndSendHello(one, { source: 2, incarnation: 1 }).error;
     expect(one.states.slice(before)).toEqual([]);
-    greet(one, { source: 2, incarnation: 2 });
+    openAndSendHello(one, { source: 2, incarnation: 2 });
     await expect.poll(() => one.states.slice(before)).toEqual(["2 backoff", "2 ready"]);
     expect(one.unreachable).toEqual([2]);
   });

@@ -3,7 +3,7 @@
  */
 import { EMPTY_VIEW } from "@raftarium/observer";
 import { DARK, LIGHT, svgOf, type Palette } from "@raftarium/scene";
-import { FAMILIES, createSegment, diagramOf, drawDiagram } from "@raftarium/scene/time";
+import { MESSAGE_FAMILIES, createSegment, diagramOf, drawDiagram } from "@raftarium/scene/time";
 import { expect, test } from "vitest";
 import type { Scene } from "../../support/fixtures/scene.ts";
 import { crashedAndPaused, partition, splitVote } from "../../support/fixtures/scenarios.ts";
@@ -21,7 +21,7 @@ function picture({ observations }: Scene, seconds: number, palette: Palette): st
     nowUs,
     size: SIZE,
     nodeIds: [1, 2, 3, 4, 5],
-    families: new Set(FAMILIES.filter((family) => family !== "heartbeats")),
+    families: new Set(MESSAGE_FAMILIES.filter((family) => family !== "heartbeats")),
     nodeId: null,
     isFound: null,
   });

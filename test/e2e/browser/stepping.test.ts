@@ -1,7 +1,7 @@
 /** Tests single-stepping, frozen time and the network settings of the web UI on real processes. */
 import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
-import { dueOf } from "@raftarium/observer";
+import { pendingEventsOf } from "@raftarium/observer";
 import { dueText } from "@raftarium/narration";
 import type { Locator, Route } from "playwright-core";
 import { expect, test } from "vitest";
@@ -23,7 +23,7 @@ const pendingPanel = (): Locator => page.getByRole("region", { name: "Due next" 
  */
 async function pendingEvents(): Promise<readonly string[]> {
   return await eventually("the web UI to show the pending events", async () => {
-    const waiting = dueOf(await playground.view()).map(dueText);
+    const waiting = pendingEventsOf(await playground.view()).map(dueText);
     const shown = await pendingPanel().locator("li > button").allInnerTexts();
     return isDeepStrictEqual(shown, waiting) ? shown : undefined;
   });

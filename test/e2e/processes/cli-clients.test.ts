@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { build } from "esbuild";
 import { stringify } from "yaml";
 import { beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { BANNER } from "../../../apps/playground/src/local/bundle.ts";
+import { COMMONJS_BANNER } from "../../../apps/playground/src/local/bundle.ts";
 import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
 import { nodeProgram, startCluster, type TestCluster } from "./cluster.ts";
 import { freePorts } from "./ports.ts";
@@ -27,7 +27,7 @@ beforeAll(async () => {
     platform: "node",
     format: "esm",
     logLevel: "error",
-    banner: { js: BANNER },
+    banner: { js: COMMONJS_BANNER },
   });
   cluster = await startCluster(3);
   await cluster.leader();

@@ -6,7 +6,7 @@ import { createClient } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 import { copiedClusterFrom } from "@raftarium/protocol/cluster-copy";
 import { PlaygroundService } from "@raftarium/protocol/playground";
-import { COPY_BEGINS_US, SimulatedCluster } from "@raftarium/simulator/cluster";
+import { COPY_RESTORED_US, SimulatedCluster } from "@raftarium/simulator/cluster";
 import type { ClusterCopy, CopiedMessage, CopiedProcess } from "@raftarium/simulator/cluster";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startPlayground, type Playground } from "./playground.ts";
@@ -62,7 +62,7 @@ test(
           if (body.kind === "invariant-violated") violations.push(body.explanation);
         },
       });
-      simulated.run(COPY_BEGINS_US);
+      simulated.run(COPY_RESTORED_US);
       const again = simulated.copy();
       expect(again).not.toBeNull();
       expect(comparable(again!)).toEqual(comparable(copy));

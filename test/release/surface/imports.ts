@@ -14,7 +14,7 @@ export {
   playCrowd,
   readFromNowhere,
   readStale,
-  reappear,
+  resurrectValue,
   reorderReads,
   swapReads,
   WRONGS,

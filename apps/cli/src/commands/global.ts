@@ -1,5 +1,5 @@
 /** Defines the global options and resolves them against their environment variables. */
-import { credentialsOf, variableOf } from "@raftarium/client/credentials";
+import { credentialsOf, readEnvironmentVariable } from "@raftarium/client/credentials";
 import { InvalidArgumentError, Option, type Command } from "commander";
 import { DEFAULT_ENDPOINTS, DEFAULT_PLAYGROUND, parseEndpoints, parseUrl } from "../endpoints.ts";
 import type { Io } from "../io.ts";
@@ -121,7 +121,7 @@ export function globalOptionsOf(
   // A `--user` flag overrides a token in the environment.
   const authJwtToken =
     options.authJwtToken ??
-    (options.user === undefined ? variableOf(io.env, "AUTH_JWT_TOKEN") : undefined);
+    (options.user === undefined ? readEnvironmentVariable(io.env, "AUTH_JWT_TOKEN") : undefined);
   const waitMsMax = options.timeout === DEFAULT_TIMEOUT ? null : options.timeout.callMs;
   const complete = { ...options, waitMsMax, user, authJwtToken, ...Object.fromEntries(files) };
   if (!usesDefaultEndpoints || endpointsVariable === undefined) return complete;

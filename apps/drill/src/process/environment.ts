@@ -9,7 +9,7 @@ const EXECUTABLE = "an executable";
 const MISSING = "no such file";
 
 /** The addresses and credentials with which a command uses the cluster. */
-export interface Access {
+export interface ClusterAccess {
   /** The nodes' `host:port` addresses. */
   readonly endpoints: readonly string[];
   /** The files of the CA, and of a client's certificate and key. Omitted without `--tls`. */
@@ -20,7 +20,7 @@ export interface Access {
 }
 
 export function environmentFor(
-  { endpoints, tls, user, instance }: Access,
+  { endpoints, tls, user, instance }: ClusterAccess,
   inherited: NodeJS.ProcessEnv = process.env,
 ): NodeJS.ProcessEnv {
   // The operator key would give the program permissions that it does not have in production.
@@ -42,7 +42,10 @@ export function environmentFor(
 }
 
 /** Replaces the placeholders in an argument, such as `{endpoints}`. Others stay as they are. */
-export function expandPlaceholders(argument: string, { endpoints, tls, instance }: Access): string {
+export function expandPlaceholders(
+  argument: string,
+  { endpoints, tls, instance }: ClusterAccess,
+): string {
   const urls = endpoints.map((endpoint) => `${tls === undefined ? "http" : "https"}://${endpoint}`);
   const values = new Map(
     Object.entries({

@@ -16,7 +16,7 @@ export interface HookContext {
 }
 
 /** A failure that keeps the drill from reaching a verdict, with the output that explains it. */
-export interface Problem {
+export interface DrillProblem {
   readonly message: string;
   readonly output: readonly string[];
 }
@@ -28,7 +28,10 @@ export function lastLines(output: OutputLog, fromUs = 0): readonly string[] {
 }
 
 /** Runs the setup command to its end. Returns null if it succeeded. */
-export async function runSetup(command: string, context: HookContext): Promise<Problem | null> {
+export async function runSetup(
+  command: string,
+  context: HookContext,
+): Promise<DrillProblem | null> {
   const { launcher, env, signal } = context;
   const output = new OutputLog(nowUs);
   const job = await launcher.start(["/bin/sh", "-c", command], env, output);
@@ -48,7 +51,7 @@ export async function awaitReady(
   command: string,
   context: HookContext,
   seconds: number,
-): Promise<Problem | null> {
+): Promise<DrillProblem | null> {
   const { launcher, env, signal } = context;
   const deadlineMs = performance.now() + seconds * 1000;
   for (;;) {
@@ -72,12 +75,12 @@ export async function awaitReady(
 
 export interface Load {
   /** Returns a problem if every run of the command has failed, so that there was no load. */
-  problem(): Problem | null;
+  problem(): DrillProblem | null;
 }
 
 /** Runs the load command repeatedly until `signal` aborts. Failures are normal during a fault. */
 export function startLoad(command: string, { launcher, env, signal }: HookContext): Load {
-  let failure: Problem | null = null;
+  let failure: DrillProblem | null = null;
   let hasWorked = false;
 
   async function repeat(): Promise<never> {

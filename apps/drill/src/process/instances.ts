@@ -3,7 +3,7 @@ import type { Program } from "../scenarios/scenario.ts";
 import { send } from "./process-tree.ts";
 import type { ProgramProcess } from "./program.ts";
 
-export class Instances implements Program {
+export class ProgramInstances implements Program {
   readonly #all: readonly ProgramProcess[];
 
   constructor(all: readonly ProgramProcess[]) {

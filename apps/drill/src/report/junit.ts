@@ -1,6 +1,6 @@
 /** Formats a drill's report as JUnit XML, with one test case for each run of a scenario. */
 import { isFailing, verdictOf, type Report, type Row } from "./report.ts";
-import { PLAIN, formatFinding, formatProblem } from "./text.ts";
+import { PLAIN_TEXT_STYLE, formatFinding, formatProblem } from "./text.ts";
 
 /** Matches markup characters, and the characters that XML 1.0 forbids even as references. */
 const UNSAFE = /[&<>"]|[^\t\n\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu;
@@ -40,7 +40,7 @@ function caseOf(row: Row, { repeat, strict }: Report): TestCase {
     name: repeat === 1 ? row.name : `${row.name} #${row.run}`,
     durationMs: row.durationMs,
     attributes: {},
-    text: row.findings.map((finding) => formatFinding(finding, PLAIN)).join("\n\n"),
+    text: row.findings.map((finding) => formatFinding(finding, PLAIN_TEXT_STYLE)).join("\n\n"),
   };
   const failing = row.findings.find((finding) => isFailing(finding, strict));
   if (failing !== undefined) {
@@ -61,7 +61,8 @@ export function formatJunit(report: Report): string {
   const cases = report.rows.map((row) => caseOf(row, report));
   const addError = (message: string, text: string) =>
     cases.push({ name: "drill", durationMs: 0, outcome: "error", attributes: { message }, text });
-  for (const problem of report.problems) addError(problem.message, formatProblem(problem, PLAIN));
+  for (const problem of report.problems)
+    addError(problem.message, formatProblem(problem, PLAIN_TEXT_STYLE));
   const count = (outcome: TestCase["outcome"]) =>
     cases.filter((each) => each.outcome === outcome).length;
   // A CI system would show a report with nothing but skipped cases as a success.

@@ -2,7 +2,7 @@
  * Shows a drill while it runs. A terminal gets the table row by row, with the running scenario in
  * its last line. A log gets a line for each step, and the table at the end.
  */
-import type { Profile, Scenario } from "../scenarios/index.ts";
+import type { UsageProfile, Scenario } from "../scenarios/index.ts";
 import type { Row } from "./report.ts";
 import { Table, displayText, formatProfile, formatResult, type TextStyle } from "./text.ts";
 
@@ -11,7 +11,7 @@ export interface Progress {
   note(text: string): void;
   /** Reports what the drill is doing now. */
   status(text: string): void;
-  profile(profile: Profile): void;
+  profile(profile: UsageProfile): void;
   scenarioStarted(scenario: Scenario, run: number): void;
   scenarioEnded(row: Row): void;
   /** Completes the table. */
@@ -19,7 +19,7 @@ export interface Progress {
 }
 
 /** The part of a standard stream that the display uses. */
-export interface Screen {
+export interface TerminalStream {
   readonly isTTY?: boolean;
   readonly columns?: number;
   hasColors?(): boolean;
@@ -30,14 +30,14 @@ const COLUMNS_MAX = 120;
 const REDRAW_MS = 500;
 const CLEAR_LINE = "\r\u001b[2K";
 
-export function styleOf(screen: Screen): TextStyle {
+export function styleOf(screen: TerminalStream): TextStyle {
   const hasColors = screen.isTTY === true && screen.hasColors?.() === true;
   // A terminal that was never given a size reports 0 columns.
   return { hasColors, columns: Math.min(screen.columns || COLUMNS_MAX, COLUMNS_MAX) };
 }
 
 export function createProgress(
-  screen: Screen,
+  screen: TerminalStream,
   scenarios: readonly Scenario[],
   repeat: number,
 ): Progress {
@@ -46,7 +46,7 @@ export function createProgress(
 }
 
 function createLiveProgress(
-  screen: Screen,
+  screen: TerminalStream,
   scenarios: readonly Scenario[],
   repeat: number,
 ): Progress {
@@ -108,7 +108,7 @@ function createLiveProgress(
 }
 
 function createLogProgress(
-  screen: Screen,
+  screen: TerminalStream,
   scenarios: readonly Scenario[],
   repeat: number,
 ): Progress {

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { formatJunit } from "./junit.ts";
 import { createProgress } from "./progress.ts";
 import { formatJson, verdictOf, type Report, type ReportedFinding, type Row } from "./report.ts";
-import { PLAIN, formatConclusion } from "./text.ts";
+import { PLAIN_TEXT_STYLE, formatConclusion } from "./text.ts";
 
 const FINDING: ReportedFinding = {
   kind: "registration-lost",
@@ -72,7 +72,9 @@ test.each([
     const report = reportOf(statuses, changes);
     expect(verdictOf(report)).toBe(verdict);
     expect(JSON.parse(formatJson(report))).toMatchObject({ verdict });
-    expect(formatConclusion(report, null, PLAIN).toLowerCase()).toContain(`${verdict}: `);
+    expect(formatConclusion(report, null, PLAIN_TEXT_STYLE).toLowerCase()).toContain(
+      `${verdict}: `,
+    );
     expect(/<failure /.test(formatJunit(report))).toBe(verdict === "failed");
     expect(/<(failure|error) /.test(formatJunit(report))).toBe(verdict !== "passed");
   },
@@ -82,7 +84,7 @@ test("a repeated finding is printed once with its frequency, and its output is h
   const text = formatConclusion(
     reportOf(["ok", "fail", "fail"]),
     "raftarium drill --open r",
-    PLAIN,
+    PLAIN_TEXT_STYLE,
   );
   expect(text).toMatchInlineSnapshot(`
     "FAIL  registration-lost: a/1 expired

@@ -1,6 +1,6 @@
 /** The result of a drill. Its JSON form is public: see docs/reference/drill.md. */
-import type { Problem } from "../process/hooks.ts";
-import type { Finding, Profile, ScenarioResult } from "../scenarios/index.ts";
+import type { DrillProblem } from "../process/hooks.ts";
+import type { Finding, UsageProfile, ScenarioResult } from "../scenarios/index.ts";
 
 export interface ReportedLine {
   /** The time since the start of the recording. */
@@ -43,9 +43,9 @@ export interface Report {
   /** The host's mean load average for each CPU core. Above `BUSY_LOAD`, a busy loop is harder to see. */
   readonly load: number;
   /** The program's watches, leases and locks, or null if it never became steady. */
-  readonly profile: Profile | null;
+  readonly profile: UsageProfile | null;
   /** Failures outside the scenarios, each of which makes the drill inconclusive. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly DrillProblem[];
   readonly rows: readonly Row[];
   /** The absolute path of the recording, or null if none was saved. */
   readonly recording: string | null;

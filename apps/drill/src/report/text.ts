@@ -1,8 +1,8 @@
 /** Formats a drill's report for people: the table, the findings in full, and the verdict. */
 import { styleText } from "node:util";
 import { sanitizeOutput } from "@raftarium/system";
-import type { Problem } from "../process/hooks.ts";
-import type { Profile, Scenario } from "../scenarios/index.ts";
+import type { DrillProblem } from "../process/hooks.ts";
+import type { UsageProfile, Scenario } from "../scenarios/index.ts";
 import {
   BUSY_LOAD,
   findingsOf,
@@ -18,7 +18,7 @@ export interface TextStyle {
   readonly columns: number;
 }
 
-export const PLAIN: TextStyle = { hasColors: false, columns: Infinity };
+export const PLAIN_TEXT_STYLE: TextStyle = { hasColors: false, columns: Infinity };
 
 type Format = Parameters<typeof styleText>[0];
 
@@ -69,7 +69,7 @@ function listed(items: readonly string[]): string {
   return items.length === 0 ? "none" : `${items.slice(0, LISTED_MAX).join(", ")}${more}`;
 }
 
-export function formatProfile(profile: Profile, style: TextStyle): string {
+export function formatProfile(profile: UsageProfile, style: TextStyle): string {
   const leases = profile.leases.map(({ ttlMs, isRenewed, keys }) => {
     const owner = keys.length === 0 ? "no keys" : listed(keys);
     return `${owner} (TTL ${ttlMs / 1000} s${isRenewed ? "" : ", not renewed"})`;
@@ -194,7 +194,7 @@ function formatFindings(report: Report, style: TextStyle): readonly string[] {
   });
 }
 
-export function formatProblem({ message, output }: Problem, style: TextStyle): string {
+export function formatProblem({ message, output }: DrillProblem, style: TextStyle): string {
   if (output.length === 0) return wrap(message, 0, style);
   const lines = output.map((line) => `  ${displayText(line)}`);
   return [wrap(`${message} Its last output was:`, 0, style), ...lines].join("\n");

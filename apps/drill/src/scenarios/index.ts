@@ -20,7 +20,7 @@ import { Prober } from "./probes.ts";
 import { Run, type DrillState, type Script } from "./run.ts";
 import type { Drill, DrillContext, Scenario } from "./scenario.ts";
 import { waitUntilSteady } from "./startup.ts";
-import { Subject } from "./subject.ts";
+import { ProgramUnderTest } from "./subject.ts";
 
 export { enableAuth } from "./auth.ts";
 export type * from "./scenario.ts";
@@ -49,7 +49,7 @@ export const SCENARIOS: readonly Scenario[] = SCRIPTS;
 export function createDrill(context: DrillContext): Drill {
   const { playground } = context;
   playground.stopLiveFindings();
-  const subject = new Subject(context);
+  const subject = new ProgramUnderTest(context);
   const prober = new Prober(() => playground.cluster.route(null).transport, context.probeValue);
   const state: DrillState = { ...context, subject, prober, known: new Set(), hasGivenUp: false };
   return {

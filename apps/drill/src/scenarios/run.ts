@@ -7,11 +7,11 @@ import {
   isDue,
   rangeText,
   secondsText,
-  stretchedPauseUs,
+  busyLoopPauseUsMax,
   type ClientModel,
   type Concern,
   type Defect,
-  type Doubt,
+  type InconclusiveReason,
   type WaitPolicy,
   type WatchedRange,
 } from "@raftarium/drill";
@@ -24,7 +24,7 @@ import type { Prober, ProtectedKeys } from "./probes.ts";
 import { reservePort } from "./port-reservation.ts";
 import type { DrillContext, DrillSettings, Finding, Scenario, ScenarioResult } from "./scenario.ts";
 import { POLL_MS, waitUntilSteady } from "./startup.ts";
-import { sumOf, type Subject } from "./subject.ts";
+import { sumOf, type ProgramUnderTest } from "./subject.ts";
 
 export interface Script extends Scenario {
   /** Injects the faults and waits for the program. The caller removes any faults that remain. */
@@ -33,7 +33,7 @@ export interface Script extends Scenario {
 
 /** The parts of a drill that outlive a scenario. */
 export interface DrillState extends DrillContext {
-  readonly subject: Subject;
+  readonly subject: ProgramUnderTest;
   readonly prober: Prober;
   /** The ids of the concerns that became findings in earlier scenarios. */
   readonly known: Set<string>;
@@ -66,7 +66,7 @@ export class Run {
   readonly #waitPolicy: WaitPolicy;
   readonly #startedUs = nowUs();
   readonly #findings = new Map<string, Finding>();
-  readonly #doubts: Doubt[] = [];
+  readonly #doubts: InconclusiveReason[] = [];
   readonly #canary: Canary;
   /** For each node that is down, the function that frees its port. */
   readonly #reservations = new Map<number, () => Promise<void>>();
@@ -394,7 +394,7 @@ export class Run {
     if (!isPlanned) return { status: "inconclusive", reason: ConnectError.from(stop).rawMessage };
     if (gap !== undefined) return { status: "inconclusive", reason: gap.reason };
     const pauseUs = Math.min(...this.models.map(({ loops }) => loops.shortestPauseUs));
-    if (pauseUs < stretchedPauseUs(this.#state.hostLoad?.() ?? 0)) {
+    if (pauseUs < busyLoopPauseUsMax(this.#state.hostLoad?.() ?? 0)) {
       const reason = `the program kept repeating a request after ${Math.round(pauseUs / 1000)} ms, and the machine is too busy to tell whether it paused`;
       return { status: "inconclusive", reason };
     }

@@ -2,7 +2,7 @@
 import type { FindingKind } from "@raftarium/drill";
 import type { Playground } from "@raftarium/app-playground/playground";
 import type { RejectedCalls } from "@raftarium/observer";
-import type { Problem } from "../process/hooks.ts";
+import type { DrillProblem } from "../process/hooks.ts";
 
 /** The program under test. The run loop owns its process. */
 export interface Program {
@@ -53,13 +53,13 @@ export interface DrillContext extends DrillSettings {
   /** Aborts the drill. Pending calls then reject with the signal's reason. */
   readonly signal: AbortSignal;
   /** Waits until the program says that it is ready, or `signal` aborts. Resolves with null if it is. */
-  readonly awaitReady?: ((signal: AbortSignal) => Promise<Problem | null>) | undefined;
+  readonly awaitReady?: ((signal: AbortSignal) => Promise<DrillProblem | null>) | undefined;
   /** Returns the host's load average for each CPU core. */
   readonly hostLoad?: () => number;
 }
 
 /** The program's use of the cluster, as the drill has learned it. Keys and ranges are display text. */
-export interface Profile {
+export interface UsageProfile {
   /** The user agents of the program's clients. */
   readonly agents: readonly string[];
   /** The language that the user agents suggest, such as "Go". Null if it is unknown. */
@@ -80,9 +80,9 @@ export interface Profile {
 
 /** The result of waiting for a program that was just started. */
 export type Startup =
-  | { readonly state: "steady"; readonly profile: Profile }
+  | { readonly state: "steady"; readonly profile: UsageProfile }
   | { readonly state: "exited"; readonly exit: string }
-  | { readonly state: "not-ready"; readonly problem: Problem }
+  | { readonly state: "not-ready"; readonly problem: DrillProblem }
   /** `rejected` is the most frequent failure if the program called, but was never served. */
   | { readonly state: "not-connected"; readonly rejected: RejectedCalls | undefined };
 

@@ -2,7 +2,7 @@
 import { SECOND_US, type ClientModel } from "@raftarium/drill";
 import { sleep } from "@raftarium/app-playground/base/clock";
 import type { DrillContext, Startup } from "./scenario.ts";
-import { profileOf, type Subject } from "./subject.ts";
+import { profileOf, type ProgramUnderTest } from "./subject.ts";
 
 export const POLL_MS = 50;
 /** The program is steady once its watches, leases and locks have not changed for this long. */
@@ -33,7 +33,7 @@ function awaitsRenewal({ leases }: ClientModel, nowUs: number): boolean {
 
 export async function waitUntilSteady(
   context: DrillContext,
-  subject: Subject,
+  subject: ProgramUnderTest,
   connectTimeoutMs: number,
 ): Promise<Startup> {
   await subject.revokeFormerLeases();
@@ -65,7 +65,7 @@ async function waitUntilReady({
 
 async function learn(
   { program, progress, signal }: DrillContext,
-  subject: Subject,
+  subject: ProgramUnderTest,
   connectTimeoutMs: number,
 ): Promise<Startup> {
   const { cluster } = subject.detector;

@@ -11,7 +11,7 @@ import {
   type Observation,
 } from "@raftarium/observer";
 import { nowUs } from "@raftarium/app-playground/base/clock";
-import type { DrillContext, Profile } from "./scenario.ts";
+import type { DrillContext, UsageProfile } from "./scenario.ts";
 
 /** Limits the number of a program's models, each of which needs its own fault. */
 const MEMBERS_MAX = 16;
@@ -24,7 +24,7 @@ interface Member {
   identity: ClientIdentity;
 }
 
-export class Subject {
+export class ProgramUnderTest {
   readonly detector = new Detector();
   readonly #context: Pick<DrillContext, "playground" | "program">;
   /** The instances to which `#members` belong. */
@@ -170,7 +170,7 @@ export class Subject {
   }
 }
 
-export function profileOf(models: readonly ClientModel[]): Profile {
+export function profileOf(models: readonly ClientModel[]): UsageProfile {
   const distinct = (of: (model: ClientModel) => readonly string[]): string[] => [
     ...new Set(models.flatMap(of)),
   ];

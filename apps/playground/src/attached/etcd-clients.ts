@@ -23,7 +23,7 @@ const REPORT_MS = 100;
  * Returns an interceptor that emits observations for requests with a request id, which the web UI
  * sets.
  */
-export function reportingRequests(emit: Emit): Interceptor {
+export function createReportingInterceptor(emit: Emit): Interceptor {
   return (next) => async (request) => {
     const requestId = request.header.get(REQUEST_ID_HEADER);
     const operation = request.stream ? null : operationOf(request.method.name, request.message);

@@ -3,7 +3,7 @@
  * size and alarms. etcd does not expose messages, votes, timers or log entries, so none are shown.
  */
 import type { DescMessage, DescMethodUnary, MessageShape } from "@bufbuild/protobuf";
-import { BLANK_NODE, type NodeView } from "@raftarium/observer";
+import { EMPTY_NODE, type NodeView } from "@raftarium/observer";
 import { Cluster, Maintenance, type Member, type StatusResponse } from "@raftarium/protocol/etcd";
 
 /** Calls a method of one node with an empty request. */
@@ -64,7 +64,7 @@ export function viewOfEtcd(
   // The commit index is the only log position that etcd reports.
   const index = Number(status.raftIndex);
   return {
-    ...BLANK_NODE,
+    ...EMPTY_NODE,
     nodeId: nodeIds.of(memberId),
     role: isLeader ? "leader" : status.isLearner ? "learner" : "follower",
     term: Number(status.raftTerm),
@@ -75,7 +75,11 @@ export function viewOfEtcd(
     firstIndex: index + 1,
     snapshotIndex: index,
     appliedIndex: Math.min(index, Number(status.raftAppliedIndex)),
-    configuration: { ...BLANK_NODE.configuration, voters: idsOf(false), learners: idsOf(true) },
+    configuration: {
+      ...EMPTY_NODE.configuration,
+      voters: idsOf(false),
+      learners: idsOf(true),
+    },
     diskBytes: Number(status.dbSize),
   };
 }

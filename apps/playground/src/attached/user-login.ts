@@ -1,6 +1,10 @@
 /** The login of `attach --user`, whose token is shared by the connections to all nodes. */
 import { ConnectError, type Interceptor } from "@connectrpc/connect";
-import { NOT_ENABLED, NO_TOKEN, OLD_TOKEN } from "@raftarium/client/login";
+import {
+  AUTH_NOT_ENABLED_ERROR,
+  MISSING_TOKEN_ERROR,
+  STALE_TOKEN_ERRORS,
+} from "@raftarium/client/login";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 
@@ -47,7 +51,8 @@ export class UserLogin {
       // Without a token, a node takes the user from the client certificate, so a denied permission
       // also calls for a login.
       const isOtherUser = token === "" && message === PERMISSION_DENIED;
-      if (!isOtherUser && message !== NO_TOKEN && !OLD_TOKEN.includes(message)) throw error;
+      if (!isOtherUser && message !== MISSING_TOKEN_ERROR && !STALE_TOKEN_ERRORS.includes(message))
+        throw error;
     }
     return request(await this.#logIn(authenticate));
   }
@@ -82,7 +87,7 @@ export class UserLogin {
     try {
       this.#token = (await authenticate(this.user)).token;
     } catch (error) {
-      if (messageOf(error) !== NOT_ENABLED) throw error;
+      if (messageOf(error) !== AUTH_NOT_ENABLED_ERROR) throw error;
       this.#token = "";
     }
     return this.#token;

@@ -11,7 +11,7 @@ const key = randomBytes(32).toString("base64url");
 process.env[OPERATOR_VARIABLE] = key;
 
 /** Adds the operator key to a request. A user's own token takes precedence over the key. */
-export const asOperator: Interceptor = (next) => (request) => {
+export const withOperatorKey: Interceptor = (next) => (request) => {
   request.header.set(OPERATOR_HEADER, key);
   return next(request);
 };

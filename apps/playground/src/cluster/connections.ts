@@ -2,7 +2,7 @@
 import { leaderOf, type Observation } from "@raftarium/observer";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import { openNodeLink, type NodeLink } from "./node-link.ts";
-import type { Processes, AttachedLinkOptions } from "./processes.ts";
+import type { ProcessController, AttachedLinkOptions } from "./processes.ts";
 import { failedPrecondition } from "../base/errors.ts";
 
 export type Connections = ReturnType<typeof createConnections>;
@@ -14,7 +14,7 @@ export type Connections = ReturnType<typeof createConnections>;
  * @param linkOptionsOf omitted for local nodes, which share this host's clock.
  */
 export function createConnections(
-  supervisor: Pick<Processes, "view" | "views">,
+  supervisor: Pick<ProcessController, "view" | "views">,
   stream: ObservationStream,
   onView: (nodeId: number) => void,
   linkOptionsOf?: (nodeId: number) => AttachedLinkOptions,

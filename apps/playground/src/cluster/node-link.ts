@@ -14,7 +14,7 @@ import { ObserverService } from "@raftarium/protocol/observer";
 import type { CertificateFiles } from "@raftarium/grpc/tls";
 import type { UserLogin } from "../attached/user-login.ts";
 import { sleep } from "../base/clock.ts";
-import { asOperator } from "../base/operator.ts";
+import { withOperatorKey } from "../base/operator.ts";
 
 /** The delay before reopening an observation stream that broke. */
 const REOPEN_MS = 100;
@@ -105,7 +105,7 @@ const setUserAgent: Interceptor = (next) => (request) => {
  * attach token.
  */
 function credentialsInterceptor(options: LinkOptions | undefined): Interceptor {
-  if (options === undefined) return asOperator;
+  if (options === undefined) return withOperatorKey;
   return (next) => (request) => {
     if (options.token !== undefined) request.header.set(ATTACH_HEADER, options.token);
     return next(request);

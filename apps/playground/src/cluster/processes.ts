@@ -9,7 +9,7 @@ import type { LinkOptions } from "./node-link.ts";
  * Controls node processes. `Supervisor` implements it for local nodes. Methods throw or reject for
  * an unknown node id.
  */
-export interface Processes {
+export interface ProcessController {
   view(nodeId: number): ProcessView;
   views(): readonly ProcessView[];
   start(nodeId: number): Promise<unknown>;
@@ -33,7 +33,7 @@ export interface AttachedLinkOptions extends LinkOptions {
 
 /** The hooks that a cluster of attached nodes provides. */
 export interface AttachedHooks {
-  readonly processes: (onChange: (view: ProcessView) => void) => Processes;
+  readonly processes: (onChange: (view: ProcessView) => void) => ProcessController;
   readonly linkOptionsOf: (nodeId: number) => AttachedLinkOptions;
   /** Throws unless these nodes allow remote control, such as speed changes and link faults. */
   readonly requireControl: (operation: string, nodeIds: readonly number[]) => void;

@@ -17,7 +17,7 @@ import { createConfigSync } from "./config-sync.ts";
 import type { Connections } from "./connections.ts";
 import type { NodeLink } from "./node-link.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
-import type { AttachedHooks, Processes } from "./processes.ts";
+import type { AttachedHooks, ProcessController } from "./processes.ts";
 import { sleep } from "../base/clock.ts";
 import { unavailable } from "../base/errors.ts";
 import { createTimeSettings, type TimeOptions } from "./time-settings.ts";
@@ -37,7 +37,7 @@ export interface SettingsOptions extends TimeOptions {
 
 /** Creates the cluster's settings. Each change resolves once all running nodes have received it. */
 export function createSettings(
-  supervisor: Pick<Processes, "view" | "views">,
+  supervisor: Pick<ProcessController, "view" | "views">,
   connections: Connections,
   options: SettingsOptions,
 ) {
@@ -206,7 +206,7 @@ function createControl({ attached }: SettingsOptions, nodeIds: () => readonly nu
 type HostFault = Extract<Fault, { readonly kind: "disk" | "clock" }>;
 
 /** Tracks each node's disk and clock faults, and emits an observation for every change. */
-function createHostFaults(supervisor: Pick<Processes, "view">, stream: ObservationStream) {
+function createHostFaults(supervisor: Pick<ProcessController, "view">, stream: ObservationStream) {
   const healthy = { disk: NO_DISK_FAULT, clockRate: NO_CLOCK_FAULT.rate };
   const hostFaults = new Map<number, typeof healthy>();
   const of = (nodeId: number) => hostFaults.get(nodeId) ?? healthy;

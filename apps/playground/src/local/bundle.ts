@@ -15,7 +15,7 @@ const SOURCES = ["apps/node", "packages"];
  * Code prepended to the bundle. It defines the globals that CommonJS dependencies expect. If an
  * application bundles the result as CommonJS, `import.meta` is empty, and only built-in modules are required.
  */
-export const BANNER = `
+export const COMMONJS_BANNER = `
 import { createRequire as createRequireForBundle } from "node:module";
 import { fileURLToPath as fileURLToPathForBundle, pathToFileURL as pathToFileURLForBundle } from "node:url";
 const urlForBundle = import.meta.url ?? pathToFileURLForBundle(process.execPath);
@@ -29,7 +29,7 @@ const __dirname = fileURLToPathForBundle(new URL("..", urlForBundle));
  * per character if any character is not ASCII. Identifiers are kept and lines are short, so that
  * stack traces stay usable. A source map would cost 65 MB per node once a stack trace is printed.
  */
-export const COMPACT = {
+export const COMPACT_BUILD_OPTIONS = {
   minifyWhitespace: true,
   lineLimit: 200,
   legalComments: "none",
@@ -106,9 +106,9 @@ async function build(root: string, program: string, plugins: Plugin[]): Promise<
     platform: "node",
     target: "node24",
     format: "esm",
-    ...COMPACT,
+    ...COMPACT_BUILD_OPTIONS,
     logLevel: "silent",
-    banner: { js: BANNER },
+    banner: { js: COMMONJS_BANNER },
     plugins: [requireHttp, ...plugins],
   });
   mkdirSync(dirname(program), { recursive: true });

@@ -3,7 +3,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { messageKey, type Observation, type ObservationBody } from "@raftarium/observer";
 import { committed, message } from "@raftarium/observer/testing";
-import { OWN_STREAM, Merge } from "./merge.ts";
+import { PLAYGROUND_STREAM_ID, ObservationMerger } from "./merge.ts";
 
 const options = { windowUs: 50_000, waitUsMax: 150_000 };
 
@@ -28,7 +28,7 @@ function kinds(released: readonly Observation[]): string[] {
 }
 
 test("the merge releases observations in time order once the window has passed", () => {
-  const merge = new Merge(options);
+  const merge = new ObservationMerger(options);
   merge.push(2, commit(2, 1, 1_000), 1_000);
   merge.push(1, commit(1, 1, 500), 1_500);
   expect(merge.take(50_400)).toEqual([]);
@@ -38,7 +38,7 @@ test("the merge releases observations in time order once the window has passed",
 });
 
 test("a receive event blocks its stream until the matching send event is released", () => {
-  const merge = new Merge(options);
+  const merge = new ObservationMerger(options);
   const sent = send(1, 1, 2, 1_000);
   merge.push(1, commit(1, 1, 900), 900);
   merge.push(2, receive(sent, 2_000), 2_000);
@@ -55,7 +55,7 @@ test("a receive event blocks its stream until the matching send event is release
 });
 
 test("when the wait for a send event times out, the merge emits a gap and omits the event if it arrives later", () => {
-  const merge = new Merge(options);
+  const merge = new ObservationMerger(options);
   const first = send(1, 1, 2, 1_000);
   const second = send(1, 2, 2, 1_100);
   merge.push(1, commit(1, 1, 900), 900);
@@ -79,14 +79,14 @@ test("when the wait for a send event times out, the merge emits a gap and omits 
 });
 
 test("a receive event does not wait for its send event if the sender has already reported later events", () => {
-  const merge = new Merge(options);
+  const merge = new ObservationMerger(options);
   merge.push(2, receive(send(1, 1, 2, 1_000), 2_000), 2_000);
   merge.push(1, commit(1, 1, 9_000), 9_000);
   expect(kinds(merge.take(60_000))).toEqual(["2 message-received", "1 commit-advanced"]);
 });
 
 test("a receive event does not wait for its send event if the sender is down or paused", () => {
-  const merge = new Merge(options);
+  const merge = new ObservationMerger(options);
   merge.push(1, commit(1, 1, 500), 500);
   merge.setSilent(1, true);
   merge.push(2, receive(send(1, 1, 2, 1_000), 2_000), 2_000);
@@ -94,8 +94,8 @@ test("a receive event does not wait for its send event if the sender is down or 
 });
 
 test("the playground's own observations are merged in time order", () => {
-  const merge = new Merge(options);
-  merge.push(OWN_STREAM, { ...commit(0, 1, 1_000) }, 1_000);
+  const merge = new ObservationMerger(options);
+  merge.push(PLAYGROUND_STREAM_ID, { ...commit(0, 1, 1_000) }, 1_000);
   merge.push(1, commit(1, 1, 900), 1_200);
   expect(kinds(merge.take(60_000))).toEqual(["1 commit-advanced", "0 commit-advanced"]);
 });
@@ -149,7 +149,7 @@ const histories = fc
   });
 
 function run(arrivals: readonly Arrival[]): Observation[] {
-  const merge = new Merge(options);
+  const merge = new ObservationMerger(options);
   const released: Observation[] = [];
   for (const { streamId, arrivesUs, observation } of arrivals) {
     merge.push(streamId, observation, arrivesUs);

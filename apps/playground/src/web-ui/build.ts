@@ -18,15 +18,15 @@ import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { buildDirectory } from "./build-directory.ts";
-import { WEB } from "./static-server.ts";
+import { WEB_UI_DIRECTORY } from "./static-server.ts";
 import { isStale } from "./stale.ts";
 
 /** The example programs whose source the web UI displays. */
 const PROGRAMS = "examples/your-own-program";
 /** The source directories of the web UI. */
-const SOURCES = [WEB, "packages", PROGRAMS];
+const SOURCES = [WEB_UI_DIRECTORY, "packages", PROGRAMS];
 /** Vite's output directory, as set in apps/web/vite.config.ts. */
-const BUILT = join(WEB, "dist/page");
+const BUILT = join(WEB_UI_DIRECTORY, "dist/page");
 const FONTS = "@fontsource-variable";
 const MAIN = fileURLToPath(new URL("./build-main.ts", import.meta.url));
 
@@ -100,7 +100,7 @@ export async function buildWebUi(root: string, outDir: string): Promise<readonly
   const source = copy ?? root;
   try {
     const built = await build({
-      root: join(source, WEB),
+      root: join(source, WEB_UI_DIRECTORY),
       configLoader: "native",
       logLevel: "silent",
       clearScreen: false,
@@ -111,8 +111,10 @@ export async function buildWebUi(root: string, outDir: string): Promise<readonly
     const outputs = "output" in built ? built.output : [];
     return outputs.flatMap((file) =>
       file.type === "chunk"
-        ? file.moduleIds.map((id) => id.replace(join(source, WEB), join(root, WEB)))
-        : file.originalFileNames.map((name) => join(root, WEB, name)),
+        ? file.moduleIds.map((id) =>
+            id.replace(join(source, WEB_UI_DIRECTORY), join(root, WEB_UI_DIRECTORY)),
+          )
+        : file.originalFileNames.map((name) => join(root, WEB_UI_DIRECTORY, name)),
     );
   } finally {
     if (copy !== null) rmSync(copy, { recursive: true, force: true });
@@ -145,16 +147,16 @@ function copySourcesIfNeeded(root: string): string | null {
   const copy = mkdtempSync(join(tmpdir(), "raftarium-web-"));
   const settings = readdirSync(root).filter((name) => name.startsWith("tsconfig."));
   for (const name of settings) cpSync(join(root, name), join(copy, name));
-  for (const name of [WEB, PROGRAMS]) {
+  for (const name of [WEB_UI_DIRECTORY, PROGRAMS]) {
     cpSync(join(root, name), join(copy, name), { recursive: true, filter: isSource });
   }
   // Without this file, Vite uses the parent tsconfig.json, which references folders that were not
   // copied.
   writeFileSync(join(copy, PROGRAMS, "tsconfig.json"), "{}");
-  for (const name of ["packages", join(WEB, "node_modules")]) {
+  for (const name of ["packages", join(WEB_UI_DIRECTORY, "node_modules")]) {
     symlinkSync(join(root, name), join(copy, name));
   }
-  const fonts = join(root, WEB, "node_modules", FONTS);
+  const fonts = join(root, WEB_UI_DIRECTORY, "node_modules", FONTS);
   for (const name of readdirSync(fonts)) {
     cpSync(realpathSync(join(fonts, name)), join(copy, FONTS, name), { recursive: true });
   }

@@ -7,7 +7,7 @@ import sirv from "sirv";
 import type { WebUi } from "../gateway.ts";
 
 /** The web UI's directory in the repository. */
-export const WEB = "apps/web";
+export const WEB_UI_DIRECTORY = "apps/web";
 
 /**
  * Returns the Content Security Policy for a URL. All resources must be same-origin, except for blob

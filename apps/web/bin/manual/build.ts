@@ -18,7 +18,7 @@ import { dirname, join } from "node:path";
 import {
   anchorOf,
   INDEX,
-  PUBLISHED,
+  PUBLISHED_FILES,
   rewriteLinks,
   sidebarOf,
   sitePathOf,
@@ -74,7 +74,7 @@ function writePages(directory: string, sourceUrl: string | null): void {
     mkdirSync(dirname(join(directory, path)), { recursive: true });
     writeFileSync(join(directory, path), content);
   };
-  const published = new Set(globSync(PUBLISHED, { cwd: ROOT }));
+  const published = new Set(globSync(PUBLISHED_FILES, { cwd: ROOT }));
   for (const file of published) {
     const content = readFileSync(join(ROOT, file));
     const isPage = file.endsWith(".md");

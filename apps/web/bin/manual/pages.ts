@@ -5,7 +5,7 @@ import { posix } from "node:path";
 export const INDEX = "docs/README.md";
 
 /** The files that the website publishes, as glob patterns relative to the repository root. */
-export const PUBLISHED = [
+export const PUBLISHED_FILES = [
   "docs/**/*.{md,png,webp}",
   "examples/*/README.md",
   "{ARCHITECTURE,CHANGELOG,CONTRIBUTING,SECURITY}.md",

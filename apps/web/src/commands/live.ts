@@ -9,7 +9,7 @@ import { callOf, runUntilToWire } from "@raftarium/protocol/actions";
 import { PlaygroundService } from "@raftarium/protocol/playground";
 import { KV_PROTOCOL, createRequestSender } from "./client.ts";
 import { createKeyReader } from "./keys.ts";
-import { DONE, type CommandResult, type Commands } from "./types.ts";
+import { COMMAND_SUCCEEDED, type CommandResult, type Commands } from "./types.ts";
 import { actionRecorder, withRecording } from "./action-recorder.ts";
 import { formatRpcError } from "./rpc-error.ts";
 import { withConcurrencyLimit } from "./concurrency-limit.ts";
@@ -27,7 +27,7 @@ const REQUEST_MS_MAX = 600_000;
 async function command(description: string, call: () => Promise<unknown>): Promise<CommandResult> {
   try {
     await call();
-    return DONE;
+    return COMMAND_SUCCEEDED;
   } catch (error) {
     return { ok: false, message: capitalized(formatRpcError(error, description)) };
   }
@@ -74,7 +74,7 @@ export function createLiveCommands(transport: Transport): Commands {
     async runUntil(condition, signal) {
       const request = runUntilToWire({ condition });
       const result = await command("run", () => playground.runUntil(request, { signal }));
-      return signal.aborted ? DONE : result;
+      return signal.aborted ? COMMAND_SUCCEEDED : result;
     },
   };
   return withRecording(commands, actionRecorder);

@@ -16,7 +16,7 @@ import { Student } from "@raftarium/lessons/testing";
 import { leaderOf, nodeById } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { resetAllActions } from "../commands/reset-faults.ts";
-import { DONE, type Commands } from "../commands/types.ts";
+import { COMMAND_SUCCEEDED, type Commands } from "../commands/types.ts";
 import { cutBetween, nodeActionsOf } from "../stage/node-actions.ts";
 
 const SLOW = { timeout: 120_000 };
@@ -36,7 +36,7 @@ class User extends Student {
 
   /** Chooses an item from a node's menu. Returns false if the item is disabled. */
   choose(nodeId: number, item: string): boolean {
-    const act = (action: ClusterAction) => (this.act(action), Promise.resolve(DONE));
+    const act = (action: ClusterAction) => (this.act(action), Promise.resolve(COMMAND_SUCCEEDED));
     const commands = { unavailable: null, act } as Commands;
     const actions = nodeActionsOf(this.view, nodeById(this.view, nodeId)!, commands);
     const action = actions.find(({ name }) => name === item);

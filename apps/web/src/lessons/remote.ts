@@ -55,7 +55,7 @@ function targetCapturesKeys({ target }: KeyboardEvent): boolean {
 }
 
 /** Lets a presentation remote navigate the lesson in lecture mode, regardless of the focus. */
-export function useRemote(isLecture: boolean, controller: LessonController): void {
+export function usePresentationRemote(isLecture: boolean, controller: LessonController): void {
   useEffect(() => {
     if (!isLecture) return undefined;
     /**

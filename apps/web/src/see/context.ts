@@ -19,7 +19,7 @@ export function useOutput(): readonly [OutputState, OutputController] {
  * Labels the messages a, b, c and so on, in the order in which the steps of an explanation mention
  * them.
  */
-export function lettersOf(steps: readonly FindingStep[]): ReadonlyMap<string, string> {
+export function assignMessageLetters(steps: readonly FindingStep[]): ReadonlyMap<string, string> {
   const keys = steps.flatMap(({ messageId }) =>
     messageId === undefined ? [] : [messageKey(messageId)],
   );

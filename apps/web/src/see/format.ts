@@ -1,6 +1,6 @@
 /** Formats times, counts, findings and messages for `raftarium see`. */
 import { RULES, type Finding, type Run } from "@raftarium/any-raft";
-import { capitalized } from "@raftarium/narration";
+import { invariantName, capitalized } from "@raftarium/narration";
 import type { ReferencedMessage } from "./run-collector.ts";
 import { hasViolation } from "./output-controller.ts";
 
@@ -11,7 +11,9 @@ export function formatRunTime(us: number): string {
 
 export function findingTitle({ kind, name }: Finding): string {
   if (kind !== "promise") return capitalized(name);
-  return name in RULES ? "A rule of Raft is broken" : `${capitalized(name)} is broken`;
+  return name in RULES
+    ? "A rule of Raft is broken"
+    : `${capitalized(invariantName(name))} is broken`;
 }
 
 export function countsOf(runs: readonly Run[]) {

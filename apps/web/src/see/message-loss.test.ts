@@ -2,7 +2,7 @@
 import { createReader } from "@raftarium/any-raft";
 import type { Observation } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { withLosses } from "./message-loss.ts";
+import { withDroppedMessages } from "./message-loss.ts";
 
 /** Two messages arrive after 100 µs, one never arrives, and one is sent as the run ends. */
 const TEXT = `{"raft":"state","node":1,"role":"Leader","term":1,"vote":1,"commit":0,"us":1}
@@ -19,7 +19,7 @@ test("a message that never arrived is marked as lost, unless it was sent as the 
   const reader = createReader({ onObservation: (observation) => printed.push(observation) });
   reader.read(TEXT);
   reader.end();
-  const all = withLosses(printed);
+  const all = withDroppedMessages(printed);
   const lost = all.flatMap(({ timeUs, body }) =>
     body.kind === "message-dropped" ? [[timeUs - body.sentAtUs, body.message.prevLogIndex]] : [],
   );

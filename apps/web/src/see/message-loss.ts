@@ -31,7 +31,7 @@ function medianLatencyUs(observations: readonly Observation[]): number {
  * Returns the observations in time order, with a drop inserted at the expected arrival time of each
  * lost message.
  */
-export function withLosses(observations: readonly Observation[]): readonly Observation[] {
+export function withDroppedMessages(observations: readonly Observation[]): readonly Observation[] {
   const arrived = new Set(
     observations.flatMap(({ body }) =>
       body.kind === "message-received" || body.kind === "message-dropped"

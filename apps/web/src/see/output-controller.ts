@@ -12,7 +12,7 @@ import { setNodeNames } from "../state/node-names.ts";
 import { createStore } from "../state/store.ts";
 import type { Timeline } from "../state/timeline.ts";
 import { wait } from "../state/wait.ts";
-import { withLosses } from "./message-loss.ts";
+import { withDroppedMessages } from "./message-loss.ts";
 import { RunCollector, type RunDetails } from "./run-collector.ts";
 import { readOutput, type ProgramOutput } from "./program-output.ts";
 import type { RunTrace } from "./trace.ts";
@@ -210,7 +210,7 @@ export class OutputController {
     };
     const append = createAppender(recording, signal, SLICE_MS);
     const take = async (): Promise<void> => {
-      const observations = isWhole ? withLosses(batch) : batch;
+      const observations = isWhole ? withDroppedMessages(batch) : batch;
       batch = [];
       for (const observation of observations) opened.addObservation(observation);
       await append(observations);

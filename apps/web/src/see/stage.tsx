@@ -11,7 +11,7 @@ import { Drawing } from "../stage/drawing.tsx";
 import { usePalette } from "../stage/scene-mark.tsx";
 import { useSize } from "../stage/measure.ts";
 import { usePainter } from "../stage/stage.tsx";
-import { createStageFor, useStage } from "../stage/use-stage.ts";
+import { createStageComputer, useStage } from "../stage/use-stage.ts";
 import { nodeName, withNames } from "../state/node-names.ts";
 import { ui } from "../state/ui.ts";
 import { useSelector, useStore, useTimeline } from "../state/hooks.ts";
@@ -95,7 +95,7 @@ export function OutputStage() {
   const size = useSize(element);
   const palette = usePalette();
   const selected = useSelector(ui, ({ selectedNodeId }) => selectedNodeId);
-  const [stageFor] = useState(createStageFor);
+  const [stageFor] = useState(createStageComputer);
   const stage = useStage(stageFor, size);
   usePainter(canvas, stageFor, size, palette);
   const marks = withNames(stage);

@@ -14,7 +14,7 @@ import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
 import { linesBetween, linesNear } from "./related-lines.ts";
 import type { RunDetails } from "./run-collector.ts";
 import { PrintedPanel } from "./printed-panel.tsx";
-import { lettersOf, useOutput } from "./context.ts";
+import { assignMessageLetters, useOutput } from "./context.ts";
 import { chainSpanUs, groupFindings } from "./findings.ts";
 import { findingTitle, formatRunTime } from "./format.ts";
 
@@ -67,7 +67,7 @@ function Explanation({ finding }: { readonly finding: Finding }) {
 
 function Steps({ opened, finding, showsPrinted }: ViewProps & { readonly finding: Finding }) {
   const { steps, atUs, sentence, nodeIds, kind } = finding;
-  const letters = lettersOf(steps);
+  const letters = assignMessageLetters(steps);
   const printedNear = (at: number, nodeId: number) =>
     showsPrinted ? linesNear(opened.printed, at, nodeId) : null;
   const lastId = nodeIds.at(-1) ?? 0;
@@ -196,7 +196,7 @@ const DEFAULT_SPAN_US = 300_000;
 function useLetters(finding: Finding | null, hasClients: boolean): void {
   useEffect(() => {
     const spanUs = finding === null ? DEFAULT_SPAN_US : chainSpanUs(finding);
-    annotations.set({ letters: lettersOf(finding?.steps ?? []), spanUs, hasClients });
+    annotations.set({ letters: assignMessageLetters(finding?.steps ?? []), spanUs, hasClients });
     return () => annotations.set(null);
   }, [finding, hasClients]);
 }

@@ -32,13 +32,16 @@ export async function chooseFile(): Promise<File | undefined> {
 }
 
 /** The size of exported pictures, which matches a 16:9 slide. */
-export const SLIDE = { width: 1280, height: 720 };
+export const SLIDE_SIZE = { width: 1280, height: 720 };
 /** PNG exports use this scale factor, so that they stay sharp on a projector. */
 const PIXEL_RATIO = 2;
 
 /** Returns the scene of a frame, laid out at slide size. */
 export function slideOf({ view, timeUs, flightUs }: Frame): Scene {
-  const scene = sceneOf(view, timeUs, SLIDE, { expectedFlightUs: flightUs, marksMax: MARKS_MAX });
+  const scene = sceneOf(view, timeUs, SLIDE_SIZE, {
+    expectedFlightUs: flightUs,
+    marksMax: MARKS_MAX,
+  });
   return { ...scene, stage: withNames(scene.stage) };
 }
 
@@ -61,8 +64,8 @@ export async function imageOf(svg: string): Promise<HTMLImageElement> {
 export async function savePng(timeline: Timeline): Promise<void> {
   const image = await imageOf(await svgNow(timeline));
   const canvas = document.createElement("canvas");
-  canvas.width = SLIDE.width * PIXEL_RATIO;
-  canvas.height = SLIDE.height * PIXEL_RATIO;
+  canvas.width = SLIDE_SIZE.width * PIXEL_RATIO;
+  canvas.height = SLIDE_SIZE.height * PIXEL_RATIO;
   canvas.getContext("2d")?.drawImage(image, 0, 0, canvas.width, canvas.height);
   const png = await new Promise<Blob | null>((resolve) => {
     canvas.toBlob(resolve, "image/png");

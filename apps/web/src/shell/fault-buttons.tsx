@@ -11,7 +11,7 @@ import { reportResult } from "../ui/notices.tsx";
  * Splits the nodes into two groups with the leader in the minority, so that it cannot commit and
  * the majority elects a new leader.
  */
-export function halvesOf(view: ClusterView): readonly (readonly number[])[] {
+export function splitWithLeaderInMinority(view: ClusterView): readonly (readonly number[])[] {
   const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
   const first = Math.max(0, nodeIds.indexOf(leaderOf(view)?.nodeId ?? 0));
   // Group nodes that are drawn next to each other, so that one straight line separates the two
@@ -31,7 +31,7 @@ function Partition() {
       title="Cuts the network in two, with the leader on the smaller side"
       reason={commands.unavailable ?? (isAlone ? "A partition needs at least two nodes." : null)}
       onClick={() => {
-        const groups = halvesOf(timeline.getState().view);
+        const groups = splitWithLeaderInMinority(timeline.getState().view);
         reportResult(commands.act({ kind: "partition", groups }));
       }}
     />

@@ -6,7 +6,7 @@ import { leaderOf, mostUpToDateNode, type ClusterView } from "@raftarium/observe
 import { commonLinkFault } from "@raftarium/scene";
 import { useServices, useStore, useTimeline } from "../state/hooks.ts";
 import { parseSeededRun } from "../sources/seeded-run.ts";
-import type { Origin, Simulation } from "../sources/simulation.ts";
+import type { CopyOrigin, Simulation } from "../sources/simulation.ts";
 import { Button } from "../ui/button.tsx";
 import { GlossaryText } from "../ui/glossary-text.tsx";
 import { lazyComponent } from "../ui/lazy-component.tsx";
@@ -27,7 +27,7 @@ function Simulated({ simulation }: { readonly simulation: Simulation }) {
 }
 
 /** Labels a simulated copy of the live cluster, which otherwise looks identical to it. */
-function Copied({ origin }: { readonly origin: Origin }) {
+function Copied({ origin }: { readonly origin: CopyOrigin }) {
   const { open } = useServices();
   const time = new Date(origin.atMs).toLocaleTimeString("en-GB");
   return (

@@ -6,14 +6,14 @@ import type { Point, Size } from "@raftarium/scene";
 import { useLayoutEffect, useState, type RefObject } from "react";
 
 /** Returns the ratio of an element's rendered size to its layout size. */
-export function scaleOf(element: HTMLElement): number {
+export function renderedScaleOf(element: HTMLElement): number {
   const { width } = element.getBoundingClientRect();
   return width === 0 ? 1 : width / element.offsetWidth;
 }
 
-export function pointIn(element: HTMLElement, { clientX, clientY }: MouseEvent): Point {
+export function pointerPositionIn(element: HTMLElement, { clientX, clientY }: MouseEvent): Point {
   const { left, top } = element.getBoundingClientRect();
-  const scale = scaleOf(element);
+  const scale = renderedScaleOf(element);
   return { x: (clientX - left) / scale, y: (clientY - top) / scale };
 }
 
@@ -24,7 +24,7 @@ export function useSize(element: RefObject<HTMLElement | null>): Size {
     if (observed === null) return;
     const measure = () => {
       const { width, height } = observed.getBoundingClientRect();
-      const scale = scaleOf(observed);
+      const scale = renderedScaleOf(observed);
       setSize({ width: width / scale, height: height / scale });
     };
     measure();

@@ -55,7 +55,7 @@ function fieldsOf(message: MessageSummary): readonly (readonly [string, string |
 /**
  * Returns the manual actions available for an in-flight message: deliver, drop, duplicate and hold.
  */
-export function stepsFor({ id: messageId, leftUs }: MessageFlight) {
+export function messageActionsFor({ id: messageId, leftUs }: MessageFlight) {
   // A message that is already on hold has no arrival time and cannot be held again.
   const hold = leftUs === undefined ? [] : (["hold"] as const);
   return (["deliver", "drop", "duplicate", ...hold] as const).map((what) => ({ what, messageId }));
@@ -74,7 +74,7 @@ function Steps({ flight, onClose }: Pick<MessagePopoverProps, "flight" | "onClos
       tabIndex={-1}
       onKeyDown={moveFocus}
     >
-      {stepsFor(flight).map((step) => (
+      {messageActionsFor(flight).map((step) => (
         <Button
           key={step.what}
           role="menuitem"

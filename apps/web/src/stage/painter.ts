@@ -21,7 +21,7 @@ import {
 import { least } from "d3";
 import type { Frame } from "../state/timeline.ts";
 import { contextOf, createCanvasPen, resizeCanvas } from "./canvas-pen.ts";
-import type { StageFor } from "./use-stage.ts";
+import type { StageComputer } from "./use-stage.ts";
 
 export type Painter = ReturnType<typeof createPainter>;
 
@@ -55,7 +55,7 @@ function hasMoved(before: Motion, { messages, timers, pulses }: Motion): boolean
   );
 }
 
-export function createPainter(canvas: HTMLCanvasElement, stageFor: StageFor) {
+export function createPainter(canvas: HTMLCanvasElement, stageFor: StageComputer) {
   const context = contextOf(canvas);
   const pen = createCanvasPen(context);
   let size: Size = { width: 0, height: 0 };

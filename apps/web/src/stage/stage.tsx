@@ -30,12 +30,12 @@ import { ClientButtons } from "./clients.tsx";
 import { Drawing } from "./drawing.tsx";
 import { usePalette } from "./scene-mark.tsx";
 import { Legend } from "./legend.tsx";
-import { pointIn, scaleOf, useSize } from "./measure.ts";
+import { pointerPositionIn, renderedScaleOf, useSize } from "./measure.ts";
 import { NodeMenu } from "./node-menu.tsx";
 import { NodeReasons, reasonId } from "./node-reason.tsx";
 import { createPainter, type Painter } from "./painter.ts";
-import { useCutting } from "./use-cutting.ts";
-import { createStageFor, useStage, type StageFor } from "./use-stage.ts";
+import { useDragToCutLinks } from "./use-cutting.ts";
+import { createStageComputer, useStage, type StageComputer } from "./use-stage.ts";
 
 const ClientMenu = lazyComponent(() => import("./client-menu.tsx"));
 const LinkPopover = lazyComponent(() => import("./link-popover.tsx"));
@@ -66,7 +66,7 @@ function usePopup() {
 
 export function usePainter(
   canvas: React.RefObject<HTMLCanvasElement | null>,
-  stageFor: StageFor,
+  stageFor: StageComputer,
   size: Size,
   palette: Palette,
 ) {
@@ -75,7 +75,7 @@ export function usePainter(
     if (canvas.current === null) return;
     painter.current ??= createPainter(canvas.current, stageFor);
     const { parentElement } = canvas.current;
-    const scale = parentElement === null ? 1 : scaleOf(parentElement);
+    const scale = parentElement === null ? 1 : renderedScaleOf(parentElement);
     painter.current.resize(size, devicePixelRatio * scale);
   }, [canvas, stageFor, size]);
   const reducedMotion = useMedia("(prefers-reduced-motion: reduce)");
@@ -156,12 +156,12 @@ export function Stage() {
   const canvas = useRef<HTMLCanvasElement>(null);
   const size = useSize(element);
   const palette = usePalette();
-  const [stageFor] = useState(createStageFor);
+  const [stageFor] = useState(createStageComputer);
   const marks = useStage(stageFor, size);
   const painter = usePainter(canvas, stageFor, size, palette);
   const { open, show, close } = usePopup();
 
-  const cutting = useCutting(element, marks.links, (crossed) => {
+  const cutting = useDragToCutLinks(element, marks.links, (crossed) => {
     const links = crossed.flatMap(({ a, b }) => cutBetween(a, b));
     reportResult(commands.act({ kind: "links", links }));
   });
@@ -197,7 +197,7 @@ export function Stage() {
     if (cutting.wasStroke()) return event.stopPropagation();
     if (element.current === null || event.detail === 0) return;
     const [x, y] = [event.clientX, event.clientY];
-    const at = pointIn(element.current, event.nativeEvent);
+    const at = pointerPositionIn(element.current, event.nativeEvent);
     const flight = painter.current?.messageAt(at.x, at.y);
     if (flight === null || flight === undefined) return;
     event.stopPropagation();

@@ -1,7 +1,7 @@
 /** A hook for the drag gesture that cuts every link that the pointer crosses. */
 import type { LinkMark, Point } from "@raftarium/scene";
 import { pairs, sum } from "d3";
-import { pointIn } from "./measure.ts";
+import { pointerPositionIn } from "./measure.ts";
 import { useRef, useState, type PointerEvent, type RefObject } from "react";
 
 /** Minimum length in pixels of a drag that cuts links. A shorter drag counts as a click. */
@@ -15,7 +15,7 @@ function crosses(a: Point, b: Point, c: Point, d: Point): boolean {
   return side(a, b, c) !== side(a, b, d) && side(c, d, a) !== side(c, d, b);
 }
 
-export function useCutting(
+export function useDragToCutLinks(
   stage: RefObject<HTMLElement | null>,
   links: readonly LinkMark[],
   onCut: (crossed: readonly LinkMark[]) => void,
@@ -25,7 +25,7 @@ export function useCutting(
   const [stroke, setStroke] = useState("");
 
   const pointOf = (event: PointerEvent): Point =>
-    stage.current === null ? { x: 0, y: 0 } : pointIn(stage.current, event.nativeEvent);
+    stage.current === null ? { x: 0, y: 0 } : pointerPositionIn(stage.current, event.nativeEvent);
   const end = () => {
     points.current = null;
     setStroke("");

@@ -6,13 +6,13 @@ import type { ClusterView } from "@raftarium/observer";
 import { stageOf, type Size, type Stage } from "@raftarium/scene";
 import { isSame, useTimeline } from "../state/hooks.ts";
 
-export type StageFor = (view: ClusterView, size: Size) => Stage;
+export type StageComputer = (view: ClusterView, size: Size) => Stage;
 
 /**
  * Returns a function that computes the cluster drawing and caches the last result, so that all
  * callers in a frame share it.
  */
-export function createStageFor(): StageFor {
+export function createStageComputer(): StageComputer {
   let last: { readonly view: ClusterView; readonly size: Size; readonly stage: Stage } | null =
     null;
   return (view, size) => {
@@ -32,7 +32,7 @@ export function createStageFor(): StageFor {
  * Returns the static part of the current cluster drawing. The same object is returned as long as
  * its content is unchanged.
  */
-export function useStage(stageFor: StageFor, size: Size): Stage {
+export function useStage(stageFor: StageComputer, size: Size): Stage {
   return useTimeline(
     ({ view }) => stageFor(view, size),
     (a, b) => a.links === b.links && a.layout === b.layout && isSame(a.nodes, b.nodes),

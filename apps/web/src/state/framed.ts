@@ -1,13 +1,13 @@
 /** Detects whether the web UI is embedded in an iframe, and whether to use the slide layout. */
 
 /** True if the web UI is embedded in another page, such as a slide deck. */
-export const FRAMED = window.parent !== window;
+export const IS_IN_IFRAME = window.parent !== window;
 
 /** Matches frames that are too small for the full UI and get the reduced slide layout. */
 const small = matchMedia("(max-width: 860px), (max-height: 599px)");
 
 export function isSlide(): boolean {
-  return FRAMED && small.matches;
+  return IS_IN_IFRAME && small.matches;
 }
 
 // styles/slides.css selects the slide layout by this attribute.

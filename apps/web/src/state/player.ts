@@ -16,7 +16,7 @@ export interface PlayerPosition {
  * Maps the wall-clock time since playback began to the moment to display, both in microseconds.
  * Returns null when playback should return to the present.
  */
-export type Pace = (elapsedUs: number) => number | null;
+export type PlaybackTimeMapping = (elapsedUs: number) => number | null;
 
 export type Player = ReturnType<typeof createPlayer>;
 
@@ -27,7 +27,8 @@ export function createPlayer(first: Playback) {
   let pendingUs: number | null = null;
   /** The playback rate, where 1 is the original speed. */
   let rate = 1;
-  let playing: { readonly pace: Pace; readonly sinceMs: number | null } | null = null;
+  let playing: { readonly pace: PlaybackTimeMapping; readonly sinceMs: number | null } | null =
+    null;
 
   function resolvePending(): void {
     if (shown === null || pendingUs === null) return;
@@ -71,7 +72,7 @@ export function createPlayer(first: Playback) {
       show(timeUs);
     },
     /** Starts playback. By default it runs from the displayed moment at a constant rate. */
-    play(pace?: Pace): void {
+    play(pace?: PlaybackTimeMapping): void {
       if (shown === null) return;
       const { timeUs } = shown;
       playing = { pace: pace ?? ((elapsedUs) => timeUs + elapsedUs * rate), sinceMs: null };

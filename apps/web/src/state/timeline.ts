@@ -9,7 +9,12 @@ import { memoizeLast } from "@raftarium/bytes";
 import { alignWithLeader, type Observation } from "@raftarium/observer";
 import { createClusterClock } from "./clock.ts";
 import { createUiRecording, type UiRecording } from "./recording.ts";
-import { createPlayer, type Pace, type Player, type PlayerPosition } from "./player.ts";
+import {
+  createPlayer,
+  type PlaybackTimeMapping,
+  type Player,
+  type PlayerPosition,
+} from "./player.ts";
 import { createNotifier, type Connection } from "./notifier.ts";
 
 export type { Connection, TimelineState } from "./notifier.ts";
@@ -203,7 +208,7 @@ export function createTimeline() {
     /** Displays a past moment, with playback paused. */
     seek: notifying((timeUs: number) => player.seek(Math.min(timeUs, incoming.nowUs))),
     /** Starts playback from the displayed past moment. */
-    play: notifying((pace?: Pace) => player.play(pace)),
+    play: notifying((pace?: PlaybackTimeMapping) => player.play(pace)),
     pause: notifying(() => player.pause()),
     goLive: notifying(() => player.leave()),
   };

@@ -5,12 +5,17 @@
 import type { ClientRequest, ClusterAction } from "@raftarium/faults";
 import { clusterSummaryOf, createFeed, spansToText, type FeedLine } from "@raftarium/narration";
 import { alignWithLeader, type ClusterView } from "@raftarium/observer";
-import { SessionDriver, Truth, createRng, type RaftStatus } from "@raftarium/simulator/testing";
+import {
+  SessionDriver,
+  GroundTruth,
+  createRng,
+  type RaftStatus,
+} from "@raftarium/simulator/testing";
 import { expect, test } from "vitest";
 import { REQUEST_DEFAULTS, type ClientResponse } from "../commands/types.ts";
 import { formatLateOutcome, formatResponseDetails } from "../panels/client/client-model.ts";
 import { nodeSentences } from "../panels/inspector/node-sentences.ts";
-import { EVENT_CLAIMS, INSPECTOR_CLAIMS, SUMMARY_CLAIMS, verdictOn } from "./claims.ts";
+import { EVENT_CLAIMS, INSPECTOR_CLAIMS, SUMMARY_CLAIMS, checkSentence } from "./claims.ts";
 import type { Claims, SentRequest, World } from "./claims.ts";
 
 const SEED_COUNT = Number(process.env["ACCURACY_SEEDS"] ?? 18);
@@ -24,7 +29,7 @@ const LAG_STEPS = 8;
 class Run {
   readonly problems = new Set<string>();
   checkedCount = 0;
-  readonly #truth = new Truth();
+  readonly #truth = new GroundTruth();
   readonly #driver = new SessionDriver();
   readonly #feed = createFeed();
   readonly #rng;
@@ -98,7 +103,7 @@ class Run {
     const world = this.#world();
     const view = alignWithLeader(this.#driver.view);
     const check = (claims: Claims, text: string, nodeId: number, where: string): void => {
-      const verdict = verdictOn(claims, text.replace(/\.$/, ""), world, nodeId);
+      const verdict = checkSentence(claims, text.replace(/\.$/, ""), world, nodeId);
       this.#note(verdict === null, `${verdict} in the ${where} (node ${nodeId}): ${text}`);
     };
     for (const sentence of spansToText(clusterSummaryOf(view)).split(". ")) {

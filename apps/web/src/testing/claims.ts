@@ -3,7 +3,7 @@
  * table lists sentences with what must hold for them. A sentence that no table lists is an error,
  * so a new kind of claim cannot go unchecked.
  */
-import type { RaftStatus, Truth } from "@raftarium/simulator/testing";
+import type { RaftStatus, GroundTruth } from "@raftarium/simulator/testing";
 
 /** A request that the test sent, and its response once it has arrived. */
 export interface SentRequest {
@@ -14,7 +14,7 @@ export interface SentRequest {
 
 /** The true state of the cluster at the moment of a check. */
 export interface World {
-  readonly truth: Truth;
+  readonly truth: GroundTruth;
   readonly nodeIds: readonly number[];
   readonly running: readonly RaftStatus[];
   readonly requests: readonly SentRequest[];
@@ -277,7 +277,7 @@ export const INSPECTOR_CLAIMS: Claims = [
 ];
 
 /** Returns "false" or "unchecked" for a sentence that is wrong or unknown, and otherwise null. */
-export function verdictOn(
+export function checkSentence(
   claims: Claims,
   sentence: string,
   world: World,

@@ -2,9 +2,9 @@
 import { checkLinearizable, describeAction, type Action, type Operation } from "@raftarium/checker";
 import { richText } from "@raftarium/narration";
 import type { Explanation } from "../explain/causes.ts";
-import type { Fields } from "../events.ts";
+import type { JsonObject } from "../events.ts";
 import { nameOf, textOf } from "../fields.ts";
-import { SKIPS, type Skip } from "../skips.ts";
+import { SKIP_REASONS, type SkipReason } from "../skips.ts";
 
 /** Limit on the history's length. Checking a longer history could take minutes. */
 export const OPERATIONS_MAX = 20_000;
@@ -16,7 +16,7 @@ const BUDGET = 200_000;
 
 interface PendingCall {
   readonly client: number;
-  readonly fields: Fields;
+  readonly fields: JsonObject;
   readonly call: number;
 }
 
@@ -25,7 +25,7 @@ function valueOf(value: unknown): string | null {
 }
 
 /** Parses the action of a call, or returns null if the checker does not support it. */
-function actionOf(fields: Fields): Action | null {
+function actionOf(fields: JsonObject): Action | null {
   const key = textOf(fields["key"]);
   switch (fields["op"]) {
     case "put":
@@ -60,32 +60,32 @@ export class ClientHistory {
   #isComplete = true;
 
   /** Records a `call` or `return` event. Returns the reason for skipping it, or null. */
-  take(event: Fields, atUs: number): Skip | null {
+  take(event: JsonObject, atUs: number): SkipReason | null {
     const skip = this.#take(event, atUs);
     this.#isComplete &&= skip === null;
     return skip;
   }
 
-  #take(event: Fields, atUs: number): Skip | null {
+  #take(event: JsonObject, atUs: number): SkipReason | null {
     const name = nameOf(event["client"]);
-    if (name === null) return SKIPS.noClient;
-    if (this.#done.length + this.#open.size >= OPERATIONS_MAX) return SKIPS.longHistory;
+    if (name === null) return SKIP_REASONS.noClient;
+    if (this.#done.length + this.#open.size >= OPERATIONS_MAX) return SKIP_REASONS.longHistory;
     const key = `${name} ${nameOf(event["id"]) ?? ""}`;
     if (event["raft"] === "call") {
       const client = this.#clients.get(name) ?? this.#clients.size + 1;
       this.#clients.set(name, client);
       this.#finish(this.#open.get(key), {}, null);
       this.#open.set(key, { client, fields: event, call: atUs });
-      return actionOf(event) === null ? SKIPS.unknownCall : null;
+      return actionOf(event) === null ? SKIP_REASONS.unknownCall : null;
     }
     const pending = this.#open.get(key);
-    if (pending === undefined) return SKIPS.unmatchedReturn;
+    if (pending === undefined) return SKIP_REASONS.unmatchedReturn;
     this.#open.delete(key);
     this.#finish(pending, event, atUs);
     return null;
   }
 
-  #finish(pending: PendingCall | undefined, response: Fields, returnedUs: number | null): void {
+  #finish(pending: PendingCall | undefined, response: JsonObject, returnedUs: number | null): void {
     if (pending === undefined) return;
     const { client, fields, call } = pending;
     const action = actionOf({ ...fields, ...response, op: fields["op"], key: fields["key"] });
@@ -96,12 +96,12 @@ export class ClientHistory {
   }
 
   /** Returns the violation, the reason why the check is inconclusive, or null if it finds nothing. */
-  check(): (Explanation & { readonly atUs: number }) | Skip | null {
+  check(): (Explanation & { readonly atUs: number }) | SkipReason | null {
     for (const pending of this.#open.values()) this.#finish(pending, {}, null);
     this.#open.clear();
     if (this.#done.length === 0 || !this.#isComplete) return null;
     const { verdict, sentence, window } = checkLinearizable(this.#done, { budget: BUDGET });
-    if (verdict !== "illegal") return verdict === "unknown" ? SKIPS.longHistory : null;
+    if (verdict !== "illegal") return verdict === "unknown" ? SKIP_REASONS.longHistory : null;
     const atUs = Math.max(...window.map((operation) => operation.return ?? operation.call));
     return {
       atUs,

@@ -1,5 +1,5 @@
 /** Finds the lines of the program that are responsible for a finding, from the `at` of its events. */
-import { isFields, type Fields } from "../events.ts";
+import { isJsonObject, type JsonObject } from "../events.ts";
 import type { NodeState, StatePart } from "../node-state.ts";
 import type { Finding, SourceLines } from "../run.ts";
 
@@ -30,8 +30,8 @@ const PART_BY_FACTS: Readonly<Record<string, StatePart>> = {
 };
 
 /** Remembers the lines that a `state` event names. */
-export function recordLines({ changedAt }: NodeState, { at }: Fields): void {
-  if (!isFields(at)) return;
+export function recordLines({ changedAt }: NodeState, { at }: JsonObject): void {
+  if (!isJsonObject(at)) return;
   for (const part of PARTS) {
     const lines = at[part];
     if (typeof lines === "string" && lines !== "") changedAt[part] = lines.slice(0, TEXT_MAX);
@@ -45,7 +45,7 @@ export function linesOfPart(node: NodeState | undefined, part: StatePart): Sourc
 }
 
 /** Returns the lines at which a `send` or `applied` event was caused. */
-export function linesOfEvent({ raft, at }: Fields): SourceLines | null {
+export function linesOfEvent({ raft, at }: JsonObject): SourceLines | null {
   if (typeof at !== "string" || at === "") return null;
   return { action: raft === "applied" ? "apply" : "message", lines: at.slice(0, TEXT_MAX) };
 }
@@ -53,7 +53,7 @@ export function linesOfEvent({ raft, at }: Fields): SourceLines | null {
 export function linesOfRule(
   name: Finding["name"],
   node: NodeState | undefined,
-  event: Fields,
+  event: JsonObject,
 ): SourceLines | null {
   const part = PART_BY_FINDING[name];
   return linesOfEvent(event) ?? (part === undefined ? null : linesOfPart(node, part));

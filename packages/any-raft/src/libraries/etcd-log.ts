@@ -2,15 +2,15 @@
  * Parses the log lines of etcd-io/raft, as text or in etcd's JSON format. They report roles, terms,
  * votes and each node's leader, but no entries or AppendEntries messages.
  */
-import type { Fields } from "../events.ts";
+import type { JsonObject } from "../events.ts";
 
-type MatchParser = (match: readonly string[]) => readonly Fields[];
+type MatchParser = (match: readonly string[]) => readonly JsonObject[];
 
 const ID = "([0-9a-f]{1,16})";
 const LOG = String.raw`\[logterm: (\d+), index: (\d+)(?:, vote: [0-9a-f]+)?\]`;
 const VOTE = "(Msg(?:Pre)?Vote)";
 
-function state(node: string, role: string, term: string, more: object = {}): Fields {
+function state(node: string, role: string, term: string, more: object = {}): JsonObject {
   return { raft: "state", node, role, term: Number(term), ...more };
 }
 
@@ -98,7 +98,7 @@ const RULES: readonly (readonly [RegExp, MatchParser])[] = [
 const KEYWORDS = [" at term ", "newRaft ", "switched to configuration"];
 
 /** Returns the events that an etcd-io/raft log line implies, or null for any other line. */
-export function readEtcdLine(line: string): readonly Fields[] | null {
+export function readEtcdLine(line: string): readonly JsonObject[] | null {
   if (!KEYWORDS.some((keyword) => line.includes(keyword))) return null;
   for (const [pattern, read] of RULES) {
     const found = pattern.exec(line);

@@ -2,7 +2,7 @@
  * Parses the trace that etcd-io/raft emits when built with the `with_tla` tag. The trace has all
  * messages but only the length of each log, so the terms of entries are inferred from the leader.
  */
-import { isFields, type Fields } from "../events.ts";
+import { isJsonObject, type JsonObject } from "../events.ts";
 import { integerOf, nameOf } from "../fields.ts";
 
 const REQUESTS: Readonly<Record<string, string>> = {
@@ -21,7 +21,7 @@ interface TracedLog {
   readonly terms: number[];
 }
 
-function messageOf({ type, ...msg }: Fields): Fields | null {
+function messageOf({ type, ...msg }: JsonObject): JsonObject | null {
   const kind = nameOf(type) ?? "";
   const { term, logTerm, index, entries, commit, reject, from } = msg;
   const preVote = kind.startsWith("MsgPreVote");
@@ -43,7 +43,7 @@ export class EtcdTraceParser {
   readonly #logs = new Map<string, TracedLog>();
 
   /** Returns the events in a trace line, or null for any other line. */
-  read(line: string): readonly Fields[] | null {
+  read(line: string): readonly JsonObject[] | null {
     if (!line.startsWith("{") || !line.includes('"tag":"trace"')) return null;
     let traced: unknown;
     try {
@@ -51,13 +51,13 @@ export class EtcdTraceParser {
     } catch {
       return null;
     }
-    const event = isFields(traced) ? traced["event"] : null;
-    const { ts } = traced as Fields;
-    if (!isFields(event) || !isFields(event["state"])) return null;
+    const event = isJsonObject(traced) ? traced["event"] : null;
+    const { ts } = traced as JsonObject;
+    if (!isJsonObject(event) || !isJsonObject(event["state"])) return null;
     const us = typeof ts === "number" ? { us: Math.round(ts * 1_000_000) } : {};
     const node = nameOf(event["nid"]) ?? "";
     const { state, msg, name } = event;
-    const events: Fields[] = [];
+    const events: JsonObject[] = [];
     if (!this.#logs.has(node)) {
       events.push({ raft: "start", node, ...us });
     }
@@ -65,8 +65,8 @@ export class EtcdTraceParser {
     const reported = { role: event["role"], term, vote: vote === "0" ? null : vote, commit };
     const log = this.#inferLogChange(node, event);
     events.push({ raft: "state", node, ...reported, ...membersOf(event), ...log, ...us });
-    const message = isFields(msg) && msg["from"] !== msg["to"] ? messageOf(msg) : null;
-    if (message === null || !isFields(msg)) return events;
+    const message = isJsonObject(msg) && msg["from"] !== msg["to"] ? messageOf(msg) : null;
+    if (message === null || !isJsonObject(msg)) return events;
     const isSent = nameOf(name)?.startsWith("Send") === true;
     const other = isSent ? { to: msg["to"] } : { from: msg["from"] };
     events.push({ raft: isSent ? "send" : "got", node, ...other, message, ...us });
@@ -76,7 +76,7 @@ export class EtcdTraceParser {
   /**
    * Infers the log fields of a `state` event from the log length. Returns `{}` if it is unchanged.
    */
-  #inferLogChange(node: string, event: Fields): Fields {
+  #inferLogChange(node: string, event: JsonObject): JsonObject {
     const length = integerOf(event["log"]) ?? 0;
     const known = this.#logs.get(node);
     const growth = known === undefined ? Infinity : length - known.first - known.terms.length;
@@ -87,7 +87,7 @@ export class EtcdTraceParser {
     const { first, terms } = known;
     const last = first + terms.length - 1;
     if (length === last) return {};
-    const { term } = event["state"] as Fields;
+    const { term } = event["state"] as JsonObject;
     const isLeader = event["role"] === "StateLeader";
     const leader = [...this.#logs.values()].find(
       (other) => other !== known && other.first + other.terms.length - 1 >= length,
@@ -102,7 +102,7 @@ export class EtcdTraceParser {
   }
 }
 
-function membersOf({ conf }: Fields): Fields {
+function membersOf({ conf }: JsonObject): JsonObject {
   const [voters] = Array.isArray(conf) ? (conf as readonly unknown[]) : [];
   return Array.isArray(voters) && voters.length > 0 ? { peers: voters as readonly unknown[] } : {};
 }

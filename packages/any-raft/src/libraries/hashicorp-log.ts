@@ -2,7 +2,7 @@
  * Parses the text or JSON logs of hashicorp/raft, which report candidates, votes and leaders. Each
  * file belongs to one node, which is identified by the first of the few lines that name it.
  */
-import { isFields, type Fields } from "../events.ts";
+import { isJsonObject, type JsonObject } from "../events.ts";
 import { integerOf, nameOf } from "../fields.ts";
 
 interface LogRecord {
@@ -17,7 +17,7 @@ function parseLogRecord(line: string): LogRecord | null {
   if (line.startsWith("{")) {
     try {
       const values: unknown = JSON.parse(line);
-      if (!isFields(values)) return null;
+      if (!isJsonObject(values)) return null;
       const { "@message": message, "@module": from } = values;
       const isRaft = typeof from === "string" && from.endsWith("raft");
       return isRaft && typeof message === "string" ? { message, values } : null;
@@ -53,7 +53,7 @@ export class HashicorpLogParser {
   #term = 0;
 
   /** Returns the events that a hashicorp/raft log line implies, or null for any other line. */
-  read(line: string): readonly Fields[] | null {
+  read(line: string): readonly JsonObject[] | null {
     if (!line.includes("raft")) return null;
     const record = parseLogRecord(line);
     if (record === null) return null;
@@ -88,11 +88,11 @@ export class HashicorpLogParser {
     return [...aliases, { raft: "start", node }, ...this.#members(node), state, ...events];
   }
 
-  #members(node: string): readonly Fields[] {
+  #members(node: string): readonly JsonObject[] {
     return this.#voters.length === 0 ? [] : [{ raft: "members", node, peers: this.#voters }];
   }
 
-  #eventsOf(node: string, { message, values }: LogRecord): readonly Fields[] {
+  #eventsOf(node: string, { message, values }: LogRecord): readonly JsonObject[] {
     const term = this.#term;
     const from = nameOf(values["from"]) ?? "";
     switch (message) {

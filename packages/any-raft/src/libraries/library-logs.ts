@@ -1,12 +1,12 @@
 /** Converts the log lines of well-known Raft libraries into events. */
-import type { Fields } from "../events.ts";
+import type { JsonObject } from "../events.ts";
 import { parseTimestamp } from "./timestamp.ts";
 import { readEtcdLine } from "./etcd-log.ts";
 import { HashicorpLogParser } from "./hashicorp-log.ts";
 import type { EtcdTraceParser } from "./etcd-trace.ts";
 
 export interface LibraryLine {
-  readonly events: readonly Fields[];
+  readonly events: readonly JsonObject[];
   /** True if the line should also be shown as ordinary output. */
   readonly isHumanReadable: boolean;
 }
@@ -17,7 +17,7 @@ const LINE_US = 1000;
 export const LIBRARY_LINE_LENGTH_MAX = 4000;
 
 /** Marks an event as derived from a library's log, which omits much of what the rules need. */
-function markAsInferred(event: Fields): Fields {
+function markAsInferred(event: JsonObject): JsonObject {
   return { ...event, library: true };
 }
 

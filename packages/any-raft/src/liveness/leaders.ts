@@ -132,7 +132,7 @@ interface RejectionStreak {
 }
 
 /** Detects a leader that keeps resending an AppendEntries that a follower rejects. */
-export class LeftBehind implements Detector {
+export class RepeatedRejections implements Detector {
   readonly #context: DetectorContext;
   readonly #terms = new Map<NodeId, Term>();
   readonly #streaks = new Map<string, RejectionStreak>();

@@ -2,7 +2,7 @@
 import type { Observation } from "@raftarium/observer";
 import { RepeatedSnapshots, SlowBacktracking } from "./backtracking.ts";
 import { FailedElections } from "./elections.ts";
-import { LeftBehind, SilentLeaders, StaleLeaders } from "./leaders.ts";
+import { RepeatedRejections, SilentLeaders, StaleLeaders } from "./leaders.ts";
 import { RunawayTerm, SilentNodes } from "./nodes.ts";
 import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
 
@@ -15,7 +15,7 @@ export class LivenessChecker {
       FailedElections,
       SilentLeaders,
       StaleLeaders,
-      LeftBehind,
+      RepeatedRejections,
       SlowBacktracking,
       RepeatedSnapshots,
       RunawayTerm,

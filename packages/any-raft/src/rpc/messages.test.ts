@@ -1,6 +1,6 @@
 /** Tests the messages of etcd-io/raft and TinyKV, and messages that are only partly understood. */
 import { expect, test } from "vitest";
-import { SKIPS } from "../skips.ts";
+import { SKIP_REASONS } from "../skips.ts";
 import { Vocabulary } from "../vocabulary.ts";
 import { parseMessage } from "./messages.ts";
 
@@ -44,10 +44,10 @@ test("proposals and a node's messages to itself are not checked", () => {
 });
 
 test.each([
-  [{ type: 1, index: 4 }, SKIPS.unknownMessage],
-  [{ type: "RequestVote", tip: 4, tipEra: 2 }, SKIPS.unknownField],
-  [{ entries: [], leaderCommit: 1, prevLogTerm: 2, after: 4 }, SKIPS.unknownField],
-  [{ type: "VoteReply", yes: true }, SKIPS.unknownField],
+  [{ type: 1, index: 4 }, SKIP_REASONS.unknownMessage],
+  [{ type: "RequestVote", tip: 4, tipEra: 2 }, SKIP_REASONS.unknownField],
+  [{ entries: [], leaderCommit: 1, prevLogTerm: 2, after: 4 }, SKIP_REASONS.unknownField],
+  [{ type: "VoteReply", yes: true }, SKIP_REASONS.unknownField],
 ])("the message %j is not understood", (fields, skip) => {
   expect(parse({ ...link, ...fields })).toBe(skip);
 });

@@ -1,7 +1,7 @@
 /** Recognizes a program's Raft messages by their type or by the field names of Figure 2. */
-import { isFields, tryParseObject, type Fields } from "../events.ts";
+import { isJsonObject, tryParseObject, type JsonObject } from "../events.ts";
 import { booleanOf, integerOf, normalizeName } from "../fields.ts";
-import { SKIPS, type Skip } from "../skips.ts";
+import { SKIP_REASONS, type SkipReason } from "../skips.ts";
 import { isMessageField, type Vocabulary } from "../vocabulary.ts";
 import type { PrintedMessage, Rpc } from "./printed-message.ts";
 import { parseRaftpb } from "./raftpb.ts";
@@ -47,11 +47,11 @@ function shapeOfFields(fields: NormalizedFields, success: boolean | null): Shape
 }
 
 /** Merges the body of an envelope, `{type, body: {…}}` or `{AppendEntries: {…}}`, into it. */
-function unwrap(message: Fields): Fields {
-  if (!Object.values(message).some(isFields)) return message;
-  const inner = Object.entries(message).filter(([, value]) => isFields(value));
+function unwrap(message: JsonObject): JsonObject {
+  if (!Object.values(message).some(isJsonObject)) return message;
+  const inner = Object.entries(message).filter(([, value]) => isJsonObject(value));
   const [[name, body] = ["", null]] = inner;
-  if (inner.length !== 1 || !isFields(body)) return message;
+  if (inner.length !== 1 || !isJsonObject(body)) return message;
   const { [name]: _, ...envelope } = message;
   if (/^(?:body|payload|args|params|msg|message|rpc)$/i.test(name)) return { ...envelope, ...body };
   const isVariant = shapeOfType(name) !== null && !/^snapshot$/i.test(name);
@@ -68,16 +68,19 @@ function successOf(fields: NormalizedFields): boolean | null {
 function entryCountOf(fields: NormalizedFields): number | null {
   const entries = fields.get("entries");
   if (Array.isArray(entries)) return entries.length;
-  if (entries === null || isFields(entries)) return entries === null ? 0 : 1;
+  if (entries === null || isJsonObject(entries)) return entries === null ? 0 : 1;
   const count = integerOf(entries);
   return count === null || count < 0 ? null : count;
 }
 
 /** Parses a message. Returns null if the user has excluded it, or why it cannot be read. */
-export function parseMessage(value: unknown, vocabulary: Vocabulary): PrintedMessage | Skip | null {
+export function parseMessage(
+  value: unknown,
+  vocabulary: Vocabulary,
+): PrintedMessage | SkipReason | null {
   const message = typeof value === "string" ? tryParseObject(value) : value;
-  if (!isFields(message))
-    return typeof value === "string" ? SKIPS.textMessage : SKIPS.unknownMessage;
+  if (!isJsonObject(message))
+    return typeof value === "string" ? SKIP_REASONS.textMessage : SKIP_REASONS.unknownMessage;
   const fields = vocabulary.message(unwrap(message));
   const type = fields.get("type");
   if (fields.has("ignore") || (typeof type === "string" && vocabulary.isIgnored(type))) return null;
@@ -96,7 +99,7 @@ export function parseMessage(value: unknown, vocabulary: Vocabulary): PrintedMes
     (isReply === false && term === null) ||
     (fields.has("entries") && entryCountOf(fields) === null) ||
     (success === null && (fields.has("votegranted") || fields.has("success")));
-  if (isUnreadable) return SKIPS.unknownMessage;
+  if (isUnreadable) return SKIP_REASONS.unknownMessage;
   const parsed = {
     rpc: booleanOf(fields.get("prevote")) === true ? "pre-vote" : rpc,
     isReply,
@@ -110,7 +113,7 @@ export function parseMessage(value: unknown, vocabulary: Vocabulary): PrintedMes
     matchIndex: integer("matchindex"),
     offset: integer("offset"),
   };
-  return hasMisreadField(parsed, fields) ? SKIPS.unknownField : parsed;
+  return hasMisreadField(parsed, fields) ? SKIP_REASONS.unknownField : parsed;
 }
 
 /** Fields that programs commonly add to a request, and that say nothing about the log. */

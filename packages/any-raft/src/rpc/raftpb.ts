@@ -2,7 +2,7 @@
  * Reads the messages of etcd-io/raft and TinyKV, in which one struct serves all RPCs and a number
  * or a name gives the type.
  */
-import { isFields, type Fields } from "../events.ts";
+import { isJsonObject, type JsonObject } from "../events.ts";
 import { booleanOf, byNormalizedName, integerOf, normalizeName } from "../fields.ts";
 import type { PrintedMessage } from "./printed-message.ts";
 
@@ -66,14 +66,14 @@ const BLANK: PrintedMessage = {
 
 function nested(fields: ReadonlyMap<string, unknown>, name: string): ReadonlyMap<string, unknown> {
   const value = fields.get(name);
-  return byNormalizedName(isFields(value) ? value : {});
+  return byNormalizedName(isJsonObject(value) ? value : {});
 }
 
 /**
  * Returns the message, or "unchecked" for one that no rule concerns, such as a proposal. Returns
  * null if the message has another format, or if its fields do not fit its type.
  */
-export function parseRaftpb(message: Fields): PrintedMessage | "unchecked" | null {
+export function parseRaftpb(message: JsonObject): PrintedMessage | "unchecked" | null {
   if (!("to" in message || "To" in message)) return null;
   const fields = byNormalizedName(message);
   const type = typeOf(fields.get("msgtype") ?? fields.get("type"));

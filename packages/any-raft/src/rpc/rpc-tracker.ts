@@ -10,7 +10,7 @@ import { InFlightMessages, type SentMessage } from "./in-flight.ts";
 import { lastIndexIn, type Request } from "./inbox.ts";
 import type { PrintedMessage, Rpc } from "./printed-message.ts";
 
-export interface Sending extends SentMessage {
+export interface TrackedSend extends SentMessage {
   /** For a reply, all requests that it may answer. */
   readonly candidates: readonly Request[];
   /** For a reply, the one of `candidates` that claims the least about the sender. */
@@ -42,7 +42,7 @@ export class RpcTracker {
     this.#conventions = conventions;
   }
 
-  send(node: NodeState, target: NodeState, message: PrintedMessage, atUs: number): Sending {
+  send(node: NodeState, target: NodeState, message: PrintedMessage, atUs: number): TrackedSend {
     const pending = this.#answerable(node, target, message);
     const isReply = message.isReply ?? (pending.length > 0 || node.role === "follower");
     const rpc = message.rpc ?? (isReply ? (pending[0]?.rpc ?? "append") : requestRpcOf(node));

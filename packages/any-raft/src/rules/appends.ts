@@ -7,8 +7,8 @@ import { formatIndexes } from "../explain/format.ts";
 import type { NodeState } from "../node-state.ts";
 import { isStale, mayDeliver, type Request } from "../rpc/inbox.ts";
 import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { Changed, Sent, Step } from "../step.ts";
-import { inOrder, requestSteps } from "./steps.ts";
+import type { StateChangeStep, Sent, Step } from "../step.ts";
+import { mergeStepsByTime, requestSteps } from "./steps.ts";
 
 export class AppendRules implements RuleCheck {
   readonly #context: RuleContext;
@@ -53,7 +53,7 @@ export class AppendRules implements RuleCheck {
   }
 
   /** Detects a follower that has appended entries although no request passed the consistency check. */
-  #appended({ node, before, appended, compaction }: Changed): BrokenRule | null {
+  #appended({ node, before, appended, compaction }: StateChangeStep): BrokenRule | null {
     const [first] = appended;
     if (first === undefined || before.end === null || compaction !== null) return null;
     if (node.role !== "follower" || before.role === "leader" || !node.inbox.isComplete) return null;
@@ -87,7 +87,7 @@ export class AppendRules implements RuleCheck {
   }
 
   /** Detects a follower that deletes an entry which its leader has, too. */
-  #truncated({ node, before, removed, compaction }: Changed): BrokenRule | null {
+  #truncated({ node, before, removed, compaction }: StateChangeStep): BrokenRule | null {
     const { nodeId, term, log } = node;
     if (removed.length === 0 || node.role !== "follower") return null;
     const requests = node.inbox
@@ -114,7 +114,7 @@ export class AppendRules implements RuleCheck {
       ...rule("truncation without a conflict"),
       nodeIds: [nodeId],
       sentence: richText`${naming.Node(nodeId)} deletes ${formatIndexes(first.index, last.index)} from its log without a conflict: its leader in ${plainTerm(term)} has the same ${first === last ? "entry" : "entries"}.${committed}`,
-      steps: inOrder(
+      steps: mergeStepsByTime(
         stored === undefined ? [] : [storedStep(stored, naming)],
         requestSteps(isSnapshot ? requests.at(-1) : request, nodeId, this.#context),
       ),

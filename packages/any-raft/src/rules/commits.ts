@@ -6,8 +6,8 @@ import { storedStep } from "../explain/commits.ts";
 import type { NodeState } from "../node-state.ts";
 import type { FindingStep } from "../run.ts";
 import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { Changed, Step } from "../step.ts";
-import { electedSteps, inOrder } from "./steps.ts";
+import type { StateChangeStep, Step } from "../step.ts";
+import { electedSteps, mergeStepsByTime } from "./steps.ts";
 
 /** A commit that was reported, and may yet be refuted by lines that arrive out of order. */
 interface ReportedCommit {
@@ -85,7 +85,7 @@ export class CommitRules implements RuleCheck {
     };
   }
 
-  #checkTerm({ node, before }: Changed, term: Term): BrokenRule | null {
+  #checkTerm({ node, before }: StateChangeStep, term: Term): BrokenRule | null {
     const { history, membership, naming } = this.#context;
     const { nodeId, commitIndex: index, log } = node;
     const isLeader = node.role === "leader" && before.role !== "follower";
@@ -113,7 +113,7 @@ export class CommitRules implements RuleCheck {
       (nodeId) =>
         timeline.storedBefore(nodeId, commitIndex) ?? timeline.lastStored.get(nodeId) ?? [],
     );
-    return inOrder(
+    return mergeStepsByTime(
       electedSteps(term, this.#context),
       stored.map((each) => storedStep(each, naming)),
     );

@@ -6,8 +6,8 @@ import { storedStep } from "../explain/commits.ts";
 import type { NodeState } from "../node-state.ts";
 import { lastIndexIn, type Request } from "../rpc/inbox.ts";
 import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { Changed, Step } from "../step.ts";
-import { inOrder, requestSteps } from "./steps.ts";
+import type { StateChangeStep, Step } from "../step.ts";
+import { mergeStepsByTime, requestSteps } from "./steps.ts";
 
 /** A follower's replication state under the leader of one term. */
 interface Replication {
@@ -63,7 +63,10 @@ export class FollowerCommitRules implements RuleCheck {
     }
   }
 
-  #check({ node, before }: Changed, { term, matchIndex, request }: Replication): BrokenRule | null {
+  #check(
+    { node, before }: StateChangeStep,
+    { term, matchIndex, request }: Replication,
+  ): BrokenRule | null {
     const { nodeId, commitIndex: index, log } = node;
     const isFollowing = node.role === "follower" && before.role !== "leader" && node.term === term;
     if (!isFollowing || request === null || !this.#isCoverageKnown || !node.inbox.isComplete) {
@@ -83,7 +86,7 @@ export class FollowerCommitRules implements RuleCheck {
       ...rule("commit of an unverified entry"),
       nodeIds: [request.id.source, nodeId],
       sentence: richText`${naming.Node(nodeId)} commits index ${index}, an entry of ${plainTerm(log.termAt(index))}, although its log is known to match that of the leader of ${plainTerm(term)} only through index ${verified}.`,
-      steps: inOrder(
+      steps: mergeStepsByTime(
         stored === undefined ? [] : [storedStep(stored, naming)],
         requestSteps(request, nodeId, this.#context),
       ),

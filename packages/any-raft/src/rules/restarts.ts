@@ -17,7 +17,7 @@ import { lastIndexIn } from "../rpc/inbox.ts";
 import type { FindingStep } from "../run.ts";
 import { TERMS_MAX } from "./history.ts";
 import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { Changed, Received, Sent, Step } from "../step.ts";
+import type { StateChangeStep, ReceiveStep, Sent, Step } from "../step.ts";
 
 /** A message that its sender must stand by. */
 interface Evidence {
@@ -84,7 +84,7 @@ export class RestartRules implements RuleCheck {
     dropOldest(printedVotes, TERMS_MAX);
   }
 
-  #changed({ node, before, removed, compaction }: Changed): void {
+  #changed({ node, before, removed, compaction }: StateChangeStep): void {
     const obligations = this.#of(node.nodeId);
     this.#recordVote(node);
     if (node.role === "leader" && node.commitIndex > before.commitIndex && !node.isStopped) {
@@ -121,7 +121,7 @@ export class RestartRules implements RuleCheck {
     if (peer.incarnation === 0 && peer.sequence === 0) this.#delivered(node, peer, step);
   }
 
-  #delivered(sender: NodeState, { nodeId: peerId }: NodeState, message: Sent | Received): void {
+  #delivered(sender: NodeState, { nodeId: peerId }: NodeState, message: Sent | ReceiveStep): void {
     const { rpc, summary, id: messageId, sentAtUs: atUs } = message;
     const { reply, success, term } = summary;
     // A pre-vote carries a term that the node has not entered yet.

@@ -6,7 +6,7 @@ import { storedStep } from "../explain/commits.ts";
 import { isSameEntry, type PrintedEntry } from "../printed-log.ts";
 import type { FindingStep } from "../run.ts";
 import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { Changed, Compaction, Sent, Step } from "../step.ts";
+import type { StateChangeStep, Compaction, Sent, Step } from "../step.ts";
 import { requestSteps } from "./steps.ts";
 
 export class SnapshotRules implements RuleCheck {
@@ -44,7 +44,7 @@ export class SnapshotRules implements RuleCheck {
   }
 
   /** Detects a compaction after which the remaining entries are at other indexes than before. */
-  #compacted(step: Changed, compaction: Compaction): BrokenRule | null {
+  #compacted(step: StateChangeStep, compaction: Compaction): BrokenRule | null {
     const { node, before, removed, appended } = step;
     const { throughIndex, lastEntry } = compaction;
     if (!compaction.isLocal || before.end === null) return null;
@@ -73,7 +73,7 @@ export class SnapshotRules implements RuleCheck {
   }
 
   /** Detects a log that begins somewhere other than just after the snapshot. */
-  #installed({ node, before }: Changed, { throughIndex }: Compaction): BrokenRule | null {
+  #installed({ node, before }: StateChangeStep, { throughIndex }: Compaction): BrokenRule | null {
     const { history, naming } = this.#context;
     const name = naming.Node(node.nodeId);
     const received = node.inbox.unsettled().filter(({ rpc }) => rpc === "snapshot");

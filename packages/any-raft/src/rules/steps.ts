@@ -43,6 +43,8 @@ export function requestSteps(
   ];
 }
 
-export function inOrder(...steps: readonly (readonly FindingStep[])[]): readonly FindingStep[] {
+export function mergeStepsByTime(
+  ...steps: readonly (readonly FindingStep[])[]
+): readonly FindingStep[] {
   return steps.flat().toSorted((a, b) => a.atUs - b.atUs);
 }

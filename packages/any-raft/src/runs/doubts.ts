@@ -1,11 +1,11 @@
 /** Collects the reasons to distrust all findings of a run, including those that came earlier. */
-import type { Fields } from "../events.ts";
+import type { JsonObject } from "../events.ts";
 import { nameOf } from "../fields.ts";
 import { isAddress, peerList } from "../membership.ts";
-import { SKIPS, skipOfDoubt, type Position } from "../skips.ts";
+import { SKIP_REASONS, skipReasonOfWarning, type Position } from "../skips.ts";
 import type { Ambiguity } from "./run-separation.ts";
 
-export class Doubts {
+export class InstrumentationWarnings {
   /** The instrumentation may have read the wrong fields. */
   #mapping: Ambiguity | null = null;
   /** The state was changed without the lock, so a printed state may be half changed. */
@@ -16,14 +16,15 @@ export class Doubts {
   #hasMembershipChanges = false;
   #hasMessageToSelf = false;
 
-  take(event: Fields, position: Position): void {
+  take(event: JsonObject, position: Position): void {
     const { raft, node, peers, to, about, reason } = event;
     if (raft === "doubt") {
       const text = nameOf(reason) ?? "the instrumentation doubts its own output";
       // The reason says everything, so the line is not quoted.
       const bare = { ...position, text: "" };
-      if (about === "lock") this.#lock ??= { skip: skipOfDoubt("lock", text), position: bare };
-      else this.#mapping ??= { skip: skipOfDoubt("mapping", text), position: bare };
+      if (about === "lock")
+        this.#lock ??= { skip: skipReasonOfWarning("lock", text), position: bare };
+      else this.#mapping ??= { skip: skipReasonOfWarning("mapping", text), position: bare };
     } else if (raft === "send") this.#hasMessageToSelf ||= nameOf(to) === nameOf(node);
     else if (raft === "start") this.#takeStart(nameOf(node) ?? "", peers, position);
     else this.#hasMembershipChanges ||= Array.isArray(peers);
@@ -48,8 +49,8 @@ export class Doubts {
     if (this.#mapping !== null) return this.#mapping;
     const position = this.#hasMembershipChanges || isMixed ? null : this.#disagreement;
     if (position !== null && this.#hasMessageToSelf)
-      return { skip: SKIPS.peersIncludeSelf, position };
+      return { skip: SKIP_REASONS.peersIncludeSelf, position };
     if (!hasViolation) return null;
-    return position === null ? this.#lock : { skip: SKIPS.peersDisagree, position };
+    return position === null ? this.#lock : { skip: SKIP_REASONS.peersDisagree, position };
   }
 }

@@ -2,7 +2,7 @@
  * Extracts the original output from `go test -json`, which wraps each line, or each chunk of a long
  * line, in a JSON object.
  */
-import { isFields } from "../events.ts";
+import { isJsonObject } from "../events.ts";
 import { LineSplitter } from "../line-splitter.ts";
 
 /** Receives an unwrapped line and the name of the test that printed it, or null. */
@@ -49,7 +49,7 @@ export function parseGoTestEvent(
   } catch {
     return null;
   }
-  if (!isFields(value) || typeof value["Action"] !== "string") return null;
+  if (!isJsonObject(value) || typeof value["Action"] !== "string") return null;
   const { Output: output, Test: test } = value;
   return {
     output: typeof output === "string" ? output : "",

@@ -3,18 +3,18 @@
  * mixed into one run. Checking such a run would report restarts and violations that never happened.
  */
 import { dropOldest } from "@raftarium/observer";
-import type { Fields } from "../events.ts";
+import type { JsonObject } from "../events.ts";
 import { integerOf, nameOf } from "../fields.ts";
 import { isAddress, peerList } from "../membership.ts";
 import { NODES_MAX } from "../node-names.ts";
 import { parseMessage } from "../rpc/messages.ts";
 import type { Run } from "../run.ts";
-import { SKIPS, type Position, type Skip } from "../skips.ts";
+import { SKIP_REASONS, type Position, type SkipReason } from "../skips.ts";
 import type { Vocabulary } from "../vocabulary.ts";
 
 /** The point from which the events of a run cannot be attributed to one cluster. */
 export interface Ambiguity {
-  readonly skip: Skip;
+  readonly skip: SkipReason;
   readonly position: Position;
 }
 
@@ -56,7 +56,7 @@ const LIVE_REQUESTS = 30;
 const LIVE_REQUESTS_MIN = 3;
 const LIVE_US = 500_000;
 
-export function instanceKey({ node, life }: Fields): string | null {
+export function instanceKey({ node, life }: JsonObject): string | null {
   const id = nameOf(life);
   return id === null ? null : `${nameOf(node)} ${id}`;
 }
@@ -77,7 +77,7 @@ export class RunSeparation {
 
   /** Returns where two instances of one node were first running at once, or null. */
   get parallelFrom(): Position | null {
-    return this.#ambiguity?.skip === SKIPS.parallelRuns ? this.#ambiguity.position : null;
+    return this.#ambiguity?.skip === SKIP_REASONS.parallelRuns ? this.#ambiguity.position : null;
   }
 
   /** Returns the earliest point from which the run is ambiguous, or null if there is none. */
@@ -89,7 +89,7 @@ export class RunSeparation {
     const wasStopped = [...wipe.replaced.values()].every((old) => old?.isStopped === true);
     if (isNamed && (outcome === "failed" || (outcome === null && wasStopped)))
       return this.#ambiguity;
-    const { skip, position } = this.#ambiguity ?? { skip: SKIPS.secondCluster, ...wipe };
+    const { skip, position } = this.#ambiguity ?? { skip: SKIP_REASONS.secondCluster, ...wipe };
     return { skip, position: position.order < wipe.position.order ? position : wipe.position };
   }
 
@@ -103,14 +103,14 @@ export class RunSeparation {
   }
 
   /** Tracks an event. Returns false if it comes from an instance that has been replaced. */
-  take(event: Fields, position: Position, atUs: number): boolean {
+  take(event: JsonObject, position: Position, atUs: number): boolean {
     const name = nameOf(event["node"]);
     if (name === null) return true;
     const life = nameOf(event["life"]);
     const replaced = this.#replaced.get(instanceKey(event) ?? "");
     if (replaced !== undefined && event["raft"] !== "start") {
       if (this.#isLive(replaced, event, atUs)) {
-        this.#mark(SKIPS.parallelRuns, replaced.replacedAt ?? position);
+        this.#mark(SKIP_REASONS.parallelRuns, replaced.replacedAt ?? position);
       }
       return false;
     }
@@ -123,12 +123,12 @@ export class RunSeparation {
   }
 
   /** Returns true if an event after the end of the run shows that its cluster is still running. */
-  isLiveAfterEnd(event: Fields, atUs: number): boolean {
+  isLiveAfterEnd(event: JsonObject, atUs: number): boolean {
     const instance = this.#current.get(nameOf(event["node"]) ?? "");
     return instance?.life === nameOf(event["life"]) && this.#isLive(instance, event, atUs);
   }
 
-  #isLive(instance: Instance, event: Fields, atUs: number): boolean {
+  #isLive(instance: Instance, event: JsonObject, atUs: number): boolean {
     if (event["raft"] === "stop") instance.isStopped = true;
     if (instance.isStopped) return false;
     instance.hasOutlived = true;
@@ -147,13 +147,13 @@ export class RunSeparation {
     return instance.requestCount >= (isLong ? LIVE_REQUESTS_MIN : LIVE_REQUESTS);
   }
 
-  #mark(skip: Skip, position: Position): void {
+  #mark(skip: SkipReason, position: Position): void {
     if (position.order < (this.#ambiguity?.position.order ?? Infinity)) {
       this.#ambiguity = { skip, position };
     }
   }
 
-  #start(name: string, event: Fields, position: Position): Instance {
+  #start(name: string, event: JsonObject, position: Position): Instance {
     const old = this.#current.get(name);
     const instance: Instance = {
       life: nameOf(event["life"]),
@@ -198,14 +198,14 @@ export class RunSeparation {
     if (isComparable && this.#members.size < RETIRED_MAX) {
       const isForeign = [...members].every((member) => !this.#members.has(member));
       if (isForeign && this.#members.size > 1 && members.size > 2) {
-        this.#mark(SKIPS.secondCluster, position);
+        this.#mark(SKIP_REASONS.secondCluster, position);
       }
       for (const member of members) this.#members.add(member);
     }
     return integerOf(peers) ?? (isComparable ? members.size : this.#current.size);
   }
 
-  #takeState(name: string, instance: Instance, event: Fields): void {
+  #takeState(name: string, instance: Instance, event: JsonObject): void {
     const role = this.#vocabulary.role(event["role"]);
     const isFirst = !instance.hasState;
     // The next instance is compared with the state at the stop, because later changes are discarded.
@@ -226,7 +226,7 @@ export class RunSeparation {
 }
 
 /** Returns true if an instance's first state could be that of a node in a new cluster. */
-function isBlank({ term, vote }: Instance, old: Instance | null, event: Fields): boolean {
+function isBlank({ term, vote }: Instance, old: Instance | null, event: JsonObject): boolean {
   if (term <= 0) return "term" in event;
   const hasLog = Array.isArray(event["log"]) && event["log"].length > 0;
   return term === 1 && !hasLog && (old === null || old.term !== 1 || old.vote !== vote);

@@ -13,7 +13,7 @@ import { scanProtobuf } from "./protobuf-scanner.ts";
 /** A request of at most this size is cheap and cannot nest too deeply, so it needs no scan. */
 const UNSCANNED_BYTES_MAX = 192;
 /** A request with at most this many fields is decoded as soon as it arrives. */
-export const IMMEDIATE_FIELDS_MAX = 128;
+export const EAGER_DECODE_FIELDS_MAX = 128;
 /** No further queued request is decoded in a turn of the event loop once this many fields were. */
 const FIELDS_PER_TURN = 2048;
 /** The limit on the total size of the queued requests. */
@@ -87,7 +87,7 @@ export class RequestDecoder {
 
   /** Decodes a scanned request if it is cheap, and returns a `DeferredRequest` otherwise. */
   decodeOrDefer(fields: number, bytes: number, decode: () => object): object {
-    if (fields <= IMMEDIATE_FIELDS_MAX) return decode();
+    if (fields <= EAGER_DECODE_FIELDS_MAX) return decode();
     return new DeferredRequest(decode, (serve) => this.#enqueue({ fields, bytes, serve }));
   }
 

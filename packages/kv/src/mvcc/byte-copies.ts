@@ -1,5 +1,5 @@
 /** Decides when byte arrays must be copied as they enter or leave the store. */
-import { SMALL_BYTES } from "@raftarium/bytes";
+import { ON_HEAP_BYTES_MAX } from "@raftarium/bytes";
 
 /**
  * Returns a slice of a command in a form that can be stored. The slice is copied only if it would
@@ -9,7 +9,8 @@ export function retainBytes(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;
   // Test the length first, because reading the `buffer` property of a short array allocates an
   // ArrayBuffer.
-  return length <= SMALL_BYTES || bytes.buffer.byteLength - length <= SMALL_BYTES + length / 4
+  return length <= ON_HEAP_BYTES_MAX ||
+    bytes.buffer.byteLength - length <= ON_HEAP_BYTES_MAX + length / 4
     ? bytes
     : bytes.slice();
 }
@@ -25,7 +26,7 @@ let used = 0;
  */
 export function copyForResponse(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;
-  if (length <= SMALL_BYTES) return bytes;
+  if (length <= ON_HEAP_BYTES_MAX) return bytes;
   if (used + length > BLOCK_BYTES) {
     block = new Uint8Array(BLOCK_BYTES);
     used = 0;

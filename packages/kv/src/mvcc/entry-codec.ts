@@ -169,7 +169,7 @@ export class VersionReader {
 }
 
 /** Returns a reader positioned at the newest version of an entry. */
-export function newestOf(entry: Uint8Array): VersionReader {
+export function newestVersionOf(entry: Uint8Array): VersionReader {
   const versions = new VersionReader(entry);
   while (versions.next());
   return versions;

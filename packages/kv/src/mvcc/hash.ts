@@ -2,7 +2,7 @@
 import { ByteWriter, crc32c } from "@raftarium/bytes";
 import { writeLeaseId } from "./entry-codec.ts";
 import { checkRevision, visitRange } from "./range.ts";
-import { BYTES_PER_WORK, WorkBudget, READ_WORK, type Steps } from "../steps.ts";
+import { BYTES_PER_WORK_UNIT, WorkBudget, WORK_UNITS_PER_READ, type Steps } from "../steps.ts";
 import type { Store } from "./store.ts";
 import type { KeyValue, KvFailure } from "../types.ts";
 
@@ -47,7 +47,7 @@ function* hashKeys(store: Store, revision: number): Steps<number> {
     writer.clear();
   };
   const visit = (kv: KeyValue): boolean => {
-    budget.spend(READ_WORK + (kv.key.length + kv.value.length) / BYTES_PER_WORK);
+    budget.spend(WORK_UNITS_PER_READ + (kv.key.length + kv.value.length) / BYTES_PER_WORK_UNIT);
     writer.bytes(kv.key).varint(kv.createRevision).varint(kv.modRevision).varint(kv.version);
     writer.bytes(kv.value);
     writeLeaseId(writer, kv.lease ?? 0n);

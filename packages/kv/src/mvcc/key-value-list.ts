@@ -6,7 +6,7 @@
  */
 import { ByteReader, ByteWriter, compareBytes } from "@raftarium/bytes";
 import { PACKED_BYTES_MAX } from "./packed-keys.ts";
-import { READ_WORK, sortIndexes, type WorkBudget, type Steps } from "../steps.ts";
+import { WORK_UNITS_PER_READ, sortIndexes, type WorkBudget, type Steps } from "../steps.ts";
 import type { KeyValue, SortTarget } from "../types.ts";
 
 const BLOCK_BYTES = 64 * 1024;
@@ -85,7 +85,7 @@ export class KeyValueList implements Iterable<KeyValue> {
     if (target !== "key") {
       for (let index = 0; index < this.length; index += 1) {
         ranks[index] = rankOf(this.at(index), target);
-        budget.spend(READ_WORK);
+        budget.spend(WORK_UNITS_PER_READ);
         if (budget.isDue) yield* budget.rest();
       }
     }
@@ -163,7 +163,7 @@ function rankOf(kv: KeyValue, target: Exclude<SortTarget, "key">): number {
  * Adds the pairs to a response as the property `name`: a plain array if there are few, and a lazy
  * getter otherwise.
  */
-export function withList<Response extends object, Name extends string>(
+export function withKeyValueList<Response extends object, Name extends string>(
   response: Response,
   name: Name,
   found: KeyValueList,

@@ -1,8 +1,8 @@
 /** A property test that compares the packed index with a sorted map. */
-import { bytesOfName, ByteWriter, bytesOf, nameOf } from "@raftarium/bytes";
+import { fromBinaryString, ByteWriter, bytesOf, nameOf } from "@raftarium/bytes";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { newestOf, writeEntry } from "./entry-codec.ts";
+import { newestVersionOf, writeEntry } from "./entry-codec.ts";
 import { PACKED_BYTES_MAX, PackedKeys } from "./packed-keys.ts";
 
 function entryOf(name: string, valueLength: number): Uint8Array {
@@ -38,10 +38,10 @@ test("packed keys can be found and scanned in order after any restores, puts and
       for (const { name, valueLength } of restored)
         model.set(name, nameOf(entryOf(name, valueLength)));
       for (const name of [...model.keys()].toSorted()) {
-        const entry = bytesOfName(model.get(name)!);
+        const entry = fromBinaryString(model.get(name)!);
         // During a restore, an entry that spans two chunks is added with `put` instead of `append`.
         if (entry.length % 4 === 0) keys.put(name, entry, Infinity);
-        else keys.append(entry, newestOf(entry), Infinity);
+        else keys.append(entry, newestVersionOf(entry), Infinity);
       }
       for (const { name, valueLength } of steps) {
         // Existing keys are sometimes overwritten instead of removed.

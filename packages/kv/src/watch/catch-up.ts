@@ -5,7 +5,7 @@
  * watches. Owners take turns, as do the watches of each owner.
  */
 import type { Store } from "../mvcc/store.ts";
-import { BYTES_PER_WORK, READ_WORK, WorkBudget, type Steps } from "../steps.ts";
+import { BYTES_PER_WORK_UNIT, WORK_UNITS_PER_READ, WorkBudget, type Steps } from "../steps.ts";
 import {
   HistoryReader,
   containsKey,
@@ -15,7 +15,7 @@ import {
   type KvEvent,
 } from "./events.ts";
 import { FifoSet } from "./fifo-set.ts";
-import { SharedHold } from "./shared-hold.ts";
+import { SharedCompactionHold } from "./shared-hold.ts";
 import type { Watcher } from "./watcher.ts";
 
 /** Target size of a batch of events. A batch exceeds it to finish its last revision. */
@@ -39,7 +39,7 @@ interface Backlog {
   readonly queue: FifoSet<Watcher>;
   /** The number of watches, including one whose batch is being built. */
   size: number;
-  readonly holds: Set<SharedHold>;
+  readonly holds: Set<SharedCompactionHold>;
 }
 
 export class CatchUp {
@@ -59,7 +59,7 @@ export class CatchUp {
   }
 
   /** @param hold keeps the watch's events readable for as long as its owner has capacity */
-  add(watch: Watcher, hold: SharedHold | null): void {
+  add(watch: Watcher, hold: SharedCompactionHold | null): void {
     const { owner } = watch;
     let backlog = this.#backlogs.get(owner);
     if (backlog === undefined) {
@@ -121,7 +121,7 @@ export class CatchUp {
       return;
     }
     // The batch needs a hold of its own, because the backlog's ends if the watch is closed meanwhile.
-    const batchHold = isHeld ? hold.share() : new SharedHold(store);
+    const batchHold = isHeld ? hold.share() : new SharedCompactionHold(store);
     yield* this.#sendBatch(watch, store, budget);
     batchHold.release();
     if (watch.isClosed) return;
@@ -136,7 +136,7 @@ export class CatchUp {
       if (watch.isClosed || !watch.accepts(event)) return;
       watch.listener.add(event);
       bytes += sizeOfEvent(event);
-      budget.spend(READ_WORK + sizeOfEvent(event) / BYTES_PER_WORK);
+      budget.spend(WORK_UNITS_PER_READ + sizeOfEvent(event) / BYTES_PER_WORK_UNIT);
     };
     // A snapshot may replace the store between steps, and the old store lacks the later revisions.
     const newest = (): number => Math.min(this.#ports.revision(), store.revision);

@@ -4,7 +4,7 @@ import { endNameOf } from "../key-range.ts";
 import type { ChangedKey } from "../mvcc/changed-keys.ts";
 import { KeyValueList } from "../mvcc/key-value-list.ts";
 import { partitionPoint } from "../mvcc/binary-search.ts";
-import { READ_WORK, type WorkBudget, type Steps } from "../steps.ts";
+import { WORK_UNITS_PER_READ, type WorkBudget, type Steps } from "../steps.ts";
 import type { Store } from "../mvcc/store.ts";
 import type { KeyRange, KeyValue } from "../types.ts";
 import type { LiveVersion, Version } from "../mvcc/version.ts";
@@ -159,7 +159,7 @@ export function* visitEvents(
     if (wants(key)) events.push(...eventsOfWrite(history, revision, write, nameOf(key)));
   }
   for (const event of events.toSorted(compareEvents)) take(event);
-  budget.spend(READ_WORK * (1 + events.length));
+  budget.spend(WORK_UNITS_PER_READ * (1 + events.length));
   if (budget.isDue) yield* budget.rest();
 }
 
@@ -181,7 +181,7 @@ function* visitManyEvents(
       for (const { order } of versions.length === 0 ? [write] : versions) {
         const value = writer.u32(swapBytes(order)).raw(key).take();
         sortKeys.add({ key, value, createRevision: 0, modRevision: 0, version: 0 });
-        budget.spend(READ_WORK);
+        budget.spend(WORK_UNITS_PER_READ);
       }
     }
     if (budget.isDue) yield* budget.rest();
@@ -192,7 +192,7 @@ function* visitManyEvents(
     const versions = history.versionsAt(nameOf(key), revision);
     const version = versions.find((each) => each.order === order);
     take(version === undefined ? deletionOf({ key, order }, revision) : eventOf(version));
-    budget.spend(READ_WORK);
+    budget.spend(WORK_UNITS_PER_READ);
     if (budget.isDue) yield* budget.rest();
   }
 }

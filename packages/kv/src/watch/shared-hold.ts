@@ -4,7 +4,7 @@
  */
 import type { Store } from "../mvcc/store.ts";
 
-export class SharedHold {
+export class SharedCompactionHold {
   readonly from: number;
   readonly #store: Store;
   readonly #release: () => void;

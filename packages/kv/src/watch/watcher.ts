@@ -1,10 +1,10 @@
 /** The state of one watch, and the interfaces between the watch registry and its users. */
-import { bytesOfName, nameOf } from "@raftarium/bytes";
+import { fromBinaryString, nameOf } from "@raftarium/bytes";
 import { isOneKey, isUnbounded } from "../key-range.ts";
 import type { KeyRange } from "../types.ts";
 import type { KvEvent } from "./events.ts";
 import { UNBOUNDED, type NamedRange } from "./range-index.ts";
-import type { SharedHold } from "./shared-hold.ts";
+import type { SharedCompactionHold } from "./shared-hold.ts";
 
 export interface WatchRequest extends KeyRange {
   /** The first revision to deliver. 0 or less means the next revision. */
@@ -46,7 +46,7 @@ export interface Watch {
 }
 
 /** Work units for building and sending one response, without its events. */
-export const SEND_WORK = 128;
+export const WORK_UNITS_PER_SEND = 128;
 
 export class Watcher implements Watch, NamedRange {
   readonly listener: WatchListener;
@@ -64,7 +64,7 @@ export class Watcher implements Watch, NamedRange {
    * The hold that keeps this watch's undelivered events from being pruned. Set only if the watch
    * fell behind for a reason other than a slow client.
    */
-  hold: SharedHold | null = null;
+  hold: SharedCompactionHold | null = null;
   readonly #noPut: boolean;
   readonly #noDelete: boolean;
   readonly #remove: (watch: Watcher) => void;
@@ -91,8 +91,11 @@ export class Watcher implements Watch, NamedRange {
 
   get range(): KeyRange {
     const { start, end } = this;
-    if (end === null) return { key: bytesOfName(start) };
-    return { key: bytesOfName(start), rangeEnd: bytesOfName(end === UNBOUNDED ? "\0" : end) };
+    if (end === null) return { key: fromBinaryString(start) };
+    return {
+      key: fromBinaryString(start),
+      rangeEnd: fromBinaryString(end === UNBOUNDED ? "\0" : end),
+    };
   }
 
   /** Returns false if the watch's filters exclude the event. */

@@ -8,7 +8,7 @@ import { SessionDriver } from "@raftarium/simulator/testing";
 import { doItForMe, type AutoplayMove } from "../autoplay.ts";
 import type { Lesson } from "../lesson.ts";
 import {
-  branchesOff,
+  needsRewind,
   checklistOf,
   isStepComplete,
   nextStep,
@@ -135,7 +135,7 @@ export class Student {
   /** Moves on from a completed step. */
   next(): void {
     this.#progress = nextStep(this.progress);
-    if (branchesOff(this.#progress)) this.#rewind();
+    if (needsRewind(this.#progress)) this.#rewind();
     else this.#update();
   }
 

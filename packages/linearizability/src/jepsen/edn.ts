@@ -5,7 +5,7 @@
 import { HistoryError } from "../history-file.ts";
 import { textOf, type Datum } from "./datum.ts";
 
-export interface Form {
+export interface EdnForm {
   /** The line on which the form starts, counted from 1. */
   readonly line: number;
   readonly datum: Datum;
@@ -30,7 +30,7 @@ export class EdnReader {
   }
 
   /** Returns the next form, or null at the end of the text. */
-  next(): Form | null {
+  next(): EdnForm | null {
     this.#skip();
     if (this.#at >= this.#text.length) return null;
     return { line: this.#lineHere(), datum: this.#read(0) };

@@ -14,7 +14,7 @@ import type { Rng, HistoryShape } from "../testing/histories.ts";
 import { reorderReads } from "../testing/corruptions.ts";
 import { checkLinearizable } from "../check.ts";
 import { toMoves } from "./moves.ts";
-import { planOf } from "./pending.ts";
+import { searchPlanOf } from "./pending.ts";
 import { search } from "./search.ts";
 import { boundUnknownWrites } from "./unknown-writes.ts";
 import { groupsOf } from "../steps.ts";
@@ -69,7 +69,7 @@ const oneKey: HistoryShape = { ...DEFAULT_SHAPE, keys: 1 };
 
 test("unobservable writes of unknown outcome do not stay pending", () => {
   for (const group of groupsOf(generateHistory(oneKey, createRng(1)))) {
-    expect(planOf(boundUnknownWrites(toMoves(group)!)).words).toBe(1);
+    expect(searchPlanOf(boundUnknownWrites(toMoves(group)!)).words).toBe(1);
   }
 });
 

@@ -9,7 +9,7 @@ import type { Move, Moves } from "./moves.ts";
 const OVERDUE_EVENTS_PER_CLIENT = 6;
 
 /** Precomputed data that is shared by all searches over the same operations. */
-export interface Plan extends Moves {
+export interface SearchPlan extends Moves {
   /** Calls and returns in time order, encoded as twice the move's index, plus one for a return. */
   readonly events: Int32Array;
   /** For each operation in `moves`, the index of its call and of its return in `events`. */
@@ -26,7 +26,7 @@ export interface Plan extends Moves {
   readonly words: number;
 }
 
-export function planOf(prepared: Moves): Plan {
+export function searchPlanOf(prepared: Moves): SearchPlan {
   const { moves } = prepared;
   const times = (event: number): number =>
     (event & 1) === 0 ? moves[event >> 1]!.call : moves[event >> 1]!.return;
@@ -57,7 +57,7 @@ export function planOf(prepared: Moves): Plan {
 }
 
 /** Returns true for a blind write: an unconditional write of one key, which can go unobserved. */
-export function isBlind({ requires, excludes, writes }: Move): boolean {
+export function isBlindWrite({ requires, excludes, writes }: Move): boolean {
   return requires.length === 0 && excludes.length === 0 && writes.length === 1;
 }
 
@@ -112,10 +112,10 @@ export class PendingMoves {
    * not returned yet.
    */
   readonly observersLeft: Int32Array;
-  readonly #plan: Plan;
+  readonly #plan: SearchPlan;
   readonly #isMultiKey: Uint8Array;
 
-  constructor(plan: Plan) {
+  constructor(plan: SearchPlan) {
     const { words, slotOf, slotCount, moves } = plan;
     this.#plan = plan;
     this.#isMultiKey = Uint8Array.from(moves, ({ requires, excludes, writes }) => {
@@ -194,7 +194,7 @@ export class PendingMoves {
     const move = this.#plan.moves[at]!;
     const { requires, excludes, writes, optional } = move;
     const lists: number[][] = [];
-    if (isBlind(move)) lists.push(this.blind);
+    if (isBlindWrite(move)) lists.push(this.blind);
     else if (writes.length > 0) {
       const from = requires[0];
       lists.push(from === undefined ? this.swapsFromAny : this.swapsFrom[from]!);
@@ -223,7 +223,7 @@ export class PendingMoves {
       toggle(this.excludersOfSlot, slotOf[excludes[0]!]!);
     }
     for (const cell of writes) toggle(this.writers, cell);
-    if (isBlind(moves[at]!)) {
+    if (isBlindWrite(moves[at]!)) {
       toggle(this.blindWriters, writes[0]!);
       toggle(this.blindOfSlot, slotOf[writes[0]!]!);
     }

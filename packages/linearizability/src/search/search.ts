@@ -8,7 +8,7 @@ import type { Verdict, SearchLimits } from "./verdict.ts";
 import type { Group, Step } from "../steps.ts";
 import { Frontier, type RunOutcome } from "./frontier.ts";
 import { toMoves } from "./moves.ts";
-import { planOf } from "./pending.ts";
+import { searchPlanOf } from "./pending.ts";
 import { limitEquivalentWrites, boundUnknownWrites } from "./unknown-writes.ts";
 
 /** The beam width of the first attempt. */
@@ -59,7 +59,7 @@ export function search(group: Group, limits: SearchLimits, useLookahead = true):
   for (let width = WIDTH_MIN; ; width *= 2) {
     const tried = limitEquivalentWrites(all, width);
     const budget = limits.budget - visitedCount;
-    const frontier = new Frontier(planOf(tried), { ...limits, budget }, useLookahead);
+    const frontier = new Frontier(searchPlanOf(tried), { ...limits, budget }, useLookahead);
     const verdict = attempt(frontier, width);
     visitedCount += frontier.visitedCount;
     if (frontier.farthestEvent > farthest.event || verdict === "ok") {

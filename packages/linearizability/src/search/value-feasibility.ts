@@ -9,7 +9,7 @@
  * otherwise be lost; and replace the value as late as an operation that needs another one allows.
  * If an operation misses the value even then, the configuration is a dead end.
  */
-import type { PendingMoves, Plan } from "./pending.ts";
+import type { PendingMoves, SearchPlan } from "./pending.ts";
 import { RecordSet, bitCount } from "./records.ts";
 
 const NEVER = 0x7fffffff;
@@ -38,7 +38,7 @@ interface CellTimeline {
 }
 
 export class ValueFeasibility {
-  readonly #plan: Plan;
+  readonly #plan: SearchPlan;
   readonly #pending: PendingMoves;
   readonly #timelines: readonly CellTimeline[];
   /** For each key, the operations that require or write any of its values, sorted by call time. */
@@ -67,7 +67,7 @@ export class ValueFeasibility {
   #leaveAt = NEVER;
   #lastHeldAt = NOTHING;
 
-  constructor(plan: Plan, pending: PendingMoves) {
+  constructor(plan: SearchPlan, pending: PendingMoves) {
     this.#plan = plan;
     this.#pending = pending;
     const { moves, events, slotOf, slotCount, words } = plan;

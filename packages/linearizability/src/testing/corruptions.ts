@@ -66,7 +66,7 @@ export function reorderReads(history: readonly Operation[], rng: Rng): Operation
 }
 
 /** Makes the value of a write of unknown outcome reappear after it was read and overwritten. */
-export function reappear(history: readonly Operation[], rng: Rng): Operation[] {
+export function resurrectValue(history: readonly Operation[], rng: Rng): Operation[] {
   const open = new Set<string>();
   for (const { action, outcome } of history) {
     if (outcome === "unknown" && action.kind === "put") open.add(`${action.key} ${action.value}`);
@@ -126,7 +126,7 @@ export const HISTORY_GENERATORS: Readonly<Record<string, HistoryGenerator>> = {
   "a value from nowhere": corruptedBy(readUnwritten),
   "two reads swapped": corruptedBy(swapReads),
   "two reads out of order": corruptedBy(reorderReads),
-  "a write that reappears": corruptedBy(reappear),
+  "a write that reappears": corruptedBy(resurrectValue),
   "swapped said wrongly": corruptedBy(flipSwapped),
   "a return too early": corruptedBy(moveReturn),
 };

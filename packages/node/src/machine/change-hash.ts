@@ -14,7 +14,7 @@ import { contentsOf, isLeaf, isObject, kindOf, type Fields } from "./values.ts";
 export const ABSENT = Symbol("absent");
 
 /** An object of the state, and the hash of the path on which the command reached it. */
-export interface Located {
+export interface ObjectAtPath {
   readonly base: object;
   readonly path: number;
 }
@@ -33,7 +33,7 @@ function mixText(hash: number, text: string): number {
 }
 
 /** Extends a hash by a key or a primitive value. All objects count as the same. */
-export function extend(hash: number, value: unknown): number {
+export function extendHash(hash: number, value: unknown): number {
   if (typeof value === "string") return mixText(mix(hash, 1), value);
   if (typeof value === "number" && Object.is(value, value | 0)) return mix(mix(hash, 2), value);
   const text = isObject(value) ? "" : Object.is(value, -0) ? "-0" : String(value);
@@ -42,7 +42,7 @@ export function extend(hash: number, value: unknown): number {
 
 export class ChangeHash {
   sum = 0;
-  readonly #locate: (value: object) => Located | undefined;
+  readonly #locate: (value: object) => ObjectAtPath | undefined;
   readonly #hasWrites: (base: object) => boolean;
   /** The path of each new object that was hashed. */
   #seen: Map<object, number> | null = null;
@@ -52,7 +52,7 @@ export class ChangeHash {
    * @param hasWrites returns true for an object of the state that the command has written to
    */
   constructor(
-    locate: (value: object) => Located | undefined,
+    locate: (value: object) => ObjectAtPath | undefined,
     hasWrites: (base: object) => boolean,
   ) {
     this.#locate = locate;
@@ -62,7 +62,7 @@ export class ChangeHash {
   /** Adds that the value at `path` changes from `before`, which is part of the state, to `after`. */
   add(path: number, before: unknown, after: unknown): void {
     if (!isObject(after)) {
-      if (!Object.is(before, after)) this.#count(extend(path, after));
+      if (!Object.is(before, after)) this.#count(extendHash(path, after));
       return;
     }
     // A list avoids recursion, whose limit differs between replicas.
@@ -94,24 +94,24 @@ export class ChangeHash {
       // The order of the entries is part of the state.
       this.#count(mixText(path, kind));
       for (const [at, item] of contentsOf(after, kind).entries())
-        add(extend(path, at), ABSENT, item);
+        add(extendHash(path, at), ABSENT, item);
       return;
     }
     if (old === null) this.#count(mixText(path, kind));
     if (kind === "array") {
       const [items, earlier] = [after as unknown[], (old ?? []) as unknown[]];
-      add(extend(path, "length"), old === null ? ABSENT : earlier.length, items.length);
+      add(extendHash(path, "length"), old === null ? ABSENT : earlier.length, items.length);
       for (const [at, item] of items.entries()) {
-        add(extend(path, at), at < earlier.length ? earlier[at] : ABSENT, item);
+        add(extendHash(path, at), at < earlier.length ? earlier[at] : ABSENT, item);
       }
       return;
     }
     for (const key of Object.keys(after)) {
       const earlier = old !== null && Object.hasOwn(old, key) ? (old as Fields)[key] : ABSENT;
-      add(extend(path, key), earlier, (after as Fields)[key]);
+      add(extendHash(path, key), earlier, (after as Fields)[key]);
     }
     for (const key of old === null ? [] : Object.keys(old)) {
-      if (!Object.hasOwn(after, key)) add(extend(path, key), null, ABSENT);
+      if (!Object.hasOwn(after, key)) add(extendHash(path, key), null, ABSENT);
     }
   }
 }
@@ -119,5 +119,5 @@ export class ChangeHash {
 export function hashOfLeaf(leaf: object): number {
   return ArrayBuffer.isView(leaf)
     ? crc32c(leaf as Uint8Array)
-    : extend(4, (leaf as Date).getTime());
+    : extendHash(4, (leaf as Date).getTime());
 }

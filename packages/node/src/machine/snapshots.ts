@@ -9,7 +9,7 @@
  */
 import { ByteWriter } from "@raftarium/bytes";
 import { fromJson, fromUtf8, toJson, toUtf8 } from "./encoding.ts";
-import { append, contentsOf, emptyOf, isLeaf, isObject, kindOf } from "./values.ts";
+import { append, contentsOf, emptyContainerOf, isLeaf, isObject, kindOf } from "./values.ts";
 
 const HEADER = "raftarium state 1";
 /** The header names the definition's version unless it is 1, which earlier releases can read. */
@@ -132,7 +132,7 @@ export class SnapshotReader {
 
   #valueOf(item: unknown): unknown {
     if (Array.isArray(item) && typeof item[0] === "number") return this.#objects[item[0]];
-    const value = Array.isArray(item) ? emptyOf(item[0] as "object") : fromJson(item, 0);
+    const value = Array.isArray(item) ? emptyContainerOf(item[0] as "object") : fromJson(item, 0);
     if (isObject(value)) this.#objects.push(value);
     return value;
   }

@@ -53,11 +53,11 @@ function classNameOf(value: object): string {
 /** @throws TypeError if the object is not supported. */
 export function kindOf(value: object): Kind {
   const kind = kindOrNull(value);
-  if (kind === null) throw unsupported(value);
+  if (kind === null) throw unsupportedValueError(value);
   return kind;
 }
 
-export function unsupported(value: unknown): TypeError {
+export function unsupportedValueError(value: unknown): TypeError {
   const found = isObject(value) ? `an instance of ${classNameOf(value)}` : `a ${typeof value}`;
   return new TypeError(`expected ${SUPPORTED}, got ${found}; use plain data instead`);
 }
@@ -81,12 +81,12 @@ export function contentsOf(value: object, kind: Kind): unknown[] {
       return Array.from(value as Iterable<unknown>);
     case "date":
     case "bytes":
-      return [shellOf(value, kind)];
+      return [copyWithoutChildren(value, kind)];
   }
 }
 
 /** Returns an empty container of the given kind. */
-export function emptyOf(kind: Exclude<Kind, "date" | "bytes">): object {
+export function emptyContainerOf(kind: Exclude<Kind, "date" | "bytes">): object {
   switch (kind) {
     case "object":
       return {};
@@ -107,9 +107,9 @@ export function isLeaf(kind: Kind): kind is "date" | "bytes" {
 }
 
 /** Returns a copy of a leaf, or an empty container of the same kind. */
-export function shellOf(value: object, kind: Kind): object {
+export function copyWithoutChildren(value: object, kind: Kind): object {
   if (kind === "date") return dateAt((value as Date).getTime());
-  return kind === "bytes" ? new Uint8Array(value as Uint8Array) : emptyOf(kind);
+  return kind === "bytes" ? new Uint8Array(value as Uint8Array) : emptyContainerOf(kind);
 }
 
 export const dateAt = (time: number): Date => new Date(time);
@@ -141,7 +141,7 @@ function refuse(found: string): never {
 
 /** @throws TypeError if a copy of the object would lack something that the object has. */
 export function checkPlain(value: object, kind: Kind): void {
-  if (kind === "array" && classNameOf(value) !== "Array") throw unsupported(value);
+  if (kind === "array" && classNameOf(value) !== "Array") throw unsupportedValueError(value);
   // Listing the indexes of a byte array would take much longer than copying it.
   if (kind === "bytes") return;
   const keys = Reflect.ownKeys(value);
@@ -180,13 +180,14 @@ export function deepCopy<Value>(
 ): Value {
   const unfilled: [source: object, copy: object, kind: Kind][] = [];
   const copyOf = (value: unknown): unknown => {
-    if (typeof value === "function" || typeof value === "symbol") throw unsupported(value);
+    if (typeof value === "function" || typeof value === "symbol")
+      throw unsupportedValueError(value);
     if (!isObject(value)) return value;
     let copy = copies.get(value);
     if (copy === undefined) {
       const kind = kindOf(value);
       check?.(value, kind);
-      copy = shellOf(value, kind);
+      copy = copyWithoutChildren(value, kind);
       copies.set(value, copy);
       if (!isLeaf(kind)) unfilled.push([value, copy, kind]);
     }

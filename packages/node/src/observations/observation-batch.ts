@@ -68,7 +68,7 @@ export class ObservationBatch {
   #compact(): void {
     const excess = this.#entries.length - ENTRIES_IN_VIEW_MAX;
     if (excess <= 0) return;
-    this.#runs = runsOf(this.#entries.slice(0, excess), this.#runs);
+    this.#runs = entryRunsOf(this.#entries.slice(0, excess), this.#runs);
     this.#entries = this.#entries.slice(excess);
   }
 }
@@ -77,7 +77,10 @@ export class ObservationBatch {
  * Summarizes consecutive entries as one index range (run) per term, continuing the runs in
  * `before`.
  */
-export function runsOf(entries: readonly Entry[], before: readonly EntryRun[] = []): EntryRun[] {
+export function entryRunsOf(
+  entries: readonly Entry[],
+  before: readonly EntryRun[] = [],
+): EntryRun[] {
   const runs = [...before];
   for (let from = 0; from < entries.length;) {
     const { index: firstIndex, term } = entries[from] as Entry;

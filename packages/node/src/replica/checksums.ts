@@ -2,7 +2,7 @@
 import type { ChecksumRange } from "./entries.ts";
 
 /** The entry is not a command, or this node did not apply it itself. It matches every checksum. */
-export const UNKNOWN = 0;
+export const UNKNOWN_CHECKSUM = 0;
 export const REJECTED = 1;
 export const UNCHANGED = 2;
 
@@ -14,8 +14,8 @@ export function checksumOf(hash: number): number {
 /** Returns the position of the first entry that had different effects, or -1 if there is none. */
 export function firstDifference(left: readonly number[], right: readonly number[]): number {
   return left.findIndex((own, at) => {
-    const other = right[at] ?? UNKNOWN;
-    if (own === other || own === UNKNOWN || other === UNKNOWN) return false;
+    const other = right[at] ?? UNKNOWN_CHECKSUM;
+    if (own === other || own === UNKNOWN_CHECKSUM || other === UNKNOWN_CHECKSUM) return false;
     // A command that was rejected and one that changed nothing leave the same state.
     return Math.max(own, other) > UNCHANGED;
   });
@@ -25,11 +25,13 @@ export function firstDifference(left: readonly number[], right: readonly number[
  * Returns the checksums on which most replicas agree. A tie goes to the first list, which is the
  * leader's, because clients have received the leader's results.
  */
-export function prevailing(lists: readonly (readonly number[])[]): readonly number[] {
+export function majorityChecksums(lists: readonly (readonly number[])[]): readonly number[] {
   const support = lists.map((list) => lists.filter((other) => firstDifference(list, other) < 0));
   const counts = support.map(({ length }) => length);
   const [first, ...others] = support[counts.indexOf(Math.max(...counts))]!;
-  return first!.map((own, at) => own || (others.find((list) => list[at])?.[at] ?? UNKNOWN));
+  return first!.map(
+    (own, at) => own || (others.find((list) => list[at])?.[at] ?? UNKNOWN_CHECKSUM),
+  );
 }
 
 export class PendingChecksums {
@@ -39,7 +41,8 @@ export class PendingChecksums {
 
   add(index: number, checksum: number): void {
     if (this.#checksums.length === 0) this.#firstIndex = index;
-    while (this.#firstIndex + this.#checksums.length < index) this.#checksums.push(UNKNOWN);
+    while (this.#firstIndex + this.#checksums.length < index)
+      this.#checksums.push(UNKNOWN_CHECKSUM);
     this.#checksums.push(checksum);
   }
 
@@ -52,11 +55,12 @@ export class PendingChecksums {
     return this.#checksums.length;
   }
 
-  /** Returns `count` checksums, with `UNKNOWN` for the indexes that are not pending. */
+  /** Returns `count` checksums, with `UNKNOWN_CHECKSUM` for the indexes that are not pending. */
   slice(firstIndex: number, count: number): number[] {
     const offset = firstIndex - this.#firstIndex;
     const checksums: number[] = [];
-    for (let at = 0; at < count; at += 1) checksums.push(this.#checksums[offset + at] ?? UNKNOWN);
+    for (let at = 0; at < count; at += 1)
+      checksums.push(this.#checksums[offset + at] ?? UNKNOWN_CHECKSUM);
     return checksums;
   }
 

@@ -8,7 +8,7 @@
  *
  * Numbers take eight bytes and checksums four (little-endian).
  */
-import { EMPTY, SMALL_BYTES, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
+import { EMPTY, ON_HEAP_BYTES_MAX, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
 
 /** The checksums of consecutive log entries. */
 export interface ChecksumRange {
@@ -32,7 +32,7 @@ let pool = EMPTY;
 let poolOffset = 0;
 
 function allocate(length: number): Uint8Array {
-  if (length <= SMALL_BYTES || length > POOL_BYTES / 4) return new Uint8Array(length);
+  if (length <= ON_HEAP_BYTES_MAX || length > POOL_BYTES / 4) return new Uint8Array(length);
   if (poolOffset + length > pool.length) [pool, poolOffset] = [new Uint8Array(POOL_BYTES), 0];
   return pool.subarray(poolOffset, (poolOffset += length));
 }
@@ -44,7 +44,7 @@ function entryOf(type: number, first: number, restBytes: number): Uint8Array {
   return bytes;
 }
 
-export function stampedEntry(timeMs: number, entry: Uint8Array): Uint8Array {
+export function timestampedEntry(timeMs: number, entry: Uint8Array): Uint8Array {
   const bytes = entryOf(STAMPED, timeMs, entry.length);
   bytes.set(entry, HEAD_BYTES);
   return bytes;
@@ -62,7 +62,7 @@ export function checkpointEntry({ firstIndex, checksums }: ChecksumRange): Uint8
   return bytes;
 }
 
-export function isSwitch(bytes: Uint8Array): boolean {
+export function isVersionSwitch(bytes: Uint8Array): boolean {
   return bytes[0] === 0 && bytes[1] === SWITCH;
 }
 

@@ -4,8 +4,8 @@ import type { RecoveredState } from "@raftarium/raft";
 import type { StateMachine } from "../ports.ts";
 import { loggedCommand, openSession } from "../sessions/commands.ts";
 import { withSessions } from "../sessions/with-sessions.ts";
-import { REJECTED, UNCHANGED, UNKNOWN, prevailing } from "./checksums.ts";
-import { checkpointEntry, stampedEntry, switchEntry } from "./entries.ts";
+import { REJECTED, UNCHANGED, UNKNOWN_CHECKSUM, majorityChecksums } from "./checksums.ts";
+import { checkpointEntry, timestampedEntry, switchEntry } from "./entries.ts";
 import { Replica } from "./replica.ts";
 
 /** Returns a replica of a sum. With `storedIndex`, its state is on disk. */
@@ -33,11 +33,17 @@ function replicaOf(overrides: Partial<StateMachine> = {}, start = 0) {
 }
 
 const add = (amount: number, sequence: number): Uint8Array =>
-  stampedEntry(
+  timestampedEntry(
     5,
     loggedCommand(Uint8Array.of(amount), { session: 2, sequence, answeredThrough: 0 }),
   );
-const LOG = [switchEntry(1, 9), stampedEntry(5, openSession()), add(1, 1), add(2, 2), add(2, 2)];
+const LOG = [
+  switchEntry(1, 9),
+  timestampedEntry(5, openSession()),
+  add(1, 1),
+  add(2, 2),
+  add(2, 2),
+];
 
 function restore(target: Pick<StateMachine<unknown>, "restore">, bytes: Uint8Array, index: number) {
   const restoring = target.restore(index);
@@ -81,7 +87,7 @@ test.each([
   [
     "any replica that knows them",
     [
-      [UNKNOWN, 7],
+      [UNKNOWN_CHECKSUM, 7],
       [8, 7],
     ],
     [8, 7],
@@ -92,7 +98,7 @@ test.each([
     [REJECTED],
   ],
 ])("the checksums of %s prevail", (_, lists, expected) => {
-  expect(prevailing(lists)).toEqual(expected);
+  expect(majorityChecksums(lists)).toEqual(expected);
 });
 
 test("an apply that returns a promise is an error", () => {

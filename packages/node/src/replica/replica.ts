@@ -14,8 +14,8 @@ import type { ResultCodec, SessionNotice } from "../sessions/deduplication.ts";
 import { SESSION_LIMITS, type SessionLimits } from "../sessions/table.ts";
 import { withHeader, withSessions } from "../sessions/with-sessions.ts";
 import type { Steps } from "../steps.ts";
-import { PendingChecksums, REJECTED, UNKNOWN, checksumOf } from "./checksums.ts";
-import { isSwitch, readEntry, type ChecksumRange } from "./entries.ts";
+import { PendingChecksums, REJECTED, UNKNOWN_CHECKSUM, checksumOf } from "./checksums.ts";
+import { isVersionSwitch, readEntry, type ChecksumRange } from "./entries.ts";
 import { decodeHeader, encodeHeader, headerBytesIn } from "./snapshot-header.ts";
 import { FIRST_VERSION_ONLY, missingVersion, type Versions } from "./versions.ts";
 
@@ -225,7 +225,7 @@ export class Replica implements SnapshotGate {
     context?: ApplyContext,
   ): Steps<Applied<Result>> | null {
     // Fast path: only a switch takes steps, unless the state machine has its own.
-    if (this.#machine.applyInSteps === undefined && !isSwitch(bytes)) return null;
+    if (this.#machine.applyInSteps === undefined && !isVersionSwitch(bytes)) return null;
     const entry = readEntry(bytes);
     if (entry.kind === "switch") return this.#switch(entry.version, entry.seed, index);
     if (entry.kind === "checkpoint") return null;
@@ -318,7 +318,7 @@ export class Replica implements SnapshotGate {
     this.#state.commandIndex = index;
     const isSkipped = applied === NOTHING;
     if (this.#state.version > 0) {
-      this.#pending.add(index, isSkipped ? UNKNOWN : this.#checksumOf(applied));
+      this.#pending.add(index, isSkipped ? UNKNOWN_CHECKSUM : this.#checksumOf(applied));
     }
     if (isSkipped) return applied;
     for (const listener of this.listeners) listener.onCommand?.(index, command, applied.result);

@@ -1,7 +1,7 @@
 /** Fixtures for writing observations and cluster views in tests. */
 import type { NodeId } from "@raftarium/raft";
 import {
-  BLANK_NODE,
+  EMPTY_NODE,
   BLANK_SUMMARY,
   createFold,
   type BodyOf,
@@ -80,7 +80,7 @@ export function clusterOf(nodes: NodeSpecs, more: readonly ObservationSpec[] = [
 
 export function nodeView(nodeId: NodeId, part: Partial<NodeView> = {}): BodyOf<"node-view"> {
   const lastIndex = part.entries?.at(-1)?.index ?? 0;
-  const view = { ...BLANK_NODE, lastIndex, durableIndex: lastIndex, ...part, nodeId };
+  const view = { ...EMPTY_NODE, lastIndex, durableIndex: lastIndex, ...part, nodeId };
   return { kind: "node-view", view };
 }
 

@@ -12,14 +12,14 @@ import {
   type RunUntilRequest,
   type SetClientRequest,
 } from "../gen/raftarium/playground/v1/playground_pb.ts";
-import { Mirror } from "../base/mirror.ts";
+import { MessageConverter } from "../base/mirror.ts";
 
 export interface ActionCall {
   readonly method: DescMethodUnary;
   readonly request: MessageInitShape<DescMessage>;
 }
 
-const mirror = new Mirror("kind");
+const mirror = new MessageConverter("kind");
 const METHODS = { ...PlaygroundService.method, ...MembershipService.method };
 
 export function callOf(action: RpcAction): ActionCall {

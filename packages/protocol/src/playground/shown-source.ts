@@ -25,7 +25,7 @@ export function shownSource(parameters: URLSearchParams, isStatic = false): Show
  * Replaces `&amp;` with `&` in a query. Course websites escape their links, some of them twice, so
  * later parameters would otherwise be silently ignored and the wrong cluster shown.
  */
-export function withoutEntities(query: string): string {
+export function unescapeAmpersands(query: string): string {
   return query.replaceAll("&amp;", "&");
 }
 
@@ -36,5 +36,5 @@ export function withoutEntities(query: string): string {
 export function parametersOf(url: string): URLSearchParams {
   const begin = url.indexOf("?");
   // Only the first question mark starts the query. Any later ones are part of it.
-  return new URLSearchParams(begin === -1 ? "" : withoutEntities(url.slice(begin)));
+  return new URLSearchParams(begin === -1 ? "" : unescapeAmpersands(url.slice(begin)));
 }

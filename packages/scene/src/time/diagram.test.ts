@@ -9,7 +9,7 @@ import {
 import { health, message, observer, role } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { arrowAt, diagramOf } from "./diagram.ts";
-import { FAMILIES, createSegment, type Segment } from "./segment.ts";
+import { MESSAGE_FAMILIES, createSegment, type Segment } from "./segment.ts";
 import type { DiagramInput } from "./types.ts";
 
 const SIZE = { width: 1000, height: 200 };
@@ -45,7 +45,7 @@ function diagram(segments: readonly Segment[], more: Partial<DiagramInput> = {})
     nowUs,
     size: SIZE,
     nodeIds: [1, 2, 3],
-    families: new Set(FAMILIES),
+    families: new Set(MESSAGE_FAMILIES),
     nodeId: null,
     isFound: null,
     ...more,

@@ -6,10 +6,10 @@ import type { MessageFlight, RequestView } from "@raftarium/observer";
 import type { NodeId, Point } from "../types.ts";
 import { lowerBound } from "./sorted.ts";
 import {
-  FAMILIES,
-  familyOf,
+  MESSAGE_FAMILIES,
+  messageFamilyOf,
   isSameState,
-  type Family,
+  type MessageFamily,
   type EndedFlights,
   type NodeSpan,
 } from "./segment.ts";
@@ -40,7 +40,7 @@ const FLIGHT_US = 300_000;
 /** The x coordinate at which the time diagram clips bars that start to the left of the viewport. */
 const OUTSIDE = -40;
 
-export function xOf({ fromUs, toUs }: TimeWindow, width: number, us: number): number {
+export function timeToX({ fromUs, toUs }: TimeWindow, width: number, us: number): number {
   return ((us - fromUs) / (toUs - fromUs)) * width;
 }
 
@@ -133,7 +133,7 @@ function rangeOf({ flights }: EndedFlights, { fromUs, toUs }: TimeWindow, laterU
 }
 
 /** Returns a message's arrow, or null if the message is outside the window or filtered out. */
-function arrowOf(flight: MessageFlight, family: Family, frame: Frame): ArrowMark | null {
+function arrowOf(flight: MessageFlight, family: MessageFamily, frame: Frame): ArrowMark | null {
   const { window, x, ys, nowUs, nodeId, isFound } = frame;
   const { source, target, sentAtUs, endedAtUs, end, dueAtUs } = flight;
   const [fromY, toY] = [ys.get(source), ys.get(target)];
@@ -215,16 +215,16 @@ export function diagramOf(input: DiagramInput): Diagram {
   const { size, window, nodeIds, families, segments } = input;
   const lanes = lanesOf(nodeIds, size.height, input.hasClients);
   const ys = new Map(lanes.map(({ nodeId, y }) => [nodeId, y]));
-  const frame: Frame = { ...input, lanes, ys, x: (us) => xOf(window, size.width, us) };
+  const frame: Frame = { ...input, lanes, ys, x: (us) => timeToX(window, size.width, us) };
   const arrows: ArrowMark[] = [];
   const ticks: TickMark[] = [];
-  const drawn = new Set<Family>();
-  const add = (family: Family) => (flight: MessageFlight) => {
+  const drawn = new Set<MessageFamily>();
+  const add = (family: MessageFamily) => (flight: MessageFlight) => {
     const arrow = arrowOf(flight, family, frame);
     if (arrow !== null) arrows.push(arrow);
   };
   let arrowBudget = ARROWS_MAX;
-  for (const family of FAMILIES) {
+  for (const family of MESSAGE_FAMILIES) {
     const flown = segments.map((segment) => segment.flown[family]);
     const ranges = flown.map((each) => rangeOf(each, window));
     const count = ranges.reduce((sum, [first, after]) => sum + after - first, 0);
@@ -244,7 +244,7 @@ export function diagramOf(input: DiagramInput): Diagram {
   }
   // Add the messages that are in flight at the end of the last visible segment.
   for (const flight of segments.at(-1)?.inFlight().messages.values() ?? []) {
-    const family = familyOf(flight);
+    const family = messageFamilyOf(flight);
     if (flight.end === null && drawn.has(family)) add(family)(flight);
   }
   const visible = visibleRequests(frame);

@@ -2,9 +2,9 @@
  * Types of the graphical elements of the space-time diagram. Lengths are in pixels, times are in
  * microseconds, and the y axis points down.
  */
-import type { Band, MessageFlight, RequestView } from "@raftarium/observer";
+import type { LeaderBand, MessageFlight, RequestView } from "@raftarium/observer";
 import type { NodeId, Point, Size } from "../types.ts";
-import type { Family, NodeSpan, Segment } from "./segment.ts";
+import type { MessageFamily, NodeSpan, Segment } from "./segment.ts";
 
 export interface TimeWindow {
   readonly fromUs: number;
@@ -15,7 +15,7 @@ export interface DiagramInput {
   /** The visible segments of the run, in chronological order. */
   readonly segments: readonly Segment[];
   /** The leaders' terms. Nothing else is drawn for the time before the first segment. */
-  readonly bands: readonly Band[];
+  readonly bands: readonly LeaderBand[];
   readonly window: TimeWindow;
   /** The current time, up to which ongoing spans and messages are drawn. */
   readonly nowUs: number;
@@ -25,7 +25,7 @@ export interface DiagramInput {
    * The message families to draw as arrows if there are few enough messages. Other messages are
    * drawn as tick marks at their receiver.
    */
-  readonly families: ReadonlySet<Family>;
+  readonly families: ReadonlySet<MessageFamily>;
   /** If not null, only messages to and from this node are shown. */
   readonly nodeId: NodeId | null;
   /** The search filter, or null if there is none. Messages that do not match are dimmed. */
@@ -56,7 +56,7 @@ export interface BarMark {
 
 export interface ArrowMark {
   readonly flight: MessageFlight;
-  readonly family: Family;
+  readonly family: MessageFamily;
   readonly from: Point;
   readonly to: Point;
   /**
@@ -84,7 +84,7 @@ export interface RequestMark {
  * covers only messages that are not drawn as arrows.
  */
 export interface TickMark extends Point {
-  readonly family: Family | "requests";
+  readonly family: MessageFamily | "requests";
   readonly count: number;
 }
 

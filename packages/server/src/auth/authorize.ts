@@ -1,6 +1,6 @@
 /** Wraps a service's handlers in the per-method authorization check. */
 import type { DescService } from "@bufbuild/protobuf";
-import { withCheck, type ServiceHandlers } from "@raftarium/grpc";
+import { withPrecheck, type ServiceHandlers } from "@raftarium/grpc";
 import type { Authenticator } from "./principals.ts";
 import { requirementOf } from "./permissions.ts";
 
@@ -9,7 +9,7 @@ export function withAuthorization<S extends DescService>(
   service: S,
   handlers: ServiceHandlers<S>,
 ): ServiceHandlers<S> {
-  return withCheck(service, handlers, (method) => {
+  return withPrecheck(service, handlers, (method) => {
     const requirementOfRequest = requirementOf(method);
     return (call) => {
       const requirement = requirementOfRequest(call.request);

@@ -32,7 +32,7 @@ import { listenForConnections, splitByProtocol } from "../net/port.ts";
 import type { ServiceHost } from "../services/index.ts";
 import { messageOfCancelReason } from "../testing/auth.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
-import { certifiedName, createTlsListener } from "../net/tls-listener.ts";
+import { userOfCertificate, createTlsListener } from "../net/tls-listener.ts";
 import { openCertificates } from "../net/tls-certificates.ts";
 import { createJwtProvider } from "./jwt.ts";
 import { requirementOf } from "./permissions.ts";
@@ -127,7 +127,11 @@ interface SecureNode extends ServedNode {
 
 /** Serves a scripted node behind the same TLS listener and protocol detection as a real node. */
 async function serve(id: number, host: Partial<ServiceHost>): Promise<SecureNode> {
-  const node = await serveScriptedNode(id, { certifiedName, ...host }, SERVER_OPTIONS);
+  const node = await serveScriptedNode(
+    id,
+    { certifiedName: userOfCertificate, ...host },
+    SERVER_OPTIONS,
+  );
   const grpc = node.server.createConnectionInjector(ServerCredentials.createInsecure());
   const http = new HttpConnections((request, response) => {
     void request

@@ -7,7 +7,7 @@
  * - `raftarium-advice`: what the operator can do
  */
 import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
-import { ADVICE, REFUSALS, type KvErrorCode, type KvFailure } from "@raftarium/kv";
+import { ADVICE_BY_ERROR, REFUSALS, type KvErrorCode, type KvFailure } from "@raftarium/kv";
 import type { IndeterminateReason, FailureReason, NodeApi, RequestEnd } from "@raftarium/node";
 import { StatusError } from "@raftarium/grpc";
 import { ADVICE_HEADER, OUTCOME_HEADER, REASON_HEADER } from "@raftarium/protocol/refusal";
@@ -21,7 +21,7 @@ function withOutcome(
   text: string,
   outcome: Outcome,
   reason: RefusalReason | undefined,
-  advice: string | undefined = ADVICE[text],
+  advice: string | undefined = ADVICE_BY_ERROR[text],
 ): StatusError {
   const metadata = new Metadata();
   metadata.set(OUTCOME_HEADER, outcome);

@@ -16,12 +16,13 @@ import { MALFORMED_CALL, agentClientId, faultIdsOf, processClientId } from "@raf
 import type { ClientFault, ClientSettings, ClientView, ObservationBody } from "@raftarium/observer";
 import { FORWARDED_HEADER, PLAYGROUND_AGENT } from "@raftarium/protocol/headers";
 import { clientOf, setClientId } from "../rpc/client-info.ts";
+import type { ConnectionGate } from "../rpc/gate-hooks.ts";
 import { ClientConnection, type Client } from "./connection.ts";
 import { ProcessLookup, type ClientProcess } from "./process-lookup.ts";
 import { scanForProtocolError } from "./protocol-errors.ts";
 import { ClientReporter } from "./reporter.ts";
-import { codeOf, tapStream } from "./stream-calls.ts";
-import { subjectOf, tapResponse } from "./unary-calls.ts";
+import { statusNameOf, tapStream } from "./stream-calls.ts";
+import { requestTargetOf, tapResponse } from "./unary-calls.ts";
 
 /**
  * A restarted node must not serve a client that is cut off, so calls wait this long for the
@@ -37,7 +38,7 @@ const REPORTERS_MAX = 256;
 
 type Handler = (call: Call, done: Respond<unknown>) => void;
 
-export class ClientGate {
+export class ClientGate implements ConnectionGate {
   readonly #observe: (body: ObservationBody) => void;
   readonly #lookup = new ProcessLookup(process.ppid);
   /** The open connections, by `Caller.peer`. */
@@ -119,7 +120,7 @@ export class ClientGate {
     const arrivedMs = connection.client === null ? connection.acceptedMs : performance.now();
     const serve = (client: Client): void => {
       setClientId(caller, client.identity.id);
-      const subject = method.methodKind === "unary" ? subjectOf(call.request) : "";
+      const subject = method.methodKind === "unary" ? requestTargetOf(call.request) : "";
       client.reporter.attempt(method.name, subject, arrivedMs);
       this.#serve(method, handle, call, done, connection, client);
     };
@@ -162,7 +163,7 @@ export class ClientGate {
       }
     }
     const respond: Respond<unknown> = (error, response) => {
-      reporter.count(method.name, codeOf(error), subjectOf(call.request));
+      reporter.count(method.name, statusNameOf(error), requestTargetOf(call.request));
       if (error === null) {
         const lose = this.#losses.has(id) ? null : () => this.#loseResponse(id, connection);
         tapResponse({ method, call, response, connection, reporter, lose });

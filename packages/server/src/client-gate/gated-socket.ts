@@ -9,7 +9,7 @@ import { Duplex } from "node:stream";
 const HELD_BYTES_MAX = 4 * 1024 * 1024;
 
 /** The directions in which bytes pass. */
-export type Flow = "both" | "requests" | "none";
+export type FlowDirection = "both" | "requests" | "none";
 
 type Done = (error?: Error | null) => void;
 
@@ -22,7 +22,7 @@ export class GatedSocket extends Duplex {
   onResponse: (bytes: Buffer) => void = ignore;
   readonly #socket: Socket;
   readonly #tcp: Socket;
-  #flow: Flow = "both";
+  #flow: FlowDirection = "both";
   #requests: Buffer[] = [];
   #requestBytes = 0;
   #responses: Buffer[] = [];
@@ -50,7 +50,7 @@ export class GatedSocket extends Duplex {
   }
 
   /** Changes the directions in which bytes pass, and delivers the held bytes of those directions. */
-  setFlow(flow: Flow): void {
+  setFlow(flow: FlowDirection): void {
     const before = this.#flow;
     this.#flow = flow;
     if (flow === before || this.#socket.destroyed) return;

@@ -13,7 +13,7 @@ import {
   WatchCreateRequest_FilterType as Filter,
 } from "@raftarium/protocol/etcd";
 import type { RangeRequest, WatchCreateRequest, WatchRequest } from "@raftarium/protocol/etcd";
-import type { WatchTap } from "../services/watch.ts";
+import type { WatchTap } from "../rpc/gate-hooks.ts";
 import type { ClientConnection } from "./connection.ts";
 import type { ClientReporter } from "./reporter.ts";
 import { isReportable, spanOf } from "./key-spans.ts";
@@ -30,7 +30,7 @@ interface StreamContext {
 }
 
 /** Returns the name of an error's status, or null if there is no error. */
-export function codeOf(error: StatusError | null | undefined): string | null {
+export function statusNameOf(error: StatusError | null | undefined): string | null {
   return error === null || error === undefined ? null : Status[error.code];
 }
 
@@ -80,7 +80,7 @@ class TappedStream implements Stream {
     const { method, reporter } = this.context;
     // The requests of a bidirectional stream were counted one by one.
     if (error === undefined && method.methodKind === "bidi_streaming") return;
-    reporter.count(method.name, codeOf(error));
+    reporter.count(method.name, statusNameOf(error));
   }
 
   onRequest(listener: (request: unknown) => void): void {

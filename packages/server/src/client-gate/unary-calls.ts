@@ -25,7 +25,7 @@ import type { ClientReporter } from "./reporter.ts";
 /** The events of a larger response are omitted, because decoding it would stall the node. */
 const DECODED_BYTES_MAX = 1024 * 1024;
 
-export interface AnsweredCall {
+export interface CompletedCall {
   readonly method: DescMethod;
   readonly call: Call;
   /** A message, or its encoding. */
@@ -37,7 +37,7 @@ export interface AnsweredCall {
 }
 
 /** Reports a successful call. It must precede the response, which a fault may have to lose. */
-export function tapResponse(answered: AnsweredCall): void {
+export function tapResponse(answered: CompletedCall): void {
   const { method, call, response, connection, reporter } = answered;
   if (method === KV.method.range) {
     if (call.cancelled) return;
@@ -58,14 +58,14 @@ export function tapResponse(answered: AnsweredCall): void {
 }
 
 /** Returns what a request is about, by which a repeat of it is recognized: its key or its lease. */
-export function subjectOf(request: unknown): string {
+export function requestTargetOf(request: unknown): string {
   const { key, name, ID, compare, success } = request as Partial<
     Pick<TxnRequest, "compare" | "success"> & { key: unknown; name: unknown; ID: bigint }
   >;
   const bytes = key ?? name ?? compare?.[0]?.key;
   if (bytes instanceof Uint8Array) return nameOf(bytes);
   const operation = success?.[0]?.request.value;
-  return operation === undefined ? String(ID ?? "") : subjectOf(operation);
+  return operation === undefined ? String(ID ?? "") : requestTargetOf(operation);
 }
 
 function digestOf(bytes: Uint8Array): string {
@@ -84,7 +84,7 @@ interface Effects {
   revision: number;
 }
 
-function tapWrite(answered: AnsweredCall): void {
+function tapWrite(answered: CompletedCall): void {
   const { method, call, response, connection, reporter, lose } = answered;
   const isTxn = method === KV.method.txn;
   const isWrite = !isTxn || mayWrite(call.request as TxnRequest);
@@ -131,7 +131,7 @@ function mayWrite({ success, failure }: TxnRequest): boolean {
 }
 
 function effectsOf(
-  { method, call: { request }, response }: AnsweredCall,
+  { method, call: { request }, response }: CompletedCall,
   onRead: (request: RangeRequest, summary: RangeSummary) => void,
 ): Effects {
   const effects: Effects = { changes: [], compared: [], succeeded: true, revision: 0 };
@@ -174,7 +174,7 @@ function effectsOf(
   return effects;
 }
 
-function leaseEventOf({ method, call: { request }, response }: AnsweredCall): ClientEvent | null {
+function leaseEventOf({ method, call: { request }, response }: CompletedCall): ClientEvent | null {
   switch (method) {
     case Lease.method.leaseGrant: {
       const { ID, TTL } = decode(Lease.method.leaseGrant.output, response);

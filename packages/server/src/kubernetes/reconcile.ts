@@ -13,14 +13,19 @@ import { connectToMembers, type MembershipClient } from "./membership-client.ts"
 import {
   resetDataDirectory,
   isLastToLeave,
-  isStarted,
+  hasRunInDirectory,
   ordinalAt,
   podOf,
   readMembership,
   writeMembership,
   type Pod,
 } from "./pod.ts";
-import { isWanted, inClusterApiServer, readStatefulSet, type ApiServer } from "./stateful-set.ts";
+import {
+  shouldRemainMember,
+  inClusterApiServer,
+  readStatefulSet,
+  type ApiServer,
+} from "./stateful-set.ts";
 
 const RECONCILE_INTERVAL_MS = 1000;
 const RETRY_MS = 500;
@@ -63,7 +68,7 @@ export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<
   if (typeof known?.id === "number") return { id: known.id, join: true, peers: known.peers };
   const others = peers.filter((peer) => peer !== first).map(({ address }) => address);
   const founder = known === null && first !== undefined && { id: first.id, join: false, peers };
-  if (founder && (others.length === 0 || isStarted(dataDir))) return founder;
+  if (founder && (others.length === 0 || hasRunInDirectory(dataDir))) return founder;
   const members = connectToMembers(config, others, (text) =>
     log.info(`waiting to join the cluster: ${text}`),
   );
@@ -142,7 +147,7 @@ async function sweep(
   const set = await readStatefulSet(server, pod.set);
   for (const { nodeId } of inactive) {
     const ordinal = ordinalAt(configuration.addresses[nodeId] ?? "", pod.set);
-    if (ordinal === null || isWanted(ordinal, set)) continue;
+    if (ordinal === null || shouldRemainMember(ordinal, set)) continue;
     log.info({ nodeId }, `removing a member: ${pod.set}-${ordinal} was scaled down`);
     await withMembers((members) => members.remove(nodeId, 0));
   }
@@ -156,7 +161,8 @@ async function leaveIfScaledDown(
   log: Log,
 ): Promise<void> {
   try {
-    if (isWanted(pod.ordinal, await withRetries(() => readStatefulSet(server, pod.set)))) return;
+    if (shouldRemainMember(pod.ordinal, await withRetries(() => readStatefulSet(server, pod.set))))
+      return;
     log.info(`leaving the cluster: ${pod.name} was scaled down`);
     await withMembers((members) => members.remove(id, LEAVE_MS_MAX));
     writeMembership(dataDir, { id: null });

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { createAuthority } from "@raftarium/grpc/testing";
 import { listen } from "@raftarium/grpc/testing/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { isWanted, readStatefulSet, type ApiServer } from "./stateful-set.ts";
+import { shouldRemainMember, readStatefulSet, type ApiServer } from "./stateful-set.ts";
 
 const account = mkdtempSync(join(tmpdir(), "raftarium-account-"));
 const requests: string[] = [];
@@ -37,7 +37,7 @@ test.each([
   { replicas: 0, start: 0, wanted: [0, 1, 2, 3], rule: "scaling to zero keeps every member" },
 ])("isWanted with $replicas replicas from ordinal $start: $rule", ({ replicas, start, wanted }) => {
   const set = { spec: { replicas, ordinals: { start } } };
-  expect([0, 1, 2, 3].filter((ordinal) => isWanted(ordinal, set))).toEqual(wanted);
+  expect([0, 1, 2, 3].filter((ordinal) => shouldRemainMember(ordinal, set))).toEqual(wanted);
 });
 
 test("a pod reads its StatefulSet with its service account's token", async () => {
@@ -49,7 +49,7 @@ test("a pod reads its StatefulSet with its service account's token", async () =>
 
 test("a deleted StatefulSet keeps its members, because its volumes remain", async () => {
   const set = await readStatefulSet(api, "gone");
-  expect([set, isWanted(2, set)]).toEqual([null, true]);
+  expect([set, shouldRemainMember(2, set)]).toEqual([null, true]);
 });
 
 test("a failed StatefulSet read names the missing Role or the API server's address", async () => {

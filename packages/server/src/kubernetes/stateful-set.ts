@@ -32,7 +32,7 @@ export function inClusterApiServer({
  * Returns true if the pod with this ordinal should remain a member. All pods remain members if the
  * StatefulSet was scaled to zero or deleted, because their volumes are kept.
  */
-export function isWanted(ordinal: number, set: StatefulSet | null): boolean {
+export function shouldRemainMember(ordinal: number, set: StatefulSet | null): boolean {
   if (set === null) return true;
   const { replicas = 1, ordinals } = set.spec;
   const first = ordinals?.start ?? 0;

@@ -12,7 +12,7 @@ import {
   type TlsFiles,
 } from "@raftarium/grpc/tls";
 import { splitAddress } from "../base/address.ts";
-import { startsAlone } from "../config/rules.ts";
+import { isSingleNodeCluster } from "../config/rules.ts";
 import type { LoadedConfig, NodeConfig } from "../config/load.ts";
 
 export interface NodeCertificates {
@@ -45,7 +45,7 @@ export function openCertificates(
   const certificate = certificateOf(peers);
   // A node presents its certificate as a TLS client only when it dials a peer, so a single node
   // needs only serverAuth.
-  const usages = startsAlone(config) ? [SERVER_AUTH] : [SERVER_AUTH, CLIENT_AUTH];
+  const usages = isSingleNodeCluster(config) ? [SERVER_AUTH] : [SERVER_AUTH, CLIENT_AUTH];
   if (!usages.every((usage) => allowsUsage(certificate, usage))) {
     throw new Error(
       `${peerFiles.certFile}: expected a node's certificate, for servers and clients ` +

@@ -6,8 +6,8 @@
  * - a checkpoint, with the checksums on which most voters agree
  */
 import { randomInt } from "node:crypto";
-import { checkpointEntry, firstDifference, prevailing } from "@raftarium/node";
-import { stampedEntry, switchEntry } from "@raftarium/node";
+import { checkpointEntry, firstDifference, majorityChecksums } from "@raftarium/node";
+import { timestampedEntry, switchEntry } from "@raftarium/node";
 import type { NodeApi, NodeId, ProposalOutcome } from "@raftarium/node";
 import type { Replica, SessionNotice } from "@raftarium/node";
 import { isRejection } from "@raftarium/node/machine";
@@ -66,7 +66,7 @@ export class ReplicaCoordinator {
     }
     if (replica.version > 0) {
       const finish: typeof done = (outcome) => this.#confirm(outcome, done);
-      return this.#node.propose(stampedEntry(Date.now(), command), finish, onAccepted);
+      return this.#node.propose(timestampedEntry(Date.now(), command), finish, onAccepted);
     }
     if (!this.#awaitsSwitch) return this.#node.propose(command, done, onAccepted);
     this.#held.push(() => this.propose(command, done, onAccepted));
@@ -212,7 +212,10 @@ export class ReplicaCoordinator {
     // An earlier leader's checkpoint may have settled the range in the meantime.
     const isCurrent = this.#replica.unsettled(0)?.firstIndex === firstIndex;
     if (!this.#isLeader || !isCurrent || !this.#hasQuorum([...reports.keys()])) return;
-    const checksums = prevailing([own, ...votesOf(reports).map(([, report]) => report.checksums)]);
+    const checksums = majorityChecksums([
+      own,
+      ...votesOf(reports).map(([, report]) => report.checksums),
+    ]);
     await this.#append(checkpointEntry({ firstIndex, checksums }));
     if (this.#replica.hasWaiters) setImmediate(this.#step);
   }

@@ -12,7 +12,7 @@ import type { KvLimits, KvMachine, KvResult } from "@raftarium/kv";
 import type { CallWithCredentials } from "../auth/principals.ts";
 import type { JwtProvider } from "../auth/jwt.ts";
 import type { Log } from "../base/logger.ts";
-import type { ClientGate } from "../client-gate/gate.ts";
+import type { ConnectionGate } from "./gate-hooks.ts";
 import type { BackpressureLimits } from "./backpressure.ts";
 import type { WatchMemoryLimits } from "./watch-memory.ts";
 
@@ -72,7 +72,7 @@ export interface ServiceHost extends RequestHost {
    */
   readonly operatorKey?: string | undefined;
   /** Only a playground's nodes have a client gate. */
-  readonly clientGate?: Pick<ClientGate, "accept" | "wrap"> | undefined;
+  readonly clientGate?: ConnectionGate | undefined;
   /** Issues and verifies JWTs. Defaults to the cluster's built-in tokens. */
   readonly jwt?: JwtProvider | undefined;
   /**

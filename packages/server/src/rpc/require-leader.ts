@@ -7,7 +7,7 @@ import type { DescService } from "@bufbuild/protobuf";
 import { LeaderlessTimer } from "@raftarium/node";
 import type { NodeApi } from "@raftarium/node";
 import { Auth } from "@raftarium/protocol/etcd";
-import { withCheck } from "@raftarium/grpc";
+import { withPrecheck } from "@raftarium/grpc";
 import type { Call, ServerStreamCall, ServiceHandlers, StatusError } from "@raftarium/grpc";
 import { failureOf, exclusionErrorOf } from "../base/errors.ts";
 import type { ServiceHost } from "./host.ts";
@@ -35,7 +35,7 @@ export class RequireLeader {
   }
 
   wrap<S extends DescService>(service: S, handlers: ServiceHandlers<S>): ServiceHandlers<S> {
-    return withCheck(service, handlers, (method) => (call) => {
+    return withPrecheck(service, handlers, (method) => (call) => {
       if (call.caller.header("hasleader") !== "true") return;
       if (method === Auth.method.authenticate) this.#admitLogin();
       else this.#admit(call, method.methodKind !== "unary");

@@ -16,7 +16,7 @@ import {
   encodeCommand,
   type GuardedRequest,
   type KvResult,
-  ACCESSES,
+  PERMISSION_TYPES,
   type Permission,
   type UsersRequest,
 } from "@raftarium/kv";
@@ -317,12 +317,12 @@ const COMMANDS: {
 };
 
 /**
- * Converts a permission from its wire form. `ACCESSES` is indexed by etcd's enum values.
+ * Converts a permission from its wire form. `PERMISSION_TYPES` is indexed by etcd's enum values.
  *
  * @throws StatusError if the permission type is unknown
  */
 function permissionFromWire({ permType, key, rangeEnd }: WirePermission): Permission {
-  const access = ACCESSES[permType];
+  const access = PERMISSION_TYPES[permType];
   if (access === undefined) {
     const text = `raftarium: expected permType to be READ, WRITE or READWRITE, got ${permType}`;
     throw failed(Status.INVALID_ARGUMENT, text);
@@ -331,5 +331,5 @@ function permissionFromWire({ permType, key, rangeEnd }: WirePermission): Permis
 }
 
 function permissionToWire({ access, key, rangeEnd }: Permission) {
-  return { permType: ACCESSES.indexOf(access), key, rangeEnd };
+  return { permType: PERMISSION_TYPES.indexOf(access), key, rangeEnd };
 }

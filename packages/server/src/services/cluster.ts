@@ -77,7 +77,7 @@ export function clusterService(
       writes,
       Cluster.method.memberRemove,
       (configuration, { request }) => {
-        const nodeId = memberOf(configuration, request.ID);
+        const nodeId = nodeIdOfMember(configuration, request.ID);
         const voters = configuration.voters.filter((voter) => voter !== nodeId);
         const change = { kind: "remove", nodeId } as const;
         // The core refuses to remove the last voter.
@@ -90,7 +90,7 @@ export function clusterService(
       writes,
       Cluster.method.memberUpdate,
       (configuration, { request }) => {
-        const nodeId = memberOf(configuration, request.ID);
+        const nodeId = nodeIdOfMember(configuration, request.ID);
         const address = addressIn(request.peerURLs);
         const { voters, addresses } = configuration;
         const change = { kind: "move", nodeId, address } as const;
@@ -109,7 +109,7 @@ export function clusterService(
       writes,
       Cluster.method.memberPromote,
       (configuration, { request }) => {
-        const nodeId = memberOf(configuration, request.ID);
+        const nodeId = nodeIdOfMember(configuration, request.ID);
         if (!configuration.learners.includes(nodeId)) {
           const text = "etcdserver: can only promote a learner member";
           throw failed(Status.FAILED_PRECONDITION, text);
@@ -154,7 +154,7 @@ function membersOf(configuration: Configuration, host: MemberHost): Member[] {
  *
  * @throws StatusError if the cluster has no such member
  */
-export function memberOf(configuration: Configuration, id: bigint): NodeId {
+export function nodeIdOfMember(configuration: Configuration, id: bigint): NodeId {
   const nodeId = Number(id);
   const { voters, learners } = configuration;
   if (voters.includes(nodeId) || learners.includes(nodeId)) return nodeId;

@@ -1,10 +1,10 @@
 /** Tests the diagnosis that a node reports in its status. */
-import { BLANK_NODE } from "@raftarium/observer";
+import { EMPTY_NODE } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { diagnoseLocally } from "./diagnosis.ts";
 
-const configuration = { ...BLANK_NODE.configuration, voters: [1, 2, 3, 4, 5] };
-const NODE = { ...BLANK_NODE, nodeId: 1, configuration };
+const configuration = { ...EMPTY_NODE.configuration, voters: [1, 2, 3, 4, 5] };
+const NODE = { ...EMPTY_NODE, nodeId: 1, configuration };
 
 test("a leader's diagnosis reports a missing quorum, and a follower's only its own problems", () => {
   const leader = { ...NODE, role: "leader", leaderId: 1 } as const;

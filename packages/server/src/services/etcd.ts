@@ -9,7 +9,7 @@ import { Election } from "@raftarium/protocol/election";
 import type { ServiceHandlers } from "@raftarium/grpc";
 import { Lock } from "@raftarium/protocol/lock";
 import { RenewalService, TokenService } from "@raftarium/protocol/machine";
-import { TokenSync } from "../auth/token-sync.ts";
+import { TokenSync } from "./token-sync.ts";
 import { AuthService, disabledAuthService } from "./auth.ts";
 import { electionService } from "./election.ts";
 import { HistoryRetention } from "./auto-compaction.ts";
@@ -25,7 +25,10 @@ import { WatchService } from "./watch.ts";
 
 export const KV_SERVICES = [KV, Watch, Lease, Lock, Election, Auth] as const;
 
-export type Serve = <S extends DescService>(service: S, handlers: ServiceHandlers<S>) => void;
+export type RegisterService = <S extends DescService>(
+  service: S,
+  handlers: ServiceHandlers<S>,
+) => void;
 
 /**
  * Registers the services, and returns a function that stops them.
@@ -35,8 +38,8 @@ export type Serve = <S extends DescService>(service: S, handlers: ServiceHandler
  */
 export function serveKv(
   parts: KvServiceParts & { readonly host: ServiceHost },
-  serve: Serve,
-  serveLocally: Serve,
+  serve: RegisterService,
+  serveLocally: RegisterService,
 ): () => void {
   const kv = kvService(parts);
   const streamBudget = new StreamBudget(parts.requests.backpressure);
@@ -72,7 +75,10 @@ export function serveKv(
   };
 }
 
-export function serveKvAsUnimplemented(serve: Serve, headers: ResponseHeaders): () => void {
+export function serveKvAsUnimplemented(
+  serve: RegisterService,
+  headers: ResponseHeaders,
+): () => void {
   const reason = "this cluster runs a custom state machine: use StateMachineService";
   for (const service of [KV, Watch, Lease, Lock, Election] as const) {
     serve(service, unimplementedService(service, reason));

@@ -7,7 +7,7 @@ import { status as Status } from "@grpc/grpc-js";
 import type { Configuration, NodeId } from "@raftarium/node";
 import type { ServiceHandlers } from "@raftarium/grpc";
 import { MembershipService } from "@raftarium/protocol/machine";
-import { memberOf } from "./cluster.ts";
+import { nodeIdOfMember } from "./cluster.ts";
 import { failed } from "../base/errors.ts";
 import { RESTART_ADVICE, NOT_IN_SYNC, memberChangeHandler } from "./member-change.ts";
 import type { MembershipApi, PlannedChange } from "./member-change.ts";
@@ -37,7 +37,7 @@ function planVoters(
 ): PlannedChange {
   const voters: NodeId[] = [];
   for (const id of nodeIds) {
-    const nodeId = memberOf(configuration, id);
+    const nodeId = nodeIdOfMember(configuration, id);
     if (!voters.includes(nodeId)) voters.push(nodeId);
   }
   if (voters.length === 0) {

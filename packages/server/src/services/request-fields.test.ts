@@ -13,7 +13,11 @@ import { Cluster, Maintenance, Watch, type WatchResponse } from "@raftarium/prot
 import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { Passwords } from "../auth/passwords.ts";
-import { DECISIONS, type Decision, type Setup } from "../testing/request-fields.ts";
+import {
+  FIELD_CLASSIFICATIONS,
+  type FieldClassification,
+  type Setup,
+} from "../testing/request-fields.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 import { KV_SERVICES } from "./etcd.ts";
 
@@ -26,7 +30,7 @@ interface Example {
   readonly method: DescMethod;
   readonly field: DescField;
   readonly key: string;
-  readonly decision: Decision | undefined;
+  readonly decision: FieldClassification | undefined;
   /** Wraps the nested message that contains the field in a complete request. */
   readonly embed: (message: JsonObject) => JsonObject;
 }
@@ -39,8 +43,9 @@ function* examplesOf(
 ): Generator<Example> {
   for (const field of message.fields) {
     const general = `${message.name}.${field.name}`;
-    const key = `${method.name} ${general}` in DECISIONS ? `${method.name} ${general}` : general;
-    const decision = DECISIONS[key];
+    const key =
+      `${method.name} ${general}` in FIELD_CLASSIFICATIONS ? `${method.name} ${general}` : general;
+    const decision = FIELD_CLASSIFICATIONS[key];
     yield { method, field, key, decision, embed };
     if (field.message === undefined || visited.has(field.message)) continue;
     visited.add(field.message);
@@ -63,8 +68,10 @@ function titled(example: Example): [string, Example] {
 beforeAll(() => void vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] }));
 afterAll(() => void vi.useRealTimers());
 
-test("every request field is classified in DECISIONS, and DECISIONS lists no unknown field", () => {
-  expect(new Set(EXAMPLES.map(({ key }) => key))).toEqual(new Set(Object.keys(DECISIONS)));
+test("every request field is classified in FIELD_CLASSIFICATIONS, and DECISIONS lists no unknown field", () => {
+  expect(new Set(EXAMPLES.map(({ key }) => key))).toEqual(
+    new Set(Object.keys(FIELD_CLASSIFICATIONS)),
+  );
 });
 
 test.for(EXAMPLES.map(titled))("%s", async ([, example]) => {
@@ -74,7 +81,7 @@ test.for(EXAMPLES.map(titled))("%s", async ([, example]) => {
   // Check that the outcome is deterministic. Otherwise a difference caused by the field would prove
   // nothing.
   expect(await outcomeOf(example)).toEqual(without);
-  let found: Decision["kind"] = "implemented";
+  let found: FieldClassification["kind"] = "implemented";
   if (withField.error !== null) found = "rejected";
   else if (withField.text === without.text) found = "redundant";
   expect(found, withField.error ?? "").toBe(kind);

@@ -31,6 +31,7 @@ import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import type { StreamAccount, StreamBudget } from "../rpc/stream-budget.ts";
 import { WatchMemory } from "../rpc/watch-memory.ts";
 import type { WritePath } from "../rpc/writes.ts";
+import type { WatchTap } from "../rpc/gate-hooks.ts";
 
 /** The approximate memory of a stream without watches. */
 const STREAM_BYTES = 8 * 1024;
@@ -143,12 +144,6 @@ export class WatchService {
 
 type WatchResponseInit = MessageInitShape<typeof WatchResponseSchema>;
 type WatchCall = BidiStreamCall<WatchRequest, WatchResponseInit> & Partial<WatchTap>;
-
-/** A call of the client gate, which learns of each response without having to decode it. */
-export interface WatchTap {
-  tapNotice(notice: WatchNotice): void;
-  tapEvents(watchId: bigint, revision: number, count: number, isFragment: boolean): void;
-}
 
 interface StreamParts extends WatchServiceParts {
   readonly watches: Watches;

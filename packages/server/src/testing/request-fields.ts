@@ -8,7 +8,7 @@ import type { JsonObject, JsonValue } from "@bufbuild/protobuf";
 /** The state that a test case needs in addition to the common fixture. */
 export type Setup = "auth-enabled" | "full-disk" | "large-revision";
 
-export interface Decision {
+export interface FieldClassification {
   /**
    * - implemented: setting the field changes the response or the node's state.
    * - rejected: setting the field turns a successful request into an error.
@@ -24,17 +24,17 @@ export interface Decision {
   readonly unknownValue?: { readonly actsAs: JsonValue };
 }
 
-type Decisions = Readonly<Record<string, Decision>>;
+type Decisions = Readonly<Record<string, FieldClassification>>;
 
-function implemented(value: JsonValue, base: JsonObject = {}, setup?: Setup): Decision {
+function implemented(value: JsonValue, base: JsonObject = {}, setup?: Setup): FieldClassification {
   return { kind: "implemented", value, base, setup };
 }
 
-function rejected(value: JsonValue, base: JsonObject = {}, setup?: Setup): Decision {
+function rejected(value: JsonValue, base: JsonObject = {}, setup?: Setup): FieldClassification {
   return { kind: "rejected", value, base, setup };
 }
 
-function redundant(reason: string, value: JsonValue, base: JsonObject = {}): Decision {
+function redundant(reason: string, value: JsonValue, base: JsonObject = {}): FieldClassification {
   return { kind: "redundant", value, base, reason };
 }
 
@@ -53,7 +53,7 @@ const URLS = ["http://127.0.0.1:4"];
  * The classification of each request field, keyed by `Message.field`. A key that begins with a
  * method's name applies to that method only.
  */
-export const DECISIONS: Decisions = {
+export const FIELD_CLASSIFICATIONS: Decisions = {
   "RangeRequest.key": implemented(b, { key: a }),
   "RangeRequest.range_end": implemented(z, { key: a }),
   "RangeRequest.limit": implemented(1, ALL),

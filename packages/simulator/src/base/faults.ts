@@ -111,6 +111,6 @@ export interface InjectedFault {
   readonly untilUs: number;
   /** The fault action. The field keeps this name because it is public API. */
   readonly deed: FaultAction;
-  /** The probe that triggered the fault, if it was not injected at a random time. */
+  /** The coverage point that triggered the fault, if it was not injected at a random time. */
   readonly trigger?: Probe;
 }

@@ -1,10 +1,10 @@
 /**
- * Probes name the rare states in which bugs hide, like FoundationDB's code probes and Antithesis's
- * "sometimes" assertions. Each run counts the probes that it reaches, so a campaign can report the
- * states that it never tested. The nemesis can inject a fault at the moment a probe is reached.
+ * Coverage points name the rare states in which bugs hide, like FoundationDB's code probes and Antithesis's
+ * "sometimes" assertions. Each run counts the coverage points that it reaches, so a campaign can report the
+ * states that it never tested. The nemesis can inject a fault at the moment a coverage point is reached.
  */
 
-/** The probes, grouped by the part of the system that reaches them. */
+/** The coverage points, grouped by the part of the system that reaches them. */
 export const PROBES_BY_AREA = {
   elections: [
     "a node grants its vote",
@@ -81,7 +81,7 @@ export type Probe = (typeof PROBES_BY_AREA)[ProbeArea][number];
 
 export const PROBES: readonly Probe[] = Object.values(PROBES_BY_AREA).flat();
 
-/** Called when a probe is reached. `nodeId` is null if the state belongs to no single node. */
+/** Called when a coverage point is reached. `nodeId` is null if the state belongs to no single node. */
 export type ProbeListener = (nodeId: number | null) => void;
 
 export class Probes {
@@ -98,7 +98,7 @@ export class Probes {
     this.#listeners.set(probe, [...(this.#listeners.get(probe) ?? []), listener]);
   }
 
-  /** Returns how often each probe was reached, sorted by name. Unreached probes are omitted. */
+  /** Returns how often each coverage point was reached, sorted by name. Unreached coverage points are omitted. */
   entries(): readonly (readonly [probe: Probe, count: number])[] {
     return [...this.#counts].toSorted(([left], [right]) => (left < right ? -1 : 1));
   }

@@ -52,13 +52,13 @@ export interface FaultPlan {
   readonly durationUs: number;
 }
 
-/** Injects a fault at the moment when a probe is reached, aimed at the node that reached it. */
+/** Injects a fault at the moment when a coverage point is reached, aimed at the node that reached it. */
 export interface FaultTrigger {
   readonly probe: Probe;
   readonly kind: FaultKind;
-  /** The probability that reaching the probe injects the fault. */
+  /** The probability that reaching the coverage point injects the fault. */
   readonly rate: number;
-  /** The fault follows the probe after a random delay of at most this length. */
+  /** The fault follows the coverage point after a random delay of at most this length. */
   readonly delayUsMax: number;
   /** Mean duration of one fault. */
   readonly durationUs: number;

@@ -4,7 +4,7 @@ import { createKv, decodeResult, encodeCommand, encodePut, encodeResult } from "
 import type { KvMachine } from "@raftarium/kv";
 import { loggedCommand, openSession, withSessions } from "@raftarium/node";
 import { expect, test } from "vitest";
-import { createAgreement } from "./state-machine-agreement.ts";
+import { createAgreementChecker } from "./state-machine-agreement.ts";
 import { simulate } from "../fuzz/simulation.ts";
 import { diffSnapshots } from "./state-diff.ts";
 import { bytesOfAscii } from "../base/text.ts";
@@ -49,7 +49,7 @@ test("diffSnapshots falls back to a byte offset for unparsable snapshots", () =>
 
 test("the agreement check reports two state machines that return different results for a command", () => {
   const checker = createInvariantChecker({ voters: [1, 2], durability: false });
-  const agreement = createAgreement(checker);
+  const agreement = createAgreementChecker(checker);
   agreement.onResult(1, 7, { session: "opened", id: 7 });
   agreement.onResult(2, 7, { session: "opened", id: 7 });
   expect(checker.violations).toEqual([]);

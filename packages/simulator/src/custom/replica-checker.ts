@@ -9,7 +9,7 @@ import type { FaultCounts } from "../base/fault-counts.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
 import { EPOCH_MS, messageOf, type SimulatedStateMachine } from "./machine.ts";
-import { Replica, type Observed } from "./replica.ts";
+import { Replica, type ObservedState } from "./replica.ts";
 
 /** The names under which a run counts the commands that the machine accepted and rejected. */
 export const COMMAND_COUNTS = {
@@ -35,7 +35,7 @@ const ERRORS_MAX = 20;
 const HOST_CALL_ADVICE =
   "Take the time and random numbers from apply's context, and use the UTC methods of Date";
 
-interface Step extends Observed {
+interface Step extends ObservedState {
   /** The command's result, or null after a restore. */
   readonly result: Uint8Array | null;
 }
@@ -327,6 +327,6 @@ function firstDifferentRow(
   return key === undefined ? null : [key, own.get(key) ?? "absent", other.get(key) ?? "absent"];
 }
 
-function formatDigest({ snapshot }: Observed): string {
+function formatDigest({ snapshot }: ObservedState): string {
   return `${snapshot?.bytes} bytes with the hash ${snapshot?.hash.toString(16)}`;
 }

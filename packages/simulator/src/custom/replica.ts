@@ -11,7 +11,7 @@ const ROWS_MAX = 200;
 const SKEW_EXPONENT_MAX = 10;
 
 /** The observable state of a replica after a command. It must be the same on all replicas. */
-export interface Observed {
+export interface ObservedState {
   readonly rows: readonly StateRow[];
   readonly query: Uint8Array;
   /** The answer to `query`, or the error that it threw. */
@@ -139,7 +139,7 @@ export class Replica {
     return { ...applied, result: new Uint8Array(applied.result) };
   }
 
-  observe(): Observed {
+  observe(): ObservedState {
     return this.read((rng) => {
       const query = this.release.generateQuery(rng);
       return {
@@ -171,7 +171,7 @@ export class Replica {
     };
   }
 
-  #answer(query: Uint8Array): Observed["answer"] {
+  #answer(query: Uint8Array): ObservedState["answer"] {
     try {
       return new Uint8Array(this.machine.query(query));
     } catch (error) {

@@ -2,7 +2,7 @@
  * Handles direct and forwarded client requests on a virtual node, using the real request logic from
  * packages/node.
  */
-import { describeRequest, REFUSALS as TEXT, ADVICE } from "@raftarium/kv";
+import { describeRequest, REFUSALS as TEXT, ADVICE_BY_ERROR } from "@raftarium/kv";
 import type { KvResult, RangeRequest } from "@raftarium/kv";
 import {
   confirmLeadership,
@@ -151,7 +151,7 @@ export class RequestHandler extends RequestTracker<Rejection> {
     if (reason === "overloaded") this.#ports.counts.add("refused: too much is uncommitted");
     else if (reason === "disk-full") this.#ports.counts.add("refused: the disk is full");
     const text = FAILURE_MESSAGES[reason];
-    const advice = ADVICE[text];
+    const advice = ADVICE_BY_ERROR[text];
     const isRetryable = reason !== "overloaded" && reason !== "disk-full" && reason !== "invalid";
     const message = advice === undefined ? text : `${text}: ${advice}`;
     return { outcome: "failed", message, isRetryable };

@@ -5,7 +5,7 @@
 import type { FaultAction, FileEdits } from "../base/faults.ts";
 import type { Rng } from "../base/rng.ts";
 import type { FaultTargets } from "../clients/operator.ts";
-import { areMajority, requiredConfigurations } from "./healing.ts";
+import { includeMajority, requiredConfigurations } from "./healing.ts";
 
 /** Chooses one voter that loses its data directory, or two that swap theirs. */
 export function chooseLostDirectory({ fleet, chain }: FaultTargets, rng: Rng): FaultAction | null {
@@ -15,7 +15,7 @@ export function chooseLostDirectory({ fleet, chain }: FaultTargets, rng: Rng): F
   const usable = fleet.all.filter(({ nodeId }) => fleet.isUsable(nodeId));
   const survivors = usable.filter(({ nodeId }) => !victimIds.includes(nodeId));
   if (nextId === null || survivors.length + victimIds.length > usable.length) return null;
-  if (!areMajority(survivors, requiredConfigurations(usable, chain.committed))) return null;
+  if (!includeMajority(survivors, requiredConfigurations(usable, chain.committed))) return null;
   // A node that counts a member's vote must know its directory ID. Promotion registers the ID, so
   // only a founder or a directly added voter has to wait until every node has stored it.
   const isProtected = (nodeId: number): boolean =>

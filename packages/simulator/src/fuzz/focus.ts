@@ -41,7 +41,7 @@ export function samplePlans(
     }));
 }
 
-/** Returns a trigger whose fault follows the probe at once and lasts for some election timeouts. */
+/** Returns a trigger whose fault follows the coverage point at once and lasts for some election timeouts. */
 function triggerOf(timing: Timing, probe: Probe, kind: FaultKind, lasts: number): FaultTrigger {
   return { probe, kind, rate: 0.7, delayUsMax: 1, durationUs: lasts * electionUsOf(timing) };
 }

@@ -5,7 +5,7 @@
 import type { FaultAction } from "../base/faults.ts";
 import type { RunContext } from "../clients/run-context.ts";
 import type { VirtualProcess } from "../environment/process.ts";
-import { areMajority, requiredConfigurations } from "./healing.ts";
+import { includeMajority, requiredConfigurations } from "./healing.ts";
 
 type Cluster = Pick<RunContext, "fleet" | "chain">;
 
@@ -21,7 +21,8 @@ export function moveNodes(
     mover.address = fleet.router.allocateAddress(mover.nodeId, mover.serverId);
     mover.editFile({ [mover.nodeId]: mover.address });
   }
-  if (corrected !== "own") editFiles(cluster, corrected === "all" ? fleet.all : movers, movers);
+  if (corrected !== "own")
+    editConfigurationFiles(cluster, corrected === "all" ? fleet.all : movers, movers);
   for (const mover of movers) mover.start();
 }
 
@@ -32,7 +33,7 @@ export function moveNodes(
  *
  * @param isRepeated true to make even the unchanged entries declare a move
  */
-export function editFiles(
+export function editConfigurationFiles(
   cluster: Cluster,
   editors: readonly VirtualProcess[],
   members: readonly VirtualProcess[],
@@ -79,9 +80,9 @@ export function declareMovesIfNeeded(cluster: Cluster, healed: readonly VirtualP
       return addresses.every((address) => address === "" || isTaken(address));
     }),
   );
-  if (areMajority(placed, required)) return true;
-  const declared = editFiles(cluster, healed, healed, true);
-  return areMajority([...new Set([...placed, ...declared])], required);
+  if (includeMajority(placed, required)) return true;
+  const declared = editConfigurationFiles(cluster, healed, healed, true);
+  return includeMajority([...new Set([...placed, ...declared])], required);
 }
 
 /**
@@ -102,7 +103,7 @@ export function hasLostDeclaration(healed: readonly VirtualProcess[]): boolean {
 }
 
 /** Runs `member update` for each healed member that has moved but cannot tell the leader so. */
-export function updateSilentMovers(
+export function updateUnannouncedMoves(
   leader: VirtualProcess,
   healed: readonly VirtualProcess[],
 ): void {
@@ -115,7 +116,7 @@ export function updateSilentMovers(
     // The server refuses the change unless a majority of the voters responds without the mover.
     const progress = leader.running?.node.status().progress ?? [];
     const active = progress.filter((peer) => peer.recentlyActive && peer.nodeId !== nodeId);
-    if (!areMajority([leader, ...active], [leader.configuration])) continue;
+    if (!includeMajority([leader, ...active], [leader.configuration])) continue;
     leader.changeMembers({ kind: "move", nodeId, address }, () => undefined);
   }
 }

@@ -27,7 +27,7 @@ const SINGLE_CRASH_KINDS: ReadonlySet<FaultKind> = new Set([
   "segment interrupted",
 ]);
 
-/** The faults that a probe can trigger. A kind that is listed twice is chosen twice as often. */
+/** The faults that a coverage point can trigger. A kind that is listed twice is chosen twice as often. */
 const TRIGGERED_KINDS: readonly FaultKind[] = [
   "crash",
   "crash",
@@ -167,7 +167,7 @@ function sampleSnapshotTransfer(swarm: Swarm, rng: Rng): Partial<Swarm> {
   return { snapshotChunkBytes: rng.pick([16, 64]) * 1024, snapshotReadUsMax };
 }
 
-/** Samples the faults that follow probes. Most belong to the probes of the run's focus. */
+/** Samples the faults that follow coverage points. Most belong to the coverage points of the run's focus. */
 function sampleTriggers(swarm: Swarm, rng: Rng): readonly FaultTrigger[] {
   const { focus, syncUsMin, syncJitterUs, network } = swarm;
   const favored = Object.entries(PROBES_BY_AREA).find(([area]) => area === focus)?.[1] ?? PROBES;

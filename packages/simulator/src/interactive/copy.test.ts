@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { createRng } from "../base/rng.ts";
 import { SessionDriver } from "../testing/session-driver.ts";
 import { SimulatedCluster } from "./cluster.ts";
-import { COPY_BEGINS_US } from "./copy.ts";
+import { COPY_RESTORED_US } from "./copy.ts";
 import type { ClusterCopy } from "./copy.ts";
 
 /** Creates a cluster and collects the explanations of its invariant violations. */
@@ -59,7 +59,7 @@ describe("a copied cluster", () => {
         cluster.run(cluster.nowUs + rng.integer(1000, 1_500_000));
         const copy = copyOf(cluster);
         const other = createCluster(copy);
-        other.cluster.run(COPY_BEGINS_US);
+        other.cluster.run(COPY_RESTORED_US);
         expect(comparable(copyOf(other.cluster))).toEqual(comparable(copy));
         other.cluster.run(1_500_000);
         expect(other.violations).toEqual([]);

@@ -59,7 +59,7 @@ export interface ClusterCopy {
 }
 
 /** Virtual time by which all copied nodes are restored and their clocks start. */
-export const COPY_BEGINS_US = 100_000;
+export const COPY_RESTORED_US = 100_000;
 /** Virtual time at which the processes are started. */
 export const START_US = 1000;
 /**
@@ -84,7 +84,7 @@ export function settingsOf(copy: ClusterCopy): NodeSettings {
 }
 
 /** Returns the options of one copied node. A node that joins later uses those of a running node. */
-export function optionsIn(copy: ClusterCopy, options: ProcessOptions): ProcessOptions {
+export function copiedNodeOptions(copy: ClusterCopy, options: ProcessOptions): ProcessOptions {
   const { id, random } = options.raft;
   const own = copy.nodes.find(({ nodeId }) => nodeId === id);
   const { image } = own?.running ?? anyRunning(copy);
@@ -138,7 +138,7 @@ export function takeCopy({ fleet, timeline, network }: CopyPorts): ClusterCopy |
 }
 
 /**
- * Loads a copied cluster state into the simulated processes and network. At `COPY_BEGINS_US`, calls
+ * Loads a copied cluster state into the simulated processes and network. At `COPY_RESTORED_US`, calls
  * `onStarted` and starts the nodes' clocks.
  */
 export function restoreCopy(
@@ -155,14 +155,14 @@ export function restoreCopy(
   timeline.after(START_US, () => {
     for (const { nodeId } of running) fleet.find(nodeId)!.start();
   });
-  timeline.after(COPY_BEGINS_US, () => {
+  timeline.after(COPY_RESTORED_US, () => {
     onStarted();
     for (const { nodeId, running: process } of running) {
       fleet.find(nodeId)!.startClock(process!.tickLeftUs);
     }
     for (const { envelope, leftUs } of messages) {
       const elapsedUs = Math.max(0, FLIGHT_US - (leftUs ?? 0));
-      network.inject({ ...envelope, sentAtUs: COPY_BEGINS_US - elapsedUs }, leftUs ?? Infinity);
+      network.inject({ ...envelope, sentAtUs: COPY_RESTORED_US - elapsedUs }, leftUs ?? Infinity);
     }
   });
 }

@@ -3,7 +3,7 @@ import type { ActionOf } from "@raftarium/faults";
 import { encodeCommand, type Command } from "@raftarium/kv";
 import { VirtualClient, type ClientPorts } from "../clients/virtual-client.ts";
 import { leaderOf } from "../environment/fleet.ts";
-import { DONE, type OnResult } from "./membership.ts";
+import { ACTION_SUCCEEDED, type OnResult } from "./membership.ts";
 
 const TIMES = { timeoutMs: 5000, attemptMs: 5000, retryMs: 0, attemptsMax: 1 };
 
@@ -25,7 +25,9 @@ export function createMaintenance(ports: Omit<ClientPorts, "linkUs">) {
     const call = { nodeRequest, nodeOf: () => leader.nodeId, nodeCount: 1, ...TIMES };
     client.call({ kind: "write", ...call }, (reply) =>
       done(
-        reply.outcome === "ok" ? DONE : { ok: false, message: `cannot ${what}: ${reply.message}` },
+        reply.outcome === "ok"
+          ? ACTION_SUCCEEDED
+          : { ok: false, message: `cannot ${what}: ${reply.message}` },
       ),
     );
   };

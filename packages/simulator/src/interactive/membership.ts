@@ -13,7 +13,7 @@ export interface ActionResult {
   readonly message: string;
 }
 
-export const DONE: ActionResult = { ok: true, message: "" };
+export const ACTION_SUCCEEDED: ActionResult = { ok: true, message: "" };
 
 export interface MemberPorts extends Pick<ClusterParts, "timeline" | "fleet"> {
   /** Stops the process of a removed node and drops it from the cluster. */
@@ -87,7 +87,7 @@ export class Members {
         const leads = fleet.find(nodeId)?.isLeader() === true;
         if (leads && timeline.nowUs() <= untilUs) return timeline.after(POLL_US, poll);
         forget(nodeId);
-        done(DONE);
+        done(ACTION_SUCCEEDED);
       };
       // Defer the poll, because this callback may be running inside the process that is being
       // stopped.
@@ -121,9 +121,9 @@ export class Members {
       if (leading === null) return timeline.after(RETRY_US, attempt);
       // An earlier attempt may have succeeded even though the leader at that time could not
       // respond.
-      if (isDone(change, leading.configuration.configuration)) return done(DONE);
+      if (isDone(change, leading.configuration.configuration)) return done(ACTION_SUCCEEDED);
       leading.changeMembers(change, (result) => {
-        if (result === "done") done(DONE);
+        if (result === "done") done(ACTION_SUCCEEDED);
         else if (result === "not now") timeline.after(RETRY_US, attempt);
         else reject(operation, "expected a change that fits the members as they are", done);
       });
@@ -140,7 +140,7 @@ export class Members {
       }
       const leading = leaderOf(fleet);
       const status = leading?.running?.node.status();
-      if (status?.configuration.voters.includes(nodeId) === true) return done(DONE);
+      if (status?.configuration.voters.includes(nodeId) === true) return done(ACTION_SUCCEEDED);
       const progress = status?.progress.find((peer) => peer.nodeId === nodeId);
       const isClose =
         status !== undefined &&

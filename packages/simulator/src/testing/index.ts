@@ -1,6 +1,6 @@
 /** Test helpers that let other packages drive a simulation session. */
 export { createRng } from "../base/rng.ts";
 export type { RaftStatus } from "@raftarium/raft";
-export { Truth } from "./truth.ts";
+export { GroundTruth } from "./truth.ts";
 export { ObservedCluster } from "./observed-cluster.ts";
 export { SessionDriver } from "./session-driver.ts";

@@ -6,18 +6,18 @@ import { formatMembers } from "@raftarium/narration";
 import { createRaft, type Raft, type RaftStatus } from "@raftarium/raft";
 
 /** The voters that had an entry on disk, and all voters, of one voter set. */
-export interface Share {
+export interface VoterShare {
   readonly stored: number;
   readonly voters: number;
 }
 
-export class Truth {
+export class GroundTruth {
   /** Things that have happened, such as "3 is leader in 2". */
   readonly facts = new Set<string>();
   /** The term of each committed entry, by index. */
   readonly committedTerms = new Map<number, number>();
   /** The disks at each commit, keyed by "leader index". */
-  readonly commits = new Map<string, readonly Share[]>();
+  readonly commits = new Map<string, readonly VoterShare[]>();
   /** The highest durable index that each node has had. */
   readonly durableIndexes = new Map<number, number>();
   /** The latest status of each node. A crashed node keeps its last one. */

@@ -2,7 +2,7 @@
 import type { SnapshotMetadata } from "@raftarium/node";
 
 import type { DiskFile } from "../disk.ts";
-import { corruptSnapshot, foreignData, unknownFormat, type StorageError } from "../errors.ts";
+import { corruptSnapshot, wrongOwnerError, unknownFormat, type StorageError } from "../errors.ts";
 import { FORMAT_VERSION } from "../wal/records.ts";
 import {
   BLOCK_DATA_BYTES,
@@ -185,7 +185,7 @@ function checkHeader(
     headerBytes <= bytes.length ? decodeSnapshotHeader(bytes.subarray(0, headerBytes)) : null;
   if (header === null) return corruptSnapshot(path, 0, "the checksum of the header is wrong");
   if (header.cluster !== owner.cluster || header.nodeId !== owner.nodeId) {
-    return foreignData(path, describeOwner(owner), describeOwner(header));
+    return wrongOwnerError(path, describeOwner(owner), describeOwner(header));
   }
   return { metadata: header.metadata, headerBytes };
 }

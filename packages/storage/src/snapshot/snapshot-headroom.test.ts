@@ -8,15 +8,16 @@ import {
   snapshotName,
 } from "../file-names.ts";
 import type { OpenedStorage } from "../storage.ts";
-import { Rig, entries, entry, snapshotChunk } from "../testing/rig.ts";
+import { StorageFixture, entries, entry, snapshotChunk } from "../testing/rig.ts";
 
 const KIB = 1024;
 
-const usedBytes = (rig: Rig): number => rig.disk.files().reduce((sum, { size }) => sum + size, 0);
-const names = (rig: Rig): string[] => rig.disk.files().map(({ path }) => path);
+const usedBytes = (rig: StorageFixture): number =>
+  rig.disk.files().reduce((sum, { size }) => sum + size, 0);
+const names = (rig: StorageFixture): string[] => rig.disk.files().map(({ path }) => path);
 
 /** Runs enough ticks for storage to check the free space again. */
-function runTicks(rig: Rig, storage: OpenedStorage, snapshotBytes?: number): void {
+function runTicks(rig: StorageFixture, storage: OpenedStorage, snapshotBytes?: number): void {
   for (let ticks = 0; ticks < 60; ticks += 1) {
     storage.tick(snapshotBytes);
     rig.run();
@@ -27,7 +28,11 @@ function runTicks(rig: Rig, storage: OpenedStorage, snapshotBytes?: number): voi
  * Writes two chunks of an unfinished snapshot and fills the disk between them. Returns each chunk's
  * result.
  */
-function writeUntilFull(rig: Rig, storage: OpenedStorage, origin: "local" | "received"): unknown[] {
+function writeUntilFull(
+  rig: StorageFixture,
+  storage: OpenedStorage,
+  origin: "local" | "received",
+): unknown[] {
   const results: unknown[] = [];
   const data = new Uint8Array(200 * KIB);
   for (const offset of [0, data.length]) {
@@ -43,7 +48,7 @@ function writeUntilFull(rig: Rig, storage: OpenedStorage, origin: "local" | "rec
 describe("an unfinished snapshot", () => {
   for (const origin of ["local", "received"] as const) {
     test(`a ${origin} snapshot that runs out of space is deleted`, () => {
-      const rig = new Rig();
+      const rig = new StorageFixture();
       const storage = rig.open();
       rig.persist(storage, { entries: entries(1, 5, 1) });
       expect(writeUntilFull(rig, storage, origin)).toEqual([true, false]);
@@ -58,7 +63,7 @@ describe("an unfinished snapshot", () => {
     });
 
     test(`chunks that follow one of a ${origin} snapshot that ran out of space are not kept`, () => {
-      const rig = new Rig();
+      const rig = new StorageFixture();
       const storage = rig.open();
       const results = writeUntilFull(rig, storage, origin);
       const next = snapshotChunk(3, 1, { origin, offset: 400 * KIB });
@@ -68,7 +73,7 @@ describe("an unfinished snapshot", () => {
     });
 
     test(`dropSnapshot deletes an unfinished ${origin} snapshot immediately`, () => {
-      const rig = new Rig();
+      const rig = new StorageFixture();
       const storage = rig.open();
       const path = origin === "local" ? LOCAL_SNAPSHOT_TEMPORARY : RECEIVED_SNAPSHOT_TEMPORARY;
       storage.writeSnapshotChunk(snapshotChunk(3, 1, { origin }), () => undefined);
@@ -86,7 +91,7 @@ describe("an unfinished snapshot", () => {
 
 describe("headroom for the next snapshot", () => {
   /** Writes 1 KiB entries until storage reports a full disk, and returns their number. */
-  function fill(rig: Rig, storage: OpenedStorage, from = 1): number {
+  function fill(rig: StorageFixture, storage: OpenedStorage, from = 1): number {
     let index = from;
     for (; storage.stats().writable && index < from + 1000; index += 1) {
       rig.persist(storage, { entries: [entry(index, 1, KIB)] });
@@ -95,7 +100,7 @@ describe("headroom for the next snapshot", () => {
   }
 
   test("a growing log leaves enough free space for the snapshot that compacts it", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.disk.capacityBytes = 200 * KIB;
     const count = fill(rig, storage);
@@ -110,7 +115,7 @@ describe("headroom for the next snapshot", () => {
   });
 
   test("the disk counts as full when its free space falls below reservedBytes", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     const capacityBytes = 200 * KIB;
     rig.disk.capacityBytes = capacityBytes;
@@ -122,7 +127,7 @@ describe("headroom for the next snapshot", () => {
   });
 
   test("the space reserved for snapshots is preserved while a new snapshot replaces the previous one", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.disk.capacityBytes = 400 * KIB;
     for (let index = 1; index <= 60; index += 1) {
@@ -148,7 +153,7 @@ describe("headroom for the next snapshot", () => {
   });
 
   test("the space reserved for the next snapshot is the state machine's reported size if that is smaller", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.disk.capacityBytes = 200 * KIB;
     storage.tick(KIB);
@@ -158,7 +163,7 @@ describe("headroom for the next snapshot", () => {
   });
 
   test("storage reports low space before the disk is full, and stops reporting it after a snapshot", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.disk.capacityBytes = 208 * KIB;
     let index = 0;
@@ -172,7 +177,7 @@ describe("headroom for the next snapshot", () => {
   });
 
   test("on a full disk, stats().spare becomes false while small writes still fit", () => {
-    const rig = new Rig();
+    const rig = new StorageFixture();
     const storage = rig.open();
     rig.persist(storage, { entries: entries(1, 1, 1) });
     rig.disk.capacityBytes = usedBytes(rig);

@@ -1,6 +1,6 @@
 /** Prepared data directories for tests. */
 import { segmentName } from "../file-names.ts";
-import { Rig, entry, hardStateOf } from "./rig.ts";
+import { StorageFixture, entry, hardStateOf } from "./rig.ts";
 
 export const FIRST_SEGMENT = segmentName(1);
 
@@ -8,8 +8,8 @@ export const FIRST_SEGMENT = segmentName(1);
  * Returns a data directory whose WAL has five synced frames (the segment record, a vote and three
  * entries), followed by a marker frame.
  */
-export function withThreeEntries(): Rig {
-  const rig = new Rig();
+export function withThreeEntries(): StorageFixture {
+  const rig = new StorageFixture();
   const storage = rig.open();
   rig.persist(storage, { hardState: hardStateOf(5, 2) });
   for (let index = 1; index <= 3; index += 1) rig.persist(storage, { entries: [entry(index, 5)] });
@@ -17,8 +17,8 @@ export function withThreeEntries(): Rig {
 }
 
 /** Returns a directory with 60 entries in many segments, compacted up to a snapshot at index 20. */
-export function withCompactedLog(): Rig {
-  const rig = new Rig();
+export function withCompactedLog(): StorageFixture {
+  const rig = new StorageFixture();
   const storage = rig.open();
   for (let index = 1; index <= 60; index += 1) {
     rig.persist(storage, { hardState: hardStateOf(2, 1), entries: [entry(index, 2, 300)] });
@@ -29,7 +29,7 @@ export function withCompactedLog(): Rig {
   return rig;
 }
 
-export function segmentNames(rig: Rig): string[] {
+export function segmentNames(rig: StorageFixture): string[] {
   return rig.disk
     .files()
     .map((file) => file.path)

@@ -5,7 +5,7 @@
 import type { Entry, HardState, RecoveredState } from "@raftarium/node";
 
 import type { OpenedStorage } from "../storage.ts";
-import { bytesOf, entry, hardStateOf, snapshotChunk, type Rig } from "./rig.ts";
+import { bytesOf, entry, hardStateOf, snapshotChunk, type StorageFixture } from "./rig.ts";
 
 /** The hard state and log of a node, without its snapshots. */
 export interface State {
@@ -98,7 +98,7 @@ export const compact =
  * Opens storage on a crashed disk, checks the recovered state against the model, and returns the
  * storage.
  */
-export function checkRecovery(rig: Rig, script: Script, label: string): OpenedStorage {
+export function checkRecovery(rig: StorageFixture, script: Script, label: string): OpenedStorage {
   const storage = openOrThrow(rig, label);
   const { recovered } = storage;
   const snapshotIndex = recovered.snapshot?.index ?? 0;
@@ -131,7 +131,7 @@ export function checkRecovery(rig: Rig, script: Script, label: string): OpenedSt
  * Checks that the recovered state survives another power loss, and that the log then accepts a new
  * entry.
  */
-export function checkRecoveryIsDurable(rig: Rig, label: string): void {
+export function checkRecoveryIsDurable(rig: StorageFixture, label: string): void {
   // Stop as soon as opening completes, so that later operations cannot hide a missing fsync.
   const opened: OpenedStorage[] = [];
   rig.startOpen((_, storage) => opened.push(storage!));
@@ -157,7 +157,7 @@ function assertEqual(found: RecoveredState, expected: RecoveredState, label: str
   if (left !== right) throw new Error(`${label}: found ${left}, expected ${right}`);
 }
 
-function openOrThrow(rig: Rig, label: string): OpenedStorage {
+function openOrThrow(rig: StorageFixture, label: string): OpenedStorage {
   const result = rig.tryOpen();
   if ("code" in result) throw new Error(`${label}: storage failed to open: ${result.message}`);
   return result;

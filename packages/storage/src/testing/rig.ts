@@ -27,7 +27,7 @@ export class SeededRng {
   }
 }
 
-export class Rig {
+export class StorageFixture {
   readonly disk: MemoryDisk;
   readonly fatal: StorageError[] = [];
   /** Every disk operation that was started, in order. */
@@ -38,7 +38,7 @@ export class Rig {
   #tasks: (() => void)[] = [];
   readonly #opened: OpenedStorage[] = [];
 
-  constructor(from?: Rig) {
+  constructor(from?: StorageFixture) {
     const options = {
       schedule: (operation: MemoryDiskOperation, complete: () => void) => {
         this.trace.push(operation);
@@ -50,8 +50,8 @@ export class Rig {
   }
 
   /** Returns an independent rig with a copy of the disk, including its unsynced changes. */
-  copy(): Rig {
-    return new Rig(this);
+  copy(): StorageFixture {
+    return new StorageFixture(this);
   }
 
   /** Completes the oldest pending disk operation. Returns false if there is none. */

@@ -54,7 +54,7 @@ export function dialRaw(peer: Peer): RawCall {
 }
 
 /** Opens an Exchange stream to the peer and sends a Hello. */
-export function greet(peer: Peer, overrides: Partial<Hello> = {}): RawCall {
+export function openAndSendHello(peer: Peer, overrides: Partial<Hello> = {}): RawCall {
   const dialed = dialRaw(peer);
   dialed.call.write(encodeHello(hello(overrides)));
   return dialed;

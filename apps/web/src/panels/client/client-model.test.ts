@@ -8,7 +8,7 @@ import {
   formatLateOutcome,
   wasPendingAt,
   wasSentBy,
-  formatRemark,
+  formatEmptyResponse,
   admitRequest,
   formatValue,
   formatResponseDetails,
@@ -145,12 +145,12 @@ test("requests, values and missing keys are formatted for the client panel", () 
   const get: TrackedRequest = { ...tracked, operation: "get" };
   expect(formatRequest({ ...get, serializable: true })).toBe("get fruit, serializable");
   expect(formatValue(get, { ...response, value: "pear" })).toBe("pear");
-  expect(formatRemark(get, { ...response, value: "pear" })).toBe("");
+  expect(formatEmptyResponse(get, { ...response, value: "pear" })).toBe("");
   expect(formatValue(get, response)).toBe(null);
-  expect(formatRemark(get, response)).toBe("no such key");
+  expect(formatEmptyResponse(get, response)).toBe("no such key");
   const del: TrackedRequest = { ...tracked, operation: "delete" };
-  expect(formatRemark(del, response)).toBe("no such key");
-  expect(formatRemark(del, { ...response, count: 1 })).toBe("deleted");
+  expect(formatEmptyResponse(del, response)).toBe("no such key");
+  expect(formatEmptyResponse(del, { ...response, count: 1 })).toBe("deleted");
 });
 
 test("a long value is truncated and shown with its full length", () => {

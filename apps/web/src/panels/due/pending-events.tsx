@@ -3,15 +3,20 @@
  * and lets the user step through them.
  */
 import type { Step } from "@raftarium/faults";
-import { dueOf, RUN_CONDITIONS, type Due, type RunCondition } from "@raftarium/observer";
+import {
+  pendingEventsOf,
+  RUN_CONDITIONS,
+  type PendingEvent,
+  type RunCondition,
+} from "@raftarium/observer";
 import { dueText } from "@raftarium/narration";
 import { useEffect, useRef, useState } from "react";
 import { TextButton } from "../../ui/button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { stepsFor } from "../../stage/message-popover.tsx";
+import { messageActionsFor } from "../../stage/message-popover.tsx";
 import { useCommands, useStore, useTimeline } from "../../state/hooks.ts";
-import { stepping } from "./step-button.tsx";
+import { runUntilStore } from "./step-button.tsx";
 import { WhatIf } from "./what-if.tsx";
 
 const CONDITIONS: Record<RunCondition, string> = {
@@ -31,15 +36,15 @@ function formatTimeLeft(leftUs: number | null): string {
 }
 
 /** Returns the step actions that the user can apply to a pending event, each with its label. */
-function choicesOf(due: Due): readonly (readonly [name: string, step: Step])[] {
+function choicesOf(due: PendingEvent): readonly (readonly [name: string, step: Step])[] {
   if (due.kind === "timer") {
     return [["now", { what: "fire-timer", nodeId: due.node.nodeId }]];
   }
-  return stepsFor(due.flight).map((step) => [step.what, step]);
+  return messageActionsFor(due.flight).map((step) => [step.what, step]);
 }
 
 interface RowProps {
-  readonly due: Due;
+  readonly due: PendingEvent;
   readonly isNext: boolean;
   readonly isOpen: boolean;
   readonly onOpen: (key: string) => void;
@@ -74,7 +79,7 @@ function Row({ due, isNext, isOpen, onOpen, onStep }: RowProps) {
   );
 }
 
-function keyOf(due: Due): string {
+function keyOf(due: PendingEvent): string {
   return due.kind === "timer" ? `timer ${due.node.nodeId}` : due.flight.key;
 }
 
@@ -82,7 +87,7 @@ export default function PendingEvents() {
   const commands = useCommands();
   const view = useTimeline((state) => state.view);
   const { run, runUntil } = useRunUntil();
-  const due = dueOf(view);
+  const due = pendingEventsOf(view);
   // The selected event's row is expanded while that event is pending. Otherwise the first row is
   // expanded.
   const [chosen, setChosen] = useState("");
@@ -144,15 +149,15 @@ export default function PendingEvents() {
 /** Runs a frozen cluster until a condition holds, one such run at a time. */
 function useRunUntil() {
   const commands = useCommands();
-  const { run } = useStore(stepping);
-  useEffect(() => () => stepping.get().run?.abort(), []);
+  const { run } = useStore(runUntilStore);
+  useEffect(() => () => runUntilStore.get().run?.abort(), []);
   const runUntil = (condition: RunCondition) => {
-    if (stepping.get().run !== null) return;
+    if (runUntilStore.get().run !== null) return;
     const stop = new AbortController();
-    stepping.change({ run: stop });
+    runUntilStore.change({ run: stop });
     const result = commands.runUntil(condition, stop.signal);
     reportResult(result);
-    void result.finally(() => stepping.change({ run: null }));
+    void result.finally(() => runUntilStore.change({ run: null }));
   };
   return { run, runUntil };
 }

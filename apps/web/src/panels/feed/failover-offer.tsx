@@ -1,5 +1,5 @@
 /** Offers to replay the latest failover in slow motion. */
-import type { Band } from "@raftarium/observer";
+import type { LeaderBand } from "@raftarium/observer";
 import { useServices, useTimeline } from "../../state/hooks.ts";
 import { viewAt } from "../../state/seek.ts";
 import { Button } from "../../ui/button.tsx";
@@ -17,7 +17,7 @@ export default function FailoverOffer() {
   const previous = firstOfTerm && bands[bands.indexOf(firstOfTerm) - 1];
   if (firstOfTerm === undefined || previous === undefined) return null;
 
-  const replay = async (won: Band): Promise<void> => {
+  const replay = async (won: LeaderBand): Promise<void> => {
     const { fromUs, pace } = failoverPace(await viewAt(timeline, won.fromUs), previous, won);
     timeline.seek(fromUs);
     timeline.play(pace);

@@ -1,6 +1,6 @@
 /** Chooses the part of a recording that shows a failover, and how slowly to replay it. */
-import type { Band, ClusterView } from "@raftarium/observer";
-import type { Pace } from "../../state/player.ts";
+import type { LeaderBand, ClusterView } from "@raftarium/observer";
+import type { PlaybackTimeMapping } from "../../state/player.ts";
 
 /** The wall-clock durations of the replay's two parts. */
 const WAIT_SHOWN_US = 3_000_000;
@@ -13,7 +13,7 @@ const LEAD_IN_US = 60_000;
 const DEFAULT_LATENCY_US = 15_000;
 
 /** Returns how long the winning election took, from its PreVote requests to the victory. */
-function electionUs({ messages, speed }: ClusterView, { leaderId, fromUs }: Band): number {
+function electionUs({ messages, speed }: ClusterView, { leaderId, fromUs }: LeaderBand): number {
   const requests = [...messages.values()].filter(
     ({ source, message }) => source === leaderId && !message.reply,
   );
@@ -33,9 +33,9 @@ function electionUs({ messages, speed }: ClusterView, { leaderId, fromUs }: Band
  */
 export function failoverPace(
   view: ClusterView,
-  previous: Band,
-  winner: Band,
-): { readonly fromUs: number; readonly pace: Pace } {
+  previous: LeaderBand,
+  winner: LeaderBand,
+): { readonly fromUs: number; readonly pace: PlaybackTimeMapping } {
   const tookUs = Math.max(1000, electionUs(view, winner));
   const slowFromUs = winner.fromUs - 1.1 * tookUs;
   // The same time again covers the round trip that commits the new leader's first entry.
@@ -45,7 +45,7 @@ export function failoverPace(
   const fromUs = Math.min(slowFromUs, Math.max(earliestUs, lostUs - LEAD_IN_US / view.speed));
   const waitShownUs = Math.max(WAIT_SHOWN_US, slowFromUs - fromUs);
   const electionShownUs = Math.max(ELECTION_SHOWN_US, 2 * (untilUs - slowFromUs));
-  const pace: Pace = (elapsedUs) => {
+  const pace: PlaybackTimeMapping = (elapsedUs) => {
     if (elapsedUs < waitShownUs) return fromUs + (slowFromUs - fromUs) * (elapsedUs / waitShownUs);
     const share = (elapsedUs - waitShownUs) / electionShownUs;
     return share > 1 ? null : slowFromUs + (untilUs - slowFromUs) * share;

@@ -1,5 +1,5 @@
 /** Formats what the nodes know about a client, for the inspector. */
-import { bytesOfName, nameOf, prefixEnd, textOf } from "@raftarium/bytes";
+import { fromBinaryString, nameOf, prefixEnd, textOf } from "@raftarium/bytes";
 import {
   formatList,
   leaseLeftMs,
@@ -13,11 +13,11 @@ import { FAULT_LABELS } from "@raftarium/scene/clients";
 import { formatDuration } from "../../ui/format.ts";
 
 function formatRange({ key, rangeEnd }: KeySpan): string {
-  const from = textOf(bytesOfName(key));
+  const from = textOf(fromBinaryString(key));
   if (rangeEnd === "") return from;
   if (rangeEnd === "\0") return key === "\0" || key === "" ? "all keys" : `${from} and after`;
-  const isPrefix = rangeEnd === nameOf(prefixEnd(bytesOfName(key)));
-  return isPrefix ? `${from}*` : `${from} to ${textOf(bytesOfName(rangeEnd))}`;
+  const isPrefix = rangeEnd === nameOf(prefixEnd(fromBinaryString(key)));
+  return isPrefix ? `${from}*` : `${from} to ${textOf(fromBinaryString(rangeEnd))}`;
 }
 
 export function formatEndpoints(view: ClusterView, { connections }: ClientState): string[] {

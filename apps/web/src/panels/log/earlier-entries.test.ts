@@ -2,7 +2,7 @@
 import { ENTRIES_IN_VIEW_MAX, createFold, type ClusterView } from "@raftarium/observer";
 import { appended, committed, entry, nodeView } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
-import { fillArchive, withEarlierEntries, type Archive } from "./earlier-entries.ts";
+import { fillArchive, withEarlierEntries, type EntryArchive } from "./earlier-entries.ts";
 import { logTableOf } from "./log-model.ts";
 
 const COUNT = 5 * ENTRIES_IN_VIEW_MAX;
@@ -39,7 +39,7 @@ test.each([1, 195, 500, COUNT - ENTRIES_IN_VIEW_MAX - 5])(
   "the entries from index %i on are found, and are not shown in a log that conflicts",
   async (from) => {
     const range = { from, to: from + 15 };
-    const archive: Archive = new Map();
+    const archive: EntryArchive = new Map();
     await fillArchive(archive, history, range);
     const [first, second] = withEarlierEntries(present, archive, range).nodes;
     const expected = Array.from({ length: 16 }, (_, at) => entry(from + at, 2));

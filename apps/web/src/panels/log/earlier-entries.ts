@@ -13,7 +13,7 @@ import {
 import type { VisibleRange } from "./log-row.tsx";
 
 /** Committed entries by index. */
-export type Archive = Map<number, EntryView>;
+export type EntryArchive = Map<number, EntryView>;
 
 /** The recorded views in which entries are searched. */
 export interface History {
@@ -27,14 +27,14 @@ const ARCHIVE_ENTRIES_MAX = 20_000;
 /** The search ends at this precision, because nodes report less often. */
 const SEARCH_US_MIN = 1000;
 
-function collect(archive: Archive, view: ClusterView): void {
+function collect(archive: EntryArchive, view: ClusterView): void {
   for (const { entries, commitIndex } of view.nodes) {
     for (const entry of entries) if (entry.index <= commitIndex) archive.set(entry.index, entry);
   }
 }
 
 /** Bisects the history for a view that shows the entry at `index`. Returns true if it was found. */
-async function search(archive: Archive, history: History, index: number): Promise<boolean> {
+async function search(archive: EntryArchive, history: History, index: number): Promise<boolean> {
   let { fromUs, toUs } = history;
   while (!archive.has(index) && toUs - fromUs > SEARCH_US_MIN) {
     const middleUs = Math.floor((fromUs + toUs) / 2);
@@ -52,7 +52,7 @@ async function search(archive: Archive, history: History, index: number): Promis
 
 /** Adds the committed entries in `range` to the archive, as far as they were recorded. */
 export async function fillArchive(
-  archive: Archive,
+  archive: EntryArchive,
   history: History,
   { from, to }: VisibleRange,
 ): Promise<void> {
@@ -75,7 +75,7 @@ function committedThrough(view: ClusterView, { entries: [first], commitIndex }: 
 /** Returns the view with each node's entries moved back to `range`, if the archive has them. */
 export function withEarlierEntries(
   view: ClusterView,
-  archive: Archive,
+  archive: EntryArchive,
   { from, to }: VisibleRange,
 ): ClusterView {
   const nodes = view.nodes.map((node) => {

@@ -18,8 +18,8 @@ import { Tooltip } from "../../ui/tooltip.tsx";
 import { ui, type EntryRef } from "../../state/ui.ts";
 import { useThrottledView, useMedia, useSelector } from "../../state/hooks.ts";
 import { describeEntry, logTableOf, SNAPSHOT_COLUMNS, type LogTable } from "./log-model.ts";
-import { ACTIVE_ID, Head, Row, TIP_ID, type VisibleRange } from "./log-row.tsx";
-import { cellWidthFor, hasLegend, sizesFor, type LogSizes } from "./log-sizes.ts";
+import { ACTIVE_ID, HeaderRow, Row, TIP_ID, type VisibleRange } from "./log-row.tsx";
+import { cellWidthFor, hasLegend, logSizesFor, type LogSizes } from "./log-sizes.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
 import { useEarlierEntries } from "./use-earlier-entries.ts";
 import { NAME_WIDTH, scrollByWheel, useLogScrolling } from "./use-log-scrolling.ts";
@@ -225,7 +225,7 @@ export function LogGrid() {
   const rowCount = table.rows.length;
   const isSheet = useIsSheet();
   const availableHeight = isSheet || printing ? null : height;
-  const sizes = sizesFor(rowCount, availableHeight);
+  const sizes = logSizesFor(rowCount, availableHeight);
   if (view.nodes.length === 0) return <NoClusterData />;
   if (table.lastIndex === 0) {
     return (
@@ -261,7 +261,7 @@ export function LogGrid() {
             width: nameWidth + columns * cellWidth,
           }}
         >
-          <Head
+          <HeaderRow
             left={left}
             visibleRange={visibleRange}
             commitIndex={table.commitIndex ?? 0}

@@ -5,16 +5,16 @@ import { useServices } from "../../state/hooks.ts";
 import type { UiRecording } from "../../state/recording.ts";
 import { viewAt } from "../../state/seek.ts";
 import { showError } from "../../state/ui.ts";
-import type { Archive, withEarlierEntries } from "./earlier-entries.ts";
+import type { EntryArchive, withEarlierEntries } from "./earlier-entries.ts";
 import type { VisibleRange } from "./log-row.tsx";
 
 /** A search waits this long, so that none starts for the ranges that the user scrolls past. */
 const SETTLE_MS = 40;
 
 /** Each branch of a simulation has its own recording, and its own entries. */
-const archives = new WeakMap<UiRecording, Archive>();
+const archives = new WeakMap<UiRecording, EntryArchive>();
 
-function archiveOf(recording: UiRecording): Archive {
+function archiveOf(recording: UiRecording): EntryArchive {
   if (!archives.has(recording)) archives.set(recording, new Map());
   return archives.get(recording)!;
 }

@@ -1,5 +1,10 @@
 /** Tests for action recording, replay and the autopilot. */
-import { REQUEST_DEFAULTS, DONE, recordedCommands, type Commands } from "../../commands/types.ts";
+import {
+  REQUEST_DEFAULTS,
+  COMMAND_SUCCEEDED,
+  recordedCommands,
+  type Commands,
+} from "../../commands/types.ts";
 import type { ClusterAction } from "@raftarium/faults";
 import { expect, test } from "vitest";
 import { clusterOf, killed } from "@raftarium/observer/testing";
@@ -14,7 +19,7 @@ const step: ClusterAction = { kind: "step", step: { what: "next" } };
 function fakeCommands(done: string[], rejectedKind: ClusterAction["kind"] | null = null): Commands {
   const note = (name: string) => {
     done.push(name);
-    return Promise.resolve(DONE);
+    return Promise.resolve(COMMAND_SUCCEEDED);
   };
   return {
     ...recordedCommands,

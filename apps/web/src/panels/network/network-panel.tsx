@@ -12,7 +12,13 @@ import { AutomationGroup } from "./automation.tsx";
 import { DemoClients } from "./demo-clients.tsx";
 import { Group, useActions } from "./fields.tsx";
 import { timingOf } from "../../commands/reset-faults.ts";
-import { SHAPES, uniformSetting, partitionInto, setOnAllLinks, type Shape } from "./shapes.ts";
+import {
+  PARTITION_SHAPES,
+  uniformSetting,
+  partitionInto,
+  setOnAllLinks,
+  type PartitionShape,
+} from "./shapes.ts";
 import { maxLatencyMs, describeStability } from "./stability.ts";
 
 const DELAYS_MS = [0, 5, 20, 50, 100, 200, 500];
@@ -25,7 +31,7 @@ const LINK_SETTINGS = [
   ["duplicateRate", "Duplicates", RATES, formatRate],
 ] as const;
 
-const SHAPE_LABELS: Record<Shape, readonly [string, string]> = {
+const SHAPE_LABELS: Record<PartitionShape, readonly [string, string]> = {
   halves: ["halves", "Two groups that don't hear each other"],
   ring: ["ring", "Each node hears only its two neighbors"],
   bridge: ["bridge", "Two groups, and one node that hears both"],
@@ -56,7 +62,7 @@ function Network() {
       </div>
       <p className="control-line">
         Split into{" "}
-        {SHAPES.map((shape) => (
+        {PARTITION_SHAPES.map((shape) => (
           <TextButton
             key={shape}
             title={SHAPE_LABELS[shape][1]}

@@ -10,8 +10,8 @@ import { leaderOf, linkKey, type ClusterView } from "@raftarium/observer";
 
 export type LinkSetting = "delayMs" | "jitterMs" | "dropRate" | "duplicateRate";
 
-export const SHAPES = ["halves", "ring", "bridge", "one-way"] as const;
-export type Shape = (typeof SHAPES)[number];
+export const PARTITION_SHAPES = ["halves", "ring", "bridge", "one-way"] as const;
+export type PartitionShape = (typeof PARTITION_SHAPES)[number];
 
 /** Returns the directed links between all pairs of nodes. */
 function linksOf(view: ClusterView): readonly LinkView[] {
@@ -46,7 +46,13 @@ export function setOnAllLinks(
  * Returns true if the partition shape lets messages pass between two nodes, which are given by
  * their positions in the node list.
  */
-function passes(shape: Shape, count: number, leaderAt: number, from: number, to: number): boolean {
+function passes(
+  shape: PartitionShape,
+  count: number,
+  leaderAt: number,
+  from: number,
+  to: number,
+): boolean {
   const half = Math.floor(count / 2);
   const isFirst = (at: number) => at < half;
   switch (shape) {
@@ -63,7 +69,7 @@ function passes(shape: Shape, count: number, leaderAt: number, from: number, to:
 }
 
 /** Returns the action that cuts and reconnects links to form exactly the given partition shape. */
-export function partitionInto(shape: Shape, view: ClusterView): ClusterAction {
+export function partitionInto(shape: PartitionShape, view: ClusterView): ClusterAction {
   const nodeIds = view.nodes.map(({ nodeId }) => nodeId);
   const leaderAt = Math.max(0, nodeIds.indexOf(leaderOf(view)?.nodeId ?? 0));
   const links = linksOf(view).flatMap((link): readonly LinkView[] => {

@@ -2,7 +2,7 @@
  * Draws the timeline bar as SVG. Colored bands show terms, gaps show periods without a leader, tick
  * marks show writes, crosses show killed nodes, and bars show the selected client's outages.
  */
-import type { Band, ClientOutage, Kill, TapeModel } from "@raftarium/observer";
+import type { LeaderBand, ClientOutage, CrashMarker, TapeModel } from "@raftarium/observer";
 import type { ScaleLinear } from "d3";
 import { hueOf } from "../../ui/rich-text.tsx";
 
@@ -42,7 +42,7 @@ function ticksPath({ x, fromUs }: TapeScale, writes: readonly number[]): string 
   return shown.map((us) => `M${Math.round(x(us)) + 0.5} 23v5`).join("");
 }
 
-function BandMark({ band, scale }: { readonly band: Band; readonly scale: TapeScale }) {
+function BandMark({ band, scale }: { readonly band: LeaderBand; readonly scale: TapeScale }) {
   const from = scale.x(band.fromUs);
   const width = Math.max(1, scale.x(band.toUs ?? scale.nowUs) - from);
   return (
@@ -68,7 +68,7 @@ interface TapePaintingProps {
 
 export function TapePainting({ model, scale, cursor, outages }: TapePaintingProps) {
   const { fromUs, x, width } = scale;
-  const lengthOf = ({ fromUs: begunUs, toUs }: Band) => x(toUs ?? scale.nowUs) - x(begunUs);
+  const lengthOf = ({ fromUs: begunUs, toUs }: LeaderBand) => x(toUs ?? scale.nowUs) - x(begunUs);
   const shownOutages = outages.filter(({ toUs }) => toUs === null || toUs > fromUs);
   const inTime = model.bands.filter(({ toUs }) => toUs === null || toUs > fromUs);
   const brief = new Set(
@@ -81,7 +81,7 @@ export function TapePainting({ model, scale, cursor, outages }: TapePaintingProp
   const kills = dropOverlapping(
     model.kills.filter(({ atUs }) => atUs >= fromUs),
     2,
-    (kill: Kill) => x(kill.atUs),
+    (kill: CrashMarker) => x(kill.atUs),
   );
   return (
     <svg className="tape-paint" width={width} height={34} aria-hidden="true">

@@ -1,5 +1,5 @@
 /** The time diagram's controls: message filters, search, zoom and lane labels. */
-import { FAMILIES, type Family } from "@raftarium/scene/time";
+import { MESSAGE_FAMILIES, type MessageFamily } from "@raftarium/scene/time";
 import type { RefObject } from "react";
 import { TextButton } from "../../ui/button.tsx";
 import type { TimeView } from "./time-view.ts";
@@ -8,7 +8,7 @@ import { nodeName } from "../../state/node-names.ts";
 import { useTimeline } from "../../state/hooks.ts";
 
 export interface Filter {
-  readonly families: ReadonlySet<Family>;
+  readonly families: ReadonlySet<MessageFamily>;
   readonly nodeId: number | null;
   /** The text in the search field. */
   readonly query: string;
@@ -28,7 +28,10 @@ interface ControlsProps {
 
 const ZOOM = 2;
 
-function toggled(families: ReadonlySet<Family>, family: Family): ReadonlySet<Family> {
+function toggled(
+  families: ReadonlySet<MessageFamily>,
+  family: MessageFamily,
+): ReadonlySet<MessageFamily> {
   const next = new Set(families);
   if (!next.delete(family)) next.add(family);
   return next;
@@ -39,7 +42,7 @@ export function Controls(props: ControlsProps) {
   return (
     <div className="time-controls">
       <div role="group" aria-label="Messages drawn as arrows">
-        {FAMILIES.map((family) => (
+        {MESSAGE_FAMILIES.map((family) => (
           <TextButton
             key={family}
             aria-pressed={filter.families.has(family)}

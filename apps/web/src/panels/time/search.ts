@@ -4,7 +4,7 @@
  */
 import type { MessageFlight } from "@raftarium/observer";
 import { createOpener, type StoredChunk } from "@raftarium/recording";
-import { FAMILIES, createSegment } from "@raftarium/scene/time";
+import { MESSAGE_FAMILIES, createSegment } from "@raftarium/scene/time";
 import type { UiRecording } from "../../state/recording.ts";
 import type { Timeline } from "../../state/timeline.ts";
 
@@ -76,7 +76,7 @@ export function* searchFor(
       segment.take(observation);
     }
     const inFlight = [...segment.inFlight().messages.values()].filter(({ end }) => end === null);
-    const ended = FAMILIES.flatMap((family) => segment.flown[family].flights);
+    const ended = MESSAGE_FAMILIES.flatMap((family) => segment.flown[family].flights);
     // Include in-flight messages only for the last chunk of the recording. Those of earlier chunks
     // are found in the chunk where they end.
     const all = stored === chunks.at(-1) ? [...ended, ...inFlight] : ended;

@@ -2,7 +2,7 @@
  * The time diagram, a sequence diagram with a lane per node and an arrow per message. It loads
  * lazily.
  */
-import type { Family } from "@raftarium/scene/time";
+import type { MessageFamily } from "@raftarium/scene/time";
 import { useEffect, useMemo, useRef, useState, type RefObject } from "react";
 import { Tooltip } from "../../ui/tooltip.tsx";
 import { usePalette } from "../../stage/scene-mark.tsx";
@@ -16,7 +16,7 @@ import { entryQuery, createMatcher, describeFlight } from "./message-search.ts";
 import { useMessageSelection, type HoveredMessage } from "./use-message-selection.ts";
 import "./time.css";
 
-const DEFAULT_FAMILIES: ReadonlySet<Family> = new Set(["votes", "entries"]);
+const DEFAULT_FAMILIES: ReadonlySet<MessageFamily> = new Set(["votes", "entries"]);
 
 /** Returns the initial filter, which searches for the entry selected in the log table, if any. */
 function initialFilter(): Filter {

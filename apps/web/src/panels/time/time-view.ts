@@ -7,14 +7,14 @@ import {
   diagramOf,
   drawHighlightedArrow,
   drawDiagram,
-  drawLettered,
-  xOf,
+  drawLetteredArrow,
+  timeToX,
   type Diagram,
-  type Family,
+  type MessageFamily,
   type TimeWindow,
 } from "@raftarium/scene/time";
 import { contextOf, createCanvasPen } from "../../stage/canvas-pen.ts";
-import { scaleOf } from "../../stage/measure.ts";
+import { renderedScaleOf } from "../../stage/measure.ts";
 import type { Frame, Timeline } from "../../state/timeline.ts";
 import { positionByTime, writeAxis } from "./axis.ts";
 import { createDiagramCache, type VisibleData } from "./diagram-cache.ts";
@@ -24,7 +24,7 @@ import { createViewport, type Viewport } from "./viewport.ts";
 
 /** The user's filter and highlight settings for the time diagram. */
 export interface DiagramOptions {
-  readonly families: ReadonlySet<Family>;
+  readonly families: ReadonlySet<MessageFamily>;
   /** The node whose messages are shown, or null for all nodes. */
   readonly nodeId: number | null;
   readonly isFound: MessageMatcher | null;
@@ -67,7 +67,7 @@ function createFollower(timeline: Timeline, viewport: Viewport) {
     if (!live && !playing && isMoved) viewport.reveal(shownUs);
     [wasLive, lastShownUs] = [live, shownUs];
     const window = viewport.window(shownUs, live, nowUs);
-    if (!playing || xOf(window, width, shownUs) <= width * FOLLOW_EDGE) return window;
+    if (!playing || timeToX(window, width, shownUs) <= width * FOLLOW_EDGE) return window;
     viewport.follow();
     return viewport.window(shownUs, live, nowUs);
   };
@@ -112,7 +112,7 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
 
   function fit(): void {
     size = { width: canvas.clientWidth, height: canvas.clientHeight };
-    const pixelRatio = devicePixelRatio * scaleOf(canvas);
+    const pixelRatio = devicePixelRatio * renderedScaleOf(canvas);
     canvas.width = Math.round(size.width * pixelRatio);
     canvas.height = Math.round(size.height * pixelRatio);
     pen.fit(pixelRatio, 0);
@@ -134,7 +134,7 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
     if (chosen !== undefined) drawHighlightedArrow(pen, chosen, palette);
     for (const arrow of options.annotations?.letters.size ? diagram.arrows : []) {
       const letter = options.annotations?.letters.get(arrow.flight.key);
-      if (letter !== undefined) drawLettered(pen, arrow, letter, palette);
+      if (letter !== undefined) drawLetteredArrow(pen, arrow, letter, palette);
     }
   }
 
@@ -162,7 +162,7 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
       const visible = cache.between(recording, fromUs, toUs);
       if (visible.isLoading !== isLoading) field.ariaBusy = String(visible.isLoading);
       ({ isLoading } = visible);
-      const xAt = (us: number): number => xOf(window, size.width, us);
+      const xAt = (us: number): number => timeToX(window, size.width, us);
       positionByTime(chapters, xAt);
       playhead.style.transform = `translateX(${xAt(frame.timeUs)}px)`;
       // Clamp the time to the end of the viewport, so that the diagram is not redrawn as time

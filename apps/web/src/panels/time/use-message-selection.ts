@@ -3,7 +3,7 @@ import type { MessageFlight } from "@raftarium/observer";
 import { spansToText } from "@raftarium/narration";
 import { arrowAt, type ArrowMark } from "@raftarium/scene/time";
 import { useEffect, useState, type KeyboardEvent, type MouseEvent, type RefObject } from "react";
-import { pointIn } from "../../stage/measure.ts";
+import { pointerPositionIn } from "../../stage/measure.ts";
 import { seekTo } from "../../state/seek.ts";
 import { showNotice, ui } from "../../state/ui.ts";
 import { useServices } from "../../state/hooks.ts";
@@ -35,7 +35,7 @@ export function useMessageSelection(view: RefObject<TimeView | null>, query: str
   const arrowUnder = (event: MouseEvent): ArrowMark | null => {
     const diagram = view.current?.diagram() ?? null;
     if (view.current === null || diagram === null) return null;
-    return arrowAt(diagram, pointIn(view.current.canvas, event.nativeEvent));
+    return arrowAt(diagram, pointerPositionIn(view.current.canvas, event.nativeEvent));
   };
   const point = (event: MouseEvent) => {
     const flight = event.buttons === 0 ? arrowUnder(event)?.flight : undefined;
@@ -45,7 +45,10 @@ export function useMessageSelection(view: RefObject<TimeView | null>, query: str
   const press = (event: MouseEvent) => {
     if (view.current === null) return;
     ui.change({ selectedEntry: lastCarriedEntry(arrowUnder(event)?.flight ?? null) });
-    seekTo(timeline, view.current.momentAt(pointIn(view.current.canvas, event.nativeEvent).x));
+    seekTo(
+      timeline,
+      view.current.momentAt(pointerPositionIn(view.current.canvas, event.nativeEvent).x),
+    );
   };
   const onKeyDown = (event: KeyboardEvent<HTMLDivElement>) => {
     if (view.current === null || event.target !== event.currentTarget) return;

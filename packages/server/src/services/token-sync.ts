@@ -11,7 +11,7 @@ import type { ServiceHandlers } from "@raftarium/grpc";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { TokenService } from "@raftarium/protocol/machine";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
-import type { Tokens } from "./tokens.ts";
+import type { Tokens } from "../auth/tokens.ts";
 
 const POLL_INTERVAL_MS = 10_000;
 /**
