@@ -292,9 +292,9 @@ export const BLIND_MUTANTS: readonly Mutant[] = [
     packageName: "node",
     patches: [
       {
-        file: "requests/retries.ts",
-        from: 'this.isDoubtful ||= outcome === "unknown";',
-        to: 'this.isDoubtful = outcome === "unknown";',
+        file: "client/call-state.ts",
+        from: 'if (outcome === "unknown" && this.kind !== "read") this.outcome = "unknown";',
+        to: 'if (this.kind !== "read") this.outcome = outcome;',
       },
     ],
   },

@@ -165,6 +165,7 @@ function selectComponents({ packageName }: Mutant, loaded: PatchedExports): Sabo
         withSessions: required(loaded.withSessions),
         Attempts: required(loaded.RequestDispatcher),
         Retries: required(loaded.Retries),
+        SessionPool: required(loaded.SessionPool),
         Turns: required(loaded.CooperativeScheduler),
         BoundedStream: required(loaded.BoundedStream),
       };
@@ -175,6 +176,7 @@ function selectComponents({ packageName }: Mutant, loaded: PatchedExports): Sabo
         createKv: required(loaded.createKv),
         Lessor: required(loaded.Lessor),
         WatchStream: required(loaded.WatchStream),
+        abandonEntry: required(loaded.abandonEntry),
         waitForTurn: required(loaded.waitUntilFirst),
       };
   }

@@ -42,9 +42,9 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     packageName: "node",
     patches: [
       {
-        file: "requests/retries.ts",
-        from: 'this.isDoubtful ||= outcome === "unknown";',
-        to: 'this.isDoubtful = outcome === "unknown";',
+        file: "client/call-state.ts",
+        from: 'if (outcome === "unknown" && this.kind !== "read") this.outcome = "unknown";',
+        to: 'if (this.kind !== "read") this.outcome = outcome;',
       },
     ],
   },
@@ -53,9 +53,33 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     packageName: "node",
     patches: [
       {
-        file: "requests/retries.ts",
-        from: 'if (isExhausted || (this.isDoubtful && kind !== "repeatable")) return null;',
-        to: "if (isExhausted || kind === null) return null;",
+        file: "client/call-state.ts",
+        from: 'cause === "temporary" && isSafe ?',
+        to: 'cause === "temporary" ?',
+      },
+    ],
+  },
+  {
+    bug: "a write whose session was evicted is reported as failed after an unknown outcome",
+    packageName: "node",
+    patches: [
+      {
+        file: "client/call-state.ts",
+        from: '      return this.outcome === "failed" ? "new-session" : "give-up";',
+        to: '      this.outcome = "failed";\n      return "new-session";',
+      },
+    ],
+  },
+  {
+    bug: "a session reuses a sequence number when its writes end out of order",
+    packageName: "node",
+    patches: [
+      {
+        file: "client/session-pool.ts",
+        from: "    this.#ended[sequence - this.answeredThrough - 1] = true;",
+        to:
+          "    if (sequence === this.answeredThrough + 1) this.#ended[0] = true;\n" +
+          "    else this.#ended.pop();",
       },
     ],
   },

@@ -9,7 +9,16 @@ import { withoutTimeout, useSteppingClock } from "./testing/time.ts";
 
 const KEY = new Uint8Array([1]);
 
-type ScriptedResponse = "ok" | "no leader" | "lost" | "expired" | Promise<"ok">;
+type ScriptedResponse = "ok" | "no leader" | "lost" | keyof typeof REJECTIONS | Promise<"ok">;
+
+const REJECTIONS = {
+  expired: [
+    Code.FailedPrecondition,
+    { "raftarium-outcome": "unknown", "raftarium-reason": "session-not-open" },
+  ],
+  "permission denied": [Code.PermissionDenied, { "raftarium-outcome": "failed" }],
+  "lease not found": [Code.NotFound, { "raftarium-outcome": "failed" }],
+} as const;
 
 /**
  * Creates a fake node with scripted responses to puts, which records the session headers of each.
@@ -24,9 +33,12 @@ function node(responses: ScriptedResponse[]) {
         headers.push(`${of("session")}:${of("sequence")}/${of("answered")}`);
         const response = await (responses.shift() ?? "ok");
         if (response === "ok") return {};
-        const outcome = response === "no leader" ? "failed" : "unknown";
-        const code = response === "expired" ? Code.FailedPrecondition : Code.Unavailable;
-        throw new ConnectError(response, code, { "raftarium-outcome": outcome });
+        if (response === "no leader" || response === "lost") {
+          const outcome = response === "lost" ? "unknown" : "failed";
+          throw new ConnectError(response, Code.Unavailable, { "raftarium-outcome": outcome });
+        }
+        const [code, trailers] = REJECTIONS[response];
+        throw new ConnectError(response, code, trailers);
       },
     });
     service(SessionService, {
@@ -98,6 +110,18 @@ describe("writes of a session", () => {
       attempts: 2,
     });
   });
+
+  test.each<[ScriptedResponse[], string]>([
+    [["no leader", "expired"], "failed"],
+    [["lost", "permission denied"], "unknown"],
+    [["lost", "lease not found"], "failed"],
+  ])(
+    "a session write that gets the responses %j has the outcome %s",
+    async (responses, outcome) => {
+      const session = await sessionOn(node([...responses]));
+      expect(await session.put({ key: KEY })).toMatchObject({ outcome, attempts: 2 });
+    },
+  );
 
   test("closing a session sends its id to the node", async () => {
     const server = node([]);

@@ -1,6 +1,7 @@
 /**
  * Runs a host program's requests through the handlers that serve remote clients, without a socket.
- * It adds what a client library would: waiting for a leader, retries, sessions, timeouts and signals.
+ * It queues requests until there is a leader, and adds timeouts and signals. `CallState` decides on
+ * retries and outcomes, as it does for a remote client.
  */
 import { create, fromBinary } from "@bufbuild/protobuf";
 import type {
@@ -11,7 +12,8 @@ import type {
 } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { encodeResponse, type StatusError } from "@raftarium/grpc";
-import { RETRY_MS, loggedCommand, type NodeApi, type ProposalOutcome } from "@raftarium/node";
+import { CallState, RETRY_MS, SESSION_LIMITS, SessionPool, loggedCommand } from "@raftarium/node";
+import type { FailureCause, NodeApi, ProposalOutcome, SessionSlot } from "@raftarium/node";
 import { formatValue } from "@raftarium/node/machine";
 import { ANSWERED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
 import { SessionService, StateMachineService } from "@raftarium/protocol/machine";
@@ -30,7 +32,6 @@ import type { RunningServer } from "../start.ts";
 import type { RequestOptions } from "./api.ts";
 import { RaftError, withoutEtcdPrefix, type RaftErrorCode } from "./errors.ts";
 import { LocalCall, type Attempt, type Headers } from "./local-call.ts";
-import { SessionPool, type Slot } from "./session-pool.ts";
 
 /**
  * - `proposal`: a command, which a session makes safe to repeat if it is forwarded
@@ -60,13 +61,14 @@ interface Operation {
   call: Attempt | null;
   /** The term in which the current attempt began. */
   term: number;
-  slot: Slot | null;
+  slot: SessionSlot | null;
   isAdmitted: boolean;
-  /** True if an earlier attempt may have taken effect. */
-  isDoubtful: boolean;
+  readonly state: CallState;
   lastError: StatusError | null;
 }
 
+/** A proposal becomes a `session` call while it has a slot. */
+const CALL_KINDS = { proposal: "write", write: "write", read: "read", local: "read" } as const;
 const NO_HEADERS: Headers = {};
 /** Further proposals wait in the node, so that a burst does not delay heartbeats. */
 const PROPOSALS_IN_FLIGHT_MAX = 4096;
@@ -84,7 +86,7 @@ export class LocalClient {
   readonly #pausing = new Set<Operation>();
   /** One listener for each signal, because Node.js warns about more than ten. */
   readonly #signals = new Map<AbortSignal, { operations: Set<Operation>; onAbort: () => void }>();
-  readonly #sessions = new SessionPool();
+  readonly #sessions = new SessionPool(SESSION_LIMITS.answersPerSessionMax);
   #isOpeningSession = false;
   #isStarting = false;
   /** The number and the total size of the proposals that were admitted and have not ended. */
@@ -131,7 +133,7 @@ export class LocalClient {
     if (leaderId === null) return;
     for (const operation of this.#operations) {
       if (operation.call === null || operation.term === term) continue;
-      if (!isRepeatable(operation)) continue;
+      if (!operation.state.isRepeatable) continue;
       this.#withdraw(operation);
       this.#attempt(operation);
     }
@@ -169,7 +171,7 @@ export class LocalClient {
       term: 0,
       slot: null,
       isAdmitted: false,
-      isDoubtful: false,
+      state: new CallState(CALL_KINDS[request.kind]),
       lastError: null,
     };
     if (signal !== undefined) this.#listen(signal, operation);
@@ -236,6 +238,7 @@ export class LocalClient {
         this.#openSession();
         return false;
       }
+      operation.state.kind = "session";
     }
     this.#attempt(operation);
     return true;
@@ -325,36 +328,31 @@ export class LocalClient {
   }
 
   #onError(operation: Operation, error: StatusError): void {
-    const { request, slot } = operation;
-    const isEvicted = reasonOf(error) === "session-not-open";
-    if (slot !== null && (isEvicted || error.details === TEXT.answerForgotten)) {
-      if (isEvicted) this.#sessions.remove(slot);
-      // This attempt was not applied, but only the lost cache could tell whether an earlier one was.
-      if (operation.isDoubtful) return this.#fail(operation, error);
-      this.#sessions.release(slot);
+    const { state, slot } = operation;
+    if (slot !== null && reasonOf(error) === "session-not-open") this.#sessions.remove(slot);
+    const next = state.record({ outcome: outcomeOf(error) ?? "failed", cause: causeOf(error) });
+    if (next === "give-up") return this.#fail(operation, error);
+    if (next === "retry") operation.lastError = error;
+    else {
+      this.#sessions.release(slot!);
       operation.slot = null;
-      return void this.#pausing.add(operation);
+      state.kind = "write";
     }
-    const isWrite = request.kind === "proposal" || request.kind === "write";
-    operation.isDoubtful ||= isWrite && outcomeOf(error) === "unknown";
-    const mayRepeat = isRepeatable(operation) || !operation.isDoubtful;
-    if (!mayRepeat || !isTemporary(error)) return this.#fail(operation, error);
-    operation.lastError = error;
     this.#pausing.add(operation);
   }
 
   /** Ends the current attempt without waiting for its response. */
   #withdraw(operation: Operation): void {
-    const { call, request } = operation;
+    const { call, state } = operation;
     operation.call = null;
-    operation.isDoubtful ||= request.kind !== "read" && call?.isInFlight === true;
+    if (call?.isInFlight === true) state.record({ outcome: "unknown", cause: "temporary" });
     call?.end();
   }
 
   #expire(operation: Operation): void {
     this.#withdraw(operation);
-    const { lastError, isDoubtful } = operation;
-    if (isDoubtful) this.#abandon(operation, "timeout");
+    const { lastError, state } = operation;
+    if (state.outcome === "unknown") this.#abandon(operation, "timeout");
     else if (lastError !== null && !isAboutLeader(lastError)) this.#fail(operation, lastError);
     else this.#abandon(operation, this.#isQueued(operation) ? "overloaded" : "no-leader");
   }
@@ -368,15 +366,16 @@ export class LocalClient {
   #abandon(operation: Operation, code: keyof typeof REASONS, options?: ErrorOptions): void {
     this.#withdraw(operation);
     this.#end(operation);
-    operation.reject(errorOf(operation.request.action, code, operation.isDoubtful, options));
+    const { request, state } = operation;
+    operation.reject(errorOf(request.action, code, state.outcome === "unknown", options));
   }
 
   #fail(operation: Operation, error: StatusError): void {
     this.#end(operation);
-    const { request, isDoubtful } = operation;
+    const { request, state } = operation;
     const message = `cannot ${request.action}: ${withoutEtcdPrefix(requestEndOf(error).detail)}`;
     const code = codeOf(error, request.method);
-    operation.reject(new RaftError(code, isDoubtful ? "unknown" : "failed", message));
+    operation.reject(new RaftError(code, state.outcome, message));
   }
 
   #end(operation: Operation): void {
@@ -396,11 +395,6 @@ export class LocalClient {
     this.#signals.delete(signal);
     signal.removeEventListener("abort", onAbort);
   }
-}
-
-/** Returns true if the operation may be repeated although an attempt may have taken effect. */
-function isRepeatable({ request, slot }: Operation): boolean {
-  return request.kind === "read" || request.kind === "local" || slot !== null;
 }
 
 function commandOf({ request }: Operation): Uint8Array {
@@ -423,7 +417,7 @@ function errorOfOutcome(outcome: ProposalOutcome<unknown>): StatusError | null {
   }
 }
 
-function headersOf({ session, sequence, answeredThrough }: Slot): Headers {
+function headersOf({ session, sequence, answeredThrough }: SessionSlot): Headers {
   return {
     [SESSION_HEADER]: String(session),
     [SEQUENCE_HEADER]: String(sequence),
@@ -431,9 +425,12 @@ function headersOf({ session, sequence, answeredThrough }: Slot): Headers {
   };
 }
 
-function isTemporary(error: StatusError): boolean {
-  if (error.code === Status.UNAVAILABLE) return reasonOf(error) !== "removed";
-  return error.details === TEXT.tooManyRequests || error.details === NOT_IN_SYNC;
+function causeOf(error: StatusError): FailureCause {
+  const { code, details } = error;
+  const reason = reasonOf(error);
+  if (reason === "session-not-open" || details === TEXT.answerForgotten) return "session-lost";
+  if (code === Status.UNAVAILABLE) return reason === "removed" ? "permanent" : "temporary";
+  return details === TEXT.tooManyRequests || details === NOT_IN_SYNC ? "temporary" : "permanent";
 }
 
 function isAboutLeader({ details }: StatusError): boolean {

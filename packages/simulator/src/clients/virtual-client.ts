@@ -1,5 +1,5 @@
 /** A simulated client that sends requests to nodes and retries with the real client's logic. */
-import type { CallKind, Retries } from "@raftarium/node";
+import type { CallKind, FailureCause, Retries } from "@raftarium/node";
 import type { Rng } from "../base/rng.ts";
 import type { Monitor } from "../causes/monitor.ts";
 import type { Fleet } from "../environment/fleet.ts";
@@ -72,37 +72,44 @@ export class VirtualClient {
       const timeoutMs = Math.min(deadlineMs - nowMs(), retries.attemptTimeoutMs);
       this.#sendAttempt(nodeId, { ...call.nodeRequest, timeoutMs }, (reply, isConnected) => {
         if (reply.outcome === "ok") return callback(reply, { nodeId, attempts });
-        // A read has no side effects, so a read without a response has simply failed.
-        const outcome = kind === "read" ? "failed" : reply.outcome;
-        if (reply.isFinal === true) return callback({ ...reply, outcome }, { nodeId, attempts });
-        const failed = { outcome, isConnected, isRemoved: reply.isRemoved === true };
-        const pauseMs = retries.next(failed, nowMs());
-        const last = { ...reply, outcome: retries.isDoubtful ? ("unknown" as const) : outcome };
-        wasUnknown ||= outcome === "unknown";
-        if (wasUnknown) this.#checkAfterUnknown(kind, outcome, pauseMs === null ? last : null);
-        if (pauseMs === null) return callback(last, { nodeId, attempts });
-        timeline.after(Math.round(pauseMs * 1000), attempt);
+        const cause = causeOf(reply);
+        const isRemoved = reply.isRemoved === true;
+        const { outcome } = reply;
+        const pauseMs = retries.next({ outcome, cause, isConnected, isRemoved }, nowMs());
+        const giveUp = (): void => {
+          // The state machine's rejection is the result of every attempt.
+          if (wasUnknown && cause !== "state-machine") this.#checkGivingUp(reply, retries.outcome);
+          callback({ ...reply, outcome: retries.outcome }, { nodeId, attempts });
+        };
+        // A node reports a lost session as unknown only because it cannot know of earlier attempts.
+        wasUnknown ||= kind !== "read" && outcome === "unknown" && cause !== "session-lost";
+        if (pauseMs === null) return giveUp();
+        if (wasUnknown) this.#checkRetry(kind);
+        timeline.after(Math.round(pauseMs * 1000), () =>
+          retries.isTooLate(pauseMs, nowMs()) ? giveUp() : attempt(),
+        );
       });
     };
     attempt();
   }
 
-  /**
-   * Checks the retry policy's decision about a call of which some attempt may have taken effect.
-   *
-   * @param last the reply that ends the call, or null if the client tries again.
-   */
-  #checkAfterUnknown(kind: CallKind, outcome: Rejection["outcome"], last: Rejection | null): void {
-    const { monitor } = this.#ports;
-    if (last === null) monitor?.probes.reach("a client retries after an unknown outcome");
-    else if (outcome === "failed") {
-      monitor?.probes.reach("a client gives up after an unknown outcome and a failure");
+  /** Checks the decision to retry a write of which some attempt may have taken effect. */
+  #checkRetry(kind: CallKind): void {
+    this.#ports.monitor?.probes.reach("a client retries after an unknown outcome");
+    if (kind === "write") this.#report("repeats a write without a session");
+  }
+
+  /** Checks the reported outcome of a write of which some attempt may have taken effect. */
+  #checkGivingUp(last: Rejection, reported: Rejection["outcome"]): void {
+    if (last.outcome === "failed") {
+      this.#ports.monitor?.probes.reach("a client gives up after an unknown outcome and a failure");
     }
-    if (last === null ? kind === "repeatable" : last.outcome === "unknown") return;
-    const decision =
-      last === null ? "repeats a write without a session" : "reports a write as failed";
+    if (reported === "failed") this.#report("reports a write as failed");
+  }
+
+  #report(decision: string): void {
     const explanation = `a client ${decision}, although an earlier attempt may have taken effect`;
-    monitor?.report({ invariant: "request outcome", explanation, nodeIds: [] });
+    this.#ports.monitor?.report({ invariant: "request outcome", explanation, nodeIds: [] });
   }
 
   /** Sends one attempt to one node. */
@@ -133,6 +140,11 @@ export class VirtualClient {
       }
     });
   }
+}
+
+function causeOf({ notice, isFinal }: Rejection): FailureCause {
+  if (notice !== undefined) return "session-lost";
+  return isFinal === true ? "state-machine" : "temporary";
 }
 
 function retryableRejection(outcome: Rejection["outcome"], message: string): Rejection {

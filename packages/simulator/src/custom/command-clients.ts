@@ -2,7 +2,13 @@
  * Runs the workload for a user's state machine. Each client proposes one generated command at a
  * time, using the real client's retry logic. `ReplicaChecker` checks the results.
  */
-import { loggedCommand, openSession, Retries } from "@raftarium/node";
+import {
+  loggedCommand,
+  openSession,
+  Retries,
+  SessionPool,
+  type SessionSlot,
+} from "@raftarium/node";
 import type { RunContext } from "../clients/run-context.ts";
 import { VirtualClient, createLinkLatency, type Call } from "../clients/virtual-client.ts";
 import type { Reply } from "../environment/requests.ts";
@@ -11,8 +17,7 @@ import type { ReplicaChecker } from "./replica-checker.ts";
 
 interface Worker {
   readonly number: number;
-  /** The client's session, or null if none is open. */
-  session: { readonly id: number; sequence: number } | null;
+  readonly sessions: SessionPool;
   operationCount: number;
 }
 
@@ -38,7 +43,7 @@ export class CommandClients {
     this.#replicas = replicas;
     this.#client = new VirtualClient({ timeline, fleet, linkUs: createLinkLatency(rng), Retries });
     for (let number = 1; number <= swarm.clientCount; number += 1) {
-      this.#scheduleNext({ number, session: null, operationCount: 0 }, 0);
+      this.#scheduleNext({ number, sessions: new SessionPool(1), operationCount: 0 }, 0);
     }
   }
 
@@ -57,10 +62,9 @@ export class CommandClients {
     const electionUs = swarm.electionTicksMax * swarm.tickUs;
     const attemptUs = Math.max(swarm.requestTimeoutUs, electionUs);
     const timeoutMs = Math.min(attemptUs, PROBE_ELECTIONS * electionUs) / 1000;
-    const worker = { number: 0, session: null, operationCount: 0 };
     const attempt = (count: number): void => {
       const nodeOf = (): number => nodeIds[count % nodeIds.length]!;
-      this.#propose(worker, { timeoutMs, nodeOf, nodeCount: 1, attemptsMax: 1 }, (reply) => {
+      this.#propose(0, null, { timeoutMs, nodeOf, nodeCount: 1, attemptsMax: 1 }, (reply) => {
         if (reply.outcome === "ok") acknowledged(reply.index);
         else timeline.after(BACK_OFF_US, () => attempt(count + 1));
       });
@@ -73,12 +77,13 @@ export class CommandClients {
     timeline.after(1 + pauseUs + rng.tail(swarm.thinkUs), () => {
       if (this.#stopped) return;
       if (this.#paused) return this.#scheduleNext(worker, BACK_OFF_US);
-      if (swarm.sessions && worker.session === null) return this.#openSession(worker);
+      const slot = worker.sessions.take();
+      if (swarm.sessions && slot === null) return this.#openSession(worker);
       // In a session, the client resends a command until it knows the outcome.
-      const kind = worker.session === null ? "write" : "repeatable";
-      this.#propose(worker, { kind }, (reply) => {
+      this.#propose(worker.number, slot, { kind: slot === null ? "write" : "session" }, (reply) => {
+        if (slot !== null) worker.sessions.release(slot);
         if (reply.outcome !== "ok") {
-          worker.session = null;
+          if (slot !== null) worker.sessions.remove(slot);
           return this.#scheduleNext(worker, BACK_OFF_US);
         }
         worker.operationCount += 1;
@@ -90,21 +95,21 @@ export class CommandClients {
 
   #openSession(worker: Worker): void {
     this.#call(openSession(), {}, (reply) => {
-      if (reply.outcome === "ok") worker.session = { id: reply.index, sequence: 0 };
+      if (reply.outcome === "ok") worker.sessions.add(reply.index);
       this.#scheduleNext(worker, reply.outcome === "ok" ? 0 : BACK_OFF_US);
     });
   }
 
-  #propose({ number, session }: Worker, call: Partial<Call>, done: (reply: Reply) => void): void {
+  #propose(
+    number: number,
+    slot: SessionSlot | null,
+    call: Partial<Call>,
+    done: (reply: Reply) => void,
+  ): void {
     const command = this.#generate();
     if (command === null) return;
     this.operationCount += 1;
-    const position = session && {
-      session: session.id,
-      answeredThrough: session.sequence,
-      sequence: (session.sequence += 1),
-    };
-    this.#call(loggedCommand(command, position), call, (reply) => {
+    this.#call(loggedCommand(command, slot), call, (reply) => {
       if (reply.outcome === "ok") this.acknowledgedCount += 1;
       this.#run.log?.(
         `client ${number} proposes ${this.#replicas.describe(command)}: ${reply.outcome}`,
@@ -137,7 +142,7 @@ export class CommandClients {
       nodeRequest: { command, range: null, serializable: false, requestId: null },
       nodeOf: (attempt) => nodeIds[attempt % nodeIds.length]!,
       nodeCount: nodeIds.length,
-      timeoutMs: attemptMs * (call.kind === "repeatable" ? nodeIds.length : 1),
+      timeoutMs: attemptMs * (call.kind === "session" ? nodeIds.length : 1),
       attemptMs,
       retryMs: RETRY_MS,
       attemptsMax: Infinity,

@@ -2,7 +2,7 @@
 import {
   encodeCommand,
   ClientStateReporter,
-  abandonEntry,
+  type abandonEntry,
   enqueue,
   type KvResponse,
   type Lessor,
@@ -63,6 +63,7 @@ export interface KvServicePorts {
   readonly Lessor: typeof Lessor;
   readonly WatchStream: typeof WatchStream;
   readonly waitForTurn: typeof waitUntilFirst;
+  readonly abandonEntry: typeof abandonEntry;
 }
 
 export type LockResult = ({ readonly outcome: "ok" } & QueueEntry) | Rejection;
@@ -226,7 +227,7 @@ export class KvServices {
   }
 
   #leaveQueue(queueEntry: WrittenQueueEntry, wasThere: boolean): void {
-    const leaving = abandonEntry(queueEntry, wasThere);
+    const leaving = this.#ports.abandonEntry(queueEntry, wasThere);
     if (leaving !== null) this.#send(leaving, undefined, IGNORE);
   }
 

@@ -61,7 +61,7 @@ type Result = KvResult | SessionNotice;
 
 export interface RequestHandlerPorts extends Pick<
   KvServicePorts,
-  "tickUs" | "ticks" | "serviceObserver" | "Lessor" | "WatchStream" | "waitForTurn"
+  "tickUs" | "ticks" | "serviceObserver" | "Lessor" | "WatchStream" | "waitForTurn" | "abandonEntry"
 > {
   readonly timeline: Timeline;
   readonly counts: FaultCounts;

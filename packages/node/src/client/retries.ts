@@ -1,10 +1,5 @@
-/**
- * The client's retry policy. A write is retried only if none of its attempts can have taken effect.
- * A read, or a write that the cluster deduplicates, is retried until its deadline.
- */
-
-/** The kind of a call. A `repeatable` call is a write that is safe to send twice. */
-export type CallKind = "read" | "write" | "repeatable";
+/** Schedules the attempts of a call over several endpoints, as far as `CallState` allows them. */
+import { CallState, type CallKind, type FailedAttempt } from "./call-state.ts";
 
 export interface RetryRules {
   readonly kind: CallKind;
@@ -24,10 +19,7 @@ export interface RetryRules {
   readonly attemptsMax: number;
 }
 
-/** An attempt that did not succeed. */
-export interface FailedAttempt {
-  /** `failed` means that the attempt has not taken effect and never will. */
-  readonly outcome: "failed" | "unknown";
+export interface FailedRemoteAttempt extends FailedAttempt {
   /** True if a connection to the node was established. */
   readonly isConnected: boolean;
   /** True if the node is no longer a member. */
@@ -36,24 +28,29 @@ export interface FailedAttempt {
 
 export class Retries {
   readonly #rules: RetryRules;
+  readonly #state: CallState;
   /** The number of attempts so far, including the current one. */
   attempts = 1;
-  /** True if some attempt may have taken effect, regardless of the outcome of later ones. */
-  isDoubtful = false;
   #isConnected = false;
   /** The number of consecutive responses from nodes that are no longer members. */
   #removedCount = 0;
 
   constructor(rules: RetryRules) {
     this.#rules = rules;
+    this.#state = new CallState(rules.kind);
+  }
+
+  /** The outcome to report if the call gives up now. */
+  get outcome(): "failed" | "unknown" {
+    return this.#state.outcome;
   }
 
   /**
    * The timeout of the current attempt. It is Infinity if the call cannot move to another endpoint.
    */
   get attemptTimeoutMs(): number {
-    const { kind, endpointCount, readAttemptMs } = this.#rules;
-    if (kind === "write" || endpointCount === 1) return Infinity;
+    const { endpointCount, readAttemptMs } = this.#rules;
+    if (!this.#state.isRepeatable || endpointCount === 1) return Infinity;
     return readAttemptMs * 2 ** Math.floor((this.attempts - 1) / endpointCount);
   }
 
@@ -61,11 +58,11 @@ export class Retries {
    * Records a failed attempt. Returns the pause before the next attempt in milliseconds, or null to
    * give up.
    */
-  next({ outcome, isConnected, isRemoved }: FailedAttempt, nowMs: number): number | null {
-    const { kind, endpointCount, startedMs, deadlineMs, connectMs } = this.#rules;
-    this.isDoubtful ||= outcome === "unknown";
-    this.#isConnected ||= isConnected;
-    this.#removedCount = isRemoved ? this.#removedCount + 1 : 0;
+  next(attempt: FailedRemoteAttempt, nowMs: number): number | null {
+    if (this.#state.record(attempt) !== "retry") return null;
+    const { endpointCount, startedMs, deadlineMs, connectMs } = this.#rules;
+    this.#isConnected ||= attempt.isConnected;
+    this.#removedCount = attempt.isRemoved ? this.#removedCount + 1 : 0;
     // Pause once every endpoint has been tried.
     const pauseMs = this.attempts % endpointCount === 0 ? this.#rules.retryMs : 0;
     const isExhausted =
@@ -73,8 +70,16 @@ export class Retries {
       this.#removedCount >= endpointCount ||
       (!this.#isConnected && nowMs - startedMs >= connectMs) ||
       this.attempts >= this.#rules.attemptsMax;
-    if (isExhausted || (this.isDoubtful && kind !== "repeatable")) return null;
+    if (isExhausted) return null;
     this.attempts += 1;
     return pauseMs;
+  }
+
+  /**
+   * Returns true if so little time is left after a pause that another attempt would only time out
+   * with an unknown outcome.
+   */
+  isTooLate(pauseMs: number, nowMs: number): boolean {
+    return pauseMs > 0 && this.#rules.deadlineMs - nowMs < pauseMs;
   }
 }
