@@ -1,15 +1,23 @@
-# Runs the simulator on many seeds, sharded over 20 runners. See docs/internals/simulation.md.
+# Runs the simulator on new seeds every night, sharded over 20 runners. See docs/internals/simulation.md.
 name: Simulation
 
 on:
+  schedule:
+    - cron: "17 2 * * *"
   workflow_dispatch:
     inputs:
+      seed:
+        description: First seed (by default, one that no earlier run has used)
       seeds:
         description: Number of seeds to simulate
         default: "1000000"
 
 permissions:
   contents: read
+
+env:
+  # Each run has its own range of a billion seeds, and a repeated run gets the same range.
+  FIRST_SEED: ${{ inputs.seed || format('{0}000000000', github.run_number) }}
 
 jobs:
   part:
@@ -20,14 +28,14 @@ jobs:
       matrix:
         part: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20]
     env:
-      SEEDS: ${{ inputs.seeds }}
+      SEEDS: ${{ inputs.seeds || '200000' }}
       PART: ${{ matrix.part }}
       PARTS: ${{ strategy.job-total }}
     steps:
       - uses: actions/checkout@v7.0.0
         with:
           persist-credentials: false
-      - run: npx --yes pnpm@12 simulate --seeds "$SEEDS" --shard "$PART/$PARTS" --json > "part-$PART.json"
+      - run: npx --yes pnpm@12 simulate --seed "$FIRST_SEED" --seeds "$SEEDS" --shard "$PART/$PARTS" --json > "part-$PART.json"
       - uses: actions/upload-artifact@v7.0.1
         if: ${{ !cancelled() }}
         with:

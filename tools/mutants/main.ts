@@ -13,6 +13,7 @@ import type { Options } from "./options.ts";
 import { runOracles, ORACLES } from "./oracles.ts";
 import type { Limits, Verdicts } from "./oracles.ts";
 import { runOrdinarySeeds } from "./ordinary.ts";
+import { refreshSeeds } from "./seeds.ts";
 import { runUnitTests } from "./unit-tests.ts";
 
 const ORACLES_MS_MAX = 60_000;
@@ -27,6 +28,7 @@ async function main(options: Options): Promise<number> {
     for (const { bug } of options.chosen) print(bug);
     return 0;
   }
+  if (options.refresh) return refreshSeeds(options);
   return options.ordinary ? runOrdinarySeeds(options) : runMutants(options);
 }
 

@@ -1,4 +1,5 @@
 /** The definition of a mutant: a known bug, expressed as patches to the source. */
+import type { Swarm } from "@raftarium/simulator";
 
 export interface Patch {
   /** The path of the file, relative to the package's `src`. */
@@ -18,4 +19,9 @@ export interface Bug {
 export interface Mutant extends Bug {
   /** The reason why no simulation can detect the bug. Omitted for all other bugs. */
   readonly unreachable?: string;
+  /**
+   * Settings for the seed in seeds.txt, if ordinary seeds find the bug so rarely that replacing a stale
+   * seed would take minutes. `pnpm mutants --ordinary` does not use them.
+   */
+  readonly overrides?: Partial<Swarm>;
 }

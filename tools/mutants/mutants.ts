@@ -11,6 +11,7 @@ import { NODE_AND_STORAGE_MUTANTS } from "./node-and-storage.ts";
 import { KNOWN_BUG_MUTANTS } from "./other-implementations.ts";
 import { WATCH_LEASE_LOCK_MUTANTS } from "./watches-leases-locks.ts";
 import { REQUEST_MUTANTS } from "./requests.ts";
+import { REGRESSION_MUTANTS } from "./regressions.ts";
 import { IDENTITY_MUTANTS } from "./identity.ts";
 import { VARIANT_MUTANTS } from "./variants.ts";
 
@@ -24,4 +25,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...IDENTITY_MUTANTS,
   ...REQUEST_MUTANTS,
   ...WATCH_LEASE_LOCK_MUTANTS,
+  ...REGRESSION_MUTANTS,
 ];

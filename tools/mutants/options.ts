@@ -16,6 +16,9 @@ is printed on stderr.
 With --ordinary, runs \`pnpm simulate\` against each bug instead, and
 reports the first failing seed, the violated invariant, the CPU time and the share of bugs found.
 
+With --refresh, checks that the seed of each bug in test/deterministic/simulation/seeds.txt still
+detects it, and replaces a stale or missing seed with the first of --seeds N seeds that does.
+
   --list            print the descriptions of the bugs and exit
   --only TEXT       run only the bugs whose description contains TEXT (may be repeated)
   --blind           take the 29 bugs that were written without seeing the simulator
@@ -24,10 +27,12 @@ reports the first failing seed, the violated invariant, the CPU time and the sha
   --first N         start at the Nth bug (default 1)
   --count N         run at most N bugs (default: all)
   --oracle-seeds N  run up to N seeds for each oracle to detect the bug (default 200)
-  --seeds N         if no oracle has detected it, continue up to seed N (default 1000)
+  --seeds N         if no oracle has detected it, continue up to seed N (default 1000,
+                    or 100000 with --refresh)
   --simulation      run only the simulation, without the model checker and unit tests
   --ordinary        run --seeds N ordinary seeds, and stop at the first failure
-  --seed N          with --ordinary: the first seed (default 1)
+  --refresh         replace the stale seeds in seeds.txt
+  --seed N          with --ordinary or --refresh: the first seed (default 1)
   --jobs N          with --ordinary: the number of seeds to run in parallel (default 1)
   --explain         with --ordinary: shrink the failing seed and print its trace
   --help            show this help
@@ -44,6 +49,7 @@ export interface Options {
   readonly simulationOnly: boolean;
   readonly list: boolean;
   readonly ordinary: boolean;
+  readonly refresh: boolean;
   readonly firstSeed: number;
   readonly jobs: number;
   readonly explain: boolean;
@@ -63,6 +69,7 @@ export function readOptions(args: readonly string[]): Options {
       blind: { type: "boolean", default: false },
       bugs: { type: "string" },
       ordinary: { type: "boolean", default: false },
+      refresh: { type: "boolean", default: false },
       seed: { type: "string" },
       jobs: { type: "string" },
       explain: { type: "boolean" },
@@ -70,13 +77,20 @@ export function readOptions(args: readonly string[]): Options {
       count: { type: "string", default: "1000" },
       "oracle-seeds": { type: "string", default: "200" },
       simulation: { type: "boolean", default: false },
-      seeds: { type: "string", default: "1000" },
+      seeds: { type: "string" },
       help: { type: "boolean", default: false },
     },
   });
-  const misplaced = (["seed", "jobs", "explain"] as const).find((name) => name in values);
+  const misplaced = (["seed", "jobs", "explain"] as const).find(
+    (name) => name in values && !(name === "seed" && values.refresh),
+  );
   if (misplaced !== undefined && !values.ordinary) {
     throw new Error(`cannot use --${misplaced}: expected --ordinary too, got none`);
+  }
+  if (values.refresh && (values.ordinary || values.blind || values.bugs !== undefined)) {
+    throw new Error(
+      "cannot use --refresh with --ordinary, --blind or --bugs: expected one of them",
+    );
   }
   const builtIn = values.blind ? BLIND_MUTANTS : MUTANTS;
   return {
@@ -89,9 +103,10 @@ export function readOptions(args: readonly string[]): Options {
     ),
     oracleSeeds: wholeNumber("--oracle-seeds", values["oracle-seeds"], 1),
     simulationOnly: values.simulation,
-    seedsMax: wholeNumber("--seeds", values.seeds, 1),
+    seedsMax: wholeNumber("--seeds", values.seeds ?? (values.refresh ? "100000" : "1000"), 1),
     list: values.list,
     ordinary: values.ordinary,
+    refresh: values.refresh,
     firstSeed: wholeNumber("--seed", values.seed ?? "1", 1),
     jobs: wholeNumber("--jobs", values.jobs ?? "1", 1, 256),
     explain: values.explain === true,

@@ -48,6 +48,20 @@ export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
   },
   {
     bug: "a delete at the compacted revision is delivered before the earlier writes of its revision",
+    overrides: {
+      watcherCount: 6,
+      watchesPerStream: 1,
+      historyRevisionsMax: 1,
+      maintenanceEntries: 2,
+      keyCount: 2,
+      clientCount: 2,
+      readShare: 0,
+      deleteShare: 0,
+      thinkUs: 100_000,
+      restUs: 0,
+      valueBytesMax: 8,
+      faults: [],
+    },
     packageName: "kv",
     patches: [
       {

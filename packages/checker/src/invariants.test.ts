@@ -164,6 +164,17 @@ describe("durability", () => {
     expect(violated()).toEqual(["persist before promise", "persist before promise"]);
   });
 
+  test("a follower may acknowledge a durable committed entry after a snapshot has arrived", () => {
+    for (const nodeId of [1, 2]) start(nodeId, [1, 1, 1]);
+    start(3, [1, 1]);
+    checker.committed(1, 3);
+    checker.snapshotInstalled(3, 3, 1);
+    checker.acknowledgmentSent(3, 1, 2);
+    expect(violated()).toEqual([]);
+    checker.acknowledgmentSent(3, 1, 3);
+    expect(violated()).toEqual(["persist before promise"]);
+  });
+
   test("a node that restarts without its durable state violates the recovery invariant, but one with extra entries does not", () => {
     start(1, [1, 1]);
     checker.hardStateDurable(1, 2, 3);

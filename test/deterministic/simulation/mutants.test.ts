@@ -1,10 +1,14 @@
 /**
  * Mutation tests for the simulator. Each known bug is patched into a copy of the real source, and
- * must be detected by the seeds that `pnpm simulate` runs.
+ * must be detected by its seed in seeds.txt.
  */
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { nodeCountOf, simulate } from "@raftarium/simulator";
 import { describe, expect, test } from "vitest";
 import { loadMutant } from "../../../tools/mutants/load.ts";
+import type { Mutant } from "../../../tools/mutants/mutant.ts";
 import { MUTANTS } from "../../../tools/mutants/mutants.ts";
 import {
   EVENTS_MAX,
@@ -15,111 +19,42 @@ import {
 } from "../../../tools/mutants/oracles.ts";
 import { readOptions } from "../../../tools/mutants/options.ts";
 import { overlayOf } from "../../../tools/mutants/ordinary.ts";
-
-const SEEDS_MAX = 1000;
-/** A bug that one of this many first seeds exposes needs no entry in `SHOWN_BY`. */
-const CHEAP_SEEDS = 20;
+import {
+  REACHABLE_MUTANTS,
+  readSeeds,
+  refreshSeeds,
+  violationOf,
+} from "../../../tools/mutants/seeds.ts";
 
 function optionsOf(seed: number) {
   return { seed, nodeCount: nodeCountOf(seed), seconds: SIMULATED_SECONDS, eventsMax: EVENTS_MAX };
 }
 
-/**
- * Seeds to try first for bugs that the lowest seeds do not expose. A code change can alter a seed's
- * run, so the test searches other seeds if a listed one stops exposing its bug.
- */
-const SHOWN_BY: readonly (readonly [bug: string, seed: number])[] = [
-  ["earlier writes of its revision", 76467],
-  ["that has stopped acknowledging entries", 2953],
-  ["before them was never restored", 2776],
-  ["adds a removed member again", 1457],
-  ["the previous one is durable", 296],
-  ["the log extends beyond it", 898],
-  ["transfer that may still succeed", 773],
-  ["never reported to the core", 348],
-  ["events are not yet delivered", 263],
-  ["earlier attempt may have succeeded", 197],
-  ["which its client applied backpressure", 138],
-  ["a node becomes leader again", 138],
-  ["durable because it is readable", 112],
-  ["repeat the term and vote", 149],
-  ["between past and live events", 100],
-  ["own vote during the leader lease", 89],
-  ["was discarded is applied again", 83],
-  ["count toward the size limit", 82],
-  ["newest one's name is durable", 65],
-  ["its predecessor leaves the queue", 59],
-  ["as a member of another", 46],
-  ["to vote during the leader lease", 41],
-  ["chunks of a different snapshot", 37],
-  ["after its entry was truncated", 37],
-  ["an in-flight snapshot are compacted", 35],
-  ["the original from another address", 17],
-  ["to a copy of it without joint consensus", 610],
-  ["ignores the moved candidate", 285],
-  ["the old cluster id from the log", 152],
-  ["gets the vote of a lagging node", 45],
-  ["because of an outdated address", 76],
-  ["the next one is durable", 30],
-  ["restored one revision too early", 30],
-  ["and evicts the wrong sessions", 30],
-  ["cache is treated as durable", 8],
-  ["be in the leader's log", 24],
-  ["outcome is reported as superseded", 25],
-  ["quorum until the removal commits", 22],
-  ["in a deposed leader's log", 22],
-  ["of all its voters together", 21],
-  ["while it was being written", 16],
-  ["at the oldest readable revision", 13],
-  ["the commit index is installed", 10],
-  ["that is already in flight", 10],
-  ["stays set after a reconnect", 10],
-  ["responses arrive out of order", 10],
-  ["duplicated vote is counted twice", 10],
-  ["before the log is compacted", 10],
-  ["yields to the event loop", 5],
-  ["the leader of its term", 9],
-  ["the start of a watch", 8],
-  ["wait for the state machine", 7],
-  ["request confirms its later reads", 7],
-  ["may still depend on it", 7],
-  ["after starting a leadership transfer", 7],
-  ["learner or in joint consensus", 11],
-  ["forgotten on a membership change", 374],
-  ["acknowledges under its old id", 73],
-  ["write whose outcome is unknown", 4],
-  ["while another is in progress", 4],
-  ["too late after a snapshot", 4],
-  ["the leader has sent it", 4],
-  ["the entry before its last", 4],
-  ["term has a committed entry", 4],
-  ["log is lost on restart", 6],
-  ["learners count toward majorities", 4],
-  ["so a retry is executed again", 3],
-  ["lease whose revocation is pending", 3],
-];
-
 describe("the simulator detects an injected bug", () => {
-  for (const mutant of MUTANTS) {
-    const { bug, unreachable } = mutant;
-    if (unreachable !== undefined) continue;
-    test(bug, { timeout: 300_000 }, async ({ annotate }) => {
+  const seeds = readSeeds();
+  for (const mutant of REACHABLE_MUTANTS) {
+    test(mutant.bug, async () => {
       using loaded = await loadMutant(mutant);
-      let killedBy = "";
-      const [, first = 1] = SHOWN_BY.find(([part]) => bug.includes(part)) ?? [];
-      const seeds = [first, ...Array.from({ length: SEEDS_MAX }, (_, before) => before + 1)];
-      for (const seed of seeds) {
-        const result = simulate({ ...optionsOf(seed), sabotage: loaded.sabotage });
-        killedBy = result.violation?.invariant ?? "";
-        if (killedBy === "") continue;
-        if (seed !== first && seed > CHEAP_SEEDS) {
-          await annotate(`to save a search, list seed ${seed} in SHOWN_BY for "${bug}"`);
-        }
-        break;
-      }
-      expect(killedBy).not.toBe("");
+      const seed = seeds.get(mutant.bug);
+      const violation = seed === undefined ? null : violationOf(seed, mutant, loaded.sabotage);
+      const advice = "the seed in seeds.txt is stale or missing; run pnpm mutants --refresh";
+      expect(violation, advice).not.toBeNull();
     });
   }
+});
+
+test("--refresh replaces a stale seed, and drops the seed of a mutant that no longer exists", async () => {
+  const chosen = readOptions(["--only", "counting replicas"]).chosen;
+  const [mutant] = chosen as [Mutant];
+  using loaded = await loadMutant(mutant);
+  let stale = 1;
+  while (violationOf(stale, mutant, loaded.sabotage) !== null) stale += 1;
+  const file = join(mkdtempSync(join(tmpdir(), "seeds-")), "seeds.txt");
+  writeFileSync(file, `${stale} ${mutant.bug}\n7 a mutant that was deleted\n`);
+  expect(await refreshSeeds({ chosen, firstSeed: stale, seedsMax: 1 }, file)).toBe(1);
+  const firstSeed = readSeeds().get(mutant.bug)!;
+  expect(await refreshSeeds({ chosen, firstSeed, seedsMax: 1 }, file)).toBe(0);
+  expect([...readSeeds(file)]).toEqual([[mutant.bug, firstSeed]]);
 });
 
 test("each checker is evaluated independently of the others", { timeout: 60_000 }, async () => {

@@ -1,11 +1,12 @@
 /** Runs the production code in the simulator, with random seeds and regression seeds. */
-import { readFileSync } from "node:fs";
 import { checkLinearizable } from "@raftarium/linearizability";
 import { explain, FAULT_KINDS, nodeCountOf, PROBES, simulate } from "@raftarium/simulator";
 import type { SimulationResult } from "@raftarium/simulator";
 import { describe, expect, test } from "vitest";
+import { REACHABLE_MUTANTS, readSeeds, violationOf } from "../../../tools/mutants/seeds.ts";
 
 const SECONDS = 20;
+const FIRST_SEEDS = 100;
 
 /** Throws if the run has a violation. The error includes the replay command and the event trace. */
 function expectNoViolation(result: SimulationResult, nodeCount: number, seconds: number): void {
@@ -23,7 +24,7 @@ describe("deterministic simulation", () => {
     const kinds = new Set<string>();
     const reached = new Set<string>();
     let committed = 0;
-    for (let seed = 1; seed <= 100; seed += 1) {
+    for (let seed = 1; seed <= FIRST_SEEDS; seed += 1) {
       const nodeCount = nodeCountOf(seed);
       const result = simulate({ seed, nodeCount, seconds: SECONDS });
       expectNoViolation(result, nodeCount, SECONDS);
@@ -82,14 +83,19 @@ test("lock contention on slow disks extends the liveness bound without causing a
 });
 
 describe("regression seeds", () => {
-  const lines = readFileSync(new URL("seeds.txt", import.meta.url), "utf8").split("\n");
-  for (const line of lines) {
-    const [, seed, nodes, seconds, reason] = /^(-?\d+) (\d+) (\d+) (.+)$/.exec(line) ?? [];
-    if (reason === undefined) continue;
-    test(`${seed}: ${reason}`, () => {
-      const nodeCount = Number(nodes);
-      const result = simulate({ seed: Number(seed), nodeCount, seconds: Number(seconds) });
-      expectNoViolation(result, nodeCount, Number(seconds));
+  const seeds = readSeeds();
+
+  test("seeds.txt pairs every reachable mutant with a seed", () => {
+    const bugs = REACHABLE_MUTANTS.map(({ bug }) => bug);
+    expect(new Set(seeds.keys()), "run pnpm mutants --refresh").toEqual(new Set(bugs));
+  });
+
+  // mutants.test.ts checks that each seed fails with its mutant.
+  for (const mutant of REACHABLE_MUTANTS) {
+    const seed = seeds.get(mutant.bug) ?? 1;
+    if (seed <= FIRST_SEEDS && mutant.overrides === undefined) continue;
+    test(`seed ${seed} passes without the bug: ${mutant.bug}`, () => {
+      expect(violationOf(seed, mutant)).toBeNull();
     });
   }
 });

@@ -1,4 +1,4 @@
-/** The client's side of sessions (thesis, section 6.3): sequence numbers and their acknowledgement. */
+/** The client's side of sessions (thesis, section 6.3): sequence numbers and their acknowledgment. */
 import type { SessionPosition } from "../sessions/commands.ts";
 
 /** Numbers the writes of one session. Several may be in flight, and they may end in any order. */

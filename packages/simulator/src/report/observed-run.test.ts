@@ -20,7 +20,10 @@ test("an observed run has the same trace hash as an unobserved one, and emits it
     checksCauses: false,
     sabotage: { wrapStorage: acknowledgeEarly },
   };
-  while (simulate(options).violation === null) options.seed += 1;
+  // A run that fails before it commits much has too few observations to compare.
+  const failsLate = ({ violation, committedCount }: ReturnType<typeof simulate>): boolean =>
+    violation !== null && committedCount > 5;
+  while (!failsLate(simulate(options))) options.seed += 1;
   const fold = createFold();
   let cuts = 0;
   const observed = observeRun(options, (observation) => {
