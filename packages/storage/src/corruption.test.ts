@@ -313,10 +313,12 @@ describe("corruption of durable data", () => {
       const damaged = bytes.slice();
       damaged[at] = damaged[at]! ^ (1 << (at % 8));
       const { code, file } = withContent(rig, name, damaged).openError();
-      // Bytes 4 to 7 of the header hold the format version.
-      expect(code, `byte ${at}`).toBe(at >= 4 && at < 8 ? "UNKNOWN_FORMAT" : "CORRUPT_SNAPSHOT");
+      expect(code, `byte ${at}`).toBe("CORRUPT_SNAPSHOT");
       expect(file).toBe(name);
     }
+    // A later format has another version, and another checksum of the header.
+    const later = bytes.with(4, 2).with(12, bytes[12]! ^ 1);
+    expect(withContent(rig, name, later).openError().code).toBe("UNKNOWN_FORMAT");
     for (let cut = 0; cut < bytes.length; cut += 1) {
       const { code } = withContent(rig, name, bytes.slice(0, cut)).openError();
       expect(code, `cut at ${cut}`).toBe("CORRUPT_SNAPSHOT");

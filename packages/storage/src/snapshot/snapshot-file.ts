@@ -177,12 +177,14 @@ function checkHeader(
   const prefix = decodeHeaderPrefix(bytes);
   if (prefix === null)
     return corruptSnapshot(path, 0, "the file does not start with a snapshot header");
-  if (prefix.formatVersion !== FORMAT_VERSION) {
-    return unknownFormat(path, FORMAT_VERSION, prefix.formatVersion);
-  }
-  const { headerBytes } = prefix;
+  const { headerBytes, formatVersion } = prefix;
   const header =
     headerBytes <= bytes.length ? decodeSnapshotHeader(bytes.subarray(0, headerBytes)) : null;
+  if (formatVersion !== FORMAT_VERSION) {
+    return header === null
+      ? unknownFormat(path, FORMAT_VERSION, formatVersion)
+      : corruptSnapshot(path, 4, "the format version does not match the header");
+  }
   if (header === null) return corruptSnapshot(path, 0, "the checksum of the header is wrong");
   if (header.cluster !== owner.cluster || header.nodeId !== owner.nodeId) {
     return wrongOwnerError(path, describeOwner(owner), describeOwner(header));
