@@ -249,6 +249,11 @@ describe("commands", () => {
     expect(replica.query((state) => structuredClone(state).map.size)).toBe(2);
   });
 
+  test("structuredClone gives an object without a prototype one, as in earlier releases", () => {
+    const replica = replicaOf(() => ({ names: Object.create(null) as object }));
+    expect(replica.query((state) => "toString" in structuredClone(state.names))).toBe(true);
+  });
+
   test("structuredClone of one field copies nothing else", () => {
     const replica = replicaOf(() => ({ settings: { limit: 1 }, other: {} }));
     const original = structuredClone;

@@ -212,7 +212,8 @@ function withCloneOfDrafts<Value>(run: () => Value): Value {
     } catch (error) {
       if (!isCloneError(error)) throw error;
       try {
-        return deepCopy(value);
+        // The copy is cloned too, so that the result is the one that earlier releases have stored.
+        return original(deepCopy(value));
       } catch {
         throw error;
       }
