@@ -8,15 +8,27 @@ import { expect, onTestFinished, test } from "vitest";
 
 const urlOf = (path: string): string => new URL(`../../../${path}`, import.meta.url).href;
 
-/** It reports the revision of one document at the start and after each write, and counts restores. */
+/**
+ * It reports the revision of one document at the start and after each write, and counts restores. It
+ * kills itself at the moment that its argument names.
+ */
 const PROGRAM = `
 import { startNode } from "${urlOf("apps/raftarium/libraries/server.ts")}";
 import { documents } from "${urlOf("examples/sqlite/documents.mjs")}";
 process.on("disconnect", () => process.exit());
+const reach = (moment) => moment === process.argv[2] && process.kill(process.pid, "SIGKILL");
 let restores = 0;
 function create() {
   const machine = documents("documents.db").create();
-  return { ...machine, restore: (index) => ((restores += 1), machine.restore(index)) };
+  return {
+    ...machine,
+    snapshot: () => machine.snapshot().map((row) => (reach("snapshot"), row)),
+    restore(index) {
+      restores += 1;
+      const restoring = machine.restore(index);
+      return { ...restoring, end: () => (reach("restore"), restoring.end(), reach("restored")) };
+    },
+  };
 }
 const node = await startNode({
   id: 1, listen: "127.0.0.1:0", peers: [{ id: 1, address: "127.0.0.1:0" }], dataDir: "data",
@@ -37,26 +49,33 @@ interface Report {
   readonly restores: number;
 }
 
-test("every acknowledged write is applied once across SIGKILL, without a restore", async () => {
+test("every acknowledged write is applied once across SIGKILL, also in a snapshot or a restore", async () => {
   const cwd = mkdtempSync(join(tmpdir(), "raftarium-sqlite-"));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
   writeFileSync(join(cwd, "main.mjs"), PROGRAM);
   let acknowledged = 0;
-  const run = async (writeCount: number): Promise<Report> => {
-    const child = fork("main.mjs", { cwd, execArgv: ["--no-warnings"] });
+  /** Returns the first report. The process is killed after a number of writes, or at a moment. */
+  const run = async (until: number | string): Promise<Report | undefined> => {
+    const child = fork("main.mjs", [String(until)], { cwd, execArgv: ["--no-warnings"] });
     const reports: Report[] = [];
-    child.on(
-      "message",
-      (report: Report) => reports.push(report) > writeCount && child.kill("SIGKILL"),
-    );
+    child.on("message", (report: Report) => {
+      if (reports.push(report) > Number(until)) child.kill("SIGKILL");
+    });
     expect(await once(child, "close")).toEqual([null, "SIGKILL"]);
+    const [first] = reports;
+    if (first === undefined) return undefined;
     // The write in flight may have been committed, and so may one whose report was not sent.
-    expect(reports[0]!.revision - acknowledged).toBeOneOf([0, 1, 2]);
+    expect(first.revision - acknowledged).toBeOneOf([0, 1, 2]);
     acknowledged = reports.at(-1)!.revision;
-    return reports[0]!;
+    return first;
+  };
+  const deleteDatabase = (): void => {
+    for (const suffix of ["", "-wal", "-shm"]) rmSync(join(cwd, `documents.db${suffix}`));
   };
   await run(40);
+  await run("snapshot");
   expect(await run(23)).toMatchObject({ restores: 0 });
-  for (const suffix of ["", "-wal", "-shm"]) rmSync(join(cwd, `documents.db${suffix}`));
-  expect(await run(1)).toMatchObject({ restores: 1 });
+  deleteDatabase();
+  expect([await run("restore"), await run("restored")]).toEqual([undefined, undefined]);
+  expect(await run(1)).toMatchObject({ restores: 0 });
 });
