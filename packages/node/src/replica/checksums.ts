@@ -1,7 +1,7 @@
 /** Keeps the checksum of each applied entry until a checkpoint has settled it. */
 import type { ChecksumRange } from "./entries.ts";
 
-/** The entry is not a command, or this node did not apply it itself. It matches every checksum. */
+/** The entry is Raft's own or a checkpoint, or this node did not apply it. It matches every checksum. */
 export const UNKNOWN_CHECKSUM = 0;
 export const REJECTED = 1;
 export const UNCHANGED = 2;
@@ -11,27 +11,37 @@ export function checksumOf(hash: number): number {
   return Math.max(hash >>> 0, UNCHANGED + 1);
 }
 
+function differ(left: number, right: number): boolean {
+  if (left === right || left === UNKNOWN_CHECKSUM || right === UNKNOWN_CHECKSUM) return false;
+  // A command that was rejected and one that changed nothing leave the same state.
+  return Math.max(left, right) > UNCHANGED;
+}
+
 /** Returns the position of the first entry that had different effects, or -1 if there is none. */
 export function firstDifference(left: readonly number[], right: readonly number[]): number {
-  return left.findIndex((own, at) => {
-    const other = right[at] ?? UNKNOWN_CHECKSUM;
-    if (own === other || own === UNKNOWN_CHECKSUM || other === UNKNOWN_CHECKSUM) return false;
-    // A command that was rejected and one that changed nothing leave the same state.
-    return Math.max(own, other) > UNCHANGED;
-  });
+  return left.findIndex((own, at) => differ(own, right[at] ?? UNKNOWN_CHECKSUM));
 }
 
 /**
- * Returns the checksums on which most replicas agree. A tie goes to the first list, which is the
- * leader's, because clients have received the leader's results.
+ * Returns, for each entry, the checksum of most replicas that have not been outvoted before it. A
+ * tie goes to the first list, which is the leader's, because clients have received its results.
  */
 export function majorityChecksums(lists: readonly (readonly number[])[]): readonly number[] {
-  const support = lists.map((list) => lists.filter((other) => firstDifference(list, other) < 0));
-  const counts = support.map(({ length }) => length);
-  const [first, ...others] = support[counts.indexOf(Math.max(...counts))]!;
-  return first!.map(
-    (own, at) => own || (others.find((list) => list[at])?.[at] ?? UNKNOWN_CHECKSUM),
-  );
+  let remaining = lists;
+  return lists[0]!.map((_, at) => {
+    let winner = UNKNOWN_CHECKSUM;
+    let winnerVotes = 0;
+    for (const list of remaining) {
+      const checksum = list[at]!;
+      if (checksum === UNKNOWN_CHECKSUM) continue;
+      let votes = 0;
+      for (const other of remaining) if (!differ(checksum, other[at]!)) votes += 1;
+      if (votes === remaining.length) return checksum;
+      if (votes > winnerVotes) [winner, winnerVotes] = [checksum, votes];
+    }
+    remaining = remaining.filter((list) => !differ(winner, list[at]!));
+    return winner;
+  });
 }
 
 export class PendingChecksums {

@@ -1,6 +1,7 @@
 /** Tests the replica of a custom state machine without a node: formats, checkpoints and state on disk. */
 import { describe, expect, test, vi } from "vitest";
 import type { RecoveredState } from "@raftarium/raft";
+import { defineStateMachine } from "../machine/define.ts";
 import type { StateMachine } from "../ports.ts";
 import { loggedCommand, openSession } from "../sessions/commands.ts";
 import { withSessions } from "../sessions/with-sessions.ts";
@@ -81,7 +82,48 @@ test("a checkpoint confirms what agrees, and names the first entry that differs"
   expect([odd.replica.divergedIndex, odd.state.sum]).toEqual([null, 3]);
 });
 
+test("a replica that skips a command, because larger results fill its session, has diverged", () => {
+  const replicaWith = (resultBytes: number) =>
+    replicaOf({ apply: () => ({ result: new Uint8Array(resultBytes), changes: [], checksum: 7 }) });
+  const [small, large] = [replicaWith(1), replicaWith(600_000)];
+  const log = [...LOG.slice(0, 2), add(1, 2), add(1, 3), add(1, 1)];
+  for (const { apply } of [small, large])
+    for (const [at, entry] of log.entries()) apply(entry, at + 1);
+  const [ofSmall, ofLarge] = [small, large].map(({ replica }) => replica.unsettled(100)!);
+  large.apply(checkpointEntry(ofSmall!), 6);
+  small.apply(checkpointEntry(ofLarge!), 6);
+  expect([small.replica.divergedIndex, large.replica.divergedIndex]).toEqual([5, 5]);
+});
+
+test("a replay follows the first of two leaders' checkpoints, as the first run did", () => {
+  const apply = vi.fn<StateMachine["apply"]>(() => ({ result: Uint8Array.of(), changes: [] }));
+  const restarted = replicaOf({ apply });
+  const log = [
+    ...LOG.slice(0, 4),
+    checkpointEntry({ firstIndex: 3, checksums: [7] }),
+    checkpointEntry({ firstIndex: 3, checksums: [REJECTED, REJECTED] }),
+  ];
+  const entries = log.map((data, at) => ({ kind: "command", index: at + 1, data }));
+  const recovered = { snapshot: null, entries, hardState: { commitIndex: 6 } };
+  restarted.replica.inspect(recovered as unknown as RecoveredState);
+  for (const { data, index } of entries) restarted.apply(data, index);
+  expect(apply.mock.calls.map(([, , context]) => context)).toMatchObject([
+    { index: 3, wasRejected: false },
+    { index: 4, wasRejected: true },
+  ]);
+});
+
 test.each([
+  ["the majority of those that know them", [[7], [UNKNOWN_CHECKSUM], [8], [8], [8]], [8]],
+  [
+    "one replica, although each differs somewhere",
+    [
+      [9, 7, 7],
+      [7, 9, 7],
+      [7, 7, 9],
+    ],
+    [7, 9, 7],
+  ],
   ["the majority", [[7], [8], [8]], [8]],
   ["the leader, in a tie", [[7], [8], [9]], [7]],
   [
@@ -99,6 +141,20 @@ test.each([
   ],
 ])("the checksums of %s prevail", (_, lists, expected) => {
   expect(majorityChecksums(lists)).toEqual(expected);
+});
+
+test("the checksum of a switch does not change between releases, because logs hold it", () => {
+  const shared = { at: new Date(1), bytes: Uint8Array.of(1), tags: new Set([2n, null]) };
+  // The state fills several chunks of a snapshot.
+  const rows = new Map(Array.from({ length: 3000 }, (_, id) => [`row ${id}`, [id / 2, shared]]));
+  const definition = defineStateMachine({ name: "rows", initial: () => ({ rows }), apply() {} });
+  const replica = new Replica(definition.create(), true);
+  replica.replicated.apply(switchEntry(1, 9), 1);
+  expect(replica.checksums(1, 1)).toMatchInlineSnapshot(`
+    [
+      3577129402,
+    ]
+  `);
 });
 
 test("an apply that returns a promise is an error", () => {

@@ -14,7 +14,13 @@ import type { ResultCodec, SessionNotice } from "../sessions/deduplication.ts";
 import { SESSION_LIMITS, type SessionLimits } from "../sessions/table.ts";
 import { withHeader, withSessions } from "../sessions/with-sessions.ts";
 import type { Steps } from "../steps.ts";
-import { PendingChecksums, REJECTED, UNKNOWN_CHECKSUM, checksumOf } from "./checksums.ts";
+import {
+  PendingChecksums,
+  REJECTED,
+  UNCHANGED,
+  UNKNOWN_CHECKSUM,
+  checksumOf,
+} from "./checksums.ts";
 import { isVersionSwitch, readEntry, type ChecksumRange } from "./entries.ts";
 import { decodeHeader, encodeHeader, headerBytesIn } from "./snapshot-header.ts";
 import { FIRST_VERSION_ONLY, missingVersion, type Versions } from "./versions.ts";
@@ -140,12 +146,17 @@ export class Replica implements SnapshotGate {
       );
     }
     let isFirst = snapshot === null;
+    let unsettledIndex = 0;
     for (const { kind, index, data } of entries) {
       if (kind !== "command" || index <= (snapshot?.index ?? 0)) continue;
       const entry = readEntry(data);
       if (entry.kind === "checkpoint") {
-        for (const [at, checksum] of entry.checksums.entries()) {
-          if (checksum === REJECTED) this.#rejected.add(entry.firstIndex + at);
+        // If two leaders' checkpoints overlap, the first one counts.
+        const { firstIndex, checksums } = entry;
+        for (; unsettledIndex < firstIndex + checksums.length; unsettledIndex += 1) {
+          unsettledIndex = Math.max(unsettledIndex, firstIndex);
+          if (checksums[unsettledIndex - firstIndex] === REJECTED)
+            this.#rejected.add(unsettledIndex);
         }
       } else if (index <= hardState.commitIndex && (isFirst || entry.kind === "switch")) {
         this.#require(entry.kind === "switch" ? entry.version : 1, index);
@@ -204,8 +215,10 @@ export class Replica implements SnapshotGate {
   #apply(bytes: Uint8Array, index: LogIndex, context?: ApplyContext): Applied<Result> {
     const entry = readEntry(bytes);
     switch (entry.kind) {
-      case "command":
-        return this.#sessions.apply(entry.bytes, index, this.#enter(entry.timeMs, index, context));
+      case "command": {
+        const entered = this.#enter(entry.timeMs, index, context);
+        return this.#leave(index, this.#sessions.apply(entry.bytes, index, entered));
+      }
       case "switch": {
         const steps = this.#switch(entry.version, entry.seed, index);
         for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
@@ -229,11 +242,9 @@ export class Replica implements SnapshotGate {
     const entry = readEntry(bytes);
     if (entry.kind === "switch") return this.#switch(entry.version, entry.seed, index);
     if (entry.kind === "checkpoint") return null;
-    return this.#sessions.applyInSteps!(
-      entry.bytes,
-      index,
-      this.#enter(entry.timeMs, index, context),
-    );
+    const entered = this.#enter(entry.timeMs, index, context);
+    const steps = this.#sessions.applyInSteps!(entry.bytes, index, entered);
+    return steps && afterSteps(steps, (applied) => this.#leave(index, applied));
   }
 
   /** Prepares for a command or a session entry, and returns its context. It may be called twice. */
@@ -249,6 +260,13 @@ export class Replica implements SnapshotGate {
     state.timeMs = Math.max(state.timeMs, stampMs);
     const wasRejected = this.#rejected.size > 0 && this.#rejected.has(index);
     return new EntryContext(index, context?.term, state.timeMs, state.seed, wasRejected);
+  }
+
+  /** Records an entry that the session layer has handled itself, because another replica may not have. */
+  #leave(index: LogIndex, applied: Applied<Result>): Applied<Result> {
+    const { version, commandIndex } = this.#state;
+    if (version > 0 && commandIndex !== index) this.#pending.add(index, UNCHANGED);
+    return applied;
   }
 
   #begin(version: number, index: LogIndex): void {

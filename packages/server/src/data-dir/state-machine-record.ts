@@ -10,11 +10,21 @@ import type { FormatCheck, StoredData } from "./state-machine-format.ts";
 
 const FILE = "state-machine";
 const RECORD = /^(?:kv|custom(?::\S+)?)$/;
+/**
+ * Follows the identity once the log has a switch of versions. Version 0.2.0 would skip the commands
+ * after the switch, but takes this record for another state machine's and refuses to start.
+ */
+const SWITCHED = "#needs-a-later-raftarium";
 
 const keep = (): void => undefined;
 
 export function writeMachineRecord(dataDir: string, identity: MachineIdentity): void {
   writeDurably(join(dataDir, FILE), `${identity}\n`);
+}
+
+/** Keeps version 0.2.0 from opening the directory. */
+export function recordSwitch(dataDir: string, identity: MachineIdentity): void {
+  writeDurably(join(dataDir, FILE), `${identity === "custom" ? "custom:" : identity}${SWITCHED}\n`);
 }
 
 /**
@@ -89,7 +99,7 @@ function readRecord(file: string, log: Pick<Log, "warn">): MachineIdentity | nul
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
     throw error;
   }
-  if (RECORD.test(text)) return text;
+  if (RECORD.test(text)) return text.replace(SWITCHED, "").replace(/^custom:$/, "custom");
   log.warn(
     `ignoring ${file}: expected kv, custom or custom:NAME, got ${JSON.stringify(text.slice(0, 80))}`,
   );

@@ -1,4 +1,6 @@
 /** Tests upgrades of a state machine and the detection of divergence, on real sockets and disks. */
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { defineStateMachine } from "@raftarium/node/machine";
 import { describe, expect, test, vi } from "vitest";
 import { alone, errorOf, pollTimeout, timing } from "../testing/embedded.ts";
@@ -53,6 +55,37 @@ describe("versions", () => {
     );
     await cluster.restart(3, { stateMachine: defineStateMachine(inCents) });
     expect(await Promise.all(cluster.nodes.map((node) => node.query()))).toEqual([205, 205, 205]);
+  });
+
+  test("a node whose migration differs has diverged, and takes its snapshot once it is repaired", async () => {
+    await using cluster = await startCluster({ stateMachine: wallet(), timing });
+    await cluster.node(1).propose("deposit");
+    await cluster.restart(1, { stateMachine: second });
+    await cluster.restart(2, { stateMachine: second });
+    const migrate = () => ({ cents: 0 });
+    const stateMachine = defineStateMachine({ ...inCents, previous: wallet(), migrate });
+    const odd = await cluster.restart(3, { stateMachine });
+    await expect.poll(() => odd.status().divergedIndex, pollTimeout).not.toBeNull();
+    const repaired = await cluster.restart(3, { stateMachine: second });
+    await expect
+      .poll(() => repaired.status().snapshotIndex, pollTimeout)
+      .toBeGreaterThanOrEqual(odd.status().divergedIndex!);
+    const later = await cluster.restart(3, { stateMachine: defineStateMachine(inCents) });
+    expect(await later.query()).toBe(100);
+  });
+
+  test("version 0.2.0 cannot open a directory once the switch is applied, even before the snapshot", async () => {
+    const options = { ...alone(), stateMachine: wallet() };
+    const record = () => readFileSync(join(options.dataDir, "state-machine"), "utf8");
+    await using first = await startNode(options);
+    expect(record()).toBe("custom:wallet\n");
+    await first.propose("deposit");
+    // That version refuses a well-formed record of another identity.
+    expect(record()).toMatch(/^custom:wallet\S+\n$/);
+    await first.stop();
+    await using again = await startNode(options);
+    expect(await again.query()).toBe(1);
+    expect(record()).toMatch(/^custom:wallet\S+\n$/);
   });
 
   test("a new cluster begins at the latest version, even if a member has never started", async () => {
@@ -207,6 +240,65 @@ test("a node that differs from the majority reports the first index, and a resta
       expect.stringContaining("diverged"),
     ]);
   }
+  const backup = await fetch(`http://${odd.address}/v3/maintenance/snapshot`, { method: "POST" });
+  expect(await backup.text()).toContain("node 3 has diverged");
   const repaired = await cluster.restart(3, { stateMachine: wallet({ bonus: 1 }) });
   expect(await repaired.query()).toBe(4);
+});
+
+describe("a state machine on disk", () => {
+  /** Returns a sum whose `disk` outlives the node. Each command adds `step`. */
+  const sumOn = (disk: { sum: number; index: number }, step = 1) => ({
+    name: "sum",
+    create: () => ({
+      storedIndex: () => disk.index,
+      apply(_command: Uint8Array, index: number) {
+        Object.assign(disk, { sum: disk.sum + step, index });
+        return { result: Uint8Array.of(disk.sum), changes: [] };
+      },
+      query: () => Uint8Array.of(disk.sum),
+      snapshot: () => [Uint8Array.of(disk.sum)].values(),
+      restore: (index = 0) => ({
+        write: ([sum]: Uint8Array) => void Object.assign(disk, { sum, index }),
+        end() {},
+      }),
+      describe: () => "add",
+      rows: () => [],
+    }),
+  });
+  const ANY = Uint8Array.of(1);
+
+  test("it remembers a divergence across restarts, until its state is deleted", async () => {
+    const options = alone();
+    await using first = await startNode({ ...options, stateMachine: sumOn({ sum: 0, index: 0 }) });
+    await first.propose(ANY);
+    await first.snapshot();
+    await first.propose(ANY);
+    await first.stop();
+    const disk = { sum: 0, index: 0 };
+    await using wrong = await startNode({ ...options, stateMachine: sumOn(disk, 5) });
+    expect(await errorOf(wrong.query(ANY))).toMatchObject({ code: "diverged" });
+    await wrong.stop();
+    await using corrected = await startNode({ ...options, stateMachine: sumOn(disk) });
+    expect(await errorOf(corrected.query(ANY))).toMatchObject({ code: "diverged" });
+    await corrected.stop();
+    await using rebuilt = await startNode({
+      ...options,
+      stateMachine: sumOn({ sum: 0, index: 0 }),
+    });
+    expect(await rebuilt.query(ANY)).toEqual(Uint8Array.of(2));
+    expect(existsSync(join(options.dataDir, "diverged"))).toBe(false);
+  });
+
+  test("a state that is ahead of the cluster's log has diverged, and acknowledges no skipped command", async () => {
+    const [options, disk] = [alone(), { sum: 0, index: 0 }];
+    await using first = await startNode({ ...options, stateMachine: sumOn(disk) });
+    await first.propose(ANY);
+    await first.stop();
+    // The state is from the future of this log, as after a recovery or with an older data directory.
+    await using node = await startNode({ ...options, stateMachine: sumOn({ sum: 9, index: 100 }) });
+    const error = await errorOf(node.propose(ANY));
+    expect(error).toMatchObject({ outcome: "unknown" });
+    expect(await errorOf(node.query(ANY))).toMatchObject({ code: "diverged" });
+  });
 });

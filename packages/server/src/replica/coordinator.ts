@@ -103,8 +103,14 @@ export class ReplicaCoordinator {
     outcome: ProposalOutcome<Uint8Array | SessionNotice>,
     done: Parameters<Node["propose"]>[1],
   ) {
-    if (!this.#isDefined || outcome.kind !== "applied") return done(outcome);
-    if (!(outcome.result instanceof Uint8Array) || !isRejection(outcome.result))
+    if (outcome.kind !== "applied") return done(outcome);
+    if (outcome.index <= this.#replica.startIndex) {
+      // The state on disk belongs to a longer log than the cluster has, so it has skipped the command.
+      this.#replica.markDiverged(outcome.index);
+      return done({ kind: "unknown", leaderId: null });
+    }
+    const { result } = outcome;
+    if (!this.#isDefined || !(result instanceof Uint8Array) || !isRejection(result))
       return done(outcome);
     if (!this.#replica.hasWaiters) setImmediate(this.#step);
     this.#replica.whenSettled(outcome.index, (agrees) =>

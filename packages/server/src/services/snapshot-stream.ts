@@ -9,6 +9,7 @@ import { headerToWire } from "@raftarium/protocol/kv";
 import type { ServerStreamCall } from "@raftarium/grpc";
 import { backupOf } from "../data-dir/backup-file.ts";
 import { failed } from "../base/errors.ts";
+import { divergenceText } from "../replica/reports.ts";
 import type { Hosted } from "../rpc/host.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 
@@ -64,6 +65,11 @@ function send(
   onDone: () => void,
 ): void {
   const { kind, machine } = hosted;
+  if (kind === "custom" && hosted.replica.isQuarantined) {
+    const text = divergenceText(hosted.node.basicStatus().id, hosted.replica.divergedIndex!);
+    call.end(failed(Status.DATA_LOSS, text));
+    return onDone();
+  }
   const revision = kind === "kv" ? machine.stats().revision : 0;
   const header = headerToWire(revision, headers.now());
   let leftBytes = machine.snapshotBytes?.() ?? 0;
