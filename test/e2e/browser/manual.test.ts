@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { ACTION_TIMEOUT_MS, collectConsoleErrors, launch } from "./recorded-page.ts";
 import { buildSite } from "./static-site.ts";
 
-test("the help links to the manual, which has navigation and search under any base path", async () => {
+test("the help links to the manual, which has navigation, search and a link back under any base path", async () => {
   const site = await buildSite({ manual: true });
   onTestFinished(() => site.close());
   const browser = await launch();
@@ -31,5 +31,8 @@ test("the help links to the manual, which has navigation and search under any ba
   await page.getByRole("searchbox").fill("Jepsen histories");
   await page.getByRole("link", { name: /> Jepsen histories$/ }).click();
   await page.waitForURL(`${site.url}manual/guides/check-a-history.html#jepsen-histories`);
+
+  await page.getByRole("link", { name: "Playground", exact: true }).click();
+  await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
   expect(consoleErrors).toEqual([]);
 }, 300_000);

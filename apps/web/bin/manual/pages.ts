@@ -6,7 +6,7 @@ export const INDEX = "docs/README.md";
 
 /** The files that the website publishes, as glob patterns relative to the repository root. */
 export const PUBLISHED_FILES = [
-  "docs/**/*.{md,png,webp}",
+  "docs/**/*.{md,png,svg,webp}",
   "examples/*/README.md",
   "{ARCHITECTURE,CHANGELOG,CONTRIBUTING,SECURITY}.md",
 ];

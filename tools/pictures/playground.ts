@@ -1,20 +1,13 @@
-/**
- * `pnpm picture` records the README's animation and the static site's link preview image from the
- * web UI of a running cluster. It requires `img2webp`, which is part of libwebp.
- */
-import { execFile } from "node:child_process";
+/** Takes the pictures of a running playground: the README's animation, and screenshots. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { promisify } from "node:util";
-import { chromium, type Page } from "playwright-core";
-import { startPlayground, type Playground } from "../processes/playground.ts";
-import { eventually } from "../processes/spawn.ts";
-import { installBrowser, findBrowser } from "./find-browser.ts";
-import { ACTION_TIMEOUT_MS, waitForAnimations } from "./recorded-page.ts";
+import type { Browser, Page } from "playwright-core";
+import { waitForAnimations } from "../../test/e2e/browser/recorded-page.ts";
+import { startPlayground, type Playground } from "../../test/e2e/processes/playground.ts";
+import { eventually } from "../../test/e2e/processes/spawn.ts";
+import { ROOT, encodeWebp, openPage, saveScreenshot } from "./screenshot.ts";
 
-const ROOT = join(import.meta.dirname, "../../..");
-const SIZE = { width: 1280, height: 800 };
 /** The cluster time between two frames of the animation. */
 const FRAME_US = 5000;
 /** The time for which a frame is shown. */
@@ -94,8 +87,8 @@ async function injectFaults(playground: Playground, page: Page): Promise<void> {
   });
 }
 
-/** Records a leader crash and the next election, and restarts the crashed node afterward. */
-async function recordFailover(playground: Playground, page: Page, file: string): Promise<void> {
+/** Records a leader crash and the next election. */
+async function recordFailover(playground: Playground, page: Page): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-frames-"));
   const frames: string[] = [];
   const capture = async (count: number): Promise<void> => {
@@ -118,34 +111,59 @@ async function recordFailover(playground: Playground, page: Page, file: string):
     const newLeader = page.getByRole("button", { name: new RegExp(`^Node [^${id}], leader`) });
     while ((await newLeader.count()) === 0) await capture(1);
     await capture(FRAMES_AROUND);
-    const options = ["-lossy", "-q", "60", "-m", "4", "-d", String(FRAME_MS)];
-    await promisify(execFile)("img2webp", ["-min_size", ...options, ...frames, "-o", file]);
-    await playground.call("SetSpeed", { speed: 1 });
-    await playground.call("RestartNode", { nodeId: id });
+    await playground.call("SetSpeed", { speed: 0.001 });
+    const options = ["-min_size", "-lossy", "-q", "60", "-m", "4", "-d", String(FRAME_MS)];
+    await encodeWebp("failover", frames, options);
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-const browserPath = findBrowser() ?? (await installBrowser());
-if (browserPath === null) throw new Error("expected a Chromium: install one, or set CHROMIUM");
-const playground = await startPlayground(["--nodes", "5"]);
-const browser = await chromium.launch({
-  executablePath: browserPath,
-  args: ["--no-sandbox", "--disable-gpu"],
-});
-try {
-  const page = await browser.newPage({ viewport: SIZE, colorScheme: "dark", bypassCSP: true });
-  page.setDefaultTimeout(ACTION_TIMEOUT_MS);
-  await page.goto(playground.url);
-  await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
-  await createHistory(playground);
-  await recordFailover(playground, page, join(ROOT, "docs/images/failover.webp"));
-  await injectFaults(playground, page);
-  await page.setViewportSize(PREVIEW_SIZE);
-  await waitForAnimations(page);
-  await page.screenshot({ path: join(ROOT, "apps/web/bin/preview.png") });
-} finally {
-  await browser.close();
-  await playground.close();
+async function withPlayground(
+  browser: Browser,
+  take: (playground: Playground, page: Page) => Promise<void>,
+): Promise<void> {
+  const playground = await startPlayground(["--nodes", "5"]);
+  try {
+    const page = await openPage(browser, playground.url);
+    await page.getByRole("button", { name: /^Node \d, leader/ }).waitFor();
+    await take(playground, page);
+    await page.close();
+  } finally {
+    await playground.close();
+  }
+}
+
+/** Takes the tutorial's screenshot, after its first write. */
+export function takeTutorialPicture(browser: Browser): Promise<void> {
+  return withPlayground(browser, async (_playground, page) => {
+    await page.getByLabel("Key", { exact: true }).fill("fruit");
+    await page.getByLabel("Value", { exact: true }).fill("pear");
+    await page.getByRole("button", { name: "Put", exact: true }).click();
+    await page
+      .getByRole("region", { name: "Result" })
+      .getByText(/revision/)
+      .first()
+      .waitFor();
+    await saveScreenshot(page, "tutorial");
+  });
+}
+
+export function recordAnimation(browser: Browser): Promise<void> {
+  return withPlayground(browser, async (playground, page) => {
+    await createHistory(playground);
+    await recordFailover(playground, page);
+  });
+}
+
+/** Takes the screenshot of the web UI's reference, and the static site's link preview. */
+export function takeWebUiPictures(browser: Browser): Promise<void> {
+  return withPlayground(browser, async (playground, page) => {
+    await createHistory(playground);
+    await injectFaults(playground, page);
+    await saveScreenshot(page, "web-ui");
+    await page.setViewportSize(PREVIEW_SIZE);
+    await waitForAnimations(page);
+    await page.screenshot({ path: join(ROOT, "apps/web/bin/preview.png") });
+  });
 }
