@@ -10,7 +10,10 @@ const tracked = (...patterns: string[]): string[] =>
   execFileSync("git", ["ls-files", ...patterns], { cwd: root, encoding: "utf8" })
     .trim()
     .split("\n");
-const { version } = JSON.parse(read("package.json")) as { version: string };
+const { version, engines } = JSON.parse(read("package.json")) as {
+  version: string;
+  engines: { node: string };
+};
 
 /** Returns the matches of `pattern` in the files, each with the name of its file. */
 const matchesIn = (files: string[], pattern: RegExp): string[] =>
@@ -32,8 +35,17 @@ test("only the root package.json defines a version", () => {
 });
 
 test("the changelog and the install commands name the current version", () => {
-  expect(read("CHANGELOG.md")).toContain(`\n## ${version}\n`);
+  expect(read("CHANGELOG.md")).toMatch(
+    new RegExp(`^## ${version} \\(\\d{4}-\\d\\d-\\d\\d\\)$`, "m"),
+  );
   const tarballs = matchesIn(tracked("*.md"), /raftarium-\d[\d.]*\.tgz/g);
   expect(tarballs).toContain(`README.md: raftarium-${version}.tgz`);
   expect(tarballs.filter((match) => !match.endsWith(`-${version}.tgz`))).toEqual([]);
+});
+
+test("the README and the manual require the same Node.js as package.json", () => {
+  const stated = matchesIn(tracked("README.md", "docs/*.md"), /Node\.js [\d.]+ or newer/g);
+  const required = `Node.js ${engines.node.replace(">=", "")} or newer`;
+  expect(stated).toContain(`README.md: ${required}`);
+  expect(stated.filter((match) => !match.endsWith(required))).toEqual([]);
 });

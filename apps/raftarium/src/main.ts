@@ -18,10 +18,10 @@ const { version, engines } = JSON.parse(
   readFileSync(new URL("../package.json", import.meta.url), "utf8"),
 ) as { readonly version: string; readonly engines: { readonly node: string } };
 /**
- * The minimum Node.js version. npm only warns about an older one, which would later fail with a
- * confusing error.
+ * The oldest Node.js that runs the package. It is below `engines`, about which npm only warns,
+ * because version 0.2.0 supported it. An older one would fail with a confusing error.
  */
-const nodeVersionMin = engines.node.replace(">=", "");
+const TOLERATED_NODE_VERSION = "22.13";
 
 // Under npx, `raftarium` is not on the user's PATH.
 const commandName = process.env["npm_command"] === "exec" ? "npx raftarium" : "raftarium";
@@ -38,6 +38,6 @@ const runProgram = createPrograms({
 
 const invocation = selectCommand(process.argv.slice(2), version);
 if (invocation !== null) {
-  if (isVersionAtLeast(nodeVersionMin)) await runProgram(invocation);
-  else rerunOnNewerNode(nodeVersionMin);
+  if (isVersionAtLeast(TOLERATED_NODE_VERSION)) await runProgram(invocation);
+  else rerunOnNewerNode(engines.node.replace(">=", ""));
 }

@@ -31,7 +31,7 @@ export async function importUserModule(
     return (await import(url)) as Record<string, unknown>;
   } catch (error) {
     const hint =
-      hooks === null && TYPESCRIPT_URL.test(url) ? "; TypeScript needs Node.js 22.15 or newer" : "";
+      hooks === null && TYPESCRIPT_URL.test(url) ? "; TypeScript needs Node.js 24 or newer" : "";
     throw new Error(`expected a module at ${file}, got an error: ${describe(error)}${hint}`, {
       cause: error,
     });

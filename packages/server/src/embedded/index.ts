@@ -10,14 +10,16 @@ export type * from "./api.ts";
 export { RaftError, type RaftErrorCode } from "./errors.ts";
 
 /** The version in `engines` of package.json, about which npm only warns. */
-const NODE_VERSION_MIN = "22.13";
+const REQUIRED_NODE_VERSION = "24";
+/** The oldest Node.js on which a node still starts, because version 0.2.0 supported it. */
+const TOLERATED_NODE_VERSION = "22.13";
 
 /** Must run before the server's code is loaded, which fails obscurely on an older version. */
 function checkRuntime(): void {
   const found = process.versions.node;
-  if (NODE_VERSION_MIN.localeCompare(found, "en", { numeric: true }) <= 0) return;
+  if (TOLERATED_NODE_VERSION.localeCompare(found, "en", { numeric: true }) <= 0) return;
   throw new Error(
-    `cannot start a node: expected Node.js ${NODE_VERSION_MIN} or newer, got ${found}`,
+    `cannot start a node: expected Node.js ${REQUIRED_NODE_VERSION} or newer, got ${found}`,
   );
 }
 
