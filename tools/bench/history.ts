@@ -1,6 +1,6 @@
 /**
  * Measures the linearizability checker on valid and corrupted histories. Each history is checked by
- * running `raft-client check-history`, so the times include process startup and parsing.
+ * running `raftarium client check-history`, so the times include process startup and parsing.
  */
 import { execFile } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -29,7 +29,13 @@ type Row = readonly [term: string, meaning: string];
 /** Maps each parameter row that the page already has, as JSON, to the command that lists it. */
 type Listed = Map<string, string>;
 
-/** Returns a row for each argument and option, except for those that every command has. */
+/** Returns the visible options, except for those that every command has. */
+function ownOptions(command: Command) {
+  const options = command.createHelp().visibleOptions(command);
+  return options.filter(({ long }) => long !== "--help" && long !== "--version");
+}
+
+/** Returns a row for each argument and option. */
 function parameterRows(command: Command): Row[] {
   const help = command.createHelp();
   return [
@@ -38,10 +44,10 @@ function parameterRows(command: Command): Row[] {
       // A description such as "node ID" adds nothing to the usage line.
       .filter((argument) => help.argumentDescription(argument).split(" ").length > 2)
       .map((argument): Row => [code(argument.name()), prose(help.argumentDescription(argument))]),
-    ...help
-      .visibleOptions(command)
-      .filter(({ long }) => long !== "--help" && long !== "--version")
-      .map((option): Row => [code(option.flags), prose(help.optionDescription(option))]),
+    ...ownOptions(command).map((option): Row => [
+      code(option.flags),
+      prose(help.optionDescription(option)),
+    ]),
   ];
 }
 
@@ -61,32 +67,27 @@ function withoutRepeats(rows: readonly Row[], name: string, listed: Listed): Row
   ];
 }
 
-/** Returns the rows of a subcommand: one for itself, and an indented one for each parameter. */
-function subcommandRows(command: Command, prefix: string, listed: Listed): string[][] {
+/** Returns a row for each subcommand, which names its options. Its `--help` describes them. */
+function subcommandRows(command: Command, prefix: string): string[][] {
   const name = `${prefix}${command.name()}`;
   if (command.commands.length > 0) {
-    return command.commands.flatMap((each) => subcommandRows(each, `${name} `, listed));
+    return command.commands.flatMap((each) => subcommandRows(each, `${name} `));
   }
   const usage = code(`${name} ${command.usage().replace("[options]", "").trim()}`.trim());
-  if (SHORTCUTS.has(name)) return [[usage, `See [\`raftarium ${name}\`](#raftarium-${name})`]];
-  return [
-    [usage, prose(command.description())],
-    ...withoutRepeats(parameterRows(command), code(name), listed).map(([term, meaning]) => [
-      `&emsp;${term}`,
-      meaning,
-    ]),
-  ];
+  if (SHORTCUTS.has(name)) return [];
+  const options = ownOptions(command).map(({ long, flags }) => code(long ?? flags));
+  return [[usage, prose(command.description()), options.join(", ")]];
 }
 
-function subcommandSections(command: Command, listed: Listed): string[] {
+function subcommandSections(command: Command): string[] {
   const groups = new Map<string, string[][]>();
   for (const each of command.createHelp().visibleCommands(command)) {
     const title = each.helpGroup().replace(/:$/, "") || "Subcommands";
-    groups.set(title, [...(groups.get(title) ?? []), ...subcommandRows(each, "", listed)]);
+    groups.set(title, [...(groups.get(title) ?? []), ...subcommandRows(each, "")]);
   }
   return [...groups].flatMap(([title, rows]) => [
     `### ${title}`,
-    table(["command", "meaning"], rows),
+    table(["command", "meaning", "options"], rows),
   ]);
 }
 
@@ -100,13 +101,6 @@ function exitCodeTables(command: Command): string[] {
     ([, exitCode = "", meaning = ""]) => [exitCode, prose(meaning)],
   );
   return [table([prose(`exit code${condition}`), "meaning"], rows)];
-}
-
-export function commandsTable(): string {
-  return table(
-    ["command", "purpose"],
-    COMMANDS.map(({ name, description }) => [linkTo(name), prose(description)]),
-  );
 }
 
 export function commandSections(): string {
@@ -124,9 +118,9 @@ export function commandSections(): string {
       subcommand === undefined
         ? description
         : `${description} The options of [\`raftarium client\`](#raftarium-client) also apply.`,
-      ...(rows.length === 0 ? [] : [table(["argument or option", "meaning"], rows)]),
+      ...(rows.length === 0 ? [] : [table(["parameter", "meaning"], rows)]),
       ...exitCodeTables(command),
-      ...subcommandSections(command, listed),
+      ...subcommandSections(command),
     ];
   }).join("\n\n");
 }

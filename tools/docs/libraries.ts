@@ -27,7 +27,6 @@ function sectionOf(file: string, source: string): string {
   const [current = "", deprecated = ""] = source.split(DEPRECATED);
   const lists = {
     Values: exportsOf(current).filter(({ isType }) => !isType),
-    Types: exportsOf(current).filter(({ isType }) => isType),
     "Deprecated aliases": exportsOf(deprecated),
   };
   const items = Object.entries(lists)

@@ -1,5 +1,5 @@
 /**
- * Bugs that a model wrote from the production code alone, without seeing the simulator or the other
+ * Bugs that a language model wrote from the production code alone, without seeing the simulator or the other
  * mutants, to estimate how many unknown bugs the simulator finds. Some repeat another mutant by
  * chance. Each comment gives an execution in which the bug does harm. The set is frozen, so update
  * a patch only to follow the source. Tuning the simulator to these bugs uses them up: a later

@@ -42,7 +42,7 @@ test.each([
 
 test("the reference lists the scenarios in the order in which they run", () => {
   const page = readFileSync(new URL("../../../docs/reference/drill.md", import.meta.url), "utf8");
-  const [, section = ""] = /^## Scenarios$(.*?)^\| result/ms.exec(page) ?? [];
+  const [, section = ""] = /^## Scenarios$(.*?)^## /ms.exec(page) ?? [];
   const names = [...section.matchAll(/^\| `([a-z-]+)`/gm)].map(([, name]) => name);
   expect(names).toEqual(SCENARIOS.map(({ name }) => name));
 });

@@ -1,14 +1,14 @@
 /**
  * The table of actions whose only parameter is a node id. Action lists, the RPCs of a live cluster
- * and `raft-client` all take their definitions from this table.
+ * and `raftarium client` all take their definitions from this table.
  */
 
 /**
  * Creates a row of NODE_ACTIONS.
  * @param verb the verb in the action's description, as in "crash node 1".
  * @param call the name of the PlaygroundService RPC.
- * @param command the name, help text and success message of the `raft-client` command. Omitted if
- *   `raft-client` defines the command itself.
+ * @param command the name, help text and success message of the `raftarium client` command. Omitted if
+ *   `raftarium client` defines the command itself.
  */
 function defineNodeAction<const Call extends string>(
   verb: string,
@@ -18,7 +18,7 @@ function defineNodeAction<const Call extends string>(
   return { verb, call, command };
 }
 
-/** The node actions, in the order in which `raft-client --help` lists them. */
+/** The node actions, in the order in which `raftarium client --help` lists them. */
 export const NODE_ACTIONS = {
   crash: defineNodeAction("crash", "crashNode", ["crash", "kill a node with SIGKILL", "crashed"]),
   restart: defineNodeAction("restart", "restartNode", ["restart", "restart a node", "restarted"]),

@@ -1,6 +1,6 @@
 /** Runs the interceptors of the Python guide with real gRPC servers and channels on loopback. */
 import { spawnSync } from "node:child_process";
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -49,11 +49,7 @@ test("the guide's interceptors print each Raft RPC at both ends, with grpc and g
   skipIfMissing(context, missingCommand("python3", "-c", "import grpc"));
   const cwd = mkdtempSync(join(tmpdir(), "raftarium-grpc-"));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
-  const guide = readFileSync(join(root, "docs/guides/python-grpc.md"), "utf8");
-  writeFileSync(
-    join(cwd, "see_grpc.py"),
-    /```python\n(import inspect\n.*?)```/s.exec(guide)?.[1] ?? "",
-  );
+  copyFileSync(join(root, "examples/your-own-raft/python/see_grpc.py"), join(cwd, "see_grpc.py"));
   copyFileSync(join(root, "apps/playground/helpers/see.py"), join(cwd, "see.py"));
   const { status, stdout, stderr } = spawnSync("python3", ["-c", PROGRAM], {
     cwd,
