@@ -23,6 +23,8 @@ export interface Bounds {
   readonly changes: number;
   /** The maximum number of leadership transfers requested from a leader. */
   readonly transfers: number;
+  /** The maximum number of snapshots that nodes take. */
+  readonly snapshots: number;
   /**
    * The maximum number of clock ticks. Nodes tick in round-robin order, which models clocks with
    * the same rate.
@@ -53,6 +55,7 @@ export const COUNTED_EVENTS = [
   "heartbeats",
   "changes",
   "transfers",
+  "snapshots",
   "ticks",
 ] as const;
 
@@ -72,6 +75,7 @@ export const ELECTIONS_ONLY: Bounds = {
   heartbeats: 0,
   changes: 0,
   transfers: 0,
+  snapshots: 0,
   ticks: 0,
   inFlight: 4,
   slowDisks: false,

@@ -1,128 +1,36 @@
 /**
- * Encodes a node's state as canonical text: two nodes with the same encoding behave identically
- * from then on. The encoder walks the real core's fields by reflection, so a new field is part of
- * the state unless it is listed here as ignored.
+ * Encodes a node's state as canonical text, so that two nodes with the same text behave identically.
+ * The encoder walks every field of the real core, and records which fields share a mutable object. It
+ * loses information only where abstractions.ts names the exact path of a field, and it throws on
+ * state that it cannot read.
  */
 import type { Message } from "@raftarium/raft";
-import type { Disk, PendingWrite } from "./disk.ts";
+import { IMMUTABLE, MESSAGE_RULES, NODE_RULES } from "./abstractions.ts";
+import type { Context, CoreFields, Rule, Rules } from "./abstractions.ts";
+import type { NodeStorage } from "./disk.ts";
 
-type Fields = Readonly<Record<string, unknown>>;
-
-/**
- * Fields that hold a node id. The core's own `id` is handled separately, because elsewhere `id` is
- * a request id.
- */
+/** The fields that hold a node id. Maps and sets have node ids as keys. */
 const NODE_FIELDS = new Set(["votedFor", "leaderId", "to", "from", "targetId", "nodeId"]);
-/**
- * Fields that hold a ticket, the sequence number of a disk write. Each is encoded as its distance
- * from the last persisted ticket, because only that distance matters.
- */
-const TICKET_FIELDS = new Set(["ticket", "lastTicket", "hardStateTicket"]);
-
-/** Fields of the Raft core that the caller supplies or that are derived from other fields. */
-const DERIVED = ["options", "observing", "observed", "uncommittedBytes"];
-/** Fields of the core that hold only the output of its most recent step. */
-const PER_STEP = ["effects"];
-/**
- * The core's time fields that affect lease reads. Each is encoded relative to the current tick and
- * capped at the lease duration.
- */
-const LEASE_TIME = [
-  "now",
-  "leaderLeaseUntilTick",
-  "requestTick",
-  "roundTicks",
-  "tick",
-  "leaseTick",
-  "leaseVoid",
-];
-/**
- * Time fields that are ignored without lease reads: the search starts elections explicitly, and
- * check-quorum is off.
- */
-const TIME = [
-  "now",
-  "electionElapsedTicks",
-  "electionTimeoutTicks",
-  "electionCount",
-  "leaderLeaseUntilTick",
-  "heartbeatElapsedTicks",
-  "lastHeardTick",
-  "quorumHeardTick",
-  "caughtUpTick",
-  "catchUpRound",
-  "sinceTick",
-  "requestTick",
-  "roundTicks",
-  "leaseTick",
-  "leaseVoid",
-];
-/** Fields that are constant unless the membership changes. */
-const MEMBERSHIP = [
-  "configurations",
-  "configuration",
-  "configurationIndex",
-  "configurationIndexReported",
-];
-/**
- * The core's election priority fields. The model checker ignores them because all nodes have the
- * same priority.
- */
-const PREFERENCES = ["priority"];
-/**
- * Fields that count bytes. The model checker ignores them because it never reaches the byte limits.
- */
-const BYTES = ["inflightBytesTotal"];
-/** Fields that exist only for diagnostics. */
-const DIAGNOSTICS = ["refusal"];
-
-/**
- * The fields that the state encoding ignores, at any nesting depth in the Raft core. They do not
- * affect behavior as long as membership changes and lease reads are disabled.
- */
-export const IGNORED_FIELDS: ReadonlySet<string> = new Set([
-  ...DERIVED,
-  ...PER_STEP,
-  ...TIME,
-  ...MEMBERSHIP,
-  ...PREFERENCES,
-  ...BYTES,
-  ...DIAGNOSTICS,
-  "persistedTicket",
-]);
-
-/**
- * Returns `IGNORED_FIELDS` without the fields that matter for membership changes or lease reads, if
- * those are enabled.
- */
-export function ignoredFields(hasChanges: boolean, hasLeases: boolean): ReadonlySet<string> {
-  const matters = [...(hasChanges ? MEMBERSHIP : []), ...(hasLeases ? LEASE_TIME : [])];
-  return new Set([...IGNORED_FIELDS].filter((name) => !matters.includes(name)));
-}
+/** The lists of node ids. Their order has no effect. */
+const UNORDERED_NODE_LISTS = new Set(["voters", "votersOutgoing", "learners"]);
+const NO_RULES: Rules = {};
 
 export interface EncodeOptions {
   /** The permutation to apply to node ids. */
   readonly permutation: readonly number[];
-  /** False if no read can occur, in which case the read state is ignored. */
+  /** False if no read can occur. */
   readonly hasReads: boolean;
-  /** The names of the fields to ignore. See `ignoredFields`. */
-  readonly ignored: ReadonlySet<string>;
-  /** The lease duration, or null if lease reads are disabled and time is ignored. */
-  readonly leaseTicks: number | null;
+  /** Replaces `NODE_RULES`. */
+  readonly rules?: Rules | undefined;
 }
 
 export function encodeNode(
   core: object,
-  disk: Disk,
-  pending: readonly PendingWrite[],
-  { permutation, hasReads, ignored, leaseTicks }: EncodeOptions,
+  storage: NodeStorage,
+  { permutation, hasReads, rules = NODE_RULES }: EncodeOptions,
 ): string {
-  const { persistedTicket, now } = core as { persistedTicket: number; now: number };
-  const encode = new Encoder(permutation, persistedTicket, { ignored, now, leaseTicks });
-  const writes = pending.map(({ ticket, hardState, entries }) => {
-    return encode.value("", { ticket, hardState, entries });
-  });
-  return `${encode.core(core as Fields, hasReads)} disk ${encode.value("", disk)} ${writes.join()}`;
+  const context = { core: core as CoreFields, permutation, hasReads };
+  return new Encoder(permutation, context).encode("node", { core, storage }, rules, false);
 }
 
 export function encodeMessage(
@@ -131,79 +39,96 @@ export function encodeMessage(
   message: Message,
   permutation: readonly number[],
 ): string {
-  const encode = new Encoder(permutation, 0, TIMELESS);
-  return `${permutation[from]}>${permutation[to]} ${encode.value("", message)}`;
+  return new Encoder(permutation, null).encode("", { from, to, message }, MESSAGE_RULES, true);
 }
-
-interface EncoderContext {
-  readonly ignored: ReadonlySet<string>;
-  readonly now: number;
-  readonly leaseTicks: number | null;
-}
-
-const TIMELESS: EncoderContext = { ignored: IGNORED_FIELDS, now: 0, leaseTicks: null };
 
 class Encoder {
   readonly #permutation: readonly number[];
-  readonly #persistedTicket: number;
-  readonly #context: EncoderContext;
+  readonly #context: Context | null;
+  /** The mutable objects seen so far, numbered in the order of their first visit. */
+  readonly #visited = new Map<object, number>();
 
-  constructor(permutation: readonly number[], persistedTicket: number, context: EncoderContext) {
-    this.#context = context;
+  constructor(permutation: readonly number[], context: Context | null) {
     this.#permutation = permutation;
-    this.#persistedTicket = persistedTicket;
+    this.#context = context;
   }
 
-  core(core: Fields, hasReads: boolean): string {
-    const { role } = core;
-    const isCandidate = role === "candidate" || role === "pre-candidate";
-    const id = this.#permutation[core["id"] as number];
-    return `${id}${this.#fields(core, (name) => {
-      if (name === "id") return false;
-      if (name === "votes") return isCandidate;
-      if (name === "reads") return hasReads;
-      return name !== "termStartIndex" || role === "leader";
-    })}`;
-  }
-
-  value(name: string, value: unknown): string {
-    if (typeof value === "number") return String(this.#number(name, value));
+  encode(name: string, value: unknown, rules: Rules, isImmutable: boolean): string {
+    if (typeof value === "function" || typeof value === "symbol")
+      throw unreadable(name, typeof value);
+    if (typeof value === "string") return JSON.stringify(value);
+    if (typeof value !== "object" || value === null) {
+      const isNodeId = NODE_FIELDS.has(name) || UNORDERED_NODE_LISTS.has(name);
+      return String(isNodeId ? this.#permuted(value) : value);
+    }
+    const isCollection = Array.isArray(value) || value instanceof Map || value instanceof Set;
+    // The rules of a collection describe its items.
+    isImmutable ||= !isCollection && rules[IMMUTABLE] === true;
+    if (!isImmutable) {
+      const number = this.#visited.get(value);
+      if (number !== undefined) return `&${number}`;
+      this.#visited.set(value, this.#visited.size);
+    }
     if (value instanceof Uint8Array) return `#${value.join(".")}`;
     if (Array.isArray(value)) {
-      const items = value.map((item) => this.value(name, item));
-      // Sort the messages that wait for the same disk write: they are sent together, so their order
-      // is irrelevant.
-      return `[${(name === "withheld" ? items.toSorted() : items).join()}]`;
+      const items = value.map((item) => this.encode(name, item, rules, isImmutable));
+      // Withheld messages are released by ticket, and the network reorders them anyway.
+      const isUnordered = name === "withheld" || UNORDERED_NODE_LISTS.has(name);
+      return `[${(isUnordered ? items.toSorted() : items).join()}]`;
     }
-    if (value instanceof Map) {
-      const cells = [...(value as Map<number, unknown>)].map(
-        ([nodeId, cell]) => `${this.#permutation[nodeId]}:${this.value("", cell)}`,
+    if (value instanceof Map || value instanceof Set) {
+      const cells = [...(value as Map<unknown, unknown>).entries()].map(
+        ([key, cell]) => [this.encode("nodeId", key, NO_RULES, isImmutable), cell] as const,
       );
-      return `{${cells.toSorted().join()}}`;
+      // Sorting precedes the walk, because the numbers of shared objects depend on the order.
+      cells.sort(([left], [right]) => (left < right ? -1 : 1));
+      const texts = cells.map(([key, cell]) =>
+        value instanceof Set ? key : `${key}:${this.encode("", cell, rules, isImmutable)}`,
+      );
+      return `{${texts.join()}}`;
     }
-    if (typeof value === "object" && value !== null) return this.#fields(value as Fields);
-    if (typeof value === "function") throw new Error(`cannot encode ${name}: it is a function`);
-    return String(value);
+    return this.#fields(name, value, rules, isImmutable);
   }
 
-  #fields(fields: Fields, matters: (name: string) => boolean = () => true): string {
-    const parts: string[] = [];
-    const { ignored } = this.#context;
-    for (const name of Object.keys(fields)) {
-      if (!ignored.has(name) && matters(name))
-        parts.push(`${name}:${this.value(name, fields[name])}`);
+  #fields(name: string, object: object, rules: Rules, isImmutable: boolean): string {
+    requireReadable(name, object);
+    let text = "(";
+    for (const key of Reflect.ownKeys(object)) {
+      const field = String(key);
+      const rule: Rule = Object.hasOwn(rules, field) ? rules[field]! : NO_RULES;
+      let value = (object as Record<PropertyKey, unknown>)[key];
+      if (typeof rule === "function") {
+        value = rule(value as never, this.#context!);
+        if (value === undefined) continue;
+      }
+      const nested = typeof rule === "function" ? NO_RULES : rule;
+      text += `${field}:${this.encode(field, value, nested, isImmutable)} `;
     }
-    return `(${parts.join(" ")})`;
+    return `${text})`;
   }
 
-  #number(name: string, value: number): number {
-    if (NODE_FIELDS.has(name)) return this.#permutation[value]!;
-    const { now, leaseTicks } = this.#context;
-    if (leaseTicks !== null && LEASE_TIME.includes(name)) {
-      if (name === "now") return Math.min(now, leaseTicks);
-      return Math.max(value - now, name === "leaderLeaseUntilTick" ? 0 : -leaseTicks);
-    }
-    if (TICKET_FIELDS.has(name)) return Math.max(0, value - this.#persistedTicket);
-    return value;
+  #permuted(value: unknown): unknown {
+    return typeof value === "number" ? (this.#permutation[value] ?? value) : value;
   }
+}
+
+const readablePrototypes = new WeakSet<object>([Object.prototype]);
+
+/** @throws Error if reflection cannot see all of an object's state, as with a WeakMap or a #field. */
+function requireReadable(name: string, object: object): void {
+  const prototype = Object.getPrototypeOf(object) as object | null;
+  if (prototype === null || readablePrototypes.has(prototype)) return;
+  const { constructor } = prototype;
+  if (/\.#\w|\[native code\]/.test(String(constructor))) {
+    throw unreadable(name, `${constructor.name} with hidden fields`);
+  }
+  requireReadable(name, prototype);
+  readablePrototypes.add(prototype);
+}
+
+function unreadable(name: string, found: string): Error {
+  return new Error(
+    `cannot encode ${name}: expected plain data, found a ${found}; ` +
+      "use ordinary fields, or add a rule to abstractions.ts",
+  );
 }

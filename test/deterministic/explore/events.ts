@@ -44,9 +44,13 @@ export class EventGenerator {
   }
 
   #ownSteps(state: Int32Array, position: number): Step[] {
-    const { role, term, leaderId, pendingCount } = this.#nodes.states[state[position]!]!;
+    const { role, term, leaderId, pendingCount, commitIndex, snapshotIndex } =
+      this.#nodes.states[state[position]!]!;
     const steps: Step[] = [];
     if (pendingCount > 0) steps.push({ kind: "persisted" });
+    else if (commitIndex > snapshotIndex && this.#isBelowBound(state, "snapshots")) {
+      steps.push({ kind: "snapshot" });
+    }
     if (role === "leader") {
       const command = counterOf(this.#layout, state, "requests") + 1;
       if (this.#isBelowBound(state, "requests")) steps.push({ kind: "request", command });
@@ -66,7 +70,7 @@ export class EventGenerator {
       counterOf(this.#layout, state, "ticks") % this.#nodes.start.nodeIds.length === position;
     if (isNextToTick && this.#isBelowBound(state, "ticks")) steps.push({ kind: "tick" });
     // With lease reads, only reads on the leader are explored, because only the leader has a lease.
-    const mayRead = this.#nodes.start.leaseTicks === null ? leaderId !== null : role === "leader";
+    const mayRead = this.#nodes.start.clock?.leaseReads ? role === "leader" : leaderId !== null;
     if (mayRead && this.#isBelowBound(state, "reads")) {
       const floor = this.#histories.all[state[this.#layout.history]!]!.committed.length;
       steps.push({ kind: "read", floor });

@@ -2,20 +2,17 @@
  * Bounded model checking of the real core, and tests that the model checker detects injected bugs.
  * `pnpm explore` uses larger bounds, with millions of states.
  */
-import type { Raft } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
+import type { Patch } from "../../../tools/mutants/mutant.ts";
 import { MUTANTS } from "../../../tools/mutants/mutants.ts";
 import { ELECTIONS_ONLY } from "./bounds.ts";
 import type { Bounds } from "./bounds.ts";
-import { EMPTY_DISK } from "./disk.ts";
-import { IGNORED_FIELDS } from "./encode.ts";
 import { explore } from "./explore.ts";
 import { findViolation } from "./find-violation.ts";
-import { optionsOf } from "./node-states.ts";
 import { readOptions } from "./options.ts";
 import { loadInspectableCore } from "./inspectable-core.ts";
-import type { InspectableRaft } from "./inspectable-core.ts";
 import { ELECTIONS, EVERYTHING, JOINT, LEASES, MEMBERS, REMOVALS, TRUNCATION } from "./presets.ts";
+import { CHECK_QUORUM, FIVE, PRE_VOTE, SNAPSHOTS } from "./presets.ts";
 import type { Preset } from "./presets.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
@@ -37,7 +34,10 @@ describe("model checking of the correct core", () => {
     "an exhaustive search with %s finds no violation",
     { timeout: TIMEOUT_MS },
     (_name, bounds, statesMin) => {
-      const { trace, isExhausted, states } = explore(create, bounds, { statesMax: ALL });
+      const { trace, isExhausted, states, findAmbiguity } = explore(create, bounds, {
+        statesMax: ALL,
+      });
+      expect(findAmbiguity()).toBeNull();
       expect(trace).toEqual([]);
       expect(isExhausted).toBe(true);
       expect(states).toBeGreaterThan(statesMin);
@@ -50,15 +50,6 @@ describe("model checking of the correct core", () => {
     () => {
       const bounds: Bounds = { ...ELECTIONS_ONLY, terms: 2, requests: 1, reads: 1, heartbeats: 1 };
       expect(explore(create, bounds, { statesMax: 100_000 }).trace).toEqual([]);
-    },
-  );
-
-  test(
-    "the model checker finds no violation in the first 100,000 states with PreVote enabled",
-    { timeout: TIMEOUT_MS },
-    () => {
-      const bounds: Bounds = { ...ELECTIONS_ONLY, terms: 3, requests: 1, drops: ALL, inFlight: 3 };
-      expect(explore(create, bounds, { statesMax: 100_000, preVote: true }).trace).toEqual([]);
     },
   );
 });
@@ -116,6 +107,10 @@ const SMALLER: readonly (readonly [preset: Preset, bounds: Partial<Bounds>, stat
   [JOINT, {}, 4_000],
   [LEASES, { transfers: 0, crashes: 0, drops: ALL, ticks: 9 }, 30_000],
   [LEASES, { transfers: 0, ticks: 4 }, 40_000],
+  [PRE_VOTE, { terms: 1, crashes: 1 }, 30_000],
+  [FIVE, { inFlight: 4 }, 40_000],
+  [SNAPSHOTS, { duplicates: 0, drops: 1 }, 8_000],
+  [CHECK_QUORUM, { requests: 0, crashes: 0 }, 4_000],
 ];
 
 const KILLED_FROM_A_START: readonly (readonly [bug: string, preset: Preset, invariant: string])[] =
@@ -128,15 +123,27 @@ const KILLED_FROM_A_START: readonly (readonly [bug: string, preset: Preset, inva
     ["forced to campaign counts its own vote", LEASES, "linearizability"],
     ["lease reads after starting a leadership transfer", LEASES, "linearizability"],
     ["has just restarted votes", LEASES, "linearizability"],
+    [
+      "a duplicated vote is counted twice",
+      { ...FIVE, bounds: { ...FIVE.bounds, duplicates: 1, inFlight: 4 } },
+      "election safety",
+    ],
+    ["snapshot older than the commit index", SNAPSHOTS, "no crash of its own"],
+    ["resumes one index too late after a snapshot", SNAPSHOTS, "persist before promise"],
+    ["given the term of the entry before its last", SNAPSHOTS, "state-machine safety"],
   ];
 
-describe("model checking of membership changes and leases", () => {
+describe("model checking of the other presets", () => {
   test.each(SMALLER.map(([preset, ...rest]) => [preset.name, ...rest, preset] as const))(
     "an exhaustive search of the preset %s with %o finds no violation",
     { timeout: TIMEOUT_MS },
     (_name, smaller, statesMin, { bounds, start }) => {
       const within = { ...bounds, ...smaller };
-      const { trace, isExhausted, states } = explore(create, within, { statesMax: ALL, start });
+      const { trace, isExhausted, states, findAmbiguity } = explore(create, within, {
+        statesMax: ALL,
+        start,
+      });
+      expect(findAmbiguity()).toBeNull();
       expect(trace).toEqual([]);
       expect(isExhausted).toBe(true);
       expect(states).toBeGreaterThan(statesMin);
@@ -151,7 +158,7 @@ describe("model checking of membership changes and leases", () => {
       const broken = await loadInspectableCore(mutant.patches);
       const { found, trace } = explore(broken, bounds, { statesMax: 400_000, start });
       expect(found?.violation.invariant).toBe(invariant);
-      expect(trace[0]).toMatch(/^ {3}· {2}/);
+      expect(trace[0]!.startsWith("   ·  ")).toBe(start.setupSteps.length > 0);
       expect(trace.filter((line) => /^ +\d+ {2}/.test(line)).length).toBe(found?.path.length);
     },
   );
@@ -171,17 +178,36 @@ describe("model checking of membership changes and leases", () => {
   );
 });
 
-/** Creates the leader of term 1 in a three-node cluster, with a pending read. */
-function leaderWithRead(): Raft {
-  const settings = { preVote: false, entriesPerAppendMax: 1, inflightAppendsMax: 1 };
-  const raft = create(optionsOf(1, EMPTY_DISK, settings));
-  raft.step({ kind: "campaign" });
-  raft.step({ kind: "persisted", ticket: 1 });
-  const vote = { type: "request-vote-response", preVote: false, voteGranted: true } as const;
-  raft.step({ kind: "message", from: 2, message: { ...vote, term: 1 } });
-  raft.step({ kind: "read", id: 1 });
-  return raft;
-}
+describe("model checking of PreVote, five voters, snapshots and CheckQuorum", () => {
+  test.each<[string, Patch, Preset, Partial<Bounds>]>([
+    [
+      "a late pre-vote counts as a vote",
+      {
+        file: "election.ts",
+        from: '  if (core.role !== (preVote ? "pre-candidate" : "candidate")) return;',
+        to:
+          '  if (core.role === "candidate" && term === core.term) return recordVote(core, from, voteGranted);\n' +
+          '  if (core.role !== (preVote ? "pre-candidate" : "candidate")) return;',
+      },
+      PRE_VOTE,
+      { terms: 1 },
+    ],
+    [
+      "a leader that hears no quorum clears its vote",
+      {
+        file: "election.ts",
+        from: "ticks: silentTicks });",
+        to: "ticks: silentTicks });\n  core.votedFor = null;",
+      },
+      CHECK_QUORUM,
+      {},
+    ],
+  ])("the model checker finds that %s", async (_bug, patch, { bounds, start }, smaller) => {
+    const broken = await loadInspectableCore([patch]);
+    const { found } = explore(broken, { ...bounds, ...smaller }, { statesMax: 100_000, start });
+    expect(found?.violation.invariant).toBe("election safety");
+  });
+});
 
 describe("the search algorithm", () => {
   const small: readonly Bounds[] = [
@@ -200,23 +226,14 @@ describe("the search algorithm", () => {
     expect(folded.states).toBeLessThan(unfolded.states / 5);
   });
 
-  test("every field that the state encoding ignores exists in the core", () => {
-    const found = new Set<string>();
-    const walk = (value: unknown): void => {
-      if (value instanceof Map) for (const cell of value.values()) walk(cell);
-      else if (typeof value === "object" && value !== null) {
-        for (const [name, field] of Object.entries(value)) {
-          found.add(name);
-          if (name !== "options") walk(field);
-        }
-      }
-    };
-    const raft = leaderWithRead();
-    const request = { type: "request-vote", term: 1, lastLogIndex: 0, lastLogTerm: 0 } as const;
-    const message = { ...request, preVote: false, leadershipTransfer: false };
-    raft.step({ kind: "message", from: 3, message });
-    walk((raft as InspectableRaft).core);
-    expect([...IGNORED_FIELDS].filter((name) => !found.has(name))).toEqual([]);
+  test("symmetry reduction with five voters skips only equivalent states", () => {
+    const bounds = { ...FIVE.bounds, drops: 1, inFlight: 4 };
+    const options = { statesMax: ALL, start: FIVE.start };
+    const folded = explore(create, bounds, options);
+    expect(FIVE.start.permutations).toHaveLength(12);
+    expect(folded.namedStates).toBe(
+      explore(create, bounds, { ...options, symmetry: false }).states,
+    );
   });
 
   test("a search that reaches its state limit reports that it is not exhaustive", () => {
@@ -262,7 +279,7 @@ describe("options", () => {
     [["--crashes", "any"], /--crashes: expected a whole number from 0 to 31, got "any"/],
     [["--world", "moon"], /expected one of everything, elections, reads/],
     [["--changes", "1"], /add --world members/],
-    [["--ticks", "1"], /add --world leases/],
+    [["--ticks", "1"], /add --world check-quorum or --world leases/],
     [["--mutant", "moon"], /expected part of the description of a core bug in .*, got "moon"/],
     [["--mutant", "a retry is executed again"], /description of a core bug/],
   ])("the invalid arguments %o are rejected with an explanation", (args, message) => {

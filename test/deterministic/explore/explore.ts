@@ -1,5 +1,6 @@
 /** Runs one bounded model checking search with the standard core settings. */
 import type { createRaft } from "@raftarium/raft";
+import type { Rules } from "./abstractions.ts";
 import type { Bounds } from "./bounds.ts";
 import { NodeStates } from "./node-states.ts";
 import { THREE_NEW_NODES } from "./initial-states.ts";
@@ -9,7 +10,10 @@ import type { SearchOptions, SearchResult } from "./search.ts";
 import { formatTrace } from "./trace.ts";
 
 export interface ExploreOptions extends Omit<SearchOptions, "bounds"> {
+  /** Enables PreVote even if the initial state does not. */
   readonly preVote?: boolean;
+  /** Replaces the rules of abstractions.ts. */
+  readonly rules?: Rules;
   /** The initial state. Defaults to three new nodes. */
   readonly start?: InitialState;
 }
@@ -17,23 +21,27 @@ export interface ExploreOptions extends Omit<SearchOptions, "bounds"> {
 export interface ExploreResult extends SearchResult {
   /** The counterexample trace, line by line. Empty if no invariant was violated. */
   readonly trace: readonly string[];
+  /** Tests whether the search merged states that behave differently. See `NodeStates.findAmbiguity`. */
+  readonly findAmbiguity: () => string | null;
 }
 
-/** Explores the states within `bounds`. `create` must come from `inspectable-core.ts`. */
+/** Explores the states within `bounds`. */
 export function explore(
   create: typeof createRaft,
   bounds: Bounds,
-  { preVote = false, start = THREE_NEW_NODES, ...options }: ExploreOptions,
+  { preVote = false, start = THREE_NEW_NODES, rules, ...options }: ExploreOptions,
 ): ExploreResult {
   const nodes = new NodeStates(create, {
-    preVote,
+    preVote: preVote || start.preVote,
     // Send one entry per append, which puts more messages in flight and so covers more orderings.
     entriesPerAppendMax: 1,
     inflightAppendsMax: 2,
     slowDisks: bounds.slowDisks,
     hasReads: bounds.reads > 0,
     start,
+    rules,
   });
   const result = new Search(nodes, { bounds, ...options }).run();
-  return { ...result, trace: result.found === null ? [] : formatTrace(nodes, result.found) };
+  const trace = result.found === null ? [] : formatTrace(nodes, result.found);
+  return { ...result, trace, findAmbiguity: () => nodes.findAmbiguity() };
 }

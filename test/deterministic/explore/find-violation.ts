@@ -5,13 +5,27 @@ import type { Bounds } from "./bounds.ts";
 import { explore } from "./explore.ts";
 import type { ExploreResult } from "./explore.ts";
 import { THREE_NEW_NODES } from "./initial-states.ts";
-import { JOINT, LEASES, MEMBERS, REMOVALS, TRUNCATION } from "./presets.ts";
+import {
+  CHECK_QUORUM,
+  FIVE,
+  JOINT,
+  LEASES,
+  MEMBERS,
+  PRE_VOTE,
+  REMOVALS,
+  SNAPSHOTS,
+  TRUNCATION,
+} from "./presets.ts";
 import type { Preset } from "./presets.ts";
 
 const ANY = Number.POSITIVE_INFINITY;
 const STATES_MAX = 400_000;
-/** The state limit of the last and largest search. */
-const STATES_MAX_LAST = 3_000_000;
+/** The largest search, which has its own state limit. */
+const TWO_READS = {
+  bounds: { ...ELECTIONS_ONLY, terms: 2, reads: 2, drops: ANY, inFlight: 3 },
+  start: THREE_NEW_NODES,
+};
+const TWO_READS_STATES_MAX = 3_000_000;
 
 const SYMMETRIC_BOUNDS: readonly Bounds[] = [
   { ...ELECTIONS_ONLY, terms: 3, requests: 2, drops: ANY, duplicates: 1, inFlight: 3 },
@@ -36,16 +50,17 @@ const SEARCHES: readonly Pick<Preset, "bounds" | "start">[] = [
   REMOVALS,
   MEMBERS,
   LEASES,
-  {
-    bounds: { ...ELECTIONS_ONLY, terms: 2, reads: 2, drops: ANY, inFlight: 3 },
-    start: THREE_NEW_NODES,
-  },
+  TWO_READS,
+  SNAPSHOTS,
+  CHECK_QUORUM,
+  PRE_VOTE,
+  FIVE,
 ];
 
 /**
  * Returns the first violation found, or null, and the total number of states explored.
  *
- * @param presetStatesMax the state limit of each search except the last
+ * @param presetStatesMax the state limit of each search except the largest
  */
 export function findViolation(
   create: typeof createRaft,
@@ -53,7 +68,7 @@ export function findViolation(
 ): { found: ExploreResult | null; states: number } {
   let states = 0;
   for (const preset of SEARCHES) {
-    const statesMax = preset === SEARCHES.at(-1) ? STATES_MAX_LAST : presetStatesMax;
+    const statesMax = preset === TWO_READS ? TWO_READS_STATES_MAX : presetStatesMax;
     const explored = explore(create, preset.bounds, { statesMax, start: preset.start });
     states += explored.states;
     if (explored.found !== null) return { found: explored, states };

@@ -3,8 +3,9 @@
  * first.
  */
 import type { Configuration, ConfigurationChange } from "@raftarium/raft";
+import { NEVER } from "./abstractions.ts";
 import type { SetupStep } from "./steps.ts";
-import { PERMUTATIONS, IDENTITY } from "./symmetry.ts";
+import { IDENTITY, permutationsOf } from "./symmetry.ts";
 
 export interface InitialState {
   /** The node ids, consecutive from 1. */
@@ -13,11 +14,15 @@ export interface InitialState {
   readonly configuration: Configuration;
   /** The membership changes that the search may request from a leader. */
   readonly changes: readonly ConfigurationChange[];
-  /**
-   * The duration of leader leases, which equals the minimum election timeout. Null disables lease
-   * reads and clock ticks.
-   */
-  readonly leaseTicks: number | null;
+  readonly preVote: boolean;
+  /** The timing of a cluster with CheckQuorum. Null disables it, along with clock ticks. */
+  readonly clock: {
+    /** The duration of a leader lease. */
+    readonly electionTicksMin: number;
+    /** The time after which a leader that hears no quorum steps down. */
+    readonly electionTicksMax: number;
+    readonly leaseReads: boolean;
+  } | null;
   /** Steps that run before the search, so that the interesting states are only a few steps away. */
   readonly setupSteps: readonly SetupStep[];
   /** The nodes that may start elections. */
@@ -31,10 +36,44 @@ export const THREE_NEW_NODES: InitialState = {
   nodeIds: [1, 2, 3],
   configuration: configurationOf([1, 2, 3]),
   changes: [],
-  leaseTicks: null,
+  preVote: false,
+  clock: null,
   setupSteps: [],
   candidates: [1, 2, 3],
-  permutations: PERMUTATIONS,
+  permutations: permutationsOf([1, 2, 3]),
+};
+
+export const THREE_WITH_PRE_VOTE: InitialState = { ...THREE_NEW_NODES, preVote: true };
+
+/** An initial state with five new voters, so that one vote besides its own does not elect a node. */
+export const FIVE_VOTERS: InitialState = {
+  ...THREE_WITH_PRE_VOTE,
+  nodeIds: [1, 2, 3, 4, 5],
+  configuration: configurationOf([1, 2, 3, 4, 5]),
+  candidates: [1, 2],
+  permutations: permutationsOf([1, 2], [3, 4, 5]),
+};
+
+/** An initial state in which node 3 needs the leader's snapshot, which has two chunks. */
+export const COMPACTED: InitialState = {
+  ...THREE_WITH_PRE_VOTE,
+  setupSteps: [
+    { nodeId: 1, step: { kind: "time-out" }, among: [1, 2] },
+    // The commands of the search count from 1.
+    { nodeId: 1, step: { kind: "request", command: 26 }, among: [1, 2] },
+    { nodeId: 1, step: { kind: "snapshot" }, among: [] },
+  ],
+  candidates: [2],
+  permutations: [IDENTITY],
+};
+
+/** An initial state in which node 1 leads with a server's defaults: PreVote and CheckQuorum. */
+export const DEFAULT_LEADER: InitialState = {
+  ...THREE_WITH_PRE_VOTE,
+  clock: { electionTicksMin: 2, electionTicksMax: 2, leaseReads: false },
+  setupSteps: [{ nodeId: 1, step: { kind: "time-out" }, among: [1, 2, 3] }],
+  candidates: [2],
+  permutations: [IDENTITY],
 };
 
 const ALL = [1, 2, 3, 4];
@@ -117,7 +156,7 @@ const TICKS: readonly SetupStep[] = [1, 2, 3].map((nodeId) => {
 /** An initial state in which node 1 is the leader and holds a leader lease granted by node 2. */
 export const LEASED: InitialState = {
   ...THREE_NEW_NODES,
-  leaseTicks: LEASE_TICKS,
+  clock: { electionTicksMin: LEASE_TICKS, electionTicksMax: NEVER, leaseReads: true },
   setupSteps: [
     // A node grants no votes during the first lease duration after its start.
     ...Array.from({ length: LEASE_TICKS }, () => TICKS).flat(),

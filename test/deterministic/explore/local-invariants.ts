@@ -1,7 +1,7 @@
 /** The invariants that can be checked on a single node, from its disk and its previous state. */
 import type { Violation } from "@raftarium/checker";
 import type { Message } from "@raftarium/raft";
-import type { Disk } from "./disk.ts";
+import type { Disk, Snapshot } from "./disk.ts";
 import type { NodeState } from "./steps.ts";
 
 /**
@@ -14,7 +14,7 @@ export function checkDurableBeforeSend(
   message: Message,
   disk: Disk,
 ): Violation | null {
-  const { hardState, entries } = disk;
+  const { hardState, snapshot, entries } = disk;
   if (message.type === "request-vote-response" && message.voteGranted && !message.preVote) {
     if (hardState.term > message.term) return null;
     if (hardState.term === message.term && hardState.votedFor === to) return null;
@@ -24,15 +24,28 @@ export function checkDurableBeforeSend(
         `${hardState.term}, vote ${hardState.votedFor ?? "for nobody"}`,
     );
   }
-  if (message.type === "append-entries-response" && message.success) {
-    if (message.matchIndex <= entries.length) return null;
-    return violation(
-      nodeId,
-      `node ${nodeId} acknowledges index ${message.matchIndex} to ${to}; its log on disk ends at ` +
-        `${entries.length}`,
-    );
-  }
-  return null;
+  const index = acknowledgedIndexOf(message);
+  const lastIndex = (snapshot?.metadata.index ?? 0) + entries.length;
+  if (index <= lastIndex) return null;
+  return violation(
+    nodeId,
+    `node ${nodeId} acknowledges index ${index} to ${to}; its log on disk ends at ${lastIndex}`,
+  );
+}
+
+function acknowledgedIndexOf(message: Message): number {
+  if (message.type === "append-entries-response" && message.success) return message.matchIndex;
+  return message.type === "install-snapshot-response" && message.done ? message.snapshotIndex : 0;
+}
+
+/** Checks that a snapshot's index and term are those of the last entry in it. */
+export function checkSnapshot(nodeId: number, snapshot: Snapshot | null): Violation | null {
+  if (snapshot === null) return null;
+  const { metadata, log } = snapshot;
+  const { index, term } = metadata;
+  if (log.length === index && Number.parseInt(log.at(-1)!, 10) === term) return null;
+  const explanation = `node ${nodeId} stores ${log.join(" ")} as the snapshot of index ${index}, term ${term}`;
+  return { invariant: "state-machine safety", explanation, nodeIds: [nodeId] };
 }
 
 function violation(nodeId: number, explanation: string): Violation {

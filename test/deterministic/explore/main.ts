@@ -18,7 +18,7 @@ async function main(options: Options): Promise<number> {
   if (options.list) {
     for (const preset of PRESETS) {
       const { name, description: about } = preset;
-      print(`${name.padEnd(12)}${about}\n${" ".repeat(12)}${describePreset(preset)}`);
+      print(`${name.padEnd(14)}${about}\n${" ".repeat(14)}${describePreset(preset)}`);
     }
     return 0;
   }
@@ -42,6 +42,11 @@ async function main(options: Options): Promise<number> {
     });
     if (isTerminal) process.stderr.write("\r\u001B[K");
     const seconds = (performance.now() - startMs) / 1000;
+    const ambiguity = result.found === null ? result.findAmbiguity() : null;
+    if (ambiguity !== null) {
+      process.stderr.write(`the search of ${preset.name} is invalid: ${ambiguity}\n`);
+      return 1;
+    }
     if (options.json) printJson(preset, result, seconds);
     else printResult(preset, result, seconds);
     if (result.found !== null) violations += 1;

@@ -6,17 +6,30 @@
  */
 import type { NodeState, Step } from "./steps.ts";
 import type { Violation } from "@raftarium/checker";
-import { decodeConfiguration } from "@raftarium/raft";
-import type { ConfigurationChange, createRaft, Entry, Input, Message } from "@raftarium/raft";
-import type { RaftOptions } from "@raftarium/raft";
-import { EMPTY_DISK, applyWrite } from "./disk.ts";
-import type { Disk, PendingWrite } from "./disk.ts";
-import { encodeMessage, encodeNode, ignoredFields } from "./encode.ts";
-import { checkDurableBeforeSend, checkTransition, checkReadIndex } from "./local-invariants.ts";
+import type { ConfigurationChange, createRaft, Input, Message } from "@raftarium/raft";
+import type { Raft, RaftOptions } from "@raftarium/raft";
+import { NEVER } from "./abstractions.ts";
+import type { Rules } from "./abstractions.ts";
+import { EMPTY_DISK, SNAPSHOT_CHUNK_BYTES, completeWrites, entryText } from "./disk.ts";
+import {
+  latestSnapshot,
+  logOnDisk,
+  readChunk,
+  saveSnapshot,
+  storageOf,
+  submitWrite,
+} from "./disk.ts";
+import type { Disk, NodeStorage } from "./disk.ts";
+import { encodeMessage, encodeNode } from "./encode.ts";
+import {
+  checkDurableBeforeSend,
+  checkReadIndex,
+  checkSnapshot,
+  checkTransition,
+} from "./local-invariants.ts";
 import { THREE_NEW_NODES } from "./initial-states.ts";
 import type { InitialState } from "./initial-states.ts";
 import { Fingerprints, IDENTITY } from "./symmetry.ts";
-import type { InspectableRaft } from "./inspectable-core.ts";
 
 export interface Transition {
   readonly to: number;
@@ -43,6 +56,8 @@ export interface NodeOptions extends CoreSettings {
   readonly slowDisks: boolean;
   readonly hasReads: boolean;
   readonly start: InitialState;
+  /** Replaces the rules of abstractions.ts. */
+  readonly rules?: Rules | undefined;
 }
 
 /**
@@ -50,20 +65,18 @@ export interface NodeOptions extends CoreSettings {
  * node from its disk contents.
  */
 interface Origin {
-  readonly before: number | null;
+  readonly before: Origin | null;
   readonly inputs: readonly Input[];
-  readonly disk: Disk;
-  readonly pending: readonly PendingWrite[];
+  readonly storage: NodeStorage;
 }
 
 /** The accumulated results of the step in progress. */
 interface Outcome {
   readonly nodeId: number;
   readonly inputs: Input[];
-  readonly pending: PendingWrite[];
   readonly sent: number[];
   readonly servedReads: number[];
-  disk: Disk;
+  storage: NodeStorage;
   violation: Violation | null;
 }
 
@@ -77,20 +90,21 @@ export class NodeStates {
   readonly messageFingerprints: Fingerprints;
   readonly #createRaft: typeof createRaft;
   readonly #options: NodeOptions;
-  readonly #ignored: ReadonlySet<string>;
   readonly #origins: Origin[] = [];
+  /** For each state, the latest other way in which it was reached. */
+  readonly #twins = new Map<number, Origin>();
+  /** Each pair of a state and a step whose transition was computed. */
+  readonly #computed: (readonly [number: number, step: Step])[] = [];
   readonly #stateNumbers = new Map<string, number>();
   readonly #messageNumbers = new Map<string, number>();
   readonly #logNumbers = new Map<string, number>();
   readonly #transitions = new Map<number, Transition>();
   readonly #changes: string[] = [];
 
-  /** `create` must return cores whose state can be inspected (see `inspectable-core.ts`). */
   constructor(create: typeof createRaft, options: NodeOptions) {
     this.#createRaft = create;
     this.#options = options;
     this.start = options.start;
-    this.#ignored = ignoredFields(this.start.changes.length > 0, this.start.leaseTicks !== null);
     this.stateFingerprints = new Fingerprints(options.start.permutations);
     this.messageFingerprints = new Fingerprints(options.start.permutations);
   }
@@ -104,39 +118,57 @@ export class NodeStates {
     const key = number * 4_194_304 + this.#codeOf(step);
     let transition = this.#transitions.get(key);
     if (transition === undefined) {
-      transition = this.#computeTransition(number, step);
+      transition = this.#computeTransition(number, this.#origins[number]!, step);
+      this.#computed.push([number, step]);
       this.#transitions.set(key, transition);
     }
     return transition;
   }
 
-  #computeTransition(number: number, step: Step): Transition {
+  /**
+   * Tests the encoding. Each step is repeated on another core that had the same encoding, and must
+   * have the same result. Returns a description of the first difference, or null.
+   */
+  findAmbiguity(): string | null {
+    const twins = new Map(this.#twins);
+    for (const [number, step] of this.#computed) {
+      const twin = twins.get(number);
+      if (twin === undefined) continue;
+      const repeated = this.#computeTransition(number, twin, step);
+      if (summarize(repeated) === summarize(this.transition(number, step))) continue;
+      const { nodeId, role, term } = this.states[number]!;
+      return (
+        `two states of node ${nodeId} (${role} of term ${term}) have the same encoding, but the step ` +
+        `"${step.kind}" has different results in them; correct the rules in abstractions.ts`
+      );
+    }
+    return null;
+  }
+
+  #computeTransition(number: number, from: Origin, step: Step): Transition {
     const before = this.states[number]!;
     const { nodeId } = before;
-    const { disk, pending } = this.#origins[number]!;
-    if (step.kind === "crash") {
-      return this.#restart(number, pending.slice(0, step.kept).reduce(applyWrite, disk));
-    }
-    const raft = this.#replay(number);
-    const isWritten = step.kind === "persisted";
+    const { storage } = from;
+    if (step.kind === "crash")
+      return this.#restart(number, completeWrites(storage, step.kept).disk);
+    const raft = this.#replay(nodeId, from);
     const outcome: Outcome = {
       nodeId,
       inputs: [],
-      pending: isWritten ? pending.slice(1) : [...pending],
       sent: [],
       servedReads: [],
-      disk: isWritten ? applyWrite(disk, pending[0]!) : disk,
+      storage,
       violation: null,
     };
     const { inputs, sent, servedReads } = outcome;
     try {
-      this.#feed(raft, this.#inputOf(step, pending), outcome);
+      if (step.kind === "persisted") this.#completeWrite(raft, outcome);
+      else if (step.kind === "snapshot") this.#takeSnapshot(raft, before.commitIndex, outcome);
+      else this.#feed(raft, this.#inputOf(step), outcome);
     } catch (error) {
       return { to: number, sent, servedReads, violation: uncaughtError(nodeId, error) };
     }
-    const { disk: diskAfter, pending: pendingAfter } = outcome;
-    const origin = { before: number, inputs, disk: diskAfter, pending: pendingAfter };
-    const to = this.#intern(nodeId, raft, origin);
+    const to = this.#intern(nodeId, raft, { before: from, inputs, storage: outcome.storage });
     const violation = outcome.violation ?? checkTransition(before, this.states[to]!);
     return { to, sent, servedReads, violation };
   }
@@ -152,37 +184,57 @@ export class NodeStates {
 
   #start(nodeId: number, disk: Disk): number {
     const raft = this.#create(nodeId, disk);
-    return this.#intern(nodeId, raft, { before: null, inputs: [], disk, pending: [] });
+    return this.#intern(nodeId, raft, { before: null, inputs: [], storage: storageOf(disk) });
   }
 
   /**
-   * Feeds one input to the Raft core. Committed entries are applied immediately. Disk writes also
-   * complete immediately unless `slowDisks` is set.
+   * Feeds one input to the Raft core. The state machine and snapshot reads respond immediately, and
+   * so do disk writes unless `slowDisks` is set.
    */
-  #feed(raft: InspectableRaft, input: Input, outcome: Outcome): void {
+  #feed(raft: Raft, input: Input, outcome: Outcome): void {
+    const { nodeId } = outcome;
     outcome.inputs.push(input);
-    let appliedIndex = 0;
+    const responses: Input[] = [];
     for (const effect of raft.step(input)) {
-      if (effect.kind === "persist") outcome.pending.push(effect);
-      else if (effect.kind === "apply") appliedIndex = effect.entries.at(-1)!.index;
-      else if (effect.kind === "read-ready") {
+      if (effect.kind === "persist" || effect.kind === "persist-snapshot-chunk") {
+        outcome.storage = submitWrite(outcome.storage, effect);
+        outcome.violation ??= checkSnapshot(nodeId, latestSnapshot(outcome.storage));
+      } else if (effect.kind === "apply") {
+        responses.push({ kind: "applied", index: effect.entries.at(-1)!.index });
+      } else if (effect.kind === "restore") {
+        responses.push({ kind: "applied", index: effect.snapshot.index });
+      } else if (effect.kind === "read-snapshot-chunk") {
+        responses.push(readChunk(outcome.storage.disk, effect));
+      } else if (effect.kind === "read-ready") {
         outcome.servedReads.push(effect.index);
-        outcome.violation ??= checkReadIndex(outcome.nodeId, effect.id, effect.index);
+        outcome.violation ??= checkReadIndex(nodeId, effect.id, effect.index);
       } else if (effect.kind === "send") {
         const { to, message } = effect;
-        outcome.sent.push(this.#message(outcome.nodeId, to, message));
-        outcome.violation ??= checkDurableBeforeSend(outcome.nodeId, to, message, outcome.disk);
+        outcome.sent.push(this.#message(nodeId, to, message));
+        outcome.violation ??= checkDurableBeforeSend(nodeId, to, message, outcome.storage.disk);
       }
     }
-    if (appliedIndex > 0) this.#feed(raft, { kind: "applied", index: appliedIndex }, outcome);
+    for (const response of responses) this.#feed(raft, response, outcome);
     if (this.#options.slowDisks) return;
-    for (let write = outcome.pending.shift(); write; write = outcome.pending.shift()) {
-      outcome.disk = applyWrite(outcome.disk, write);
-      this.#feed(raft, { kind: "persisted", ticket: write.ticket }, outcome);
-    }
+    while (outcome.storage.pending.length > 0) this.#completeWrite(raft, outcome);
   }
 
-  #inputOf(step: Exclude<Step, { kind: "crash" }>, pending: readonly PendingWrite[]): Input {
+  #completeWrite(raft: Raft, outcome: Outcome): void {
+    const { ticket } = outcome.storage.pending[0]!;
+    outcome.storage = completeWrites(outcome.storage, 1);
+    this.#feed(raft, { kind: "persisted", ticket }, outcome);
+  }
+
+  #takeSnapshot(raft: Raft, index: number, outcome: Outcome): void {
+    // A node that has just restarted has not applied its committed entries yet.
+    const metadata = raft.snapshotMetadata(index);
+    if (metadata === null) return;
+    outcome.storage = saveSnapshot(outcome.storage, metadata);
+    outcome.violation ??= checkSnapshot(outcome.nodeId, outcome.storage.disk.snapshot);
+    this.#feed(raft, { kind: "snapshot-saved", index }, outcome);
+  }
+
+  #inputOf(step: Exclude<Step, { kind: "crash" | "persisted" | "snapshot" }>): Input {
     switch (step.kind) {
       case "deliver": {
         const { from, message } = this.messages[step.message]!;
@@ -197,8 +249,6 @@ export class NodeStates {
         return { kind: "change-configuration", id: 0, change: step.change };
       case "transfer":
         return { kind: "transfer-leadership", to: step.to };
-      case "persisted":
-        return { kind: "persisted", ticket: pending[0]!.ticket };
       case "request": {
         const data = Uint8Array.of(step.command);
         return { kind: "propose", proposals: [{ id: step.command, data }] };
@@ -209,42 +259,49 @@ export class NodeStates {
   }
 
   /** Rebuilds the core in a given state by replaying all inputs since its last start. */
-  #replay(number: number): InspectableRaft {
+  #replay(nodeId: number, origin: Origin): Raft {
     const played: (readonly Input[])[] = [];
-    let origin = this.#origins[number]!;
-    while (origin.before !== null) {
-      played.push(origin.inputs);
-      origin = this.#origins[origin.before]!;
-    }
-    const raft = this.#create(this.states[number]!.nodeId, origin.disk);
+    for (; origin.before !== null; origin = origin.before) played.push(origin.inputs);
+    const raft = this.#create(nodeId, origin.storage.disk);
     for (const inputs of played.toReversed()) for (const input of inputs) raft.step(input);
     return raft;
   }
 
-  #create(nodeId: number, disk: Disk): InspectableRaft {
-    return this.#createRaft(optionsOf(nodeId, disk, this.#options, this.start)) as InspectableRaft;
+  #create(nodeId: number, disk: Disk): Raft {
+    return this.#createRaft(optionsOf(nodeId, disk, this.#options, this.start));
   }
 
-  #intern(nodeId: number, raft: InspectableRaft, origin: Origin): number {
-    const { core } = raft;
-    const { disk, pending } = origin;
-    const { hasReads } = this.#options;
-    const { leaseTicks } = this.start;
-    const ignored = this.#ignored;
+  #intern(nodeId: number, raft: Raft, origin: Origin): number {
+    const core = raft.inside() as { readonly withheld: readonly unknown[] };
+    const { storage } = origin;
+    const { hasReads, rules } = this.#options;
     const textOf = (permutation: readonly number[]): string =>
-      encodeNode(core, disk, pending, { permutation, hasReads, ignored, leaseTicks });
+      encodeNode(core, storage, { permutation, hasReads, rules });
     const text = textOf(IDENTITY);
     const known = this.#stateNumbers.get(text);
-    if (known !== undefined) return known;
+    if (known !== undefined) {
+      this.#twins.set(known, origin);
+      return known;
+    }
     const number = this.states.length;
     this.#stateNumbers.set(text, number);
     const { role, term, votedFor, leaderId, commitIndex, lastIndex } = raft.status();
-    const log = raft.entries(1, lastIndex).map(entryText);
-    const diskLog = disk.entries.map(entryText);
+    const entries = raft.entries(1, lastIndex).map(entryText);
+    const compacted = latestSnapshot(storage)?.log ?? [];
+    const log = [...compacted.slice(0, lastIndex - entries.length), ...entries];
+    const diskLog = logOnDisk(storage.disk);
     const [logNumber, diskLogNumber] = [this.#logNumber(log), this.#logNumber(diskLog)];
-    const pendingCount = pending.length;
+    const pendingCount = storage.pending.length;
     const withheldCount = core.withheld.length;
-    const logs = { log, diskLog, logNumber, diskLogNumber, pendingCount, withheldCount };
+    const logs = {
+      log,
+      diskLog,
+      snapshotIndex: compacted.length,
+      logNumber,
+      diskLogNumber,
+      pendingCount,
+      withheldCount,
+    };
     this.states.push({ number, nodeId, role, term, votedFor, leaderId, commitIndex, ...logs });
     this.#origins.push(origin);
     this.stateFingerprints.push(textOf);
@@ -272,6 +329,8 @@ export class NodeStates {
         return 2;
       case "tick":
         return TICK;
+      case "snapshot":
+        return SNAPSHOT;
       case "change":
         return CHANGES_FROM + this.#changeNumber(step.change);
       case "transfer":
@@ -308,6 +367,11 @@ export class NodeStates {
   }
 }
 
+function summarize({ to, sent, servedReads, violation }: Transition): string {
+  const sorted = sent.toSorted((left, right) => left - right);
+  return JSON.stringify([to, sorted, servedReads, violation?.invariant]);
+}
+
 function uncaughtError(nodeId: number, error: unknown): Violation {
   const explanation = `node ${nodeId} threw: ${(error as Error).message}`;
   return { invariant: "no crash of its own", explanation, nodeIds: [nodeId] };
@@ -318,49 +382,36 @@ export function optionsOf(
   nodeId: number,
   disk: Disk,
   settings: CoreSettings,
-  { configuration, leaseTicks }: InitialState = THREE_NEW_NODES,
+  { configuration, clock }: InitialState = THREE_NEW_NODES,
 ): RaftOptions {
   return {
     id: nodeId,
     incarnation: 1,
     initialConfiguration: configuration,
-    recovered: { hardState: disk.hardState, snapshot: null, entries: disk.entries },
-    random: { integer: (_min, max) => max },
+    recovered: { ...disk, snapshot: disk.snapshot?.metadata ?? null },
     // Election timeouts never fire by themselves: the search chooses which node times out, and
     // when.
-    electionTicksMin: leaseTicks ?? 1_000_000,
-    electionTicksMax: 1_000_000,
+    random: { integer: () => NEVER },
+    electionTicksMin: clock?.electionTicksMin ?? NEVER,
+    electionTicksMax: clock?.electionTicksMax ?? NEVER,
     heartbeatTicks: 1,
     preVote: settings.preVote,
-    checkQuorum: leaseTicks !== null,
-    leaseReads: leaseTicks !== null,
+    checkQuorum: clock !== null,
+    leaseReads: clock?.leaseReads === true,
     priority: 0,
     entriesPerAppendMax: settings.entriesPerAppendMax,
     bytesPerAppendMax: 1_000_000,
     inflightAppendsMax: settings.inflightAppendsMax,
     inflightBytesMax: 1_000_000,
     uncommittedBytesMax: 1_000_000,
-    snapshotChunkBytes: 1_000_000,
-    trailingEntries: 1_000_000,
+    snapshotChunkBytes: SNAPSHOT_CHUNK_BYTES,
+    trailingEntries: 0,
     observing: false,
   };
 }
 
-/**
- * Formats an entry. `2a` is the first command, in term 2. `3-` is the no-op of term 3. `3{1,2}` is
- * a configuration with voters 1 and 2, and `3{1,2|1,3}` is a joint one whose outgoing voters are 1
- * and 3.
- */
-export function entryText({ term, kind, data }: Entry): string {
-  if (kind === "configuration") {
-    const { voters, votersOutgoing } = decodeConfiguration(data)!;
-    const before = votersOutgoing.length === 0 ? "" : `|${votersOutgoing.join()}`;
-    return `${term}{${voters.join()}${before}}`;
-  }
-  return `${term}${kind === "command" ? String.fromCharCode(96 + data[0]!) : "-"}`;
-}
-
 const TICK = 3;
+const SNAPSHOT = 4;
 const COMMANDS_FROM = 8;
 const CHANGES_FROM = 40;
 const TRANSFERS_FROM = 52;

@@ -35,10 +35,11 @@ bounds of that preset. Where shown, "any" removes the bound.
   --heartbeats N|any  heartbeat rounds
   --changes N         membership changes (for example with --world members)
   --transfers N       leadership transfers
-  --ticks N           clock ticks, one node after the other (with --world leases)
+  --snapshots N       snapshots that nodes take
+  --ticks N           clock ticks, one node after the other (with --world check-quorum or leases)
   --in-flight N       messages in flight at once (default: 4)
   --slow-disks        complete writes in separate steps, so that a crash can lose them
-  --pre-vote          enable PreVote
+  --pre-vote          enable PreVote in every preset
 
 Exit code: 0 if no invariant is violated, 1 on a violation, 64 for invalid options.
 `;
@@ -77,6 +78,7 @@ export function readOptions(args: readonly string[]): Options {
       heartbeats: { type: "string" },
       changes: { type: "string" },
       transfers: { type: "string" },
+      snapshots: { type: "string" },
       ticks: { type: "string" },
       "in-flight": { type: "string" },
       "slow-disks": { type: "boolean" },
@@ -128,7 +130,9 @@ function presetsOf(values: Values): readonly Preset[] {
   if (bounds.changes > 0)
     throw new Error(`--changes needs a preset with membership changes: add --world members`);
   if (bounds.ticks > 0)
-    throw new Error(`--ticks needs a preset with lease reads: add --world leases`);
+    throw new Error(
+      `--ticks needs a preset with clocks: add --world check-quorum or --world leases`,
+    );
   return [{ name: "own", description: "custom bounds", bounds, start: THREE_NEW_NODES }];
 }
 

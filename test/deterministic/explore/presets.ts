@@ -5,11 +5,15 @@
 import { describeBounds, ELECTIONS_ONLY } from "./bounds.ts";
 import type { Bounds } from "./bounds.ts";
 import {
+  COMPACTED,
+  DEFAULT_LEADER,
+  FIVE_VOTERS,
   HALF_REMOVED,
   LEASED,
   REMOVAL_REPLACED,
   THREE_NEW_NODES,
   THREE_AND_A_LEARNER,
+  THREE_WITH_PRE_VOTE,
   TWO_REPLACED,
 } from "./initial-states.ts";
 import type { InitialState } from "./initial-states.ts";
@@ -25,7 +29,8 @@ export interface Preset {
 /** Formats a preset's bounds, and lists the candidates if only some nodes may campaign. */
 export function describePreset({ bounds, start }: Preset): string {
   const { candidates, nodeIds } = start;
-  const all = describeBounds(bounds);
+  const options = [start.preVote && "PreVote", start.clock !== null && "CheckQuorum"];
+  const all = [describeBounds(bounds), ...options.filter((name) => name !== false)].join(", ");
   if (candidates.length === nodeIds.length) return all;
   return `${all}; of ${nodeIds.length} nodes, only ${candidates.join(", ")} may campaign`;
 }
@@ -110,6 +115,53 @@ export const LEASES: Preset = {
   start: LEASED,
 };
 
+export const PRE_VOTE: Preset = {
+  name: "pre-vote",
+  description: "pre-votes that arrive during a later election",
+  bounds: { ...ELECTIONS_ONLY, terms: 2, drops: ANY, inFlight: 3 },
+  start: THREE_WITH_PRE_VOTE,
+};
+
+export const FIVE: Preset = {
+  name: "five",
+  description: "two candidates compete for the votes of five voters",
+  bounds: { ...ELECTIONS_ONLY, terms: 1, drops: ANY, inFlight: 5 },
+  start: FIVE_VOTERS,
+};
+
+export const SNAPSHOTS: Preset = {
+  name: "snapshots",
+  description: "a follower receives a snapshot while nodes crash, compact and elect a new leader",
+  bounds: {
+    ...ELECTIONS_ONLY,
+    terms: 2,
+    crashes: 1,
+    drops: 2,
+    duplicates: 1,
+    heartbeats: 1,
+    snapshots: 1,
+    inFlight: 2,
+    slowDisks: true,
+  },
+  start: COMPACTED,
+};
+
+export const CHECK_QUORUM: Preset = {
+  name: "check-quorum",
+  description:
+    "a leader that hears no quorum steps down, while followers ignore or elect a candidate",
+  bounds: {
+    ...ELECTIONS_ONLY,
+    terms: 2,
+    requests: 1,
+    crashes: 1,
+    drops: ANY,
+    ticks: 6,
+    inFlight: 2,
+  },
+  start: DEFAULT_LEADER,
+};
+
 export const PRESETS: readonly Preset[] = [
   EVERYTHING,
   ELECTIONS,
@@ -119,4 +171,8 @@ export const PRESETS: readonly Preset[] = [
   TRUNCATION,
   JOINT,
   LEASES,
+  PRE_VOTE,
+  FIVE,
+  SNAPSHOTS,
+  CHECK_QUORUM,
 ];

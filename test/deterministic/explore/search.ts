@@ -233,6 +233,7 @@ export class Search {
     else if (step.kind === "crash") this.#count("crashes");
     else if (step.kind === "change") this.#count("changes");
     else if (step.kind === "transfer") this.#count("transfers");
+    else if (step.kind === "snapshot") this.#count("snapshots");
     else if (step.kind === "tick") this.#count("ticks");
     const before = this.#current[position]!;
     const { to, sent, violation } = this.#nodes.transition(before, step);

@@ -9,7 +9,9 @@ export interface NodeState {
   readonly votedFor: number | null;
   readonly leaderId: number | null;
   readonly commitIndex: number;
-  /** The log in memory, formatted by `entryText`, such as `1- 1a 2-`. */
+  /** The index of the latest snapshot, or 0. */
+  readonly snapshotIndex: number;
+  /** The log in memory, including compacted entries, formatted by `entryText`, such as `1- 1a 2-`. */
   readonly log: readonly string[];
   /** The log on disk, without pending writes. */
   readonly diskLog: readonly string[];
@@ -28,7 +30,7 @@ export type Step =
   | { readonly kind: "deliver"; readonly message: number }
   | { readonly kind: "time-out" }
   /**
-   * A tick that makes a leader send heartbeats, for searches without leases, in which time is
+   * A tick that makes a leader send heartbeats, for searches without clocks, in which time is
    * otherwise ignored.
    */
   | { readonly kind: "heartbeat" }
@@ -36,6 +38,8 @@ export type Step =
   | { readonly kind: "change"; readonly change: ConfigurationChange }
   | { readonly kind: "transfer"; readonly to: number }
   | { readonly kind: "persisted" }
+  /** The node saves a snapshot at its commit index, and discards the entries in it. */
+  | { readonly kind: "snapshot" }
   | { readonly kind: "request"; readonly command: number }
   /**
    * A linearizable read. `floor` is the highest index that any node knew to be committed when the

@@ -8,17 +8,20 @@ import { fingerprintOf } from "./fingerprint.ts";
 export const IDENTITY: readonly number[] = [0, 1, 2, 3, 4, 5];
 
 /**
- * All permutations of three node ids, starting with the identity. Each maps `id` to
- * `permutation[id]`.
+ * Returns the permutations that exchange node ids only within each group, starting with the identity.
+ * Each maps `id` to `permutation[id]`.
  */
-export const PERMUTATIONS: readonly (readonly number[])[] = [
-  IDENTITY,
-  [0, 1, 3, 2],
-  [0, 2, 1, 3],
-  [0, 2, 3, 1],
-  [0, 3, 1, 2],
-  [0, 3, 2, 1],
-];
+export function permutationsOf(...groups: (readonly number[])[]): (readonly number[])[] {
+  let permutations = [IDENTITY];
+  for (const group of groups) {
+    for (const [at, id] of group.entries()) {
+      permutations = permutations.flatMap((before) =>
+        group.slice(at).map((other) => before.with(id, before[other]!).with(other, before[id]!)),
+      );
+    }
+  }
+  return permutations;
+}
 
 /**
  * The fingerprints of numbered items, such as node states or messages, under every permutation of

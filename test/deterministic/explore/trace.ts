@@ -5,7 +5,7 @@ import type { NodeStates, SentMessage, Transition } from "./node-states.ts";
 import type { NodeState, Step } from "./steps.ts";
 import type { ClusterEvent } from "./steps.ts";
 import type { Counterexample } from "./search.ts";
-import { entryText } from "./node-states.ts";
+import { entryText } from "./disk.ts";
 import { runSetup } from "./setup.ts";
 
 /** Returns the lines of the trace, without line terminators. */
@@ -56,6 +56,8 @@ function describe(
       return `node ${nodeId} is asked to transfer leadership to ${step.to}`;
     case "persisted":
       return `a write of node ${nodeId} becomes durable`;
+    case "snapshot":
+      return `node ${nodeId} takes a snapshot`;
     case "request":
       return `a client sends command ${String.fromCharCode(96 + step.command)} to node ${nodeId}`;
     case "read":
@@ -105,6 +107,10 @@ function detailsOf(message: Message): string {
       return message.success
         ? `: acknowledged up to index ${message.matchIndex}`
         : `: rejected at prevLogIndex ${message.rejectedIndex}`;
+    case "install-snapshot":
+      return `: index ${message.snapshot.index}, offset ${message.offset}${message.done ? ", last chunk" : ""}`;
+    case "install-snapshot-response":
+      return `: index ${message.snapshotIndex}, ${message.done ? "done" : `next offset ${message.nextOffset}`}`;
     case "read-index-response":
       return message.index === 0 ? ": rejected" : `: read index ${message.index}`;
     default:

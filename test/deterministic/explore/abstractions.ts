@@ -1,0 +1,136 @@
+/**
+ * The only places where the state encoding loses information, each at its exact path and with its
+ * reason. A field that is not listed here is encoded in full. After a search, `findAmbiguity` in
+ * node-states.ts tests these rules against the behavior of the core.
+ */
+import type { RaftOptions } from "@raftarium/raft";
+
+/** A duration in ticks that no search reaches. */
+export const NEVER = 1_000_000;
+
+/** Marks objects that are never modified, so that it does not matter which fields share them. */
+export const IMMUTABLE = Symbol("immutable");
+
+export interface CoreFields {
+  readonly options: RaftOptions;
+  readonly now: number;
+  readonly persistedTicket: number;
+}
+
+export interface Context {
+  readonly core: CoreFields;
+  readonly permutation: readonly number[];
+  readonly hasReads: boolean;
+}
+
+/** Returns the value to encode in place of a field's, or undefined to leave the field out. */
+type Abstraction = (value: number, context: Context) => number | undefined;
+export type Rule = Abstraction | Rules;
+
+/** The rules for the fields of an object, or of each item of a collection. */
+export interface Rules {
+  readonly [IMMUTABLE]?: true;
+  readonly [field: string]: Rule;
+}
+
+const omitted: Abstraction = () => undefined;
+const immutable: Rules = { [IMMUTABLE]: true };
+
+/** A write's ticket matters only in how many writes must complete before it. */
+const ticket: Abstraction = (value, { core }) => Math.max(0, value - core.persistedTicket);
+
+/** A deadline matters only in the time that is left. */
+const deadline: Abstraction = (value, { core }) => Math.max(0, value - core.now);
+
+/** A past tick matters only in its age, up to the longest reachable timeout that applies to it. */
+function age(timeoutsOf: (min: number, max: number) => readonly number[]): Abstraction {
+  return (value, { core: { now, options } }) => {
+    const timeouts = timeoutsOf(options.electionTicksMin, options.electionTicksMax);
+    const reachable = timeouts.filter((ticks) => ticks < NEVER);
+    return reachable.length === 0 ? undefined : Math.min(now - value, Math.max(...reachable));
+  };
+}
+
+const ageUpToMin = age((min) => [min]);
+const ageUpToMax = age((_, max) => [max]);
+const ageUpToEither = age((min, max) => [min, max]);
+const exactAge = age((min) => (min < NEVER ? [NEVER - 1] : []));
+
+function withClock(rule: Abstraction): Abstraction {
+  return (value, context) =>
+    context.core.options.electionTicksMin < NEVER ? rule(value, context) : undefined;
+}
+
+function withReads(rule: Abstraction): Abstraction {
+  return (value, context) => (context.hasReads ? rule(value, context) : undefined);
+}
+
+const unchanged: Abstraction = (value) => value;
+const pendingRead: Rules = { sinceTick: age((_, max) => [2 * max]) };
+
+/** The reason for a rejected vote is only reported to observers. */
+const message: Rules = { refusal: omitted };
+
+export const MESSAGE_RULES: Rules = { message };
+
+export const CORE_RULES: Rules = {
+  id: (value, { permutation }) => permutation[value],
+  // The options are constant, except for the state at startup, which only the constructor reads.
+  options: omitted,
+  // Each step begins with a new list.
+  effects: omitted,
+  // The search decides when a node times out, so the election timer never fires.
+  electionElapsedTicks: omitted,
+  electionTimeoutTicks: omitted,
+  electionCount: omitted,
+  // A leader transfers on its own only with different priorities or a full disk.
+  steadySinceTick: omitted,
+
+  // The uptime is the age of tick 0.
+  now: (_value, context) => ageUpToEither(0, context),
+  leaderLeaseUntilTick: withClock(deadline),
+  noSnapshotUntilTick: deadline,
+  quorumHeardTick: ageUpToMax,
+  transfer: { sinceTick: ageUpToMax },
+  lastTicket: ticket,
+  persistedTicket: ticket,
+  hardStateTicket: ticket,
+  withheld: { ...immutable, ticket, message },
+  receiving: { ticket, sinceTick: exactAge },
+  restoring: { ticket, snapshot: immutable },
+  log: { entries: immutable, pendingWrites: { ticket } },
+  snapshot: immutable,
+  submittedHardState: immutable,
+  configurations: immutable,
+  configuration: immutable,
+  registeredConfiguration: immutable,
+  reads: {
+    requestId: withReads(unchanged),
+    requestTick: withReads(ageUpToMin),
+    waiting: pendingRead,
+    inflight: pendingRead,
+    confirmed: pendingRead,
+    roundTicks: { tick: age((min) => [min + 1]) },
+    leaseTick: ageUpToMin,
+  },
+  peers: {
+    // This is the core's own object.
+    options: omitted,
+    nextRestartTick: deadline,
+    lastHeardTick: ageUpToEither,
+    caughtUpTick: ageUpToMin,
+    // The round only determines `caughtUpTick`.
+    catchUpRound: { lastIndex: withClock(unchanged), sinceTick: ageUpToMin },
+    snapshot: {
+      metadata: immutable,
+      inflight: { sentTick: ageUpToMin },
+      sinceTick: exactAge,
+      progressTick: exactAge,
+    },
+  },
+};
+
+export const NODE_RULES: Rules = {
+  core: CORE_RULES,
+  storage: { ...immutable, pending: { ticket } },
+};
