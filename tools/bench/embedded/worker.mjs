@@ -1,29 +1,54 @@
 /**
- * A host program with one embedded node: `worker.mjs LIBRARY ID ADDRESSES DIRECTORY`. For each `Load` on
- * standard input, it proposes commands and then prints a `Report`, both as JSON lines (see measure.ts).
+ * A host program with one embedded node: `worker.mjs LIBRARY defined|bytes ID ADDRESSES DIRECTORY`. For
+ * each `Load` on standard input, it proposes commands and then prints a `Report`, both as JSON lines
+ * (see measure.ts).
  */
 import { createInterface } from "node:readline";
 
-const [library, id, addresses, dataDir] = process.argv.slice(2);
+const [library, kind, id, addresses, dataDir] = process.argv.slice(2);
 const baselineBytes = process.memoryUsage.rss();
 const { defineStateMachine, startNode } = await import(library);
 
-const stateMachine = defineStateMachine({
+/** Both state machines count the bytes of their commands. */
+const defined = defineStateMachine({
   name: "bench",
   initial: () => ({ total: 0 }),
   apply: (state, command) => (state.total += command.data.length),
 });
+
+function createByteCounter() {
+  let total = 0;
+  const encodeTotal = () => Buffer.from(String(total));
+  return {
+    apply(command) {
+      total += command.length;
+      return { result: encodeTotal(), changes: [] };
+    },
+    query: encodeTotal,
+    snapshot: () => [encodeTotal()].values(),
+    restore() {
+      const chunks = [];
+      const end = () => (total = Number(Buffer.concat(chunks).toString()));
+      return { write: (chunk) => chunks.push(chunk), end };
+    },
+    describe: (command) => `${command.length} bytes`,
+    rows: () => [],
+  };
+}
+
+const stateMachine = kind === "defined" ? defined : { name: "bench", create: createByteCounter };
 const peers = addresses.split(",").map((address, at) => ({ id: at + 1, address }));
 const listen = peers[Number(id) - 1].address;
 const node = await startNode({ id: Number(id), listen, peers, dataDir, stateMachine });
 
 async function run({ inFlight, seconds, commandBytes }) {
   const data = "x".repeat(commandBytes - JSON.stringify({ data: "" }).length);
+  const bytes = new Uint8Array(commandBytes).fill(1);
   const latencies = [];
   const beginMs = performance.now();
   const propose = async () => {
     for (let sentMs = performance.now(); sentMs < beginMs + seconds * 1000;) {
-      await node.propose({ data });
+      await node.propose(kind === "defined" ? { data } : bytes);
       const nowMs = performance.now();
       latencies.push(nowMs - sentMs);
       sentMs = nowMs;

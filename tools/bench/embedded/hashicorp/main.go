@@ -1,6 +1,6 @@
-// One node of a hashicorp/raft cluster for `pnpm bench --embedded`, with the default configuration,
-// raft-boltdb behind a log cache (as in Consul and Nomad), file snapshots and the TCP transport.
-// It speaks the protocol of ../worker.mjs on standard input and output.
+// One node of a hashicorp/raft cluster for `pnpm bench --embedded`, with file snapshots and the TCP
+// transport: `hashicorp tuned|default ID ADDRESSES DIRECTORY`. It speaks the protocol of
+// ../worker.mjs on standard input and output.
 package main
 
 import (
@@ -18,6 +18,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	wal "github.com/hashicorp/raft-wal"
 )
 
 // counter counts the bytes of its commands.
@@ -52,13 +53,29 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-func start(id int, addresses []string, directory string) *raft.Raft {
+type logStore interface {
+	raft.LogStore
+	raft.StableStore
+}
+
+// configure applies the named configuration, and returns its store and the size of its log cache.
+func configure(name string, config *raft.Config, directory string) (logStore, int) {
+	if name == "default" {
+		// Consul and Nomad use this store with a cache of this size.
+		return must(raftboltdb.NewBoltStore(filepath.Join(directory, "raft.db"))), 512
+	}
+	config.BatchApplyCh = true
+	config.MaxAppendEntries = 1024
+	return must(wal.Open(directory)), 8192
+}
+
+func start(configuration string, id int, addresses []string, directory string) *raft.Raft {
 	config := raft.DefaultConfig()
 	config.LocalID = raft.ServerID(strconv.Itoa(id))
 	config.LogOutput = io.Discard
 	snapshots := must(raft.NewFileSnapshotStore(directory, 2, io.Discard))
-	store := must(raftboltdb.NewBoltStore(filepath.Join(directory, "raft.db")))
-	logs := must(raft.NewLogCache(512, store))
+	store, cachedEntries := configure(configuration, config, directory)
+	logs := must(raft.NewLogCache(cachedEntries, store))
 	transport := must(raft.NewTCPTransport(addresses[id-1], nil, 3, 10*time.Second, io.Discard))
 	node := must(raft.NewRaft(config, &counter{}, logs, store, snapshots, transport))
 	var members raft.Configuration
@@ -119,7 +136,7 @@ func run(node *raft.Raft, load load) map[string]any {
 }
 
 func main() {
-	node := start(must(strconv.Atoi(os.Args[1])), strings.Split(os.Args[2], ","), os.Args[3])
+	node := start(os.Args[1], must(strconv.Atoi(os.Args[2])), strings.Split(os.Args[3], ","), os.Args[4])
 	input, output := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	for {
 		var next load
