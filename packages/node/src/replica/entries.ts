@@ -58,8 +58,20 @@ export function switchEntry(version: number, seed: number): Uint8Array {
 
 export function checkpointEntry({ firstIndex, checksums }: ChecksumRange): Uint8Array {
   const bytes = entryOf(CHECKPOINT, firstIndex, 4 * checksums.length);
-  for (const [at, checksum] of checksums.entries()) putU32(bytes, HEAD_BYTES + 4 * at, checksum);
+  bytes.set(encodeChecksums(checksums), HEAD_BYTES);
   return bytes;
+}
+
+export function encodeChecksums(checksums: readonly number[]): Uint8Array {
+  const bytes = new Uint8Array(4 * checksums.length);
+  for (let at = 0; at < checksums.length; at += 1) putU32(bytes, 4 * at, checksums[at]!);
+  return bytes;
+}
+
+export function decodeChecksums(bytes: Uint8Array): number[] {
+  const checksums: number[] = [];
+  for (let at = 0; at < bytes.length; at += 4) checksums.push(getU32(bytes, at));
+  return checksums;
 }
 
 export function isVersionSwitch(bytes: Uint8Array): boolean {
@@ -74,8 +86,7 @@ export function readEntry(bytes: Uint8Array): ReplicaEntry {
     case SWITCH:
       return { kind: "switch", version: getU64(bytes, 2), seed: getU64(bytes, HEAD_BYTES) };
     case CHECKPOINT: {
-      const checksums: number[] = [];
-      for (let at = HEAD_BYTES; at < bytes.length; at += 4) checksums.push(getU32(bytes, at));
+      const checksums = decodeChecksums(bytes.subarray(HEAD_BYTES));
       return { kind: "checkpoint", firstIndex: getU64(bytes, 2), checksums };
     }
     case null:

@@ -2,6 +2,7 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import type { ServiceHandlers } from "@raftarium/grpc";
+import { decodeChecksums, encodeChecksums } from "@raftarium/node";
 import type { NodeApi, NodeId, Replica } from "@raftarium/node";
 import { ReplicaService, type GetReplicaResponse } from "@raftarium/protocol/machine";
 import { failed, failureOf } from "../base/errors.ts";
@@ -12,8 +13,14 @@ export const CHECKSUMS_MAX = 16_384;
 /** A node that has not applied the entries after this long responds with an error. */
 const WAIT_MS_MAX = 5000;
 
+interface Report {
+  readonly latestVersion: number;
+  readonly isDiverged: boolean;
+  readonly checksums: readonly number[];
+}
+
 /** The response of each member that has responded. */
-export type Reports = ReadonlyMap<NodeId, GetReplicaResponse>;
+export type Reports = ReadonlyMap<NodeId, Report>;
 
 const { getReplica } = ReplicaService.method;
 
@@ -33,7 +40,9 @@ export function replicaService(
           latestVersion: replica.versions.latest,
           isDiverged: replica.isQuarantined,
           // Nodes that have diverged in the same way must not outvote the others.
-          checksums: replica.isQuarantined ? [] : replica.checksums(firstIndex, count),
+          checksums: encodeChecksums(
+            replica.isQuarantined ? [] : replica.checksums(firstIndex, count),
+          ),
         });
       const lastIndex = firstIndex + count - 1;
       if (node.basicStatus().appliedIndex >= lastIndex) return respond();
@@ -69,7 +78,7 @@ export function pollReplicas(
     patienceMs: timeoutMs,
     headers: [],
   };
-  const reports = new Map<NodeId, GetReplicaResponse>();
+  const reports = new Map<NodeId, Report>();
   const open = new Set(nodeIds);
   return new Promise((resolve) => {
     const finish = (): void => {
@@ -83,9 +92,9 @@ export function pollReplicas(
         host.sendToPeer?.(id, request, (response) => {
           open.delete(id);
           if (response?.code === Status.OK) {
-            reports.set(id, fromBinary(getReplica.output, response.message));
+            reports.set(id, reportOf(fromBinary(getReplica.output, response.message)));
           } else if (response?.code === Status.UNIMPLEMENTED) {
-            reports.set(id, create(getReplica.output));
+            reports.set(id, reportOf(create(getReplica.output)));
           }
           if (open.size === 0 || isEnough(reports)) finish();
         });
@@ -93,4 +102,8 @@ export function pollReplicas(
     }
     if (open.size === 0) finish();
   });
+}
+
+function reportOf({ latestVersion, isDiverged, checksums }: GetReplicaResponse): Report {
+  return { latestVersion, isDiverged, checksums: decodeChecksums(checksums) };
 }
