@@ -31,6 +31,7 @@ import { NOT_IN_SYNC } from "../services/member-change.ts";
 import type { RunningServer } from "../start.ts";
 import type { RequestOptions } from "./api.ts";
 import { RaftError, withoutEtcdPrefix, type RaftErrorCode } from "./errors.ts";
+import { LinkedList, type Link } from "./linked-list.ts";
 import { LocalCall, type Attempt, type Headers } from "./local-call.ts";
 
 /**
@@ -57,6 +58,8 @@ interface Operation {
   readonly startedMs: number;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
+  /** The operation's place among all pending ones. */
+  link: Link<Operation> | null;
   /** The current attempt, or null while the operation waits. */
   call: Attempt | null;
   /** The term in which the current attempt began. */
@@ -79,7 +82,7 @@ export class LocalClient {
   readonly #server: RunningServer;
   readonly #timeoutMs: number;
   readonly #bytesMax: number;
-  readonly #operations = new Set<Operation>();
+  readonly #operations = new LinkedList<Operation>();
   /** The operations that wait for a leader or a session, in the order of their arrival. */
   readonly #waiting = new Set<Operation>();
   /** The operations that wait for the timer after a failed attempt. */
@@ -131,12 +134,12 @@ export class LocalClient {
   leaderChanged(): void {
     const { leaderId, term } = this.#node.basicStatus();
     if (leaderId === null) return;
-    for (const operation of this.#operations) {
-      if (operation.call === null || operation.term === term) continue;
-      if (!operation.state.isRepeatable) continue;
+    this.#operations.forEach((operation) => {
+      if (operation.call === null || operation.term === term) return;
+      if (!operation.state.isRepeatable) return;
       this.#withdraw(operation);
       this.#attempt(operation);
-    }
+    });
     this.#startWaiting();
   }
 
@@ -149,7 +152,7 @@ export class LocalClient {
   close(options: ErrorOptions): void {
     this.#stopped = options;
     this.#waiting.clear();
-    for (const operation of this.#operations) this.#abandon(operation, "stopped", options);
+    this.#operations.forEach((operation) => this.#abandon(operation, "stopped", options));
     if (this.#timer !== null) clearInterval(this.#timer);
   }
 
@@ -167,6 +170,7 @@ export class LocalClient {
       startedMs: performance.now(),
       timeoutMs,
       signal,
+      link: null,
       call: null,
       term: 0,
       slot: null,
@@ -175,7 +179,7 @@ export class LocalClient {
       lastError: null,
     };
     if (signal !== undefined) this.#listen(signal, operation);
-    this.#operations.add(operation);
+    operation.link = this.#operations.add(operation);
     this.#timer ??= setInterval(() => this.#onTimer(), RETRY_MS);
     // Only proposals keep their order, so that a read does not wait for a session.
     const mustQueue = request.kind === "proposal" && this.#waiting.size > 0;
@@ -197,10 +201,10 @@ export class LocalClient {
     const nowMs = performance.now();
     const isAnyWaiting = this.#waiting.size + this.#pausing.size > 0;
     const exclusion = isAnyWaiting ? exclusionErrorOf(this.#node) : null;
-    for (const operation of this.#operations) {
+    this.#operations.forEach((operation) => {
       if (nowMs - operation.startedMs >= operation.timeoutMs) this.#expire(operation);
       else if (exclusion !== null && operation.call === null) this.#fail(operation, exclusion);
-    }
+    });
     const due = Array.from(this.#pausing);
     this.#pausing.clear();
     for (const operation of due) if (!this.#tryStart(operation)) this.#pausing.add(operation);
@@ -380,7 +384,7 @@ export class LocalClient {
 
   #end(operation: Operation): void {
     const { slot, signal } = operation;
-    this.#operations.delete(operation);
+    this.#operations.remove(operation.link!);
     this.#waiting.delete(operation);
     this.#pausing.delete(operation);
     if (slot !== null) this.#sessions.release(slot);

@@ -1,0 +1,44 @@
+/** A list in insertion order, from which any element can be removed in constant time. */
+
+export interface Link<Value> {
+  /** Null once the element was removed. */
+  value: Value | null;
+  previous: Link<Value> | null;
+  next: Link<Value> | null;
+}
+
+/**
+ * Takes the place of a `Set` whose elements come and go with every request. Such a Set keeps removed
+ * elements alive until the next full garbage collection, for the reason that `SequenceMap` gives.
+ */
+export class LinkedList<Value extends object> {
+  #last: Link<Value> | null = null;
+  size = 0;
+
+  /** Returns the link to pass to `remove`. */
+  add(value: Value): Link<Value> {
+    const link = { value, previous: this.#last, next: null };
+    if (this.#last !== null) this.#last.next = link;
+    this.#last = link;
+    this.size += 1;
+    return link;
+  }
+
+  remove(link: Link<Value>): void {
+    const { value, previous, next } = link;
+    if (value === null) return;
+    if (previous !== null) previous.next = next;
+    if (next !== null) next.previous = previous;
+    else this.#last = previous;
+    // A removed link in the old generation must not keep younger ones alive.
+    link.value = link.previous = link.next = null;
+    this.size -= 1;
+  }
+
+  /** Visits the current elements, oldest first, except those that are removed in the meantime. */
+  forEach(visit: (value: Value) => void): void {
+    const links: Link<Value>[] = [];
+    for (let link = this.#last; link !== null; link = link.previous) links.push(link);
+    for (const { value } of links.toReversed()) if (value !== null) visit(value);
+  }
+}
