@@ -1,4 +1,7 @@
-/** Measures three embedded nodes, and three nodes of hashicorp/raft in alternating rounds. */
+/**
+ * Measures three embedded nodes with each state machine interface, and three nodes of hashicorp/raft
+ * in a tuned and in the default configuration, in alternating rounds.
+ */
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -10,6 +13,7 @@ import { promisify } from "node:util";
 import { freePorts } from "../../../test/e2e/processes/ports.ts";
 import { eventually } from "../../../test/e2e/processes/spawn.ts";
 import { cpuTimeUs } from "../node-stats.ts";
+import { formatRate, formatRatio, geometricMean, ratioOf, type Ratio } from "../ratio.ts";
 
 interface Load {
   /** 0 requests only a report. */
@@ -54,42 +58,70 @@ interface Round {
   readonly cpuUs: number;
 }
 
+const LABELS = {
+  raftariumBytes: "Raftarium, byte-level",
+  raftarium: "Raftarium",
+  hashicorpTuned: "hashicorp/raft, tuned",
+  hashicorp: "hashicorp/raft, default",
+};
+type Name = keyof typeof LABELS;
+
+/** The pairs of clusters that are compared, the main one first. */
+const COMPARISONS: readonly (readonly [Name, Name])[] = [
+  ["raftarium", "hashicorpTuned"],
+  ["raftariumBytes", "hashicorpTuned"],
+  ["raftarium", "hashicorp"],
+  ["raftarium", "raftariumBytes"],
+];
+
 /** Compares the throughput of proposals at the leader, the only node where hashicorp/raft takes them. */
 export async function measureEmbedded(directory: string, options: EmbeddedOptions, log: Log) {
-  const [ourCommand, theirCommand] = [await buildLibrary(directory), await buildGo(directory, log)];
-  await using ours = await startWorkers(ourCommand, join(directory, "raftarium"));
-  await using theirs = theirCommand && (await startWorkers(theirCommand, join(directory, "go")));
-  const clusters = theirs === null ? [ours] : [ours, theirs];
-  for (const cluster of clusters) await runRound(cluster, 64, options.warmUpSeconds);
+  const [ours, theirs] = [await buildLibrary(directory), await buildGo(directory, log)];
+  const start = (command: readonly string[], variant: string): Promise<Cluster> =>
+    startWorkers([...command, variant], join(directory, variant));
+  await using raftariumBytes = await start(ours, "bytes");
+  await using raftarium = await start(ours, "defined");
+  await using hashicorpTuned = theirs && (await start(theirs, "tuned"));
+  await using hashicorp = theirs && (await start(theirs, "default"));
+  const all = Object.entries({ raftariumBytes, raftarium, hashicorpTuned, hashicorp });
+  const clusters = all.filter(([, cluster]) => cluster !== null) as [Name, Cluster][];
+  for (const [, cluster] of clusters) await runRound(cluster, 64, options.warmUpSeconds);
   const rows = [];
   for (const inFlight of options.clients) {
-    const rounds = new Map(clusters.map((cluster) => [cluster, [] as Round[]]));
+    const rounds = new Map(clusters.map(([name]) => [name, [] as Round[]]));
     for (let round = 0; round < options.rounds; round += 1) {
-      for (const cluster of round % 2 === 0 ? clusters : clusters.toReversed()) {
-        rounds.get(cluster)!.push(await runRound(cluster, inFlight, options.seconds));
+      for (const [name, cluster] of round % 2 === 0 ? clusters : clusters.toReversed()) {
+        rounds.get(name)!.push(await runRound(cluster, inFlight, options.seconds));
       }
     }
-    const [ourRounds = [], theirRounds = []] = rounds.values();
-    const ratios = theirRounds.map(({ perSecond }, at) => ourRounds[at]!.perSecond / perSecond);
-    const row = {
-      inFlight,
-      raftarium: median(ourRounds, ({ perSecond }) => perSecond),
-      hashicorp: median(theirRounds, ({ perSecond }) => perSecond),
-      ratio: median(ratios, (ratio) => ratio),
-    };
-    log(
-      `${inFlight} in flight${row.ratio ? `: ${row.ratio.toFixed(2)} times the throughput` : ""}`,
-    );
-    if (row.raftarium !== null) log(`  Raftarium       ${describe(row.raftarium)}`);
-    if (row.hashicorp !== null) log(`  hashicorp/raft  ${describe(row.hashicorp)}`);
-    rows.push(row);
+    rows.push(reportRow(inFlight, rounds, log));
   }
   return { rows };
 }
 
+function reportRow(inFlight: number, rounds: ReadonlyMap<Name, readonly Round[]>, log: Log) {
+  log(`${inFlight} in flight`);
+  const means = [...rounds].map(([name, each]) => [name, meanOf(each)] as const);
+  for (const [name, mean] of means) log(`  ${LABELS[name].padEnd(24)}${describe(mean)}`);
+  const measured = COMPARISONS.filter(([, theirs]) => rounds.has(theirs));
+  const comparisons = measured.map(([ours, theirs]) => {
+    const compare = (figure: keyof Round): Ratio =>
+      ratioOf(valuesOf(rounds.get(ours)!, figure), valuesOf(rounds.get(theirs)!, figure));
+    const [throughput, p99] = [compare("perSecond"), compare("p99Ms")];
+    const ratios = `throughput ${formatRatio(throughput)}, p99 ${formatRatio(p99)}`;
+    log(`  ${LABELS[ours]} to ${LABELS[theirs]}: ${ratios}`);
+    return { ours, theirs, throughput, p99 };
+  });
+  const ratio = comparisons.find(({ theirs }) => theirs === "hashicorp")?.throughput.value ?? null;
+  return { inFlight, hashicorp: null, ...Object.fromEntries(means), ratio, comparisons };
+}
+
 /** Measures what an idle node adds to its host program, with the leader first. */
 export async function measureEmbeddedIdle(directory: string, log: Log) {
-  await using cluster = await startWorkers(await buildLibrary(directory), directory);
+  await using cluster = await startWorkers(
+    [...(await buildLibrary(directory)), "defined"],
+    directory,
+  );
   log(`leaving the nodes idle for ${(SETTLING_MS + IDLE_MS) / 1000} s`);
   await sleep(SETTLING_MS);
   const leader = await cluster.leader();
@@ -172,12 +204,21 @@ async function runRound(cluster: Cluster, inFlight: number, seconds: number): Pr
   return { perSecond: count / report.seconds, p50Ms, p99Ms, cpuUs: (cpuUs() - beforeUs) / count };
 }
 
-function median<Item>(items: readonly Item[], valueOf: (item: Item) => number): Item | null {
-  const sorted = items.toSorted((left, right) => valueOf(left) - valueOf(right));
-  return sorted[Math.floor(items.length / 2)] ?? null;
+function valuesOf(rounds: readonly Round[], figure: keyof Round): number[] {
+  return rounds.map((round) => round[figure]);
+}
+
+function meanOf(rounds: readonly Round[]): Round {
+  const mean = (figure: keyof Round): number => geometricMean(valuesOf(rounds, figure));
+  return {
+    perSecond: mean("perSecond"),
+    p50Ms: mean("p50Ms"),
+    p99Ms: mean("p99Ms"),
+    cpuUs: mean("cpuUs"),
+  };
 }
 
 function describe({ perSecond, p50Ms, p99Ms, cpuUs }: Round): string {
-  const rate = Math.round(perSecond).toLocaleString("en-US").padStart(7);
-  return `${rate}/s, p50 ${p50Ms.toFixed(2)} ms, p99 ${p99Ms.toFixed(2)} ms, ${cpuUs.toFixed(0)} µs of CPU time each`;
+  const rate = formatRate(perSecond).padStart(9);
+  return `${rate}, p50 ${p50Ms.toFixed(2)} ms, p99 ${p99Ms.toFixed(2)} ms, ${cpuUs.toFixed(0)} µs of CPU time each`;
 }
