@@ -34,8 +34,9 @@ export interface LoadResult {
   readonly count: number;
   readonly errors: number;
   readonly firstError?: string;
-  /** When the slowest 1 % of requests ran, and the 1 % around the median. Only from the Go client. */
+  /** The start and end times of the slowest 1 % of requests. Only the Go client reports them. */
   readonly slowest?: Intervals;
+  /** The start and end times of the 1 % of requests around the median latency. */
   readonly typical?: Intervals;
 }
 

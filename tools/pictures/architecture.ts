@@ -27,7 +27,7 @@ const BOXES: readonly Box[] = [
   [20, 350, "web", "draws the observations", "other"],
   [230, 350, "playground", "supervises the nodes", "other"],
   [460, 350, "checker", "Raft's invariants", "pure"],
-  [710, 350, "simulator", "the blue parts, virtual I/O", "pure"],
+  [710, 350, "simulator", "blue parts on virtual I/O", "pure"],
 ];
 
 const ARROWS: readonly Arrow[] = [

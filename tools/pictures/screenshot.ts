@@ -32,6 +32,7 @@ export async function saveScreenshot(page: Page, name: string): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-picture-"));
   try {
     const path = join(directory, `${name}.png`);
+    await page.locator('[aria-busy="true"]').waitFor({ state: "hidden" });
     await page.evaluate("document.fonts.ready.then(() => true)");
     await waitForAnimations(page);
     await page.screenshot({ path });

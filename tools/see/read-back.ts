@@ -24,12 +24,12 @@ export interface ReadBackOptions {
   readonly onRead?: ReaderOptions["onObservation"];
 }
 
-export interface ReadBack {
+export interface ReadBackResult {
   readonly runs: readonly Run[];
   readonly simulation: SimulationResult;
 }
 
-export function readBack(options: ReadBackOptions): ReadBack {
+export function readBack(options: ReadBackOptions): ReadBackResult {
   const { seed, seconds, sabotage = {}, onOriginal, onLine, onRead } = options;
   const { toTheEnd = true, eventsMax = Infinity } = options;
   const reader = createReader(onRead === undefined ? {} : { onObservation: onRead });

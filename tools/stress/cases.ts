@@ -246,7 +246,7 @@ const KV_SHAPES: Readonly<Record<string, ShapeBuilder>> = {
   })),
 };
 
-export interface Scale {
+export interface CaseScale {
   /** The most bytes that the calls of one case send or receive together. */
   readonly bytesMax: number;
   readonly callsMax: number;
@@ -260,7 +260,7 @@ export interface Scale {
  */
 export function* generateCases(
   seed: number,
-  scale: Scale,
+  scale: CaseScale,
   isWanted: (name: string) => boolean,
 ): Generator<Case> {
   const random = createRandom(seed);

@@ -4,7 +4,7 @@ import { EMPTY_NODE } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { JsonObject } from "./events.ts";
 import { recordLines } from "./explain/source-lines.ts";
-import { integerOf, nameOf } from "./fields.ts";
+import { integerOf, nodeNameOf } from "./fields.ts";
 import { IndexConventions, type PrintedChange } from "./index-conventions.ts";
 import { Membership, isAddress, peerList } from "./membership.ts";
 import type { NodeNames } from "./node-names.ts";
@@ -60,18 +60,18 @@ export class EventTranslator {
   /** Processes an event. Returns the reason for skipping it, or null if it was used. */
   take(event: JsonObject, nowUs: number): SkipReason | null {
     this.#nowUs = nowUs;
-    const name = nameOf(event["node"]);
+    const name = nodeNameOf(event["node"]);
     if (name === null) return SKIP_REASONS.noNode;
     const { raft, peers, address } = event;
     if (raft === "alias") {
-      this.#names.addAlias(name, nameOf(address) ?? name);
+      this.#names.addAlias(name, nodeNameOf(address) ?? name);
       return null;
     }
-    if (raft === "start") this.membership.start(name, peers, nameOf(address));
+    if (raft === "start") this.membership.start(name, peers, nodeNameOf(address));
     const nodeId = this.membership.printerId(name);
     if (nodeId === null) return SKIP_REASONS.tooManyNodes;
     let node = this.#stateOf(nodeId);
-    const incarnationId = nameOf(event["life"]);
+    const incarnationId = nodeNameOf(event["life"]);
     const isStart = raft === "start" && !hasJustStarted(node, event);
     if (isStart || (incarnationId !== null && incarnationId !== node.incarnationId)) {
       node = this.#startIncarnation(node, incarnationId);
@@ -173,7 +173,7 @@ export class EventTranslator {
    * message that announced that leader.
    */
   #follow(node: NodeState, event: JsonObject): SkipReason | null {
-    const leaderId = this.#names.idOf(nameOf(event["leader"]) ?? "");
+    const leaderId = this.#names.idOf(nodeNameOf(event["leader"]) ?? "");
     const term = integerOf(event["term"]) ?? node.term;
     if (leaderId === null) return SKIP_REASONS.tooManyNodes;
     node.lastLeader = { leaderId, term };
@@ -189,7 +189,7 @@ export class EventTranslator {
    * not on the voter.
    */
   #vote(node: NodeState, event: JsonObject): null {
-    const votedFor = this.#names.idOf(nameOf(event["vote"]) ?? "");
+    const votedFor = this.#names.idOf(nodeNameOf(event["vote"]) ?? "");
     const term = integerOf(event["term"]) ?? 0;
     const isNew = term > node.term || (term === node.term && node.votedFor === null);
     if (node.isKnown && isNew) this.#changeRole(node, { role: "follower", term, votedFor });
@@ -344,7 +344,7 @@ export class EventTranslator {
     const message = parseMessage(event["message"], this.#vocabulary);
     if (message === null || "reason" in message) return message;
     const isSent = event["raft"] === "send";
-    const name = nameOf(event[isSent ? "to" : "from"]);
+    const name = nodeNameOf(event[isSent ? "to" : "from"]);
     if (name === null) return SKIP_REASONS.noPeer;
     const peerId = this.membership.peerId(name);
     if (peerId === null) {

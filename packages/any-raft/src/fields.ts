@@ -34,7 +34,7 @@ export function booleanOf(value: unknown): boolean | null {
 }
 
 /** Returns a node name given as a number or a non-empty string, or null for any other value. */
-export function nameOf(value: unknown): string | null {
+export function nodeNameOf(value: unknown): string | null {
   if (typeof value === "number") return String(value);
   return typeof value === "string" && value !== "" ? value : null;
 }

@@ -1,6 +1,6 @@
 /** Tracks which nodes form the cluster of a run, and which addresses belong to which node. */
 import type { NodeId } from "@raftarium/raft";
-import { integerOf, nameOf } from "./fields.ts";
+import { integerOf, nodeNameOf } from "./fields.ts";
 import { NODES_MAX, type NodeNames } from "./node-names.ts";
 
 export interface VoterSet {
@@ -18,7 +18,7 @@ export function isAddress(name: string): boolean {
 /** Returns the names in a list of peers, or null if `peers` is not a list. */
 export function peerList(peers: unknown): readonly string[] | null {
   if (!Array.isArray(peers)) return null;
-  return peers.slice(0, NODES_MAX).flatMap((peer) => nameOf(peer) ?? []);
+  return peers.slice(0, NODES_MAX).flatMap((peer) => nodeNameOf(peer) ?? []);
 }
 
 export class Membership {

@@ -5,7 +5,7 @@
 import { dropOldest } from "@raftarium/observer";
 import { clockOffsets, type LinkTimestamp } from "./clock-skew.ts";
 import { isJsonObject, splitLine, type JsonObject } from "./events.ts";
-import { byNormalizedName, integerOf, nameOf } from "./fields.ts";
+import { byNormalizedName, integerOf, nodeNameOf } from "./fields.ts";
 import { parseTimestamp } from "./libraries/timestamp.ts";
 import { readEtcdLine } from "./libraries/etcd-log.ts";
 import { LIBRARY_LINE_LENGTH_MAX } from "./libraries/library-logs.ts";
@@ -94,15 +94,15 @@ export class Merger {
   }
 
   #learnNames({ raft, node, address }: JsonObject): void {
-    const name = nameOf(node);
+    const name = nodeNameOf(node);
     if (name === null || this.#nodes.size >= NAMES_MAX) return;
     this.#nodes.set(name, name);
-    if (raft === "start") this.#nodes.set(nameOf(address) ?? name, name);
+    if (raft === "start") this.#nodes.set(nodeNameOf(address) ?? name, name);
   }
 
   /** Returns the name of the node that a name or an address refers to. */
   #resolve(value: unknown): string {
-    const name = nameOf(value) ?? "";
+    const name = nodeNameOf(value) ?? "";
     return this.#nodes.get(name) ?? name;
   }
 

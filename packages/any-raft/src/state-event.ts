@@ -2,7 +2,7 @@
 import type { Role, Term } from "@raftarium/raft";
 import { parseEntry } from "./entries.ts";
 import type { JsonObject } from "./events.ts";
-import { integerOf, nameOf } from "./fields.ts";
+import { integerOf, nodeNameOf } from "./fields.ts";
 import type { IndexConventions, PrintedChange } from "./index-conventions.ts";
 import { SKIP_REASONS, type SkipReason } from "./skips.ts";
 import type { Vocabulary } from "./vocabulary.ts";
@@ -20,7 +20,7 @@ export interface PrintedState {
 
 function parseVote(value: unknown): string | null | undefined {
   if (value === null || value === false || value === "") return null;
-  const name = nameOf(value)?.replace(/^(?:Some\(|Optional\[)"?(.*?)"?[)\]]$/, "$1");
+  const name = nodeNameOf(value)?.replace(/^(?:Some\(|Optional\[)"?(.*?)"?[)\]]$/, "$1");
   if (name === undefined) return undefined;
   return /^(?:none|null|nil|<nil>|undefined|optional\.empty)$/i.test(name) ? null : name;
 }

@@ -38,7 +38,7 @@ export interface StateChangeStep {
   readonly compaction: Compaction | null;
 }
 
-export interface Sent extends TrackedSend {
+export interface SendStep extends TrackedSend {
   readonly kind: "sent";
   readonly node: NodeState;
   readonly peer: NodeState;
@@ -50,4 +50,4 @@ export interface ReceiveStep extends Delivery {
   readonly peer: NodeState;
 }
 
-export type Step = StartStep | StateChangeStep | Sent | ReceiveStep;
+export type Step = StartStep | StateChangeStep | SendStep | ReceiveStep;

@@ -4,7 +4,7 @@
  */
 import type { Role } from "@raftarium/raft";
 import { isJsonObject, type JsonObject } from "./events.ts";
-import { nameOf, normalizeName } from "./fields.ts";
+import { nodeNameOf, normalizeName } from "./fields.ts";
 
 /** The user's mappings, each from a name in the program to one of `MAPPING_TARGETS`. */
 export type NameMappings = Readonly<Record<string, string>>;
@@ -132,7 +132,7 @@ export class Vocabulary {
   add(mappings: unknown): boolean {
     if (!isJsonObject(mappings)) return false;
     return Object.entries(mappings).every(([name, value]) => {
-      const meaning = normalizeName(nameOf(value) ?? "");
+      const meaning = normalizeName(nodeNameOf(value) ?? "");
       const isValid = NORMALIZED_MEANINGS.has(meaning) && this.#mappings.size < MAPPINGS_MAX;
       if (isValid) this.#mappings.set(normalizeName(name), meaning);
       return isValid;
@@ -184,7 +184,7 @@ export class Vocabulary {
   role(value: unknown): Role | "stopped" | null {
     // Serde prints an enum variant that has data as an object with one key.
     const keys = isJsonObject(value) ? Object.keys(value) : [];
-    const text = (keys.length === 1 ? keys[0] : nameOf(value))?.slice(0, 100) ?? "";
+    const text = (keys.length === 1 ? keys[0] : nodeNameOf(value))?.slice(0, 100) ?? "";
     const own = this.#mappings.get(normalizeName(text));
     if (own !== undefined) return ROLES.get(own) ?? null;
     const [path = ""] = text.split(/[({]|: /);

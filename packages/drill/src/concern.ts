@@ -61,7 +61,7 @@ export interface Concern extends Defect {
   readonly awaited: string;
   readonly timeoutUs: number;
   readonly doubt: InconclusiveReason | null;
-  /** Stops tracking the concern. */
+  /** Removes the concern from its tracker, so that it is not reported again. */
   readonly dismiss: () => void;
 }
 

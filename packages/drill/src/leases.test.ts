@@ -152,7 +152,7 @@ describe("a registration", () => {
     expect(script.kindsAfter(30)).toEqual([]);
   });
 
-  test("is doubted if writes were omitted", () => {
+  test("is inconclusive if the nodes omitted writes from their observations", () => {
     const script = registered();
     script.revoke(OLD);
     script.event({ kind: "omitted", eventClass: "write", count: 1 });

@@ -62,7 +62,7 @@ export function responseTooLarge(bytesMax: number): KvFailure {
  * Messages for requests that fail outside the store, for example on a timeout, a full disk or a
  * missing leader.
  */
-export const REFUSALS = {
+export const REJECTION_MESSAGES = {
   noLeader: "etcdserver: no leader",
   notLeader: "etcdserver: not leader",
   leaderChanged: "etcdserver: leader changed",
@@ -84,12 +84,12 @@ export const REFUSALS = {
 export const ADVICE_BY_ERROR: Readonly<Partial<Record<string, string>>> = {
   [ERRORS.emptyUser.message]:
     "authentication is enabled; pass your credentials (raftarium client and etcdctl: --user name:password)",
-  [REFUSALS.noSpace]:
+  [REJECTION_MESSAGES.noSpace]:
     "the store has reached its quota: delete keys, compact the history (etcdctl compact REVISION) " +
     "or raise limits.quotaBytes, and then run etcdctl alarm disarm",
   [ERRORS.corrupt.message]:
     "a client has raised the CORRUPT alarm; clear it with etcdctl alarm disarm",
-  [REFUSALS.changing]:
+  [REJECTION_MESSAGES.changing]:
     "another membership change is in progress, or the leader was just elected; try again in a moment",
 };
 

@@ -14,7 +14,7 @@ export const barsByCall = bars.toSorted((left, right) => left.from - right.from)
 export const barsByClient = clients.map((): Bar[] => []);
 for (const bar of barsByCall) barsByClient[bar.c]!.push(bar);
 export const inWindow = barsByCall.filter(({ window }) => window);
-export const impossible = bars.find((bar) => bar.impossible);
+export const impossibleBar = bars.find((bar) => bar.impossible);
 
 /**
  * For each lane of operation bars, numbered from top to bottom across all clients, the index of its

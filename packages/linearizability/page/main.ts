@@ -6,7 +6,7 @@ import {
   clientOfLane,
   clients,
   end,
-  impossible,
+  impossibleBar,
   barsByCall,
   inWindow,
   keys,
@@ -16,7 +16,7 @@ import {
   formatDuration,
   describeBar,
 } from "./history.ts";
-import { COLORS, GUTTER, ROW, TOP, paint } from "./paint.ts";
+import { COLORS, GUTTER_WIDTH, ROW_HEIGHT, TOP_MARGIN, paint } from "./paint.ts";
 
 const stage = byId("stage");
 const canvas = byId("canvas") as HTMLCanvasElement;
@@ -40,7 +40,7 @@ function redraw(): void {
 }
 
 function plotWidth(): number {
-  return Math.max(50, stage.clientWidth - GUTTER);
+  return Math.max(50, stage.clientWidth - GUTTER_WIDTH);
 }
 
 /** Sets the zoom level and scrolls so that `pivotTime` is `pivotX` pixels from the left edge. */
@@ -48,8 +48,8 @@ function setScale(wanted: number, pivotTime: number, pivotX: number): void {
   const least = plotWidth() / span;
   const most = Math.min(Math.max(least, WIDTH_MAX / span, 40), (WIDTH_MAX * 2) / span);
   scale = Math.min(Math.max(wanted, least), most);
-  spacer.style.width = `${GUTTER + span * scale}px`;
-  const tall = TOP + clientOfLane.length * ROW + 16;
+  spacer.style.width = `${GUTTER_WIDTH + span * scale}px`;
+  const tall = TOP_MARGIN + clientOfLane.length * ROW_HEIGHT + 16;
   spacer.style.height = `${tall}px`;
   stage.style.height = `min(62vh, ${tall + 30}px)`;
   stage.scrollLeft = (pivotTime - start) * scale - pivotX;
@@ -73,8 +73,8 @@ function select(bar: Bar, scrollIntoView = true): void {
     if (from < stage.scrollLeft || to > stage.scrollLeft + plotWidth()) {
       stage.scrollLeft = from - plotWidth() / 3;
     }
-    const y = laneOf(bar) * ROW;
-    const seen = stage.clientHeight - TOP - ROW;
+    const y = laneOf(bar) * ROW_HEIGHT;
+    const seen = stage.clientHeight - TOP_MARGIN - ROW_HEIGHT;
     if (y < stage.scrollTop || y > stage.scrollTop + seen) stage.scrollTop = y - seen / 2;
   }
   redraw();
@@ -85,7 +85,7 @@ function showWindow(): void {
   if (first === undefined) return;
   const to = Math.max(...inWindow.map((bar) => bar.to ?? bar.from));
   setScale((plotWidth() * 0.8) / Math.max(to - first.from, 1), first.from, plotWidth() * 0.1);
-  select(impossible ?? first);
+  select(impossibleBar ?? first);
 }
 
 /**
@@ -139,8 +139,8 @@ stage.addEventListener("keydown", (event) => {
 
 function barAt(event: MouseEvent): Bar | undefined {
   const box = stage.getBoundingClientRect();
-  const lane = Math.floor((event.clientY - box.top - TOP + stage.scrollTop) / ROW);
-  const time = start + (event.clientX - box.left - GUTTER + stage.scrollLeft) / scale;
+  const lane = Math.floor((event.clientY - box.top - TOP_MARGIN + stage.scrollTop) / ROW_HEIGHT);
+  const time = start + (event.clientX - box.left - GUTTER_WIDTH + stage.scrollLeft) / scale;
   const slack = 3 / scale;
   return barsByClient[clientOfLane[lane] ?? -1]?.findLast(
     (bar) =>
@@ -166,7 +166,7 @@ stage.addEventListener(
   (event) => {
     if (!event.ctrlKey && !event.metaKey) return;
     event.preventDefault();
-    const x = event.clientX - stage.getBoundingClientRect().left - GUTTER;
+    const x = event.clientX - stage.getBoundingClientRect().left - GUTTER_WIDTH;
     zoom(event.deltaY < 0 ? 1.25 : 0.8, x);
   },
   { passive: false },
@@ -178,7 +178,7 @@ matchMedia("(prefers-color-scheme: light)").addEventListener("change", redraw);
 byId("in").addEventListener("click", () => zoom(1.5));
 byId("out").addEventListener("click", () => zoom(1 / 1.5));
 byId("fit").addEventListener("click", fitAll);
-byId("jump").hidden = impossible === undefined;
+byId("jump").hidden = impossibleBar === undefined;
 byId("jump").addEventListener("click", () => {
   showWindow();
   stage.focus();

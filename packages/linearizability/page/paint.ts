@@ -9,7 +9,7 @@ import {
   end,
   faults,
   firstLanes,
-  impossible,
+  impossibleBar,
   inWindow,
   laneOf,
   barsByClient,
@@ -18,9 +18,9 @@ import {
 } from "./history.ts";
 
 /** Layout in pixels: the left margin, the top margin, the lane height and the bar height. */
-export const GUTTER = 64;
-export const TOP = 38;
-export const ROW = 24;
+export const GUTTER_WIDTH = 64;
+export const TOP_MARGIN = 38;
+export const ROW_HEIGHT = 24;
 const BAR = 16;
 export const COLORS = 7;
 const TEXT = "11px Inter, system-ui, sans-serif";
@@ -75,37 +75,43 @@ class Painter {
     const { width, height, top } = this.#view;
     const { ground, line, muted } = this.#theme;
     this.#fill(ground, 0, 0, width, height);
-    for (const time of this.#gridTimes()) this.#fill(line, this.#x(time), TOP - 12, 0.5, height);
+    for (const time of this.#gridTimes())
+      this.#fill(line, this.#x(time), TOP_MARGIN - 12, 0.5, height);
     const names = this.#paintFaults();
     const clientAt = (y: number): number => {
-      const lane = Math.floor((y - TOP) / ROW);
+      const lane = Math.floor((y - TOP_MARGIN) / ROW_HEIGHT);
       return clientOfLane[Math.min(Math.max(0, lane), clientOfLane.length - 1)] ?? -1;
     };
     const [first, last] = [Math.max(0, clientAt(top)), clientAt(top + height)];
     for (let c = first; c <= last; c += 1) {
       const next = firstLanes[c + 1] ?? clientOfLane.length;
-      this.#fill(line, 0, TOP + next * ROW - top - 1, width, 0.5);
-      for (const bar of barsByClient[c]!) if (bar !== impossible) this.#paintBar(bar);
+      this.#fill(line, 0, TOP_MARGIN + next * ROW_HEIGHT - top - 1, width, 0.5);
+      for (const bar of barsByClient[c]!) if (bar !== impossibleBar) this.#paintBar(bar);
     }
     for (const { label, x, y } of names) this.#paintLabel(label, x, y, muted);
     // Draw the offending operation last, so that nothing covers its marker.
-    if (impossible !== undefined) this.#paintBar(impossible);
-    this.#fill(ground, 0, 0, width, TOP - 12);
+    if (impossibleBar !== undefined) this.#paintBar(impossibleBar);
+    this.#fill(ground, 0, 0, width, TOP_MARGIN - 12);
     for (const time of this.#gridTimes()) {
       this.#write(formatDuration(time - start), this.#x(time) + 3, 18, muted, CODE);
     }
-    this.#fill(ground, 0, 0, GUTTER - 4, height);
+    this.#fill(ground, 0, 0, GUTTER_WIDTH - 4, height);
     this.#context.textAlign = "right";
     for (let c = first; c <= last; c += 1) {
-      this.#write(String(clients[c]), GUTTER - 12, TOP + firstLanes[c]! * ROW - top + 16, muted);
+      this.#write(
+        String(clients[c]),
+        GUTTER_WIDTH - 12,
+        TOP_MARGIN + firstLanes[c]! * ROW_HEIGHT - top + 16,
+        muted,
+      );
     }
-    this.#fill(ground, 0, 0, GUTTER - 4, TOP - 12);
-    this.#write("client", GUTTER - 12, 18, muted);
+    this.#fill(ground, 0, 0, GUTTER_WIDTH - 4, TOP_MARGIN - 12);
+    this.#write("client", GUTTER_WIDTH - 12, 18, muted);
     this.#context.textAlign = "left";
   }
 
   #x(time: number): number {
-    return GUTTER + (time - start) * this.#view.scale - this.#view.left;
+    return GUTTER_WIDTH + (time - start) * this.#view.scale - this.#view.left;
   }
 
   /** Returns the times of the grid lines in the viewport. */
@@ -146,11 +152,11 @@ class Painter {
     const { width, height } = this.#view;
     const ends: number[] = [];
     return faults.flatMap(({ label, from, to }) => {
-      const x = Math.max(GUTTER - 4, this.#x(from));
+      const x = Math.max(GUTTER_WIDTH - 4, this.#x(from));
       const stop = to === null ? width : Math.min(width, this.#x(to));
-      if (stop < GUTTER || x > width) return [];
+      if (stop < GUTTER_WIDTH || x > width) return [];
       this.#context.globalAlpha = 0.14;
-      this.#fill(this.#theme.muted, x, TOP - 12, Math.max(1.5, stop - x), height);
+      this.#fill(this.#theme.muted, x, TOP_MARGIN - 12, Math.max(1.5, stop - x), height);
       this.#context.globalAlpha = 1;
       const free = ends.findIndex((used) => used < x);
       const lane = free === -1 ? ends.length : free;
@@ -166,8 +172,8 @@ class Painter {
     if (hidden.has(bar.k) || x > width) return;
     const isUnknown = bar.outcome === "unknown";
     const stop = Math.max(this.#x(bar.to ?? end), isUnknown && bar.to === null ? x + 30 : 0);
-    if (stop < GUTTER - 4) return;
-    const y = TOP + laneOf(bar) * ROW - top + (ROW - BAR) / 2;
+    if (stop < GUTTER_WIDTH - 4) return;
+    const y = TOP_MARGIN + laneOf(bar) * ROW_HEIGHT - top + (ROW_HEIGHT - BAR) / 2;
     const length = Math.max(3, stop - x);
     const color = this.#theme.keys[bar.k % COLORS]!;
     const isHollow = bar.op === "get" || bar.refused === true;
@@ -194,7 +200,7 @@ class Painter {
     const alpha = context.globalAlpha;
     context.globalAlpha = alpha * 0.5;
     for (let dot = x + 160; dot < x + length; dot += 8) {
-      if (dot > GUTTER) this.#fill(color, dot, y + BAR / 2, 2, 1.5);
+      if (dot > GUTTER_WIDTH) this.#fill(color, dot, y + BAR / 2, 2, 1.5);
     }
     context.globalAlpha = alpha;
     this.#fill(color, x, y, 2, BAR);
@@ -219,7 +225,7 @@ class Painter {
       const foot = Math.min(Math.max(this.#x(bar.at), x + 1), Math.max(x + 1, stop - 1));
       this.#fill(text, foot - 1, y + BAR - 2, 2, 6);
     }
-    const from = Math.max(x, GUTTER - 4) + 6;
+    const from = Math.max(x, GUTTER_WIDTH - 4) + 6;
     if (stop - from > 44) {
       context.save();
       context.beginPath();
@@ -240,6 +246,6 @@ class Painter {
     context.lineTo(x + 6, y - 7);
     context.lineTo(x, y);
     context.fill();
-    this.#paintLabel("cannot be linearized", Math.max(x, GUTTER - 4) + 9, y - 5, broken);
+    this.#paintLabel("cannot be linearized", Math.max(x, GUTTER_WIDTH - 4) + 9, y - 5, broken);
   }
 }

@@ -4,7 +4,7 @@
  */
 import { formatValue } from "./describe.ts";
 import { ABSENT, UNOBSERVED_VALUE } from "./steps.ts";
-import type { Cell, Group, Step } from "./steps.ts";
+import type { KeyValueCell, Group, Step } from "./steps.ts";
 
 export interface Contradiction {
   /** The explanation, without the list of operations. */
@@ -26,14 +26,14 @@ interface WriteRecord {
 
 interface Reader {
   readonly step: Step;
-  readonly cell: Cell;
+  readonly cell: KeyValueCell;
 }
 
 /**
  * Maps each written key-value pair to its write. If no operation observed the written value, the
  * writing operation is the map key instead.
  */
-type Writers = ReadonlyMap<Cell | Step, WriteRecord | "many">;
+type Writers = ReadonlyMap<KeyValueCell | Step, WriteRecord | "many">;
 
 export function findDirectContradiction(group: Group): Contradiction | null {
   for (const slot of group.keys.keys()) {
@@ -69,7 +69,7 @@ function checkSlot({ keys, steps }: Group, slot: number): Contradiction | null {
 }
 
 function writersOf(steps: readonly Step[], slot: number): Writers {
-  const writers = new Map<Cell | Step, WriteRecord | "many">();
+  const writers = new Map<KeyValueCell | Step, WriteRecord | "many">();
   for (const step of steps) {
     if (step.succeeds === false) continue;
     for (const cell of step.writes) {
@@ -84,7 +84,7 @@ function writersOf(steps: readonly Step[], slot: number): Writers {
 
 /** Finds a lost write: a key that is never deleted is read as absent after it was written. */
 function findLostWrite(key: string, slot: number, steps: readonly Step[]): Contradiction | null {
-  const isHere = (cell: Cell): boolean => cell.slot === slot;
+  const isHere = (cell: KeyValueCell): boolean => cell.slot === slot;
   const writers = steps.filter(({ succeeds, writes }) => succeeds !== false && writes.some(isHere));
   if (writers.some(({ writes }) => writes.find(isHere)!.value === ABSENT)) return null;
   const [first] = writers

@@ -1,7 +1,7 @@
 /** Shrinks a non-linearizable group of operations to a small counterexample. */
 import { search } from "./search/search.ts";
 import type { SearchLimits, Verdict } from "./search/verdict.ts";
-import type { Cell, Group, Step } from "./steps.ts";
+import type { KeyValueCell, Group, Step } from "./steps.ts";
 
 export interface Minimized {
   readonly group: Group;
@@ -91,8 +91,8 @@ export function withDependencies(steps: readonly Step[], some: Iterable<Step>): 
  * Returns the cells (key-value pairs) whose writers these steps depend on. A key's slot number in
  * the result stands for all values of that key.
  */
-function dependenciesOf(steps: ReadonlySet<Step>): ReadonlySet<Cell | number> {
-  const needs = new Set<Cell | number>();
+function dependenciesOf(steps: ReadonlySet<Step>): ReadonlySet<KeyValueCell | number> {
+  const needs = new Set<KeyValueCell | number>();
   for (const { requires, succeeds, compare } of steps) {
     for (const cell of requires) needs.add(cell);
     if (succeeds === true) continue;

@@ -10,7 +10,7 @@ import {
 } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import {
-  counted,
+  countedEvent,
   traceOnlyEvent,
   event,
   formatIndexRange,
@@ -93,7 +93,7 @@ export const logDescribers: Describers = {
       (other) => [other.nodeId, other === node ? durableIndex : other.durableIndex] as const,
     );
     const all = () => richText`Reported on disk: ${formatDurableIndexes(reached)}`;
-    const underLoad = counted(null, "stored", all, { tone: "quiet" });
+    const underLoad = countedEvent(null, "stored", all, { tone: "quiet" });
     return sharedEvent(nodeId, words, { key, tone: "quiet", underLoad });
   },
   /**
@@ -117,7 +117,7 @@ export const logDescribers: Describers = {
       richText`committed ${strong(formatIndexRange(commitIndex - count + 1, commitIndex))}${suffix}`;
     const count = commitIndex - node.commitIndex;
     // Under load, one line covers many commits, each with a quorum of its own.
-    const underLoad = counted(nodeId, `committed by ${nodeId}`, words, { count });
+    const underLoad = countedEvent(nodeId, `committed by ${nodeId}`, words, { count });
     const where = copies === null ? "" : `: on ${copies} disks`;
     return event(nodeId, richText`${words(count)}${where}`, { underLoad });
   },
@@ -156,7 +156,10 @@ export const logDescribers: Describers = {
         : ` with ${by} ${by === 1 ? "follower" : "followers"} (ReadIndex)`;
     const words = (count: number) =>
       richText`confirmed leadership for ${count === 1 ? "a linearizable read" : `${count} linearizable reads`}${because}`;
-    return counted(nodeId, `read ${nodeId} ${because}`, words, { tone: "quiet", count: readCount });
+    return countedEvent(nodeId, `read ${nodeId} ${because}`, words, {
+      tone: "quiet",
+      count: readCount,
+    });
   },
   "transfer-changed"({ nodeId, body: { phase, targetId } }) {
     if (phase !== "started" && phase !== "aborted") return null;

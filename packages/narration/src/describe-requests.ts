@@ -1,7 +1,7 @@
 /** Describes client requests and their responses. */
 import { sanitizeForDisplay } from "@raftarium/bytes";
 import { staleReadOf, type RequestView } from "@raftarium/observer";
-import { counted, event, formatDuration } from "./feed-event.ts";
+import { countedEvent, event, formatDuration } from "./feed-event.ts";
 import type { FeedEvent, Describers, DescribedEvent } from "./feed-event.ts";
 import { richText, strong, type TextSpan } from "./spans.ts";
 import { isLeaseMaintenance, programNameIn } from "./programs.ts";
@@ -81,7 +81,7 @@ function describeResponse({
       count === 1
         ? richText`${verb} 1 request: ${requestSpan}${cause}`
         : richText`${verb} ${count} requests, the last: ${requestSpan}${cause}`;
-    return counted(nodeId, `${nodeId} ${outcome}`, words);
+    return countedEvent(nodeId, `${nodeId} ${outcome}`, words);
   };
   if (outcome === "failed") {
     const underLoad = many("rejected");
@@ -134,7 +134,11 @@ export const requestDescribers: Describers = {
     const one = richText`${clientName} asked node ${nodeId}${requestSpan}`;
     const some = (count: number) =>
       count === 1 ? one : richText`Clients made ${count} requests, the last: ${last}`;
-    return event(null, one, { key, isBarrier: false, underLoad: counted(null, "requests", some) });
+    return event(null, one, {
+      key,
+      isBarrier: false,
+      underLoad: countedEvent(null, "requests", some),
+    });
   },
   "request-forwarded"({ body: { requestId, leaderId }, view }) {
     const request = view.requests.get(requestId);

@@ -103,7 +103,7 @@ export function sharedEvent(
  * Creates a recurring feed event whose occurrences are counted in a single line, as in "sent 4
  * heartbeats".
  */
-export function counted(
+export function countedEvent(
   nodeId: NodeId | null,
   key: string,
   words: (count: number) => readonly TextSpan[],

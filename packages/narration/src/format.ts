@@ -36,7 +36,7 @@ export const EXCLUSION_TEXTS: Record<Exclusion, string> = {
 };
 
 /** Describes a node that is excluded because its peers expect it at another address. */
-export function formatMisplaced(expectedAt: string): string {
+export function formatUnexpectedAddress(expectedAt: string): string {
   return `is excluded: the others expect it at ${expectedAt}`;
 }
 
@@ -45,7 +45,7 @@ export function formatExclusion(node: ClusterNode): string | null {
   const { exclusion, expectedAt } = node;
   if (!hasProcess(node)) return null;
   if (exclusion !== undefined) return EXCLUSION_TEXTS[exclusion];
-  return expectedAt === undefined ? null : formatMisplaced(expectedAt);
+  return expectedAt === undefined ? null : formatUnexpectedAddress(expectedAt);
 }
 
 /** Returns a node's short status label, such as "follower", "asking for votes" or "crashed". */

@@ -15,7 +15,7 @@ import {
 import {
   isGzip,
   withMemberLength,
-  membersOf,
+  splitGzipMembers,
   compressText,
   decompressBytes,
   decompressText,
@@ -117,7 +117,7 @@ export async function openRecording(
   decompressCount: (chunkCount: number) => number = () => 1,
 ): Promise<SavedRecording> {
   if (!isGzip(bytes)) return fromLines(observationsOf(bytes));
-  const found = membersOf(bytes);
+  const found = splitGzipMembers(bytes);
   if (found === null) return fromLines(observationsOf(await decompressPlainGzip(bytes)));
   const { begunUs, chunks } = await chunksOf(found);
   const compressed = chunks.slice(0, Math.max(0, chunks.length - decompressCount(chunks.length)));

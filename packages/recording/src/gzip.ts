@@ -124,7 +124,7 @@ export interface GzipMembers {
  * Splits a gzip file into its members. Returns null if the file does not start with a member that
  * has a length field.
  */
-export function membersOf(bytes: Uint8Array<ArrayBuffer>): GzipMembers | null {
+export function splitGzipMembers(bytes: Uint8Array<ArrayBuffer>): GzipMembers | null {
   const members: Uint8Array<ArrayBuffer>[] = [];
   let at = 0;
   for (;;) {

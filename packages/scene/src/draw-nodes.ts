@@ -14,14 +14,14 @@ const FLASH_US = 450_000;
 /**
  * Returns true if the node is drawn as a dotted outline, because it has no process or is excluded.
  */
-export function isHollow(mark: NodeMark): boolean {
+export function isDrawnAsOutline(mark: NodeMark): boolean {
   return mark.excluded || !hasProcess(mark);
 }
 
 function ringStyle(mark: NodeMark, color: string, palette: Palette): Style {
   const campaigning = isCampaigning(mark);
   const strokeWidth = campaigning ? 2 : 1.6;
-  if (isHollow(mark)) {
+  if (isDrawnAsOutline(mark)) {
     return { stroke: palette.muted, strokeWidth, dash: [0.5, 5.5], round: true };
   }
   const dash = campaigning ? { dash: mark.role === "candidate" ? [8, 5] : [3, 5] } : {};
@@ -40,7 +40,7 @@ function nodeOpacity({ health }: NodeMark): number {
  */
 function drawDisc(pen: Pen, mark: NodeMark, color: string, palette: Palette): void {
   const { radius, timerRadius } = mark;
-  const hollow = isHollow(mark);
+  const hollow = isDrawnAsOutline(mark);
   const leads = mark.role === "leader" && !hollow;
   const opacity = nodeOpacity(mark);
   const track = { stroke: palette.hairline, strokeWidth: 2.5 };
@@ -94,7 +94,7 @@ export function drawCross(pen: Pen, at: Point, arm: number, style: Style): void 
 }
 
 function nameColor(mark: NodeMark, palette: Palette): string {
-  if (isHollow(mark)) return palette.muted;
+  if (isDrawnAsOutline(mark)) return palette.muted;
   return mark.role === "leader" && mark.health !== "paused" ? palette.ground : palette.text;
 }
 
@@ -112,7 +112,7 @@ function drawName(pen: Pen, mark: NodeMark, palette: Palette): void {
 export function drawNode(pen: Pen, mark: NodeMark, palette: Palette): void {
   const { textAnchor: anchor, term } = mark;
   const color = termColor(palette, term);
-  const hollow = isHollow(mark);
+  const hollow = isDrawnAsOutline(mark);
   drawDisc(pen, mark, color, palette);
   drawName(pen, mark, palette);
   const font: Font = { family: "sans", size: 12, weight: 500, anchor, rim: palette.ground };

@@ -69,7 +69,7 @@ export function laneLength(lane: Lane): number {
  * Returns the fraction of a path at which it first comes within `radius` of a point, or null if it
  * never does.
  */
-export function approach(lane: Lane, center: Point, radius: number): number | null {
+export function fractionEnteringCircle(lane: Lane, center: Point, radius: number): number | null {
   for (let step = 0; step <= 60; step += 1) {
     const at = pointAt(lane, step / 60);
     if (Math.hypot(at.x - center.x, at.y - center.y) <= radius) return step / 60;
@@ -81,7 +81,7 @@ export function approach(lane: Lane, center: Point, radius: number): number | nu
  * Returns the fraction of a path at which it crosses the line through `a` and `b`, or null if it
  * does not.
  */
-export function crossing(lane: Lane, a: Point, b: Point): number | null {
+export function fractionCrossingLine(lane: Lane, a: Point, b: Point): number | null {
   const side = (point: Point) => (b.x - a.x) * (point.y - a.y) - (b.y - a.y) * (point.x - a.x);
   let before = side(pointAt(lane, 0));
   for (let step = 1; step <= 60; step += 1) {

@@ -5,7 +5,7 @@
 import { isCut, linkKey, partitionGroups, type ClusterView } from "@raftarium/observer";
 import { dotBox, isInside, labelBox, overlap } from "./boxes.ts";
 import { translate, vectorBetween, interpolate } from "./geometry.ts";
-import { approach, crossing, laneOf, pointAt } from "./lanes.ts";
+import { fractionEnteringCircle, fractionCrossingLine, laneOf, pointAt } from "./lanes.ts";
 import type { Layout, NodeId, Point, Stage, WallMark } from "./types.ts";
 import { placeWallLabels } from "./wall-label.ts";
 
@@ -119,7 +119,7 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
       const key = linkKey(source, target);
       const apart = groupOf(source) !== groupOf(target);
       if (apart && wallEnds !== null) {
-        stops.set(key, crossing(lane, ...wallEnds) ?? 0.5);
+        stops.set(key, fractionCrossingLine(lane, ...wallEnds) ?? 0.5);
         continue;
       }
       const isolatedId = apart ? isolated.find((id) => id === target || id === source) : undefined;
@@ -127,7 +127,8 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
         // A message from the isolated node is drawn stopping at the same distance from that node as
         // a message to it.
         const inwards = isolatedId === target ? lane : laneOf(layout, target, source);
-        const near = inwards && approach(inwards, layout.positions.get(isolatedId)!, radius);
+        const near =
+          inwards && fractionEnteringCircle(inwards, layout.positions.get(isolatedId)!, radius);
         stops.set(key, near === null ? 0.5 : isolatedId === target ? near : 1 - near);
         continue;
       }

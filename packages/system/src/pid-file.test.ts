@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readPidFileOwner } from "./pid-file.ts";
-import { readProcessWithPs, readProcess, startedMs } from "./process-table.ts";
+import { readProcessWithPs, readProcess, processStartMs } from "./process-table.ts";
 
 test("a PID file is owned by the process that wrote it, not by a later process that reuses the PID", async () => {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-owner-"));
@@ -28,7 +28,9 @@ test("a PID file is owned by the process that wrote it, not by a later process t
 
 test("ps and /proc report the same start time for a process", async () => {
   const found = [await readProcess(process.pid), await readProcessWithPs(process.pid)];
-  const [one = 0, other = 0] = found.map((info) => (info === null ? Number.NaN : startedMs(info)));
+  const [one = 0, other = 0] = found.map((info) =>
+    info === null ? Number.NaN : processStartMs(info),
+  );
   expect(Math.abs(one - other)).toBeLessThan(2_000);
   expect(Math.abs(one - (Date.now() - performance.now()))).toBeLessThan(30_000);
 });

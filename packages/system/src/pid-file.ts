@@ -1,6 +1,6 @@
 /** Finds the live process that owns a PID file. */
 import { readFileSync, statSync } from "node:fs";
-import { readProcess, startedMs } from "./process-table.ts";
+import { readProcess, processStartMs } from "./process-table.ts";
 
 /**
  * The tolerance for comparing times, because process start times are accurate only to about a
@@ -24,7 +24,7 @@ export async function readPidFileOwner(file: string): Promise<number | null> {
   if (!Number.isSafeInteger(pid) || pid <= 0 || !isPidInUse(pid)) return null;
   try {
     const info = await readProcess(pid);
-    return info === null || startedMs(info) > writtenMs + TOLERANCE_MS ? null : pid;
+    return info === null || processStartMs(info) > writtenMs + TOLERANCE_MS ? null : pid;
   } catch {
     // The process cannot be inspected, so assume that it owns the PID file.
     return pid;

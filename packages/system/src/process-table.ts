@@ -32,7 +32,7 @@ const TICKS_PER_SECOND = 100;
  * Returns the start time of a process in milliseconds since the epoch, accurate to about a second,
  * or NaN if it is unknown.
  */
-export function startedMs({ started }: ProcessInfo): number {
+export function processStartMs({ started }: ProcessInfo): number {
   if (!/^\d+$/.test(started)) return Date.parse(started);
   const booted = /^btime (\d+)$/m.exec(readFileSync("/proc/stat", "utf8"))?.[1];
   return (Number(booted) + Number(started) / TICKS_PER_SECOND) * 1000;

@@ -12,7 +12,7 @@ const ES_MODULE_SYNTAX = /^\s*(?:import|export)(?!\s+(?:type|interface)\b)[\s{*"
  * module in a CommonJS package (the default of `npm init`) or under node_modules, and lets a module
  * import `raftarium/…` where that is not installed.
  *
- * @param instance each value evaluates the module anew, although not the modules that it imports.
+ * @param instance each value evaluates the module again, although not the modules that it imports.
  * @throws Error that names the file, if it does not exist or fails to load.
  */
 export async function importUserModule(

@@ -275,7 +275,7 @@ test(
   },
 );
 
-test("a lesson explains a typo and a wrong crash, and recovers from both", async () => {
+test("a lesson explains a mistyped request and a crash of the wrong node, and continues after both", async () => {
   await visit(async (page) => {
     const lesson = page.getByRole("region", { name: "Lesson" });
     await lesson.getByRole("list", { name: "Checklist" }).waitFor();

@@ -12,7 +12,7 @@ import { Auth, KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { expect } from "vitest";
 import { callNormalized, type Protocol } from "./requests.ts";
-import { both, etcdTest, useServerPair } from "./server-pair.ts";
+import { sharedServers, etcdTest, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 
@@ -158,9 +158,9 @@ async function compare(
   tokens: readonly (string | undefined)[],
   protocol: Protocol = "grpc",
 ): Promise<void> {
-  if (since === NEW_ETCD_ONLY && both.theirMinor < 7) return;
+  if (since === NEW_ETCD_ONLY && sharedServers.theirMinor < 7) return;
   const [expected, found] = await Promise.all(
-    [both.theirs, both.ours].map((client, side) =>
+    [sharedServers.theirs, sharedServers.ours].map((client, side) =>
       callNormalized(client, method as never, request as never, protocol, tokens[side]),
     ),
   );
@@ -171,7 +171,7 @@ async function compare(
 
 function logIn(name: string, password: string): Promise<string[]> {
   return Promise.all(
-    [both.theirs, both.ours].map(async (client: Client) => {
+    [sharedServers.theirs, sharedServers.ours].map(async (client: Client) => {
       const { token } = await callUnary(client, auth.authenticate, { name, password });
       return token;
     }),

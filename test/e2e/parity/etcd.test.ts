@@ -13,7 +13,7 @@ import { KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { eventually, run } from "../processes/spawn.ts";
 import { callNormalized, sendKvRequest, crashesEtcd, type Protocol } from "./requests.ts";
-import { both, etcdTest, useServerPair } from "./server-pair.ts";
+import { sharedServers, etcdTest, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 
@@ -63,7 +63,7 @@ function isAmbiguousTxnError(
  * responses.
  */
 function asComparable(response: unknown): unknown {
-  if (both.theirMinor < 7) return response;
+  if (sharedServers.theirMinor < 7) return response;
   const isKept = (name: string, value: unknown): unknown => (name === "lease" ? undefined : value);
   return JSON.parse(JSON.stringify(response, isKept));
 }
@@ -73,9 +73,9 @@ etcdTest(
   async () => {
     const [requests = []] = fc.sample(requestsArbitrary, { numRuns: 1, seed: 7 });
     const kinds = new Set<string>();
-    const { theirs, ours } = both;
+    const { theirs, ours } = sharedServers;
     for (const [position, request] of requests.entries()) {
-      if (crashesEtcd(request, both.theirMinor)) continue;
+      if (crashesEtcd(request, sharedServers.theirMinor)) continue;
       const [etcdProtocol, raftariumProtocol] = PROTOCOL_PAIRS[position % PROTOCOL_PAIRS.length]!;
       const responses = [
         sendKvRequest(theirs, request, etcdProtocol),
@@ -108,7 +108,7 @@ etcdTest(
   "etcd and a raft-node return the same responses to hash, alarm, defragment and downgrade requests",
   async () => {
     const { alarm, defragment, downgrade, hash, hashKV, status } = Maintenance.method;
-    const { theirs, ours, theirMinor } = both;
+    const { theirs, ours, theirMinor } = sharedServers;
     const newest = Number((await callUnary(ours, status, {})).header?.revision);
     /** Blanks the hash, which is comparable only between Raftarium nodes. */
     const withoutHash = (response: unknown) => ({
@@ -153,7 +153,7 @@ etcdTest(
 etcdTest(
   "the import command copies keys and leases from etcd to a raft-node and back",
   async () => {
-    const { theirs, ours } = both;
+    const { theirs, ours } = sharedServers;
     const program = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
     const addressOf = (client: Client) => client.getChannel().getTarget().replace(/^dns:/, "");
     const startImport = (from: Client, to: Client, ...more: string[]) => {

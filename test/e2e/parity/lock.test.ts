@@ -6,7 +6,7 @@ import { Lock } from "@raftarium/protocol/lock";
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { expect } from "vitest";
 import { callNormalized } from "./requests.ts";
-import { both, etcdTest, useServerPair } from "./server-pair.ts";
+import { sharedServers, etcdTest, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 
@@ -26,7 +26,7 @@ etcdTest(
       // Alternate between gRPC and HTTP/JSON.
       const protocol = responses.length % 2 === 0 ? "grpc" : "json";
       const [theirs, ours] = await Promise.all(
-        [both.theirs, both.ours].map(async (client) => {
+        [sharedServers.theirs, sharedServers.ours].map(async (client) => {
           const response = (await callNormalized(
             client,
             method,

@@ -9,7 +9,7 @@ import { callUnary } from "@raftarium/grpc";
 import * as fc from "fast-check";
 import { expect } from "vitest";
 import { callNormalized, type Protocol } from "./requests.ts";
-import { both, etcdTest, useServerPair } from "./server-pair.ts";
+import { sharedServers, etcdTest, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 
@@ -124,7 +124,7 @@ etcdTest(
   async () => {
     const steps = fc.array(stepArbitrary, { minLength: 250, maxLength: 250, size: "max" });
     const outcomes = new Set<string>();
-    const { theirs, ours } = both;
+    const { theirs, ours } = sharedServers;
     await callUnary(ours, status, {});
     for (const [position, step] of fc.sample(steps, { numRuns: 1, seed: 3 })[0]!.entries()) {
       const [etcdProtocol, raftariumProtocol] = PROTOCOL_PAIRS[position % PROTOCOL_PAIRS.length]!;

@@ -25,14 +25,14 @@ export interface ServerPair {
 }
 
 /** The servers that the tests of one file share. Set by `useServerPair`. */
-export let both: ServerPair;
+export let sharedServers: ServerPair;
 
 /** Starts both servers for all tests of the calling file, if etcd is installed. */
 export function useServerPair(): void {
   beforeAll(async () => {
     if (missingEtcd !== undefined) return;
-    both = await startServerPair();
-    return () => both.close();
+    sharedServers = await startServerPair();
+    return () => sharedServers.close();
   });
 }
 

@@ -18,7 +18,7 @@ import * as fc from "fast-check";
 import { expect } from "vitest";
 import { commandArbitrary, keyArbitrary } from "../../../packages/kv/src/testing/arbitrary.ts";
 import { sendKvRequest, crashesEtcd } from "./requests.ts";
-import { both, etcdTest, useServerPair } from "./server-pair.ts";
+import { sharedServers, etcdTest, useServerPair } from "./server-pair.ts";
 
 useServerPair();
 
@@ -160,8 +160,8 @@ etcdTest("etcd and a raft-node deliver the same events to the same watches", asy
   const steps = fc.array(stepArbitrary, { minLength: 40, maxLength: 40, size: "max" });
   const kinds = new Set<string>();
   for (const sequence of fc.sample(steps, { numRuns: 25, seed: 6 })) {
-    const theirs = new WatchStream(both.theirs);
-    const ours = new WatchStream(both.ours);
+    const theirs = new WatchStream(sharedServers.theirs);
+    const ours = new WatchStream(sharedServers.ours);
     const send = async (requestUnion: WatchRequestUnion): Promise<void> => {
       for (const stream of [theirs, ours]) stream.send(requestUnion);
       // Wait for both responses so that the next write sees the same watches on both servers.
@@ -174,7 +174,9 @@ etcdTest("etcd and a raft-node deliver the same events to the same watches", asy
     // that are still pending. Once a new watch on a past revision has its event, all have caught up.
     const catchUp = async (): Promise<void> => {
       await Promise.all(
-        [both.theirs, both.ours].map((client) => sendKvRequest(client, MARKER_PUT)),
+        [sharedServers.theirs, sharedServers.ours].map((client) =>
+          sendKvRequest(client, MARKER_PUT),
+        ),
       );
       const value = { key: MARKER_PUT.key, startRevision: BigInt(await newestRevision()) };
       await send({ case: "createRequest", value });
@@ -183,11 +185,11 @@ etcdTest("etcd and a raft-node deliver the same events to the same watches", asy
     };
     for (const step of sequence) {
       if (step.do === "write") {
-        if (crashesEtcd(step.command, both.theirMinor)) continue;
+        if (crashesEtcd(step.command, sharedServers.theirMinor)) continue;
         if (step.command.kind === "compact") await catchUp();
         await Promise.all([
-          sendKvRequest(both.theirs, step.command),
-          sendKvRequest(both.ours, step.command),
+          sendKvRequest(sharedServers.theirs, step.command),
+          sendKvRequest(sharedServers.ours, step.command),
         ]);
         continue;
       }
@@ -206,7 +208,7 @@ etcdTest("etcd and a raft-node deliver the same events to the same watches", asy
         ours.last = null;
         await send({ case: "createRequest", value });
         if (ours.last === null || jsonWatches.length > 0) continue;
-        const json = new JsonWatch(both.ours, { ...value, watchId: 0n });
+        const json = new JsonWatch(sharedServers.ours, { ...value, watchId: 0n });
         jsonWatches.push([ours.last, json]);
         await expect.poll(() => json.received.length, { interval: 2 }).toBeGreaterThan(0);
       }
@@ -236,13 +238,15 @@ etcdTest("etcd and a raft-node deliver the same events to the same watches", asy
     "created, canceled, mvcc: watcher range is empty",
     // Deleting and recreating a key in one txn is not expected with etcd 3.6 and later, because
     // `crashesEtcd` filters out such txns.
-    ...(both.theirMinor < 6 ? ["deleted and recreated"] : []),
+    ...(sharedServers.theirMinor < 6 ? ["deleted and recreated"] : []),
     "event",
   ]);
 });
 
 async function newestRevision(): Promise<number> {
-  const { header } = await callUnary(both.ours, KV.method.range, { key: new Uint8Array(1) });
+  const { header } = await callUnary(sharedServers.ours, KV.method.range, {
+    key: new Uint8Array(1),
+  });
   return Number(header?.revision);
 }
 

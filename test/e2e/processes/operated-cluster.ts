@@ -14,7 +14,7 @@ import { Writers, type Store } from "./writers.ts";
 
 export type Peers = Readonly<Record<number, string>>;
 
-export interface NodeFile {
+export interface NodeConfigFile {
   readonly id: number;
   readonly address: string;
   /** The name of the data directory, and of the configuration file. */
@@ -44,7 +44,10 @@ async function post<Result>(address: string, path: string, body: object): Promis
 
 export class OperatedCluster implements Store {
   readonly folder = mkdtempSync(join(tmpdir(), "raftarium-procedures-"));
-  readonly #running = new Map<string, { readonly file: NodeFile; readonly process: Running }>();
+  readonly #running = new Map<
+    string,
+    { readonly file: NodeConfigFile; readonly process: Running }
+  >();
   #requestCount = 0;
 
   constructor() {
@@ -77,7 +80,7 @@ export class OperatedCluster implements Store {
   }
 
   /** Writes a configuration file and returns its path. */
-  configure({ id, address, name, peers, join: joins = false }: NodeFile): string {
+  configure({ id, address, name, peers, join: joins = false }: NodeConfigFile): string {
     const path = join(this.folder, `${name}.yaml`);
     const listed = Object.entries(peers).map(([peer, at]) => ({ id: Number(peer), address: at }));
     const dataDir = join(this.folder, name);
@@ -86,7 +89,7 @@ export class OperatedCluster implements Store {
     return path;
   }
 
-  async start(file: NodeFile): Promise<Running> {
+  async start(file: NodeConfigFile): Promise<Running> {
     const started = run(process.execPath, [await nodeProgram(), "--config", this.configure(file)]);
     this.#running.set(file.name, { file, process: started });
     return started;

@@ -1,4 +1,4 @@
-/** What raft-client took in 0.1.0, one command after the other, and the fields of its JSON then. */
+/** The commands that raft-client accepted in 0.1.0, in the order to run them, and their JSON fields. */
 export const COMMANDS: readonly (readonly [command: string, fields: string])[] = [
   ["put sk 0", "nodeId outcome revision term"],
   [

@@ -27,7 +27,7 @@ export type {
   Spoil,
   Wrong,
 } from "@raftarium/checker/testing";
-/** What programs call of a node that they started. */
+/** The methods of a started node that released programs may call. */
 export type NodeCalls = Pick<
   NodeApi<unknown>,
   | "propose"

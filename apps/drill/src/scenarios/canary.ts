@@ -13,7 +13,7 @@ const INTERVAL_US = SECOND_US;
 const SLOW_US = SECOND_US;
 const CALL_OPTIONS = { timeoutMs: 10_000 };
 
-export class Canary {
+export class StallCanary {
   readonly #cluster: Pick<Cluster, "processes" | "route">;
   #sentUs = -Infinity;
   #isPending = false;

@@ -19,7 +19,7 @@ import type { ClientFaultAction } from "@raftarium/faults";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { nowUs, sleep } from "@raftarium/app-playground/base/clock";
 import type { Cluster } from "@raftarium/app-playground/cluster/cluster";
-import { Canary } from "./canary.ts";
+import { StallCanary } from "./canary.ts";
 import type { Prober, ProtectedKeys } from "./probes.ts";
 import { reservePort } from "./port-reservation.ts";
 import type { DrillContext, DrillSettings, Finding, Scenario, ScenarioResult } from "./scenario.ts";
@@ -67,7 +67,7 @@ export class Run {
   readonly #startedUs = nowUs();
   readonly #findings = new Map<string, Finding>();
   readonly #doubts: InconclusiveReason[] = [];
-  readonly #canary: Canary;
+  readonly #canary: StallCanary;
   /** For each node that is down, the function that frees its port. */
   readonly #reservations = new Map<number, () => Promise<void>>();
   #changeCount: number;
@@ -87,7 +87,7 @@ export class Run {
     this.title = title;
     this.cluster = state.playground.cluster;
     for (const { loops } of this.models) loops.shortestPauseUs = Infinity;
-    this.#canary = new Canary(this.cluster);
+    this.#canary = new StallCanary(this.cluster);
     this.#changeCount = this.changeCount();
     const recoveryUs = state.recoveryMs === undefined ? RECOVERY_US : state.recoveryMs * 1000;
     // A defect that is found during this scenario must not shorten its other waits.

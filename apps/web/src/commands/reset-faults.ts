@@ -46,7 +46,7 @@ export function resetActions(category: FaultCategory, view: ClusterView): readon
 }
 
 /** Returns the action that resumes or restarts a node, or null if the node needs neither. */
-export function reviveAction({ nodeId, health }: ClusterNode): ClusterAction | null {
+export function resumeOrRestartAction({ nodeId, health }: ClusterNode): ClusterAction | null {
   if (health === "paused") return { kind: "resume", nodeId };
   return health === "crashed" || health === "stopped" ? { kind: "restart", nodeId } : null;
 }
@@ -66,6 +66,6 @@ export function resetAllActions(view: ClusterView): readonly ClusterAction[] {
   return [
     ...resetSettingsActions(view),
     ...clients,
-    ...view.nodes.flatMap((node) => reviveAction(node) ?? []),
+    ...view.nodes.flatMap((node) => resumeOrRestartAction(node) ?? []),
   ];
 }

@@ -18,7 +18,7 @@ function unchosenSlowSpeed({ speed, defaultSpeed }: ClusterView): number | null 
 }
 
 /** Follows a live cluster's speed until the returned function is called. */
-export function followSpeed(timeline: Timeline, commands: Commands): () => void {
+export function trackClusterSpeed(timeline: Timeline, commands: Commands): () => void {
   let slowSpeed: number | null = null;
   let isSwitching = false;
   let undo: Notice["action"];

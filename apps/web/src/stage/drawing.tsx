@@ -7,7 +7,7 @@ import {
   drawLinkLabels,
   drawNode,
   drawWall,
-  isHollow,
+  isDrawnAsOutline,
   type LinkMark,
   type Palette,
   type Stage,
@@ -103,7 +103,7 @@ export function Drawing(props: DrawingProps) {
           />
         ))}
         {marks.nodes.map((mark) => {
-          const gone = isHollow(mark) ? "gone" : "";
+          const gone = isDrawnAsOutline(mark) ? "gone" : "";
           const selected = mark.nodeId === selectedNodeId ? "selected" : "";
           return (
             <g key={mark.nodeId} className={`node ${gone} ${selected}`}>

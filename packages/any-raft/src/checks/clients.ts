@@ -3,7 +3,7 @@ import { checkLinearizable, describeAction, type Action, type Operation } from "
 import { richText } from "@raftarium/narration";
 import type { Explanation } from "../explain/causes.ts";
 import type { JsonObject } from "../events.ts";
-import { nameOf, textOf } from "../fields.ts";
+import { nodeNameOf, textOf } from "../fields.ts";
 import { SKIP_REASONS, type SkipReason } from "../skips.ts";
 
 /** Limit on the history's length. Checking a longer history could take minutes. */
@@ -67,10 +67,10 @@ export class ClientHistory {
   }
 
   #take(event: JsonObject, atUs: number): SkipReason | null {
-    const name = nameOf(event["client"]);
+    const name = nodeNameOf(event["client"]);
     if (name === null) return SKIP_REASONS.noClient;
     if (this.#done.length + this.#open.size >= OPERATIONS_MAX) return SKIP_REASONS.longHistory;
-    const key = `${name} ${nameOf(event["id"]) ?? ""}`;
+    const key = `${name} ${nodeNameOf(event["id"]) ?? ""}`;
     if (event["raft"] === "call") {
       const client = this.#clients.get(name) ?? this.#clients.size + 1;
       this.#clients.set(name, client);
@@ -109,7 +109,7 @@ export class ClientHistory {
       steps: window.map(({ client, action, call }) => ({
         atUs: call,
         nodeId: 0,
-        words: richText`Client ${this.#nameOf(client)}: ${describeAction(action)}.`,
+        words: richText`Client ${this.#nodeNameOf(client)}: ${describeAction(action)}.`,
       })),
       section: "8",
       cause:
@@ -118,7 +118,7 @@ export class ClientHistory {
     };
   }
 
-  #nameOf(client: number): string {
+  #nodeNameOf(client: number): string {
     return [...this.#clients].find(([, id]) => id === client)?.[0] ?? String(client);
   }
 }

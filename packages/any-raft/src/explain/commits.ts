@@ -9,7 +9,7 @@ import {
   type Commit,
   type Truncation,
   type GrantedVote,
-  type Stored,
+  type StoredEntries,
 } from "./timeline.ts";
 import { CAUSES, type Cause, type Explanation } from "./causes.ts";
 import { formatIndexes, formatLogEnd, type NodeFormatter } from "./format.ts";
@@ -26,7 +26,7 @@ export function commitStep(commit: Commit, naming: NodeFormatter): FindingStep {
   return { atUs, nodeId, words, ...(messageId !== null && { messageId }) };
 }
 
-export function storedStep(stored: Stored, naming: NodeFormatter): FindingStep {
+export function entriesStoredStep(stored: StoredEntries, naming: NodeFormatter): FindingStep {
   const { atUs, nodeId, fromIndex, end, messageId } = stored;
   const words = richText`${naming.Node(nodeId)} stores ${formatIndexes(fromIndex, end.index)}. Its log ${formatLogEnd(end)}.`;
   return { atUs, nodeId, words, ...(messageId !== null && { messageId }) };

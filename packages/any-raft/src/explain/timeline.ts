@@ -50,7 +50,7 @@ export interface Truncation extends NodeEvent {
 }
 
 /** Entries that a node added to its log. */
-export interface Stored extends NodeEvent {
+export interface StoredEntries extends NodeEvent {
   readonly fromIndex: LogIndex;
   readonly end: LogEnd;
   /** The AppendEntries that delivered them, or null if it is unknown. */
@@ -72,10 +72,10 @@ export class Timeline {
   readonly truncations: Truncation[] = [];
   readonly starts: NodeEvent[] = [];
   readonly lastAppend = new Map<NodeId, Append>();
-  readonly lastStored = new Map<NodeId, Stored>();
+  readonly lastStored = new Map<NodeId, StoredEntries>();
   /** The last InstallSnapshot that each node has received. */
   readonly lastSnapshot = new Map<NodeId, Append>();
-  readonly #stored: Stored[] = [];
+  readonly #stored: StoredEntries[] = [];
   /** The last non-empty AppendEntries that each node received. */
   readonly #lastEntries = new Map<NodeId, Append>();
   readonly #logOf: (nodeId: NodeId) => PrintedLog | null;
@@ -153,7 +153,7 @@ export class Timeline {
   }
 
   /** Returns when a node last stored an entry at `index`. */
-  storedBefore(nodeId: NodeId, index: LogIndex): Stored | undefined {
+  storedBefore(nodeId: NodeId, index: LogIndex): StoredEntries | undefined {
     return this.#stored.findLast(
       (stored) =>
         stored.nodeId === nodeId && stored.fromIndex <= index && index <= stored.end.index,

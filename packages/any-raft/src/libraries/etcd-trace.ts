@@ -3,7 +3,7 @@
  * messages but only the length of each log, so the terms of entries are inferred from the leader.
  */
 import { isJsonObject, type JsonObject } from "../events.ts";
-import { integerOf, nameOf } from "../fields.ts";
+import { integerOf, nodeNameOf } from "../fields.ts";
 
 const REQUESTS: Readonly<Record<string, string>> = {
   MsgVote: "vote",
@@ -22,7 +22,7 @@ interface TracedLog {
 }
 
 function messageOf({ type, ...msg }: JsonObject): JsonObject | null {
-  const kind = nameOf(type) ?? "";
+  const kind = nodeNameOf(type) ?? "";
   const { term, logTerm, index, entries, commit, reject, from } = msg;
   const preVote = kind.startsWith("MsgPreVote");
   if (kind === "MsgVoteResp" || kind === "MsgPreVoteResp") {
@@ -55,7 +55,7 @@ export class EtcdTraceParser {
     const { ts } = traced as JsonObject;
     if (!isJsonObject(event) || !isJsonObject(event["state"])) return null;
     const us = typeof ts === "number" ? { us: Math.round(ts * 1_000_000) } : {};
-    const node = nameOf(event["nid"]) ?? "";
+    const node = nodeNameOf(event["nid"]) ?? "";
     const { state, msg, name } = event;
     const events: JsonObject[] = [];
     if (!this.#logs.has(node)) {
@@ -67,7 +67,7 @@ export class EtcdTraceParser {
     events.push({ raft: "state", node, ...reported, ...membersOf(event), ...log, ...us });
     const message = isJsonObject(msg) && msg["from"] !== msg["to"] ? messageOf(msg) : null;
     if (message === null || !isJsonObject(msg)) return events;
-    const isSent = nameOf(name)?.startsWith("Send") === true;
+    const isSent = nodeNameOf(name)?.startsWith("Send") === true;
     const other = isSent ? { to: msg["to"] } : { from: msg["from"] };
     events.push({ raft: isSent ? "send" : "got", node, ...other, message, ...us });
     return events;

@@ -3,7 +3,7 @@
  * file belongs to one node, which is identified by the first of the few lines that name it.
  */
 import { isJsonObject, type JsonObject } from "../events.ts";
-import { integerOf, nameOf } from "../fields.ts";
+import { integerOf, nodeNameOf } from "../fields.ts";
 
 interface LogRecord {
   readonly message: string;
@@ -39,7 +39,7 @@ const NODE = /^Node at (\S+) \[/;
 
 function ownAddressIn({ message, values }: LogRecord): string | null {
   if (!message.startsWith("entering ")) return null;
-  const description = nameOf(values["node"] ?? values["follower"] ?? values["leader"]);
+  const description = nodeNameOf(values["node"] ?? values["follower"] ?? values["leader"]);
   return NODE.exec(description ?? "")?.[1] ?? null;
 }
 
@@ -62,8 +62,8 @@ export class HashicorpLogParser {
     if (address !== null && address !== (this.#address ?? address)) return [{ raft: "shared" }];
     this.#address ??= address;
     this.#term = integerOf(values["term"]) ?? this.#term;
-    if (message.endsWith("voting for self")) this.#id ??= nameOf(values["id"]);
-    const servers = [...(nameOf(values["servers"]) ?? "").matchAll(SERVER)];
+    if (message.endsWith("voting for self")) this.#id ??= nodeNameOf(values["id"]);
+    const servers = [...(nodeNameOf(values["servers"]) ?? "").matchAll(SERVER)];
     if (servers.length > 0) {
       this.#voters = servers
         .filter(([, suffrage]) => suffrage === "Voter")
@@ -77,7 +77,7 @@ export class HashicorpLogParser {
       [values["leader-id"], values["leader-address"] ?? values["leader"]],
       [values["last-leader-id"], values["last-leader-addr"]],
     ]
-      .filter((pair) => pair.every((name) => nameOf(name) !== null))
+      .filter((pair) => pair.every((name) => nodeNameOf(name) !== null))
       .map(([id, at]) => ({ raft: "alias", node: id, address: at }));
     const node = this.#id ?? this.#address;
     if (node === null) return aliases;
@@ -94,12 +94,12 @@ export class HashicorpLogParser {
 
   #eventsOf(node: string, { message, values }: LogRecord): readonly JsonObject[] {
     const term = this.#term;
-    const from = nameOf(values["from"]) ?? "";
+    const from = nodeNameOf(values["from"]) ?? "";
     switch (message) {
       case "initial configuration":
         return this.#members(node);
       case "entering follower state": {
-        const leader = nameOf(values["leader-id"]);
+        const leader = nodeNameOf(values["leader-id"]);
         const state = { raft: "state", node, role: "follower" };
         return leader === null ? [state] : [state, { raft: "follows", node, leader, term }];
       }

@@ -101,7 +101,7 @@ export function parseRaftpb(message: JsonObject): PrintedMessage | "unchecked" |
     case "app":
       return { ...request, rpc: "append", ...position, entryCount, leaderCommit };
     case "appresp": {
-      // It also answers a snapshot. Without an index, it only tells a deposed leader the new term.
+      // This reply also answers a snapshot. Without an index, it only tells a deposed leader the new term.
       const success = reply.success && position.index > 0;
       return { ...reply, success, matchIndex: success ? position.index : null };
     }

@@ -2,12 +2,12 @@
 import { plainTerm, richText } from "@raftarium/narration";
 import type { EntryView } from "@raftarium/observer";
 import { CAUSES } from "../explain/causes.ts";
-import { storedStep } from "../explain/commits.ts";
+import { entriesStoredStep } from "../explain/commits.ts";
 import { formatIndexes } from "../explain/format.ts";
 import type { NodeState } from "../node-state.ts";
 import { isStale, mayDeliver, type Request } from "../rpc/inbox.ts";
-import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { StateChangeStep, Sent, Step } from "../step.ts";
+import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
+import type { StateChangeStep, SendStep, Step } from "../step.ts";
 import { mergeStepsByTime, requestSteps } from "./steps.ts";
 
 export class AppendRules implements RuleCheck {
@@ -24,7 +24,7 @@ export class AppendRules implements RuleCheck {
     return step.kind === "changed" ? (this.#appended(step) ?? this.#truncated(step)) : null;
   }
 
-  #replied({ node, summary, rpc, request, candidates }: Sent): BrokenRule | null {
+  #replied({ node, summary, rpc, request, candidates }: SendStep): BrokenRule | null {
     const isCheckable =
       summary.success && (rpc === "append" || rpc === "vote") && node.inbox.isComplete;
     if (!isCheckable || request === undefined || this.#reported.has(request)) return null;
@@ -43,7 +43,7 @@ export class AppendRules implements RuleCheck {
     const { rpc, summary, receiver, id } = request;
     const accepts = rpc === "vote" ? "grants a RequestVote" : "accepts an AppendEntries";
     return {
-      ...rule("stale request accepted"),
+      ...describeRule("stale request accepted"),
       nodeIds: [id.source, nodeId],
       sentence: richText`${naming.Node(nodeId)} is in ${plainTerm(receiver.term)}, but ${accepts} of ${plainTerm(summary.term)} from ${naming.node(id.source)}.`,
       steps: requestSteps(request, nodeId, this.#context),
@@ -77,7 +77,7 @@ export class AppendRules implements RuleCheck {
         ? richText`its log ends at index ${lastIndex}`
         : richText`its entry at that index is of ${plainTerm(log.termAt(prevLogIndex))}`;
     return {
-      ...rule("append despite a mismatch"),
+      ...describeRule("append despite a mismatch"),
       nodeIds: [request.id.source, nodeId],
       sentence: richText`${naming.Node(nodeId)} accepts an AppendEntries with prevLogIndex ${prevLogIndex} and prevLogTerm ${prevLogTerm}, although ${own}.`,
       steps: requestSteps(request, nodeId, this.#context),
@@ -111,11 +111,11 @@ export class AppendRules implements RuleCheck {
     const committed =
       first.index <= before.commitIndex ? ` Its commit index was ${before.commitIndex}.` : "";
     return {
-      ...rule("truncation without a conflict"),
+      ...describeRule("truncation without a conflict"),
       nodeIds: [nodeId],
       sentence: richText`${naming.Node(nodeId)} deletes ${formatIndexes(first.index, last.index)} from its log without a conflict: its leader in ${plainTerm(term)} has the same ${first === last ? "entry" : "entries"}.${committed}`,
       steps: mergeStepsByTime(
-        stored === undefined ? [] : [storedStep(stored, naming)],
+        stored === undefined ? [] : [entriesStoredStep(stored, naming)],
         requestSteps(isSnapshot ? requests.at(-1) : request, nodeId, this.#context),
       ),
       ...(isSnapshot ? CAUSES.snapshotDiscardsLog : CAUSES.staleAppendTruncates),

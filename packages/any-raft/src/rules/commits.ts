@@ -2,10 +2,10 @@
 import { plainTerm, richText } from "@raftarium/narration";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { CAUSES } from "../explain/causes.ts";
-import { storedStep } from "../explain/commits.ts";
+import { entriesStoredStep } from "../explain/commits.ts";
 import type { NodeState } from "../node-state.ts";
 import type { FindingStep } from "../run.ts";
-import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
+import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
 import type { StateChangeStep, Step } from "../step.ts";
 import { electedSteps, mergeStepsByTime } from "./steps.ts";
 
@@ -75,7 +75,7 @@ export class CommitRules implements RuleCheck {
         : `${naming.nodes(holders)} ${holders.length === 1 ? "has" : "have"}`;
     const reported = lacking.size;
     return {
-      ...rule("commit without a majority"),
+      ...describeRule("commit without a majority"),
       nodeIds: [nodeId],
       sentence: richText`${naming.Node(nodeId)} commits index ${index} in ${plainTerm(node.term)}, which only ${only}: ${holders.length} of ${membership.size} nodes is not a majority.`,
       steps: this.#stepsOf(node, membership.voters),
@@ -98,7 +98,7 @@ export class CommitRules implements RuleCheck {
     if (own <= log.lastIndex && !membership.hasNoMajorityWithout(neverHad)) return null;
     const holders = membership.voters.filter((other) => !history.neverHad(other, index, term));
     return {
-      ...rule("commit of an earlier term"),
+      ...describeRule("commit of an earlier term"),
       nodeIds: [nodeId],
       sentence: richText`${naming.Node(nodeId)} leads ${plainTerm(node.term)} and commits index ${index}, an entry of the earlier ${plainTerm(term)}, by counting replicas. No entry of its own term is on a majority yet, so the count does not prove that the entry is safe (Figure 8).`,
       steps: this.#stepsOf(node, holders),
@@ -115,7 +115,7 @@ export class CommitRules implements RuleCheck {
     );
     return mergeStepsByTime(
       electedSteps(term, this.#context),
-      stored.map((each) => storedStep(each, naming)),
+      stored.map((each) => entriesStoredStep(each, naming)),
     );
   }
 }

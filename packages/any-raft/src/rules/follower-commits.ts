@@ -2,10 +2,10 @@
 import { plainTerm, richText } from "@raftarium/narration";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { CAUSES } from "../explain/causes.ts";
-import { storedStep } from "../explain/commits.ts";
+import { entriesStoredStep } from "../explain/commits.ts";
 import type { NodeState } from "../node-state.ts";
 import { lastIndexIn, type Request } from "../rpc/inbox.ts";
-import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
+import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
 import type { StateChangeStep, Step } from "../step.ts";
 import { mergeStepsByTime, requestSteps } from "./steps.ts";
 
@@ -83,11 +83,11 @@ export class FollowerCommitRules implements RuleCheck {
     const { naming, timeline } = this.#context;
     const stored = timeline.storedBefore(nodeId, index);
     return {
-      ...rule("commit of an unverified entry"),
+      ...describeRule("commit of an unverified entry"),
       nodeIds: [request.id.source, nodeId],
       sentence: richText`${naming.Node(nodeId)} commits index ${index}, an entry of ${plainTerm(log.termAt(index))}, although its log is known to match that of the leader of ${plainTerm(term)} only through index ${verified}.`,
       steps: mergeStepsByTime(
-        stored === undefined ? [] : [storedStep(stored, naming)],
+        stored === undefined ? [] : [entriesStoredStep(stored, naming)],
         requestSteps(request, nodeId, this.#context),
       ),
       ...CAUSES.beyondAppend,

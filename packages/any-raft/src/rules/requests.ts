@@ -2,11 +2,11 @@
 import { plainTerm, richText } from "@raftarium/narration";
 import type { NodeId, Term } from "@raftarium/raft";
 import { CAUSES } from "../explain/causes.ts";
-import { storedStep } from "../explain/commits.ts";
+import { entriesStoredStep } from "../explain/commits.ts";
 import { formatLogEnd } from "../explain/format.ts";
 import { mayDeliver } from "../rpc/inbox.ts";
-import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { Sent, Step } from "../step.ts";
+import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
+import type { SendStep, Step } from "../step.ts";
 import { electedSteps } from "./steps.ts";
 
 export class RequestRules implements RuleCheck {
@@ -39,7 +39,7 @@ export class RequestRules implements RuleCheck {
     return broken;
   }
 
-  #checkRole({ node, peer, rpc, summary: { term }, id: messageId }: Sent): BrokenRule | null {
+  #checkRole({ node, peer, rpc, summary: { term }, id: messageId }: SendStep): BrokenRule | null {
     const { history, naming, nowUs } = this.#context;
     const { nodeId } = node;
     // A delayed request of a term that the node has led is fine. Two leaders are reported elsewhere.
@@ -56,7 +56,7 @@ export class RequestRules implements RuleCheck {
       leaderId === undefined ? "in which it is a follower" : `which ${naming.node(leaderId)} leads`;
     const words = richText`${naming.Node(nodeId)} sends ${request} to ${naming.node(peer.nodeId)}.`;
     return {
-      ...rule("request from a non-leader"),
+      ...describeRule("request from a non-leader"),
       nodeIds: [nodeId],
       sentence: richText`${naming.Node(nodeId)} sends ${request} in ${plainTerm(term)}, ${truth}.`,
       steps: [...electedSteps(term, this.#context), { atUs: nowUs(), nodeId, words, messageId }],
@@ -64,7 +64,7 @@ export class RequestRules implements RuleCheck {
     };
   }
 
-  #checkLog({ node, peer, summary, hasPosition, id: messageId }: Sent): BrokenRule | null {
+  #checkLog({ node, peer, summary, hasPosition, id: messageId }: SendStep): BrokenRule | null {
     const { nodeId, log, term, role, inbox } = node;
     // The log cannot change while the node is a candidate, unless a leader has just reached it.
     if (!hasPosition || !log.isKnown || role !== "candidate" || term !== summary.term) return null;
@@ -79,11 +79,11 @@ export class RequestRules implements RuleCheck {
     const stored = timeline.lastStored.get(nodeId);
     const words = richText`${naming.Node(nodeId)} sends RequestVote to ${naming.node(peer.nodeId)}.`;
     return {
-      ...rule("RequestVote misstates the log"),
+      ...describeRule("RequestVote misstates the log"),
       nodeIds: [nodeId],
       sentence: richText`${naming.Node(nodeId)} requests votes in ${plainTerm(term)} with lastLogIndex ${claimed.index} and lastLogTerm ${claimed.term}, but its log ${formatLogEnd(end)}.`,
       steps: [
-        ...(stored === undefined ? [] : [storedStep(stored, naming)]),
+        ...(stored === undefined ? [] : [entriesStoredStep(stored, naming)]),
         { atUs: nowUs(), nodeId, words, messageId },
       ],
       ...CAUSES.lastLogEntry,

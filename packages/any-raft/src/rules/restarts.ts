@@ -16,8 +16,8 @@ import type { NodeState } from "../node-state.ts";
 import { lastIndexIn } from "../rpc/inbox.ts";
 import type { FindingStep } from "../run.ts";
 import { TERMS_MAX } from "./history.ts";
-import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { StateChangeStep, ReceiveStep, Sent, Step } from "../step.ts";
+import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
+import type { StateChangeStep, ReceiveStep, SendStep, Step } from "../step.ts";
 
 /** A message that its sender must stand by. */
 interface Evidence {
@@ -104,7 +104,7 @@ export class RestartRules implements RuleCheck {
     }
   }
 
-  #sent(step: Sent): void {
+  #sent(step: SendStep): void {
     const { node, peer, rpc, summary, request, id: messageId, sentAtUs: atUs } = step;
     const { reply, success, term, matchIndex } = summary;
     if (!reply || node.isStopped) return;
@@ -121,7 +121,11 @@ export class RestartRules implements RuleCheck {
     if (peer.incarnation === 0 && peer.sequence === 0) this.#delivered(node, peer, step);
   }
 
-  #delivered(sender: NodeState, { nodeId: peerId }: NodeState, message: Sent | ReceiveStep): void {
+  #delivered(
+    sender: NodeState,
+    { nodeId: peerId }: NodeState,
+    message: SendStep | ReceiveStep,
+  ): void {
     const { rpc, summary, id: messageId, sentAtUs: atUs } = message;
     const { reply, success, term } = summary;
     // A pre-vote carries a term that the node has not entered yet.
@@ -207,7 +211,7 @@ export class RestartRules implements RuleCheck {
         : richText`an entry of another term at index ${index}`;
     const role = isOwn ? " as the leader" : "";
     return {
-      ...rule("restart without committed entries"),
+      ...describeRule("restart without committed entries"),
       nodeIds: [nodeId],
       sentence: richText`${naming.Node(nodeId)} committed index ${index}${role}, but restarts with ${found}.`,
       steps: commit === null ? [] : [commitStep(commit, naming)],

@@ -31,6 +31,6 @@ export interface RuleCheck {
   take(step: Step): BrokenRule | null;
 }
 
-export function rule(name: RuleName): Pick<Finding, "name" | "promise"> {
+export function describeRule(name: RuleName): Pick<Finding, "name" | "promise"> {
   return { name, promise: RULES[name] };
 }

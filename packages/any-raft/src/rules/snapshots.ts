@@ -2,11 +2,11 @@
 import { plainTerm, richText, type TextSpan } from "@raftarium/narration";
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import { CAUSES, type Cause } from "../explain/causes.ts";
-import { storedStep } from "../explain/commits.ts";
+import { entriesStoredStep } from "../explain/commits.ts";
 import { isSameEntry, type PrintedEntry } from "../printed-log.ts";
 import type { FindingStep } from "../run.ts";
-import { rule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { StateChangeStep, Compaction, Sent, Step } from "../step.ts";
+import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
+import type { StateChangeStep, Compaction, SendStep, Step } from "../step.ts";
 import { requestSteps } from "./steps.ts";
 
 export class SnapshotRules implements RuleCheck {
@@ -24,7 +24,7 @@ export class SnapshotRules implements RuleCheck {
   }
 
   /** Detects a request that has the wrong term for a snapshot's last included entry. */
-  #sent({ node, rpc, summary, hasPosition }: Sent): BrokenRule | null {
+  #sent({ node, rpc, summary, hasPosition }: SendStep): BrokenRule | null {
     const { reply, prevLogIndex: index, prevLogTerm: term } = summary;
     const own = node.log.termAt(index);
     if (reply || term === 0 || own === 0 || own === term) return null;
@@ -93,7 +93,7 @@ export class SnapshotRules implements RuleCheck {
 
   #storedSteps(nodeId: NodeId, index: LogIndex): readonly FindingStep[] {
     const stored = this.#context.timeline.storedBefore(nodeId, index);
-    return stored === undefined ? [] : [storedStep(stored, this.#context.naming)];
+    return stored === undefined ? [] : [entriesStoredStep(stored, this.#context.naming)];
   }
 }
 
@@ -103,5 +103,5 @@ function mistake(
   steps: readonly FindingStep[],
   cause: Cause,
 ): BrokenRule {
-  return { ...rule("wrong snapshot index"), nodeIds: [nodeId], sentence, steps, ...cause };
+  return { ...describeRule("wrong snapshot index"), nodeIds: [nodeId], sentence, steps, ...cause };
 }

@@ -1,6 +1,6 @@
 /** Collects the reasons to distrust all findings of a run, including those that came earlier. */
 import type { JsonObject } from "../events.ts";
-import { nameOf } from "../fields.ts";
+import { nodeNameOf } from "../fields.ts";
 import { isAddress, peerList } from "../membership.ts";
 import { SKIP_REASONS, skipReasonOfWarning, type Position } from "../skips.ts";
 import type { Ambiguity } from "./run-separation.ts";
@@ -19,14 +19,14 @@ export class InstrumentationWarnings {
   take(event: JsonObject, position: Position): void {
     const { raft, node, peers, to, about, reason } = event;
     if (raft === "doubt") {
-      const text = nameOf(reason) ?? "the instrumentation doubts its own output";
+      const text = nodeNameOf(reason) ?? "the instrumentation doubts its own output";
       // The reason says everything, so the line is not quoted.
       const bare = { ...position, text: "" };
       if (about === "lock")
         this.#lock ??= { skip: skipReasonOfWarning("lock", text), position: bare };
       else this.#mapping ??= { skip: skipReasonOfWarning("mapping", text), position: bare };
-    } else if (raft === "send") this.#hasMessageToSelf ||= nameOf(to) === nameOf(node);
-    else if (raft === "start") this.#takeStart(nameOf(node) ?? "", peers, position);
+    } else if (raft === "send") this.#hasMessageToSelf ||= nodeNameOf(to) === nodeNameOf(node);
+    else if (raft === "start") this.#takeStart(nodeNameOf(node) ?? "", peers, position);
     else this.#hasMembershipChanges ||= Array.isArray(peers);
   }
 

@@ -75,7 +75,7 @@ test("a Go subtest that the helper identifies by its goroutine gets the announce
   expect(runsOf(lines.join("\n"))).toMatchObject([{ name: "TestAll/a", outcome: "failed" }]);
 });
 
-test("a replaced instance may time out once more, but a cluster must not outlive its test", () => {
+test("a late candidacy of a replaced or stopped node is ignored, but a leader after its test has ended is inconclusive", () => {
   const state = (role: string) =>
     JSON.stringify({ raft: "state", node: 1, life: 0, role, term: 9 });
   const restart = '{"raft":"start","node":1,"life":"new","peers":3}';

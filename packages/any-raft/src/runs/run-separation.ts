@@ -4,7 +4,7 @@
  */
 import { dropOldest } from "@raftarium/observer";
 import type { JsonObject } from "../events.ts";
-import { integerOf, nameOf } from "../fields.ts";
+import { integerOf, nodeNameOf } from "../fields.ts";
 import { isAddress, peerList } from "../membership.ts";
 import { NODES_MAX } from "../node-names.ts";
 import { parseMessage } from "../rpc/messages.ts";
@@ -29,7 +29,7 @@ interface Instance {
   hasTakenPart: boolean;
   hasState: boolean;
   isStopped: boolean;
-  /** Where it was replaced, or null if it is the node's latest instance. */
+  /** The input position at which this instance was replaced, or null if it is the node's latest instance. */
   replacedAt: Position | null;
   /** True if it has printed an event since it was retired. */
   hasOutlived: boolean;
@@ -57,8 +57,8 @@ const LIVE_REQUESTS_MIN = 3;
 const LIVE_US = 500_000;
 
 export function instanceKey({ node, life }: JsonObject): string | null {
-  const id = nameOf(life);
-  return id === null ? null : `${nameOf(node)} ${id}`;
+  const id = nodeNameOf(life);
+  return id === null ? null : `${nodeNameOf(node)} ${id}`;
 }
 
 export class RunSeparation {
@@ -104,9 +104,9 @@ export class RunSeparation {
 
   /** Tracks an event. Returns false if it comes from an instance that has been replaced. */
   take(event: JsonObject, position: Position, atUs: number): boolean {
-    const name = nameOf(event["node"]);
+    const name = nodeNameOf(event["node"]);
     if (name === null) return true;
-    const life = nameOf(event["life"]);
+    const life = nodeNameOf(event["life"]);
     const replaced = this.#replaced.get(instanceKey(event) ?? "");
     if (replaced !== undefined && event["raft"] !== "start") {
       if (this.#isLive(replaced, event, atUs)) {
@@ -124,8 +124,8 @@ export class RunSeparation {
 
   /** Returns true if an event after the end of the run shows that its cluster is still running. */
   isLiveAfterEnd(event: JsonObject, atUs: number): boolean {
-    const instance = this.#current.get(nameOf(event["node"]) ?? "");
-    return instance?.life === nameOf(event["life"]) && this.#isLive(instance, event, atUs);
+    const instance = this.#current.get(nodeNameOf(event["node"]) ?? "");
+    return instance?.life === nodeNameOf(event["life"]) && this.#isLive(instance, event, atUs);
   }
 
   #isLive(instance: Instance, event: JsonObject, atUs: number): boolean {
@@ -156,7 +156,7 @@ export class RunSeparation {
   #start(name: string, event: JsonObject, position: Position): Instance {
     const old = this.#current.get(name);
     const instance: Instance = {
-      life: nameOf(event["life"]),
+      life: nodeNameOf(event["life"]),
       term: 0,
       vote: null,
       campaignTerm: 0,
@@ -212,7 +212,7 @@ export class RunSeparation {
     if (instance.isStopped && !isFirst) return;
     instance.hasState = true;
     instance.term = integerOf(event["term"]) ?? instance.term;
-    instance.vote = nameOf(event["vote"]);
+    instance.vote = nodeNameOf(event["vote"]);
     if (role === "candidate" || role === "leader") instance.campaignTerm = instance.term;
     instance.hasTakenPart ||= instance.term > 0 && (role === "leader" || role === "follower");
     if (role === "stopped") instance.isStopped = true;

@@ -16,8 +16,8 @@ export function readLeaseId(reader: ByteReader): bigint {
   return BigInt.asIntN(64, (BigInt(reader.u32()) << 32n) | BigInt(reader.u32()));
 }
 
-export const KEY = 1;
-export const END = 0;
+export const ENTRY_TAG = 1;
+export const END_TAG = 0;
 const PUT = 1;
 const DELETION = 2;
 const LEASED_PUT = 3;
@@ -28,9 +28,9 @@ export function writeEntry(
   key: Uint8Array,
   versions: readonly VersionFields[],
 ): void {
-  writer.byte(KEY).bytes(key);
+  writer.byte(ENTRY_TAG).bytes(key);
   for (let at = versions.length - 1; at >= 0; at -= 1) writeVersion(writer, versions[at]!);
-  writer.byte(END);
+  writer.byte(END_TAG);
 }
 
 export function writeVersion(writer: ByteWriter, fields: VersionFields): void {
@@ -58,7 +58,7 @@ export function writeWithVersion(
 ): void {
   writer.raw(entry.subarray(0, -1));
   writeVersion(writer, fields);
-  writer.byte(END);
+  writer.byte(END_TAG);
 }
 
 /**
@@ -67,7 +67,7 @@ export function writeWithVersion(
  */
 export function readVersion(reader: ByteReader): VersionFields | number | null {
   const kind = reader.byte();
-  if (kind === END) return null;
+  if (kind === END_TAG) return null;
   if (kind !== PUT && kind !== DELETION && kind !== LEASED_PUT) return kind;
   const modRevision = reader.varint();
   const order = reader.varint();
@@ -132,7 +132,7 @@ export class VersionReader {
   /** The mod revision of the next version, or Infinity if there is none. */
   get nextRevision(): number {
     const at = this.end;
-    if (this.#reader.byte() === END) {
+    if (this.#reader.byte() === END_TAG) {
       this.#reader.goTo(at);
       return Infinity;
     }
@@ -144,7 +144,7 @@ export class VersionReader {
   /** Advances to the next version. Returns false if there is none. */
   next(): boolean {
     const reader = this.#reader;
-    if (this.entry[reader.position] === END) return false;
+    if (this.entry[reader.position] === END_TAG) return false;
     this.start = reader.position;
     this.isDeletion = reader.byte() === DELETION;
     this.modRevision = reader.varint();
@@ -205,7 +205,11 @@ export interface VersionRun {
  * Returns the versions that are readable up to `revision`: the one visible at the compacted
  * revision and all newer ones.
  */
-export function readableRun(entry: Uint8Array, compacted: number, revision = Infinity): VersionRun {
+export function readableVersionRun(
+  entry: Uint8Array,
+  compacted: number,
+  revision = Infinity,
+): VersionRun {
   let [start, end, count, valueBytes, dueRevision] = [0, 0, 0, 0, Infinity];
   const versions = new VersionReader(entry);
   while (versions.next() && versions.modRevision <= revision) {
@@ -233,7 +237,7 @@ export function writeRun(
   if (count === 0) return;
   const first = new VersionReader(entry).start;
   if (start === first && end === entry.length - 1) writer.raw(entry);
-  else writer.raw(entry.subarray(0, first)).raw(entry.subarray(start, end)).byte(END);
+  else writer.raw(entry.subarray(0, first)).raw(entry.subarray(start, end)).byte(END_TAG);
 }
 
 /**
@@ -241,11 +245,11 @@ export function writeRun(
  * has a lease.
  */
 export function skipEntry(reader: ByteReader): boolean {
-  if (reader.byte() !== KEY) return false;
+  if (reader.byte() !== ENTRY_TAG) return false;
   reader.skipBytes();
   for (;;) {
     const kind = reader.byte();
-    if (kind === END) return !reader.failed;
+    if (kind === END_TAG) return !reader.failed;
     if (kind !== PUT && kind !== DELETION) return false;
     for (let count = kind === PUT ? 4 : 2; count > 0; count -= 1) reader.varint();
     if (kind === PUT) reader.skipBytes();

@@ -4,13 +4,13 @@
  */
 import { partitionPoint } from "./binary-search.ts";
 
-export interface Named {
+export interface HasName {
   readonly name: string;
 }
 
 const CHUNK_LENGTH_MAX = 512;
 
-export class OrderedIndex<Item extends Named> {
+export class OrderedIndex<Item extends HasName> {
   /** Invariant: no chunk is empty, and all names in a chunk sort before those in the next chunk. */
   #chunks: Item[][] = [];
   #length = 0;
@@ -88,6 +88,6 @@ export class OrderedIndex<Item extends Named> {
 }
 
 /** Returns the first position whose name is at least `name`. */
-function lowerBound(chunk: readonly Named[], name: string): number {
+function lowerBound(chunk: readonly HasName[], name: string): number {
   return partitionPoint(chunk, (item) => item.name < name);
 }

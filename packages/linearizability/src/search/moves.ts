@@ -3,7 +3,7 @@
  * (numbered key-value pairs) that it requires, excludes and writes.
  */
 import { ABSENT } from "../steps.ts";
-import type { Cell, Group, Step } from "../steps.ts";
+import type { KeyValueCell, Group, Step } from "../steps.ts";
 
 export interface Move {
   /** Index of the operation in its group's `steps`. */
@@ -116,7 +116,7 @@ function moveOf(step: Step, at: number, internCell: InternCell): Move | null | t
  * Records in `found` that a key held a value. Returns false if a different value is already
  * recorded for that key.
  */
-function recordValue(found: Map<number, number>, { slot, value }: Cell): boolean {
+function recordValue(found: Map<number, number>, { slot, value }: KeyValueCell): boolean {
   if (!found.has(slot)) found.set(slot, value);
   return found.get(slot) === value;
 }
@@ -126,7 +126,7 @@ function recordValue(found: Map<number, number>, { slot, value }: Cell): boolean
  * Returns null if the conditions can never all hold, because the compare is then certain to fail.
  */
 function excludedValues(
-  compare: readonly Cell[],
+  compare: readonly KeyValueCell[],
   found: ReadonlyMap<number, number>,
 ): ReadonlyMap<number, number> | null {
   const others = new Map<number, number>();

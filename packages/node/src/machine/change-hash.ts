@@ -8,7 +8,7 @@
  */
 /* oxlint-disable no-restricted-globals -- Dates are data here, and the clock is never read. */
 import { crc32c } from "@raftarium/bytes";
-import { contentsOf, isLeaf, isObject, kindOf, type Fields } from "./values.ts";
+import { contentsOf, isLeaf, isObject, kindOf, type PlainObject } from "./values.ts";
 
 /** Stands for the value of a key that does not exist. */
 export const ABSENT = Symbol("absent");
@@ -107,8 +107,8 @@ export class ChangeHash {
       return;
     }
     for (const key of Object.keys(after)) {
-      const earlier = old !== null && Object.hasOwn(old, key) ? (old as Fields)[key] : ABSENT;
-      add(extendHash(path, key), earlier, (after as Fields)[key]);
+      const earlier = old !== null && Object.hasOwn(old, key) ? (old as PlainObject)[key] : ABSENT;
+      add(extendHash(path, key), earlier, (after as PlainObject)[key]);
     }
     for (const key of old === null ? [] : Object.keys(old)) {
       if (!Object.hasOwn(after, key)) add(extendHash(path, key), null, ABSENT);

@@ -1,7 +1,7 @@
 /** One replica of a definition: a byte-level `StateMachine` that runs the version in force. */
 import { EntryContext, type ApplyContext } from "../apply-context.ts";
 import type { Applied, StateMachine } from "../ports.ts";
-import { REJECTED, UNCHANGED, checksumOf } from "../replica/checksums.ts";
+import { REJECTED_CHECKSUM, UNCHANGED_CHECKSUM, checksumOf } from "../replica/checksums.ts";
 import { missingVersion, type Versions } from "../replica/versions.ts";
 import { ChangeHash } from "./change-hash.ts";
 import type { StateMachineSpec } from "./define.ts";
@@ -9,7 +9,7 @@ import { formatValue, rowsOf } from "./display.ts";
 import { decodeValue, encodeRejection, encodeValue, type Rejection } from "./encoding.ts";
 import { SnapshotReader, SnapshotWriter } from "./snapshots.ts";
 import { Transactions } from "./transaction.ts";
-import { checkPlain, deepCopy, isObject, kindOf, type Fields } from "./values.ts";
+import { checkPlain, deepCopy, isObject, kindOf, type PlainObject } from "./values.ts";
 
 /** One replica of a definition. Its commands, queries and results are encoded values. */
 export interface DefinedStateMachine extends StateMachine {
@@ -149,11 +149,11 @@ export function createReplica(latest: Spec): DefinedStateMachine {
       };
       try {
         const [result, hash] = current.run(work, { isStrict: given?.timeMs !== 0 });
-        const checksum = hash === null || hash === 0 ? UNCHANGED : checksumOf(hash);
+        const checksum = hash === null || hash === 0 ? UNCHANGED_CHECKSUM : checksumOf(hash);
         return { result, changes: NO_CHANGES, isPartial: hash !== null, checksum };
       } catch (error) {
         const result = encodeRejection(rejectionOf(error));
-        return { result, changes: NO_CHANGES, checksum: REJECTED };
+        return { result, changes: NO_CHANGES, checksum: REJECTED_CHECKSUM };
       }
     },
     query(bytes) {
@@ -273,7 +273,7 @@ function encodeReturned(value: unknown): Uint8Array {
 /** Describes a thrown value, which can be anything. */
 function rejectionOf(error: unknown): Rejection {
   try {
-    const { name, message, code } = isObject(error) ? (error as Fields) : ({} as Fields);
+    const { name, message, code } = isObject(error) ? (error as PlainObject) : ({} as PlainObject);
     const text = typeof error === "string" ? error : message;
     return {
       name: typeof name === "string" ? name : "Error",

@@ -1,7 +1,7 @@
 /** Formats the commands and the state of a defined state machine for the web UI and for reports. */
 import { escapeControlCharacters, textOf } from "@raftarium/bytes";
 import type { StateRow } from "../ports.ts";
-import { isObject, kindOrNull, type Fields } from "./values.ts";
+import { isObject, kindOrNull, type PlainObject } from "./values.ts";
 
 const CHARACTERS_MAX = 120;
 
@@ -51,7 +51,7 @@ function* entriesOf(value: object): Generator<readonly [unknown, unknown], undef
     let position = 0;
     for (const item of value as Iterable<unknown>) yield [position++, item];
   } else if (kind === "object" || kind === "dictionary") {
-    for (const key of Object.keys(value)) yield [key, (value as Fields)[key]];
+    for (const key of Object.keys(value)) yield [key, (value as PlainObject)[key]];
   }
 }
 

@@ -8,7 +8,7 @@
 /** The kinds of object. A dictionary is an object without a prototype. */
 export type Kind = "object" | "dictionary" | "array" | "map" | "set" | "date" | "bytes";
 
-export type Fields = Record<string, unknown>;
+export type PlainObject = Record<string, unknown>;
 
 const SUPPORTED =
   "a string, number, boolean, bigint, null, undefined, plain object, array, Map, Set, Date or Uint8Array";
@@ -71,7 +71,7 @@ export function contentsOf(value: object, kind: Kind): unknown[] {
   switch (kind) {
     case "object":
     case "dictionary":
-      for (const key of Object.keys(value)) contents.push(key, (value as Fields)[key]);
+      for (const key of Object.keys(value)) contents.push(key, (value as PlainObject)[key]);
       return contents;
     case "map":
       for (const [key, item] of value as Map<unknown, unknown>) contents.push(key, item);
@@ -121,13 +121,13 @@ export function append(container: object, kind: Kind, contents: readonly unknown
   else {
     for (let at = 0; at < contents.length; at += 2) {
       if (kind === "map") (container as Map<unknown, unknown>).set(contents[at], contents[at + 1]);
-      else setField(container as Fields, contents[at] as string, contents[at + 1]);
+      else setField(container as PlainObject, contents[at] as string, contents[at + 1]);
     }
   }
 }
 
 /** Sets an own property. The key `__proto__` is ordinary data, as it is for `JSON.parse`. */
-export function setField(fields: Fields, key: string, value: unknown): void {
+export function setField(fields: PlainObject, key: string, value: unknown): void {
   if (key !== "__proto__") fields[key] = value;
   else {
     const descriptor = { value, writable: true, enumerable: true, configurable: true };

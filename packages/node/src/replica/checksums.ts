@@ -3,18 +3,18 @@ import type { ChecksumRange } from "./entries.ts";
 
 /** The entry is Raft's own or a checkpoint, or this node did not apply it. It matches every checksum. */
 export const UNKNOWN_CHECKSUM = 0;
-export const REJECTED = 1;
-export const UNCHANGED = 2;
+export const REJECTED_CHECKSUM = 1;
+export const UNCHANGED_CHECKSUM = 2;
 
 /** Converts a 32-bit hash to a checksum that is none of the reserved values. */
 export function checksumOf(hash: number): number {
-  return Math.max(hash >>> 0, UNCHANGED + 1);
+  return Math.max(hash >>> 0, UNCHANGED_CHECKSUM + 1);
 }
 
 function differ(left: number, right: number): boolean {
   if (left === right || left === UNKNOWN_CHECKSUM || right === UNKNOWN_CHECKSUM) return false;
   // A command that was rejected and one that changed nothing leave the same state.
-  return Math.max(left, right) > UNCHANGED;
+  return Math.max(left, right) > UNCHANGED_CHECKSUM;
 }
 
 /** Returns the position of the first entry that had different effects, or -1 if there is none. */

@@ -5,7 +5,12 @@ import { defineStateMachine } from "../machine/define.ts";
 import type { StateMachine } from "../ports.ts";
 import { loggedCommand, openSession } from "../sessions/commands.ts";
 import { withSessions } from "../sessions/with-sessions.ts";
-import { REJECTED, UNCHANGED, UNKNOWN_CHECKSUM, majorityChecksums } from "./checksums.ts";
+import {
+  REJECTED_CHECKSUM,
+  UNCHANGED_CHECKSUM,
+  UNKNOWN_CHECKSUM,
+  majorityChecksums,
+} from "./checksums.ts";
 import { checkpointEntry, timestampedEntry, switchEntry } from "./entries.ts";
 import { Replica } from "./replica.ts";
 
@@ -101,7 +106,7 @@ test("a replay follows the first of two leaders' checkpoints, as the first run d
   const log = [
     ...LOG.slice(0, 4),
     checkpointEntry({ firstIndex: 3, checksums: [7] }),
-    checkpointEntry({ firstIndex: 3, checksums: [REJECTED, REJECTED] }),
+    checkpointEntry({ firstIndex: 3, checksums: [REJECTED_CHECKSUM, REJECTED_CHECKSUM] }),
   ];
   const entries = log.map((data, at) => ({ kind: "command", index: at + 1, data }));
   const recovered = { snapshot: null, entries, hardState: { commitIndex: 6 } };
@@ -136,8 +141,8 @@ test.each([
   ],
   [
     "the leader, if the others changed nothing either",
-    [[REJECTED], [UNCHANGED], [UNCHANGED]],
-    [REJECTED],
+    [[REJECTED_CHECKSUM], [UNCHANGED_CHECKSUM], [UNCHANGED_CHECKSUM]],
+    [REJECTED_CHECKSUM],
   ],
 ])("the checksums of %s prevail", (_, lists, expected) => {
   expect(majorityChecksums(lists)).toEqual(expected);
@@ -183,7 +188,7 @@ describe("a state machine on disk", () => {
     expect([behind!.state.sum, current!.state.sum]).toEqual([1, 50]);
   });
 
-  test("closing abandons a restore in progress first", () => {
+  test("close aborts a restore in progress before it closes the state machine", () => {
     const calls: string[] = [];
     const restoring = { write() {}, end() {}, abort: () => void calls.push("abort") };
     const each = replicaOf({ restore: () => restoring, close: () => void calls.push("close") });
@@ -193,7 +198,7 @@ describe("a state machine on disk", () => {
     expect(calls).toEqual(["abort", "close"]);
   });
 
-  test("it is refused on a new data directory, whose commands it would skip", () => {
+  test("stored state is refused on a new data directory, whose commands it would skip", () => {
     const empty = { snapshot: null, entries: [] } as unknown as RecoveredState;
     expect(() => replicaOf({ storedIndex: () => 4 }).replica.inspect(empty)).toThrow(
       "has applied index 4",

@@ -16,8 +16,8 @@ import { withHeader, withSessions } from "../sessions/with-sessions.ts";
 import type { Steps } from "../steps.ts";
 import {
   PendingChecksums,
-  REJECTED,
-  UNCHANGED,
+  REJECTED_CHECKSUM,
+  UNCHANGED_CHECKSUM,
   UNKNOWN_CHECKSUM,
   checksumOf,
 } from "./checksums.ts";
@@ -155,7 +155,7 @@ export class Replica implements SnapshotGate {
         const { firstIndex, checksums } = entry;
         for (; unsettledIndex < firstIndex + checksums.length; unsettledIndex += 1) {
           unsettledIndex = Math.max(unsettledIndex, firstIndex);
-          if (checksums[unsettledIndex - firstIndex] === REJECTED)
+          if (checksums[unsettledIndex - firstIndex] === REJECTED_CHECKSUM)
             this.#rejected.add(unsettledIndex);
         }
       } else if (index <= hardState.commitIndex && (isFirst || entry.kind === "switch")) {
@@ -265,7 +265,7 @@ export class Replica implements SnapshotGate {
   /** Records an entry that the session layer has handled itself, because another replica may not have. */
   #leave(index: LogIndex, applied: Applied<Result>): Applied<Result> {
     const { version, commandIndex } = this.#state;
-    if (version > 0 && commandIndex !== index) this.#pending.add(index, UNCHANGED);
+    if (version > 0 && commandIndex !== index) this.#pending.add(index, UNCHANGED_CHECKSUM);
     return applied;
   }
 

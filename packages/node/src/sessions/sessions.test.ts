@@ -2,7 +2,13 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { StateMachine } from "../ports.ts";
-import { closeSession, loggedCommand, openSession, ownedBy, readCommand } from "./commands.ts";
+import {
+  closeSession,
+  loggedCommand,
+  openSession,
+  withSessionOwner,
+  readCommand,
+} from "./commands.ts";
 import { withSessions } from "./with-sessions.ts";
 import type { SessionNotice } from "./deduplication.ts";
 import { SESSION_LIMITS } from "./table.ts";
@@ -143,21 +149,26 @@ describe("session deduplication (thesis §6.3)", () => {
 
   test("only its owner can use or close an owned session, even after a restore", () => {
     const harness = new Harness();
-    expect(harness.apply(ownedBy("ann", openSession()))).toEqual({ session: "opened", id: 1 });
+    expect(harness.apply(withSessionOwner("ann", openSession()))).toEqual({
+      session: "opened",
+      id: 1,
+    });
     const position = { session: 1, sequence: 1, answeredThrough: 0 };
     const add = (owner: string): unknown =>
-      harness.apply(ownedBy(owner, loggedCommand(Uint8Array.of(5), position)));
+      harness.apply(withSessionOwner(owner, loggedCommand(Uint8Array.of(5), position)));
     expect(add("ann")).toEqual(Uint8Array.of(5));
     for (const other of ["", "bob"]) {
-      expect(harness.apply(ownedBy(other, closeSession(1)))).toEqual({ session: "closed" });
+      expect(harness.apply(withSessionOwner(other, closeSession(1)))).toEqual({
+        session: "closed",
+      });
       expect(add(other)).toEqual({ session: "expired" });
       harness.restore(harness.snapshot(), 3);
       expect(add("ann")).toEqual(Uint8Array.of(5));
     }
-    harness.apply(ownedBy("ann", closeSession(1)));
+    harness.apply(withSessionOwner("ann", closeSession(1)));
     expect(add("ann")).toEqual({ session: "expired" });
-    for (const malformed of [Uint8Array.of(1), ownedBy("bob", openSession())]) {
-      expect(harness.apply(ownedBy("ann", malformed))).toEqual({ session: "malformed" });
+    for (const malformed of [Uint8Array.of(1), withSessionOwner("bob", openSession())]) {
+      expect(harness.apply(withSessionOwner("ann", malformed))).toEqual({ session: "malformed" });
     }
   });
 

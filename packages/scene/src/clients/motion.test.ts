@@ -3,7 +3,7 @@ import type { ClusterView } from "@raftarium/observer";
 import { clusterOf, cut, links } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { sceneOf } from "../index.ts";
-import { approach } from "../lanes.ts";
+import { fractionEnteringCircle } from "../lanes.ts";
 import { clientsOf } from "./column.ts";
 
 const SIZE = { width: 900, height: 560 };
@@ -46,7 +46,7 @@ test("the route of a client request to any node does not cross another node", ()
         const [mark] = clientMotion.requests;
         for (const place of stage.layout.positions.values()) {
           if (place.nodeId === nodeId) continue;
-          const met = approach(mark!.route, place, stage.layout.timerRadius);
+          const met = fractionEnteringCircle(mark!.route, place, stage.layout.timerRadius);
           expect(met, `to ${nodeId} of ${count} by ${place.nodeId}, ${size.width}`).toBeNull();
         }
       }

@@ -10,8 +10,8 @@ const IDLE_TTL_MS = 300_000;
 /** The resolution at which a token's last use is recorded. */
 const USE_RESOLUTION_MS = 1000;
 /**
- * A token use within this time after the login is not shared with peers. This leaves out the tokens
- * that are issued for forwarded requests.
+ * Peers are told that a token is in use only once it is this old. The tokens of forwarded requests
+ * are used only right after their creation, so they cause no traffic.
  */
 const SHARED_AFTER_MS = 10_000;
 /**

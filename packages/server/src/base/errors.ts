@@ -7,7 +7,12 @@
  * - `raftarium-advice`: what the operator can do
  */
 import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
-import { ADVICE_BY_ERROR, REFUSALS, type KvErrorCode, type KvFailure } from "@raftarium/kv";
+import {
+  ADVICE_BY_ERROR,
+  REJECTION_MESSAGES,
+  type KvErrorCode,
+  type KvFailure,
+} from "@raftarium/kv";
 import type { IndeterminateReason, FailureReason, NodeApi, RequestEnd } from "@raftarium/node";
 import { StatusError } from "@raftarium/grpc";
 import { ADVICE_HEADER, OUTCOME_HEADER, REASON_HEADER } from "@raftarium/protocol/refusal";
@@ -76,7 +81,7 @@ export function goStatusName(code: string): string {
   return code.toLowerCase().replace(/(?:^|_)([a-z])/g, (_, first: string) => first.toUpperCase());
 }
 
-export const TEXT = REFUSALS;
+export const TEXT = REJECTION_MESSAGES;
 
 const CODES: Readonly<Record<KvErrorCode, Status>> = {
   "invalid-argument": Status.INVALID_ARGUMENT,

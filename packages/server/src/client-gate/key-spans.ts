@@ -8,7 +8,7 @@ const EVENT_KEY_BYTES_MAX = 16 * 1024;
 const NO_END = new Uint8Array(0);
 
 export function spanOf(range: { key: Uint8Array; rangeEnd?: Uint8Array }): KeySpan {
-  return { key: nameOf(range.key), rangeEnd: nameOf(range.rangeEnd ?? NO_END) };
+  return { key: truncatedKeyOf(range.key), rangeEnd: truncatedKeyOf(range.rangeEnd ?? NO_END) };
 }
 
 export function isReportable(spans: readonly KeySpan[]): boolean {
@@ -18,6 +18,6 @@ export function isReportable(spans: readonly KeySpan[]): boolean {
 }
 
 /** Returns one character for each byte, and just enough of a long key to show that it is too long. */
-export function nameOf(key: Uint8Array): string {
+export function truncatedKeyOf(key: Uint8Array): string {
   return viewAsBuffer(key).toString("latin1", 0, KEY_BYTES_MAX + 1);
 }

@@ -10,7 +10,7 @@ import {
 } from "@raftarium/protocol/etcd";
 import type { RangeRequest, RangeResponse } from "@raftarium/protocol/etcd";
 import type { ClientConnection } from "./connection.ts";
-import { isReportable, nameOf, spanOf } from "./key-spans.ts";
+import { isReportable, truncatedKeyOf, spanOf } from "./key-spans.ts";
 import type { ClientReporter } from "./reporter.ts";
 
 export interface RangeSummary {
@@ -27,7 +27,7 @@ export function emptySummary(): RangeSummary {
 }
 
 function addKey(summary: RangeSummary, bytes: Uint8Array): void {
-  const key = nameOf(bytes);
+  const key = truncatedKeyOf(bytes);
   const [lowest, highest] = summary.bounds ?? [key, key];
   summary.bounds = [key < lowest ? key : lowest, key > highest ? key : highest];
 }

@@ -18,7 +18,7 @@ import { SESSION_HEADER } from "@raftarium/protocol/headers";
 import { Lock } from "@raftarium/protocol/lock";
 import { RenewalService } from "@raftarium/protocol/machine";
 import type { ClientConnection } from "./connection.ts";
-import { KEY_BYTES_MAX, isReportable, nameOf, spanOf } from "./key-spans.ts";
+import { KEY_BYTES_MAX, isReportable, truncatedKeyOf, spanOf } from "./key-spans.ts";
 import { reportRead, summarizeDecoded, summarizeRange, type RangeSummary } from "./reads.ts";
 import type { ClientReporter } from "./reporter.ts";
 
@@ -63,7 +63,7 @@ export function requestTargetOf(request: unknown): string {
     Pick<TxnRequest, "compare" | "success"> & { key: unknown; name: unknown; ID: bigint }
   >;
   const bytes = key ?? name ?? compare?.[0]?.key;
-  if (bytes instanceof Uint8Array) return nameOf(bytes);
+  if (bytes instanceof Uint8Array) return truncatedKeyOf(bytes);
   const operation = success?.[0]?.request.value;
   return operation === undefined ? String(ID ?? "") : requestTargetOf(operation);
 }
@@ -188,19 +188,19 @@ function leaseEventOf({ method, call: { request }, response }: CompletedCall): C
     case Lease.method.leaseRevoke:
       return { kind: "lease-revoked", leaseId: (request as LeaseRevokeRequest).ID.toString(16) };
     case Lock.method.lock: {
-      const key = nameOf(decode(Lock.method.lock.output, response).key);
+      const key = truncatedKeyOf(decode(Lock.method.lock.output, response).key);
       // The key ends with the lease's id, also if the node granted the lease itself.
       return { kind: "lock-acquired", key, leaseId: key.slice(key.lastIndexOf("/") + 1) };
     }
     case Lock.method.unlock:
-      return { kind: "lock-released", key: nameOf((request as { key: Uint8Array }).key) };
+      return { kind: "lock-released", key: truncatedKeyOf((request as { key: Uint8Array }).key) };
     case Election.method.campaign: {
       const { key, lease } = decode(Election.method.campaign.output, response).leader!;
-      return { kind: "lock-acquired", key: nameOf(key), leaseId: lease.toString(16) };
+      return { kind: "lock-acquired", key: truncatedKeyOf(key), leaseId: lease.toString(16) };
     }
     case Election.method.resign: {
       const { leader } = request as MessageShape<typeof Election.method.resign.input>;
-      return { kind: "lock-released", key: nameOf(leader!.key) };
+      return { kind: "lock-released", key: truncatedKeyOf(leader!.key) };
     }
     default:
       return null;

@@ -12,7 +12,7 @@ import { membershipOf } from "../base/membership.ts";
 import { connectToMembers, type MembershipClient } from "./membership-client.ts";
 import {
   resetDataDirectory,
-  isLastToLeave,
+  hasLowestOrdinal,
   hasRunInDirectory,
   ordinalAt,
   podOf,
@@ -74,7 +74,7 @@ export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<
   );
   // A new volume does not mean a new cluster, so check first. Bootstrapping an existing cluster
   // again would serve clients an empty store.
-  if (founder && (await members.hasMember(founder.id, isLastToLeave(pod, peers)))) {
+  if (founder && (await members.hasMember(founder.id, hasLowestOrdinal(pod, peers)))) {
     members.close();
     return founder;
   }

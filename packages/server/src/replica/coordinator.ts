@@ -13,7 +13,7 @@ import type { Replica, SessionNotice } from "@raftarium/node";
 import { isRejection } from "@raftarium/node/machine";
 import type { Log } from "../base/logger.ts";
 import type { HostedCustom, ServiceHost } from "../rpc/host.ts";
-import { CHECKSUMS_MAX, pollReplicas, type Reports } from "./polling.ts";
+import { CHECKSUMS_MAX, pollReplicas, type ReplicaReports } from "./polling.ts";
 
 type Node = NodeApi<Uint8Array | SessionNotice>;
 
@@ -205,9 +205,9 @@ export class ReplicaCoordinator {
     const { firstIndex, checksums: own } = range;
     const { voters, votersOutgoing } = this.#node.configuration();
     const others = this.#otherMembers().filter((id) => [...voters, ...votersOutgoing].includes(id));
-    const votesOf = (reports: Reports) =>
+    const votesOf = (reports: ReplicaReports) =>
       [...reports].filter(([, report]) => report.checksums.length === own.length);
-    const isAgreed = (reports: Reports): boolean => {
+    const isAgreed = (reports: ReplicaReports): boolean => {
       const agreeing = votesOf(reports).filter(
         ([, { checksums }]) => firstDifference(own, checksums) < 0,
       );

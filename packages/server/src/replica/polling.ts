@@ -20,7 +20,7 @@ interface Report {
 }
 
 /** The response of each member that has responded. */
-export type Reports = ReadonlyMap<NodeId, Report>;
+export type ReplicaReports = ReadonlyMap<NodeId, Report>;
 
 const { getReplica } = ReplicaService.method;
 
@@ -69,8 +69,8 @@ export function pollReplicas(
   nodeIds: readonly NodeId[],
   range: { readonly firstIndex: number; readonly count: number } | null,
   timeoutMs: number,
-  isEnough: (reports: Reports) => boolean = () => false,
-): Promise<Reports> {
+  isEnough: (reports: ReplicaReports) => boolean = () => false,
+): Promise<ReplicaReports> {
   const fields = { firstIndex: BigInt(range?.firstIndex ?? 0), count: range?.count ?? 0 };
   const request = {
     method: `/${ReplicaService.typeName}/${getReplica.name}`,

@@ -37,7 +37,7 @@ export interface HostedCustom {
   readonly commandBytesMax: number;
 }
 
-export type Hosted = HostedKv | HostedCustom;
+export type HostedStateMachine = HostedKv | HostedCustom;
 
 export interface ServiceHost extends RequestHost {
   readonly clusterName: string;

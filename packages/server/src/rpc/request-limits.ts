@@ -3,7 +3,7 @@ import type { DescMessage } from "@bufbuild/protobuf";
 import { DEFAULT_REQUEST_LIMITS, type RequestLimits } from "@raftarium/grpc";
 import { DEFAULT_LIMITS, ERRORS } from "@raftarium/kv";
 import { TxnRequestSchema } from "@raftarium/protocol/etcd";
-import type { Hosted } from "./host.ts";
+import type { HostedStateMachine } from "./host.ts";
 
 /**
  * The allowance on top of `requestBytesMax`, as in etcd. The services check the exact limit after
@@ -18,7 +18,7 @@ export const TXN_FIELDS_MIN = 32_768;
 /** A flat txn needs at most this many fields for a compare and two operations. */
 export const FLAT_TXN_FIELDS_PER_OPERATION = 40;
 
-export function requestLimitsOf(desc: DescMessage, hosted: Hosted): RequestLimits {
+export function requestLimitsOf(desc: DescMessage, hosted: HostedStateMachine): RequestLimits {
   const { requestBytesMax, txnOperationsMax } =
     hosted.kind === "kv"
       ? hosted.limits

@@ -12,7 +12,7 @@ import {
   confirmLeadership,
   isSessionNotice,
   loggedCommand,
-  ownedBy,
+  withSessionOwner,
 } from "@raftarium/node";
 import type {
   LogIndex,
@@ -201,10 +201,10 @@ export class WritePath {
   /** Prefixes a command with its principal and its position in a session. */
   #toLogged({ operation, principal, position }: PendingWrite, command: Uint8Array): Uint8Array {
     const user = typeof principal === "object" ? principal.name : "";
-    if (operation.kind === "session-command") return ownedBy(user, command);
+    if (operation.kind === "session-command") return withSessionOwner(user, command);
     const signed = this.#requests.authenticator.attachPrincipal(principal, command);
     if (!SERVICES_WITH_SESSIONS.has(operation.method.parent)) return signed;
-    return ownedBy(position === null ? "" : user, loggedCommand(signed, position));
+    return withSessionOwner(position === null ? "" : user, loggedCommand(signed, position));
   }
 
   unreachable(nodeId: NodeId): void {

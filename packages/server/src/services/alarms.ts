@@ -15,7 +15,7 @@ import type { AlarmRequest } from "@raftarium/protocol/etcd";
 import type { ServiceHandlers, StatusError } from "@raftarium/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { failed, kvFailure } from "../base/errors.ts";
-import type { Hosted, ServiceHost } from "../rpc/host.ts";
+import type { HostedStateMachine, ServiceHost } from "../rpc/host.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import type { WriteOperation, WritePath } from "../rpc/writes.ts";
 import type { StorageQuota } from "./quota.ts";
@@ -26,7 +26,7 @@ type AlarmOperation<Result> = WriteOperation<typeof method.output, Result>;
 
 export interface AlarmParts {
   readonly host: ServiceHost;
-  readonly hosted: Hosted;
+  readonly hosted: HostedStateMachine;
   readonly headers: ResponseHeaders;
   readonly writes: WritePath;
   /** Null for a custom state machine, which has no quota and no replicated alarms. */
@@ -134,7 +134,11 @@ function fullDisks({ nodeId: ownId, diskFull }: DiskHost, { progress }: RaftStat
 }
 
 /** Returns the replicated alarms, followed by those for full disks. */
-export function activeAlarms(host: DiskHost, hosted: Hosted, status: RaftStatus): Alarm[] {
+export function activeAlarms(
+  host: DiskHost,
+  hosted: HostedStateMachine,
+  status: RaftStatus,
+): Alarm[] {
   const replicated = hosted.kind === "kv" ? hosted.machine.alarms().active : [];
   const forDisks = fullDisks(host, status)
     .map((id): Alarm => ({ type: "no-space", memberId: BigInt(id) }))

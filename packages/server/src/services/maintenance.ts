@@ -11,7 +11,7 @@ import { API_VERSION } from "../base/api-version.ts";
 import { nowUs } from "../base/clock.ts";
 import { activeAlarms, alarmHandler, alarmText, type AlarmParts } from "./alarms.ts";
 import { TEXT, failed, kvFailure } from "../base/errors.ts";
-import type { Hosted } from "../rpc/host.ts";
+import type { HostedStateMachine } from "../rpc/host.ts";
 import type { ReadPath } from "../rpc/reads.ts";
 import { unexpectedAddressText } from "../base/membership.ts";
 import { snapshotHandler } from "./snapshot-stream.ts";
@@ -101,7 +101,7 @@ type MaintainedNode = Pick<
   "basicStatus" | "read" | "status" | "transferLeadership" | "view"
 >;
 
-function revisionOf(hosted: Hosted): number {
+function revisionOf(hosted: HostedStateMachine): number {
   return hosted.kind === "kv" ? hosted.machine.stats().revision : 0;
 }
 

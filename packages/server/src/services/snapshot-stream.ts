@@ -10,7 +10,7 @@ import type { ServerStreamCall } from "@raftarium/grpc";
 import { backupOf } from "../data-dir/backup-file.ts";
 import { failed } from "../base/errors.ts";
 import { divergenceText } from "../replica/reports.ts";
-import type { Hosted } from "../rpc/host.ts";
+import type { HostedStateMachine } from "../rpc/host.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 
 type SnapshotCall = ServerStreamCall<
@@ -28,7 +28,7 @@ export const STREAMS_MAX = 4;
 
 export interface SnapshotSource {
   readonly clusterName: string;
-  readonly hosted: Hosted;
+  readonly hosted: HostedStateMachine;
   readonly headers: ResponseHeaders;
   readonly version: string;
 }

@@ -7,7 +7,7 @@ import type { MemoryDiskOperation } from "@raftarium/storage/testing";
 export type TrapTarget = "snapshot" | "segment";
 
 /** Called with a short description of the interrupted operation. */
-export type OnTriggered = (operation: string) => void;
+export type TrapListener = (operation: string) => void;
 
 /**
  * The number of fsyncs that set up a new WAL segment: one after preallocation and one after the
@@ -20,13 +20,13 @@ export class DiskTrap {
     snapshot: createSnapshotClassifier(),
     segment: createSegmentClassifier(),
   };
-  readonly #armed = new Map<TrapTarget, { count: number; onTriggered: OnTriggered }>();
+  readonly #armed = new Map<TrapTarget, { count: number; onTriggered: TrapListener }>();
 
   /**
    * Arms the trap to fire after skipping `count` relevant disk operations. A null callback disarms
    * it.
    */
-  set(target: TrapTarget, count: number, onTriggered: OnTriggered | null): void {
+  set(target: TrapTarget, count: number, onTriggered: TrapListener | null): void {
     if (onTriggered === null) this.#armed.delete(target);
     else this.#armed.set(target, { count, onTriggered });
   }

@@ -2,7 +2,7 @@
  * Handles direct and forwarded client requests on a virtual node, using the real request logic from
  * packages/node.
  */
-import { describeRequest, REFUSALS as TEXT, ADVICE_BY_ERROR } from "@raftarium/kv";
+import { describeRequest, REJECTION_MESSAGES as TEXT, ADVICE_BY_ERROR } from "@raftarium/kv";
 import type { KvResult, RangeRequest } from "@raftarium/kv";
 import {
   confirmLeadership,

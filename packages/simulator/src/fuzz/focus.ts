@@ -6,7 +6,7 @@ import type { Probe } from "../base/probes.ts";
 import type { Rng } from "../base/rng.ts";
 import type { FaultKind, FaultPlan, FaultTrigger, Swarm } from "../base/swarm-settings.ts";
 
-export const MS = 1000;
+export const US_PER_MS = 1000;
 
 type Timing = Pick<Swarm, "tickUs" | "electionTicksMin">;
 type ApplyFocus = (swarm: Swarm, rng: Rng) => Partial<Swarm>;
@@ -60,7 +60,7 @@ function slowNetwork(swarm: Swarm, rng: Rng): Swarm["network"] {
 /** Returns the settings of a disk that is so slow that several messages arrive during one fsync. */
 function slowDisk(swarm: Swarm): Partial<Swarm> {
   const syncUsMin = Math.round(electionUsOf(swarm) / 12);
-  return { syncUsMin, syncJitterUs: syncUsMin, requestTimeoutUs: 5000 * MS };
+  return { syncUsMin, syncJitterUs: syncUsMin, requestTimeoutUs: 5000 * US_PER_MS };
 }
 
 /** Leaders stay long enough to hand over to a preferred node, or must do so because a disk is full. */
@@ -178,7 +178,7 @@ const reads: ApplyFocus = (swarm, rng) => {
     clientCount: rng.integer(3, 6),
     burstOperations: 1,
     restUs: 0,
-    requestTimeoutUs: rng.pick([400, 1500]) * MS,
+    requestTimeoutUs: rng.pick([400, 1500]) * US_PER_MS,
     faults: [
       ...samplePlans(swarm, rng, kinds, { share: 0.6, every: 4, lasts: [1.5, 3] }),
       ...samplePlans(swarm, rng, ["late handover"], { share: leaseReads ? 0.4 : 0, every: 5 }),
@@ -289,7 +289,7 @@ const requests: ApplyFocus = (swarm, rng) => {
   return {
     sessions: rng.happens(0.65),
     retryRate: 1,
-    requestTimeoutUs: rng.pick([100, 400, 5000]) * MS,
+    requestTimeoutUs: rng.pick([100, 400, 5000]) * US_PER_MS,
     clientCount: rng.integer(3, 5),
     snapshotEntries: rng.pick([5, 20]),
     trailingEntries: 0,
@@ -310,7 +310,7 @@ const requests: ApplyFocus = (swarm, rng) => {
 const LARGE_VALUES: Partial<Swarm> = {
   valueBytesMax: 40_000,
   clientCount: 1,
-  restUs: 2000 * MS,
+  restUs: 2000 * US_PER_MS,
   historyRevisionsMax: 4,
   snapshotEntries: 40,
   snapshotPieceBytes: 256 * 1024,
@@ -341,14 +341,14 @@ const watchesAndLocks: ApplyFocus = (swarm, rng) => {
 const store: ApplyFocus = (swarm, rng) => {
   const bulkWrites = rng.happens(0.1) ? 4 : 0;
   return {
-    storeCommandUs: (bulkWrites > 0 ? 600 : 280) * MS,
+    storeCommandUs: (bulkWrites > 0 ? 600 : 280) * US_PER_MS,
     bulkWrites,
     clientCount: 1,
     valueBytesMax: 8,
     uncommittedBytesMax: 1 << 22,
     snapshotEntries: rng.pick([10, 20]),
     ...(bulkWrites > 0 && { snapshotPieceBytes: 4096 }),
-    pastReadUs: rng.pick([100, 300]) * MS,
+    pastReadUs: rng.pick([100, 300]) * US_PER_MS,
     watcherCount: rng.pick([0, 0, 1]),
     faults: samplePlans(swarm, rng, ["crash", "isolate node"], { share: 0.8, every: 5 }),
   };

@@ -8,7 +8,7 @@ import type { Rng } from "../base/rng.ts";
 import type { FaultKind, FaultPlan, FaultTrigger } from "../base/swarm-settings.ts";
 import type { NetworkSettings, Swarm } from "../base/swarm-settings.ts";
 import { FAULT_KINDS } from "../base/swarm-settings.ts";
-import { electionUsOf, FOCUSES, MS, samplePlans } from "./focus.ts";
+import { electionUsOf, FOCUSES, US_PER_MS, samplePlans } from "./focus.ts";
 
 /** Faults that make lease reads unsafe, because they skew one node's clock. */
 const LEASE_BREAKERS: ReadonlySet<FaultKind> = new Set([
@@ -91,7 +91,7 @@ export function sampleSwarm(rng: Rng, nodeCount: number): Swarm {
 
 function sampleBase(rng: Rng, nodeCount: number): Swarm {
   const [tickMs, heartbeatTicks, electionTicksMin] = rng.pick(TIMINGS);
-  const timing = { tickUs: tickMs * MS, heartbeatTicks, electionTicksMin };
+  const timing = { tickUs: tickMs * US_PER_MS, heartbeatTicks, electionTicksMin };
   const valueBytesMax = rng.pick([8, 8, 8, 8, 80, 80, 600]);
   const writesSnapshotsSlowly = rng.happens(0.3);
   const hasServiceClients = rng.happens(0.05);
@@ -116,37 +116,37 @@ function sampleBase(rng: Rng, nodeCount: number): Swarm {
     snapshotChunkBytes: 64 * 1024,
     snapshotReadUsMax: 0,
     snapshotPieceBytes: writesSnapshotsSlowly ? 64 : 256 * 1024,
-    snapshotWriteUs: writesSnapshotsSlowly ? rng.pick([2 * MS, 40 * MS]) : 0,
+    snapshotWriteUs: writesSnapshotsSlowly ? rng.pick([2 * US_PER_MS, 40 * US_PER_MS]) : 0,
     historyRevisionsMax: rng.pick([1, 4, 10, 40]),
     maintenanceEntries: rng.pick([8, 20, 200]),
     sessionsMax: rng.pick([2, 3, 5, 1024]),
     answersPerSessionMax: rng.pick([1, 2, 256]),
-    syncUsMin: rng.pick([20, 200, 2 * MS, 10 * MS]),
-    syncJitterUs: rng.pick([0, 200, 5 * MS, 20 * MS]),
+    syncUsMin: rng.pick([20, 200, 2 * US_PER_MS, 10 * US_PER_MS]),
+    syncJitterUs: rng.pick([0, 200, 5 * US_PER_MS, 20 * US_PER_MS]),
     segmentBytes: rng.pick([4096, 4096, 8192]),
     recoveryCheckRate: 0.003,
     // The retry delay is about half an election timeout, because faster retries would dominate the
     // run's events.
-    retryUs: 300 * MS,
+    retryUs: 300 * US_PER_MS,
     wideSteps: rng.pick([0, 0, 3, 10]),
     faults: samplePlans(timing, rng, FAULT_KINDS, { share: rng.pick([0.1, 0.25, 0.4]), every: 8 }),
     triggers: [],
     operators: rng.pick([1, 1, 1, 3]),
     clientCount: rng.integer(1, 5),
     keyCount: rng.integer(1, 4),
-    thinkUs: rng.pick([5, 40, 200]) * MS,
+    thinkUs: rng.pick([5, 40, 200]) * US_PER_MS,
     burstOperations: rng.pick([1, 3, 10]),
-    restUs: rng.pick([500, 1000, 2000]) * MS,
+    restUs: rng.pick([500, 1000, 2000]) * US_PER_MS,
     retryRate: rng.pick([0, 0.5, 1]),
-    requestTimeoutUs: rng.pick([400, 1500, 5000]) * MS,
+    requestTimeoutUs: rng.pick([400, 1500, 5000]) * US_PER_MS,
     valueBytesMax,
     answerBytesMax: responseBytesMaxOf(valueBytesMax),
     deleteShare: rng.pick([0, 0, 0, 0.4]),
     readShare: 0,
     sessions: rng.happens(0.35),
     answersUnconfirmed: rng.pick([0, 0, 3]),
-    pastReadUs: rng.pick([0, 300 * MS]),
-    storeCommandUs: rng.happens(0.05) ? 700 * MS : 0,
+    pastReadUs: rng.pick([0, 300 * US_PER_MS]),
+    storeCommandUs: rng.happens(0.05) ? 700 * US_PER_MS : 0,
     bulkWrites: 0,
     watcherCount: hasServiceClients ? rng.integer(0, 2) : 0,
     lockUserCount: hasServiceClients ? rng.pick([0, 2]) : 0,
@@ -178,7 +178,7 @@ function sampleTriggers(swarm: Swarm, rng: Rng): readonly FaultTrigger[] {
     kind: rng.pick(TRIGGERED_KINDS),
     rate: rng.pick([0.2, 0.5, 1]),
     delayUsMax: rng.pick([1, 2 * (syncUsMin + syncJitterUs), roundTripUs]),
-    durationUs: rng.pick([MS, electionUs, 2 * electionUs]),
+    durationUs: rng.pick([US_PER_MS, electionUs, 2 * electionUs]),
   }));
 }
 
@@ -190,7 +190,7 @@ function withOperationRateCap(swarm: Swarm): Swarm {
   const rateMax = isLogHeavy
     ? LOG_HEAVY_OPERATIONS_PER_SECOND_MAX
     : OPERATIONS_PER_SECOND_MAX * (1 + readShare);
-  const leastCycleUs = Math.round((clientCount * burstOperations * 1000 * MS) / rateMax);
+  const leastCycleUs = Math.round((clientCount * burstOperations * 1000 * US_PER_MS) / rateMax);
   return { ...swarm, restUs: Math.max(restUs, leastCycleUs - burstOperations * thinkUs) };
 }
 
@@ -198,7 +198,7 @@ function withOperationRateCap(swarm: Swarm): Swarm {
 function withCrashRateCap(swarm: Swarm): Swarm {
   let perSecond = 0;
   for (const { kind, intervalUs } of swarm.faults) {
-    perSecond += (crashCountOf(kind, swarm.nodeCount) * 1000 * MS) / intervalUs;
+    perSecond += (crashCountOf(kind, swarm.nodeCount) * 1000 * US_PER_MS) / intervalUs;
   }
   const rarer = Math.max(1, perSecond / CRASHES_PER_SECOND_MAX);
   const faults = swarm.faults.map((plan) => {
@@ -259,9 +259,9 @@ function keepsLeases({ kind }: Pick<FaultPlan, "kind">): boolean {
 
 function sampleNetwork(rng: Rng): NetworkSettings {
   return {
-    delayUsMin: rng.integer(50, rng.pick([500, 5 * MS])),
+    delayUsMin: rng.integer(50, rng.pick([500, 5 * US_PER_MS])),
     // With the largest jitter, some messages are delayed for longer than an election.
-    jitterUs: rng.pick([0, 200, 2 * MS, 15 * MS, 80 * MS]),
+    jitterUs: rng.pick([0, 200, 2 * US_PER_MS, 15 * US_PER_MS, 80 * US_PER_MS]),
     dropRate: rng.pick([0, 0, 0, 0.02, 0.1, 0.25]),
     duplicateRate: rng.pick([0, 0, 0.02, 0.2]),
     staleRate: rng.pick([0, 0, 0.02, 0.15]),

@@ -12,7 +12,7 @@ export default function FailoverOffer() {
     (before, now) => before.at(-1) === now.at(-1),
   );
   const winner = bands.at(-1);
-  // A leader that was paused and resumed has several bands in one term.
+  // The election ended where the term's first timeline band begins. A pause splits a term into several.
   const firstOfTerm = bands.find(({ term }) => term === winner?.term);
   const previous = firstOfTerm && bands[bands.indexOf(firstOfTerm) - 1];
   if (firstOfTerm === undefined || previous === undefined) return null;

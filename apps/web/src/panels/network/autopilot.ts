@@ -4,7 +4,7 @@
 import { CUT, NO_DISK_FAULT, type ClusterAction } from "@raftarium/faults";
 import { leaderOf, votersOf, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import { cutLinksOf } from "../../stage/node-actions.ts";
-import { hasDiskFault, reviveAction } from "../../commands/reset-faults.ts";
+import { hasDiskFault, resumeOrRestartAction } from "../../commands/reset-faults.ts";
 
 /** A random number generator that returns values in [0, 1). */
 export type Rng = () => number;
@@ -22,7 +22,7 @@ function isHealthy(node: ClusterNode, view: ClusterView): boolean {
 function repairAction(node: ClusterNode): ClusterAction | null {
   const { nodeId } = node;
   const repairDisk = { kind: "disk", nodeId, disk: NO_DISK_FAULT } as const;
-  return reviveAction(node) ?? (hasDiskFault(node) ? repairDisk : null);
+  return resumeOrRestartAction(node) ?? (hasDiskFault(node) ? repairDisk : null);
 }
 
 /** Chooses the next fault or repair. The result is deterministic for a given view and RNG state. */
