@@ -18,6 +18,7 @@ import {
 import type { NodeId, RequestDescription, Steps } from "@raftarium/node";
 import { Lease, LeaseKeepAliveRequestSchema } from "@raftarium/protocol/etcd";
 import type { LeaseKeepAliveRequest } from "@raftarium/protocol/etcd";
+import { amendRequest } from "@raftarium/grpc";
 import type { Chunks, ServiceHandlers, StatusError, BidiStreamCall, Call } from "@raftarium/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { RenewalService } from "@raftarium/protocol/machine";
@@ -81,7 +82,7 @@ export class LeaseService {
     this.handlers = {
       leaseGrant: (call, done) => {
         // Store the id in the request, so that a leader to which it is forwarded grants the same.
-        call.request.ID ||= newId();
+        if (call.request.ID === 0n) amendRequest(call.request, { ID: newId() });
         const { ID: id, TTL } = call.request;
         const ttl = Math.max(TTL_SECONDS_MIN, Number(TTL));
         const command = { kind: "lease-grant", id, ttl } as const;
