@@ -59,6 +59,11 @@ const request = z.object({
    * exactly once.
    */
   once: z.boolean(),
+  /**
+   * A fencing token. The put is applied only if the lock's `key` still exists and was created at
+   * `revision`.
+   */
+  fence: z.optional(z.object({ key: z.string(), revision: id })),
   /** A request id chosen by the client, made of letters, digits, dots and dashes. */
   requestId: z.string(),
   /** The client's timeout, in cluster time. */

@@ -43,3 +43,6 @@ export interface TimedAction {
 
 export const NO_DISK_FAULT: DiskFault = { delayMs: 0, fail: false, full: false };
 export const NO_CLOCK_FAULT: ClockFault = { rate: 1 };
+
+/** The reason why a put with a `fence` fails if its lock has been released. */
+export const STALE_TOKEN = "the store rejected the stale fencing token";

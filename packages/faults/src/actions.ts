@@ -230,6 +230,9 @@ export function validateAction(action: ClusterAction, nodeIds: Iterable<NodeId>)
 }
 
 function validateRequest(request: ClientRequest, nodeIds: readonly NodeId[]): void {
+  if (request.fence !== undefined && (request.operation !== "put" || request.once)) {
+    throwFaultError("send a fencing token", "a put without retries", "another request");
+  }
   const { operation, key, nodeId, requestId, timeoutMs } = request;
   const what = `${operation} ${key}`;
   if (key === "") throwFaultError(operation, "a key", "none");

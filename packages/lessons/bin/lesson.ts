@@ -18,7 +18,9 @@ Exits with 0 if every step completed, 1 if a step did not, and 64 if the options
 
 function play(lesson: Lesson, firstSeed: number, seedCount: number): void {
   const texts = playLesson(lesson, firstSeed);
-  const steps = texts.map(({ title, text, result }) => `## ${title}\n${text}\n> ${result}`);
+  const steps = texts.map(({ title, text, prediction, result }) =>
+    [`## ${title}`, text, ...prediction, `> ${result}`].join("\n"),
+  );
   process.stdout.write(`# ${lesson.title}\n\n${steps.join("\n\n")}\n\n`);
   for (let seed = firstSeed + 1; seed < firstSeed + seedCount; seed += 1) playLesson(lesson, seed);
   if (seedCount > 1) process.stdout.write(`All steps completed with ${seedCount} seeds.\n\n`);

@@ -47,7 +47,7 @@ function* advance(current: Current): Generator<Move, boolean> {
     yield { kind: "time" };
     return true;
   }
-  yield* task.moves({ view, names: progress.names });
+  yield* task.moves({ view, names: progress.names, deliveries: progress.attempt.deliveries });
   return yield* idleWhile(() => {
     const now = current().progress;
     return nextTaskOf(now) === task && (now.attempt.obstacle?.wayOut ?? null) === null;

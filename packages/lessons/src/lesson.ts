@@ -3,8 +3,11 @@
  * The package README explains how to write a lesson.
  */
 import type { ClusterAction } from "@raftarium/faults";
+import type { StartingLogs } from "@raftarium/simulator/cluster";
 import type { Condition } from "./condition.ts";
 import { leader } from "./conditions/nodes.ts";
+import type { Prediction } from "./prediction.ts";
+import type { Sketch } from "./sketch.ts";
 import type { Task } from "./task.ts";
 
 /** One of several possible results of a step. The first whose `when` condition holds is shown. */
@@ -54,6 +57,10 @@ export interface Step {
   readonly title: string;
   /** The explanation. Texts may contain `code`, **terms** and {name} placeholders. */
   readonly text: string;
+  /** A question that precedes the checklist. Neither the title nor the text may give it away. */
+  readonly prediction?: Prediction;
+  /** Shows two replicas without Raft, on which the user performs this step. */
+  readonly sketch?: Sketch;
   /** The checklist. The step completes when these tasks are done and `until` holds. */
   readonly tasks: readonly Task[];
   readonly until?: Condition;
@@ -105,6 +112,11 @@ export interface Lesson {
   readonly speed?: number;
   /** If true, any write other than the listed ones spoils the step, which must then be restarted. */
   readonly needsExactWrites?: true;
+  /**
+   * The term of each entry in each node's initial log. Such a cluster starts without a leader, and
+   * elects one without PreVote.
+   */
+  readonly logs?: StartingLogs;
   /** Actions that run before the lesson starts, once the cluster has a leader. */
   readonly setUp?: readonly SetupAction[];
   readonly steps: readonly Step[];

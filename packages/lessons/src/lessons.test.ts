@@ -31,10 +31,17 @@ describe("lessons", () => {
 
   test("the names in released links still open their lessons", () => {
     expect(LESSONS.map(({ name }) => name).join(" ")).toBe(
-      "a-leader a-write how-many a-crashed-leader split-vote two-sides two-leaders log-repair " +
-        "figure-8 ask-first a-stale-read a-snapshot new-members no-answer missing-nothing " +
-        "a-lock-that-expired",
+      "why-consensus a-leader a-write how-many a-crashed-leader split-vote two-sides two-leaders " +
+        "log-repair log-matching figure-8 ask-first a-stale-read a-snapshot new-members " +
+        "no-answer missing-nothing a-lock-that-expired",
     );
+  });
+
+  test.each(LESSONS)("lesson $name has predictions, each with one right option", (lesson) => {
+    const rightCounts = stepsOf(lesson)
+      .flatMap(({ prediction }) => prediction ?? [])
+      .map(({ options }) => options.filter(({ misconception }) => misconception === null).length);
+    expect([...new Set(rightCounts)]).toEqual([1]);
   });
 
   test.each([
@@ -47,10 +54,14 @@ describe("lessons", () => {
     "candidate",
     "learner",
     "linearizable",
+    "no-op",
+    "prevLogTerm",
   ])("the lessons introduce the term %s once, before they use it", (term) => {
     const text = LESSONS.flatMap(stepsOf)
-      .flatMap(({ text: explanation, tasks, result }) => [
+      .flatMap(({ text: explanation, prediction, tasks, result }) => [
         explanation,
+        prediction?.question,
+        ...(prediction?.options ?? []).map((option) => option.text),
         ...tasks.map((task) => task.text),
         ...(typeof result === "string" ? [result] : result.map((outcome) => outcome.text)),
       ])

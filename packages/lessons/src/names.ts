@@ -4,6 +4,7 @@
  */
 import { leaderOf, nodeById, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
+import type { Delivery } from "./sketch.ts";
 
 /**
  * Refers to a node. A string is a name that was bound at the start of the lesson (`leader`, `a`,
@@ -15,7 +16,9 @@ export type NodeRef = string | { readonly but: readonly NodeRef[] };
 export type Binding =
   | { readonly kind: "node"; readonly nodeId: NodeId }
   | { readonly kind: "entry"; readonly index: LogIndex; readonly term: Term }
-  | { readonly kind: "request"; readonly requestId: string };
+  | { readonly kind: "request"; readonly requestId: string }
+  /** A fencing token: the key with which a client holds a lock, and the revision that created it. */
+  | { readonly kind: "token"; readonly key: string; readonly revision: number };
 
 export type Names = Readonly<Record<string, Binding>>;
 
@@ -23,14 +26,17 @@ export type Names = Readonly<Record<string, Binding>>;
 export interface LessonContext {
   readonly view: ClusterView;
   readonly names: Names;
+  /** The deliveries that the user has made in the step's sketch. */
+  readonly deliveries?: readonly Delivery[];
 }
 
 /**
  * Binds the initial node names: `leader`, and `a`, `b`, `c`… for the nodes that follow it on the
- * ring. One straight line can therefore separate consecutive names from the rest.
+ * ring. One straight line can therefore separate consecutive names from the rest. If there is no
+ * leader yet, the first node takes its name.
  */
 export function initialNames(view: ClusterView): Names {
-  const leaderId = leaderOf(view)?.nodeId;
+  const leaderId = (leaderOf(view) ?? view.nodes[0])?.nodeId;
   const names: Record<string, Binding> = {};
   if (leaderId !== undefined) names["leader"] = { kind: "node", nodeId: leaderId };
   const others = [

@@ -110,7 +110,7 @@ test("a step that stays incomplete for an unforeseen reason says so after a whil
 });
 
 test("the lock lesson runs in real time, and keeps the user's speed in its question", () => {
-  const student = start("a-lock-that-expired", 1);
+  const student = start("a-lock-that-expired", 2);
   expect(student.view.speed).toBe(1);
   student.perform({ kind: "speed", speed: 0.5 });
   student.doItForMe();

@@ -43,11 +43,14 @@ function membershipObstacle(
   planned: readonly ClusterAction[],
   { view, start }: TaskContext,
 ): Obstacle | null {
-  const added = view.nodes.find(({ nodeId }) => nodeById(start, nodeId) === undefined);
+  const additions = planned.filter(({ kind }) => kind === "add-node").length;
+  const added = view.nodes.filter(({ nodeId }) => nodeById(start, nodeId) === undefined)[additions];
   if (added !== undefined) {
     return { text: `This step does not expect the new node ${added.nodeId}.`, wayOut: "restart" };
   }
-  const [before, now] = [start, view].map((each) => leaderOf(each)?.configuration.voters);
+  // A new leader may never have had the previous leader's configuration.
+  const leaderId = leaderOf(view)?.nodeId ?? 0;
+  const [before, now] = [start, view].map((each) => nodeById(each, leaderId)?.configuration.voters);
   if (before === undefined || now === undefined) return null;
   const mayLeave = (nodeId: number): boolean =>
     planned.some(

@@ -14,6 +14,7 @@ import {
   timeoutObstacle,
   type Obstacle,
 } from "./obstacles.ts";
+import { receivedBy, type Delivery } from "./sketch.ts";
 import type { Control, Task, TaskContext } from "./task.ts";
 import { fillTemplate, type LessonSpan } from "./template.ts";
 
@@ -26,6 +27,8 @@ export interface StepResult {
   readonly view: ClusterView;
   /** The names that were bound when the step completed. */
   readonly names: Names;
+  /** The deliveries that completed the step's sketch. */
+  readonly deliveries?: readonly Delivery[];
 }
 
 /** The start of a period in which the user only had to wait, at a constant speed. */
@@ -46,6 +49,7 @@ export interface Attempt {
   readonly priorRequestId?: string;
   /** The names that the step's `meanwhile` condition has bound. */
   readonly transientNames: Names;
+  readonly deliveries: readonly Delivery[];
   readonly obstacle: Obstacle | null;
   /** The control that the next task needs. */
   readonly control: Control | null;
@@ -64,12 +68,15 @@ export interface Progress {
   /** The results of the completed steps, in order. */
   readonly results: readonly StepResult[];
   readonly attempt: Attempt;
+  /** By step, the index of the option that the user predicted, or null if the user skipped it. */
+  readonly choices: Readonly<Record<number, number | null>>;
 }
 
 export const NEW_ATTEMPT: Attempt = {
   tasks: [],
   earlyRequestIds: [],
   transientNames: {},
+  deliveries: [],
   obstacle: null,
   control: null,
   waiting: null,
@@ -84,7 +91,16 @@ const WAIT_WALL_US_MAX = 15_000_000;
 const WAIT_MESSAGES_MAX = 500;
 
 export function beginLesson(lesson: Lesson, view: ClusterView, names: Names): Progress {
-  return { lesson, at: 0, names, begun: view, start: view, results: [], attempt: NEW_ATTEMPT };
+  return {
+    lesson,
+    at: 0,
+    names,
+    begun: view,
+    start: view,
+    results: [],
+    attempt: NEW_ATTEMPT,
+    choices: {},
+  };
 }
 
 export function stepsOf({ steps, question }: Lesson): readonly Step[] {
@@ -118,7 +134,8 @@ function checkTasks(
   step: Step,
   view: ClusterView,
 ): { readonly done: Attempt["tasks"]; readonly context: TaskContext } {
-  let context: TaskContext = { view, start, names, earlyRequestIds: attempt.earlyRequestIds };
+  const { earlyRequestIds, deliveries } = attempt;
+  let context: TaskContext = { view, start, names, earlyRequestIds, deliveries };
   let isReady = true;
   const done = step.tasks.map((task, index) => {
     if (!isReady && task.request !== undefined) {
@@ -186,6 +203,7 @@ export function updateProgress(progress: Progress, view: ClusterView): Progress 
     earlyRequestIds,
     priorRequestId,
     transientNames,
+    deliveries: progress.attempt.deliveries,
     obstacle,
     control,
     waiting,
@@ -197,7 +215,9 @@ export function updateProgress(progress: Progress, view: ClusterView): Progress 
 function completeStep(progress: Progress, context: ConditionContext): Progress {
   const { view } = context;
   const { text, names } = outcomeOf(stepOf(progress), context);
-  const result = { text: textOf(progress), pieces: fillTemplate(text, names, view), view, names };
+  const pieces = fillTemplate(text, names, view);
+  const { deliveries } = progress.attempt;
+  const result = { text: textOf(progress), pieces, view, names, deliveries };
   const results = [...progress.results, result];
   return { ...progress, names, start: view, results, attempt: NEW_ATTEMPT };
 }
@@ -215,6 +235,14 @@ function outcomeOf(
   throw new Error(
     `cannot choose the result text of '${title}': expected a matching outcome, found none`,
   );
+}
+
+/** Delivers a write in the current step's sketch. Does nothing if the replica already has it. */
+export function deliver(progress: Progress, delivery: Delivery): Progress {
+  const { attempt } = progress;
+  const isKnown = receivedBy(delivery.replica, attempt.deliveries).includes(delivery.value);
+  if (isKnown || isStepComplete(progress)) return progress;
+  return { ...progress, attempt: { ...attempt, deliveries: [...attempt.deliveries, delivery] } };
 }
 
 /** Moves to the next step. Does nothing if the current step is incomplete or is the last one. */
@@ -270,11 +298,14 @@ export function textOf(progress: Progress): readonly LessonSpan[] {
 export interface ChecklistItem {
   readonly text: readonly LessonSpan[];
   readonly isDone: boolean;
+  /** The label of the task's own button, if it has one. */
+  readonly button: string | undefined;
 }
 
 export function checklistOf(progress: Progress): readonly ChecklistItem[] {
   const { names, start, attempt } = progress;
-  return stepOf(progress).tasks.map(({ text }, index) => ({
+  return stepOf(progress).tasks.map(({ text, button }, index) => ({
+    button,
     text: fillTemplate(text, names, start),
     isDone: isStepComplete(progress) || (attempt.tasks[index] ?? null) !== null,
   }));

@@ -6,6 +6,7 @@ import type { ClientRequest, ClusterAction } from "@raftarium/faults";
 import type { NodeId } from "@raftarium/raft";
 import type { Condition, ConditionContext } from "./condition.ts";
 import type { LessonContext } from "./names.ts";
+import type { Delivery } from "./sketch.ts";
 
 /** An operation on the cluster that a lesson performs on the user's behalf. */
 export type Move =
@@ -15,12 +16,19 @@ export type Move =
   /** Executes the next pending event if time is frozen; otherwise lets time pass. */
   | { readonly kind: "time" }
   /** Waits briefly for the effect of an earlier move, without stepping. */
-  | { readonly kind: "idle" };
+  | { readonly kind: "idle" }
+  /** Delivers a write in the step's sketch, which does not affect the cluster. */
+  | { readonly kind: "deliver"; readonly delivery: Delivery };
 
 /** The control of the web UI with which the user performs a task. Names are the UI's labels. */
 export type Control =
   | { readonly kind: "menu"; readonly nodeId: NodeId; readonly item: string }
-  | { readonly kind: "button"; readonly name: "Freeze" | "Step" | "Partition" | "Heal all" }
+  | {
+      readonly kind: "button";
+      readonly name: "Freeze" | "Step" | "Partition" | "Heal all" | "Add node";
+    }
+  /** A control inside the lesson: a task's own button, or the sketch. */
+  | { readonly kind: "lesson"; readonly name: string }
   /** A dropdown in the 'Faults and settings' panel. */
   | { readonly kind: "setting"; readonly name: string; readonly value: number }
   | { readonly kind: "request"; readonly request: FormRequest };
@@ -42,6 +50,8 @@ export interface Task {
   readonly moves?: (context: LessonContext) => readonly Move[];
   /** Returns the control to highlight, or null if there is nothing to press. */
   readonly control: (context: LessonContext) => Control | null;
+  /** The label of a button in the checklist that performs a task for which the UI has no control. */
+  readonly button?: string;
   /** If true, the step can complete without the task, as when the user steps instead of unfreezing. */
   readonly isOptional?: boolean;
   /** If true, the task stays done when its condition stops holding. */

@@ -85,6 +85,8 @@ function propertiesOf(
       const copies = { copies: String(holders.length), holders: formatList(holders) };
       return { itself: String(index), term: plainTerm(term), ...copies };
     }
+    case "token":
+      return { itself: String(binding.revision) };
     case "request": {
       const { description, nodeId, index, stale } = view.requests.get(binding.requestId) ?? {};
       return {

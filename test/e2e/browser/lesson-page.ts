@@ -41,12 +41,24 @@ async function chooseFromMenu(page: Page, node: Locator, item: string, press: Pr
   await press(await inView(page.getByRole("menuitem", { name: item })));
 }
 
+/** Delivers red first to one replica of the sketch, and blue first to the other. */
+async function deliverInOppositeOrders(page: Page, press: Press): Promise<void> {
+  for (const delivery of ["A red", "B blue", "A blue", "B red"]) {
+    const [replica, value] = delivery.split(" ");
+    const group = page.getByRole("group", { name: `Replica ${replica}` });
+    await press(await inView(group.getByRole("button", { name: value! }), false));
+  }
+}
+
 /** Performs one checklist item, or one repetition of it. Neither waits nor steps. */
 async function perform(page: Page, item: string, press: Press): Promise<void> {
   const [, name, value] = /set (.+) to (.+)\.$/u.exec(item) ?? [];
-  const [, button] = /^Press (Step|Freeze|Unfreeze|Partition|Heal all)/u.exec(item) ?? [];
+  const [, button] = /^Press (Step|Freeze|Unfreeze|Partition|Heal all|Add node)/u.exec(item) ?? [];
   const [, verb] = /^(\w+) (?:every )?node/u.exec(item) ?? /choose (.+)\.$/u.exec(item) ?? [];
-  if (/^(Put|Get) /u.test(item)) await sendRequest(page, item, press);
+  const ownButton = page.locator(".checklist [aria-current=step] button");
+  if ((await ownButton.count()) > 0) await press(await inView(ownButton));
+  else if (item.startsWith("Deliver")) await deliverInOppositeOrders(page, press);
+  else if (/^(Put|Get) /u.test(item)) await sendRequest(page, item, press);
   else if (name !== undefined && value !== undefined) {
     await (await inView(page.locator(`[data-control="${name}"]`))).selectOption({ label: value });
   } else if (button !== undefined) {
@@ -65,7 +77,10 @@ async function holdN(page: Page, current: Locator): Promise<void> {
   await page.keyboard.up("n");
 }
 
-/** Follows the open lesson to the end of its question, and returns the result of each step. */
+/**
+ * Follows the open lesson to the end of its question, and returns the result of each step. It
+ * chooses the first option of every prediction.
+ */
 export async function followLesson(
   page: Page,
   press: Press = (control) => control.click(),
@@ -74,11 +89,16 @@ export async function followLesson(
   const next = lesson.getByRole("button", { name: "Next", exact: true });
   const result = lesson.locator(".step-result");
   const current = lesson.locator("[aria-current=step]");
+  const option = lesson.getByRole("group", { name: "Predict" }).getByRole("button").first();
   const results: string[] = [];
   for (;;) {
     await lesson.getByRole("img", { name: `Step ${results.length + 1} of` }).waitFor();
+    if ((await option.count()) > 0) {
+      await press(await inView(option, false));
+      await lesson.getByText("You predict:").waitFor();
+    }
     for (;;) {
-      const [item] = await current.allInnerTexts();
+      const [item] = await current.allTextContents();
       if (item === undefined) break;
       const thisItem = current.filter({ hasText: item });
       await perform(page, item.trim(), press);

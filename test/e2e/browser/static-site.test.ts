@@ -154,7 +154,7 @@ test("a copied link opens the same simulation state in another browser, and a da
 
 test("replaying an election with the winner's pre-vote requests dropped elects another node", async () => {
   await visit(async (page) => {
-    const due = page.getByRole("region", { name: "Due next" });
+    const due = page.getByRole("region", { name: "Pending events" });
     await due.waitFor();
     await leader(page).first().waitFor();
     const dead = await leaderName(page);
@@ -169,7 +169,7 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
     const requests = due.getByRole("button", { name: `PreVote ${winner.replace("Node ", "")} →` });
     // Two quick clicks on Step must create only one branch of the simulation: the first click
     // creates the branch and the second continues it.
-    const branches = page.getByRole("list", { name: "Futures" }).getByRole("listitem");
+    const branches = page.getByRole("list", { name: "Branches" }).getByRole("listitem");
     await page.getByRole("button", { name: "Step", exact: true }).dblclick();
     await expect.poll(() => branches.count()).toBeGreaterThan(1);
     // Wait for each step to render before the next, because one extra step would deliver the first
@@ -217,9 +217,14 @@ async function playLesson(page: Page): Promise<void> {
 /** Plays the current lesson in lecture mode, using only the keys of a presentation remote. */
 async function giveLecture(page: Page): Promise<void> {
   const lesson = page.getByRole("region", { name: "Lesson" });
+  const prediction = lesson.getByRole("group", { name: "Predict" });
   await lesson.getByRole("img", { name: /^Step 1 of/ }).waitFor();
   for (const key of ["Escape", "F5", "."]) await page.keyboard.press(key);
   for (let step = 2; ; step += 1) {
+    if ((await prediction.count()) > 0) {
+      await page.keyboard.press("PageDown");
+      await prediction.waitFor({ state: "detached" });
+    }
     await page.keyboard.press("PageDown");
     await lesson.getByText("✓ Done").waitFor();
     if ((await lesson.getByRole("link", { name: "Next lesson" }).count()) === 1) break;
@@ -244,9 +249,7 @@ test("lessons run from the first step to the conclusion", { timeout: 600_000 }, 
     expect(await findAxeViolations(page)).toEqual([]);
     await nextLessonLink.click();
     await lesson.getByText("Lesson 2 of").waitFor();
-    await lesson.getByText("Send a write").waitFor();
-    await page.getByRole("button", { name: "Put", exact: true }).click();
-    await lesson.getByText("✓ Done").waitFor();
+    await lesson.getByText("Write to any node").waitFor();
 
     await page.goto(`${url}?lesson=a-write&lecture`);
     await giveLecture(page);
@@ -271,7 +274,22 @@ test(
       await page.getByLabel("Speed").selectOption("1");
       const results = await followLesson(page);
       expect(results[4]).toContain("overwrote the pear");
+      expect(results[4]).toMatch(/You predicted: “No, because every quorum.*last entries/su);
     }, `${url}?lesson=figure-8`);
+  },
+);
+
+test(
+  "presentation mode shows every control that a checklist names",
+  { timeout: 600_000 },
+  async () => {
+    await visit(async (page) => {
+      await page.setViewportSize({ width: 1280, height: 720 });
+      await page.getByRole("list", { name: "Checklist" }).waitFor();
+      await page.getByLabel("Speed").selectOption("1");
+      // This lesson needs the toolbar, the settings, the nodes' menus and the options of the form.
+      expect(await followLesson(page)).toHaveLength(4);
+    }, `${url}?lesson=a-snapshot&lecture`);
   },
 );
 

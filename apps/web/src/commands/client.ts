@@ -10,8 +10,14 @@ import {
   type RaftClient,
   type WriteSession,
 } from "@raftarium/client";
-import type { ClientRequest } from "@raftarium/faults";
-import type { DeleteRangeResponse, PutResponse, RangeResponse } from "@raftarium/protocol/etcd";
+import { STALE_TOKEN, type ClientRequest } from "@raftarium/faults";
+import { Compare_CompareTarget } from "@raftarium/protocol/etcd";
+import type {
+  DeleteRangeResponse,
+  PutResponse,
+  RangeResponse,
+  TxnResponse,
+} from "@raftarium/protocol/etcd";
 import { NODE_ID_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
 import { NO_RESPONSE, type ClientResponse, type Commands } from "./types.ts";
 import { formatRpcError } from "./rpc-error.ts";
@@ -26,20 +32,33 @@ const decoder = new TextDecoder();
 export interface RequestProtocol<Reply> {
   read(client: RaftClient, request: ClientRequest, options: CallOptions): Promise<Outcome<Reply>>;
   write(
-    writer: Pick<RaftClient, "put" | "deleteRange" | "propose">,
+    writer: Pick<RaftClient, "put" | "deleteRange" | "txn" | "propose">,
     request: ClientRequest,
     options: CallOptions,
   ): Promise<Outcome<Reply>>;
+  /** Returns the reason if the reply says that the write was not applied, or else null. */
+  rejectionOf?(reply: Reply): string | null;
   summarize(reply: Reply): Pick<ClientResponse, "revision" | "value" | "count">;
 }
 
-export const KV_PROTOCOL: RequestProtocol<RangeResponse | PutResponse | DeleteRangeResponse> = {
+export const KV_PROTOCOL: RequestProtocol<
+  RangeResponse | PutResponse | DeleteRangeResponse | TxnResponse
+> = {
   read: (client, { key, serializable }, options) =>
     client.range({ key: encoder.encode(key), serializable }, options),
-  write: (writer, { operation, key, value }, options) =>
-    operation === "put"
-      ? writer.put({ key: encoder.encode(key), value: encoder.encode(value) }, options)
-      : writer.deleteRange({ key: encoder.encode(key) }, options),
+  write(writer, { operation, key, value, fence }, options) {
+    if (operation !== "put") return writer.deleteRange({ key: encoder.encode(key) }, options);
+    const put = { key: encoder.encode(key), value: encoder.encode(value) };
+    if (fence === undefined) return writer.put(put, options);
+    const isHeld = {
+      key: encoder.encode(fence.key),
+      target: Compare_CompareTarget.CREATE,
+      targetUnion: { case: "createRevision", value: BigInt(fence.revision) },
+    } as const;
+    const success = [{ request: { case: "requestPut", value: put } } as const];
+    return writer.txn({ compare: [isHeld], success }, options);
+  },
+  rejectionOf: (reply) => ("succeeded" in reply && !reply.succeeded ? STALE_TOKEN : null),
   summarize(reply) {
     const [found] = "kvs" in reply ? reply.kvs : [];
     return {
@@ -117,6 +136,8 @@ export function createRequestSender<Reply>(
       return { ...NO_RESPONSE, outcome: result.outcome, message: explain(result), tookMs, nodeId };
     }
     const { value: reply, attempts } = result;
+    const message = protocol.rejectionOf?.(reply) ?? null;
+    if (message !== null) return { ...NO_RESPONSE, outcome: "failed", message, tookMs, nodeId };
     return {
       outcome: "ok",
       message: "",

@@ -17,8 +17,8 @@ export function FirstVisit() {
   if (!isFirstVisit || unavailable !== null) return null;
   return (
     <p className="first-visit">
-      New to Raft? <LessonLink name="a-leader">Leaders and terms</LessonLink>
-      <span> · 2 min</span>
+      New to Raft? <LessonLink name="why-consensus">Why consensus</LessonLink>
+      <span> · 4 min</span>
     </p>
   );
 }

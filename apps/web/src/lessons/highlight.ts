@@ -41,6 +41,8 @@ function elementsOf(control: Control): readonly (HTMLElement | null)[] {
     }
     case "button":
       return [find(control.name) ?? (control.name === "Freeze" ? find("Unfreeze") : null)];
+    case "lesson":
+      return [find(control.name)];
     case "setting":
       return [find(control.name) ?? find("Faults and settings")];
     case "request":
@@ -79,7 +81,7 @@ function highlight(control: Control, lesson: HTMLElement): () => void {
       // Show a node together with the rest of the cluster. A menu positions itself.
       const stage = element.closest<HTMLElement>(".stage");
       if (stage !== null) scrollIntoView(stage, lesson);
-      if (element.closest("[role=menu]") === null) scrollIntoView(element, lesson);
+      if (element.closest("[role=menu], .lesson") === null) scrollIntoView(element, lesson);
     }
   };
   update();

@@ -78,14 +78,18 @@ class User extends Student {
       if (!this.choose(control.nodeId, control.item)) this.perform({ kind: "time" });
     } else if (control.kind === "request")
       this.send(control.request, `${task?.text} ${this.#lastObstacle}`);
-    else if (control.kind === "setting") {
-      const context = { view: this.view, names: this.progress.names };
+    else if (control.kind === "setting" || control.kind === "lesson") {
+      const { names, attempt } = this.progress;
+      const context = { view: this.view, names, deliveries: attempt.deliveries };
       for (const move of task?.moves?.(context) ?? []) this.perform(move);
     } else if (control.name === "Partition") {
       const rest = this.nodeIds.filter((id) => !this.minority.includes(id));
       this.act({ kind: "partition", groups: [this.minority, rest] });
     } else if (control.name === "Heal all") this.healAll();
-    else if (control.name === "Step") this.perform({ kind: "time" });
+    else if (control.name === "Add node") {
+      if (this.view.frozen) throw new Error("expected Add node to be enabled");
+      this.act({ kind: "add-node" });
+    } else if (control.name === "Step") this.perform({ kind: "time" });
     else this.perform({ kind: this.view.frozen ? "thaw" : "freeze" });
   }
 
@@ -197,7 +201,7 @@ const MISTAKES: Record<string, Way> = {
     user.choose(otherNodeOf(user, nodeId, user.nodeIds.length - 1), item),
   ),
   "double-clicks": wayOf(
-    (control) => control.kind === "request" || control.kind === "setting",
+    (control) => control.kind !== "menu" && control.kind !== "button",
     (user, control) => {
       const task = nextTaskOf(user.progress);
       user.use(control, task);
@@ -242,6 +246,8 @@ const CLAIMS: readonly (readonly [pattern: RegExp, key: string, value: string | 
   [/overwrote the pear|returned the latest value/u, "fruit", "plum"],
   [/The new leader committed it|fig was appended again|client retried at/u, "fruit", "fig"],
   [/It was committed only now/u, "drink", "tea"],
+  [/Alice overwrote Bob's report/u, "report", "old"],
+  [/applied Bob's write and rejected Alice's/u, "report", "new"],
 ];
 
 /** Checks the claims of the current result against the leader's store. */

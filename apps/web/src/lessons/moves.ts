@@ -3,7 +3,7 @@
  * follow.
  */
 import type { ClusterAction } from "@raftarium/faults";
-import type { Move } from "@raftarium/lessons";
+import type { Delivery, Move } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
 import type { Commands } from "../commands/types.ts";
 import { submitViaClientForm } from "../state/client-form.ts";
@@ -25,6 +25,8 @@ const DEFAULT_SPEED = 1 / 20;
 /** Pauses shorter than this are imperceptible and are skipped. */
 const PAUSE_MS_MIN = 10;
 const IDLE_MS = 50;
+/** The pause after a delivery in a sketch. */
+const DELIVERY_MS = 450;
 
 /**
  * Actions that take a long time. A lesson's script continues without waiting for them to finish.
@@ -45,6 +47,7 @@ export interface LessonCluster {
   readonly isSynchronous: boolean;
   readonly signal: AbortSignal;
   readonly onRejected: (message: string) => void;
+  readonly onDeliver: (delivery: Delivery) => void;
 }
 
 export function viewOf({ timeline }: Pick<LessonCluster, "timeline">): ClusterView {
@@ -78,6 +81,10 @@ export async function executeMove(
 ): Promise<void> {
   const { commands } = cluster;
   if (move.kind === "idle") return wait(IDLE_MS);
+  if (move.kind === "deliver") {
+    cluster.onDeliver(move.delivery);
+    return wait(DELIVERY_MS);
+  }
   const before = viewOf(cluster);
   if (move.kind === "act") await act(cluster, move.action);
   else if (move.kind === "speed") await commands.setSpeed(move.speed);

@@ -26,9 +26,10 @@ interface SavedProgress extends Pick<Progress, "at" | "names"> {
     readonly atUs: number;
     readonly names?: Names;
   })[];
-  /** Older versions saved neither this field, the next one, nor the names of each step. */
+  /** Older versions saved neither this field, the following ones, nor the names of each step. */
   readonly attempt?: Attempt;
   readonly branchIds?: readonly number[];
+  readonly choices?: Progress["choices"];
 }
 
 /**
@@ -38,7 +39,7 @@ interface SavedProgress extends Pick<Progress, "at" | "names"> {
 let savedJson = isReload() ? readSessionStorage(KEY) : null;
 
 export function saveProgress(
-  { at, names, begun, start, results, attempt }: Progress,
+  { at, names, begun, start, results, attempt, choices }: Progress,
   branchIds: readonly number[],
 ): void {
   const saved: SavedProgress = {
@@ -49,6 +50,7 @@ export function saveProgress(
     startUs: start.timeUs,
     seen: results.map(({ view, ...result }) => ({ ...result, atUs: view.timeUs })),
     attempt,
+    choices,
     branchIds,
   };
   writeSessionStorage(KEY, JSON.stringify(saved));
@@ -78,7 +80,8 @@ export async function restoreProgress(
     begun,
     start,
     results,
-    attempt: { ...attempt, waiting: null },
+    attempt: { ...NEW_ATTEMPT, ...attempt, waiting: null },
+    choices: saved.choices ?? {},
   };
   return { progress, branchIds };
 }

@@ -35,7 +35,7 @@ export const CAUSES = {
     section: "5.3",
     cause:
       "Does AppendEntries compare the term at prevLogIndex with prevLogTerm, and reject the request if they differ?",
-    lessonId: "log-repair",
+    lessonId: "log-matching",
   },
   beyondAppend: {
     section: "5.3",

@@ -56,3 +56,12 @@ export function hasLock(client: string, lock: string): Condition {
 export function waitsForLock(client: string, lock: string): Condition {
   return holds((context) => queuePositionOf(client, lock, context) > 0);
 }
+
+/** Holds if the client holds the lock or waits for it. Binds the client's fencing token to `as`. */
+export function hasToken(client: string, lock: string, as: string): Condition {
+  return ({ view }) => {
+    const found = locksOf(view.leases?.leases ?? []).find(({ name }) => name === lock);
+    const key = found?.positions.find(({ lease }) => lease.client?.agent === client)?.key;
+    return bindName(key && { kind: "token", key: key.key, revision: key.revision }, as);
+  };
+}

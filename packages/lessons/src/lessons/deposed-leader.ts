@@ -12,6 +12,7 @@ import {
 } from "../conditions/nodes.ts";
 import { settled, succeeded } from "../conditions/requests.ts";
 import { need, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { predict, right, wrong } from "../prediction.ts";
 import { isolate, pause, reconnect, resume } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { freeze, stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
@@ -49,7 +50,21 @@ export const staleLeaderLesson: Lesson = {
     },
     {
       title: "Send it a write",
-      text: "Will the stale leader accept a write?",
+      text: "Node {leader} is about to wake up, still isolated.",
+      prediction: predict(
+        "What will node {leader} do with a write?",
+        wrong(
+          "Reject it, because another node leads.",
+          "A node knows only what messages tell it. No message from the new term has reached " +
+            "node {leader}.",
+        ),
+        right("Append it, but not commit it."),
+        wrong(
+          "Commit it, because it believes that it leads.",
+          "Belief does not commit an entry. That takes replies from a quorum, and a quorum has " +
+            "moved on to a later term.",
+        ),
+      ),
       tasks: [freeze, resume("leader"), put("fruit", "fig", { to: "leader", as: "order" })],
       until: all(appended("leader", "fruit", "fig", "fig"), has("leader", "fig")),
       requires: [

@@ -1,12 +1,14 @@
 /** A lesson on lease expiry, and on why a lock needs a fencing token. */
-import { any, not } from "../condition.ts";
-import { hasLock, waitsForLock } from "../conditions/clients.ts";
+import { all, any, not } from "../condition.ts";
+import { hasLock, hasToken, waitsForLock } from "../conditions/clients.ts";
+import { stores } from "../conditions/logs.ts";
 import { health } from "../conditions/nodes.ts";
 import { succeeded } from "../conditions/requests.ts";
 import { need, type Lesson } from "../lesson.ts";
+import { predict, right, wrong } from "../prediction.ts";
 import { client } from "../setup.ts";
 import { crash } from "../tasks/faults.ts";
-import { put } from "../tasks/requests.ts";
+import { fencedPut, put } from "../tasks/requests.ts";
 import { unfreeze, waitUntil } from "../tasks/time.ts";
 
 /** Runs in real time, so that the countdown of the lease matches the user's clock. */
@@ -14,7 +16,7 @@ export const locksLesson: Lesson = {
   name: "a-lock-that-expired",
   title: "Locks, leases and fencing tokens",
   idea: "Two programs share a lock. Then both believe that they hold it.",
-  minutes: 4,
+  minutes: 5,
   nodes: 5,
   seed: 42,
   frozen: true,
@@ -32,21 +34,66 @@ export const locksLesson: Lesson = {
         "**lease**, which expires 2 seconds after its last renewal. Alice's process has just " +
         "stalled. This lesson runs in real time.",
       tasks: [unfreeze, waitUntil("Alice's lease expires")],
-      until: hasLock("Bob", "job"),
+      until: all(hasLock("Bob", "job"), hasToken("Bob", "job", "bobToken")),
+      meanwhile: hasToken("Alice", "job", "aliceToken"),
       result:
         "The leader revoked the expired lease, which released the lock. Bob holds it now, and " +
         "Alice does not know.",
     },
     {
       title: "Wake up as Alice",
-      text: "You are Alice. You still believe that you hold the lock, so you finish your work.",
-      tasks: [put("report", "old", { as: "report" })],
+      text:
+        "Bob does his work and writes a new report. Then Alice wakes up. She still believes that " +
+        "she holds the lock, so she writes her old report. You play both.",
+      prediction: predict(
+        "What happens to Alice's write?",
+        wrong(
+          "It is rejected, because her lease has expired.",
+          "A lock is advisory. Nothing connects an ordinary put to a lock, unless the put " +
+            "itself carries proof.",
+        ),
+        wrong(
+          "It waits until Bob releases the lock.",
+          "Only a request for the lock waits in its queue. Alice does not ask again, because " +
+            "she believes that she holds it.",
+        ),
+        right("It succeeds."),
+      ),
+      tasks: [put("report", "new"), put("report", "old", { as: "report" })],
       until: succeeded("report"),
       result:
-        "The write succeeded although Bob holds the lock, because a put does not check locks. " +
-        "The remedy is a **fencing token**: a number that grows with each holder, such as the " +
-        "lock key's revision. The storage rejects any write whose token is lower than the " +
-        "last one.",
+        "Alice overwrote Bob's report, although Bob holds the lock. Checking the lock before the " +
+        "write would not help, because she could stall between the check and the write.",
+    },
+    {
+      title: "Write with fencing tokens",
+      text:
+        "A **fencing token** is a number that grows with each holder of a lock. Here it is the " +
+        "revision at which the client asked for the lock: {aliceToken} for Alice and {bobToken} " +
+        "for Bob. Each write now carries its token.",
+      prediction: predict(
+        "Alice still believes that she holds the lock. Who stops her write?",
+        wrong(
+          "Alice does, when she sees that her token is old.",
+          "Alice cannot know that. Any check that she makes may be out of date when her write arrives.",
+        ),
+        right("The store does, when it applies the write."),
+        wrong(
+          "Nobody does, because the later write always wins.",
+          "Her write does come later in the log, but it is conditional. Every node evaluates " +
+            "the condition at that point of the log.",
+        ),
+      ),
+      tasks: [
+        fencedPut("Bob", "report", "new", "bobToken"),
+        fencedPut("Alice", "report", "old", "aliceToken"),
+      ],
+      until: stores("leader", "report", "new"),
+      requires: [need(hasLock("Bob", "job"), "This step needs Bob to hold the lock.")],
+      result:
+        "The store applied Bob's write and rejected Alice's. Each was a transaction that puts " +
+        "the key only if its token still belongs to the lock. Storage outside the cluster can do " +
+        "the same by rejecting any token below the highest that it has seen.",
     },
   ],
   question: {

@@ -2,15 +2,16 @@
 import { DEFAULT_TIMING } from "@raftarium/faults";
 import { all, any, holds, not } from "../condition.ts";
 import {
+  acknowledgedByMajority,
   appended,
   committed,
   has,
-  onMajority,
   replicatedBy,
   truncated,
 } from "../conditions/logs.ts";
 import { converged, leader } from "../conditions/nodes.ts";
 import { need, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { predict, right, wrong } from "../prediction.ts";
 import { setTiming } from "../setup.ts";
 import { crash, isolate, partition, reconnect, restart } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
@@ -20,6 +21,8 @@ const ONE_ENTRY_PER_MESSAGE = { ...DEFAULT_TIMING, entriesPerAppendMax: 1 };
 
 /** The tasks that let the node with the plum run for election against the remaining two nodes. */
 const REPLACE_PEAR_HOLDERS = [
+  // The leader has already sent its no-op, and a message in flight would outlive a crash.
+  { ...isolate("again"), isLatched: true },
   crash("leader"),
   crash("a"),
   restart("rival"),
@@ -73,8 +76,8 @@ export const figure8Lesson: Lesson = {
       until: leader({ not: ["leader", "a"], as: "rival" }),
       freezes: true,
       result:
-        "Node {rival} leads {rival.term}. Like every new leader, it appended an empty " +
-        "**no-op** entry. Do not step further: the no-op must not reach a follower.",
+        "Node {rival} leads {rival.term} and appended its no-op. Do not step further: the no-op " +
+        "must not reach a follower.",
     },
     {
       title: "Put a plum on one disk",
@@ -99,12 +102,27 @@ export const figure8Lesson: Lesson = {
     {
       title: "Put the pear on a quorum",
       text: "The four running nodes know nothing about the plum.",
+      prediction: predict(
+        "The next leader will learn that three of five nodes have the pear. Is the pear " +
+          "committed then?",
+        wrong(
+          "Yes, as with any entry on a quorum.",
+          "That holds only for an entry of the leader's own term. The pear is from {pear.term}, " +
+            "and the next step shows why this matters.",
+        ),
+        right("No, not yet."),
+        wrong(
+          "No, and it never can be.",
+          "An entry from an earlier term can still be committed, together with a later entry of " +
+            "the leader's own term.",
+        ),
+      ),
       tasks: [
         reconnect("leader"),
         reconnect("a"),
-        stepUntil("they have a leader and a third node has the pear"),
+        stepUntil("they have a leader, and two followers have acknowledged the pear"),
       ],
-      until: all(onMajority("pear"), leader({ not: ["rival"], as: "again" })),
+      until: all(acknowledgedByMajority("pear"), leader({ not: ["rival"], as: "again" })),
       requires: [
         need(
           holds(({ view }) => view.timing?.entriesPerAppendMax === 1),
@@ -123,12 +141,30 @@ export const figure8Lesson: Lesson = {
       freezes: true,
       result:
         "Node {again} leads {again.term} and replicated the old pear. Nodes {pear.holders} " +
-        "have it, which is a quorum. Yet its border is still dashed: the leader has not " +
-        "advanced its commitIndex. Is it too cautious? Do not step further.",
+        "have it, and the dots under the rows show that the leader knows of a quorum. Yet the " +
+        "border is still dashed: the leader has not advanced its commitIndex. Is it too " +
+        "cautious? Do not step further.",
     },
     {
-      title: "Overwrite the pear",
-      text: "Keep time frozen until the end of the list. One node with the pear stays up.",
+      title: "Bring back the node with the plum",
+      text:
+        "Keep time frozen until the end of the list. Isolating the leader drops the no-op that " +
+        "it has just sent.",
+      prediction: predict(
+        "Nodes {leader} and {a} will crash, and node {rival} will return. Can the pear still " +
+          "be lost?",
+        wrong(
+          "No, because every quorum includes a node with the pear.",
+          "Such a node takes part in the election, but it may vote for a candidate without the " +
+            "pear. It compares only the last entries of their logs.",
+        ),
+        wrong(
+          "No, because node {rival} has no pear and cannot win.",
+          "A voter does not check that the candidate has all of its entries. A log that ends in " +
+            "a later term counts as more up to date.",
+        ),
+        right("Yes, if node {rival} wins."),
+      ),
       tasks: REPLACE_PEAR_HOLDERS,
       until: converged,
       result: [
@@ -148,7 +184,7 @@ export const figure8Lesson: Lesson = {
   question: {
     from: 4,
     title: "When is the pear safe?",
-    text: "You are back at the moment when the pear reached a quorum. This time, wait a little.",
+    text: "You are back at the moment when a quorum acknowledged the pear. This time, wait a little.",
     tasks: [stepUntil("the pear's border is solid", committed("pear")), ...REPLACE_PEAR_HOLDERS],
     until: all(converged, leader({ as: "safe" })),
     requires: [

@@ -1,10 +1,12 @@
 /** Lists all lessons in the order in which the web UI offers them. */
 import type { Lesson } from "../lesson.ts";
+import { consensusLesson } from "./consensus.ts";
 import { staleLeaderLesson } from "./deposed-leader.ts";
 import { locksLesson } from "./expired-lock.ts";
 import { figure8Lesson } from "./figure-8.ts";
 import { leaderLesson } from "./leader.ts";
 import { leaderElectionLesson } from "./leader-failure.ts";
+import { logMatchingLesson } from "./log-matching.ts";
 import { logRepairLesson } from "./log-repair.ts";
 import { logReplicationLesson } from "./log-replication.ts";
 import { membershipLesson } from "./membership.ts";
@@ -18,6 +20,7 @@ import { unknownOutcomeLesson } from "./unknown-outcome.ts";
 import { watchesLesson } from "./watches.ts";
 
 export const LESSONS: readonly Lesson[] = [
+  consensusLesson,
   leaderLesson,
   logReplicationLesson,
   quorumLesson,
@@ -26,6 +29,7 @@ export const LESSONS: readonly Lesson[] = [
   partitionLesson,
   staleLeaderLesson,
   logRepairLesson,
+  logMatchingLesson,
   figure8Lesson,
   preVoteLesson,
   staleReadsLesson,

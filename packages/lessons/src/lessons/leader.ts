@@ -3,6 +3,7 @@ import { all, isBound } from "../condition.ts";
 import { converged, leader, noLeader } from "../conditions/nodes.ts";
 import { putInFlight, succeeded } from "../conditions/requests.ts";
 import { otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { predict, right, wrong } from "../prediction.ts";
 import { crash } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { freeze, unfreeze, waitUntil } from "../tasks/time.ts";
@@ -18,20 +19,32 @@ export const leaderLesson: Lesson = {
   steps: [
     {
       title: "Write to any node",
-      text:
-        "Each circle is a computer, called a node. All five keep a copy of the same data, so " +
-        "the data survives the failure of any one.",
+      text: "These five nodes keep the same log. Some node must decide which write gets which index.",
       tasks: [put("color", "red", { to: "a", as: "red" }), waitUntil("every node has it")],
       until: all(succeeded("red"), converged),
       requires: [stillLeads("leader")],
       result:
         "Node {a} forwarded the write to node {leader}, the **leader**. The leader appended " +
-        "an **entry** to its **log** at index {red.index}, and the four **followers** copied " +
+        "an entry to its log at index {red.index}, and the four **followers** copied " +
         "it. Each leader rules for one numbered **term**; this is {leader.term}.",
     },
     {
       title: "Send conflicting writes",
-      text: "Two clients write different values through different nodes. Which value wins?",
+      text: "One client writes green through node {a}, and another writes blue through node {b}.",
+      prediction: predict(
+        "What will the nodes store afterward?",
+        wrong(
+          "Node {a} keeps green, and node {b} keeps blue.",
+          "A follower does not apply a write when it receives it. It forwards the write to the " +
+            "leader, and applies only what comes back in the log.",
+        ),
+        right("All nodes store the same one of the two values."),
+        wrong(
+          "One write is rejected as a conflict.",
+          "Raft does not look for conflicts. It accepts both writes, and decides only their " +
+            "order.",
+        ),
+      ),
       tasks: [
         put("color", "green", { to: "a", as: "green" }),
         put("color", "blue", { to: "b", as: "blue", inAnyOrder: true }),

@@ -1,26 +1,37 @@
 /** A lesson on how a leader repairs follower logs that diverge from its own. */
 import { all, any, not } from "../condition.ts";
 import { appended, committed, has, truncated } from "../conditions/logs.ts";
-import { leader } from "../conditions/nodes.ts";
+import { ahead, leader, leaderForgotten } from "../conditions/nodes.ts";
 import { settled, succeeded } from "../conditions/requests.ts";
 import { need, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { nodeOf } from "../names.ts";
+import { predict, right, wrong } from "../prediction.ts";
+import type { Task } from "../task.ts";
 import { crash, isolate, reconnect, restart, timeOut } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { freeze, unfreeze, waitUntil } from "../tasks/time.ts";
+
+const timeOutD = timeOut("d", "node {d}", ahead("d", "heir", 1));
+/** Node `d` missed a term. In that term, the others would reject it whatever its log. */
+const campaignInNewTerm: Task = {
+  ...timeOutD,
+  text: `${timeOutD.text} Repeat this until it has passed {heir.term}.`,
+  moves(context) {
+    const [from = 0, to = 0] = ["d", "heir"].map((node) => nodeOf(node, context)?.term);
+    return Array.from({ length: to + 1 - from }, () => timeOutD.moves!(context)).flat();
+  },
+};
 
 const REPAIRED =
   "For each follower, node {heir} found the last entry on which their logs agree " +
   "(**nextIndex** points just after it) and sent the rest. Node {d} got what it missed, " +
   "and node {leader} lost its conflicting entry.";
 
-/**
- * Follows Figure 7 of the Raft paper: one follower is missing entries, and another has extra ones.
- */
 export const logRepairLesson: Lesson = {
   name: "log-repair",
   title: "Log repair",
   idea: "One node missed entries, and another has an entry that nobody else has. Whose log wins?",
-  reading: "Raft paper, sections 5.3 and 5.4.1, and Figure 7",
+  reading: "Raft paper, sections 5.3 and 5.4.1",
   minutes: 4,
   nodes: 5,
   seed: 42,
@@ -65,6 +76,20 @@ export const logRepairLesson: Lesson = {
     {
       title: "Bring both nodes back",
       text: "Watch the log rows of nodes {d} and {leader}.",
+      prediction: predict(
+        "What happens to the entry of node {leader} at index {fig}?",
+        wrong(
+          "The others adopt it, because it was written first.",
+          "Entries flow only from the current leader to its followers. The age of an " +
+            "uncommitted entry gives it no priority.",
+        ),
+        right("It is replaced with the new leader's entry."),
+        wrong(
+          "It stays, and the tea is added after it.",
+          "Then two nodes would apply different entries at index {fig}, and diverge. A " +
+            "follower's log must become a copy of the leader's.",
+        ),
+      ),
       tasks: [restart("d"), reconnect("leader"), waitUntil("the logs agree")],
       until: all(
         has("leader", "tea"),
@@ -87,10 +112,15 @@ export const logRepairLesson: Lesson = {
     title: "Could the node without the tea become leader?",
     text: "You are back before the repair. As leader, node {d} would overwrite a committed entry.",
     tasks: [
-      freeze,
       crash("heir"),
+      // Until then, they would reject any candidate, whatever its log.
+      waitUntil(
+        "its followers have timed out",
+        any(leaderForgotten, leader({ not: ["leader", "heir"] })),
+      ),
+      { ...freeze, isOrdered: true },
       restart("d"),
-      timeOut("d", "node {d}"),
+      campaignInNewTerm,
       unfreeze,
       waitUntil("a node leads"),
     ],

@@ -4,6 +4,7 @@ import { appended, committed, has, onMajority, stores } from "../conditions/logs
 import { leader } from "../conditions/nodes.ts";
 import { succeeded } from "../conditions/requests.ts";
 import { otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { predict, right, wrong } from "../prediction.ts";
 import { crash } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
 import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
@@ -43,7 +44,21 @@ export const logReplicationLesson: Lesson = {
     },
     {
       title: "Commit it",
-      text: "The leader learns about the copies from the followers' replies.",
+      text: "The entry's border is still dashed, and the client is still waiting.",
+      prediction: predict(
+        "When will the client get its response?",
+        wrong(
+          "Immediately, because a quorum has the entry.",
+          "You can see every disk, but the leader cannot. It learns about the copies only from " +
+            "the followers' replies.",
+        ),
+        right("When two followers have replied to the leader."),
+        wrong(
+          "When all four followers have replied.",
+          "If the leader waited for every follower, one slow or crashed node would stop all " +
+            "writes. The leader and two followers are a quorum.",
+        ),
+      ),
       tasks: [stepUntil("two replies have reached node {leader}")],
       until: committed("entry", "leader"),
       requires: [stillLeads("leader")],
@@ -78,6 +93,20 @@ export const logReplicationLesson: Lesson = {
     from: 1,
     title: "What if the leader had crashed after step 1?",
     text: "You are back at that moment. The entry is not committed, and the client is waiting.",
+    prediction: predict(
+      "What happens to the write if the leader crashes now?",
+      wrong(
+        "It is lost, because it is not committed.",
+        "An uncommitted entry is not a discarded one. If the next leader has the entry, that " +
+          "leader commits it.",
+      ),
+      wrong(
+        "It is safe, because it is on the leader's disk.",
+        "One disk is no quorum. If the messages are lost, the others elect a leader without " +
+          "the entry, which later overwrites it.",
+      ),
+      right("That depends on whether the next leader has it."),
+    ),
     tasks: [
       crash("leader"),
       unfreeze,

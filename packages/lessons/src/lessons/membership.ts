@@ -1,67 +1,150 @@
-/** A lesson on membership changes by joint consensus. */
-import { all, any } from "../condition.ts";
-import { joint, leader, voters } from "../conditions/nodes.ts";
+/** A lesson on membership changes, and on the two majorities that joint consensus prevents. */
+import { all, any, holds, not, type Condition } from "../condition.ts";
+import { converged, cutOff, joined, joint, leader, voters } from "../conditions/nodes.ts";
 import { succeeded } from "../conditions/requests.ts";
 import { need, stillLeads, type Lesson } from "../lesson.ts";
-import { crash, demote, restart } from "../tasks/faults.ts";
+import { idOf, nodeOf, type LessonContext } from "../names.ts";
+import { predict, right, wrong } from "../prediction.ts";
+import { act, type Move, type Task } from "../task.ts";
+import { addNode, cutAround, healAll } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { unfreeze, waitUntil } from "../tasks/time.ts";
 
+const OLD_VOTERS = ["leader", "c", "d"];
+const NEW_VOTERS = ["leader", "a", "b", "c", "d"];
+
+function setVoters(nodes: readonly string[], context: LessonContext): Move {
+  return act({ kind: "set-voters", nodeIds: nodes.map((node) => idOf(node, context)) });
+}
+
+/** Returns true if the node has appended a configuration in which all five nodes vote. */
+function hasNewVoters(node: string, context: LessonContext): boolean {
+  return nodeOf(node, context)?.configuration.voters.length === NEW_VOTERS.length;
+}
+
+function knowNewVoters(...nodes: readonly string[]): Condition {
+  return holds((context) => nodes.every((node) => hasNewVoters(node, context)));
+}
+
+const SPLIT = "Split and promote";
+const splitAndPromote: Task = {
+  text: "Cut off nodes {c} and {d}, and make all five nodes voters.",
+  button: SPLIT,
+  isDone: all(cutOff("c", "d"), knowNewVoters("leader")),
+  moves: (context) => [
+    act(cutAround([idOf("c", context), idOf("d", context)], context)),
+    setVoters(NEW_VOTERS, context),
+  ],
+  control: () => ({ kind: "lesson", name: SPLIT }),
+};
+
+const PROMOTE = "Promote again";
+const promoteAgain: Task = {
+  text: "Make all five nodes voters.",
+  button: PROMOTE,
+  isDone: knowNewVoters("heir"),
+  moves: (context) => [setVoters(NEW_VOTERS, context)],
+  control: () => ({ kind: "lesson", name: PROMOTE }),
+  isOrdered: true,
+};
+
+/** Follows Figure 10 of the Raft paper, in which a cluster grows from three voters to five. */
 export const membershipLesson: Lesson = {
   name: "new-members",
   title: "Membership changes: joint consensus",
-  idea: "The set of voters changes while the cluster runs. When does the new set take over?",
-  reading: "Raft paper, section 6",
-  minutes: 4,
+  idea: "A cluster grows from three voters to five. Why can it not simply switch?",
+  reading: "Raft paper, section 6 and Figure 10, and Ongaro's thesis, section 4.1",
+  minutes: 5,
   nodes: 5,
   seed: 42,
+  setUp: [
+    {
+      // A cluster of real processes may have these voters from an earlier attempt.
+      moves: (context) => (hasNewVoters("leader", context) ? [setVoters(OLD_VOTERS, context)] : []),
+      until: all(voters(3), converged),
+    },
+  ],
   steps: [
     {
-      title: "Run with three of five",
-      text: "The set of voters is the cluster's **configuration**. It currently has five nodes.",
-      tasks: [crash("b"), crash("c"), put("fruit", "pear", { as: "pear" })],
-      until: succeeded("pear"),
-      requires: [stillLeads("leader")],
-      result: "Nodes {leader}, {a} and {d} are a quorum of five, so the write was committed.",
-    },
-    {
-      title: "Change the configuration",
-      text: "A **learner** receives the log, but it does not vote or count toward a quorum.",
-      tasks: [demote("d"), waitUntil("the followers have the new entry")],
-      until: joint("leader", "a", "d"),
-      // The leader may step down as soon as it appends the joint entry, because it loses its quorum.
-      requires: [need(any(joint("leader"), leader({ node: "leader" })), stillLeads("leader").text)],
+      title: "Grow from three voters to five",
+      text:
+        "The set of voters is the **configuration**: nodes {leader}, {c} and {d}. Nodes {a} and " +
+        "{b} are new. Each is a **learner**, which receives the log but does not vote. Promote " +
+        "both, just as the network splits.",
+      prediction: predict(
+        "Nodes {c} and {d} will miss the change. How many sides will count a majority of the voters that they know?",
+        wrong(
+          "One, because any two majorities overlap.",
+          "That holds only for majorities of the same set. Here, the two sides count different " +
+            "sets of voters.",
+        ),
+        right("Both."),
+        wrong(
+          "Neither, until all nodes have the change.",
+          "No node can know when the others have it. Each uses the newest configuration in its " +
+            "own log, so the switch is never simultaneous.",
+        ),
+      ),
+      tasks: [splitAndPromote, waitUntil("nodes {a} and {b} have the new entry")],
+      until: knowNewVoters("leader", "a", "b"),
+      requires: [
+        need(any(joint("leader"), leader({ node: "leader" })), stillLeads("leader").text),
+        need(not(knowNewVoters("c")), "The change reached node {c} before the split."),
+      ],
       freezes: true,
       result:
-        "Node {leader} appended an entry with both configurations, C-old,new. During this " +
-        "**joint consensus**, everything needs a quorum of each. Three of the old five are " +
-        "running, but only two of the new four, so the change is stuck.",
+        "There are two **disjoint majorities** now. Nodes {leader}, {a} and {b} are three of the " +
+        "new five voters. Nodes {c} and {d} know nothing of the change, and are two of the old " +
+        "three. If nodes switched directly, each side would have a quorum.",
     },
     {
-      title: "Reach both quorums",
-      text: "Time is frozen. Node {b} belongs to both configurations.",
-      tasks: [restart("b"), unfreeze, waitUntil("the change completes")],
-      until: voters(4),
+      title: "Write on both sides",
+      text: "Time is frozen. If both sides could commit, they would put different entries at one index.",
+      tasks: [
+        put("drink", "tea", { to: "leader", as: "tea", response: "none" }),
+        unfreeze,
+        waitUntil("node {c} or {d} leads", leader({ not: ["leader", "a", "b"], as: "heir" })),
+        put("fruit", "pear", { to: "c", as: "pear" }),
+      ],
+      until: succeeded("pear"),
       result:
-        "Three of the new four committed the joint entry, and the leader then appended C-new " +
-        "alone. At no moment could the old and the new configuration have made different " +
-        "decisions.",
+        "Node {heir} committed the pear, but the tea is stuck. The leader's entry holds both " +
+        "configurations, C-old,new. During this **joint consensus**, every decision needs a " +
+        "quorum of each, and its side has only one of the three old voters.",
+    },
+    {
+      title: "Finish the change",
+      text:
+        "The joint entry was never committed, so node {heir} will overwrite it. The change must " +
+        "then be requested again, unless your first request is still being retried.",
+      tasks: [healAll, promoteAgain, waitUntil("all five nodes vote")],
+      until: all(voters(5), converged, leader({ as: "heir" })),
+      result:
+        "This time, a quorum of each configuration stored the joint entry. Only then did node " +
+        "{heir} append C-new, with five voters. From then on, no quorum of the old voters can " +
+        "be unaware of the change.",
     },
   ],
   question: {
-    from: 2,
-    title: "What if the leader crashes halfway?",
-    text: "You are back in joint consensus. Will the cluster end up with five voters or four?",
-    tasks: [
-      crash("leader"),
-      restart("b"),
-      restart("c"),
-      unfreeze,
-      waitUntil("the change completes"),
-    ],
-    until: all(leader({ not: ["leader"], as: "heir" }), voters(4)),
+    title: "What if you add only one node?",
+    text: "Watch the log while the cluster grows from five voters to six.",
+    prediction: predict(
+      "Can a quorum of the five and a quorum of the six be disjoint?",
+      wrong(
+        "Yes, as in every change of the voters.",
+        "Count them: three of five and four of six make seven, but there are only six nodes.",
+      ),
+      right("No, they always share a node."),
+      wrong(
+        "Yes, if the six nodes split three to three.",
+        "Three of six are only half. A quorum of six is four.",
+      ),
+    ),
+    tasks: [addNode(6), waitUntil("the new node votes")],
+    until: all(voters(6), converged, joined("added")),
     result:
-      "Four. Node {heir} had the joint entry in its log, so as the new leader it finished " +
-      "the change. The configuration is replicated through the log, like everything else.",
+      "Node {added} joined as a learner, copied the log, and became a voter without a joint " +
+      "entry. When the voters change by one node, any old quorum overlaps any new one, so a " +
+      "direct switch is safe.",
   },
 };

@@ -3,6 +3,7 @@ import { all, any, not } from "../condition.ts";
 import { converged, cutOff, leader, noLeader, twoLeaders } from "../conditions/nodes.ts";
 import { settled, succeeded } from "../conditions/requests.ts";
 import { need, otherwise, when, type Lesson } from "../lesson.ts";
+import { predict, right, wrong } from "../prediction.ts";
 import { healAll, isolate, partition } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { waitUntil } from "../tasks/time.ts";
@@ -34,6 +35,19 @@ export const partitionLesson: Lesson = {
     {
       title: "Write on both sides",
       text: "Node {a} is on the minority side, and node {heir} is on the majority side.",
+      prediction: predict(
+        "Which writes complete while the network is split?",
+        wrong(
+          "Both, and the logs are merged later.",
+          "Raft never merges logs. It prevents conflicting commits instead: only one side can " +
+            "contain a quorum.",
+        ),
+        wrong(
+          "Neither, because the cluster is incomplete.",
+          "Raft does not need every node. Any quorum that can communicate keeps working.",
+        ),
+        right("Only the write on the side of node {heir}."),
+      ),
       tasks: [
         put("drink", "tea", { to: "a", as: "tea", response: "none" }),
         put("fruit", "pear", { to: "heir", as: "pear", inAnyOrder: true }),

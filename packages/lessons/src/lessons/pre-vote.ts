@@ -4,6 +4,7 @@ import { all, holds } from "../condition.ts";
 import { ahead, converged, follows, leader, role } from "../conditions/nodes.ts";
 import { succeeded } from "../conditions/requests.ts";
 import { need, stillLeads, type Lesson } from "../lesson.ts";
+import { predict, right, wrong } from "../prediction.ts";
 import { setTiming } from "../setup.ts";
 import { enablePreVote, isolate, reconnect } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
@@ -49,7 +50,20 @@ export const preVoteLesson: Lesson = {
     },
     {
       title: "Reconnect it",
-      text: "Node {leader} is a healthy leader. Does it stay the leader?",
+      text: "Node {leader} is a healthy leader, and node {a} has a higher term.",
+      prediction: predict(
+        "What happens to node {leader} when node {a} returns?",
+        wrong(
+          "Nothing, because node {a} lacks the pear and cannot win.",
+          "Node {a} does not need to win. Its higher term alone makes the leader step down.",
+        ),
+        wrong(
+          "Nothing, because a quorum still follows it.",
+          "A quorum does not protect a leader from a higher term. Any reply that carries one " +
+            "ends its leadership.",
+        ),
+        right("It has to step down."),
+      ),
       tasks: [reconnect("a"), waitUntil("all nodes agree on a leader")],
       until: all(ahead("leader", "a", 0), converged, leader({ as: "heir" })),
       result:

@@ -3,6 +3,7 @@ import { all, holds } from "../condition.ts";
 import { noLeader, voters } from "../conditions/nodes.ts";
 import { succeeded } from "../conditions/requests.ts";
 import { stillLeads, type Lesson } from "../lesson.ts";
+import { predict, right, wrong } from "../prediction.ts";
 import { crash, removeNode } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { waitUntil } from "../tasks/time.ts";
@@ -29,7 +30,21 @@ export const quorumLesson: Lesson = {
     },
     {
       title: "Lose half of the nodes",
-      text: "Are two of four nodes enough?",
+      text: "Node {a} is down, and node {b} is about to crash too.",
+      prediction: predict(
+        "Can the two remaining nodes commit a write?",
+        wrong(
+          "Yes, because the leader is still running.",
+          "A leader cannot commit by itself. Every entry needs a quorum, however healthy the " +
+            "leader is.",
+        ),
+        wrong(
+          "Yes, because all running nodes agree.",
+          "A quorum is a majority of all voters, including those that are down. No node can be " +
+            "sure that another has crashed.",
+        ),
+        right("No, they are too few."),
+      ),
       tasks: [
         crash("b"),
         put("fruit", "plum", { response: "none" }),
@@ -46,6 +61,16 @@ export const quorumLesson: Lesson = {
     from: 0,
     title: "Are four nodes safer than three?",
     text: "Four nodes tolerated one crash. You are back at the start; try it with three.",
+    prediction: predict(
+      "How many crashes do three nodes tolerate?",
+      wrong("None.", "The quorum shrinks with the cluster. Three nodes need only two."),
+      right("One, just like four nodes."),
+      wrong(
+        "Two, because one copy is left.",
+        "The last node has the data, but it cannot tell whether the other two are committing " +
+          "writes without it.",
+      ),
+    ),
     tasks: [
       removeNode("c"),
       waitUntil(

@@ -5,6 +5,7 @@ import { converged } from "../conditions/nodes.ts";
 import { succeeded, wasStale } from "../conditions/requests.ts";
 import { need, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
 import { nodeOf } from "../names.ts";
+import { predict, right, wrong } from "../prediction.ts";
 import { crash, restart, setLoad } from "../tasks/faults.ts";
 import { get } from "../tasks/requests.ts";
 import { freeze, stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
@@ -42,8 +43,21 @@ export const snapshotsLesson: Lesson = {
         "that it needs next no longer exists.",
     },
     {
-      title: "Send the snapshot",
-      text: "The leader cannot repair this follower with AppendEntries.",
+      title: "Bring the follower back",
+      text: "Node {a} needs entries that the leader no longer has.",
+      prediction: predict(
+        "How will node {a} catch up?",
+        wrong(
+          "The leader rebuilds the discarded entries.",
+          "The state keeps only the result of the entries, so they cannot be rebuilt from it.",
+        ),
+        right("The leader sends its state instead of entries."),
+        wrong(
+          "It skips the missing entries.",
+          "Its state would then lack those writes forever. A node must apply every entry, or " +
+            "receive their result.",
+        ),
+      ),
       tasks: [freeze, restart("a"), stepUntil("node {leader} sends a new kind of message")],
       until: snapshotSentTo("a"),
       requires: [stillLeads("leader")],

@@ -10,6 +10,7 @@ import {
   votesGiven,
 } from "../conditions/nodes.ts";
 import { need, otherwise, when, type Lesson } from "../lesson.ts";
+import { predict, right, wrong } from "../prediction.ts";
 import { crash, disableRandomTimeouts, timeOut } from "../tasks/faults.ts";
 import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
 
@@ -53,6 +54,20 @@ export const splitVoteLesson: Lesson = {
     {
       title: "Count the votes",
       text: "A follower votes for the first candidate whose RequestVote reaches it.",
+      prediction: predict(
+        "One running node has not voted yet. Who will win this term?",
+        wrong(
+          "The candidate that gets that vote.",
+          "Having the most votes is not enough. A winner needs a quorum of all four nodes, " +
+            "including the crashed one.",
+        ),
+        wrong(
+          "The candidate with the lower id.",
+          "Raft does not rank nodes. Each candidate has spent its one vote on itself, and " +
+            "cannot give way in this term.",
+        ),
+        right("Neither candidate."),
+      ),
       tasks: [stepUntil("all votes are counted")],
       until: votesGiven,
       requires: [need(noLeader, "The split vote is over, and a later election has a winner.")],

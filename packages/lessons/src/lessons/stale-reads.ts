@@ -1,19 +1,20 @@
 /** A lesson on stale reads, and on how ReadIndex makes reads linearizable. */
-import { all, any } from "../condition.ts";
+import { all, any, isBound, not } from "../condition.ts";
 import { stores } from "../conditions/logs.ts";
-import { converged, cutOff, leader } from "../conditions/nodes.ts";
+import { converged, health, leader, noLeader, role, twoLeaders } from "../conditions/nodes.ts";
 import { succeeded, wasStale } from "../conditions/requests.ts";
 import { need, stillLeads, type Lesson } from "../lesson.ts";
-import { isolate, reconnect } from "../tasks/faults.ts";
+import { predict, right, wrong } from "../prediction.ts";
+import { isolate, pause, reconnect, resume } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
-import { waitUntil } from "../tasks/time.ts";
+import { unfreeze, waitUntil } from "../tasks/time.ts";
 
 export const staleReadsLesson: Lesson = {
   name: "a-stale-read",
   title: "Stale and linearizable reads",
   idea: "Does every node return the latest value? Ask the wrong one.",
   reading: "Raft paper, section 8",
-  minutes: 4,
+  minutes: 5,
   nodes: 5,
   seed: 42,
   setUp: [
@@ -35,6 +36,20 @@ export const staleReadsLesson: Lesson = {
     {
       title: "Read its local copy",
       text: "A **serializable** read returns a node's own copy without contacting any other node.",
+      prediction: predict(
+        "What will node {a} return?",
+        wrong(
+          "The plum, because it is committed.",
+          "Committed means that a quorum has the entry. It does not mean that every node has " +
+            "it.",
+        ),
+        wrong(
+          "An error, because its copy is out of date.",
+          "Node {a} cannot know that. To an isolated node, a missed write looks like no write " +
+            "at all.",
+        ),
+        right("The pear."),
+      ),
       tasks: [get("fruit", { to: "a", reads: "serializable", as: "old" })],
       until: wasStale("old"),
       requires: [stillLeads("leader")],
@@ -60,32 +75,63 @@ export const staleReadsLesson: Lesson = {
         "node {a} responded once it had applied that index. This is **ReadIndex**; it appends " +
         "nothing to the log.",
     },
+    {
+      title: "Replace the leader",
+      text: "Could the leader skip that round of heartbeats? Let it miss an election first.",
+      tasks: [
+        pause("leader"),
+        isolate("leader"),
+        waitUntil("another node leads", leader({ not: ["leader"], as: "heir" })),
+        put("fruit", "fig", { to: "b", as: "fig" }),
+      ],
+      until: all(succeeded("fig"), twoLeaders),
+      requires: [
+        need(
+          any(leader({ node: "leader" }), twoLeaders, all(health("leader", "paused"), noLeader)),
+          "Node {leader} lost its leadership before you paused it.",
+        ),
+      ],
+      freezes: true,
+      result:
+        "Node {heir} leads {heir.term} and has committed the fig. Node {leader} still believes " +
+        "that it leads, and its own copy is out of date.",
+    },
   ],
   question: {
-    from: 0,
-    title: "Is the leader's local copy always current?",
-    text: "You are back at the start, and `fruit` is `pear` again.",
+    title: "Can the old leader return a stale value?",
+    text: "Time is frozen. Node {leader} is about to wake up, still isolated.",
+    prediction: predict(
+      "What will it do with a linearizable read?",
+      wrong(
+        "Return its old value, because it believes that it leads.",
+        "That is what a leader would do if it trusted its own copy. A replaced leader is the " +
+          "last to know, so it must ask a quorum first.",
+      ),
+      wrong(
+        "Return the fig, because the read is linearizable.",
+        "No message can bring it the fig. Linearizability does not promise an answer, only that " +
+          "an answer is never stale.",
+      ),
+      right("Return no value at all."),
+    ),
     tasks: [
-      isolate("leader"),
-      waitUntil("another node leads", leader({ not: ["leader"], as: "heir" })),
-      put("fruit", "plum", { to: "b", as: "plum" }),
-      waitUntil("the put completes", succeeded("plum")),
-      get("fruit", { to: "leader", reads: "serializable", as: "old" }),
+      resume("leader"),
+      {
+        ...get("fruit", { to: "leader", reads: "linearizable", response: "none", as: "asked" }),
+        isLatched: true,
+      },
+      unfreeze,
+      waitUntil("node {leader} steps down"),
     ],
-    until: wasStale("old"),
+    until: not(role("leader", { node: "leader" })),
     requires: [
       need(
-        any(cutOff("leader"), leader({ node: "leader" })),
-        "Node {leader} lost its leadership before you isolated it.",
-      ),
-      need(
-        stores("leader", "fruit", "pear"),
-        "Node {leader} received a write before you isolated it.",
+        any(twoLeaders, isBound("asked")),
+        "Node {leader} stepped down before it received the read. Keep time frozen until then.",
       ),
     ],
     result:
-      "No. Node {leader} returned {old.read}, although {old.committed} was committed. A " +
-      "deposed leader is the last to know, which is why even the leader needs a quorum for " +
-      "a linearizable read.",
+      "No. Node {leader} sent its round of heartbeats, got no replies, and stepped down without " +
+      "answering. This is why even the leader needs a quorum for a linearizable read.",
   },
 };

@@ -4,6 +4,7 @@ import { appended, onMajority, stores } from "../conditions/logs.ts";
 import { health, leader } from "../conditions/nodes.ts";
 import { settled, succeeded } from "../conditions/requests.ts";
 import { need, otherwise, stillLeads, when, type Lesson, type Requirement } from "../lesson.ts";
+import { predict, right, wrong } from "../prediction.ts";
 import { crash, isolate } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
 import { freeze, stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
@@ -51,7 +52,21 @@ export const unknownOutcomeLesson: Lesson = {
     },
     {
       title: "Find out what happened",
-      text: "Did the write fail?",
+      text: "The leader is down, and a quorum has the entry.",
+      prediction: predict(
+        "Did the write take effect?",
+        wrong(
+          "No, because the client got no response.",
+          "A missing response says nothing about the write. The failure can come before or " +
+            "after the point of no return.",
+        ),
+        wrong(
+          "No, because the leader crashed before committing it.",
+          "The next leader commits the entries that it inherits, and every possible winner had " +
+            "this one.",
+        ),
+        right("Yes, it will be committed."),
+      ),
       tasks: [
         unfreeze,
         waitUntil("another node leads", leader({ not: ["leader"], as: "heir" })),
@@ -65,6 +80,19 @@ export const unknownOutcomeLesson: Lesson = {
     {
       title: "Retry it naively",
       text: "Another client writes a plum. Then the first client, assuming a failure, retries.",
+      prediction: predict(
+        "What will `fruit` be in the end?",
+        wrong(
+          "Plum, because repeating a put is harmless.",
+          "Repeating a put is harmless only if no other write comes between the two attempts.",
+        ),
+        right("Pear."),
+        wrong(
+          "Plum, because Raft detects the duplicate.",
+          "To Raft, a retry is a new entry. Nothing in this request identifies it as a " +
+            "duplicate.",
+        ),
+      ),
       tasks: [
         put("fruit", "plum", { to: "any", as: "plum" }),
         waitUntil("the put completes", succeeded("plum")),
@@ -98,9 +126,9 @@ export const unknownOutcomeLesson: Lesson = {
       until: all(leader({ not: ["leader", "heir"] }), succeeded("fig")),
       requires: [need(any(health("heir", "crashed"), not(succeeded("fig"))), RESPONDED)],
       result:
-        "The client retried at node {fig.node} and got its response. Every node remembers " +
-        "which sequence numbers it has applied. For a duplicate, it repeats the response " +
-        "instead of the write.",
+        "The client retried at node {fig.node} and got its response. The fig is in the log twice, " +
+        "but it was applied once. Every node remembers which sequence numbers it has applied. " +
+        "For a duplicate, it repeats the response instead of the write.",
     },
   ],
   question: {

@@ -2,6 +2,7 @@
 import { all } from "../condition.ts";
 import { receivedEvent, watching } from "../conditions/clients.ts";
 import { type Lesson } from "../lesson.ts";
+import { predict, right, wrong } from "../prediction.ts";
 import { client } from "../setup.ts";
 import { crash, crashAll, restartAll } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
@@ -32,7 +33,21 @@ export const watchesLesson: Lesson = {
     },
     {
       title: "Crash the reader's node",
-      text: "Does the reader miss a change while it is disconnected?",
+      text: "The reader is connected only to node {sender}.",
+      prediction: predict(
+        "The key changes while the reader is disconnected. What will the reader receive?",
+        wrong(
+          "Nothing, because the watch ended with its node.",
+          "The connection ended, but the reader remembers its last revision and asks another " +
+            "node for everything after it.",
+        ),
+        wrong(
+          "The pear again, and then the plum.",
+          "Revisions are the same on every node, so the new node knows exactly which changes " +
+            "the reader has seen.",
+        ),
+        right("The change that it missed, exactly once."),
+      ),
       tasks: [crash("sender"), put("fruit", "plum"), waitUntil("the reader receives the change")],
       until: all(
         receivedEvent("reader", "fruit", "plum"),

@@ -60,7 +60,7 @@ export const crashAll: Task = { ...everyNodeTask("crash", "Crash"), isLatched: t
 export const restartAll: Task = { ...everyNodeTask("restart", "Restart"), isOrdered: true };
 
 /** Returns the action that cuts every link between `group` and the other nodes. */
-function cutAround(group: readonly NodeId[], { view }: LessonContext): ClusterAction {
+export function cutAround(group: readonly NodeId[], { view }: LessonContext): ClusterAction {
   const others = view.nodes.map(({ nodeId }) => nodeId).filter((id) => !group.includes(id));
   const links = group.flatMap((inside) =>
     others.flatMap((outside) => [
@@ -120,36 +120,31 @@ export function timeOut(node: NodeRef, name: string, isDone?: Condition): Task {
   return { ...task, isOptional: true, isLatched: true, isOrdered: true };
 }
 
-function votersOf({ view }: LessonContext): readonly NodeId[] | undefined {
-  return leaderOf(view)?.configuration.voters;
-}
-
-function membershipTask(
-  node: string,
-  item: string,
-  actionOf: Parameters<typeof menuTask>[4],
-): Task {
+export function removeNode(node: string): Task {
+  const item = "Remove from the cluster";
   const isDone = holds((context) =>
     context.view.nodes.some(
       ({ configuration }) => !configuration.voters.includes(idOf(node, context)),
     ),
   );
   const text = `In the menu of node {${node}}, choose ${item}.`;
-  return { ...menuTask(node, item, text, isDone, actionOf), isLatched: true };
+  const task = menuTask(node, item, text, isDone, (nodeId) => ({ kind: "remove-node", nodeId }));
+  return { ...task, isLatched: true };
 }
 
-export function removeNode(node: string): Task {
-  return membershipTask(node, "Remove from the cluster", (nodeId) => ({
-    kind: "remove-node",
-    nodeId,
-  }));
-}
-
-export function demote(node: string): Task {
-  return membershipTask(node, "Demote to learner", (nodeId, context) => ({
-    kind: "set-voters",
-    nodeIds: (votersOf(context) ?? []).filter((id) => id !== nodeId),
-  }));
+/** Adds a node, after which the cluster has `count` members. */
+export function addNode(count: number): Task {
+  return {
+    text: "Press Add node.",
+    isDone: holds(({ view }) => {
+      const { voters = [], learners = [] } = leaderOf(view)?.configuration ?? {};
+      return voters.length + learners.length >= count;
+    }),
+    moves: () => [act({ kind: "add-node" })],
+    control: () => ({ kind: "button", name: "Add node" }),
+    isLatched: true,
+    isOrdered: true,
+  };
 }
 
 /** Builds a task that sets the dropdown `name` to `value`, which the UI displays as `label`. */

@@ -1,8 +1,9 @@
 /** Tasks that send a client request, and the reasons why a similar request does not count. */
+import type { ClientRequest } from "@raftarium/faults";
 import { linkKey, partitionGroups, type ClusterView, type RequestView } from "@raftarium/observer";
-import { bindName, type ConditionContext } from "../condition.ts";
+import { bindName, holds, type ConditionContext } from "../condition.ts";
 import { outcomeOf, requestsOfStep } from "../conditions/requests.ts";
-import { idOf, type LessonContext } from "../names.ts";
+import { bindingOf, idOf, type LessonContext } from "../names.ts";
 import { act, type FormRequest, type Mismatch, type Task, type TaskContext } from "../task.ts";
 import { literal } from "../template.ts";
 
@@ -43,6 +44,12 @@ function formOf(expected: ExpectedRequest, context: LessonContext): FormRequest 
   const { operation, key, value, reads, retry = false } = expected;
   const nodeId = endpointOf(expected, context);
   return { operation, key, value, nodeId, serializable: reads === "serializable", once: retry };
+}
+
+function requestOf(expected: ExpectedRequest, context: LessonContext): ClientRequest {
+  // The view's version increases with every observation, which makes the id unique.
+  const requestId = `lesson-${context.view.version}`;
+  return { ...formOf(expected, context), requestId, timeoutMs: REQUEST_TIMEOUT_MS };
 }
 
 function instructionOf({ operation, key, value, to, reads, retry }: ExpectedRequest): string {
@@ -174,12 +181,7 @@ function requestTask(expected: ExpectedRequest): Task {
       );
       return bindName(request && { kind: "request", requestId: request.requestId }, expected.as);
     },
-    moves(context) {
-      // The view's version increases with every observation, which makes the id unique.
-      const requestId = `lesson-${context.view.version}`;
-      const request = { ...formOf(expected, context), requestId, timeoutMs: REQUEST_TIMEOUT_MS };
-      return [act({ kind: "request", request })];
-    },
+    moves: (context) => [act({ kind: "request", request: requestOf(expected, context) })],
     control: (context) => ({ kind: "request", request: formOf(expected, context) }),
     request: {
       operation: expected.operation,
@@ -201,4 +203,35 @@ export function put(key: string, value: string, options: Omit<RequestOptions, "r
 
 export function get(key: string, options: Omit<RequestOptions, "retry"> = {}): Task {
   return requestTask({ operation: "get", key, value: "", ...options });
+}
+
+/** Puts a key in the name of a lock's client, with the fencing token that is bound to `token`. */
+export function fencedPut(client: string, key: string, value: string, token: string): Task {
+  const button = `Write as ${client}`;
+  const expected = { operation: "put", key, value } as const;
+  return {
+    text: `${client} puts \`${key} = ${value}\` with token {${token}}.`,
+    button,
+    isDone: holds(({ view, start }) =>
+      [...view.requests.values()].some(
+        ({ requestId, intent, outcome }) =>
+          !start.requests.has(requestId) &&
+          outcome === "ok" &&
+          intent?.conditional === true &&
+          intent.writes.some((write) => write.key === key && write.value === value),
+      ),
+    ),
+    moves(context) {
+      const { key: lockKey, revision } = bindingOf(token, "token", context.names);
+      const fence = { key: lockKey, revision };
+      return [act({ kind: "request", request: { ...requestOf(expected, context), fence } })];
+    },
+    control: () => ({ kind: "lesson", name: button }),
+    request: {
+      operation: "put",
+      key,
+      finishedIds: () => [],
+      mismatchOf: () => ({ reason: "The form sends no token.", advice: `Press ${button}.` }),
+    },
+  };
 }

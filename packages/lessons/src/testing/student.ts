@@ -10,6 +10,7 @@ import type { Lesson } from "../lesson.ts";
 import {
   needsRewind,
   checklistOf,
+  deliver,
   isStepComplete,
   nextStep,
   obstacleOf,
@@ -19,13 +20,15 @@ import {
   updateProgress,
   type Progress,
 } from "../progress.ts";
-import { setUp } from "../setup.ts";
+import { runOf, setUp } from "../setup.ts";
 import { plainText } from "../template.ts";
 
 /** The simulation speed, which is low enough for transient states to be observed. */
 const SPEED = 1 / 5;
 const FRAME_S = 0.02;
 const MOVES_MAX = 10_000;
+
+type Variant = Parameters<SessionDriver["variants"]["set"]>;
 
 export class Student {
   readonly #driver = new SessionDriver();
@@ -35,8 +38,11 @@ export class Student {
   /** The number of times that a step was restarted, not counting the rewind to a question. */
   restarts = 0;
 
-  constructor(lesson: Lesson, seed = lesson.seed) {
-    this.#driver.begin({ seed, nodeCount: lesson.nodes, actions: [] }, "leader", {
+  /** @param variant a rule that the cluster lacks, and the code of that variant. */
+  constructor(lesson: Lesson, seed = lesson.seed, variant?: Variant) {
+    const { run, atUs } = runOf({ ...lesson, seed });
+    if (variant !== undefined) this.#driver.variants.set(...variant);
+    this.#driver.begin({ ...run, ...(variant && { missingRule: variant[0] }) }, atUs ?? "leader", {
       speed: SPEED,
       frozen: true,
     });
@@ -76,6 +82,11 @@ export class Student {
     return plainText(obstacleOf(this.progress)?.text ?? []);
   }
 
+  /** Returns the revision of a node's store, which counts the writes that it has applied. */
+  revisionAt(nodeId: number): number {
+    return this.#driver.session.cluster?.keys(nodeId, { prefix: "", after: null })?.revision ?? 0;
+  }
+
   #update(): void {
     if (this.#progress === null || this.isDone) return;
     this.#progress = updateProgress(this.#progress, this.view);
@@ -113,7 +124,10 @@ export class Student {
     if (move.kind === "act") this.act(move.action);
     else if (move.kind === "speed") this.#setSpeed({ speed: move.speed });
     else if (move.kind === "next") this.next();
-    else if (move.kind === "restart") {
+    else if (move.kind === "deliver") {
+      this.#progress = deliver(this.progress, move.delivery);
+      this.#update();
+    } else if (move.kind === "restart") {
       this.restarts += 1;
       this.#rewind();
     } else if (move.kind === "freeze" || move.kind === "thaw") {

@@ -12,7 +12,7 @@ const REMEMBERED_MAX = 6;
 /** The user's choice of target node, read consistency and retry mode. */
 export type RequestSettings = Pick<ClientRequest, "nodeId" | "serializable" | "once">;
 
-type RequestInput = RequestSettings & Pick<ClientRequest, "operation" | "key" | "value">;
+type RequestInput = RequestSettings & Pick<ClientRequest, "operation" | "key" | "value" | "fence">;
 
 /**
  * Returns this tab's requests, newest first, and functions to send and cancel them.
@@ -37,11 +37,20 @@ export function useRequests(sendCustom?: Commands["sendRequest"]) {
   const [requests, setRequests] = useState<readonly TrackedRequest[]>([]);
   const abortControllers = useRef(new Map<string, AbortController>());
 
-  const send = async ({ operation, key, value, nodeId, serializable, once }: RequestInput) => {
+  const send = async (input: RequestInput) => {
+    const { operation, key, value, nodeId, serializable, once, fence } = input;
     const requestId = nextRequestId();
     const stop = new AbortController();
     abortControllers.current.set(requestId, stop);
-    const fields = { operation, key, value, nodeId, serializable, requestId };
+    const fields = {
+      operation,
+      key,
+      value,
+      nodeId,
+      serializable,
+      requestId,
+      ...(fence && { fence }),
+    };
     const tracked: TrackedRequest = {
       ...fields,
       ...currentPosition(),

@@ -1,0 +1,40 @@
+/** Renders a step's prediction: first the question, then the user's choice, and finally the verdict. */
+import type { Choice, LessonSpan } from "@raftarium/lessons";
+import { useId } from "react";
+import { RichText } from "../ui/rich-text.tsx";
+
+interface PredictionProps {
+  readonly question: readonly LessonSpan[];
+  readonly options: readonly (readonly LessonSpan[])[];
+  readonly onChoose: (option: number) => void;
+}
+
+/** The options are buttons, because the arrow keys that move between radio buttons turn the steps. */
+export function Prediction({ question, options, onChoose }: PredictionProps) {
+  const id = useId();
+  return (
+    <div className="prediction" role="group" aria-labelledby={id}>
+      <p id={id}>
+        <b>Predict:</b> <RichText spans={question} />
+      </p>
+      {options.map((option, at) => (
+        // oxlint-disable-next-line react/no-array-index-key -- options are identified only by their position
+        <button key={at} type="button" onClick={() => onChoose(at)}>
+          <span>
+            <RichText spans={option} />
+          </span>
+        </button>
+      ))}
+    </div>
+  );
+}
+
+export function ChoiceNote({ text, isRight, misconception }: Choice) {
+  const label = isRight === null ? "You predict:" : isRight ? "You were right:" : "You predicted:";
+  return (
+    <span className="choice">
+      <b>{label}</b> “<RichText spans={text} />” {isRight === false ? <b>Not quite. </b> : null}
+      <RichText spans={misconception} glossary="keyboard" />
+    </span>
+  );
+}

@@ -1,0 +1,34 @@
+/** Tests the predictions that precede steps. */
+import { expect, test } from "vitest";
+import { choiceOf, choose, openPredictionOf } from "./choices.ts";
+import { quorumLesson } from "./lessons/quorum.ts";
+import { plainText } from "./template.ts";
+import { Student } from "./testing/student.ts";
+
+/** Returns a student at the second step, whose third option is right. */
+function atPrediction(): Student {
+  const student = new Student(quorumLesson);
+  student.doItForMe();
+  student.next();
+  return student;
+}
+
+test("a prediction is open until the user chooses, skips it or acts on the cluster", () => {
+  const student = atPrediction();
+  student.wait(5);
+  expect(openPredictionOf(student.progress)?.options).toHaveLength(3);
+  expect(openPredictionOf(choose(student.progress, 0))).toBeNull();
+  expect(openPredictionOf(choose(student.progress, null))).toBeNull();
+  student.act({ kind: "crash", nodeId: 1 });
+  expect(openPredictionOf(student.progress)).toBeNull();
+});
+
+test("a prediction is judged only after the step, and a wrong one gets its own explanation", () => {
+  const student = atPrediction();
+  expect(choiceOf(choose(student.progress, 1))).toMatchObject({ isRight: null, misconception: [] });
+  student.doItForMe();
+  const choices = [0, 1, 2].map((option) => choiceOf(choose(student.progress, option))!);
+  expect(choices.map(({ isRight }) => isRight)).toEqual([false, false, true]);
+  expect(plainText(choices[1]!.misconception)).toContain("including those that are down");
+  expect(choiceOf(choose(student.progress, null))).toBeNull();
+});

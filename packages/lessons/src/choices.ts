@@ -1,0 +1,48 @@
+/** Tracks the user's predictions, and fills in their texts. */
+import { isStepComplete, stepOf, type Progress } from "./progress.ts";
+import { fillTemplate, type LessonSpan } from "./template.ts";
+
+type Text = readonly LessonSpan[];
+
+/** Records the option that the user predicts for the current step. Null skips the prediction. */
+export function choose(progress: Progress, option: number | null): Progress {
+  return { ...progress, choices: { ...progress.choices, [progress.at]: option } };
+}
+
+/** Returns the prediction to ask for now, or null. Acting on the cluster skips a prediction too. */
+export function openPredictionOf(
+  progress: Progress,
+): { readonly question: Text; readonly options: readonly Text[] } | null {
+  const { at, attempt, choices, names, start } = progress;
+  const { prediction, tasks } = stepOf(progress);
+  const hasActed =
+    attempt.obstacle !== null ||
+    tasks.some(({ isOptional }, index) => isOptional !== true && attempt.tasks[index] != null);
+  if (prediction === undefined || at in choices || hasActed || isStepComplete(progress))
+    return null;
+  return {
+    question: fillTemplate(prediction.question, names, start),
+    options: prediction.options.map(({ text }) => fillTemplate(text, names, start)),
+  };
+}
+
+export interface Choice {
+  readonly text: Text;
+  /** It is null until the step is complete, because the cluster gives the answer. */
+  readonly isRight: boolean | null;
+  /** It is empty unless the prediction has turned out to be wrong. */
+  readonly misconception: Text;
+}
+
+/** Returns the user's prediction for the current step, or null if there is none. */
+export function choiceOf(progress: Progress): Choice | null {
+  const { at, choices, results } = progress;
+  const option = stepOf(progress).prediction?.options[choices[at] ?? -1];
+  if (option === undefined) return null;
+  const result = results[at];
+  const { names, view } = result ?? { names: progress.names, view: progress.start };
+  const text = fillTemplate(option.text, names, view);
+  if (result === undefined) return { text, isRight: null, misconception: [] };
+  const misconception = fillTemplate(option.misconception ?? "", names, view);
+  return { text, isRight: option.misconception === null, misconception };
+}

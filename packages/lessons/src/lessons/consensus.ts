@@ -1,0 +1,137 @@
+/** A lesson on why a replicated service needs a log, and therefore consensus. */
+import { all, any, isBound, not } from "../condition.ts";
+import { stores } from "../conditions/logs.ts";
+import { converged, health, leader, voters } from "../conditions/nodes.ts";
+import { succeeded } from "../conditions/requests.ts";
+import { need, otherwise, when, type Lesson } from "../lesson.ts";
+import { predict, right, wrong } from "../prediction.ts";
+import { deliveredAlike, deliverInOppositeOrders } from "../sketch.ts";
+import { addNode, crash, restart } from "../tasks/faults.ts";
+import { get, put } from "../tasks/requests.ts";
+import { waitUntil } from "../tasks/time.ts";
+
+const IN_OPPOSITE_ORDERS = need(
+  not(deliveredAlike),
+  "The writes arrived in the same order at both replicas, but a network does not guarantee that.",
+);
+
+export const consensusLesson: Lesson = {
+  name: "why-consensus",
+  title: "Why consensus",
+  idea: "One server can fail, and copies can disagree. What keeps them identical?",
+  reading: "Raft paper, section 2 and Figure 1",
+  minutes: 4,
+  nodes: 1,
+  seed: 42,
+  speed: 0.25,
+  onlySimulated: "The lesson starts with a single node.",
+  steps: [
+    {
+      title: "Rely on one server",
+      text:
+        "The circle is a server, called a **node**, that stores keys and values. Ignore its " +
+        "labels for now. Click the node to open its menu.",
+      tasks: [
+        { ...put("fruit", "pear", { as: "pear" }), isLatched: true },
+        { ...crash("leader"), isOrdered: true },
+      ],
+      requires: [
+        need(
+          any(health("leader", "running"), isBound("pear")),
+          "The node stopped before it received the put.",
+        ),
+      ],
+      result:
+        "The pear is on the node's disk, but no client can read or write until the node is back. " +
+        "If its disk fails, the pear is gone. A reliable service needs copies, called **replicas**.",
+    },
+    {
+      title: "Send every write to two replicas",
+      text:
+        "Try the obvious design in a sketch, without Raft. One client sets `color` to red and another sets " +
+        "it to blue. Each sends its write to both replicas, and you play the network.",
+      prediction: predict(
+        "No message is lost. Will the replicas end up with the same color?",
+        wrong(
+          "Yes, because both receive the same writes.",
+          "The same writes are not enough. The result also depends on their order.",
+        ),
+        wrong(
+          "Yes, because the write that was sent last wins.",
+          "A replica sees only when a write arrives. The clients' clocks differ, so even " +
+            "timestamps cannot tell which write was really sent last.",
+        ),
+        right("Not necessarily."),
+      ),
+      sketch: "arrival",
+      tasks: [deliverInOppositeOrders],
+      requires: [IN_OPPOSITE_ORDERS],
+      result:
+        "The replicas have **diverged**, although nothing failed. Each applied the writes in the " +
+        "order of their arrival, so a read now depends on which replica answers it.",
+    },
+    {
+      title: "Number the writes",
+      text:
+        "Suppose that someone numbers the writes first. A replica applies write 2 only after " +
+        "write 1. Try to make the replicas diverge again.",
+      sketch: "numbered",
+      tasks: [deliverInOppositeOrders],
+      requires: [IN_OPPOSITE_ORDERS],
+      result:
+        "Both replicas end with blue, in any order of arrival. A numbered list of writes is a " +
+        "**log**. Each item is an **entry**, and its number is its **index**.",
+    },
+    {
+      title: "Replicate the log",
+      text: "Raft does this for real. The Log table shows each node's log as a row.",
+      tasks: [
+        restart("leader"),
+        waitUntil("it is ready", leader()),
+        addNode(2),
+        waitUntil("the second node has joined", voters(2)),
+        addNode(3),
+        waitUntil("all three logs agree"),
+      ],
+      until: all(voters(3), converged),
+      result:
+        "The new nodes copied the log and applied its entries in order, so all three have the " +
+        "same data. This is a **replicated state machine**. The hard part is to agree on one " +
+        "log while nodes crash and messages are lost. That problem is called **consensus**.",
+    },
+  ],
+  question: {
+    title: "What if the first node crashes again?",
+    text: "Node {leader} is the node that accepted the pear.",
+    prediction: predict(
+      "What will a get of `fruit` return?",
+      wrong(
+        "An error, because the pear was sent only to node {leader}.",
+        "A replica does not need to hear from the client. It gets every earlier write from the log.",
+      ),
+      right("The stored value, after a short wait."),
+      wrong(
+        "An error, because all three nodes must agree.",
+        "If every node had to respond, three nodes would fail more often than one. Raft needs " +
+          "only a majority.",
+      ),
+    ),
+    tasks: [
+      crash("leader"),
+      waitUntil("another node takes over", leader({ not: ["leader"], as: "heir" })),
+      get("fruit", { to: "any", as: "read" }),
+    ],
+    until: succeeded("read"),
+    result: [
+      when(
+        stores("heir", "fruit", "pear"),
+        "Node {heir} took over, and fruit is still pear. Clients see one server that survives " +
+          "a crash. The next lessons show how Raft achieves this.",
+      ),
+      otherwise(
+        "Node {heir} took over and returned your latest value. Clients see one server that " +
+          "survives a crash. The next lessons show how Raft achieves this.",
+      ),
+    ],
+  },
+};

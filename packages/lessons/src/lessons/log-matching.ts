@@ -1,0 +1,142 @@
+/** A lesson on the consistency check of AppendEntries, and on the Log Matching property. */
+import { all, not } from "../condition.ts";
+import { firstOwnEntry, has, rejectedAppend } from "../conditions/logs.ts";
+import { converged, defeated, leader, noLeader } from "../conditions/nodes.ts";
+import { need, stillLeads, type Lesson } from "../lesson.ts";
+import { predict, right, wrong } from "../prediction.ts";
+import { timeOut } from "../tasks/faults.ts";
+import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
+
+/** The logs of Figure 7 of the Raft paper: the leader's, and then those of followers (a) to (f). */
+const FIGURE_7 = [
+  [1, 1, 1, 4, 4, 5, 5, 6, 6, 6],
+  [1, 1, 1, 4, 4, 5, 5, 6, 6],
+  [1, 1, 1, 4],
+  [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6],
+  [1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7],
+  [1, 1, 1, 4, 4, 4, 4],
+  [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3],
+];
+
+export const logMatchingLesson: Lesson = {
+  name: "log-matching",
+  title: "Figure 7: the consistency check and Log Matching",
+  idea: "Seven nodes have seven different logs. How does a leader find where each one goes wrong?",
+  reading: "Raft paper, section 5.3 and Figure 7",
+  minutes: 5,
+  nodes: 7,
+  seed: 42,
+  frozen: true,
+  needsExactWrites: true,
+  onlySimulated: "The lesson starts from prepared logs.",
+  logs: FIGURE_7,
+  steps: [
+    {
+      title: "Elect a leader",
+      text:
+        "Crashes in seven terms have left the logs of the paper's Figure 7. An entry's color " +
+        "and its small number show its term. Time is frozen.",
+      tasks: [timeOut("leader", "node {leader}"), stepUntil("it leads")],
+      until: all(leader({ node: "leader" }), firstOwnEntry("leader", "noOp")),
+      requires: [need(not(leader({ not: ["leader"] })), "Another node won the election.")],
+      freezes: true,
+      result:
+        "Node {leader} leads {leader.term}. Like every new leader, it appended an empty " +
+        "**no-op** entry, here at index {noOp}. It does not know what the other logs contain.",
+    },
+    {
+      title: "Offer the new entry",
+      text:
+        "Every AppendEntries names the entry that precedes the new ones. Here, " +
+        "**prevLogIndex** is 10 and **prevLogTerm** is 6.",
+      prediction: predict(
+        "Node {f} has 11 entries. Will it accept the no-op?",
+        wrong(
+          "Yes, because it has an entry at index 10.",
+          "An index alone does not identify an entry. Leaders of different terms can put " +
+            "different entries at one index, so the term must match too.",
+        ),
+        wrong(
+          "Yes, because the leader's term is higher.",
+          "The higher term makes node {f} follow the leader. But appending after a different " +
+            "entry would leave it with a different history.",
+        ),
+        right("No, because its entry 10 is from another term."),
+      ),
+      tasks: [stepUntil("every follower has replied")],
+      until: all(has("c", "noOp"), has("d", "noOp"), ...["a", "b", "e", "f"].map(rejectedAppend)),
+      requires: [
+        stillLeads("leader"),
+        need(not(has("f", "noOp")), "Time ran too far: node {f} already has the no-op."),
+      ],
+      freezes: true,
+      result:
+        "This is the **consistency check**. Nodes {c} and {d} have term 6 at index 10, so they " +
+        "accepted the no-op in place of their extra entries. Nodes {a}, {b} and {e} have no " +
+        "index 10, and node {f} has term 3 there, so they rejected it.",
+    },
+    {
+      title: "Search backward",
+      text:
+        "After a rejection, the leader lowers that follower's nextIndex, the caret under its " +
+        "row, and tries again.",
+      prediction: predict(
+        "How many of its 11 entries will node {f} keep?",
+        wrong(
+          "None, because the leader sends its whole log.",
+          "The leader sends only what follows the last matching entry, so a repair costs no " +
+            "more than the part that differs.",
+        ),
+        right("Three."),
+        wrong(
+          "All of them, because logs only grow.",
+          "Only a leader never deletes entries. A follower deletes a conflicting entry and " +
+            "everything after it. None of those can have been committed.",
+        ),
+      ),
+      tasks: [stepUntil("node {f} accepts")],
+      until: has("f", "noOp"),
+      requires: [stillLeads("leader")],
+      freezes: true,
+      result:
+        "The check passed at index 3, term 1. Node {f} replaced entries 4 to 11 with the " +
+        "leader's. The paper goes back one index at a time; here, the rejection carried a hint " +
+        "that skipped whole terms.",
+    },
+    {
+      title: "Compare the logs",
+      text: "Each follower compared only one entry. Could an earlier entry still differ?",
+      tasks: [unfreeze, waitUntil("every node has committed the no-op")],
+      until: converged,
+      requires: [stillLeads("leader")],
+      result:
+        "No. A leader creates only one entry for each index of its term, and a follower accepts " +
+        "an entry only if the one before it matches. By induction, two logs that share an index " +
+        "and term are identical up to there. This is the **Log Matching** property.",
+    },
+  ],
+  question: {
+    from: 0,
+    title: "What if node 7 had timed out first?",
+    text: "You are back at the start. Node {f} has more entries than nodes {leader}, {a}, {b} and {e}.",
+    prediction: predict(
+      "How many of the other nodes will vote for node {f}?",
+      wrong(
+        "All six, because it asks first.",
+        "Asking first is not enough. A voter also compares the candidate's log with its own.",
+      ),
+      wrong(
+        "At least those four, because its log is longer.",
+        "Voters compare the terms of the last entries first. Length only breaks a tie.",
+      ),
+      right("None."),
+    ),
+    tasks: [timeOut("f", "node {f}"), stepUntil("the election is decided")],
+    until: defeated("f"),
+    requires: [need(noLeader, "A node has already won an election.")],
+    freezes: true,
+    result:
+      "Node {f} lost. Its last entry is from term 3, and every other log ends in a later term. " +
+      "As leader, it would have overwritten entries 4 to 9, which a quorum stores.",
+  },
+};

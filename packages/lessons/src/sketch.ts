@@ -1,0 +1,69 @@
+/**
+ * The sketch is a model of replication without Raft, which a lesson shows beside the cluster. Two
+ * clients each send a write to two replicas, and the user decides the order of the deliveries.
+ */
+import { holds, type Condition } from "./condition.ts";
+import type { Task } from "./task.ts";
+
+export const SKETCH_KEY = "color";
+/** The values of the two writes. In a numbered sketch, this is also their order in the log. */
+export const SKETCH_VALUES = ["red", "blue"] as const;
+export const SKETCH_REPLICAS = ["A", "B"] as const;
+
+export type SketchValue = (typeof SKETCH_VALUES)[number];
+export type SketchReplica = (typeof SKETCH_REPLICAS)[number];
+
+/** Replicas apply the writes either in the order of their arrival or in the order of their numbers. */
+export type Sketch = "arrival" | "numbered";
+
+export interface Delivery {
+  readonly replica: SketchReplica;
+  readonly value: SketchValue;
+}
+
+export function receivedBy(
+  replica: SketchReplica,
+  deliveries: readonly Delivery[],
+): readonly SketchValue[] {
+  return deliveries.filter((each) => each.replica === replica).map(({ value }) => value);
+}
+
+/** Returns the writes that a replica has applied, in order. A numbered write waits for earlier ones. */
+export function appliedOf(
+  sketch: Sketch,
+  received: readonly SketchValue[],
+): readonly SketchValue[] {
+  if (sketch === "arrival") return received;
+  const gap = SKETCH_VALUES.findIndex((value) => !received.includes(value));
+  return gap < 0 ? SKETCH_VALUES : SKETCH_VALUES.slice(0, gap);
+}
+
+function firstValuesOf(deliveries: readonly Delivery[]): readonly (SketchValue | undefined)[] {
+  return SKETCH_REPLICAS.map((replica) => receivedBy(replica, deliveries)[0]);
+}
+
+function isComplete(deliveries: readonly Delivery[]): boolean {
+  return deliveries.length === SKETCH_REPLICAS.length * SKETCH_VALUES.length;
+}
+
+/** Holds if both replicas have received both writes, in the same order. */
+export const deliveredAlike: Condition = holds(({ deliveries = [] }) => {
+  const [a, b] = firstValuesOf(deliveries);
+  return isComplete(deliveries) && a === b;
+});
+
+/** Delivers the remaining writes, in opposite orders if that is still possible. */
+export const deliverInOppositeOrders: Task = {
+  text: "Deliver both writes to both replicas, in a different order at each.",
+  isDone: holds(({ deliveries = [] }) => isComplete(deliveries)),
+  moves({ deliveries = [] }) {
+    const [a, b] = firstValuesOf(deliveries);
+    const isRedFirstAtA = a === undefined ? b !== "red" : a === "red";
+    return SKETCH_REPLICAS.flatMap((replica) =>
+      ((replica === "A") === isRedFirstAtA ? SKETCH_VALUES : SKETCH_VALUES.toReversed())
+        .filter((value) => !receivedBy(replica, deliveries).includes(value))
+        .map((value) => ({ kind: "deliver", delivery: { replica, value } }) as const),
+    );
+  },
+  control: () => ({ kind: "lesson", name: "Replicas" }),
+};
