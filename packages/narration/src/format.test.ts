@@ -42,8 +42,8 @@ function sentence(view: ClusterView): string {
 const F: Given = {};
 
 describe("cluster summary", () => {
-  test("the summary of an empty view says that nothing is known", () => {
-    expect(sentence(EMPTY_VIEW)).toBe("Nothing is known of the cluster yet.");
+  test("the summary of an empty view says that the UI is waiting", () => {
+    expect(sentence(EMPTY_VIEW)).toBe("Waiting for the cluster…");
   });
 
   test("the summary of a healthy cluster names the leader and has a separate span for the term", () => {
@@ -71,7 +71,7 @@ describe("cluster summary", () => {
   test("the summary says when the leader cannot reach a majority", () => {
     const view = cluster([{ role: "leader" }, { health: "crashed" }, { health: "paused" }]);
     expect(sentence(view)).toBe(
-      "Node 1 still leads term 1, but reaches no majority: nothing can be committed.",
+      "Node 1 still leads term 1, but it cannot reach a quorum, so it cannot commit.",
     );
   });
 
@@ -92,7 +92,7 @@ describe("cluster summary", () => {
       "Node 1 leads term 2. All 3 running, node 2 excluded, 3 entries committed.",
     );
     expect(sentence(cluster([leader, lost, { health: "crashed" }]))).toBe(
-      "Node 1 still leads term 2, but reaches no majority: nothing can be committed.",
+      "Node 1 still leads term 2, but it cannot reach a quorum, so it cannot commit.",
     );
     expect(sentence(cluster([F, lost, { health: "crashed" }]))).toBe(
       "No leader: 1 of 3 is available, and a quorum is 2.",
@@ -116,8 +116,8 @@ describe("cluster summary", () => {
     );
     const dead: Given = { health: "crashed" };
     // Three of five nodes are running, but they are not a majority of the outgoing voters.
-    expect(sentence(cluster([leader, dead, dead, F, F]))).toContain("reaches no majority");
-    expect(sentence(cluster([leader, F, F, dead, dead]))).toContain("reaches no majority");
+    expect(sentence(cluster([leader, dead, dead, F, F]))).toContain("cannot reach a quorum");
+    expect(sentence(cluster([leader, F, F, dead, dead]))).toContain("cannot reach a quorum");
   });
 
   test("the summary names a stale leader as well as the current one", () => {
@@ -129,6 +129,18 @@ describe("cluster summary", () => {
       ],
     );
     expect(sentence(view)).toBe("Node 2 leads term 2. Node 1 still believes that it leads term 1.");
+  });
+
+  test("without a leader, the summary says which voters it counts if they are not all nodes", () => {
+    const summaryOf = (votersOutgoing: NodeId[]): string => {
+      const configuration = { voters: [2, 3, 4, 5], votersOutgoing, learners: [1], addresses: {} };
+      const [up, down]: Given[] = [{ configuration }, { configuration, health: "crashed" }];
+      return sentence(cluster([up!, up!, up!, down!, down!]));
+    };
+    expect(summaryOf([])).toBe("No leader: 2 of the 4 voters are running, and a quorum is 3.");
+    expect(summaryOf([1, 2, 3, 4, 5])).toBe(
+      "No leader: 2 of the 4 new voters are running, and a quorum is 3.",
+    );
   });
 
   test("without a leader, the summary names the candidates or says that too few nodes are running", () => {
@@ -162,7 +174,7 @@ describe("node labels", () => {
   };
 
   test("a node's status label shows its role or how its process ended", () => {
-    expect(formatNodeStatus(node({ role: "pre-candidate" }))).toBe("asking for pre-votes");
+    expect(formatNodeStatus(node({ role: "pre-candidate" }))).toBe("pre-candidate");
     expect(formatNodeStatus(node({ health: "crashed", cause: "SIGKILL" }))).toBe("crashed");
     expect(formatNodeStatus(node({ health: "crashed", cause: "exit 1" }))).toBe("crashed (exit 1)");
     expect(formatNodeStatus(node({ role: "leader", health: "paused" }))).toBe("leader, paused");

@@ -9,15 +9,7 @@ import {
   type ClusterNode,
   type ClusterView,
 } from "@raftarium/observer";
-import type { Configuration, Exclusion, LogIndex, NodeId, Role, Term } from "@raftarium/raft";
-
-const ROLE_LABELS: Record<Role, string> = {
-  follower: "follower",
-  "pre-candidate": "asking for pre-votes",
-  candidate: "asking for votes",
-  leader: "leader",
-  learner: "learner",
-};
+import type { Configuration, Exclusion, LogIndex, NodeId, Term } from "@raftarium/raft";
 
 const SIGNALS: Record<string, string> = {
   SIGKILL: "crashed",
@@ -48,7 +40,7 @@ export function formatExclusion(node: ClusterNode): string | null {
   return expectedAt === undefined ? null : formatUnexpectedAddress(expectedAt);
 }
 
-/** Returns a node's short status label, such as "follower", "asking for votes" or "crashed". */
+/** Returns a node's short status label, such as "follower", "candidate" or "crashed". */
 export function formatNodeStatus(node: ClusterNode): string {
   return node.bug === undefined ? baseStatusOf(node) : `${baseStatusOf(node)}, has a bug`;
 }
@@ -65,13 +57,13 @@ function baseStatusOf(node: ClusterNode): string {
     case "silent":
       return "no answer";
     case "paused":
-      return `${isExcluded(node) ? "excluded" : ROLE_LABELS[node.role]}, paused`;
+      return `${isExcluded(node) ? "excluded" : node.role}, paused`;
     case "running":
       if (isExcluded(node)) {
         return node.exclusion === "forgotten" ? "excluded: data lost" : "excluded";
       }
       if (!node.known && node.term === 0) return "starting";
-      return [ROLE_LABELS[node.role], ...injectedFaultLabels(node)].join(", ");
+      return [node.role, ...injectedFaultLabels(node)].join(", ");
   }
 }
 

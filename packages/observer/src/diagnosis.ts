@@ -63,7 +63,12 @@ interface TooFewReplicas {
 export type Diagnosis =
   | NodeDiagnosis
   // Reasons why the cluster cannot elect a leader.
-  | { readonly kind: "few-running"; readonly count: QuorumCount }
+  | {
+      readonly kind: "few-running";
+      readonly count: QuorumCount;
+      /** In joint consensus, the configuration whose voters are counted. */
+      readonly half?: "old" | "new";
+    }
   /** Enough nodes are running, but no side of the network partition contains a majority. */
   | { readonly kind: "no-side"; readonly needed: number; readonly of: number }
   | VotesSplit

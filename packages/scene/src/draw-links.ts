@@ -5,14 +5,15 @@ import type { LinkMark, Point, WallMark } from "./types.ts";
 
 export function drawLink(pen: Pen, mark: LinkMark, palette: Palette): void {
   const isDotted = mark.dead || (mark.cutAb && mark.cutBa);
+  const { link = palette.muted, lane = palette.hairline } = palette;
   pen.line("link-line", mark.from, mark.to, {
-    stroke: palette.hairline,
+    stroke: isDotted ? lane : link,
     strokeWidth: 1.2,
     ...(isDotted ? { dash: [1, 5], round: true } : {}),
   });
   for (const { path, lossy } of mark.lanes) {
     pen.path("link-lane", path, {
-      stroke: palette.lane ?? palette.muted,
+      stroke: palette.muted,
       strokeWidth: 1.2,
       ...(lossy ? { dash: [6, 7] } : {}),
     });

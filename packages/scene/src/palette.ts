@@ -12,7 +12,9 @@ export interface Palette {
   readonly ground: string;
   readonly raised: string;
   readonly hairline: string;
-  /** The color of links that delay or lose messages. Defaults to `muted`. */
+  /** The color of links that carry messages. Defaults to `muted`. */
+  readonly link?: string;
+  /** The color of links that are cut, or that lead to a node that is down. Defaults to `hairline`. */
   readonly lane?: string;
   readonly text: string;
   readonly muted: string;
@@ -27,6 +29,7 @@ export const DARK: Palette = {
   ground: "#0d1117",
   raised: "#121821",
   hairline: "#232c39",
+  link: "#586475",
   lane: "#3a4657",
   text: "#e9e6df",
   muted: "#94a0b0",
@@ -39,6 +42,7 @@ export const LIGHT: Palette = {
   ground: "#f6f3ec",
   raised: "#fffdf8",
   hairline: "#dcd6c9",
+  link: "#b9b1a1",
   lane: "#b9b1a1",
   text: "#1d232c",
   muted: "#5b6470",

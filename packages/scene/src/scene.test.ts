@@ -111,7 +111,7 @@ describe("ring layout", () => {
     expect(Math.max(...along) - Math.min(...along)).toBeGreaterThan(984 / 2);
   });
 
-  test("the longest node status, 'asking for pre-votes', fits within the cluster drawing", () => {
+  test("a long node status, such as 'follower, slow clock', fits within the cluster drawing", () => {
     for (const width of [640, 768, 947]) {
       for (const count of [5, 9]) {
         const ids = Array.from({ length: count }, (_, at) => at + 1);
@@ -270,6 +270,22 @@ describe("walls", () => {
     for (const stop of stage.stops.values()) {
       expect(stop).toBeGreaterThan(0);
       expect(stop).toBeLessThan(1);
+    }
+  });
+
+  test("a partition into three groups is drawn as three barriers, at which the messages stop", () => {
+    const groups = [[1, 2], [3, 4], [5]];
+    const cuts = groups.flatMap((group) =>
+      group.flatMap((a) => [1, 2, 3, 4, 5].filter((b) => !group.includes(b)).map((b) => cut(a, b))),
+    );
+    const { walls, stops, layout } = stageOf(fiveWith(...cuts), SIZE);
+    expect(walls.map(({ key }) => key)).toEqual(["groups-0", "groups-1", "groups-2"]);
+    const dots = walls.flatMap((wall) => wall.dots);
+    for (const { source, target } of cuts) {
+      const { from, to } = laneOf(layout, source, target)!;
+      const stop = stops.get(linkKey(source, target))!;
+      const [x, y] = [from.x + (to.x - from.x) * stop, from.y + (to.y - from.y) * stop];
+      expect(Math.min(...dots.map((dot) => Math.hypot(dot.x - x, dot.y - y)))).toBeLessThan(6);
     }
   });
 

@@ -97,7 +97,7 @@ export interface NodeMark extends Point {
   readonly votes: readonly VoteDot[];
   /** The text inside the circle: the node's id. */
   readonly name: string;
-  /** The node's status label, such as "asking for votes". */
+  /** The node's status label, such as "candidate". */
   readonly word: string;
   readonly wordAt: Point;
   readonly termAt: Point;

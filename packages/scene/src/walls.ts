@@ -1,12 +1,13 @@
 /**
- * Computes the dotted walls that show cut links. An isolated node gets an arc, a partition into two
- * groups gets a straight wall, and any other cut gets a short wall across one or both lanes.
+ * Computes the dotted walls that show cut links. An isolated node gets an arc, a partition into
+ * groups gets straight walls between them, and any other cut gets a short wall across one or both
+ * lanes.
  */
 import { isCut, linkKey, partitionGroups, type ClusterView } from "@raftarium/observer";
 import { dotBox, isInside, labelBox, overlap } from "./boxes.ts";
 import { translate, vectorBetween, interpolate } from "./geometry.ts";
 import { fractionEnteringCircle, fractionCrossingLine, laneOf, pointAt } from "./lanes.ts";
-import type { Layout, NodeId, Point, Stage, WallMark } from "./types.ts";
+import type { Lane, Layout, NodeId, Point, Stage, WallMark } from "./types.ts";
 import { placeWallLabels } from "./wall-label.ts";
 
 /** The distance between the dots of the line that marks a cut link, in pixels. */
@@ -71,6 +72,38 @@ function gapsOf(layout: Layout, groups: readonly (readonly NodeId[])[]): readonl
   return gaps;
 }
 
+type Segment = readonly [Point, Point];
+
+/**
+ * Returns the borders between the groups: one straight line for two groups, and otherwise a spoke
+ * through each gap. Returns none unless the nodes of each group are adjacent on the ring.
+ */
+function bordersOf(
+  layout: Layout,
+  groups: readonly (readonly NodeId[])[],
+  overhang: number,
+): readonly Segment[] {
+  const gaps = gapsOf(layout, groups);
+  if (gaps.length !== groups.length) return [];
+  const meanOf = (axis: "x" | "y") => gaps.reduce((sum, gap) => sum + gap[axis], 0) / gaps.length;
+  const hub = { x: meanOf("x"), y: meanOf("y") };
+  const ends = gaps.map((gap) => translate(gap, vectorBetween(hub, gap).along, overhang));
+  return ends.length === 2 ? [[ends[0]!, ends[1]!]] : ends.map((end) => [end, hub]);
+}
+
+/** Returns the fraction of a lane at which it meets the first of the borders. */
+function firstCrossing(lane: Lane, borders: readonly Segment[]): number {
+  const fractions = borders.flatMap(([from, to]) => {
+    const fraction = fractionCrossingLine(lane, from, to);
+    if (fraction === null) return [];
+    // The crossing may lie on the line beyond the end of the border.
+    const isOnBorder =
+      vectorBetween(from, pointAt(lane, fraction)).length <= vectorBetween(from, to).length + 1;
+    return isOnBorder ? [fraction] : [];
+  });
+  return fractions.length === 0 ? 0.5 : Math.min(...fractions);
+}
+
 /** Returns a short barrier across one or both directions of a link. */
 function laneWall(layout: Layout, source: NodeId, target: NodeId, both: boolean): WallMark | null {
   const lane = laneOf(layout, source, target);
@@ -97,18 +130,19 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
   const groupOf = (nodeId: NodeId) => groups.findIndex((group) => group.includes(nodeId));
   const radius = layout.timerRadius + 34 * Math.max(layout.scale, 0.7);
 
-  const isolated = together.length <= 1 ? alone.flat() : [];
-  for (const nodeId of groups.length > 1 ? isolated : []) {
+  const borders = together.length > 1 ? bordersOf(layout, groups, radius) : [];
+  for (const [at, border] of borders.entries()) {
+    const wall = partitionWall(
+      layout,
+      borders.length === 1 ? "groups" : `groups-${at}`,
+      dotsAlong(...border),
+    );
+    walls.push(at === 0 ? wall : { ...wall, label: null });
+  }
+  const isolated = borders.length === 0 ? alone.flat() : [];
+  for (const nodeId of isolated) {
     const wall = isolationWall(layout, nodeId, radius);
     if (wall !== null) walls.push(wall);
-  }
-  const gaps = groups.length === 2 && together.length === 2 ? gapsOf(layout, groups) : [];
-  const [first, second] = gaps;
-  let wallEnds: readonly [Point, Point] | null = null;
-  if (gaps.length === 2 && first !== undefined && second !== undefined) {
-    const { along } = vectorBetween(first, second);
-    wallEnds = [translate(first, along, -radius), translate(second, along, radius)];
-    walls.push(partitionWall(layout, "groups", dotsAlong(...wallEnds)));
   }
 
   for (const source of layout.positions.keys()) {
@@ -118,8 +152,8 @@ export function wallsOf(view: ClusterView, layout: Layout): Pick<Stage, "walls" 
       if (lane === null) continue;
       const key = linkKey(source, target);
       const apart = groupOf(source) !== groupOf(target);
-      if (apart && wallEnds !== null) {
-        stops.set(key, fractionCrossingLine(lane, ...wallEnds) ?? 0.5);
+      if (apart && borders.length > 0) {
+        stops.set(key, firstCrossing(lane, borders));
         continue;
       }
       const isolatedId = apart ? isolated.find((id) => id === target || id === source) : undefined;

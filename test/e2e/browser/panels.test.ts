@@ -155,7 +155,7 @@ describe("panels on a real cluster", () => {
     await backToLive.waitFor({ state: "detached" });
     await expect.poll(eventFeedText).toContain("was killed");
     await page.getByRole("button", { name: "More", exact: true }).click();
-    await page.getByRole("menuitem", { name: "Hold the view" }).click();
+    await page.getByRole("menuitem", { name: "Pause playback" }).click();
     await backToLive.click();
     await expect.poll(shown).toBe("now, live");
   });

@@ -15,7 +15,7 @@ const STEPS_MAX = 50;
 useLivePage(["--nodes", "3", "--speed", "0.5"]);
 
 const button = (name: string | RegExp): Locator => page.getByRole("button", { name });
-const pendingPanel = (): Locator => page.getByRole("region", { name: "Due next" });
+const pendingPanel = (): Locator => page.getByRole("region", { name: "Pending events" });
 
 /**
  * Waits until the web UI's list of pending events matches the playground's, and returns it with the

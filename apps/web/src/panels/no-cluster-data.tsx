@@ -1,4 +1,4 @@
 /** The placeholder that a panel shows before any cluster state has been received. */
 export function NoClusterData() {
-  return <p className="empty">Nothing is known of the cluster yet.</p>;
+  return <p className="empty">Waiting for the cluster…</p>;
 }

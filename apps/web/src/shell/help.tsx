@@ -26,7 +26,7 @@ const ROLES = {
   "filled, rays": "the leader",
   ring: "a follower; the arc is its election timer",
   "small ring": "a learner",
-  dashed: "a candidate; the dots inside are its votes",
+  dashed: "a candidate or pre-candidate; the dots inside are its votes",
   "dotted, ×": "crashed or stopped",
   "two bars": "paused",
   "wall of dots": "a cut link",
@@ -35,15 +35,17 @@ const ROLES = {
 const LOGS = {
   solid: "a committed entry",
   dashed: "an uncommitted entry",
+  "no-op": "the empty entry with which a leader begins its term",
+  "5 voters": "a configuration entry, which lists the members",
   dot: "matchIndex: the last entry that the leader knows the follower to have",
-  arrow: "nextIndex: the entry that the leader sends next",
+  caret: "nextIndex: the entry that the leader sends next",
   probe: "the leader searches for the index at which the logs agree",
 };
 
 const PAUSES = {
   Freeze: "stops time for all nodes, so none of them notices. Step then runs one event at a time.",
   Pause: "stops one node's process. The others keep running, and may elect another leader.",
-  "Hold the view": "stops only the picture. The cluster keeps running; Back to live catches up.",
+  "Pause playback": "stops only the picture. The cluster keeps running; Back to live catches up.",
 };
 
 const ACTIONS = {
@@ -52,7 +54,7 @@ const ACTIONS = {
   "drag across links": "cuts them",
   "click a link": "cuts one direction, or adds delay or loss; the arrow keys move between links",
   "click a message": "shows its fields; while time is frozen, delivers or drops it",
-  "click the timeline": "shows a past moment; Space holds or plays the view",
+  "click the timeline": "shows a past moment; Space pauses or resumes playback",
   K: "turns on click to crash: one click crashes a node, and another restarts it",
   N: "runs the next event while time is frozen",
   "?": "opens this help",

@@ -51,7 +51,7 @@ function MoreItems({ anchor, onClose }: OpenMenuProps) {
       ? []
       : [{ name: "Inspect a client", hint: "", run: () => inspectClient(clientId) }]),
     { name: "Click to crash", hint: hammer ? "on (K)" : "K", run: toggleHammer },
-    ...(live ? [{ name: "Hold the view", hint: "the cluster runs on", run: hold }] : []),
+    ...(live ? [{ name: "Pause playback", hint: "the cluster keeps running", run: hold }] : []),
     // In a high-contrast theme, the system controls the colors.
     ...(contrastQuery.matches
       ? []

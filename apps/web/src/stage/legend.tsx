@@ -33,7 +33,7 @@ export function Legend({ layout }: { readonly layout: Layout }) {
           <p>Color = term. Shape = message type.</p>
           <Glyphs of={SHAPES} />
           {/* Users would not discover these gestures otherwise. */}
-          {unavailable === null ? <p>Click a node. Drag to cut links.</p> : null}
+          {unavailable === null ? <p>Click a node or message. Drag to cut.</p> : null}
         </div>
       </div>
     </div>

@@ -108,7 +108,7 @@ describe("Time out now", () => {
   test("'Time out now' warns that voters in contact with the leader will reject the pre-vote", () => {
     const { hint, successNotice, reason } = action(view(), 2, "Time out now");
     expect(reason).toBeNull();
-    expect(hint).toBe("the others hear a leader");
+    expect(hint).toBe("fails while a leader is active");
     expect(successNotice).toMatch(/^Node 2 asks .* node 1, the leader, will refuse/);
   });
 
@@ -116,7 +116,7 @@ describe("Time out now", () => {
     const leaderless = clusterOf([{ term: 2 }, { term: 2 }]);
     expect(action(leaderless, 2, "Time out now").successNotice).toBe("");
     const paused = clusterOf(THREE.slice(0, 2), [[1, health("paused")]]);
-    expect(action(paused, 2, "Time out now").hint).toBe("pre-vote: node 1 may still lead");
+    expect(action(paused, 2, "Time out now").hint).toBe("PreVote first: node 1 may still lead");
     const alone = view(cut(3, 1), cut(1, 3), cut(3, 2), cut(2, 3));
     expect(action(alone, 3, "Time out now").successNotice).toBe("");
     expect(action(view(), 1, "Time out now")).toMatchObject({ hint: "", reason: "it leads" });

@@ -9,8 +9,8 @@ import { isSame, useSelector } from "../state/hooks.ts";
 const DEFAULT_PALETTES = { dark: DARK, light: LIGHT };
 /** Palettes with stronger lines, for system high-contrast themes. */
 const HIGH_CONTRAST_PALETTES = {
-  dark: { ...DARK, hairline: "#6f7a8a", lane: DARK.text, muted: DARK.text },
-  light: { ...LIGHT, hairline: "#85807a", lane: LIGHT.text, muted: LIGHT.text },
+  dark: { ...DARK, hairline: "#6f7a8a", link: "#6f7a8a", lane: "#6f7a8a", muted: DARK.text },
+  light: { ...LIGHT, hairline: "#85807a", link: "#85807a", lane: "#85807a", muted: LIGHT.text },
 };
 
 export function currentPalette(): Palette {

@@ -200,7 +200,7 @@ export const SUMMARY_CLAIMS: Claims = [
     },
   ],
   [
-    /^No leader: (\d+) of (\d+) (?:is|are) running, and a quorum is (\d+)$/,
+    /^No leader: (\d+) of (?:the )?(\d+) (?:(?:old |new )?voters )?(?:is|are) running, and a quorum is (\d+)$/,
     (world, _, [count, of, quorum]) =>
       leadersOf(world).length === 0 &&
       Number(quorum) === Math.floor(Number(of) / 2) + 1 &&

@@ -27,14 +27,15 @@ export const GLOSSARY: readonly Definition[] = [
     pattern: "pre-?votes?",
     meaning:
       "A trial round before an election. A node increments its term only if a quorum would vote " +
-      "for it, so a node that was cut off cannot disrupt the leader.",
+      "for it, so a node that was cut off cannot disrupt the leader. A node in this round is a " +
+      "pre-candidate.",
     source: "Raft thesis, §9.6",
   },
   {
     term: "Election timer",
     pattern: "election time(?:r|out)",
     meaning:
-      "A follower that hears no leader for a random time starts an election. The arc around a " +
+      "A follower that gets no heartbeat for a random time starts an election. The arc around a " +
       "node shows the time that is left.",
     source: "Raft paper, §5.2",
   },

@@ -5,14 +5,14 @@ import { entryViewOf } from "./core-observations.ts";
 
 const machine = { describe: () => "" };
 
-test("the description of a configuration entry lists added and removed members, or the voter count", () => {
+test("the description of a configuration entry counts the voters, or names the learners", () => {
   const describe = (voters: number[], votersOutgoing: number[] = [], learners: number[] = []) => {
     const configuration = { voters, votersOutgoing, learners, addresses: {} };
     const data = encodeConfiguration(configuration);
     return entryViewOf({ index: 1, term: 1, kind: "configuration", data }, machine).description;
   };
-  expect(describe([1, 2, 3, 6], [1, 2, 3])).toBe("+6");
-  expect(describe([2, 3, 6], [1, 2, 3])).toBe("+6 −1");
+  expect(describe([1, 2, 3, 6], [1, 2, 3])).toBe("joint: 3→4 voters");
+  expect(describe([2, 3, 6], [1, 2, 3])).toBe("joint: 3→3 voters");
   expect(describe([1, 2, 3], [], [6])).toBe("learner 6");
   expect(describe([1, 2, 3])).toBe("3 voters");
   const data = new Uint8Array([1]);

@@ -107,7 +107,7 @@ describe("missing quorum", () => {
     const sim = new DiagnosedCluster();
     const [a = 0, b = 0, c = 0, d = 0] = sim.ids;
     sim.begin(...[a, b, c].map((nodeId) => ({ kind: "crash", nodeId }) as const)).run(2);
-    expect(sim.diagnoseNode(d)).toBe("2 of 5 nodes run; a quorum is 3");
+    expect(sim.diagnoseNode(d)).toBe("2 of 5 voters are running; a quorum is 3");
     expect(sim.diagnoseNode(a)).toBe(`Node ${a} does not run`);
   });
 
@@ -143,7 +143,7 @@ describe("elections", () => {
       .cut(b, a)
       .until(() => (sim.node(b).election?.rejected.length ?? 0) === 3);
     expect(sim.diagnoseNode(b)).toBe(
-      `Node ${b} asked for pre-votes; 3 refused, because they hear node ${a}`,
+      `Node ${b} asked for pre-votes; 3 refused, because they follow node ${a}`,
     );
   });
 

@@ -10,7 +10,7 @@ import { divergedAtUs, formatDifference } from "./branches-model.ts";
 const ROWS_MAX = 12;
 
 export interface BranchComparisonProps {
-  readonly futures: readonly Branch[];
+  readonly branches: readonly Branch[];
   readonly hereId: number;
   readonly other: Branch;
   /** The display names of the two branches. */
@@ -19,11 +19,11 @@ export interface BranchComparisonProps {
   readonly otherView: ClusterView;
 }
 
-function DifferenceTable({ futures, hereId, other, names, otherView }: BranchComparisonProps) {
+function DifferenceTable({ branches, hereId, other, names, otherView }: BranchComparisonProps) {
   const view = useTimeline((state) => state.view);
   const startUs = useServices().timeline.recording().startUs();
   const differences = differencesBetween(view, otherView);
-  const divergedAt = formatClock(divergedAtUs(futures, hereId, other.id) - startUs);
+  const divergedAt = formatClock(divergedAtUs(branches, hereId, other.id) - startUs);
   const more = differences.length - ROWS_MAX;
   return (
     <>
@@ -61,7 +61,7 @@ function DifferenceTable({ futures, hereId, other, names, otherView }: BranchCom
 
 export function BranchComparison(props: BranchComparisonProps) {
   const [open, setOpen] = useState(false);
-  const id = `future-${props.other.id}`;
+  const id = `branch-${props.other.id}`;
   return (
     <>
       <button type="button" popoverTarget={id} aria-label={`Compare with ${props.names[1]}`}>

@@ -1,5 +1,5 @@
 /**
- * Shows the branches of a simulation ("futures" in the UI) below the timeline bar. Each branch is a
+ * Shows the branches of a simulation below the timeline bar. Each branch is a
  * line that starts at its fork point, labeled with the action that created it and with its last
  * state.
  */
@@ -21,7 +21,7 @@ interface TimeScale {
 
 function nameOf({ parentId, begunBy }: Branch): string {
   if (begunBy !== null) return formatAction(begunBy);
-  return parentId === null ? "left alone" : "left alone from here";
+  return parentId === null ? "no action" : "no action from here";
 }
 
 /**
@@ -48,12 +48,12 @@ function BranchLine({ branch, state, onSwitch, x, width, nowUs }: BranchLineProp
   const here = state.branches.find(({ id }) => id === state.currentBranchId);
   return (
     <li aria-current={isHere ? "true" : undefined}>
-      <i className="future-span" style={{ left: from, width: to - from }} />
-      <span className="future-name" style={labelPosition(from, width)}>
+      <i className="branch-span" style={{ left: from, width: to - from }} />
+      <span className="branch-name" style={labelPosition(from, width)}>
         <button
           type="button"
           aria-disabled={isHere}
-          title={isHere ? "This future is shown" : "Go on with this future, where it was left"}
+          title={isHere ? "This branch is displayed" : "Switch to this branch and continue it"}
           onClick={() => (isHere ? undefined : onSwitch(branch.id))}
         >
           <b>{nameOf(branch)}</b>
@@ -66,7 +66,7 @@ function BranchLine({ branch, state, onSwitch, x, width, nowUs }: BranchLineProp
         </button>
         {isHere || left === undefined || here === undefined ? null : (
           <BranchComparison
-            futures={state.branches}
+            branches={state.branches}
             hereId={here.id}
             other={branch}
             names={[nameOf(here), nameOf(branch)]}
@@ -82,7 +82,7 @@ function BranchList({ simulation, ...scale }: TimeScale & { readonly simulation:
   const state = useStore(simulation.state);
   if (state.branches.length < 2) return null;
   return (
-    <ol className="futures" aria-label="Futures" style={{ width: scale.width }}>
+    <ol className="branches" aria-label="Branches" style={{ width: scale.width }}>
       {state.branches.map((branch) => (
         <BranchLine
           key={branch.id}

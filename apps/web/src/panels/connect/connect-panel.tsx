@@ -10,7 +10,6 @@ import { Panel } from "../../ui/panel.tsx";
 import { RealClusterLink } from "../../shell/real-cluster-link.tsx";
 import { useCommands, useServices, useTimeline } from "../../state/hooks.ts";
 import { sheets } from "../sheets.ts";
-import { NoClusterData } from "../no-cluster-data.tsx";
 import { fetchMembers, clientAddresses, type Member } from "./client-addresses.ts";
 import { MachineSnippet } from "./machine-snippet.tsx";
 import "./connect.css";
@@ -153,7 +152,7 @@ export default function ConnectPanel() {
           <RealClusterLink />
         </p>
       ) : addresses === "" ? (
-        <NoClusterData />
+        <p className="empty">Looking up the addresses of the nodes…</p>
       ) : isCustom ? (
         <MachineSnippet addresses={addresses.split(" ")} />
       ) : (

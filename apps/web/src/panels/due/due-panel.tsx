@@ -1,4 +1,4 @@
-/** Loads and shows the 'Due next' panel while the cluster is frozen. */
+/** Loads and shows the 'Pending events' panel while the cluster is frozen. */
 import { useEffect } from "react";
 import { actionRecorder } from "../../commands/action-recorder.ts";
 import { useTimeline } from "../../state/hooks.ts";

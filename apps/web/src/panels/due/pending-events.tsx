@@ -1,5 +1,5 @@
 /**
- * The 'Due next' panel. While the cluster is frozen, it lists pending messages and timers in order
+ * The 'Pending events' panel. While the cluster is frozen, it lists pending messages and timers in order
  * and lets the user step through them.
  */
 import type { Step } from "@raftarium/faults";
@@ -123,10 +123,10 @@ export default function PendingEvents() {
     </>
   );
   return (
-    <Panel name="due" title="Due next" headerExtra={controls}>
+    <Panel name="due" title="Pending events" headerExtra={controls}>
       <p className="explanation">Time is frozen for all nodes. Step runs the first event.</p>
       {due.length === 0 ? (
-        <p className="empty">Nothing waits: no node runs.</p>
+        <p className="empty">There are no events, because no node is running.</p>
       ) : (
         // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
         <ol ref={list} className="scrolls" aria-labelledby="due-title" tabIndex={0}>

@@ -94,8 +94,10 @@ export function FeedPanel() {
   return (
     <Panel name="feed" title="What happened" headerExtra={controls}>
       {hadFailover ? <FailoverOffer /> : null}
-      {view.nodes.length === 0 || (shown.length === 0 && isLoadingHistory) ? (
+      {view.nodes.length === 0 ? (
         <NoClusterData />
+      ) : shown.length === 0 && isLoadingHistory ? (
+        <p className="empty">Loading earlier events…</p>
       ) : shown.length === 0 ? (
         <p className="empty">
           {live ? "Nothing yet. Send a request, or crash a node." : "Nothing had happened yet."}
@@ -120,6 +122,11 @@ export function FeedPanel() {
           ) : null}
         </ol>
       )}
+      {isBrief ? (
+        <p className="explanation gestures">
+          Click a node, a link or a moving message to inspect it.
+        </p>
+      ) : null}
       <p className="visually-hidden" role="status">
         {announcement}
       </p>

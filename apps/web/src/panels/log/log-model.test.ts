@@ -118,7 +118,11 @@ test("a log entry's table cell shows its key and value, and truncates both if th
   expect(cellText(entry(1, 1, "end lease 3c94e273"), 18)).toBe("revoke lease …e273");
   expect(cellText(entry(1, 1, "end lease 1=a"), 18)).toBe("end lease 1=a");
   expect(cellText({ ...entry(1), kind: "no-op" }, 10)).toBe("no-op");
-  expect(cellText({ ...entry(1, 1, "+6"), kind: "configuration" }, 10)).toBe("+6");
+  const joint = { ...entry(1, 1, "joint: 3→5 voters"), kind: "configuration" } as const;
+  expect([20, 10].map((length) => cellText(joint, length))).toEqual([
+    "joint: 3→5 voters",
+    "joint 3→5",
+  ]);
 });
 
 test("an entry's tooltip lists the nodes that store it durably with the same term", () => {

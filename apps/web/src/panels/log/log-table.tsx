@@ -113,12 +113,29 @@ function CommitLine({ table, visibleRange, sizes, cellWidth }: CommitLineProps) 
   );
 }
 
-function Legend({ table: { rows } }: { readonly table: LogTable }) {
+/** Explains the entries of a new cluster, and later the commit states. Always explains the markers. */
+function Legend({ table: { rows, lastIndex } }: { readonly table: LogTable }) {
   const isProbing = rows.some(({ sending }) => sending === "probe");
+  const [first, second] = rows[0]?.node.entries ?? [];
+  const isNew = lastIndex === 2 && first?.kind === "no-op" && second?.kind === "configuration";
   return (
     <p className="log-legend">
-      <span>solid: committed</span> <span>dashed: uncommitted</span> <span>dot: matchIndex</span>{" "}
-      <span>arrow: nextIndex</span>{" "}
+      {isNew ? (
+        <>
+          <span>no-op: a new leader's empty entry</span>{" "}
+          <span>{second.description}: the list of members</span>
+        </>
+      ) : (
+        <>
+          <span>solid: committed</span> <span>dashed: uncommitted</span>
+        </>
+      )}{" "}
+      <span>
+        <i className="match" role="img" aria-label="dot" /> last confirmed entry (matchIndex)
+      </span>{" "}
+      <span>
+        <i className="next" role="img" aria-label="caret" /> next to send (nextIndex)
+      </span>{" "}
       {isProbing ? <span>probe: finds where the logs agree</span> : null}
     </p>
   );

@@ -84,7 +84,7 @@ function PlayButton({ live, playing, startUs, toggle }: Tape) {
   return (
     <Button
       className="play"
-      aria-label={playing ? "Hold the view" : "Play from here"}
+      aria-label={playing ? "Pause playback" : "Play from here"}
       title={playing ? "Holds the view. It does not stop the cluster." : "Replays from this moment"}
       aria-disabled={startUs === 0}
       onClick={toggle}
