@@ -3,7 +3,6 @@
  * marks show writes, crosses show killed nodes, and bars show the selected client's outages.
  */
 import type { LeaderBand, ClientOutage, CrashMarker, TapeModel } from "@raftarium/observer";
-import type { ScaleLinear } from "d3";
 import { hueOf } from "../../ui/rich-text.tsx";
 
 export interface TapeScale {
@@ -11,8 +10,8 @@ export interface TapeScale {
   readonly nowUs: number;
   readonly toUs: number;
   readonly width: number;
-  /** Maps times to horizontal pixel positions and back. */
-  readonly x: ScaleLinear<number, number>;
+  /** Maps a time to its horizontal pixel position, within the bar. */
+  readonly x: (us: number) => number;
 }
 
 /**

@@ -2,7 +2,6 @@
  * The timeline bar ("tape" in the code), a scrubber that summarizes the recording and seeks within
  * it.
  */
-import { scaleLinear } from "d3";
 import { useRef, type KeyboardEvent, type PointerEvent } from "react";
 import { ui } from "../../state/ui.ts";
 import { Button } from "../../ui/button.tsx";
@@ -28,6 +27,8 @@ const REPAINT_US = 500_000;
 const Branches = lazyComponent(() => import("../branches/branches.tsx"));
 const NO_BRANCHES = createStore({ branches: [] });
 
+const clamp = (fraction: number): number => Math.min(1, Math.max(0, fraction));
+
 /** Returns the timeline bar's scale, playback state and seek functions. */
 function useTape(width: number) {
   const { timeline } = useServices();
@@ -43,7 +44,8 @@ function useTape(width: number) {
   const { nowUs, firstUs } = timeline.getState();
   const fromUs = Math.max(startUs, firstUs);
   const toUs = Math.max(nowUs, fromUs + (recorded ? 1 : SPAN_US_MIN));
-  const x = scaleLinear([fromUs, toUs], [0, width]).clamp(true);
+  // d3's scales would add 7 kB of color and number formatting to the first load.
+  const x = (us: number) => width * clamp(toUs === fromUs ? 0.5 : (us - fromUs) / (toUs - fromUs));
   const scale: TapeScale = { fromUs, nowUs, toUs, width, x };
   const show = (us: number) => seekTo(timeline, us);
   const toggle = () => {
@@ -135,7 +137,9 @@ export function TapePanel() {
   };
   const scrub = (event: PointerEvent<HTMLDivElement>) => {
     const box = event.currentTarget.getBoundingClientRect();
-    show(scale.x.invert(((event.clientX - box.left) / box.width) * width));
+    show(
+      scale.fromUs + clamp((event.clientX - box.left) / box.width) * (scale.toUs - scale.fromUs),
+    );
   };
   const seconds = (us: number) => Math.max(0, Math.round((us - scale.fromUs) / 1_000_000));
   return (
