@@ -349,7 +349,11 @@ test("a reload restores the simulated cluster, the injected faults and the curre
 });
 
 test("a panel whose code fails to load shows an error and can be retried while the rest keeps working", async () => {
-  const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+  // Once the service worker has filled its cache, no request can fail.
+  const context = await browser.newContext({
+    viewport: { width: 1440, height: 900 },
+    serviceWorkers: "block",
+  });
   const page = await context.newPage();
   page.setDefaultTimeout(ACTION_TIMEOUT_MS);
   await page.goto(url);
