@@ -114,13 +114,13 @@ test("the first screen has the main controls, and no toolbar button moves when t
   expect(await positions()).toEqual(before);
 });
 
-test("the first screen has at most 20 controls, and the More menu reveals the others", async () => {
+test("the first screen has at most 21 controls, and the More menu reveals the others", async () => {
   await simulate(5);
   const controls = page
     .locator("button, a[href], input, select, summary, [role=slider]")
     .and(page.locator(":not(.node-button, time *)"))
     .filter({ visible: true });
-  expect(await controls.count()).toBeLessThanOrEqual(20);
+  expect(await controls.count()).toBeLessThanOrEqual(21);
   await button("More").click();
   await page.getByRole("menuitem", { name: "Show all controls" }).click();
   await page.getByRole("tab", { name: "Store" }).waitFor();

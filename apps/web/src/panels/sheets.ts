@@ -38,6 +38,8 @@ interface SheetState {
   readonly finding: ClientFinding | null;
   /** True if the request list replaces the event feed. */
   readonly requestsOpen: boolean;
+  /** True if the rules of Raft are shown above the event feed. */
+  readonly rulesOpen: boolean;
   /** True while the first screen omits the controls that a newcomer does not need yet. */
   readonly isBrief: boolean;
 }
@@ -51,6 +53,7 @@ export const sheets = createStore<SheetState>({
   findingsOpen: false,
   finding: null,
   requestsOpen: false,
+  rulesOpen: new URLSearchParams(location.search).has("rules"),
   isBrief: true,
 });
 

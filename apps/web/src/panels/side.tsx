@@ -5,6 +5,7 @@
 import { customMachineOf } from "@raftarium/observer";
 import { Activity } from "react";
 import { FirstVisit } from "../lessons/first-visit.tsx";
+import { challengeNavigation } from "../state/challenge-navigation.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { useStore, useTimeline } from "../state/hooks.ts";
@@ -19,6 +20,8 @@ const FindingsPanel = lazyComponent(() => import("./findings/findings-panel.tsx"
 const MachinePanel = lazyComponent(() => import("./client/machine-panel.tsx"));
 const NetworkPanel = lazyComponent(() => import("./network/network-panel.tsx"));
 const RequestsPanel = lazyComponent(() => import("./requests/requests-panel.tsx"));
+const RulesPanel = lazyComponent(() => import("../rules/rules-panel.tsx"));
+const Challenges = lazyComponent(() => import("../challenges/challenges.tsx"));
 const Lessons = lazyComponent(() => import("../lessons/lessons.tsx"));
 
 /** Renders the client form that suits the cluster's state machine. */
@@ -28,9 +31,14 @@ function ClientForm() {
 }
 
 export function SidePanels() {
-  const { networkOpen, findingsOpen, connectOpen, requestsOpen } = useStore(sheets);
+  const { networkOpen, findingsOpen, connectOpen, requestsOpen, rulesOpen } = useStore(sheets);
   const isCovered = networkOpen || findingsOpen;
   const { shown, needsClientPanel } = useStore(lessonNavigation);
+  const challenge = useStore(challengeNavigation);
+  const isDueFirst =
+    challenge.shown === "challenge"
+      ? !challenge.usesClient
+      : shown === "lesson" && !needsClientPanel;
   // The client panel is hidden instead of unmounted, so that it keeps its input and its results.
   const client = (
     <Activity key="client" mode={isCovered ? "hidden" : "visible"}>
@@ -38,12 +46,19 @@ export function SidePanels() {
     </Activity>
   );
   const due = <DuePanel key="due" />;
+  const rules = rulesOpen ? <RulesPanel key="rules" /> : null;
   return (
     <>
-      {shown === "nothing" ? <FirstVisit /> : <Lessons />}
+      {shown !== "nothing" ? (
+        <Lessons />
+      ) : challenge.shown === "nothing" ? (
+        <FirstVisit />
+      ) : (
+        <Challenges />
+      )}
       {networkOpen ? <NetworkPanel /> : findingsOpen ? <FindingsPanel /> : null}
       {/* The panel that the current lesson step needs comes first. */}
-      {shown === "lesson" && !needsClientPanel && !isCovered ? [due, client] : [client, due]}
+      {isDueFirst && !isCovered ? [due, rules, client] : [client, due, rules]}
       {isCovered ? null : connectOpen ? (
         <ConnectPanel />
       ) : shown === "nothing" ? (

@@ -44,6 +44,7 @@ function MoreItems({ anchor, onClose }: OpenMenuProps) {
   const hold = () => seekTo(timeline, timeline.getState().nowUs - 1);
   const items: readonly Item[] = [
     { name: "Help and glossary", hint: "?", run: openHelp },
+    { name: "Rules of Raft", hint: "Figure 2", run: () => sheets.change({ rulesOpen: true }) },
     ...(sheets.get().isBrief
       ? [{ name: "Show all controls", hint: "", run: showAllControls }]
       : []),

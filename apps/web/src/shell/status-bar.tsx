@@ -16,10 +16,10 @@ import { LiveSourceLabel } from "./live-source-label.tsx";
 const FindingsStatus = lazyComponent(() => import("../panels/findings/findings-status.tsx"));
 
 function Simulated({ simulation }: { readonly simulation: Simulation }) {
-  const { seed, isLoading, isOfAnotherVersion } = useStore(simulation.state);
+  const { seed, isLoading, isOfAnotherVersion, missingRule } = useStore(simulation.state);
   return (
     <>
-      <strong>Simulated</strong>, seed {seed}
+      <strong>Simulated{missingRule === null ? "" : " with a missing rule"}</strong>, seed {seed}
       {isLoading ? ", loading…" : null}
       {isOfAnotherVersion ? ", from another version: it may differ" : null}
     </>

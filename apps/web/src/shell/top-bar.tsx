@@ -1,5 +1,6 @@
 /** The top bar, with the logo, the headline and the page's menus. */
 import { lessonNavigation, toggleLessons } from "../state/lesson-navigation.ts";
+import { challengeNavigation, toggleChallenges } from "../state/challenge-navigation.ts";
 import { useStore } from "../state/hooks.ts";
 import { Button } from "../ui/button.tsx";
 import { Headline } from "./headline.tsx";
@@ -19,6 +20,19 @@ function Lessons() {
   );
 }
 
+function Challenges() {
+  const { shown } = useStore(challengeNavigation);
+  return (
+    <Button
+      aria-expanded={shown === "list"}
+      title="Break a cluster that lacks one rule of Raft"
+      onClick={toggleChallenges}
+    >
+      Challenges
+    </Button>
+  );
+}
+
 export function TopBar() {
   return (
     <header className="top">
@@ -26,6 +40,7 @@ export function TopBar() {
       <Headline />
       <div className="controls">
         <Lessons />
+        <Challenges />
         <Share />
         <MoreMenu />
       </div>

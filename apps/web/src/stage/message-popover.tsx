@@ -7,7 +7,10 @@ import { reportResult } from "../ui/notices.tsx";
 import { useCommands, useTimeline } from "../state/hooks.ts";
 import { formatDeliveryStatus } from "./delivery-status.ts";
 import { Floating, type Anchor } from "../ui/floating.tsx";
+import { lazyComponent } from "../ui/lazy-component.tsx";
 import { moveFocus } from "../ui/menu.tsx";
+
+const MessageRule = lazyComponent(() => import("../rules/message-rule.tsx"));
 
 interface MessagePopoverProps {
   readonly flight: MessageFlight;
@@ -126,6 +129,7 @@ export default function MessagePopover({ flight, anchor, onClose }: MessagePopov
           {stale ? "; of an old term" : ""}
         </dd>
       </dl>
+      <MessageRule flight={flight} />
       {now.held ? <Steps flight={now} onClose={onClose} /> : null}
     </Floating>
   );

@@ -2,7 +2,7 @@
 import { nodeById } from "@raftarium/observer";
 import { reportResult } from "../ui/notices.tsx";
 import { showNotice } from "../state/ui.ts";
-import { useCommands, useTimeline } from "../state/hooks.ts";
+import { useCommands, useServices, useTimeline } from "../state/hooks.ts";
 import type { Anchor } from "../ui/floating.tsx";
 import { Menu } from "../ui/menu.tsx";
 import { nodeActionsOf, type NodeAction } from "./node-actions.ts";
@@ -15,6 +15,7 @@ interface NodeMenuProps {
 
 export function NodeMenu({ nodeId, anchor, onClose }: NodeMenuProps) {
   const commands = useCommands();
+  const { simulation } = useServices();
   const view = useTimeline((state) => state.view);
   const node = nodeById(view, nodeId);
   if (node === undefined) return null;
@@ -31,7 +32,7 @@ export function NodeMenu({ nodeId, anchor, onClose }: NodeMenuProps) {
       anchor={anchor}
       label={`What to do to node ${nodeId}`}
       title={commands.unavailable}
-      items={nodeActionsOf(view, node, commands)}
+      items={nodeActionsOf(view, node, commands, simulation?.state.get().basicElections)}
       onChoose={choose}
       onClose={onClose}
     />

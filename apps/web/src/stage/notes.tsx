@@ -47,8 +47,18 @@ export function Notes() {
   const omitted = useTimeline((state) => state.view.omittedCount);
   const omittedRequests = useTimeline((state) => state.view.omittedRequestCount);
   const lost = useTimeline((state) => state.view.lostCount);
+  // The nodes of a variant all report its bug, so a recording of one is marked too.
+  const bug = useTimeline(({ view: { nodes } }) =>
+    nodes.every((node) => node.bug !== undefined) ? nodes[0]?.bug : undefined,
+  );
   return (
     <div className="stage-notes">
+      {bug === undefined ? null : (
+        <p className="missing-rule">
+          <b>A rule is missing</b>
+          <span>: {bug}.</span>
+        </p>
+      )}
       {hammer ? <p>Click a node to crash it, and again to restart it. Press Esc to stop.</p> : null}
       <Growing count={omitted}>{formatCount(omitted, "message")} too fast to draw.</Growing>
       <Growing count={omittedRequests}>

@@ -14,7 +14,8 @@ export type ShownSource = "lesson" | "simulation" | "life" | "recording" | "outp
  */
 export function shownSource(parameters: URLSearchParams, isStatic = false): ShownSource {
   if (parameters.has("lesson") && (isStatic || !parameters.has("real"))) return "lesson";
-  if (parameters.has("simulate")) return "simulation";
+  if (["simulate", "challenge", "exercise"].some((name) => parameters.has(name)))
+    return "simulation";
   if (parameters.has("life")) return "life";
   if (parameters.has("recording")) return "recording";
   if (parameters.has("output")) return "output";

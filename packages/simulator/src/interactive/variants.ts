@@ -63,10 +63,13 @@ export const VARIANTS = {
     "if (index > core.commitIndex) {",
   ),
   "commit-majority": core(
-    "a leader commits an entry as soon as it is on its own disk",
+    "a leader commits a write as soon as it is on its own disk",
     "replication.ts",
     "core.quorum(core.log.durableIndex, (peer) => peer.matchIndex);",
-    "core.log.durableIndex;",
+    "core.log.durableIndex > core.commitIndex &&\n" +
+      '    core.log.slice(core.log.durableIndex, core.log.durableIndex)[0]?.kind === "command"\n' +
+      "    ? core.log.durableIndex\n" +
+      "    : core.quorum(core.log.durableIndex, (peer) => peer.matchIndex);",
   ),
   "commit-current-term": core(
     "a leader commits entries of earlier terms by counting replicas (section 5.4.2)",

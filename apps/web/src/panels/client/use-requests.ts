@@ -1,7 +1,7 @@
 /** A hook that sends the client panel's requests and tracks their responses. */
 import { createClusterTimeout } from "@raftarium/client/timeout";
 import type { ClientRequest } from "@raftarium/faults";
-import { useRef, useState } from "react";
+import { useEffect, useRef, useState } from "react";
 import { REQUEST_DEFAULTS, type Commands } from "../../commands/types.ts";
 import { nextRequestId } from "../../commands/request-id.ts";
 import { useCommands, useServices } from "../../state/hooks.ts";
@@ -35,6 +35,15 @@ export function useRequests(sendCustom?: Commands["sendRequest"]) {
       : { sentAtUs: seekUs, branchId: branches.length + 1 };
   };
   const [requests, setRequests] = useState<readonly TrackedRequest[]>([]);
+  // The requests of a run that has been replaced never happened in the new one.
+  useEffect(() => {
+    let seenCount = simulation?.state.get().restartCount;
+    return simulation?.state.subscribe(() => {
+      const { restartCount } = simulation.state.get();
+      if (restartCount !== seenCount) setRequests([]);
+      seenCount = restartCount;
+    });
+  }, [simulation]);
   const abortControllers = useRef(new Map<string, AbortController>());
 
   const send = async (input: RequestInput) => {

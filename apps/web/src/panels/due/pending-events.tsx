@@ -16,6 +16,7 @@ import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { messageActionsFor } from "../../stage/message-popover.tsx";
 import { useCommands, useStore, useTimeline } from "../../state/hooks.ts";
+import { ui } from "../../state/ui.ts";
 import { runUntilStore } from "./step-button.tsx";
 import { WhatIf } from "./what-if.tsx";
 
@@ -65,7 +66,13 @@ function Row({ due, isNext, isOpen, onOpen, onStep }: RowProps) {
       >
         {text}
       </button>
-      <span className="wait">{formatTimeLeft(due.leftUs)}</span>
+      <span className="wait">
+        {/* Only the term tells two elections' messages apart. */}
+        {due.kind === "message" && due.flight.message.kind === "vote"
+          ? `term ${due.flight.message.term} `
+          : ""}
+        {formatTimeLeft(due.leftUs)}
+      </span>
       {isOpen ? (
         <span className="choices" role="group" aria-label={text}>
           {choicesOf(due).map(([name, step]) => (
@@ -95,6 +102,7 @@ export default function PendingEvents() {
   const list = useRef<HTMLOListElement>(null);
   const onStep = (step: Step) => {
     reportResult(commands.act({ kind: "step", step }));
+    ui.change({ markedMessage: null });
     // The clicked button disappears with its row, so move the focus to the list.
     list.current?.focus();
   };
@@ -136,7 +144,10 @@ export default function PendingEvents() {
               due={each}
               isNext={at === 0 && each.leftUs !== null}
               isOpen={isChosen ? keyOf(each) === chosen : at === 0}
-              onOpen={setChosen}
+              onOpen={(key) => {
+                setChosen(key);
+                ui.change({ markedMessage: each.kind === "message" ? each.flight : null });
+              }}
               onStep={onStep}
             />
           ))}

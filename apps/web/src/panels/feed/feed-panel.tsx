@@ -43,6 +43,13 @@ function FeedControls(props: Readonly<{ heartbeats: boolean; onToggle: () => voi
   return (
     <p>
       <TextButton
+        title="Shows the rule of Raft that decided the selected event or message"
+        onClick={() => sheets.change({ rulesOpen: true })}
+      >
+        rules
+      </TextButton>
+      {" · "}
+      <TextButton
         title="Lists every client request with its status and outcome"
         onClick={() => sheets.change({ requestsOpen: true })}
       >

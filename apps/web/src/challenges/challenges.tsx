@@ -1,0 +1,21 @@
+/** The challenges panel in the right column: the list, the open challenge or the exercise editor. */
+import "../styles/lessons.css";
+import "./challenges.css";
+import { challengeNavigation } from "../state/challenge-navigation.ts";
+import { useServices, useStore } from "../state/hooks.ts";
+import { ExerciseEditor } from "./editor.tsx";
+import { ChallengeList } from "./list.tsx";
+import { openedChallenge } from "./open.ts";
+import { ChallengePage } from "./page.tsx";
+
+export default function Challenges() {
+  const { shown } = useStore(challengeNavigation);
+  const { simulation, controller, problem } = useStore(openedChallenge);
+  const services = useServices();
+  if (shown === "editor") return <ExerciseEditor />;
+  if (shown === "list" || problem !== "") return <ChallengeList problem={problem} />;
+  // The user may have opened a recording in place of the challenge's cluster.
+  return controller === null || simulation !== services.simulation ? null : (
+    <ChallengePage controller={controller} />
+  );
+}

@@ -1,0 +1,237 @@
+/**
+ * Runs one challenge or exercise on a simulation: detects the win, undoes moves and plays replays.
+ * This module does not depend on React.
+ */
+import type {
+  Challenge,
+  DescribedMove,
+  Exercise,
+  GoalReached,
+  RunUntil,
+} from "@raftarium/lessons/challenges";
+import { messageOf } from "../commands/types.ts";
+import type { Simulation } from "../sources/simulation.ts";
+import { readSessionStorage, writeSessionStorage } from "../state/browser-storage.ts";
+import { lessonNavigation } from "../state/lesson-navigation.ts";
+import { createStore } from "../state/store.ts";
+import { ui } from "../state/ui.ts";
+import { wait } from "../state/wait.ts";
+import { recordSolved } from "./progress.ts";
+
+/** Whose actions the cluster shows: the learner's, our solution's or those of a link. */
+export type Author = "learner" | "solution" | "link";
+
+export interface Win {
+  readonly author: Author;
+  readonly text: string;
+  readonly moveCount: number;
+  readonly end: RunUntil;
+}
+
+export interface Replay {
+  readonly moves: readonly DescribedMove[];
+  /** The number of moves that are finished. */
+  readonly doneCount: number;
+  readonly isRunning: boolean;
+}
+
+/** The result of repeating a win on correct Raft. `text` explains the decision that saved it. */
+export type Outcome =
+  | { readonly kind: "held"; readonly text: string | null }
+  | { readonly kind: "reached" };
+
+export interface ChallengeState {
+  readonly author: Author;
+  readonly hintCount: number;
+  readonly win: Win | null;
+  /** The replay that is running or has just ended, or null while the learner plays. */
+  readonly replay: Replay | null;
+  /** True while the cluster runs correct Raft. */
+  readonly hasRule: boolean;
+  readonly outcome: Outcome | null;
+  readonly problem: string;
+}
+
+/** The time for which a move is announced before it is performed. */
+const PAUSE_MS = 700;
+/** A long replay shortens its pauses, so that they add up to no more than this. */
+const PAUSES_MS_MAX = 20_000;
+/** A wait is played at 1/30 of real time, or faster if it would take longer than this. */
+const WAIT_US_MAX = 3_000_000;
+const REPLAY_SPEED = 1 / 30;
+
+const PLAYING_KEY = "raftarium.challenge-playing";
+
+const NO_RESULT = { win: null, replay: null, hasRule: false, outcome: null, problem: "" } as const;
+
+export class ChallengeController {
+  readonly state = createStore<ChallengeState>({ ...NO_RESULT, author: "learner", hintCount: 0 });
+  readonly exercise: Exercise;
+  /** The built-in challenge, or null for a lecturer's exercise. */
+  readonly challenge: Challenge | null;
+  readonly start: RunUntil;
+  /** False if the page showed a replay before it was reloaded. */
+  readonly wasPlaying: boolean;
+  readonly #simulation: Simulation;
+  #task = new AbortController();
+  /** Undo and the detection of a win read the run, so they wait for each other. */
+  #queue = Promise.resolve();
+
+  constructor(
+    simulation: Simulation,
+    exercise: Exercise,
+    challenge: Challenge | null,
+    start: RunUntil,
+  ) {
+    this.#simulation = simulation;
+    this.exercise = exercise;
+    this.challenge = challenge;
+    this.start = start;
+    simulation.trackGoal(exercise.goal, start.atUs);
+    this.wasPlaying = readSessionStorage(PLAYING_KEY) !== "false";
+    const savePlaying = (): void => {
+      const { author, hasRule } = this.state.get();
+      writeSessionStorage(PLAYING_KEY, String(author === "learner" && !hasRule));
+    };
+    savePlaying();
+    this.state.subscribe(savePlaying);
+    let seen: GoalReached | null = null;
+    simulation.state.subscribe(() => {
+      const { goalReached, isLoading } = simulation.state.get();
+      if (isLoading || goalReached === seen) return;
+      seen = goalReached;
+      const { replay, hasRule } = this.state.get();
+      if (replay?.isRunning === true || hasRule) return;
+      if (goalReached === null) return this.state.change(NO_RESULT);
+      void simulation.commands.freeze();
+      // Release a held N key, as a completed lesson step does.
+      lessonNavigation.change({ completedSteps: lessonNavigation.get().completedSteps + 1 });
+      this.#enqueue(() => this.#recordWin());
+    });
+  }
+
+  showHint(): void {
+    this.state.change({
+      hintCount: Math.min(this.state.get().hintCount + 1, this.exercise.hints.length),
+    });
+  }
+
+  startOver(): void {
+    this.stopReplay();
+    this.#enqueue(async () => {
+      this.state.change({ ...NO_RESULT, author: "learner" });
+      await this.#simulation.restart(this.start);
+    });
+  }
+
+  /** Takes back the last action, or all the time that has passed since it. */
+  undo(): void {
+    this.stopReplay();
+    this.#enqueue(async () => {
+      const { hasRule, win } = this.state.get();
+      // A run with the rule is not the learner's own, so Undo returns to the win.
+      const now = await this.#simulation.moment(null);
+      const target =
+        hasRule && win !== null
+          ? win.end
+          : await this.#simulation.referee("withoutLastMove", this.start, now);
+      if (target === null) return;
+      this.state.change(NO_RESULT);
+      await this.#simulation.restart(target);
+    });
+  }
+
+  showSolution(): void {
+    const name = this.challenge?.name;
+    if (name !== undefined)
+      this.showRun("solution", () => this.#simulation.referee("solution", name));
+  }
+
+  /** Plays a run from the start, and reports whether it reaches the goal. */
+  showRun(author: Author, loadEnd: () => Promise<RunUntil>): void {
+    this.#replay({ ...NO_RESULT, author }, async (signal) => {
+      await this.#play(this.start, await loadEnd(), signal);
+      if (signal.aborted) return;
+      if (this.#simulation.state.get().goalReached !== null) await this.#recordWin();
+      else this.state.change({ problem: "These actions do not reach the goal." });
+    });
+  }
+
+  replayWithRule(): void {
+    const { win } = this.state.get();
+    if (win === null) return;
+    this.#replay({ hasRule: true, outcome: null, problem: "" }, async (signal) => {
+      const { start, end, decision, reachesGoal } = await this.#simulation.referee(
+        "replayWithRule",
+        this.start,
+        win.end,
+        this.exercise.goal,
+      );
+      await this.#play(start, end, signal);
+      if (signal.aborted) return;
+      this.state.change({
+        outcome: reachesGoal ? { kind: "reached" } : { kind: "held", text: decision?.text ?? null },
+      });
+    });
+  }
+
+  /** Stops a replay where it is, so that the learner can take over. */
+  stopReplay(): void {
+    this.#task.abort();
+  }
+
+  #enqueue(work: () => Promise<void>): void {
+    this.#queue = this.#queue
+      .then(work)
+      .catch((error: unknown) => this.state.change({ problem: messageOf(error) }));
+  }
+
+  #replay(change: Partial<ChallengeState>, work: (signal: AbortSignal) => Promise<void>): void {
+    this.stopReplay();
+    this.#task = new AbortController();
+    const { signal } = this.#task;
+    this.#enqueue(async () => {
+      if (signal.aborted) return;
+      this.state.change({ ...change, replay: { moves: [], doneCount: 0, isRunning: true } });
+      ui.change({ replaying: true, markedMessage: null });
+      try {
+        await work(signal);
+      } finally {
+        ui.change({ replaying: false });
+        const { replay } = this.state.get();
+        this.state.change({ replay: replay && { ...replay, isRunning: false } });
+      }
+    });
+  }
+
+  async #play(start: RunUntil, end: RunUntil, signal: AbortSignal): Promise<void> {
+    const moves = await this.#simulation.referee("describeMoves", start, end);
+    await this.#simulation.restart(start);
+    const pauseMs = Math.min(PAUSE_MS, PAUSES_MS_MAX / moves.length);
+    for (const [doneCount, { actions, fromUs, untilUs }] of moves.entries()) {
+      this.state.change({ replay: { moves, doneCount, isRunning: true } });
+      await wait(pauseMs);
+      if (signal.aborted) return;
+      const speed = Math.max(REPLAY_SPEED, (untilUs - fromUs) / WAIT_US_MAX);
+      await this.#simulation.play(actions, untilUs, speed, signal);
+      if (signal.aborted) return;
+    }
+    this.state.change({ replay: { moves, doneCount: moves.length, isRunning: true } });
+  }
+
+  async #recordWin(): Promise<void> {
+    const { goalReached } = this.#simulation.state.get();
+    if (goalReached === null) return;
+    const { text, atUs } = goalReached;
+    const { run } = await this.#simulation.moment(null);
+    const end = {
+      run: { ...run, actions: run.actions.filter((timed) => timed.atUs <= atUs) },
+      atUs,
+    };
+    const moveCount = await this.#simulation.referee("countMoves", this.start, end);
+    const { author } = this.state.get();
+    if (author === "learner" && this.challenge !== null)
+      recordSolved(this.challenge.name, moveCount);
+    this.state.change({ win: { author, text, moveCount, end }, problem: "" });
+  }
+}

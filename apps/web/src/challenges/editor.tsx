@@ -1,0 +1,250 @@
+/** The form in which a lecturer makes an exercise. Its result is a link. */
+import {
+  EXERCISE_LIMITS,
+  GOALS,
+  readExercise,
+  readLogs,
+  STARTED_US,
+  type GoalKind,
+  type RunUntil,
+} from "@raftarium/lessons/challenges";
+import { RULES } from "@raftarium/lessons/rules";
+import { isRemovableRule, REMOVABLE_RULES } from "@raftarium/simulator/variants";
+import { useEffect, useRef, useState, type ChangeEvent, type ReactNode } from "react";
+import { messageOf } from "../commands/types.ts";
+import { copyText } from "../share/clipboard.ts";
+import { readSessionStorage, writeSessionStorage } from "../state/browser-storage.ts";
+import { closeChallenges } from "../state/challenge-navigation.ts";
+import { useServices, type Services } from "../state/hooks.ts";
+import { Button, TextButton } from "../ui/button.tsx";
+import { Panel } from "../ui/panel.tsx";
+import { encodeExercise, nodeIdsOf } from "./links.ts";
+
+const DRAFT_KEY = "raftarium.exercise";
+
+const EMPTY_DRAFT = {
+  title: "",
+  text: "",
+  hints: "",
+  start: "logs",
+  logs: "1 1 2\n1 1\n1 1 3",
+  goal: "elect",
+  nodeId: "1",
+  rule: "",
+};
+
+type Draft = typeof EMPTY_DRAFT;
+
+/** The draft survives closing the editor and loading a simulation in which to prepare a moment. */
+function loadDraft(): Draft {
+  return {
+    ...EMPTY_DRAFT,
+    ...(JSON.parse(readSessionStorage(DRAFT_KEY) ?? "{}") as Partial<Draft>),
+  };
+}
+
+async function startOf(draft: Draft, { simulation, timeline }: Services): Promise<RunUntil> {
+  const rule = isRemovableRule(draft.rule) ? draft.rule : null;
+  if (draft.start === "logs") {
+    const logs = readLogs(draft.logs);
+    const run = { seed: 42, nodeCount: logs.length, logs, basicElections: true, actions: [] };
+    return { run: rule === null ? run : { ...run, missingRule: rule }, atUs: STARTED_US };
+  }
+  if (simulation === null || simulation.origin !== null) {
+    throw new Error(
+      "A link can repeat only a simulation that began with a seed. Prepare the moment in one.",
+    );
+  }
+  if (rule !== null) simulation.loadVariant(rule);
+  return simulation.referee(
+    "withMissingRule",
+    await simulation.moment(timeline.getState().seekUs),
+    rule,
+  );
+}
+
+async function createLink(draft: Draft, services: Services): Promise<string> {
+  const start = await startOf(draft, services);
+  const hints = draft.hints.split("\n").filter((line) => line.trim() !== "");
+  const goal = { kind: draft.goal, nodeId: Number(draft.nodeId) };
+  const exercise = readExercise({ ...draft, hints, goal }, nodeIdsOf(start));
+  const link = await encodeExercise(exercise, start);
+  if (
+    draft.start === "moment" &&
+    (await services.simulation?.referee("judge", start, exercise.goal, start.atUs))
+  ) {
+    throw new Error(
+      "This moment has already reached the goal. Choose an earlier moment or another goal.",
+    );
+  }
+  return link;
+}
+
+function Field({
+  label,
+  note,
+  children,
+}: {
+  readonly label: string;
+  readonly note?: string;
+  readonly children: ReactNode;
+}) {
+  return (
+    <div>
+      <label className="control">
+        {label}
+        {children}
+      </label>
+      {note === undefined ? null : <p className="explanation">{note}</p>}
+    </div>
+  );
+}
+
+function reveal(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: "nearest" });
+}
+
+function CreatedLink({ link }: { readonly link: string }) {
+  const shown = useRef<HTMLElement>(null);
+  return (
+    <div ref={reveal} className="verdict">
+      <code ref={shown} className="link">
+        {link}
+      </code>
+      <p className="action-row">
+        <Button onClick={() => void copyText(link, shown.current)}>Copy the link</Button>
+        <a className="button" href={link} target="_blank" rel="noreferrer">
+          Try it
+        </a>
+      </p>
+    </div>
+  );
+}
+
+interface StartFieldsProps {
+  readonly start: string;
+  /** Returns the attributes that connect an input to a field of the draft. */
+  readonly bind: (name: keyof Draft) => object;
+}
+
+function StartFields({ start, bind }: StartFieldsProps) {
+  const { simulation } = useServices();
+  return (
+    <>
+      <Field label="Start from">
+        <select {...bind("start")}>
+          <option value="logs">logs that I enter</option>
+          <option value="moment">the moment that is shown</option>
+        </select>
+      </Field>
+      {start === "logs" ? (
+        <Field
+          label="Logs"
+          note="One line for each node, with the term of each entry. Write - for an empty log."
+        >
+          <textarea {...bind("logs")} rows={5} spellCheck={false} data-logs="" />
+        </Field>
+      ) : simulation === null ? (
+        <p className="explanation">
+          This needs a simulation. <a href="?simulate&editor">Prepare the moment in one</a>; your
+          draft is kept.
+        </p>
+      ) : (
+        <p className="explanation">
+          Use the ordinary controls to prepare the cluster, and freeze it where the exercise starts.
+        </p>
+      )}
+    </>
+  );
+}
+
+export function ExerciseEditor() {
+  const services = useServices();
+  const [draft, setDraft] = useState(loadDraft);
+  const [result, setResult] = useState<{ readonly link?: string; readonly problem?: string }>({});
+  const panel = useRef<HTMLElement>(null);
+  useEffect(() => panel.current?.focus(), []);
+  const bind = (name: keyof Draft) => ({
+    className: "field",
+    value: draft[name],
+    onChange({ target }: ChangeEvent<HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement>) {
+      const changed = { ...draft, [name]: target.value };
+      setDraft(changed);
+      setResult({});
+      writeSessionStorage(DRAFT_KEY, JSON.stringify(changed));
+    },
+  });
+  const isImpossible = GOALS[draft.goal as GoalKind].isViolation && draft.rule === "";
+  return (
+    <Panel
+      ref={panel}
+      tabIndex={-1}
+      name="editor"
+      className="lessons editor"
+      title="Make an exercise"
+      headerExtra={<TextButton onClick={closeChallenges}>close</TextButton>}
+    >
+      <form
+        noValidate
+        onSubmit={(event) => {
+          event.preventDefault();
+          createLink(draft, services).then(
+            (link) => setResult({ link }),
+            (error: unknown) => setResult({ problem: messageOf(error) }),
+          );
+        }}
+      >
+        <Field label="Title">
+          <input {...bind("title")} maxLength={EXERCISE_LIMITS.title} />
+        </Field>
+        <Field label="Text">
+          <textarea {...bind("text")} rows={3} />
+        </Field>
+        <StartFields start={draft.start} bind={bind} />
+        <Field label="Goal">
+          <select {...bind("goal")}>
+            {Object.entries(GOALS).map(([kind, { text }]) => (
+              <option key={kind} value={kind}>
+                {text}
+              </option>
+            ))}
+          </select>
+        </Field>
+        {draft.goal === "elect" ? (
+          <Field label="Node N">
+            <input {...bind("nodeId")} type="number" min={1} />
+          </Field>
+        ) : null}
+        <Field
+          label="Missing rule"
+          {...(isImpossible && {
+            note: "Correct Raft never reaches this goal. Choose a missing rule, unless that is the point.",
+          })}
+        >
+          <select {...bind("rule")}>
+            <option value="">none</option>
+            {REMOVABLE_RULES.map((rule) => (
+              <option key={rule} value={rule}>
+                {RULES[rule].title}
+              </option>
+            ))}
+          </select>
+        </Field>
+        <Field label="Hints" note={`Optional: up to ${EXERCISE_LIMITS.hints}, one on each line.`}>
+          <textarea {...bind("hints")} rows={2} />
+        </Field>
+        <button type="submit" className="button primary">
+          Create the link
+        </button>
+        <div role="status">
+          {result.problem === undefined ? null : (
+            <p className="verdict" ref={reveal}>
+              {result.problem}
+            </p>
+          )}
+          {result.link === undefined ? null : <CreatedLink link={result.link} />}
+        </div>
+      </form>
+    </Panel>
+  );
+}

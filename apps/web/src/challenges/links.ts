@@ -1,0 +1,124 @@
+/**
+ * Encodes exercises and solutions as links. An exercise is a link to its first moment with an
+ * `exercise` parameter. A solution is the link of a challenge or an exercise with a `solution` parameter.
+ */
+import { readActions } from "@raftarium/faults/read-actions";
+import { readExercise, type Exercise, type RunUntil } from "@raftarium/lessons/challenges";
+import { messageOf } from "../commands/types.ts";
+import {
+  compress,
+  decodeRunUrl,
+  decompress,
+  encodeRunUrl,
+  URL_LENGTH_MAX,
+} from "../sources/simulation-url.ts";
+
+/** Opening a link simulates its start and its solution several times, so each is limited. */
+const DURATION_US_MAX = 600_000_000;
+
+function checkDuration(what: string, us: number): void {
+  if (us <= DURATION_US_MAX) return;
+  throw new Error(
+    `Expected ${what} of at most ${DURATION_US_MAX / 1e6} seconds of cluster time, but it has ${Math.ceil(us / 1e6)}.`,
+  );
+}
+
+async function withParameter(
+  base: string,
+  name: string,
+  value: unknown,
+  advice: string,
+): Promise<string> {
+  const url = new URL(base);
+  url.searchParams.set(name, await compress(JSON.stringify(value)));
+  if (url.href.length <= URL_LENGTH_MAX) return url.href;
+  throw new Error(
+    `Expected a link of at most ${URL_LENGTH_MAX} characters, but it has ${url.href.length}. ${advice}`,
+  );
+}
+
+async function readParameter<Result>(
+  text: string,
+  read: (input: unknown) => Result,
+): Promise<Result> {
+  const input: unknown = await decompress(text)
+    .then((json): unknown => JSON.parse(json))
+    .catch((error: unknown) => {
+      throw new Error("This link is damaged, or was cut off. Ask for it again.", { cause: error });
+    });
+  try {
+    return read(input);
+  } catch (error) {
+    throw new Error(`This link is damaged. ${messageOf(error)}`, { cause: error });
+  }
+}
+
+/** Returns the ids that the nodes of a run can have at its end. */
+export function nodeIdsOf({ run }: RunUntil): readonly number[] {
+  const added = run.actions.filter(
+    ({ action }) => action.kind === "add-node" || action.kind === "wipe",
+  );
+  return Array.from({ length: run.nodeCount + added.length }, (_, at) => at + 1);
+}
+
+export async function encodeExercise(exercise: Exercise, start: RunUntil): Promise<string> {
+  checkDuration("a start", start.atUs);
+  const advice = "Shorten the text, or prepare the moment with fewer actions.";
+  const base = await encodeRunUrl({ ...start, traceHash: null }, location.href);
+  if (base === null) throw new Error(`This moment does not fit into a link. ${advice}`);
+  return withParameter(base, "exercise", exercise, advice);
+}
+
+export async function decodeExercise(
+  parameters: URLSearchParams,
+): Promise<{ exercise: Exercise; start: RunUntil }> {
+  const { run, atUs } = await decodeRunUrl(parameters);
+  if (atUs === null || run.actions.some((timed) => timed.atUs > atUs)) {
+    throw new Error(
+      "This link is damaged: expected 'at' to give the time at which the exercise starts.",
+    );
+  }
+  checkDuration("a start", atUs);
+  const start = { run: { ...run, beginsUs: atUs }, atUs };
+  const exercise = await readParameter(parameters.get("exercise") ?? "", (input) =>
+    readExercise(input, nodeIdsOf(start)),
+  );
+  return { exercise, start };
+}
+
+/** Returns the link of this page's challenge, with the actions that lead from `start` to `end`. */
+export function encodeSolution(start: RunUntil, end: RunUntil): Promise<string> {
+  const actions = end.run.actions
+    .slice(start.run.actions.length)
+    .map(({ atUs, action }) => ({ atUs: atUs - start.atUs, action }));
+  const durationUs = end.atUs - start.atUs;
+  checkDuration("a solution", durationUs);
+  return withParameter(
+    location.href,
+    "solution",
+    { actions, durationUs },
+    "Solve it with fewer actions.",
+  );
+}
+
+/** A solution holds only the learner's actions, so it can change neither the start nor the rule. */
+export function decodeSolution(text: string, start: RunUntil): Promise<RunUntil> {
+  return readParameter(text, (input) => {
+    const fields = (input ?? {}) as Readonly<Record<string, unknown>>;
+    const actions = readActions(fields["actions"]);
+    const { durationUs } = fields;
+    if (
+      typeof durationUs !== "number" ||
+      !Number.isSafeInteger(durationUs) ||
+      durationUs < (actions.at(-1)?.atUs ?? 0)
+    ) {
+      throw new Error("Expected the solution to end after its last action, but it does not.");
+    }
+    checkDuration("a solution", durationUs);
+    const shifted = actions.map(({ atUs, action }) => ({ atUs: start.atUs + atUs, action }));
+    return {
+      run: { ...start.run, actions: [...start.run.actions, ...shifted] },
+      atUs: start.atUs + durationUs,
+    };
+  });
+}

@@ -1,0 +1,55 @@
+/** The list of all challenges, with the user's progress. */
+import { CHALLENGES } from "@raftarium/lessons/challenges";
+import { RULES } from "@raftarium/lessons/rules";
+import { useEffect, useRef } from "react";
+import { challengeNavigation, closeChallenges } from "../state/challenge-navigation.ts";
+import { Button, TextButton } from "../ui/button.tsx";
+import { Panel } from "../ui/panel.tsx";
+import { bestCountOf, formatActionCount } from "./progress.ts";
+
+/** @param problem explains why the challenge in the URL cannot be opened, or is empty. */
+export function ChallengeList({ problem }: { readonly problem: string }) {
+  const panel = useRef<HTMLElement>(null);
+  useEffect(() => panel.current?.focus(), []);
+  const current = new URLSearchParams(location.search).get("challenge");
+  const solvedCount = CHALLENGES.filter(({ name }) => bestCountOf(name) !== null).length;
+  return (
+    <Panel
+      ref={panel}
+      tabIndex={-1}
+      name="challenges"
+      className="lessons challenges"
+      title="Challenges"
+      headerExtra={problem === "" ? <TextButton onClick={closeChallenges}>close</TextButton> : null}
+    >
+      {problem === "" ? null : (
+        <p className="verdict" role="alert">
+          {problem}
+        </p>
+      )}
+      <p className="introduction">
+        Each cluster lacks one rule of Raft. You control its network and its clocks: break it.
+        {solvedCount === 0 ? "" : ` You have solved ${solvedCount} of ${CHALLENGES.length}.`}
+      </p>
+      <ol aria-label="Challenges">
+        {CHALLENGES.map(({ name, title, level, missingRule }) => {
+          const best = bestCountOf(name);
+          return (
+            <li key={name}>
+              <a href={`?challenge=${name}`} aria-current={name === current ? "true" : undefined}>
+                {title}
+              </a>
+              <span className="minutes">
+                {best === null ? level : <b>✓ Solved in {formatActionCount(best)}</b>}
+              </span>
+              <p>Missing: {RULES[missingRule].title}</p>
+            </li>
+          );
+        })}
+      </ol>
+      <Button onClick={() => challengeNavigation.change({ shown: "editor" })}>
+        Make an exercise
+      </Button>
+    </Panel>
+  );
+}

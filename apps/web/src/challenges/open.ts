@@ -1,0 +1,77 @@
+/** Opens the challenge or the exercise that the page's URL names. */
+import { CHALLENGES } from "@raftarium/lessons/challenges";
+import type { SavedSession } from "@raftarium/simulator/cluster";
+import { messageOf } from "../commands/types.ts";
+import type { SharedRun } from "../sources/simulation-url.ts";
+import { whenReady, type Simulation } from "../sources/simulation.ts";
+import { challengeNavigation } from "../state/challenge-navigation.ts";
+import { createStore } from "../state/store.ts";
+import { ChallengeController } from "./controller.ts";
+import { decodeExercise, decodeSolution } from "./links.ts";
+
+interface OpenChallenge {
+  readonly simulation: Simulation | null;
+  /** Null while the challenge is being set up, or if it cannot be opened. */
+  readonly controller: ChallengeController | null;
+  readonly problem: string;
+}
+
+export const openedChallenge = createStore<OpenChallenge>({
+  simulation: null,
+  controller: null,
+  problem: "",
+});
+
+async function createController(
+  simulation: Simulation,
+  parameters: URLSearchParams,
+): Promise<ChallengeController> {
+  const name = parameters.get("challenge");
+  if (name === null) {
+    const { exercise, start } = await decodeExercise(parameters);
+    challengeNavigation.change({ usesClient: /write|read/.test(exercise.goal.kind) });
+    return new ChallengeController(simulation, exercise, null, start);
+  }
+  const challenge = CHALLENGES.find((each) => each.name === name);
+  if (challenge === undefined) {
+    throw new Error(
+      `There is no challenge '${name}'. There are: ${CHALLENGES.map((each) => each.name).join(", ")}.`,
+    );
+  }
+  challengeNavigation.change({ usesClient: challenge.usesClient === true });
+  simulation.loadVariant(challenge.missingRule);
+  return new ChallengeController(
+    simulation,
+    challenge,
+    challenge,
+    await simulation.referee("start", name),
+  );
+}
+
+/**
+ * Returns the run with which the simulation starts. Rejects with a user-facing message if the URL is
+ * invalid.
+ *
+ * @param saved the session that was saved before a reload, if any.
+ */
+export async function openChallenge(
+  simulation: Simulation,
+  parameters: URLSearchParams,
+  saved?: SavedSession,
+): Promise<SharedRun | SavedSession> {
+  try {
+    const controller = await createController(simulation, parameters);
+    const { start } = controller;
+    const solution = parameters.get("solution");
+    const end = solution === null ? null : await decodeSolution(solution, start);
+    openedChallenge.set({ simulation, controller, problem: "" });
+    if (end !== null)
+      void whenReady(simulation).then(() => controller.showRun("link", () => Promise.resolve(end)));
+    // A reload continues the learner's own attempt, but no replay.
+    else if (saved !== undefined && controller.wasPlaying) return saved;
+    return { ...start, traceHash: null };
+  } catch (error) {
+    openedChallenge.set({ simulation, controller: null, problem: messageOf(error) });
+    throw error;
+  }
+}

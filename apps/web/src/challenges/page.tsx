@@ -1,0 +1,280 @@
+/** Renders an open challenge or exercise: its goal, hints, replays and results. */
+import { CHALLENGES, formatGoal } from "@raftarium/lessons/challenges";
+import { RULES } from "@raftarium/lessons/rules";
+import { useEffect, useRef } from "react";
+import { sheets } from "../panels/sheets.ts";
+import { writeClipboard } from "../share/clipboard.ts";
+import { challengeNavigation } from "../state/challenge-navigation.ts";
+import { useCommands, useStore } from "../state/hooks.ts";
+import { showError, showNotice } from "../state/ui.ts";
+import { Button, TextButton } from "../ui/button.tsx";
+import { GlossaryText } from "../ui/glossary-text.tsx";
+import { reportResult } from "../ui/notices.tsx";
+import { isTyping } from "../ui/shortcuts.ts";
+import type { ChallengeController, ChallengeState, Replay, Win } from "./controller.ts";
+import { encodeSolution } from "./links.ts";
+import { formatActionCount } from "./progress.ts";
+
+interface Props {
+  readonly controller: ChallengeController;
+  readonly state: ChallengeState;
+}
+
+const AUTHORS = {
+  learner: "Your actions",
+  solution: "A solution",
+  link: "The solution in this link",
+};
+
+function Moves({
+  replay: { moves, doneCount, isRunning },
+  title,
+}: {
+  readonly replay: Replay;
+  readonly title: string;
+}) {
+  return (
+    <>
+      <h3>{title}</h3>
+      <ol className="checklist" aria-label={title}>
+        {moves.map(({ text }, at) => (
+          // oxlint-disable-next-line react/no-array-index-key -- moves are identified only by their position
+          <li key={at} aria-current={isRunning && at === doneCount ? "step" : undefined}>
+            <i aria-hidden="true" data-checked={at < doneCount ? "" : undefined} />
+            {text}
+          </li>
+        ))}
+      </ol>
+    </>
+  );
+}
+
+function Briefing({ controller: { exercise, challenge, start }, state }: Props) {
+  const commands = useCommands();
+  const { missingRule, basicElections } = start.run;
+  const extra = challenge?.extraAction;
+  return (
+    <>
+      <p className="report">
+        <GlossaryText>{exercise.text}</GlossaryText>
+      </p>
+      {challenge !== null || missingRule === undefined ? null : (
+        <p className="report">Missing rule: {RULES[missingRule].title}.</p>
+      )}
+      <p className="report goal">
+        <b>Goal:</b> <GlossaryText>{formatGoal(exercise.goal)}</GlossaryText>
+      </p>
+      {extra === undefined || state.replay?.isRunning === true ? null : (
+        <Button className="extra" onClick={() => reportResult(commands.act(extra.action))}>
+          {extra.label}
+        </Button>
+      )}
+      {state.hintCount > 0 || state.replay !== null || state.win !== null ? null : (
+        <p className="explanation how-to">
+          Time is frozen. Click a node for its menu, and press Step or Unfreeze to let time pass.
+          {basicElections === true ? " Elections work as in the paper, without PreVote." : ""}
+        </p>
+      )}
+    </>
+  );
+}
+
+function Result({
+  controller: { challenge, start },
+  state: { win, hasRule, outcome, problem },
+}: Props) {
+  if (problem !== "") return <p className="verdict">{problem}</p>;
+  if (outcome?.kind === "reached") {
+    return <p className="verdict">These actions reach the goal on correct Raft too.</p>;
+  }
+  const { missingRule } = start.run;
+  if (outcome !== null && missingRule !== undefined) {
+    const { title, source } = RULES[missingRule];
+    return (
+      <div className="verdict">
+        <p>
+          <b>The rule held.</b>{" "}
+          {outcome.text ?? "On correct Raft, the same actions do not reach the goal."}
+        </p>
+        {challenge === null ? null : <p>{challenge.moral}</p>}
+        <cite>
+          {title}: {source}.
+        </cite>
+      </div>
+    );
+  }
+  if (win === null || hasRule) return null;
+  return (
+    <p className="verdict">
+      <b>✓ Goal reached in {formatActionCount(win.moveCount)}.</b> {win.text}
+    </p>
+  );
+}
+
+function Buttons({ controller, state: { win, replay, outcome, hintCount } }: Props) {
+  const { exercise, challenge, start } = controller;
+  if (replay?.isRunning === true) {
+    return <Button onClick={() => controller.stopReplay()}>Stop the replay</Button>;
+  }
+  if (win === null) {
+    const hasHint = hintCount < exercise.hints.length;
+    return (
+      <>
+        {exercise.hints.length === 0 ? null : (
+          <Button
+            aria-disabled={!hasHint}
+            title={hasHint ? "" : "There are no more hints."}
+            onClick={() => controller.showHint()}
+          >
+            Hint
+          </Button>
+        )}
+        <Button
+          aria-keyshortcuts="Control+Z"
+          title="Takes back your last action, or the time since it (Ctrl+Z)"
+          onClick={() => controller.undo()}
+        >
+          Undo
+        </Button>
+      </>
+    );
+  }
+  const next = challenge && CHALLENGES[CHALLENGES.indexOf(challenge) + 1];
+  return (
+    <>
+      {start.run.missingRule === undefined ? null : (
+        <Button
+          className={outcome === null ? "primary" : ""}
+          title="Repeats the same actions on correct Raft"
+          onClick={() => controller.replayWithRule()}
+        >
+          Replay with the rule
+        </Button>
+      )}
+      {next == null ? null : (
+        <a
+          className={outcome === null ? "button" : "button primary"}
+          href={`?challenge=${next.name}`}
+        >
+          Next challenge
+        </a>
+      )}
+    </>
+  );
+}
+
+async function copySolution({ start }: ChallengeController, { end }: Win): Promise<void> {
+  const link = encodeSolution(start, end);
+  // Safari allows clipboard writes only during the click handler.
+  const written = writeClipboard(link);
+  const address = await link;
+  if (await written)
+    return showNotice("The link is copied: it replays your solution in any browser.");
+  history.replaceState(null, "", address);
+  showNotice("The address of this page is now the link to your solution: copy it from there.");
+}
+
+function Links({ controller, state: { win } }: Props) {
+  return (
+    <p className="elsewhere">
+      {win?.author === "learner" ? (
+        <button type="button" onClick={() => void copySolution(controller, win).catch(showError)}>
+          Copy a link to your solution
+        </button>
+      ) : null}
+      <button type="button" onClick={() => controller.startOver()}>
+        Start over
+      </button>
+      {controller.challenge === null ? null : (
+        <button type="button" onClick={() => controller.showSolution()}>
+          Show a solution
+        </button>
+      )}
+      <button type="button" onClick={() => sheets.change({ rulesOpen: true })}>
+        Rules
+      </button>
+    </p>
+  );
+}
+
+function useUndoKey(controller: ChallengeController): void {
+  useEffect(() => {
+    const onKeyDown = (event: KeyboardEvent) => {
+      const isUndo = event.key === "z" && (event.ctrlKey || event.metaKey) && !event.shiftKey;
+      if (!isUndo || isTyping(event.target)) return;
+      event.preventDefault();
+      controller.undo();
+    };
+    addEventListener("keydown", onKeyDown);
+    return () => removeEventListener("keydown", onKeyDown);
+  }, [controller]);
+}
+
+/** Keeps the result, the current move or the newest hint in view if the text has to scroll. */
+function scrollToNewest(box: HTMLElement): void {
+  const item =
+    box.querySelector(".verdict") ??
+    box.querySelector("[aria-current]") ??
+    box.querySelector(".hints > :last-child");
+  box.scrollTop = 0;
+  if (item === null) return;
+  const [outer, inner] = [box.getBoundingClientRect(), item.getBoundingClientRect()];
+  box.scrollTop = Math.min(inner.bottom - outer.bottom + 4, inner.top - outer.top);
+}
+
+export function ChallengePage({ controller }: Pick<Props, "controller">) {
+  const state = useStore(controller.state);
+  const { exercise, challenge } = controller;
+  const { replay, win, hasRule, author, hintCount } = state;
+  const page = useRef<HTMLElement>(null);
+  const text = useRef<HTMLDivElement>(null);
+  useUndoKey(controller);
+  useEffect(() => {
+    if (text.current !== null) scrollToNewest(text.current);
+    // The focused button is replaced when the state changes.
+    if (document.activeElement === document.body) page.current?.focus({ preventScroll: true });
+  });
+  const props = { controller, state };
+  const hints =
+    win === null && replay?.isRunning !== true ? exercise.hints.slice(0, hintCount) : [];
+  return (
+    <section ref={page} className="panel lesson challenge" aria-label="Challenge" tabIndex={-1}>
+      <header>
+        <p className="panel-title">
+          {challenge === null
+            ? "Exercise"
+            : `Challenge ${CHALLENGES.indexOf(challenge) + 1} of ${CHALLENGES.length} · ${challenge.level}`}
+        </p>
+        <TextButton onClick={() => challengeNavigation.change({ shown: "list" })}>
+          All challenges
+        </TextButton>
+      </header>
+      <h2>{exercise.title}</h2>
+      {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls */}
+      <div ref={text} className="lesson-text scrolls" tabIndex={0}>
+        {hasRule ? null : <Briefing {...props} />}
+        {replay === null ? null : (
+          <Moves
+            replay={replay}
+            title={hasRule ? "The same actions on correct Raft" : AUTHORS[author]}
+          />
+        )}
+        <div role="status">
+          <ol className="hints">
+            {hints.map((hint, at) => (
+              // oxlint-disable-next-line react/no-array-index-key -- a lecturer's hints can be equal
+              <li key={at}>
+                <b>Hint {at + 1}.</b> {hint}
+              </li>
+            ))}
+          </ol>
+          <Result {...props} />
+        </div>
+      </div>
+      <div className="steps">
+        <Buttons {...props} />
+      </div>
+      <Links {...props} />
+    </section>
+  );
+}

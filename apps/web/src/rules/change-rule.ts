@@ -1,0 +1,26 @@
+/** Removes a rule from the displayed simulation, or restores it. */
+import type { RemovableRule } from "@raftarium/simulator/variants";
+import { encodeRunUrl } from "../sources/simulation-url.ts";
+import type { Simulation } from "../sources/simulation.ts";
+import type { Timeline } from "../state/timeline.ts";
+import { showNotice } from "../state/ui.ts";
+
+/** Repeats the run up to the displayed moment on nodes that lack `rule`, or nothing if it is null. */
+export async function changeMissingRule(
+  simulation: Simulation,
+  timeline: Timeline,
+  rule: RemovableRule | null,
+): Promise<void> {
+  if (rule !== null) simulation.loadVariant(rule);
+  const shown = await simulation.moment(timeline.getState().seekUs);
+  const changed = await simulation.referee("withMissingRule", shown, rule);
+  await simulation.restart(changed);
+  showNotice(
+    `The run was repeated ${rule === null ? "on correct Raft" : "without the rule"}, and is frozen at the same moment.`,
+  );
+  const link =
+    simulation.origin === null
+      ? await encodeRunUrl({ ...changed, traceHash: null }, location.href)
+      : null;
+  if (link !== null) history.replaceState(null, "", link);
+}

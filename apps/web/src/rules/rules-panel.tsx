@@ -1,0 +1,173 @@
+/**
+ * The rules panel. It lists the rules of Raft, highlights those that decided the selected message or
+ * event, and removes a rule from a simulation.
+ */
+import { RULES, type Decision, type RuleName } from "@raftarium/lessons/rules";
+import { messageText } from "@raftarium/narration";
+import { isRemovableRule, type RemovableRule } from "@raftarium/simulator/variants";
+import { useEffect, useRef } from "react";
+import "./rules.css";
+import { sheets } from "../panels/sheets.ts";
+import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
+import { showError, ui } from "../state/ui.ts";
+import { TextButton } from "../ui/button.tsx";
+import { Panel } from "../ui/panel.tsx";
+import { changeMissingRule } from "./change-rule.ts";
+import { decisionsAbout, mainDecision, useDecisions } from "./use-decisions.ts";
+
+const NAMES = Object.keys(RULES) as readonly RuleName[];
+const GROUPS = [...new Set(NAMES.map((name) => RULES[name].group))];
+/** One moment can have a decision for each peer, and the first few tell the story. */
+const SHOWN_PER_RULE_MAX = 3;
+
+const isTelling = ({ effect }: Decision): boolean => effect !== "routine";
+
+/** Returns the decisions of the selected message, of the selected moment, or else the latest ones. */
+function useSelection(): { readonly caption: string; readonly selected: readonly Decision[] } {
+  const flight = useSelector(ui, (state) => state.markedMessage);
+  const seekUs = useTimeline((state) => state.seekUs);
+  const decisions = useDecisions(flight?.sentAtUs ?? null);
+  if (flight !== null) {
+    const caption = `Selected: ${flight.source} → ${flight.target}, ${messageText(flight.message)}.`;
+    return { caption, selected: decisionsAbout(flight, decisions) };
+  }
+  const at = (us: number) => decisions.filter(({ fromUs, atUs }) => fromUs <= us && us <= atUs);
+  const exact = seekUs === null ? [] : at(seekUs);
+  if (exact.length > 0) {
+    return {
+      caption: "Highlighted: the rules that decided the selected event.",
+      selected: exact.some(isTelling) ? exact.filter(isTelling) : exact,
+    };
+  }
+  const latest = decisions.findLast((each) => isTelling(each) && each.atUs <= (seekUs ?? Infinity));
+  if (latest === undefined)
+    return {
+      caption: "Select a message or an event to see the rule that decided it.",
+      selected: [],
+    };
+  const caption =
+    seekUs === null
+      ? "Highlighted: the latest decision. Select a message or an event to see its rule."
+      : "No rule decided anything at this moment. Highlighted: the decision before it.";
+  return { caption, selected: at(latest.atUs).filter(isTelling) };
+}
+
+/** Returns the missing rule, and a function that changes it if the cluster allows that. */
+function useMissingRule() {
+  const { simulation, timeline } = useServices();
+  const missingRule = useTimeline(() => simulation?.state.get().missingRule ?? null);
+  // A lesson or a challenge depends on the rules with which it began.
+  const parameters = new URLSearchParams(location.search);
+  const isFixed = ["lesson", "challenge", "exercise"].some((name) => parameters.has(name));
+  const change =
+    simulation === null || isFixed
+      ? null
+      : (rule: RemovableRule | null) =>
+          void changeMissingRule(simulation, timeline, rule).catch(showError);
+  return { missingRule, change };
+}
+
+interface RuleItemProps extends ReturnType<typeof useMissingRule> {
+  readonly name: RuleName;
+  readonly decisions: readonly Decision[];
+  readonly isMain: boolean;
+}
+
+function RuleItem({ name, decisions, isMain, missingRule, change }: RuleItemProps) {
+  const { title, text, source } = RULES[name];
+  const isMissing = name === missingRule;
+  const texts = new Map(decisions.map((each) => [each.text, each.effect]));
+  return (
+    <li
+      aria-current={decisions.length > 0 ? "true" : undefined}
+      data-main={isMain ? "" : undefined}
+    >
+      <h4>
+        {isMissing ? (
+          <>
+            <s>{title}</s> (missing)
+          </>
+        ) : (
+          title
+        )}
+      </h4>
+      {change === null || !isRemovableRule(name) ? null : (
+        <TextButton
+          aria-label={`${isMissing ? "Restore" : "Remove"} the rule: ${title}`}
+          title={
+            isMissing
+              ? "Repeats this run on correct Raft"
+              : "Repeats this run on nodes that lack this rule, and only this one"
+          }
+          onClick={() => change(isMissing ? null : name)}
+        >
+          {isMissing ? "restore" : "remove"}
+        </TextButton>
+      )}
+      <p>
+        {text} <cite>({source})</cite>
+      </p>
+      {[...texts].slice(0, SHOWN_PER_RULE_MAX).map(([sentence, effect]) => (
+        <p key={sentence} className="decision" data-effect={effect}>
+          {sentence}
+        </p>
+      ))}
+    </li>
+  );
+}
+
+export default function RulesPanel() {
+  const { caption, selected } = useSelection();
+  const missing = useMissingRule();
+  const { simulation } = useServices();
+  const main = mainDecision(selected);
+  const panel = useRef<HTMLElement>(null);
+  const list = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    panel.current?.scrollIntoView({ block: "nearest" });
+  }, []);
+  const mainText = main?.text;
+  // Scroll only the list, so that a running cluster does not move the page.
+  useEffect(() => {
+    if (mainText === undefined) return;
+    const item = list.current?.querySelector<HTMLElement>("[data-main]");
+    if (item != null) list.current?.scrollTo({ top: item.offsetTop - 26 });
+  }, [mainText]);
+  return (
+    <Panel
+      ref={panel}
+      name="rules"
+      title="Rules of Raft"
+      headerExtra={
+        <TextButton onClick={() => sheets.change({ rulesOpen: false })}>close</TextButton>
+      }
+    >
+      <p className="explanation">{caption}</p>
+      {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls */}
+      <div ref={list} className="scrolls" role="group" aria-label="Rules" tabIndex={0}>
+        {GROUPS.map((group) => (
+          <div key={group}>
+            <h3>{group}</h3>
+            <ul>
+              {NAMES.filter((name) => RULES[name].group === group).map((name) => (
+                <RuleItem
+                  key={name}
+                  name={name}
+                  decisions={selected.filter(({ rules }) => rules[0] === name)}
+                  isMain={main?.rules[0] === name}
+                  {...missing}
+                />
+              ))}
+            </ul>
+          </div>
+        ))}
+        {missing.change === null ? (
+          <p className="explanation">
+            You can remove a rule in{" "}
+            <a href="?simulate&rules">a {simulation === null ? "" : "new "}simulation</a>.
+          </p>
+        ) : null}
+      </div>
+    </Panel>
+  );
+}

@@ -1,0 +1,69 @@
+/** Finds the decisions of the nodes near a moment of the recording. */
+import { RuleTracer, type Decision } from "@raftarium/lessons/rules";
+import type { Chunk, MessageFlight } from "@raftarium/observer";
+import { createOpener } from "@raftarium/recording";
+import { useEffect, useMemo, useState } from "react";
+import { useServices, useThrottledView } from "../state/hooks.ts";
+import type { UiRecording } from "../state/recording.ts";
+
+const RETRY_MS = 100;
+const NO_DECISIONS: readonly Decision[] = [];
+
+/** Traces the chunks around a moment, and continues where it stopped as the last one grows. */
+function createDecisionFinder(recording: UiRecording) {
+  const open = createOpener();
+  let traced: {
+    readonly tracer: RuleTracer;
+    readonly first: Chunk["keyframe"];
+    count: number;
+  } | null = null;
+  /** Returns null while a chunk is being decompressed. */
+  return (atUs: number): readonly Decision[] | null => {
+    const [around] = recording.between(atUs, atUs);
+    // The chunk before holds the requests whose replies open this one.
+    const stored = recording.between((around?.fromUs ?? atUs) - 1, atUs);
+    const chunks = stored.flatMap((each) => open(each) ?? []);
+    const first = chunks[0]?.keyframe;
+    if (first === undefined || chunks.length < stored.length) return null;
+    if (traced?.first !== first) traced = { tracer: new RuleTracer(first), first, count: 0 };
+    const observations = chunks.flatMap((chunk) => chunk.observations);
+    for (const observation of observations.slice(traced.count)) traced.tracer.take(observation);
+    traced.count = Math.max(traced.count, observations.length);
+    return traced.tracer.decisions;
+  };
+}
+
+/** Returns the decisions around a time, oldest first. Pass null for the displayed moment. */
+export function useDecisions(atUs: number | null): readonly Decision[] {
+  const recording = useServices().timeline.recording();
+  const { view } = useThrottledView();
+  const find = useMemo(() => createDecisionFinder(recording), [recording]);
+  const [attempt, setAttempt] = useState(0);
+  const decisions = find(atUs ?? view.timeUs);
+  useEffect(() => {
+    if (decisions !== null) return undefined;
+    const timer = setTimeout(() => setAttempt(attempt + 1), RETRY_MS);
+    return () => clearTimeout(timer);
+  }, [decisions, attempt]);
+  return decisions ?? NO_DECISIONS;
+}
+
+/** Returns the decisions that sent a message and that it caused. */
+export function decisionsAbout(
+  { key }: MessageFlight,
+  decisions: readonly Decision[],
+): readonly Decision[] {
+  return decisions.filter(({ messageKeys }) => messageKeys.includes(key));
+}
+
+/** Returns the most telling of some decisions: a violation, or else the last that is not routine. */
+export function mainDecision(decisions: readonly Decision[]): Decision | undefined {
+  return (
+    decisions.find(({ effect }) => effect === "violated") ??
+    decisions.findLast(
+      ({ effect, messageKeys }) => effect !== "routine" && messageKeys.length > 1,
+    ) ??
+    decisions.findLast(({ effect }) => effect !== "routine") ??
+    decisions.at(-1)
+  );
+}

@@ -1,0 +1,58 @@
+/** Defines exercises and challenges, and computes the runs in which a challenge starts and ends. */
+import type { ClusterAction } from "@raftarium/faults";
+import type { LoadedVariants, Moment, SimulatedRun } from "@raftarium/simulator/cluster";
+import type { RemovableRule } from "@raftarium/simulator/variants";
+import { GoalTracker } from "./goal-tracker.ts";
+import type { Goal } from "./goals.ts";
+import { ObservedRun } from "./observed-run.ts";
+import { STARTED_US } from "./read-exercise.ts";
+import { Script } from "./script.ts";
+
+/** What a learner reads. All texts are plain text. */
+export interface Exercise {
+  readonly title: string;
+  readonly text: string;
+  readonly goal: Goal;
+  /** Each hint gives away a little more than the one before. */
+  readonly hints: readonly string[];
+}
+
+/** A built-in exercise. Its text states the situation, and never the method. */
+export interface Challenge extends Exercise {
+  /** The challenge's name in links and in saved progress. */
+  readonly name: string;
+  readonly level: "easy" | "medium" | "hard";
+  readonly missingRule: RemovableRule;
+  readonly hints: readonly [string, string, string];
+  /** Explains why the rule exists. It is shown after the replay with the rule. */
+  readonly moral: string;
+  /** True if the client form should come before the list of pending events. */
+  readonly usesClient?: true;
+  /** A button for an action that the ordinary controls do not offer. */
+  readonly extraAction?: { readonly label: string; readonly action: ClusterAction };
+  readonly cluster?: Partial<Pick<SimulatedRun, "nodeCount" | "entriesPerAppendMax">>;
+  readonly setUp?: (script: Script) => void;
+  readonly solve: (script: Script) => void;
+}
+
+/** Returns the moment at which the learner takes over. */
+export function startOf(challenge: Challenge, variants: LoadedVariants): Moment {
+  const { missingRule, cluster } = challenge;
+  const options = { seed: 42, nodeCount: 3, basicElections: true, ...cluster };
+  const observed = new ObservedRun({ ...options, missingRule, actions: [] }, variants);
+  observed.cluster.run(STARTED_US);
+  challenge.setUp?.(new Script(observed));
+  const { run, atUs, traceHash } = observed.moment;
+  return { run: { ...run, beginsUs: atUs }, atUs, traceHash };
+}
+
+/** Returns the moment at which the challenge's solution reaches the goal. */
+export function solutionOf(challenge: Challenge, variants: LoadedVariants): Moment {
+  const start = startOf(challenge, variants);
+  const tracker = new GoalTracker(challenge.goal, start.atUs);
+  const observed = new ObservedRun(start.run, variants, tracker).replay(start);
+  const script = new Script(observed, () => tracker.reached !== null);
+  challenge.solve(script);
+  script.waitForGoal();
+  return observed.moment;
+}

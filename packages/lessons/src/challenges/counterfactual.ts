@@ -1,0 +1,193 @@
+/** Repeats the actions of a run on a cluster that has other rules. */
+import type { ClusterAction } from "@raftarium/faults";
+import {
+  messageKey,
+  type MessageFlight,
+  type MessageSummary,
+  type Observation,
+} from "@raftarium/observer";
+import type { LoadedVariants } from "@raftarium/simulator/cluster";
+import type { RemovableRule } from "@raftarium/simulator/variants";
+import type { Decision } from "../rules/decision.ts";
+import { RuleTracer } from "../rules/tracer.ts";
+import { GoalTracker } from "./goal-tracker.ts";
+import type { Goal } from "./goals.ts";
+import { ObservedRun, type RunUntil } from "./observed-run.ts";
+
+type Observer = { take(observation: Observation): void };
+
+/**
+ * Two runs that have diverged draw different latencies, so corresponding events can be this far
+ * apart.
+ */
+const SKEW_US = 10_000;
+
+/** Returns the message of the other run that plays the part of `original`, if there is one. */
+function counterpartOf(
+  original: MessageFlight,
+  others: readonly MessageFlight[],
+): MessageFlight | undefined {
+  const agreeOn = (
+    candidates: readonly MessageFlight[],
+    fields: readonly (keyof MessageSummary)[],
+  ) =>
+    candidates.filter(({ message }) =>
+      fields.every((field) => message[field] === original.message[field]),
+    );
+  const onRoute = others.filter(
+    ({ source, target }) => source === original.source && target === original.target,
+  );
+  const similar = agreeOn(onRoute, ["kind", "reply", "term"]);
+  const equal = agreeOn(similar, ["prevLogIndex", "entryCount", "matchIndex"]);
+  return equal.find(({ key }) => key === original.key) ?? equal[0] ?? similar[0];
+}
+
+/**
+ * Returns the action for the other run. Messages are numbered as they are sent, so an id can name
+ * another message there. Returns null if the message does not exist in that run.
+ */
+function translate(
+  action: ClusterAction,
+  from: ObservedRun,
+  to: ObservedRun,
+): ClusterAction | null {
+  if (action.kind !== "step" || !("messageId" in action.step)) return action;
+  const original = from.view.messages.get(messageKey(action.step.messageId));
+  const found = original && counterpartOf(original, to.messages);
+  return found === undefined
+    ? null
+    : { kind: "step", step: { ...action.step, messageId: found.id } };
+}
+
+/** Runs a cluster and its twin with another missing rule in lockstep. */
+class Twins {
+  readonly #original: ObservedRun;
+  readonly twin: ObservedRun;
+  #actionCount = 0;
+
+  constructor(
+    { run }: RunUntil,
+    missingRule: RemovableRule | null,
+    variants: LoadedVariants,
+    observers: readonly Observer[] = [],
+  ) {
+    const { missingRule: _, ...correct } = run;
+    this.#original = new ObservedRun(run, variants, observers[0]);
+    this.twin = new ObservedRun(
+      missingRule === null ? correct : { ...correct, missingRule },
+      variants,
+      observers[1],
+    );
+  }
+
+  /** Continues with the remaining actions of `run`, and returns the twin's run so far. */
+  continueTo({ run, atUs }: RunUntil): RunUntil {
+    const both = [this.#original, this.twin];
+    for (const timed of run.actions.slice(this.#actionCount)) {
+      for (const { cluster } of both) cluster.run(timed.atUs);
+      const translated = translate(timed.action, this.#original, this.twin);
+      this.#original.act(timed.action);
+      if (translated !== null) this.twin.act(translated);
+    }
+    this.#actionCount = run.actions.length;
+    for (const { cluster } of both) cluster.run(atUs);
+    return this.twin.moment;
+  }
+}
+
+/** Returns the same actions as a run that lacks `missingRule`, or that lacks nothing if it is null. */
+export function withMissingRule(
+  end: RunUntil,
+  missingRule: RemovableRule | null,
+  variants: LoadedVariants,
+): RunUntil {
+  if (end.run.actions.some(({ action }) => action.kind === "step")) {
+    return new Twins(end, missingRule, variants).continueTo(end);
+  }
+  const { missingRule: _, ...run } = end.run;
+  return { run: missingRule === null ? run : { ...run, missingRule }, atUs: end.atUs };
+}
+
+export interface RunWithRule {
+  readonly start: RunUntil;
+  /** The run up to the decision that saves the cluster, or all of it if there is no such decision. */
+  readonly end: RunUntil;
+  readonly decision: Decision | null;
+  /** True if the actions reach the goal on correct Raft too, as those of an exercise may. */
+  readonly reachesGoal: boolean;
+}
+
+/** Repeats a winning run on correct Raft, and finds the step at which the rule makes the difference. */
+export function replayWithRule(
+  start: RunUntil,
+  win: RunUntil,
+  goal: Goal,
+  variants: LoadedVariants,
+): RunWithRule {
+  const rule = win.run.missingRule;
+  const [faulty, correct, tracker] = [
+    new RuleTracer(),
+    new RuleTracer(),
+    new GoalTracker(goal, start.atUs),
+  ];
+  // Under load, the decisions of other rules would fill the memory.
+  const keepRelevant = (tracer: RuleTracer): Observer => ({
+    take(observation) {
+      tracer.take(observation);
+      while (tracer.decisions.at(-1)?.rules.some((each) => each === rule) === false)
+        tracer.decisions.pop();
+      if (tracer === correct) tracker.take(observation);
+    },
+  });
+  const twins = new Twins(start, null, variants, [keepRelevant(faulty), keepRelevant(correct)]);
+  const twinStart = twins.continueTo(start);
+  correct.decisions.length = 0;
+  const { run } = twins.continueTo(win);
+  twins.twin.cluster.run(win.atUs + SKEW_US);
+  const decisive = faulty.decisions.findLast(({ effect }) => effect === "violated");
+  const prevented = correct.decisions.filter(({ effect }) => effect === "prevented");
+  const sinceUs = decisive?.fromUs ?? Infinity;
+  const decision =
+    prevented.find(({ fromUs }) => fromUs === sinceUs) ??
+    prevented.find(({ fromUs }) => fromUs >= sinceUs - SKEW_US) ??
+    prevented.at(-1) ??
+    null;
+  const reachesGoal = tracker.reached !== null;
+  const stop = tracker.reached ?? decision ?? win;
+  const end = shortestRunWith(
+    run,
+    twinStart,
+    stop.atUs,
+    (tracer) =>
+      reachesGoal || decision === null
+        ? false
+        : tracer.decisions.some(
+            ({ atUs, text }) => atUs === decision.atUs && text === decision.text,
+          ),
+    variants,
+  );
+  return { start: twinStart, end, decision: reachesGoal ? null : decision, reachesGoal };
+}
+
+/**
+ * Cuts a run at `atUs`. Actions on a frozen cluster share one virtual time, so `isDone` selects the
+ * last of them to keep.
+ */
+function shortestRunWith(
+  run: RunUntil["run"],
+  start: RunUntil,
+  atUs: number,
+  isDone: (tracer: RuleTracer) => boolean,
+  variants: LoadedVariants,
+): RunUntil {
+  const tracer = new RuleTracer();
+  const observed = new ObservedRun(run, variants, tracer).replay(start);
+  for (const timed of run.actions.slice(start.run.actions.length)) {
+    if (timed.atUs > atUs) break;
+    observed.cluster.run(timed.atUs);
+    if (isDone(tracer)) break;
+    observed.act(timed.action);
+  }
+  observed.cluster.run(atUs);
+  return observed.moment;
+}

@@ -1,0 +1,208 @@
+/** Decides from the observations of a run whether it has reached a goal, by whatever route. */
+import { capitalized, formatNodes } from "@raftarium/narration";
+import {
+  createFold,
+  dropOldest,
+  entryAt,
+  leaderOf,
+  nodeById,
+  type ClusterNode,
+  type ClusterView,
+  type EntryView,
+  type KeyWrite,
+  type Observation,
+} from "@raftarium/observer";
+import { isMajority, termAt } from "../rules/decision.ts";
+import { formatWrite, Retries } from "../rules/retries.ts";
+import type { Goal } from "./goals.ts";
+
+export interface GoalReached {
+  /** Says what happened, with the nodes and numbers of the run. */
+  readonly text: string;
+  /** The virtual time at which the goal was reached. */
+  readonly atUs: number;
+}
+
+interface Committed {
+  readonly entry: EntryView;
+  /** The first node that committed the entry, and its term at that time. */
+  readonly nodeId: number;
+  readonly inTerm: number;
+  /** Set once a client has been told that this write succeeded. */
+  acknowledged?: KeyWrite;
+}
+
+/** Bounds the memory of a run under load. */
+const REMEMBERED_MAX = 1000;
+
+function formatEntry({ kind, term, intent }: EntryView): string {
+  const [write] = intent?.writes ?? [];
+  return `${write === undefined ? `a ${kind}` : formatWrite(write)} from term ${term}`;
+}
+
+export class GoalTracker {
+  reached: GoalReached | null = null;
+  readonly #goal: Goal;
+  readonly #fromUs: number;
+  readonly #fold = createFold();
+  readonly #leaders = new Map<number, number>();
+  /** Keyed by `index.term`, because a cluster without a rule can commit two entries at one index. */
+  readonly #committed = new Map<string, Committed>();
+  readonly #firstCommitted = new Map<number, Committed>();
+  /** The entries that have been on a majority, as `index.term`, with the nodes that had them. */
+  readonly #onMajority = new Map<string, readonly number[]>();
+  /** For each pending read, the newest write of its key that was acknowledged before it began. */
+  readonly #mustSee = new Map<string, Committed>();
+  readonly #retries = new Retries();
+
+  /** @param fromUs the virtual time at which the learner takes over. Earlier events do not count. */
+  constructor(goal: Goal, fromUs: number) {
+    this.#goal = goal;
+    this.#fromUs = fromUs;
+  }
+
+  take(observation: Observation): void {
+    if (this.reached !== null) return;
+    const found = nodeById(this.#fold.glance(), observation.nodeId);
+    const before = found && { ...found };
+    this.#fold.apply(observation);
+    const text =
+      before === undefined ? null : this.#check(observation, before, this.#fold.glance());
+    const { timeUs: atUs } = observation;
+    if (text !== null && atUs >= this.#fromUs) this.reached = { text, atUs };
+  }
+
+  #check({ nodeId, body }: Observation, before: ClusterNode, view: ClusterView): string | null {
+    const goal = this.#goal;
+    const node = nodeById(view, nodeId);
+    if (node === undefined) return null;
+    switch (body.kind) {
+      case "role-changed": {
+        if (body.role !== "leader") return null;
+        const otherId = this.#leaders.get(body.term) ?? nodeId;
+        this.#leaders.set(body.term, nodeId);
+        if (goal.kind === "elect" && goal.nodeId === nodeId)
+          return `Node ${nodeId} leads term ${body.term}.`;
+        if (goal.kind !== "two-leaders" || otherId === nodeId) return this.#findLoss(view);
+        const both = capitalized(formatNodes([otherId, nodeId].toSorted((a, b) => a - b)));
+        return `${both} were both elected in term ${body.term}, which violates Election Safety.`;
+      }
+      case "commit-advanced":
+        return (
+          this.#recordCommits(node, before.commitIndex) ??
+          this.#findLoss(view) ??
+          this.#findConvergence(view)
+        );
+      case "durable-advanced":
+        if (goal.kind === "overwrite-majority")
+          this.#recordMajorities(node, before.durableIndex, view);
+        return null;
+      case "log-truncated":
+        for (const entry of before.entries.filter(({ index }) => index >= body.fromIndex)) {
+          const holders = this.#onMajority.get(`${entry.index}.${entry.term}`);
+          if (holders === undefined) continue;
+          return `Node ${nodeId} deleted entry ${entry.index} (${formatEntry(entry)}), which was on ${formatNodes(holders)}.`;
+        }
+        return null;
+      case "request-started": {
+        if (goal.kind !== "stale-read" || body.write || body.serializable === true) return null;
+        const newest = [...this.#committed.values()].findLast(
+          ({ acknowledged }) => acknowledged !== undefined && acknowledged.key === body.key,
+        );
+        if (newest !== undefined) this.#mustSee.set(body.requestId, newest);
+        dropOldest(this.#mustSee, REMEMBERED_MAX);
+        return null;
+      }
+      case "request-proposed":
+        this.#retries.proposed(body);
+        return null;
+      case "request-finished":
+        return body.outcome === "ok" ? this.#checkResponse(body.requestId, node, view) : null;
+      case "applied": {
+        const retry = goal.kind === "repeat-write" ? this.#retries.applied(body, before) : null;
+        if (retry?.isExecuted !== true || retry.between === null) return null;
+        return `Node ${nodeId} executed ${formatWrite(retry.write)} twice, at indexes ${retry.firstIndex} and ${retry.index}. The second time, it overwrote ${formatWrite(retry.between)}. One request took effect twice, which violates linearizability.`;
+      }
+      default:
+        return null;
+    }
+  }
+
+  #recordCommits(
+    { nodeId, term, entries, commitIndex }: ClusterNode,
+    afterIndex: number,
+  ): string | null {
+    for (const entry of entries.filter(({ index }) => index > afterIndex && index <= commitIndex)) {
+      const key = `${entry.index}.${entry.term}`;
+      const committed = this.#committed.get(key) ?? { entry, nodeId, inTerm: term };
+      const first = this.#firstCommitted.get(entry.index) ?? committed;
+      this.#committed.set(key, committed);
+      this.#firstCommitted.set(entry.index, first);
+      if (this.#goal.kind !== "diverge" || first.entry.term === entry.term) continue;
+      return `At index ${entry.index}, node ${first.nodeId} committed ${formatEntry(first.entry)}, and node ${nodeId} committed ${formatEntry(entry)}. That violates State Machine Safety.`;
+    }
+    dropOldest(this.#committed, REMEMBERED_MAX);
+    dropOldest(this.#firstCommitted, REMEMBERED_MAX);
+    return null;
+  }
+
+  #recordMajorities(node: ClusterNode, afterIndex: number, view: ClusterView): void {
+    // A run can start with entries on a majority, so the first report covers the whole log.
+    const fromIndex = this.#onMajority.size === 0 ? 0 : afterIndex;
+    const entries = fromIndex === 0 ? view.nodes.flatMap((each) => each.entries) : node.entries;
+    for (const { index, term } of entries.filter((entry) => entry.index > fromIndex)) {
+      const holders = view.nodes.flatMap((other) =>
+        entryAt(other, index)?.term === term ? [other.nodeId] : [],
+      );
+      if (isMajority(holders, node.configuration.voters))
+        this.#onMajority.set(`${index}.${term}`, holders);
+    }
+    dropOldest(this.#onMajority, REMEMBERED_MAX);
+  }
+
+  #checkResponse(requestId: string, node: ClusterNode, view: ClusterView): string | null {
+    const { index, term, intent } = view.requests.get(requestId) ?? {};
+    const [write] = intent?.writes ?? [];
+    if (write !== undefined) {
+      const committed = this.#committed.get(`${index}.${term}`);
+      if (committed !== undefined) committed.acknowledged = write;
+      if (this.#goal.kind !== "commit-write") return this.#findLoss(view);
+      return `The cluster acknowledged ${formatWrite(write)} at index ${index}.`;
+    }
+    const { acknowledged, inTerm = 0 } = this.#mustSee.get(requestId) ?? {};
+    // A node that knows the term of the write has also learned the write before it serves a read.
+    if (acknowledged === undefined || node.term >= inTerm) return null;
+    const value = node.rows.find(({ key }) => key === acknowledged.key)?.value ?? null;
+    if (value === acknowledged.value) return null;
+    return `Node ${node.nodeId} returned ${value ?? "nothing"} for ${acknowledged.key}, although ${formatWrite(acknowledged)} had been acknowledged before the read began. That violates linearizability.`;
+  }
+
+  #findLoss({ nodes }: ClusterView): string | null {
+    const { kind } = this.#goal;
+    if (kind !== "lose-write" && kind !== "lose-commit") return null;
+    for (const leader of nodes.filter(({ role }) => role === "leader")) {
+      for (const { entry, inTerm, acknowledged } of this.#committed.values()) {
+        if (leader.term <= inTerm || (kind === "lose-write" && acknowledged === undefined))
+          continue;
+        const { index, term } = entry;
+        if (index <= leader.lastIndex && (termAt(leader, index) ?? term) === term) continue;
+        const was = kind === "lose-write" ? "acknowledged" : "committed";
+        return `Node ${leader.nodeId} leads term ${leader.term} without entry ${index} (${formatEntry(entry)}), although that entry was ${was}. That violates Leader Completeness.`;
+      }
+    }
+    return null;
+  }
+
+  #findConvergence(view: ClusterView): string | null {
+    const leader = leaderOf(view);
+    if (this.#goal.kind !== "converge" || leader === undefined) return null;
+    const { lastIndex, term } = leader;
+    const agrees = (node: ClusterNode) =>
+      node.lastIndex === lastIndex &&
+      node.commitIndex === lastIndex &&
+      termAt(node, lastIndex) === term;
+    return view.nodes.every(agrees)
+      ? `All nodes have the log of node ${leader.nodeId}, committed up to index ${lastIndex}.`
+      : null;
+  }
+}

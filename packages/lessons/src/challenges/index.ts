@@ -1,0 +1,11 @@
+/**
+ * What the web UI shows of challenges and exercises. The code that simulates them is a separate entry
+ * point, `referee.ts`.
+ */
+export type { Challenge, Exercise } from "./challenge.ts";
+export { CHALLENGES } from "./challenges.ts";
+export type { GoalReached } from "./goal-tracker.ts";
+export { formatGoal, GOALS, type Goal, type GoalKind } from "./goals.ts";
+export type { DescribedMove } from "./moves.ts";
+export type { RunUntil } from "./observed-run.ts";
+export { EXERCISE_LIMITS, readExercise, readLogs, STARTED_US } from "./read-exercise.ts";

@@ -1,0 +1,120 @@
+/** Divides a run into moves: what a learner did with one click, or one stretch of waiting. */
+import { formatAction, type TimedAction } from "@raftarium/faults";
+import { capitalized, dueText } from "@raftarium/narration";
+import { messageKey, type ClusterView } from "@raftarium/observer";
+import type { LoadedVariants } from "@raftarium/simulator/cluster";
+import { ObservedRun, type RunUntil } from "./observed-run.ts";
+
+export interface Move {
+  /** The actions of the move. A wait has none. */
+  readonly actions: readonly TimedAction[];
+  /** The virtual times at which the move begins and ends. */
+  readonly fromUs: number;
+  readonly untilUs: number;
+}
+
+export interface DescribedMove extends Move {
+  readonly text: string;
+}
+
+/** Even a frozen cluster lets this much time pass after an action, so that its disks can finish. */
+const SETTLE_US = 2000;
+
+/** Returns the moves that lead from `start` to `end`, whose actions begin with those of `start`. */
+export function movesOf(start: RunUntil, end: RunUntil): readonly Move[] {
+  const moves: Move[] = [];
+  const waitUntil = (untilUs: number): void => {
+    const last = moves.at(-1);
+    const fromUs = last?.untilUs ?? start.atUs;
+    if (last !== undefined && untilUs - fromUs <= SETTLE_US)
+      moves.splice(-1, 1, { ...last, untilUs });
+    else if (untilUs > fromUs) moves.push({ actions: [], fromUs, untilUs });
+  };
+  for (const timed of end.run.actions.slice(start.run.actions.length)) {
+    const { atUs, action } = timed;
+    waitUntil(atUs);
+    const last = moves.at(-1);
+    // Reconnecting a node changes each of its links with an action of its own.
+    const continues = action.kind === "link" && last?.actions[0]?.action.kind === "link";
+    if (continues) moves[moves.length - 1] = { ...last, actions: [...last.actions, timed] };
+    else moves.push({ actions: [timed], fromUs: atUs, untilUs: atUs });
+  }
+  waitUntil(end.atUs);
+  return moves;
+}
+
+/** Returns the run without its last move, or null if it has none. */
+export function withoutLastMove(start: RunUntil, end: RunUntil): RunUntil | null {
+  const last = movesOf(start, end).at(-1);
+  if (last === undefined) return null;
+  const { actions } = end.run;
+  return {
+    run: { ...end.run, actions: actions.slice(0, actions.length - last.actions.length) },
+    atUs: last.fromUs,
+  };
+}
+
+/** Returns the moves of a run, each described in the words of the control that performs it. */
+export function describeMoves(
+  start: RunUntil,
+  end: RunUntil,
+  variants: LoadedVariants,
+): readonly DescribedMove[] {
+  const observed = new ObservedRun(start.run, variants).replay(start);
+  return movesOf(start, end).map((move) => {
+    const text = describe(move, observed.view);
+    observed.replay({ run: { ...start.run, actions: move.actions }, atUs: move.untilUs });
+    return { ...move, text };
+  });
+}
+
+function describe({ actions: timed, fromUs, untilUs }: Move, view: ClusterView): string {
+  const actions = timed.map((each) => each.action);
+  const [action] = actions;
+  if (action === undefined) return `Let ${Math.ceil((untilUs - fromUs) / 1000)} ms pass`;
+  switch (action.kind) {
+    case "campaign":
+      return `Time out node ${action.nodeId}`;
+    case "set-voters":
+      return `Change the voters to ${action.nodeIds.join(", ")}`;
+    case "partition": {
+      const alone =
+        action.groups.length === 2 ? action.groups.find(({ length }) => length === 1) : undefined;
+      return alone === undefined
+        ? `Partition ${action.groups.map((group) => group.join(", ")).join(" | ")}`
+        : `Isolate node ${alone[0]}`;
+    }
+    case "link":
+    case "links": {
+      const links = actions.flatMap((each) =>
+        each.kind === "link" ? [each.link] : each.kind === "links" ? each.links : [],
+      );
+      const shared = view.nodes.filter(({ nodeId }) =>
+        links.every(({ source, target }) => source === nodeId || target === nodeId),
+      );
+      if (shared.length === 1)
+        return `${links[0]!.cut ? "Isolate" : "Reconnect"} node ${shared[0]!.nodeId}`;
+      break;
+    }
+    case "request": {
+      const { nodeId, once } = action.request;
+      return `${capitalized(formatAction(action))}${nodeId === null ? "" : ` at node ${nodeId}`}${once ? ", with Retry on" : ""}`;
+    }
+    case "step": {
+      const { step } = action;
+      if (step.what === "fire-timer") {
+        const isLeader = view.nodes.some(
+          ({ nodeId, role }) => nodeId === step.nodeId && role === "leader",
+        );
+        return isLeader ? `Send node ${step.nodeId}'s heartbeat` : `Time out node ${step.nodeId}`;
+      }
+      const flight =
+        step.what === "next" ? undefined : view.messages.get(messageKey(step.messageId));
+      if (flight === undefined) break;
+      const { kind, term } = flight.message;
+      return `${capitalized(step.what)} ${dueText({ kind: "message", flight, leftUs: null })}${kind === "vote" ? `, term ${term}` : ""}`;
+    }
+    default:
+  }
+  return capitalized(formatAction(action));
+}

@@ -1,0 +1,70 @@
+/** A simulated run that is built action by action, with a view of its present. */
+import type { ClusterAction, TimedAction } from "@raftarium/faults";
+import {
+  createFold,
+  type ClusterView,
+  type MessageFlight,
+  type Observation,
+} from "@raftarium/observer";
+import {
+  clusterOf,
+  type LoadedVariants,
+  type Moment,
+  type SimulatedCluster,
+  type SimulatedRun,
+} from "@raftarium/simulator/cluster";
+
+/** A run up to a virtual time. */
+export type RunUntil = Pick<Moment, "run" | "atUs">;
+
+export class ObservedRun {
+  readonly cluster: SimulatedCluster;
+  readonly #run: SimulatedRun;
+  readonly #actions: TimedAction[] = [];
+  readonly #fold = createFold();
+
+  /** Creates the cluster of `run`, without performing its actions. */
+  constructor(
+    run: SimulatedRun,
+    variants: LoadedVariants,
+    observer?: { take(observation: Observation): void },
+  ) {
+    this.#run = run;
+    const onObservation = (observation: Observation): void => {
+      this.#fold.apply(observation);
+      observer?.take(observation);
+    };
+    this.cluster = clusterOf(run, onObservation, variants);
+  }
+
+  get view(): ClusterView {
+    return this.#fold.snapshot();
+  }
+
+  /** The messages in flight, oldest first. */
+  get messages(): readonly MessageFlight[] {
+    return [...this.view.messages.values()].filter(({ end }) => end === null);
+  }
+
+  get moment(): Moment {
+    const { nowUs: atUs, traceHash } = this.cluster;
+    return { run: { ...this.#run, actions: [...this.#actions] }, atUs, traceHash };
+  }
+
+  act(action: ClusterAction): void {
+    this.#actions.push({ atUs: this.cluster.nowUs, action });
+    this.cluster.act(action);
+    // The view takes a message for delivered once its duplicate is.
+    if (action.kind === "step" && action.step.what === "duplicate") this.cluster.emitWaiting(false);
+  }
+
+  /** Performs the actions of a run, and advances to its end. */
+  replay({ run, atUs }: RunUntil): this {
+    for (const timed of run.actions) {
+      this.cluster.run(timed.atUs);
+      this.act(timed.action);
+    }
+    this.cluster.run(atUs);
+    return this;
+  }
+}

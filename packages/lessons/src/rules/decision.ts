@@ -1,0 +1,60 @@
+/** Defines a decision, which is one application of a rule by one node. */
+import { entryAt, type ClusterNode, type MessageSummary } from "@raftarium/observer";
+import type { RuleName } from "./rules.ts";
+
+export interface Verdict {
+  /** The rules that decided, the most specific one first. */
+  readonly rules: readonly [RuleName, ...RuleName[]];
+  /** A sentence with the actual values. */
+  readonly text: string;
+  /**
+   * - `routine`: the decision is too frequent to show unless it is selected.
+   * - `notable`: the decision changed the node's state.
+   * - `prevented`: the rule stopped something that a node without it would have done.
+   * - `violated`: the node did what the rule forbids.
+   */
+  readonly effect: "routine" | "notable" | "prevented" | "violated";
+}
+
+export interface Decision extends Verdict {
+  readonly nodeId: number;
+  /** The time of the cause. It precedes `atUs` if the node had to wait for its disk. */
+  readonly fromUs: number;
+  readonly atUs: number;
+  /** The keys of the message that caused the decision and of the message that resulted from it. */
+  readonly messageKeys: readonly string[];
+}
+
+export function verdict(
+  effect: Verdict["effect"],
+  rules: RuleName | Verdict["rules"],
+  text: string,
+): Verdict {
+  return { effect, rules: typeof rules === "string" ? [rules] : rules, text };
+}
+
+/** A request that awaits its reply, with the state in which it found the receiver. */
+export interface ReceivedRequest {
+  readonly key: string;
+  readonly atUs: number;
+  readonly senderId: number;
+  readonly message: MessageSummary;
+  readonly receiver: ClusterNode;
+  /** The first entry that the request replaced, and the term of the new one. */
+  replaced?: { readonly index: number; readonly newTerm: number | null };
+}
+
+/** Returns the term of a node's entry, or null if the view does not show that entry. */
+export function termAt(node: ClusterNode, index: number): number | null {
+  if (index === 0) return 0;
+  return entryAt(node, index)?.term ?? (index === node.snapshotIndex ? node.snapshotTerm : null);
+}
+
+export function isMajority(nodeIds: readonly number[], voters: readonly number[]): boolean {
+  return 2 * voters.filter((voter) => nodeIds.includes(voter)).length > voters.length;
+}
+
+/** Formats a range of entries, such as "entry 3" or "entries 3 to 5". */
+export function formatEntries(first: number, last: number): string {
+  return first === last ? `entry ${first}` : `entries ${first} to ${last}`;
+}

@@ -1,0 +1,191 @@
+/**
+ * Explains a node's reply to RequestVote or AppendEntries. The outcome is always the node's own. The
+ * state in which the request found the node supplies the reason, or shows that a rule was violated.
+ */
+import type { MessageSummary } from "@raftarium/observer";
+import { formatEntries, termAt, verdict, type ReceivedRequest, type Verdict } from "./decision.ts";
+
+/** The vote that a node was last seen to cast. Unlike `votedFor`, it outlives a faulty restart. */
+export interface CastVote {
+  readonly term: number;
+  readonly candidateId: number;
+  readonly incarnation: number;
+}
+
+export function explainReply(
+  request: ReceivedRequest,
+  reply: MessageSummary,
+  earlierVote: CastVote | undefined,
+): Verdict | null {
+  const { message, receiver } = request;
+  if (!reply.success && message.term < receiver.term) {
+    const text = `Node ${receiver.nodeId} rejects: the request has term ${message.term}, but the node is in term ${receiver.term}.`;
+    return verdict("notable", "stale-requests", text);
+  }
+  if (message.kind === "pre-vote") return explainPreVote(request, reply.success);
+  if (message.kind === "vote") return explainVote(request, reply.success, earlierVote);
+  const isAppend = message.kind === "append" || message.kind === "heartbeat";
+  return isAppend ? explainAppend(request, reply.success) : null;
+}
+
+/** Returns the reason why a candidate's log is less up-to-date than the voter's, or null. */
+function staleLogOf({
+  senderId,
+  message,
+  receiver,
+}: ReceivedRequest): Omit<Verdict, "effect"> | null {
+  const { prevLogIndex: index, prevLogTerm: term } = message;
+  const { lastIndex } = receiver;
+  const lastTerm = termAt(receiver, lastIndex);
+  if (lastTerm === null || term > lastTerm || (term === lastTerm && index >= lastIndex))
+    return null;
+  if (term === lastTerm) {
+    const text = `both logs end in term ${term}, but its own ends at index ${lastIndex} and node ${senderId}'s at index ${index}`;
+    return { rules: ["up-to-date"], text };
+  }
+  const text = `its last entry has term ${lastTerm}, and node ${senderId}'s has only term ${term}`;
+  if (index <= lastIndex) return { rules: ["up-to-date"], text };
+  const lengths = `even if node ${senderId}'s log is longer (${index} entries against ${lastIndex})`;
+  return { rules: ["terms-first", "up-to-date"], text: `${text}, ${lengths}` };
+}
+
+function explainPreVote(request: ReceivedRequest, isGranted: boolean): Verdict {
+  const { senderId, message, receiver } = request;
+  const node = `Node ${receiver.nodeId}`;
+  if (isGranted) {
+    return verdict(
+      "notable",
+      "pre-vote",
+      `${node} would vote for node ${senderId} in term ${message.term}.`,
+    );
+  }
+  const refusal = `${node} would not vote for node ${senderId}`;
+  const stale = staleLogOf(request);
+  if (stale !== null) return verdict("prevented", stale.rules, `${refusal}: ${stale.text}.`);
+  const { leaderId, nodeId } = receiver;
+  const leader =
+    leaderId === nodeId
+      ? "it is the leader"
+      : `it recently heard from its leader, node ${leaderId}`;
+  return verdict(
+    "prevented",
+    "pre-vote",
+    leaderId === null ? `${refusal} yet.` : `${refusal}: ${leader}.`,
+  );
+}
+
+function explainVote(
+  request: ReceivedRequest,
+  isGranted: boolean,
+  earlier: CastVote | undefined,
+): Verdict {
+  const { senderId, message, receiver } = request;
+  const { term } = message;
+  const node = `Node ${receiver.nodeId}`;
+  const rivalId = [
+    earlier?.term === term ? earlier.candidateId : null,
+    receiver.term === term ? receiver.votedFor : null,
+  ].find((nodeId) => nodeId !== null && nodeId !== senderId);
+  const rival = rivalId === receiver.nodeId ? "itself" : `node ${rivalId}`;
+  const hasRestarted = earlier?.term === term && earlier.incarnation < receiver.incarnation;
+  const stale = staleLogOf(request);
+  if (isGranted) {
+    const vote = `${node} votes for node ${senderId}`;
+    if (rivalId !== undefined) {
+      return hasRestarted && receiver.votedFor === null
+        ? verdict(
+            "violated",
+            "persist-vote",
+            `${vote}: it has forgotten its vote for ${rival} in term ${term}.`,
+          )
+        : verdict(
+            "violated",
+            "one-vote",
+            `${vote}, although it has voted for ${rival} in term ${term}.`,
+          );
+    }
+    if (stale !== null) return verdict("violated", stale.rules, `${vote}, although ${stale.text}.`);
+    const log = `index ${message.prevLogIndex}, term ${message.prevLogTerm}`;
+    const text = `${vote}: it has cast no other vote in term ${term}, and the candidate's log (${log}) is not behind its own.`;
+    return verdict("notable", ["one-vote", "up-to-date"], text);
+  }
+  const rejects = `${node} rejects node ${senderId}`;
+  if (rivalId !== undefined) {
+    if (hasRestarted) {
+      const text = `${rejects}: it restarted with votedFor = ${rivalId} for term ${term} on its disk.`;
+      return verdict("prevented", ["persist-vote", "one-vote"], text);
+    }
+    const effect = rivalId === receiver.nodeId ? "notable" : "prevented";
+    return verdict(
+      effect,
+      "one-vote",
+      `${rejects}: it has already voted for ${rival} in term ${term}.`,
+    );
+  }
+  if (stale !== null) return verdict("prevented", stale.rules, `${rejects}: ${stale.text}.`);
+  const reason =
+    receiver.leaderId === null
+      ? "it recently heard from a leader"
+      : `it follows node ${receiver.leaderId}`;
+  return verdict("notable", "yield-to-leader", `${rejects}: ${reason}.`);
+}
+
+function explainAppend(
+  { message, receiver, replaced }: ReceivedRequest,
+  isAccepted: boolean,
+): Verdict {
+  const { prevLogIndex, prevLogTerm, entryCount } = message;
+  const { lastIndex } = receiver;
+  const node = `Node ${receiver.nodeId}`;
+  const found = termAt(receiver, prevLogIndex);
+  const isMismatch = found !== null && found !== prevLogTerm;
+  const mismatch = `at prevLogIndex ${prevLogIndex} it has term ${found}, not ${prevLogTerm}`;
+  if (!isAccepted) {
+    if (isMismatch)
+      return verdict("prevented", "consistency-check", `${node} rejects: ${mismatch}.`);
+    const reason =
+      prevLogIndex > lastIndex
+        ? `prevLogIndex is ${prevLogIndex}, but its log ends at index ${lastIndex}`
+        : `its entry at prevLogIndex ${prevLogIndex} does not have term ${prevLogTerm}`;
+    return verdict("notable", "consistency-check", `${node} rejects: ${reason}.`);
+  }
+  if (isMismatch)
+    return verdict("violated", "consistency-check", `${node} accepts, although ${mismatch}.`);
+  const last = prevLogIndex + entryCount;
+  if (replaced !== undefined) {
+    const { index, newTerm } = replaced;
+    const oldTerm = termAt(receiver, index);
+    const deletes = `${node} deletes ${formatEntries(index, lastIndex)}`;
+    if (oldTerm !== newTerm || oldTerm === null) {
+      const terms =
+        oldTerm === null || newTerm === null
+          ? "another term than the leader"
+          : `term ${oldTerm}, and the leader has term ${newTerm}`;
+      return verdict(
+        "notable",
+        "truncate-on-conflict",
+        `${deletes}: at index ${index} it has ${terms}.`,
+      );
+    }
+    const text = `${deletes} and appends ${formatEntries(index, last)}, although nothing conflicts.`;
+    return verdict("violated", "truncate-on-conflict", text);
+  }
+  const match =
+    prevLogIndex === 0
+      ? "the request starts at the beginning of the log"
+      : `at prevLogIndex ${prevLogIndex} it has term ${prevLogTerm}, like the leader`;
+  if (entryCount === 0)
+    return verdict("routine", "consistency-check", `${node} accepts: ${match}.`);
+  if (last > lastIndex) {
+    const text = `${node} appends ${formatEntries(lastIndex + 1, last)}: ${match}.`;
+    return verdict("notable", ["append-new", "consistency-check"], text);
+  }
+  const has = `${node} already has ${formatEntries(prevLogIndex + 1, last)}. Nothing conflicts, so it`;
+  return last === lastIndex
+    ? verdict("notable", "truncate-on-conflict", `${has} changes nothing.`)
+    : verdict(
+        "prevented",
+        "truncate-on-conflict",
+        `${has} keeps ${formatEntries(last + 1, lastIndex)}.`,
+      );
+}

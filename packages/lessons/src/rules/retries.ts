@@ -1,0 +1,81 @@
+/** Finds out whether a state machine executed the second copy of a retried write. */
+import {
+  dropOldest,
+  entryAt,
+  type BodyOf,
+  type ClusterNode,
+  type KeyWrite,
+} from "@raftarium/observer";
+import { verdict, type Verdict } from "./decision.ts";
+
+export interface AppliedRetry {
+  readonly write: KeyWrite;
+  readonly firstIndex: number;
+  readonly index: number;
+  readonly isExecuted: boolean;
+  /** The write of another value that lies between the two copies, if any. */
+  readonly between: KeyWrite | null;
+}
+
+const PROPOSALS_MAX = 1000;
+
+export class Retries {
+  /** The id of the request behind each proposed entry, keyed by `index.term`. */
+  readonly #requestIds = new Map<string, string>();
+
+  proposed({ requestId, index, term }: BodyOf<"request-proposed">): void {
+    this.#requestIds.set(`${index}.${term}`, requestId);
+    dropOldest(this.#requestIds, PROPOSALS_MAX);
+  }
+
+  /** Returns the retry among the newly applied entries, if the rows show what became of it. */
+  applied({ appliedIndex, rows }: BodyOf<"applied">, before: ClusterNode): AppliedRetry | null {
+    const requestAt = (index: number) =>
+      this.#requestIds.get(`${index}.${entryAt(before, index)?.term}`);
+    const applied = before.entries.filter(({ index }) => index <= appliedIndex);
+    for (const { index, intent } of applied) {
+      const [write] = intent?.writes ?? [];
+      if (index <= before.appliedIndex || write === undefined) continue;
+      const requestId = requestAt(index);
+      if (requestId === undefined) continue;
+      const ofKey = applied.filter((entry) => entry.intent?.writes[0]?.key === write.key);
+      const first = ofKey.find((entry) => requestAt(entry.index) === requestId);
+      if (first === undefined || first.index === index || ofKey.at(-1)?.index !== index) continue;
+      // Earlier retries are skipped, because a correct state machine has not executed them either.
+      const previous = ofKey.findLast(
+        (entry, at) =>
+          entry.index < index &&
+          !ofKey
+            .slice(0, at)
+            .some(
+              (other) =>
+                requestAt(other.index) !== undefined &&
+                requestAt(other.index) === requestAt(entry.index),
+            ),
+      )!;
+      const earlier = previous.intent!.writes[0]!;
+      const between = earlier.value === write.value ? null : earlier;
+      if (between === null && previous.index > before.appliedIndex) continue;
+      const isExecuted = rows.some(({ key, value }) => key === write.key && value === write.value);
+      return { write, firstIndex: first.index, index, isExecuted, between };
+    }
+    return null;
+  }
+}
+
+/** Formats a write, such as "fruit = pear". */
+export function formatWrite({ key, value }: KeyWrite): string {
+  return value === null ? `delete ${key}` : `${key} = ${value}`;
+}
+
+export function explainRetry(nodeId: number, retry: AppliedRetry): Verdict {
+  const entry = `entry ${retry.index} (${formatWrite(retry.write)})`;
+  const reason = `it is a retry of entry ${retry.firstIndex}`;
+  return retry.isExecuted
+    ? verdict("violated", "deduplicate", `Node ${nodeId} executes ${entry}, although ${reason}.`)
+    : verdict(
+        "prevented",
+        "deduplicate",
+        `Node ${nodeId} does not execute ${entry}: its session shows that ${reason}.`,
+      );
+}

@@ -1,0 +1,359 @@
+/** Explains the observations that need no history: a node's state before them is sufficient. */
+import { formatNodes } from "@raftarium/narration";
+import {
+  formatList,
+  votersText,
+  type BodyOf,
+  type ClusterNode,
+  type MessageSummary,
+  type ObservationBody,
+} from "@raftarium/observer";
+import { formatEntries, isMajority, termAt, verdict, type Verdict } from "./decision.ts";
+
+/** @param before the node's state before the observation. */
+export function explainChange(body: ObservationBody, before: ClusterNode): Verdict | null {
+  const node = `Node ${before.nodeId}`;
+  const isLeader = before.role === "leader";
+  switch (body.kind) {
+    case "role-changed":
+      return explainRole(body, before);
+    case "votes-changed":
+      return explainTally(body, before);
+    case "commit-advanced":
+      return explainCommit(body, before);
+    case "log-appended": {
+      const [first, last] = [body.entries[0], body.entries.at(-1)];
+      if (!isLeader || first === undefined || last === undefined) return null;
+      const what =
+        first.kind === "no-op"
+          ? "a no-op"
+          : first.kind === "command"
+            ? "a command"
+            : "a configuration";
+      const text = `${node} appends ${first === last ? `${what} as ` : ""}${formatEntries(first.index, last.index)}, in term ${last.term}.`;
+      return verdict("notable", "leader-append", text);
+    }
+    case "durable-advanced": {
+      const { durableIndex: index } = body;
+      const isNew = index > Math.max(before.durableIndex, before.commitIndex);
+      if (!isLeader || !isNew || isMajority(holdersAt(before, index), before.configuration.voters))
+        return null;
+      const text = `${node} has entry ${index} on its own disk, but does not commit it before ${quorumOf(before)} nodes have it.`;
+      return verdict("prevented", "commit-majority", text);
+    }
+    case "progress-changed": {
+      const { peerId, matchIndex: index } = body.progress;
+      const term = termAt(before, index);
+      const holders = [...new Set([...holdersAt(before, index), peerId])].toSorted((a, b) => a - b);
+      const isOld = index > before.commitIndex && term !== null && term < before.term;
+      if (!isOld || !isMajority(holders, before.configuration.voters)) return null;
+      const text = `${node} does not commit entry ${index}, although ${formatNodes(holders)} have it: the entry has term ${term}, and the leader has term ${before.term}.`;
+      return verdict("prevented", "commit-current-term", text);
+    }
+    case "applied":
+      return body.appliedIndex <= before.appliedIndex
+        ? null
+        : verdict(
+            "routine",
+            "apply",
+            `${node} applies ${formatEntries(before.appliedIndex + 1, body.appliedIndex)}.`,
+          );
+    case "request-started":
+      return isLeader && !body.write && body.serializable !== true
+        ? explainWaitingRead(before)
+        : null;
+    case "read-confirmed":
+      return explainRead(body, before);
+    case "configuration-changed":
+      return isLeader && !body.committed ? explainConfiguration(body, before) : null;
+    default:
+      return null;
+  }
+}
+
+function quorumOf({ configuration: { voters } }: ClusterNode): string {
+  return `${Math.floor(voters.length / 2) + 1} of ${voters.length}`;
+}
+
+/** Returns the nodes that have an entry, as far as the leader knows. */
+function holdersAt({ nodeId, progress }: ClusterNode, index: number): readonly number[] {
+  return [
+    nodeId,
+    ...progress.flatMap(({ peerId, matchIndex }) => (matchIndex >= index ? [peerId] : [])),
+  ];
+}
+
+function explainRole(
+  { why, role, term }: BodyOf<"role-changed">,
+  before: ClusterNode,
+): Verdict | null {
+  const node = `Node ${before.nodeId}`;
+  if (role === "pre-candidate") {
+    return verdict(
+      "notable",
+      "pre-vote",
+      `${node} has timed out, and asks whether it could win term ${term + 1}.`,
+    );
+  }
+  if (role === "candidate" && term > before.term) {
+    const cause =
+      why?.kind === "would-win"
+        ? "has won its PreVote"
+        : why?.kind === "leader-handed-over"
+          ? "was asked to take over"
+          : "has timed out";
+    return verdict(
+      "notable",
+      "start-election",
+      `${node} ${cause}: it moves to term ${term} and votes for itself.`,
+    );
+  }
+  switch (why?.kind) {
+    case "won": {
+      const text = `${node} leads term ${term}: it has the votes of ${votersText(why.votes, before.nodeId)}, and needs ${quorumOf(before)}.`;
+      return verdict("notable", "win-election", text);
+    }
+    case "refused":
+      return verdict(
+        "notable",
+        "win-election",
+        `${node} gives up: too many nodes have rejected it for a majority.`,
+      );
+    case "heard-no-majority":
+      return verdict(
+        "notable",
+        "check-quorum",
+        `${node} steps down: it has not heard from ${quorumOf(before)} nodes for an election timeout.`,
+      );
+    case "heard-leader":
+    case "heard-term": {
+      const from = why.kind === "heard-term" ? why.from : why.leaderId;
+      if (term === before.term) {
+        return verdict(
+          "notable",
+          "yield-to-leader",
+          `${node} follows node ${from}, the leader of term ${term}.`,
+        );
+      }
+      const change =
+        before.role === "follower" || before.role === "learner"
+          ? "adopts it"
+          : "becomes a follower";
+      return verdict(
+        "notable",
+        "higher-term",
+        `${node} is in term ${before.term}, sees term ${term} from node ${from}, and ${change}.`,
+      );
+    }
+    default:
+      return null;
+  }
+}
+
+function explainTally(
+  { preVote, granted, rejected }: BodyOf<"votes-changed">,
+  candidate: ClusterNode,
+): Verdict {
+  const { voters, votersOutgoing } = candidate.configuration;
+  const node = `Node ${candidate.nodeId}`;
+  const has = `${node} has the ${preVote ? "pre-" : ""}vote${granted.length === 1 ? "" : "s"} of ${votersText(granted, candidate.nodeId)}`;
+  if (votersOutgoing.length === 0) {
+    return verdict(
+      "routine",
+      preVote ? "pre-vote" : "win-election",
+      `${has}, and needs ${quorumOf(candidate)}.`,
+    );
+  }
+  const [isNew, isOld] = [isMajority(granted, voters), isMajority(granted, votersOutgoing)];
+  const [fresh, old] = [
+    `new voters (${voters.join(", ")})`,
+    `old voters (${votersOutgoing.join(", ")})`,
+  ];
+  if (isNew !== isOld) {
+    const text = `${has}, a majority of the ${isNew ? fresh : old}. It does not lead, because it also needs a majority of the ${isNew ? old : fresh}.`;
+    return verdict("prevented", "joint-consensus", text);
+  }
+  if (isMajority(rejected, votersOutgoing)) {
+    const text = `${node} cannot win: it needs a majority of the ${old} as well as of the ${fresh}, and ${formatNodes(rejected)} have rejected it.`;
+    return verdict("prevented", "joint-consensus", text);
+  }
+  return verdict(
+    "routine",
+    "joint-consensus",
+    `${has}, and needs a majority of the ${old} and one of the ${fresh}.`,
+  );
+}
+
+function explainCommit(
+  { commitIndex: index, quorum }: BodyOf<"commit-advanced">,
+  before: ClusterNode,
+): Verdict | null {
+  const node = `Node ${before.nodeId}`;
+  if (before.role !== "leader") {
+    return verdict(
+      "routine",
+      "follow-commit",
+      `${node} learns from the leader that the log is committed up to index ${index}.`,
+    );
+  }
+  if (quorum === undefined) return null;
+  const { acknowledgedBy, voters } = quorum;
+  const commits = `${node} commits entry ${index}`;
+  const holders = `${formatNodes(acknowledgedBy)} ${acknowledgedBy.length === 1 ? "has" : "have"} it`;
+  const term = termAt(before, index) ?? before.term;
+  if (!isMajority(acknowledgedBy, voters)) {
+    return verdict(
+      "violated",
+      "commit-majority",
+      `${commits}, although it needs ${quorumOf(before)} nodes and knows of only ${acknowledgedBy.length}.`,
+    );
+  }
+  if (term < before.term) {
+    return verdict(
+      "violated",
+      "commit-current-term",
+      `${commits} of term ${term} by counting replicas, although it leads term ${before.term}.`,
+    );
+  }
+  const text = `${commits}: ${holders}, which is a majority, and it is from the current term ${term}.`;
+  return verdict("notable", ["commit-majority", "commit-current-term"], text);
+}
+
+function explainWaitingRead(leader: ClusterNode): Verdict | null {
+  if (leader.configuration.voters.length === 1) return null;
+  const text = `Node ${leader.nodeId} does not serve the read before ${quorumOf(leader)} nodes have confirmed that it still leads term ${leader.term}.`;
+  return verdict("prevented", "confirm-reads", text);
+}
+
+function explainRead(
+  { index, acknowledgedBy }: BodyOf<"read-confirmed">,
+  leader: ClusterNode,
+): Verdict {
+  const serves = `Node ${leader.nodeId} serves a read at index ${index}`;
+  const confirmers = [...new Set([leader.nodeId, ...acknowledgedBy])];
+  if (isMajority(confirmers, leader.configuration.voters)) {
+    return verdict(
+      "notable",
+      "confirm-reads",
+      `${serves}: its leadership is confirmed by ${votersText(confirmers, leader.nodeId)}.`,
+    );
+  }
+  // A correct leader skips the confirmation only while it holds a lease.
+  return leader.bug === undefined
+    ? verdict(
+        "notable",
+        "confirm-reads",
+        `${serves}: a majority confirmed its leadership moments ago.`,
+      )
+    : verdict(
+        "violated",
+        "confirm-reads",
+        `${serves} without waiting for a majority to confirm that it still leads.`,
+      );
+}
+
+function explainConfiguration(
+  { configuration }: BodyOf<"configuration-changed">,
+  leader: ClusterNode,
+): Verdict | null {
+  const node = `Node ${leader.nodeId}`;
+  const { voters, votersOutgoing } = configuration;
+  const { voters: old, votersOutgoing: wasOutgoing } = leader.configuration;
+  if (votersOutgoing.length > 0) {
+    const text = `${node} enters joint consensus: it needs a majority of ${formatList(votersOutgoing)} and one of ${formatList(voters)}.`;
+    return verdict("notable", "joint-consensus", text);
+  }
+  if (wasOutgoing.length > 0) {
+    return verdict(
+      "notable",
+      "joint-consensus",
+      `${node} leaves joint consensus, which is committed. The voters are ${formatList(voters)}.`,
+    );
+  }
+  const changed = [...voters, ...old].filter(
+    (nodeId) => voters.includes(nodeId) !== old.includes(nodeId),
+  );
+  if (changed.length < 2) return null;
+  return verdict(
+    "violated",
+    "joint-consensus",
+    `${node} replaces the voters ${formatList(old)} with ${formatList(voters)} in one step.`,
+  );
+}
+
+/** Explains why a node sends a request. */
+export function explainRequest(
+  senderId: number,
+  targetId: number,
+  message: MessageSummary,
+): Verdict {
+  const { term, prevLogIndex: index, prevLogTerm, entryCount } = message;
+  const [node, target] = [`Node ${senderId}`, `node ${targetId}`];
+  const log = `Its log ends at index ${index}, term ${prevLogTerm}.`;
+  switch (message.kind) {
+    case "vote":
+      return verdict(
+        "routine",
+        "start-election",
+        `${node} requests the vote of ${target} in term ${term}. ${log}`,
+      );
+    case "pre-vote":
+      return verdict(
+        "routine",
+        "pre-vote",
+        `${node} asks whether ${target} would vote for it in term ${term}. ${log}`,
+      );
+    case "append": {
+      const text = `${node} sends ${target} ${formatEntries(index + 1, index + entryCount)}, to follow index ${index} of term ${prevLogTerm}.`;
+      return verdict("routine", "replicate", text);
+    }
+    case "heartbeat":
+      return verdict(
+        "routine",
+        "heartbeat",
+        `${node} tells ${target} that it leads term ${term}, with leaderCommit ${message.leaderCommit}.`,
+      );
+    case "snapshot":
+      return verdict(
+        "routine",
+        "snapshot",
+        `${node} sends ${target} its snapshot, which replaces the entries up to index ${index}.`,
+      );
+    case "transfer":
+      return verdict("notable", "transfer", `${node} tells ${target} to start an election.`);
+    case "read-index":
+      return verdict(
+        "routine",
+        "confirm-reads",
+        `${node} asks its leader, ${target}, up to which index it must apply before it serves a read.`,
+      );
+  }
+}
+
+/** Explains what a node does with a reply, unless another observation reports that. */
+export function explainReceivedReply(
+  senderId: number,
+  reply: MessageSummary,
+  receiver: ClusterNode,
+): Verdict | null {
+  const node = `Node ${receiver.nodeId}`;
+  const { kind, term, success, matchIndex } = reply;
+  if (kind !== "pre-vote" && term < receiver.term) {
+    const isVote = kind === "vote" && success && receiver.role === "candidate";
+    const text = `${node} ignores the ${isVote ? "vote" : "reply"} of node ${senderId}: it is from term ${term}, and the node is now in term ${receiver.term}.`;
+    return verdict(isVote ? "prevented" : "routine", "stale-replies", text);
+  }
+  const isAppend = kind === "append" || kind === "heartbeat";
+  if (!isAppend || receiver.role !== "leader" || term > receiver.term) return null;
+  return success
+    ? verdict(
+        "routine",
+        "replicate",
+        `${node} learns that the log of node ${senderId} matches its own up to index ${matchIndex}.`,
+      )
+    : verdict(
+        "notable",
+        "replicate",
+        `${node} learns that the log of node ${senderId} matches its own at most up to index ${matchIndex}.`,
+      );
+}

@@ -1,0 +1,167 @@
+/** Derives from a stream of observations which rule decided each step of each node. */
+import {
+  createFold,
+  messageKey,
+  nodeById,
+  type ClusterNode,
+  type ClusterView,
+  type Fold,
+  type MessageSummary,
+  type Observation,
+} from "@raftarium/observer";
+import { verdict, type Decision, type ReceivedRequest, type Verdict } from "./decision.ts";
+import { explainReply, type CastVote } from "./replies.ts";
+import { explainRetry, Retries } from "./retries.ts";
+import { explainChange, explainReceivedReply, explainRequest } from "./state-changes.ts";
+
+/** Requests can go unanswered, so only this many per node wait for their replies. */
+const UNANSWERED_MAX = 64;
+
+interface NodeTrace {
+  unanswered: (ReceivedRequest & { readonly earlierVote: CastVote | undefined })[];
+  vote?: CastVote;
+  /** The last message that the node received. It causes the observations of the same moment. */
+  cause?: { readonly key: string; readonly atUs: number; readonly staleVoteOf: number | null };
+}
+
+function awaitReply(trace: NodeTrace, request: ReceivedRequest): void {
+  const { senderId, message, receiver } = request;
+  // A node answers a vote request before the next one from that candidate, or never.
+  const isVote = message.kind === "vote" || message.kind === "pre-vote";
+  const others = trace.unanswered.filter(
+    (other) =>
+      other.receiver.incarnation === receiver.incarnation &&
+      !(isVote && other.senderId === senderId && other.message.kind === message.kind),
+  );
+  trace.unanswered = [...others.slice(-UNANSWERED_MAX), { ...request, earlierVote: trace.vote }];
+}
+
+/** Removes and returns the request that a reply answers. Appends can wait for the disk in a queue. */
+function takeRequest(
+  trace: NodeTrace,
+  senderId: number,
+  { kind, success, matchIndex }: MessageSummary,
+) {
+  const candidates = trace.unanswered.filter(
+    (each) => each.senderId === senderId && each.message.kind === kind,
+  );
+  const request =
+    kind === "append"
+      ? candidates.find(
+          ({ message }) => !success || message.prevLogIndex + message.entryCount === matchIndex,
+        )
+      : candidates.at(-1);
+  trace.unanswered = trace.unanswered.filter((each) => each !== request);
+  return request;
+}
+
+export class RuleTracer {
+  /** The decisions so far, oldest first. The caller may remove those that it has read. */
+  readonly decisions: Decision[] = [];
+  readonly #fold: Fold;
+  readonly #nodes = new Map<number, NodeTrace>();
+  readonly #retries = new Retries();
+
+  constructor(start?: ClusterView) {
+    this.#fold = createFold(start);
+  }
+
+  take(observation: Observation): void {
+    const before = nodeById(this.#fold.glance(), observation.nodeId);
+    if (before?.known === true) this.#explain(observation, before);
+    this.#fold.apply(observation);
+  }
+
+  #explain({ nodeId, timeUs, body }: Observation, before: ClusterNode): void {
+    const trace = this.#nodes.get(nodeId) ?? { unanswered: [] };
+    this.#nodes.set(nodeId, trace);
+    const cause = trace.cause?.atUs === timeUs ? trace.cause : undefined;
+    const add = (found: Verdict | null, keys = cause ? [cause.key] : [], fromUs = timeUs): void => {
+      if (found !== null) this.#add({ ...found, nodeId, fromUs, atUs: timeUs, messageKeys: keys });
+    };
+    const handled = trace.unanswered.find(({ key }) => key === cause?.key);
+    switch (body.kind) {
+      case "message-received": {
+        const { id, message } = body;
+        const key = messageKey(id);
+        const found = message.reply ? explainReceivedReply(id.source, message, before) : null;
+        trace.cause = {
+          key,
+          atUs: timeUs,
+          staleVoteOf: found?.effect === "prevented" ? id.source : null,
+        };
+        if (message.reply) return add(found, [key]);
+        return awaitReply(trace, {
+          key,
+          atUs: timeUs,
+          senderId: id.source,
+          message,
+          receiver: { ...before },
+        });
+      }
+      case "message-sent": {
+        const { id, target, message } = body;
+        if (!message.reply) return add(explainRequest(nodeId, target, message), [messageKey(id)]);
+        const request = takeRequest(trace, target, message);
+        if (request === undefined) return;
+        return add(
+          explainReply(request, message, request.earlierVote),
+          [request.key, messageKey(id)],
+          request.atUs,
+        );
+      }
+      case "log-truncated":
+        if (handled !== undefined) handled.replaced = { index: body.fromIndex, newTerm: null };
+        return;
+      case "log-appended":
+        if (handled?.replaced !== undefined) {
+          handled.replaced = { ...handled.replaced, newTerm: body.entries[0]?.term ?? null };
+        }
+        break;
+      case "role-changed":
+        if (
+          body.votedFor !== null &&
+          (body.votedFor !== before.votedFor || body.term !== before.term)
+        ) {
+          trace.vote = {
+            term: body.term,
+            candidateId: body.votedFor,
+            incarnation: before.incarnation,
+          };
+        }
+        break;
+      case "votes-changed": {
+        const voterId = cause?.staleVoteOf ?? null;
+        if (
+          voterId === null ||
+          !body.granted.includes(voterId) ||
+          before.votesGranted.includes(voterId)
+        )
+          break;
+        const text = `Node ${nodeId} counts the vote of node ${voterId} in term ${body.term}, although it is from an earlier term.`;
+        return add(verdict("violated", "stale-replies", text));
+      }
+      case "request-proposed":
+        return this.#retries.proposed(body);
+      case "applied": {
+        const retry = this.#retries.applied(body, before);
+        if (retry === null) break;
+        return add(explainRetry(nodeId, retry));
+      }
+      default:
+    }
+    add(explainChange(body, before));
+  }
+
+  /** Records a decision. A violation disproves a claim of the same moment that the rule was obeyed. */
+  #add(decision: Decision): void {
+    const { decisions } = this;
+    for (let at = decisions.length - 1; decisions[at]?.atUs === decision.atUs; at -= 1) {
+      const { nodeId, rules, effect } = decisions[at]!;
+      const isSameRule = nodeId === decision.nodeId && rules[0] === decision.rules[0];
+      if (isSameRule && effect === "prevented" && decision.effect === "violated")
+        decisions.splice(at, 1);
+    }
+    decisions.push(decision);
+  }
+}

@@ -1,0 +1,172 @@
+/** Plays every challenge on its variant of Raft and on correct Raft. */
+import { beforeAll, describe, expect, test } from "vitest";
+import type { Sabotage } from "@raftarium/simulator/cluster";
+import { SessionDriver } from "@raftarium/simulator/testing";
+import { REMOVABLE_RULES, type RemovableRule } from "@raftarium/simulator/variants";
+import {
+  CHALLENGES,
+  GOALS,
+  type Goal,
+  type GoalKind,
+  type RunUntil,
+} from "../../../packages/lessons/src/challenges/index.ts";
+import { ObservedRun } from "../../../packages/lessons/src/challenges/observed-run.ts";
+import { createReferee } from "../../../packages/lessons/src/challenges/referee.ts";
+import { Script } from "../../../packages/lessons/src/challenges/script.ts";
+import { RuleTracer } from "../../../packages/lessons/src/rules/index.ts";
+import { loadVariant } from "../../../tools/mutants/load.ts";
+
+const variants = new Map<RemovableRule, Sabotage>();
+const referee = createReferee(variants);
+
+beforeAll(async () => {
+  for (const rule of REMOVABLE_RULES) variants.set(rule, await loadVariant(rule));
+});
+
+/** The decision at which the replay of each solution on correct Raft stops. */
+const SAVED_BY: Readonly<Record<RemovableRule, RegExp>> = {
+  "one-vote": /^Node 3 rejects node [12]: it has already voted for node [12] in term 1\.$/,
+  "persist-vote": /^Node 3 rejects node 2: it restarted with votedFor = 1 for term 1 /,
+  "stale-replies": /^Node 1 ignores the vote of node 3: it is from term 1, .* now in term 2\.$/,
+  "up-to-date": /^Node [12] rejects node 3: .* its own ends at index 3 and node 3's at index 2\.$/,
+  "terms-first": /^Node [23] rejects node 1: its last entry has term 2, .*\(5 entries against 4\)/,
+  "consistency-check": /^Node 1 rejects: at prevLogIndex 3 it has term 1, not 2\.$/,
+  "truncate-on-conflict": /^Node 2 already has entry 3\. Nothing conflicts, so it keeps entry 4\.$/,
+  "commit-majority": /^Node 1 has entry 3 on its own disk, but does not commit it before 2 of 3 /,
+  "commit-current-term": /^Node 1 does not commit entry 3, although nodes 1 and 2 have it: /,
+  "confirm-reads": /^Node 1 does not serve the read before 2 of 3 nodes have confirmed /,
+  "joint-consensus": /^Node 4 .* a majority of the old voters \(1, 2, 3\)/,
+  deduplicate: /^Node 2 does not execute entry 8 \(fruit = pear\): .* a retry of entry 5\.$/,
+};
+
+const later = (end: RunUntil, us: number): RunUntil => ({ ...end, atUs: end.atUs + us });
+
+function violatedRulesOf(end: RunUntil): readonly string[] {
+  const tracer = new RuleTracer();
+  new ObservedRun(end.run, variants, tracer).replay(end);
+  return tracer.decisions.flatMap(({ effect, rules }) => (effect === "violated" ? [rules[0]] : []));
+}
+
+/** Plays a script on the start of a challenge, as a learner who takes another route would. */
+function play(start: RunUntil, act: (script: Script) => void): RunUntil {
+  const observed = new ObservedRun(start.run, variants).replay(start);
+  act(new Script(observed));
+  return observed.moment;
+}
+
+test("every rule that can be removed has a challenge", () => {
+  expect(CHALLENGES.map(({ missingRule }) => missingRule).toSorted()).toEqual(
+    REMOVABLE_RULES.toSorted(),
+  );
+});
+
+describe.each(CHALLENGES)("$name", ({ name, goal, missingRule, level }) => {
+  test("the start violates no invariant, and waiting does not reach the goal", () => {
+    const start = referee.start(name);
+    expect(new ObservedRun(start.run, variants).replay(start).view.violations).toEqual([]);
+    expect(referee.judge(later(start, 1_000_000), goal, start.atUs)).toBeNull();
+  });
+
+  test("the solution reaches the goal without the rule, and violates only that rule", () => {
+    const [start, solution] = [referee.start(name), referee.solution(name)];
+    expect(referee.judge(solution, goal, start.atUs)).not.toBeNull();
+    expect(new Set(violatedRulesOf(solution))).toEqual(new Set([missingRule]));
+    if (level === "easy") expect(referee.countMoves(start, solution)).toBeLessThan(6);
+  });
+
+  test("the solution does not reach the goal with the rule, and its replay stops at the rule", () => {
+    const [start, solution] = [referee.start(name), referee.solution(name)];
+    const correct = later(referee.withMissingRule(solution, null), 1_000_000);
+    expect(referee.judge(correct, goal, start.atUs)).toBeNull();
+    expect(violatedRulesOf(correct)).toEqual([]);
+    const { decision, end } = referee.replayWithRule(start, solution, goal);
+    expect(decision?.text).toMatch(SAVED_BY[missingRule]);
+    expect(end.atUs).toBe(decision?.atUs);
+  });
+});
+
+test("a session that plays the moves of a solution repeats its run exactly", () => {
+  const [start, solution] = [referee.start("replica-counter"), referee.solution("replica-counter")];
+  const driver = new SessionDriver();
+  driver.variants.set("commit-current-term", variants.get("commit-current-term")!);
+  driver.begin(start.run, start.atUs, { speed: 1, frozen: true });
+  for (const { actions, untilUs } of referee.describeMoves(start, solution)) {
+    driver.send({ kind: "play", id: 1, actions, untilUs, speed: 1 }).wait(0.2);
+  }
+  expect(driver.view.frozen).toBe(true);
+  expect(driver.moment()).toEqual(solution);
+});
+
+test("undo takes back a wait, a reconnect or an action at a time, but never the setup", () => {
+  const start = referee.start("trusting-follower");
+  const undone: string[] = [];
+  let end: RunUntil | null = referee.solution("trusting-follower");
+  for (; end !== null; end = referee.withoutLastMove(start, end)) {
+    undone.push(
+      referee
+        .describeMoves(start, end)
+        .at(-1)
+        ?.text.replace(/\d+ ms/, "time") ?? "start",
+    );
+  }
+  expect(undone).toEqual([
+    "Let time pass",
+    "Reconnect node 1",
+    "Let time pass",
+    "Time out node 3",
+    "start",
+  ]);
+});
+
+test("the replay with the rule passes over harmless uses of the rule", () => {
+  const start = referee.start("impatient-leader");
+  const win = play(start, (script) =>
+    script.put("fig").rest().isolate(1).put("pear").timeOut(2).waitForLeader(2),
+  );
+  const { decision } = referee.replayWithRule(start, win, { kind: "lose-write" });
+  expect(decision?.text).toMatch(/^Node 1 has entry 4 on its own disk/);
+});
+
+test("a retry that follows its first attempt directly overwrites nothing", () => {
+  const start = referee.start("echo");
+  const end = play(start, (script) =>
+    script.put("pear", { once: true }).crash(1).rest().rest().rest().rest().rest(),
+  );
+  expect(violatedRulesOf(end)).toContain("deduplicate");
+  expect(referee.judge(end, { kind: "repeat-write" }, start.atUs)).toBeNull();
+});
+
+describe("goals of exercises on correct Raft", () => {
+  const logs = [
+    [1, 2, 4],
+    [1, 2],
+    [1, 3],
+  ];
+  const start = {
+    run: { seed: 42, nodeCount: 3, logs, basicElections: true, actions: [] },
+    atUs: 10_000,
+  };
+  const reachedBy = (act: (script: Script) => void): readonly string[] => {
+    const end = play(start, act);
+    const goals = (Object.keys(GOALS) as GoalKind[]).map((kind): Goal =>
+      kind === "elect" ? { kind, nodeId: 3 } : { kind },
+    );
+    return goals
+      .filter((goal) => referee.judge(end, goal, start.atUs) !== null)
+      .map(({ kind }) => kind);
+  };
+
+  test("electing node 3 overwrites the entry that is on a majority", () => {
+    expect(reachedBy((script) => script.timeOut(3).rest())).toEqual([
+      "elect",
+      "converge",
+      "overwrite-majority",
+    ]);
+  });
+
+  test("a write commits while node 3 is down, but the logs do not converge", () => {
+    expect(
+      reachedBy((script) => script.crash(3).timeOut(1).rest().put("pear").rest().get(2).rest()),
+    ).toEqual(["commit-write"]);
+  });
+});

@@ -1,0 +1,91 @@
+/** Tests challenges and exercises on the static site. */
+import type { Browser, Page } from "playwright-core";
+import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
+import { findAxeViolations } from "./accessibility.ts";
+import {
+  ACTION_TIMEOUT_MS,
+  collectConsoleErrors,
+  launch,
+  limitFrameRate,
+} from "./recorded-page.ts";
+import { buildSite, type Site } from "./static-site.ts";
+
+let site: Site;
+let browser: Browser;
+let page: Page;
+let consoleErrors: readonly string[];
+
+beforeAll(async () => {
+  site = await buildSite();
+  browser = await launch();
+  const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
+  await limitFrameRate(context);
+  await context.grantPermissions(["clipboard-read", "clipboard-write"]);
+  page = await context.newPage();
+  page.setDefaultTimeout(ACTION_TIMEOUT_MS);
+  consoleErrors = collectConsoleErrors(page);
+});
+afterEach(() => expect(consoleErrors).toEqual([]));
+afterAll(async () => {
+  await browser?.close();
+  site?.close();
+});
+
+const button = (name: string) => page.getByRole("button", { name, exact: true });
+const node = (state: string) => page.getByRole("button", { name: new RegExp(`^Node ${state}`) });
+const says = (text: string) =>
+  page.getByRole("region", { name: "Challenge", exact: true }).getByText(text).waitFor();
+
+async function choose(nodeId: number, item: string): Promise<void> {
+  await node(`${nodeId},`).click();
+  await page.getByRole("menuitem", { name: item }).click();
+}
+
+test("a learner solves a challenge, sees the rule hold, and hands in a link", async () => {
+  await page.goto(site.url);
+  await button("Challenges").click();
+  await page.getByRole("list", { name: "Challenges" }).getByRole("link").first().click();
+  await page.getByText("A rule is missing").waitFor();
+  await choose(3, "Crash");
+  await node("3, .*crashed").waitFor();
+  await button("Undo").click();
+  await node("3, .*running").waitFor();
+  await choose(1, "Time out now");
+  await choose(2, "Time out now");
+  await button("Unfreeze").click();
+  await says("Goal reached in 3 actions");
+  await button("Copy a link to your solution").click();
+  await page.getByText("The link is copied").waitFor();
+  const link = await page.evaluate<string>("navigator.clipboard.readText()");
+
+  await button("Replay with the rule").click();
+  await says("The rule held");
+  await button("Rules").click();
+  await page.getByRole("button", { name: /RequestVote reply 3 → \d \(rejected\)/ }).click();
+  const highlighted = page.getByRole("region", { name: "Rules of Raft" }).locator("[aria-current]");
+  await expect
+    .poll(() => highlighted.allInnerTexts())
+    .toEqual([expect.stringMatching(/^One vote per term[^]*already voted/)]);
+  expect(await findAxeViolations(page)).toEqual([]);
+
+  await page.goto(link);
+  await says("Goal reached in 3 actions");
+  await button("Challenges").click();
+  await page.getByText("Solved in 3 actions").waitFor();
+});
+
+test("a lecturer's exercise rejects impossible logs, and shows its text as text", async () => {
+  await page.goto(`${site.url}?simulate&editor`);
+  await page.getByLabel("Title").fill("<img src=x> Elect");
+  const logs = page.getByRole("textbox", { name: "Logs" });
+  await logs.fill("1 1 3\n1 2 3\n1");
+  await button("Create the link").click();
+  await page.getByText("These logs are impossible").waitFor();
+  await logs.fill("1 2\n1\n1");
+  await button("Create the link").click();
+  await page.goto((await page.getByRole("link", { name: "Try it" }).getAttribute("href"))!);
+  await says("<img src=x> Elect");
+  await choose(1, "Time out now");
+  await button("Unfreeze").click();
+  await says("Node 1 leads term 3");
+});
