@@ -9,6 +9,9 @@ import { buildLibraries } from "./libraries.ts";
 import { noticesOf } from "./notices.ts";
 import { buildPrograms } from "./programs.ts";
 
+/** The chunks of the first screen. Compressed copies of the others are not worth their size. */
+const FIRST_SCREEN = /^(index|live|client|headers|rpc-error|playground_pb)-/;
+
 /** @param outDir the package's `dist` directory. Its previous contents are deleted. */
 export async function buildPackage(root: string, outDir: string): Promise<void> {
   rmSync(outDir, { recursive: true, force: true });
@@ -17,10 +20,9 @@ export async function buildPackage(root: string, outDir: string): Promise<void> 
     buildLibraries(root, join(outDir, "lib")),
     buildWebUi(root, join(outDir, "page")),
   ]);
-  // The web UI loads its workers only on demand, so their compressed copies are not worth their size.
   const assets = join(outDir, "page/assets");
   for (const name of readdirSync(assets)) {
-    if (/-worker-.*\.gz$/.test(name)) rmSync(join(assets, name));
+    if (name.endsWith(".gz") && !FIRST_SCREEN.test(name)) rmSync(join(assets, name));
   }
   const helpers = join(root, "apps/playground/helpers");
   if (existsSync(helpers)) cpSync(helpers, join(outDir, "helpers"), { recursive: true });
