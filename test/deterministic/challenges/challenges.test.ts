@@ -64,12 +64,12 @@ describe.each(CHALLENGES)("$name", ({ name, goal, missingRule, level }) => {
   test("the start violates no invariant, and waiting does not reach the goal", () => {
     const start = referee.start(name);
     expect(new ObservedRun(start.run, variants).replay(start).view.violations).toEqual([]);
-    expect(referee.judge(later(start, 1_000_000), goal, start.atUs)).toBeNull();
+    expect(referee.checkGoal(later(start, 1_000_000), goal, start.atUs)).toBeNull();
   });
 
   test("the solution reaches the goal without the rule, and violates only that rule", () => {
     const [start, solution] = [referee.start(name), referee.solution(name)];
-    expect(referee.judge(solution, goal, start.atUs)).not.toBeNull();
+    expect(referee.checkGoal(solution, goal, start.atUs)).not.toBeNull();
     expect(new Set(violatedRulesOf(solution))).toEqual(new Set([missingRule]));
     if (level === "easy") expect(referee.countMoves(start, solution)).toBeLessThan(6);
   });
@@ -77,7 +77,7 @@ describe.each(CHALLENGES)("$name", ({ name, goal, missingRule, level }) => {
   test("the solution does not reach the goal with the rule, and its replay stops at the rule", () => {
     const [start, solution] = [referee.start(name), referee.solution(name)];
     const correct = later(referee.withMissingRule(solution, null), 1_000_000);
-    expect(referee.judge(correct, goal, start.atUs)).toBeNull();
+    expect(referee.checkGoal(correct, goal, start.atUs)).toBeNull();
     expect(violatedRulesOf(correct)).toEqual([]);
     const { decision, end } = referee.replayWithRule(start, solution, goal);
     expect(decision?.text).toMatch(SAVED_BY[missingRule]);
@@ -133,7 +133,7 @@ test("a retry that follows its first attempt directly overwrites nothing", () =>
     script.put("pear", { once: true }).crash(1).rest().rest().rest().rest().rest(),
   );
   expect(violatedRulesOf(end)).toContain("deduplicate");
-  expect(referee.judge(end, { kind: "repeat-write" }, start.atUs)).toBeNull();
+  expect(referee.checkGoal(end, { kind: "repeat-write" }, start.atUs)).toBeNull();
 });
 
 describe("goals of exercises on correct Raft", () => {
@@ -152,7 +152,7 @@ describe("goals of exercises on correct Raft", () => {
       kind === "elect" ? { kind, nodeId: 3 } : { kind },
     );
     return goals
-      .filter((goal) => referee.judge(end, goal, start.atUs) !== null)
+      .filter((goal) => referee.checkGoal(end, goal, start.atUs) !== null)
       .map(({ kind }) => kind);
   };
 

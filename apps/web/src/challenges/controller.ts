@@ -18,7 +18,7 @@ import { ui } from "../state/ui.ts";
 import { wait } from "../state/wait.ts";
 import { recordSolved } from "./progress.ts";
 
-/** Whose actions the cluster shows: the learner's, our solution's or those of a link. */
+/** The source of the displayed actions: the learner, the built-in solution or a link. */
 export type Author = "learner" | "solution" | "link";
 
 export interface Win {

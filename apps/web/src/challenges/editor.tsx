@@ -71,7 +71,7 @@ async function createLink(draft: Draft, services: Services): Promise<string> {
   const link = await encodeExercise(exercise, start);
   if (
     draft.start === "moment" &&
-    (await services.simulation?.referee("judge", start, exercise.goal, start.atUs))
+    (await services.simulation?.referee("checkGoal", start, exercise.goal, start.atUs))
   ) {
     throw new Error(
       "This moment has already reached the goal. Choose an earlier moment or another goal.",

@@ -6,7 +6,7 @@ import { sheets } from "../panels/sheets.ts";
 import { TextButton } from "../ui/button.tsx";
 import { decisionsAbout, mainDecision, useDecisions } from "./use-decisions.ts";
 
-export default function MessageRule({ flight }: { readonly flight: MessageFlight }) {
+export function MessageRule({ flight }: { readonly flight: MessageFlight }) {
   const decision = mainDecision(decisionsAbout(flight, useDecisions(flight.sentAtUs)));
   if (decision === undefined) return null;
   return (

@@ -129,7 +129,8 @@ export default function RulesPanel() {
   const mainText = main?.text;
   // Scroll only the list, so that a running cluster does not move the page.
   useEffect(() => {
-    if (mainText === undefined) return;
+    // The list holds still under the pointer, which may be about to remove a rule.
+    if (mainText === undefined || list.current?.matches(":hover") === true) return;
     const item = list.current?.querySelector<HTMLElement>("[data-main]");
     if (item != null) list.current?.scrollTo({ top: item.offsetTop - 26 });
   }, [mainText]);

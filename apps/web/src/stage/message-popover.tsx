@@ -7,10 +7,8 @@ import { reportResult } from "../ui/notices.tsx";
 import { useCommands, useTimeline } from "../state/hooks.ts";
 import { formatDeliveryStatus } from "./delivery-status.ts";
 import { Floating, type Anchor } from "../ui/floating.tsx";
-import { lazyComponent } from "../ui/lazy-component.tsx";
+import { MessageRule } from "../rules/message-rule.tsx";
 import { moveFocus } from "../ui/menu.tsx";
-
-const MessageRule = lazyComponent(() => import("../rules/message-rule.tsx"));
 
 interface MessagePopoverProps {
   readonly flight: MessageFlight;

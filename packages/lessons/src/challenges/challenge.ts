@@ -8,7 +8,7 @@ import { ObservedRun } from "./observed-run.ts";
 import { STARTED_US } from "./read-exercise.ts";
 import { Script } from "./script.ts";
 
-/** What a learner reads. All texts are plain text. */
+/** The task that a learner reads. All texts are plain text. */
 export interface Exercise {
   readonly title: string;
   readonly text: string;

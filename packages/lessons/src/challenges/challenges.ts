@@ -136,7 +136,7 @@ export const CHALLENGES: readonly Challenge[] = [
       "Keep time frozen. With Endpoint node 1, press Put three times. Crash, restart and reconnect node 1, time it out twice, and press Unfreeze.",
     ],
     moral:
-      "A deposed leader can append any number of entries that nobody accepts. Only a later term shows that a log has seen a later leader.",
+      "A deposed leader can append any number of entries that no follower accepts. Only a later term shows that a log has seen a later leader.",
     usesClient: true,
     setUp: (script) => electNode1(script).isolate(1).timeOut(2).rest().put("plum").rest(),
     solve(script) {
@@ -237,7 +237,7 @@ export const CHALLENGES: readonly Challenge[] = [
     goal: { kind: "lose-write" },
     hints: [
       "What would a follower do if the message with entry 3 arrived again after entry 4?",
-      "Under Pending events, duplicate delivers a copy and leaves the original in the network. The leader must commit entry 4, but the follower must not hear of that.",
+      "Under Pending events, duplicate delivers a copy and leaves the original in the network. The leader must commit entry 4, but the follower must not receive the new commitIndex.",
       "Duplicate entry 3 to node 2. Deliver entry 4 to node 2, and its reply with match 4. Deliver the original of entry 3 to node 2. Isolate node 1, time out node 2, and press Unfreeze.",
     ],
     moral:

@@ -1,5 +1,5 @@
 /**
- * What the web UI shows of challenges and exercises. The code that simulates them is a separate entry
+ * The texts and the validation of challenges and exercises. The code that simulates them is a separate entry
  * point, `referee.ts`.
  */
 export type { Challenge, Exercise } from "./challenge.ts";

@@ -23,7 +23,7 @@ export function createReferee(variants: LoadedVariants) {
     start: (name: string): RunUntil => startOf(challengeNamed(name), variants),
     solution: (name: string): RunUntil => solutionOf(challengeNamed(name), variants),
     /** Replays a run and returns how it reaches the goal after `fromUs`, or null. */
-    judge(end: RunUntil, goal: Goal, fromUs: number) {
+    checkGoal(end: RunUntil, goal: Goal, fromUs: number) {
       const tracker = new GoalTracker(goal, fromUs);
       new ObservedRun(end.run, variants, tracker).replay(end);
       return tracker.reached;
