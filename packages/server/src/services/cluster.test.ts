@@ -160,7 +160,7 @@ test("MemberAdd assigns an id that was never used, or the requested id", async (
     "FAILED_PRECONDITION, failed: etcdserver: member ID already exist",
   );
   expect(await rejectionOf(add(true, "7"))).toBe(
-    "FAILED_PRECONDITION, failed: cannot add node 7: a removed node may have had this id; expected an unused id, such as 10",
+    "FAILED_PRECONDITION, failed: raftarium: a removed node may have had this id; expected an unused id, such as 10",
   );
   expect(await rejectionOf(add(true, "-3"))).toMatch(/^INVALID_ARGUMENT/);
 });

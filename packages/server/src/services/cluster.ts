@@ -217,7 +217,7 @@ function planAddition(
     throw failed(Status.FAILED_PRECONDITION, "etcdserver: member ID already exist");
   }
   if (isRetiredId(configuration, nodeId)) {
-    const text = `cannot add node ${nodeId}: a removed node may have had this id; expected an unused id, such as ${unusedId(configuration)}`;
+    const text = `raftarium: a removed node may have had this id; expected an unused id, such as ${unusedId(configuration)}`;
     throw failed(Status.FAILED_PRECONDITION, text);
   }
   assertAddressFree(configuration, nodeId, address);
