@@ -41,6 +41,15 @@ jobs:
         with:
           name: part-${{ matrix.part }}
           path: part-${{ matrix.part }}.json
+  specification:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v7.0.0
+        with:
+          persist-credentials: false
+      - run: npx --yes pnpm@12 spec --seed "$FIRST_SEED" --seeds 20000
+      - run: npx --yes pnpm@12 spec --search --seed "$FIRST_SEED" --seeds 20000
   summary:
     needs: part
     if: ${{ !cancelled() }}

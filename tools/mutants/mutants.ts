@@ -4,6 +4,7 @@
  * of them.
  */
 import type { Mutant } from "./mutant.ts";
+import { BLIND_CORE_MUTANTS, SURVIVORS } from "./blind-core.ts";
 import { CORNER_CASE_MUTANTS } from "./corner-cases.ts";
 import { ELECTION_AND_REPLICATION_MUTANTS } from "./election-and-replication.ts";
 import { LEADER_MUTANTS } from "./leaders.ts";
@@ -14,6 +15,7 @@ import { REQUEST_MUTANTS } from "./requests.ts";
 import { REGRESSION_MUTANTS } from "./regressions.ts";
 import { IDENTITY_MUTANTS } from "./identity.ts";
 import { VARIANT_MUTANTS } from "./variants.ts";
+import { LATE_VOTE_MUTANTS } from "./late-votes.ts";
 
 export const MUTANTS: readonly Mutant[] = [
   ...ELECTION_AND_REPLICATION_MUTANTS,
@@ -23,7 +25,9 @@ export const MUTANTS: readonly Mutant[] = [
   ...CORNER_CASE_MUTANTS,
   ...KNOWN_BUG_MUTANTS,
   ...IDENTITY_MUTANTS,
+  ...LATE_VOTE_MUTANTS,
   ...REQUEST_MUTANTS,
   ...WATCH_LEASE_LOCK_MUTANTS,
+  ...BLIND_CORE_MUTANTS.filter(({ bug }) => !SURVIVORS.some((part) => bug.includes(part))),
   ...REGRESSION_MUTANTS,
 ];

@@ -1,6 +1,7 @@
 /** Parses the command line of `pnpm mutants`. */
 import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
+import { BLIND_CORE_MUTANTS } from "./blind-core.ts";
 import { BLIND_MUTANTS } from "./blind.ts";
 import { MUTANTS } from "./mutants.ts";
 import type { Bug, Mutant } from "./mutant.ts";
@@ -22,6 +23,7 @@ detects it, and replaces a stale or missing seed with the first of --seeds N see
   --list            print the descriptions of the bugs and exit
   --only TEXT       run only the bugs whose description contains TEXT (may be repeated)
   --blind           take the 29 bugs that were written without seeing the simulator
+  --blind-core      take the 30 bugs of the core that were written in the same way
   --bugs FILE       take the bugs from a JSON file:
                     [{"bug", "packageName", "patches": [{"file", "from", "to"}]}]
   --first N         start at the Nth bug (default 1)
@@ -67,6 +69,7 @@ export function readOptions(args: readonly string[]): Options {
       list: { type: "boolean", default: false },
       only: { type: "string", multiple: true, default: [""] },
       blind: { type: "boolean", default: false },
+      "blind-core": { type: "boolean", default: false },
       bugs: { type: "string" },
       ordinary: { type: "boolean", default: false },
       refresh: { type: "boolean", default: false },
@@ -92,7 +95,8 @@ export function readOptions(args: readonly string[]): Options {
       "cannot use --refresh with --ordinary, --blind or --bugs: expected one of them",
     );
   }
-  const builtIn = values.blind ? BLIND_MUTANTS : MUTANTS;
+  const planted = values["blind-core"] ? BLIND_CORE_MUTANTS : MUTANTS;
+  const builtIn = values.blind ? BLIND_MUTANTS : planted;
   return {
     help: values.help,
     chosen: choose(

@@ -36,6 +36,42 @@ export const REGRESSION_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
+    bug: "a node does not know its cluster id while a membership change is uncommitted",
+    packageName: "raft",
+    patches: [
+      {
+        file: "identity.ts",
+        from: "if (committed.identities !== undefined) {",
+        to: "if (committed.identities !== undefined && core.configurationIndex <= core.commitIndex) {",
+      },
+    ],
+  },
+  {
+    bug: "a removed node mistakes an uncommitted cluster id for that of another cluster",
+    packageName: "raft",
+    overrides: {
+      ...withFaults("remove member"),
+      nodeCount: 4,
+      // The first change registers the cluster id.
+      triggers: [
+        {
+          probe: "a leader starts a membership change",
+          kind: "isolate node",
+          rate: 0.5,
+          delayUsMax: 1,
+          durationUs: 30_000_000,
+        },
+      ],
+    },
+    patches: [
+      {
+        file: "removal.ts",
+        from: "const ownClusterId = clusterIdOf(core);",
+        to: "const ownClusterId = core.configuration.identities?.clusterId ?? 0;",
+      },
+    ],
+  },
+  {
     bug: "a leader forgets that a moved member has just needed a snapshot",
     packageName: "raft",
     overrides: {
@@ -50,6 +86,29 @@ export const REGRESSION_MUTANTS: readonly Mutant[] = [
         file: "membership.ts",
         from: "  progress.neededSnapshot = core.peers.get(nodeId)!.neededSnapshot;\n",
         to: "",
+      },
+    ],
+  },
+  {
+    bug: "the only voter never writes its new address to the log",
+    packageName: "node",
+    overrides: { ...withFaults("move"), nodeCount: 1 },
+    patches: [
+      {
+        file: "addresses/address-filter.ts",
+        from: "    if (address !== undefined) {\n      effects =",
+        to: "    if (address !== undefined && this.#core.status().configuration.voters.length > 1) {\n      effects =",
+      },
+    ],
+  },
+  {
+    bug: "a leader replicates to an empty data directory while the member's removal is uncommitted",
+    packageName: "raft",
+    patches: [
+      {
+        file: "identity.ts",
+        from: "if (directoryId !== undefined || isMember(core.configuration, nodeId)) return directoryId;",
+        to: "if (nodeId > 0) return directoryId;",
       },
     ],
   },

@@ -6,8 +6,8 @@ import { BaseSequencer } from "vitest/node";
 import type { TestSpecification } from "vitest/node";
 import { defineConfig } from "vitest/config";
 
-/** These test files run last because they are slow: each tries hundreds of random schedules. */
-const SLOW = ["priority.test.ts", "liveness.test.ts", "safety.test.ts"];
+/** These test files run last because they are slow: each runs whole clusters. */
+const SLOW = ["priority.test.ts", "liveness.test.ts"];
 
 function slowness({ moduleId }: TestSpecification): number {
   return SLOW.findIndex((name) => moduleId.endsWith(`/${name}`));

@@ -25,6 +25,8 @@ export const INVARIANTS = {
     "Configurations change in a single order, one step at a time, so that the majorities of " +
     "consecutive configurations overlap.",
   "rules of Figure 2": "Each server follows the rules in Figure 2 of the Raft paper.",
+  "internal state":
+    "A node counts only votes and acknowledgments that it has received, and its fields agree.",
   "read quorum":
     "A read reflects every earlier commit, and a quorum confirmed its leader after the read began.",
   "leader lease":

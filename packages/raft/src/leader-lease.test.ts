@@ -78,6 +78,13 @@ test("a restarted node does not count its own vote while a lease from before the
   expect(node.raft.status().role).toBe("leader");
 });
 
+/** Returns true if the node serves a read at once, below an index that some node has committed. */
+function isReadStale(nodes: Cluster, nodeId: number): boolean {
+  const commitIndexes = [...nodes.nodes.values()].map(({ raft }) => raft.status().commitIndex);
+  nodes.step(nodeId, { kind: "read", id: 1000 });
+  return (nodes.readIndexes.get(1000) ?? Infinity) < Math.max(...commitIndexes);
+}
+
 describe("with accurate clocks, a lease ends before a new leader is elected", () => {
   test("a delayed vote rejection with a later term does not cause a stale lease read", () => {
     const nodes = new Cluster({ seed: 1, voterCount: 3, overrides: { ...lease, preVote: false } });
@@ -97,8 +104,7 @@ describe("with accurate clocks, a lease ends before a new leader is elected", ()
     runRounds(nodes, 3);
     nodes.propose("new");
     runRounds(nodes, 2);
-    nodes.checks.readRequested(1000);
-    nodes.step(1, { kind: "read", id: 1000 }); // The safety checks throw if the read is stale.
+    expect(isReadStale(nodes, 1)).toBe(false);
   });
 
   test("a voter that is told to campaign during a leader lease does not cause a stale lease read", () => {
@@ -114,7 +120,6 @@ describe("with accurate clocks, a lease ends before a new leader is elected", ()
     runRounds(nodes, 3);
     nodes.propose("new");
     runRounds(nodes, 2);
-    nodes.checks.readRequested(1000);
-    nodes.step(old, { kind: "read", id: 1000 });
+    expect(isReadStale(nodes, old)).toBe(false);
   });
 });

@@ -12,7 +12,7 @@ import { findViolation } from "./find-violation.ts";
 import { readOptions } from "./options.ts";
 import { loadInspectableCore } from "./inspectable-core.ts";
 import { ELECTIONS, EVERYTHING, JOINT, LEASES, MEMBERS, REMOVALS, TRUNCATION } from "./presets.ts";
-import { CHECK_QUORUM, FIVE, PRE_VOTE, SNAPSHOTS } from "./presets.ts";
+import { CHECK_QUORUM, FIVE, PRE_VOTE, READS, SNAPSHOTS } from "./presets.ts";
 import type { Preset } from "./presets.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
@@ -77,7 +77,7 @@ describe("model checking of a core with an injected bug", () => {
     { timeout: TIMEOUT_MS },
     async (bug, invariant) => {
       const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
-      const { found } = findViolation(await loadInspectableCore(mutant.patches), 200_000);
+      const { found } = findViolation(await loadInspectableCore(mutant.patches), 200_000, true);
       expect(found?.found?.violation.invariant).toBe(invariant);
     },
   );
@@ -85,7 +85,7 @@ describe("model checking of a core with an injected bug", () => {
   test("the model checker prints the complete trace of the Figure 8 bug", async () => {
     const mutant = MUTANTS.find(({ bug }) => bug.includes("earlier terms by counting replicas"))!;
     const broken = await loadInspectableCore(mutant.patches);
-    const { trace } = explore(broken, FIGURE_8, { statesMax: ALL });
+    const { trace } = explore(broken, FIGURE_8, { statesMax: ALL, outcomesOnly: true });
     const text = trace.join("\n");
     expect(trace[0]).toMatch(/^ {3}1 {2}node 1 times out$/);
     expect(text).toContain("leader of term 1");
@@ -156,7 +156,11 @@ describe("model checking of the other presets", () => {
     async (bug, { bounds, start }, invariant) => {
       const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
       const broken = await loadInspectableCore(mutant.patches);
-      const { found, trace } = explore(broken, bounds, { statesMax: 400_000, start });
+      const { found, trace } = explore(broken, bounds, {
+        statesMax: 400_000,
+        start,
+        outcomesOnly: true,
+      });
       expect(found?.violation.invariant).toBe(invariant);
       expect(trace[0]!.startsWith("   ·  ")).toBe(start.setupSteps.length > 0);
       expect(trace.filter((line) => /^ +\d+ {2}/.test(line)).length).toBe(found?.path.length);
@@ -172,7 +176,7 @@ describe("model checking of the other presets", () => {
       const broken = await loadInspectableCore([{ file: "reads.ts", from, to }]);
       const { start } = LEASES;
       const bounds = { ...LEASES.bounds, transfers: 0, crashes: 0, drops: ALL, ticks: 9 };
-      const { found } = explore(broken, bounds, { statesMax: 400_000, start });
+      const { found } = explore(broken, bounds, { statesMax: 400_000, start, outcomesOnly: true });
       expect(found?.violation.invariant).toBe("linearizability");
     },
   );
@@ -204,8 +208,30 @@ describe("model checking of PreVote, five voters, snapshots and CheckQuorum", ()
     ],
   ])("the model checker finds that %s", async (_bug, patch, { bounds, start }, smaller) => {
     const broken = await loadInspectableCore([patch]);
-    const { found } = explore(broken, { ...bounds, ...smaller }, { statesMax: 100_000, start });
+    const { found } = explore(
+      broken,
+      { ...bounds, ...smaller },
+      { statesMax: 100_000, start, outcomesOnly: true },
+    );
     expect(found?.violation.invariant).toBe("election safety");
+  });
+});
+
+describe("the internal invariants fail at the step at which a bug happens", () => {
+  test.each([
+    ["late votes and pre-votes share a map", PRE_VOTE, /one object in both votes and lateVotes/],
+    [
+      "a pre-vote that arrives during the election",
+      PRE_VOTE,
+      /leads term 1 with the durable votes of 1,/,
+    ],
+    ["a reply sets matchIndex", ELECTIONS, /has matchIndex \d for node \d, but that member/],
+    ["reads without confirming its leadership", READS, /have responded to a later request/],
+  ])("if %s", async (bug, { bounds, start }, explanation) => {
+    const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
+    const broken = await loadInspectableCore(mutant.patches);
+    const { found } = explore(broken, bounds, { statesMax: 100_000, start });
+    expect(found?.violation.explanation).toMatch(explanation);
   });
 });
 

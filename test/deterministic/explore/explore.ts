@@ -12,6 +12,8 @@ import { formatTrace } from "./trace.ts";
 export interface ExploreOptions extends Omit<SearchOptions, "bounds"> {
   /** Enables PreVote even if the initial state does not. */
   readonly preVote?: boolean;
+  /** Ignores the internal invariants, so that a trace continues until the bug does harm. */
+  readonly outcomesOnly?: boolean;
   /** Replaces the rules of abstractions.ts. */
   readonly rules?: Rules;
   /** The initial state. Defaults to three new nodes. */
@@ -29,7 +31,13 @@ export interface ExploreResult extends SearchResult {
 export function explore(
   create: typeof createRaft,
   bounds: Bounds,
-  { preVote = false, start = THREE_NEW_NODES, rules, ...options }: ExploreOptions,
+  {
+    preVote = false,
+    start = THREE_NEW_NODES,
+    rules,
+    outcomesOnly = false,
+    ...options
+  }: ExploreOptions,
 ): ExploreResult {
   const nodes = new NodeStates(create, {
     preVote: preVote || start.preVote,
@@ -40,6 +48,7 @@ export function explore(
     hasReads: bounds.reads > 0,
     start,
     rules,
+    outcomesOnly,
   });
   const result = new Search(nodes, { bounds, ...options }).run();
   const trace = result.found === null ? [] : formatTrace(nodes, result.found);

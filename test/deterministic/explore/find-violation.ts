@@ -65,11 +65,16 @@ const SEARCHES: readonly Pick<Preset, "bounds" | "start">[] = [
 export function findViolation(
   create: typeof createRaft,
   presetStatesMax = STATES_MAX,
+  outcomesOnly = false,
 ): { found: ExploreResult | null; states: number } {
   let states = 0;
   for (const preset of SEARCHES) {
     const statesMax = preset === TWO_READS ? TWO_READS_STATES_MAX : presetStatesMax;
-    const explored = explore(create, preset.bounds, { statesMax, start: preset.start });
+    const explored = explore(create, preset.bounds, {
+      statesMax,
+      start: preset.start,
+      outcomesOnly,
+    });
     states += explored.states;
     if (explored.found !== null) return { found: explored, states };
   }

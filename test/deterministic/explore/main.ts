@@ -33,6 +33,7 @@ async function main(options: Options): Promise<number> {
       start: preset.start,
       statesMax: options.statesMax,
       preVote: options.preVote,
+      outcomesOnly: options.outcomesOnly,
       report: ({ states, depth, waiting }) => {
         if (!isTerminal) return;
         process.stderr.write(

@@ -10,6 +10,7 @@ import type { ConfigurationChange, createRaft, Input, Message } from "@raftarium
 import type { Raft, RaftOptions } from "@raftarium/raft";
 import { NEVER } from "./abstractions.ts";
 import type { Rules } from "./abstractions.ts";
+import { CheckedCore } from "./checked-core.ts";
 import { EMPTY_DISK, SNAPSHOT_CHUNK_BYTES, completeWrites, entryText } from "./disk.ts";
 import {
   latestSnapshot,
@@ -56,6 +57,7 @@ export interface NodeOptions extends CoreSettings {
   readonly slowDisks: boolean;
   readonly hasReads: boolean;
   readonly start: InitialState;
+  readonly outcomesOnly?: boolean;
   /** Replaces the rules of abstractions.ts. */
   readonly rules?: Rules | undefined;
 }
@@ -151,7 +153,7 @@ export class NodeStates {
     const { storage } = from;
     if (step.kind === "crash")
       return this.#restart(number, completeWrites(storage, step.kept).disk);
-    const raft = this.#replay(nodeId, from);
+    const core = this.#replay(nodeId, from);
     const outcome: Outcome = {
       nodeId,
       inputs: [],
@@ -162,14 +164,15 @@ export class NodeStates {
     };
     const { inputs, sent, servedReads } = outcome;
     try {
-      if (step.kind === "persisted") this.#completeWrite(raft, outcome);
-      else if (step.kind === "snapshot") this.#takeSnapshot(raft, before.commitIndex, outcome);
-      else this.#feed(raft, this.#inputOf(step), outcome);
+      if (step.kind === "persisted") this.#completeWrite(core, outcome);
+      else if (step.kind === "snapshot") this.#takeSnapshot(core, before.commitIndex, outcome);
+      else this.#feed(core, this.#inputOf(step), outcome);
     } catch (error) {
       return { to: number, sent, servedReads, violation: uncaughtError(nodeId, error) };
     }
-    const to = this.#intern(nodeId, raft, { before: from, inputs, storage: outcome.storage });
-    const violation = outcome.violation ?? checkTransition(before, this.states[to]!);
+    const to = this.#intern(nodeId, core.raft, { before: from, inputs, storage: outcome.storage });
+    const internal = this.#options.outcomesOnly === true ? null : core.violation;
+    const violation = outcome.violation ?? internal ?? checkTransition(before, this.states[to]!);
     return { to, sent, servedReads, violation };
   }
 
@@ -191,11 +194,11 @@ export class NodeStates {
    * Feeds one input to the Raft core. The state machine and snapshot reads respond immediately, and
    * so do disk writes unless `slowDisks` is set.
    */
-  #feed(raft: Raft, input: Input, outcome: Outcome): void {
+  #feed(core: CheckedCore, input: Input, outcome: Outcome): void {
     const { nodeId } = outcome;
     outcome.inputs.push(input);
     const responses: Input[] = [];
-    for (const effect of raft.step(input)) {
+    for (const effect of core.step(input, outcome.storage.disk)) {
       if (effect.kind === "persist" || effect.kind === "persist-snapshot-chunk") {
         outcome.storage = submitWrite(outcome.storage, effect);
         outcome.violation ??= checkSnapshot(nodeId, latestSnapshot(outcome.storage));
@@ -214,24 +217,24 @@ export class NodeStates {
         outcome.violation ??= checkDurableBeforeSend(nodeId, to, message, outcome.storage.disk);
       }
     }
-    for (const response of responses) this.#feed(raft, response, outcome);
+    for (const response of responses) this.#feed(core, response, outcome);
     if (this.#options.slowDisks) return;
-    while (outcome.storage.pending.length > 0) this.#completeWrite(raft, outcome);
+    while (outcome.storage.pending.length > 0) this.#completeWrite(core, outcome);
   }
 
-  #completeWrite(raft: Raft, outcome: Outcome): void {
+  #completeWrite(core: CheckedCore, outcome: Outcome): void {
     const { ticket } = outcome.storage.pending[0]!;
     outcome.storage = completeWrites(outcome.storage, 1);
-    this.#feed(raft, { kind: "persisted", ticket }, outcome);
+    this.#feed(core, { kind: "persisted", ticket }, outcome);
   }
 
-  #takeSnapshot(raft: Raft, index: number, outcome: Outcome): void {
+  #takeSnapshot(core: CheckedCore, index: number, outcome: Outcome): void {
     // A node that has just restarted has not applied its committed entries yet.
-    const metadata = raft.snapshotMetadata(index);
+    const metadata = core.raft.snapshotMetadata(index);
     if (metadata === null) return;
     outcome.storage = saveSnapshot(outcome.storage, metadata);
     outcome.violation ??= checkSnapshot(outcome.nodeId, outcome.storage.disk.snapshot);
-    this.#feed(raft, { kind: "snapshot-saved", index }, outcome);
+    this.#feed(core, { kind: "snapshot-saved", index }, outcome);
   }
 
   #inputOf(step: Exclude<Step, { kind: "crash" | "persisted" | "snapshot" }>): Input {
@@ -259,12 +262,12 @@ export class NodeStates {
   }
 
   /** Rebuilds the core in a given state by replaying all inputs since its last start. */
-  #replay(nodeId: number, origin: Origin): Raft {
+  #replay(nodeId: number, origin: Origin): CheckedCore {
     const played: (readonly Input[])[] = [];
     for (; origin.before !== null; origin = origin.before) played.push(origin.inputs);
-    const raft = this.#create(nodeId, origin.storage.disk);
-    for (const inputs of played.toReversed()) for (const input of inputs) raft.step(input);
-    return raft;
+    const core = new CheckedCore(this.#create(nodeId, origin.storage.disk));
+    for (const inputs of played.toReversed()) for (const input of inputs) core.replay(input);
+    return core;
   }
 
   #create(nodeId: number, disk: Disk): Raft {

@@ -20,6 +20,7 @@ shortest trace that leads to it.
   --list          list the presets and their bounds
   --states N      stop each preset after N states (default: 50,000,000)
   --mutant TEXT   first inject the core bug whose description contains TEXT
+  --outcomes      ignore the internal invariants, to see the harm that a bug does
   --json          print one JSON object per preset instead of text
   --help          print this help
 
@@ -52,6 +53,7 @@ export interface Options {
   readonly statesMax: number;
   readonly mutant: Mutant | null;
   readonly preVote: boolean;
+  readonly outcomesOnly: boolean;
 }
 
 /**
@@ -67,6 +69,7 @@ export function readOptions(args: readonly string[]): Options {
       list: { type: "boolean", default: false },
       states: { type: "string", default: "50000000" },
       mutant: { type: "string" },
+      outcomes: { type: "boolean", default: false },
       json: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
       terms: { type: "string" },
@@ -93,6 +96,7 @@ export function readOptions(args: readonly string[]): Options {
     presets: presetsOf(values),
     statesMax: wholeNumber("--states", values.states, 1, 1_000_000_000),
     mutant: values.mutant === undefined ? null : mutantOf(values.mutant),
+    outcomesOnly: values.outcomes,
     preVote: values["pre-vote"],
   };
 }

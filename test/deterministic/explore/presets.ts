@@ -61,7 +61,7 @@ export const ELECTIONS: Preset = {
   start: THREE_NEW_NODES,
 };
 
-const READS: Preset = {
+export const READS: Preset = {
   name: "reads",
   description: "a read and a command during leader changes",
   bounds: { ...ELECTIONS_ONLY, terms: 2, requests: 1, reads: 1, drops: ANY, inFlight: 2 },

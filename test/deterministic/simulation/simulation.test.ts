@@ -82,6 +82,15 @@ test("lock contention on slow disks extends the liveness bound without causing a
   expect(kinds).toContain("clients waited for a queue");
 });
 
+test("the simulator does not copy the only voter, whose copy would be a quorum by itself", () => {
+  const overrides = {
+    faults: [{ kind: "copy", intervalUs: 500_000, durationUs: 2_000_000 }] as const,
+  };
+  const { violation, faults } = simulate({ seed: 1, nodeCount: 1, seconds: 5, overrides });
+  expect(violation).toBeNull();
+  expect(faults.map(([kind]) => kind)).not.toContain("copy");
+});
+
 describe("regression seeds", () => {
   const seeds = readSeeds();
 

@@ -1,6 +1,7 @@
-/** Passes each step of a Raft core to the election, replication and read checks. */
+/** Passes each step of a Raft core to its internal invariants and to the cause checks. */
 import type { Effect, Input, Raft, RaftOptions } from "@raftarium/raft";
-import { CoreStep, type CoreView } from "./core-step.ts";
+import { CoreInvariants, CoreStep } from "../core-invariants/index.ts";
+import type { CoreHost, CoreView } from "../core-invariants/index.ts";
 import { ElectionChecks } from "./election-checks.ts";
 import type { NodeMonitor } from "./monitor.ts";
 import { ReadChecks } from "./read-checks.ts";
@@ -20,10 +21,32 @@ export function monitorCore(raft: Raft, options: RaftOptions, monitor: NodeMonit
   };
 }
 
+function hostOf(monitor: NodeMonitor, reads: ReadChecks): CoreHost {
+  const { nodeId, serverId, serverIdAt, run } = monitor;
+  return {
+    fail: (invariant, detail) => monitor.fail(invariant, detail),
+    hasDurableOwnVote: (term) => run.checker.hasDurableVote(serverId, term, nodeId),
+    durableIndex: () => run.checker.durableIndexOf(serverId),
+    isListedIn: ({ addresses }) => serverIdAt(nodeId, addresses[nodeId]) === serverId,
+    isReplaced(peerId, before, after) {
+      const [old = "", current = ""] = [before.addresses[peerId], after.addresses[peerId]];
+      return (
+        old !== "" && current !== "" && serverIdAt(peerId, old) !== serverIdAt(peerId, current)
+      );
+    },
+    holdsLease() {
+      if (!reads.holdsLease()) return false;
+      monitor.reach("a read is served from a leader lease");
+      return true;
+    },
+  };
+}
+
 class CoreChecks {
   readonly #monitor: NodeMonitor;
   readonly #core: CoreView;
   readonly #step: CoreStep;
+  readonly #invariants: CoreInvariants;
   readonly #elections: ElectionChecks;
   readonly #replication: ReplicationChecks;
   readonly #reads: ReadChecks;
@@ -39,6 +62,7 @@ class CoreChecks {
     this.#elections = new ElectionChecks(core, step, options, monitor);
     this.#replication = new ReplicationChecks(core, step, options, monitor);
     this.#reads = new ReadChecks(core, step, options, monitor);
+    this.#invariants = new CoreInvariants(core, step, hostOf(monitor, this.#reads));
   }
 
   beforeStep(input: Input): void {
@@ -61,13 +85,8 @@ class CoreChecks {
   afterStep(effects: readonly Effect[]): void {
     const step = this.#step;
     const { input } = step;
-    step.effects = effects;
-    step.message = null;
-    if (input.kind === "tick") step.ticks += 1;
-    else if (input.kind === "message") {
+    if (input.kind === "message") {
       const { envelope, run } = this.#monitor;
-      step.message = input.message;
-      step.from = input.from;
       step.sentAtUs = envelope!.sentAtUs;
       const isImpostor = run.impostorEnvelopes.size > 0 && run.impostorEnvelopes.has(envelope!);
       step.isFromMember = !isImpostor && !this.#isFromCopy(input, envelope!.sender?.address);
@@ -76,6 +95,7 @@ class CoreChecks {
     this.#elections.onInput();
     this.#replication.onInput(this.#clusterCommitIndex);
     this.#reads.onInput();
+    this.#invariants.check(effects);
     for (const effect of effects) {
       if (effect.kind !== "send") {
         this.#replication.onEffect(effect);
@@ -85,7 +105,7 @@ class CoreChecks {
       const { to, message } = effect;
       this.#elections.onSend(to, message);
       this.#replication.onSend(to, message);
-      this.#reads.onSend(to, message);
+      this.#reads.onSend(message);
     }
   }
 }

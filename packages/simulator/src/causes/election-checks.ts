@@ -1,11 +1,10 @@
 /**
- * Checks the reasons for every vote, candidacy and election victory (paper, sections 5.2 and 5.4.1),
- * and the voter's side of a leader lease (thesis, sections 4.2.3 and 6.4.1).
+ * Checks the reasons for every vote that a node grants (paper, sections 5.2 and 5.4.1), its election
+ * timer, and the voter's side of a leader lease (thesis, sections 4.2.3 and 6.4.1).
  */
 import type { Message, NodeId, RaftOptions } from "@raftarium/raft";
-import { formatConfiguration } from "../checks/configuration-chain.ts";
-import { areVotersChanging, isQuorum, listIds } from "./core-step.ts";
-import type { CoreStep, CoreView } from "./core-step.ts";
+import { areVotersChanging, isQuorum } from "../core-invariants/core-step.ts";
+import type { CoreStep, CoreView } from "../core-invariants/core-step.ts";
 import type { NodeMonitor } from "./monitor.ts";
 
 type VoteRequest = Extract<Message, { readonly type: "request-vote" }>;
@@ -19,10 +18,6 @@ export class ElectionChecks {
   readonly #step: CoreStep;
   readonly #options: RaftOptions;
   readonly #monitor: NodeMonitor;
-  /** The peers that granted their vote in the current term. */
-  readonly #votes = new Set<NodeId>();
-  /** The peers that granted a pre-vote for the next term. */
-  readonly #preVotes = new Set<NodeId>();
   /** Until this tick a leader's lease may depend on this node, so it must not vote. */
   #leaseUntilTick: number;
   /** The last term that this node started because of TimeoutNow. */
@@ -52,14 +47,9 @@ export class ElectionChecks {
     const [core, step] = [this.#core, this.#step];
     if (step.message !== null) this.#onMessage(step.message);
     const isNewTerm = core.term !== step.termBefore;
-    if (core.votedFor !== null && (isNewTerm || core.votedFor !== step.votedForBefore)) {
-      if (core.votedFor === this.#monitor.nodeId) this.#checkCandidacy();
-      else this.#checkVote(core.votedFor);
-    }
-    if (isNewTerm) {
-      this.#votes.clear();
-      this.#preVotes.clear();
-    }
+    const isNewVote =
+      core.votedFor !== null && (isNewTerm || core.votedFor !== step.votedForBefore);
+    if (isNewVote && core.votedFor !== core.id) this.#checkVote(core.votedFor);
     if (core.role === "leader" && step.roleBefore !== "leader") this.#checkVictory();
   }
 
@@ -107,15 +97,12 @@ export class ElectionChecks {
   }
 
   #onVoteResponse({ term, preVote, voteGranted }: VoteResponse): void {
-    const { from, termBefore, isFromMember } = this.#step;
-    if (!voteGranted || !isFromMember) return;
-    if (preVote) {
-      if (term === termBefore + 1) this.#preVotes.add(from);
-    } else if (term === termBefore) {
-      this.#votes.add(from);
-      if (this.#step.roleBefore !== "pre-candidate") return;
+    const { termBefore, roleBefore, isFromMember } = this.#step;
+    if (!voteGranted || !isFromMember || preVote) return;
+    if (term !== termBefore) this.#monitor.reach("a vote arrives after its election has ended");
+    else if (roleBefore === "pre-candidate") {
       this.#monitor.reach("a vote arrives after its candidate has timed out");
-    } else this.#monitor.reach("a vote arrives after its election has ended");
+    }
   }
 
   /** Checks a vote for another node. */
@@ -147,34 +134,11 @@ export class ElectionChecks {
     );
   }
 
-  /** Checks that a pre-vote preceded the election that this node starts. */
-  #checkCandidacy(): void {
-    const { term, configuration } = this.#core;
-    if (!this.#options.preVote || term === this.#transferTerm) return;
-    const { nodeId } = this.#monitor;
-    if (isQuorum(configuration, (voter) => voter === nodeId || this.#preVotes.has(voter))) return;
-    this.#fail(
-      `starts an election for term ${term} with pre-votes from ${listIds(this.#preVotes)}, ` +
-        `which is no quorum of (${formatConfiguration(configuration)})`,
-    );
-  }
-
   #checkVictory(): void {
     const [core, step, monitor] = [this.#core, this.#step, this.#monitor];
-    const { nodeId } = monitor;
-    const votes = new Set(this.#votes);
-    const isElectedBy = (): boolean =>
-      isQuorum(step.configurationBefore, (voter) => votes.has(voter));
-    const isElectedByOthers = isElectedBy();
-    const hasOwnVote = monitor.run.checker.hasDurableVote(monitor.serverId, core.term, nodeId);
-    if (hasOwnVote && monitor.isListedIn(step.configurationBefore)) votes.add(nodeId);
-    if (!isElectedBy()) {
-      monitor.fail(
-        "election safety",
-        `leads term ${core.term} with the durable votes of ${listIds(votes)}, ` +
-          `which is no quorum of (${formatConfiguration(step.configurationBefore)})`,
-      );
-    } else if (!isElectedByOthers && this.#isInLease) {
+    const isOtherVote = (voter: NodeId): boolean =>
+      voter !== core.id && core.votes.get(voter) === true;
+    if (this.#isInLease && !isQuorum(step.configurationBefore, isOtherVote)) {
       const detail = `counts its own vote in term ${core.term} while a leader's lease may depend on it`;
       monitor.fail("leader lease", detail);
     }

@@ -5,25 +5,42 @@
  */
 import type { InvariantChecker, Violation } from "@raftarium/checker";
 import type { KvResult } from "@raftarium/kv";
-import type { Envelope, SessionNotice } from "@raftarium/node";
-import type { Configuration } from "@raftarium/raft";
-import type { ServerIdentity } from "../base/environment.ts";
+import type { Envelope, NodeApi, SessionNotice, StateMachine } from "@raftarium/node";
+import type { Raft, RaftOptions } from "@raftarium/raft";
+import type { openStorage, StorageOptions } from "@raftarium/storage";
+import type { MemoryDisk } from "@raftarium/storage/testing";
+import type { Rng } from "../base/rng.ts";
+import type { ServerIdentity } from "../base/server-identity.ts";
 import type { Probe } from "../base/probes.ts";
 import { Probes } from "../base/probes.ts";
 import type { Timeline } from "../base/timeline.ts";
-import { monitorCore } from "./core-checks.ts";
-import { monitorNode } from "./node-checks.ts";
 import { ProposalLedger } from "./proposal-ledger.ts";
-import { checkRecovery } from "./recovery-check.ts";
-import { monitorSnapshots } from "./snapshot-checks.ts";
+
+export interface RecoveryCheckPorts {
+  readonly monitor: NodeMonitor;
+  /** An RNG that nothing else uses, so that the check does not change the run. */
+  readonly rng: Rng;
+  readonly openStorage: typeof openStorage;
+  readonly options: Omit<StorageOptions, "disk" | "onFatal">;
+}
 
 /**
  * The simulated environment calls the checks through a monitor instead of importing them, so that
  * the web UI's cluster, which has no monitor, does not download them.
  */
-const CHECKS = { monitorCore, monitorNode, monitorSnapshots, checkRecovery };
+export interface CauseChecks {
+  monitorCore(raft: Raft, options: RaftOptions, monitor: NodeMonitor): Raft;
+  monitorNode<Result>(node: NodeApi<Result>, monitor: NodeMonitor): void;
+  monitorSnapshots<Result>(
+    machine: StateMachine<Result>,
+    appliedIndex: () => number,
+    monitor: NodeMonitor,
+  ): StateMachine<Result>;
+  checkRecovery(original: MemoryDisk, ports: RecoveryCheckPorts): void;
+}
 
 export interface MonitorOptions {
+  readonly checks: CauseChecks;
   readonly checker: InvariantChecker;
   readonly timeline: Timeline;
   /** If true, violations are discarded. The run stays the same, because probes still count. */
@@ -33,6 +50,7 @@ export interface MonitorOptions {
 }
 
 export class Monitor {
+  readonly checks: CauseChecks;
   readonly checker: InvariantChecker;
   readonly timeline: Timeline;
   readonly onResult: MonitorOptions["onResult"];
@@ -46,7 +64,8 @@ export class Monitor {
   readonly snapshots = new Map<number, { readonly nodeId: number; readonly bytes: Uint8Array }>();
   readonly #isMuted: boolean;
 
-  constructor({ checker, timeline, isMuted, onResult }: MonitorOptions) {
+  constructor({ checks, checker, timeline, isMuted, onResult }: MonitorOptions) {
+    this.checks = checks;
     this.checker = checker;
     this.timeline = timeline;
     this.onResult = onResult;
@@ -65,7 +84,7 @@ export class Monitor {
 
 /** The monitor as the checks of one node use it. */
 export class NodeMonitor {
-  readonly checks: typeof CHECKS = CHECKS;
+  readonly checks: CauseChecks;
   readonly run: Monitor;
   readonly nodeId: number;
   /** The ID under which the invariant checker knows this process. */
@@ -75,15 +94,11 @@ export class NodeMonitor {
   envelope: Envelope | null = null;
 
   constructor(run: Monitor, nodeId: number, { serverId, serverIdAt }: ServerIdentity) {
+    this.checks = run.checks;
     this.run = run;
     this.nodeId = nodeId;
     this.serverId = serverId;
     this.serverIdAt = serverIdAt;
-  }
-
-  /** Returns true if this process, and no other copy of it, is the configuration's member. */
-  isListedIn({ addresses }: Configuration): boolean {
-    return this.serverIdAt(this.nodeId, addresses[this.nodeId]) === this.serverId;
   }
 
   /** Reports a violation. The text is prefixed with "node N", so it should begin with a verb. */

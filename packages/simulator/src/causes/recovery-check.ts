@@ -5,19 +5,11 @@
 import type { StartFact } from "@raftarium/checker";
 import type { RecoveredState } from "@raftarium/raft";
 import { isBegun, provenRanges } from "@raftarium/storage";
-import type { openStorage, StorageError, StorageOptions } from "@raftarium/storage";
+import type { StorageError } from "@raftarium/storage";
 import type { MemoryDisk } from "@raftarium/storage/testing";
 import type { Rng } from "../base/rng.ts";
 import { startFactOf } from "../checks/entry-facts.ts";
-import type { NodeMonitor } from "./monitor.ts";
-
-export interface RecoveryCheckPorts {
-  readonly monitor: NodeMonitor;
-  /** An RNG that nothing else uses, so that the check does not change the run. */
-  readonly rng: Rng;
-  readonly openStorage: typeof openStorage;
-  readonly options: Omit<StorageOptions, "disk" | "onFatal">;
-}
+import type { RecoveryCheckPorts } from "./monitor.ts";
 
 /** Makes `MemoryDisk.crash` lose every unsynced sector and directory entry. */
 const LOSE_ALL = { integer: (): number => 0 };

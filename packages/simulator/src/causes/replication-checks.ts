@@ -1,12 +1,11 @@
 /**
- * Checks the evidence for every acknowledgement, commit and membership change (paper, sections 5.3,
- * 5.4.2 and 6), and that the core's picture of its own disk and of its peers is never ahead of the
- * facts.
+ * Checks the rules of replication that need other nodes' logs or a clock (paper, sections 5.3 and 6;
+ * thesis, sections 3.10 and 6.2), and records the coverage points of replication.
  */
 import type { Effect, LogIndex, Message, NodeId, RaftOptions } from "@raftarium/raft";
-import { formatConfiguration } from "../checks/configuration-chain.ts";
-import { isQuorum, listIds } from "./core-step.ts";
-import type { CoreStep, CoreView } from "./core-step.ts";
+import { isQuorum } from "../core-invariants/core-step.ts";
+import type { CoreStep, CoreView } from "../core-invariants/core-step.ts";
+import { acknowledgedIndexOf } from "../core-invariants/replication.ts";
 import type { NodeMonitor } from "./monitor.ts";
 
 type EffectOf<Kind> = Extract<Effect, { readonly kind: Kind }>;
@@ -16,16 +15,12 @@ export class ReplicationChecks {
   readonly #step: CoreStep;
   readonly #options: RaftOptions;
   readonly #monitor: NodeMonitor;
-  /** The highest index that each peer has acknowledged in the current term. */
-  readonly #acknowledged = new Map<NodeId, LogIndex>();
   /** The tick of the last message from each peer. */
   readonly #heardTicks = new Map<NodeId, number>();
   /** This leader's last log index at each tick. */
   readonly #lastIndexes: LogIndex[] = [];
   /** The tick of this leader's election or last configuration change. */
   #leadsSinceTick = 0;
-  /** The highest index that the leader of the current term has sent to this node. */
-  #receivedIndex: LogIndex = 0;
   /** The index of the snapshot of which this node has received a part, or 0. */
   #partialSnapshotIndex: LogIndex = 0;
 
@@ -55,33 +50,15 @@ export class ReplicationChecks {
    */
   onInput(clusterCommitIndex: LogIndex): void {
     const [core, step] = [this.#core, this.#step];
-    if (core.term !== step.termBefore) {
-      this.#acknowledged.clear();
-      this.#receivedIndex = 0;
-    }
-    if (core.configuration !== step.configurationBefore) this.#forgetReplacedPeers();
     if (step.message !== null) this.#onMessage(step.message);
     if (core.commitIndex > step.commitIndexBefore) {
       const isLeading = step.roleBefore === "leader" && core.term === step.termBefore;
-      if (isLeading) this.#checkCommitQuorum();
+      if (isLeading) this.#onCommit();
       else this.#checkCommitIsKnown(clusterCommitIndex);
     }
-    if (core.log.durableIndex > step.durableIndexBefore) this.#checkDurableIndex();
     if (step.roleBefore !== "leader" || core.configuration !== step.configurationBefore) {
       this.#leadsSinceTick = step.ticks;
     } else if (step.input.kind === "tick") this.#onLeaderTick();
-  }
-
-  /** A copy that replaces a member does not inherit its acknowledgements. */
-  #forgetReplacedPeers(): void {
-    const { serverIdAt } = this.#monitor;
-    const before = this.#step.configurationBefore.addresses;
-    for (const nodeId of this.#acknowledged.keys()) {
-      const address = this.#core.configuration.addresses[nodeId] ?? "";
-      if (address === "" || (before[nodeId] ?? "") === "") continue;
-      if (serverIdAt(nodeId, address) === serverIdAt(nodeId, before[nodeId])) continue;
-      this.#acknowledged.delete(nodeId);
-    }
   }
 
   #onMessage(message: Message): void {
@@ -89,18 +66,9 @@ export class ReplicationChecks {
     this.#heardTicks.set(from, ticks);
     if (message.term !== this.#core.term) return;
     switch (message.type) {
-      case "append-entries": {
-        const lastIndex = message.prevLogIndex + message.entries.length;
-        this.#receivedIndex = Math.max(this.#receivedIndex, lastIndex);
-        if (this.#core.commitIndex <= Math.max(commitIndexBefore, lastIndex)) return;
-        return this.#fail(
-          `commits index ${this.#core.commitIndex}, but its leader's message ends at index ${lastIndex}`,
-        );
-      }
       case "append-entries-response":
-        return this.#onAcknowledgement(message.success ? message.matchIndex : 0);
       case "install-snapshot-response":
-        return this.#onAcknowledgement(message.done ? message.snapshotIndex : 0);
+        return this.#onAcknowledgment(acknowledgedIndexOf(message));
       case "install-snapshot": {
         const { index } = message.snapshot;
         if (index <= commitIndexBefore || !this.#hadEntry(index, message.snapshot.term)) return;
@@ -116,53 +84,35 @@ export class ReplicationChecks {
     return index <= this.#step.lastIndexBefore && run.checker.termInLog(serverId, index) === term;
   }
 
-  #onAcknowledgement(index: LogIndex): void {
-    const { from, isFromMember, roleBefore } = this.#step;
-    if (roleBefore !== "leader") return;
-    let known = this.#acknowledged.get(from) ?? 0;
-    if (index > 0 && index < known) this.#monitor.reach("an acknowledgement arrives out of order");
-    if (isFromMember && index > known) {
-      known = index;
-      this.#acknowledged.set(from, index);
-      const { commitIndex, configuration, log, term } = this.#core;
-      const isOld = index > commitIndex && log.term(index) !== term;
-      if (isOld && isQuorum(configuration, (voter) => this.#stores(voter, index))) {
-        this.#monitor.reach("a quorum stores an uncommitted entry of an earlier term");
-      }
+  #onAcknowledgment(index: LogIndex): void {
+    const { isFromMember, roleBefore, matchIndexBefore } = this.#step;
+    if (roleBefore !== "leader" || index === 0) return;
+    if (index < matchIndexBefore) this.#monitor.reach("an acknowledgement arrives out of order");
+    const { commitIndex, configuration, log, term } = this.#core;
+    const isNew = isFromMember && index > matchIndexBefore;
+    const isOfEarlierTerm = index > commitIndex && log.term(index) !== term;
+    if (
+      isNew &&
+      isOfEarlierTerm &&
+      isQuorum(configuration, (voter) => this.#stores(voter, index))
+    ) {
+      this.#monitor.reach("a quorum stores an uncommitted entry of an earlier term");
     }
-    const matchIndex = this.#core.peers.get(from)?.matchIndex ?? 0;
-    if (matchIndex <= known) return;
-    this.#fail(
-      `sets the matchIndex of node ${from} to ${matchIndex}, but that member has acknowledged only ${known}`,
-    );
   }
 
   /** Returns true if this leader may count the voter as storing the log through `index`. */
   #stores(voter: NodeId, index: LogIndex): boolean {
     const { nodeId, serverId, run } = this.#monitor;
     if (voter === nodeId) return run.checker.durableIndexOf(serverId) >= index;
-    return (this.#acknowledged.get(voter) ?? 0) >= index;
+    return (this.#core.peers.get(voter)?.matchIndex ?? 0) >= index;
   }
 
-  #checkCommitQuorum(): void {
-    const { commitIndex, term, log } = this.#core;
+  #onCommit(): void {
     const { configurationBefore: configuration } = this.#step;
     const { nodeId } = this.#monitor;
-    const stores = (voter: NodeId): boolean => this.#stores(voter, commitIndex);
-    if (log.term(commitIndex) !== term) {
-      this.#fail(
-        `commits index ${commitIndex} of term ${log.term(commitIndex)} by counting replicas in term ${term}`,
-      );
-    } else if (!isQuorum(configuration, stores)) {
-      const holders = [nodeId, ...this.#acknowledged.keys()].filter(stores);
-      this.#monitor.fail(
-        "committed is durable",
-        `commits index ${commitIndex} with acknowledgements from ${listIds(holders)}, ` +
-          `which is no quorum of (${formatConfiguration(configuration)})`,
-      );
-    }
-    if (!stores(nodeId))
+    if (!this.#stores(nodeId, this.#core.commitIndex)) {
       this.#monitor.reach("a leader commits an entry before its own disk has it");
+    }
     if (!configuration.voters.includes(nodeId)) {
       this.#monitor.reach("a leader commits entries after removing itself");
     }
@@ -173,16 +123,6 @@ export class ReplicationChecks {
     if (commitIndex <= clusterCommitIndex) return;
     this.#fail(
       `takes index ${commitIndex} as committed, but no leader has committed beyond ${clusterCommitIndex}`,
-    );
-  }
-
-  #checkDurableIndex(): void {
-    const { serverId, run } = this.#monitor;
-    const [believed, actual] = [this.#core.log.durableIndex, run.checker.durableIndexOf(serverId)];
-    if (believed <= actual) return;
-    this.#monitor.fail(
-      "persist before promise",
-      `takes its log as durable through index ${believed}, but storage has confirmed only ${actual}`,
     );
   }
 
@@ -296,10 +236,7 @@ export class ReplicationChecks {
     switch (message.type) {
       case "append-entries":
         if (message.entries.length > 0) this.#checkBacktracking(to, message.prevLogIndex);
-        if (message.leaderCommit <= core.commitIndex) return;
-        return this.#fail(
-          `announces commit index ${message.leaderCommit}, but has committed only ${core.commitIndex}`,
-        );
+        return;
       case "append-entries-response":
         if (message.success) this.#checkAcknowledgement(to, message.matchIndex);
         return;
@@ -334,11 +271,6 @@ export class ReplicationChecks {
   }
 
   #checkAcknowledgement(leaderId: NodeId, matchIndex: LogIndex): void {
-    if (matchIndex > this.#receivedIndex) {
-      return this.#fail(
-        `acknowledges index ${matchIndex}, but its leader has sent it nothing beyond ${this.#receivedIndex}`,
-      );
-    }
     const { checker } = this.#monitor.run;
     if (!checker.isLeading(leaderId, this.#core.term)) return;
     const [own, leaders] = [

@@ -3,7 +3,8 @@ import type { Envelope, RaftNodeOptions, SessionLimits } from "@raftarium/node";
 import type { Rng } from "../base/rng.ts";
 import type { RequestHandlerPorts } from "./request-handler.ts";
 import type { VirtualDisk } from "./virtual-disk.ts";
-import type { Environment, ServerIdentity } from "../base/environment.ts";
+import type { Environment } from "../base/environment.ts";
+import type { ServerIdentity } from "../base/server-identity.ts";
 
 export interface ProcessPorts extends Environment, ServerIdentity {
   readonly rng: Rng;

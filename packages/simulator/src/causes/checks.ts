@@ -1,0 +1,13 @@
+/** The cause checks that a monitor hands to the simulated environment. */
+import { monitorCore } from "./core-checks.ts";
+import type { CauseChecks } from "./monitor.ts";
+import { monitorNode } from "./node-checks.ts";
+import { checkRecovery } from "./recovery-check.ts";
+import { monitorSnapshots } from "./snapshot-checks.ts";
+
+export const CAUSE_CHECKS: CauseChecks = {
+  monitorCore,
+  monitorNode,
+  monitorSnapshots,
+  checkRecovery,
+};

@@ -1,0 +1,54 @@
+/**
+ * The invariants of a core's internal state, which the simulator and the model checker check after
+ * every step. They restate the rules of packages/raft/spec/raft.qnt that keep a node's state true:
+ * whatever it counts toward a quorum has really happened, and each decision has its quorum. A bug
+ * then fails where it corrupts the state, and need not lead to a second leader or a lost write.
+ */
+import type { Effect } from "@raftarium/raft";
+import type { CoreHost, CoreStep, CoreView } from "./core-step.ts";
+import { checkFields, checkNoSharing } from "./fields.ts";
+import { Obligations } from "./obligations.ts";
+import { ReadInvariants } from "./reads.ts";
+import { ReplicationInvariants } from "./replication.ts";
+import { VoteInvariants } from "./votes.ts";
+
+export { CoreStep } from "./core-step.ts";
+export type { CoreHost, CoreView } from "./core-step.ts";
+
+/** Follows one core from its start. Call `step.begin` before each step, and `check` after it. */
+export class CoreInvariants {
+  readonly #core: CoreView;
+  readonly #step: CoreStep;
+  readonly #host: CoreHost;
+  readonly #votes: VoteInvariants;
+  readonly #replication: ReplicationInvariants;
+  readonly #reads: ReadInvariants;
+  readonly #obligations: Obligations;
+
+  constructor(core: CoreView, step: CoreStep, host: CoreHost) {
+    this.#core = core;
+    this.#step = step;
+    this.#host = host;
+    this.#votes = new VoteInvariants(core, step, host);
+    this.#replication = new ReplicationInvariants(core, step, host);
+    this.#reads = new ReadInvariants(core, step, host);
+    this.#obligations = new Obligations(core, step, host);
+  }
+
+  /** Runs only the checks that keep a history. Use it to replay a step that was checked before. */
+  follow(effects: readonly Effect[]): void {
+    this.#votes.check();
+    this.#replication.check(effects);
+    this.#reads.check(effects);
+    this.#obligations.check(effects);
+  }
+
+  check(effects: readonly Effect[]): void {
+    this.follow(effects);
+    // Most steps are ticks that only advance a timer, and these two checks read every field.
+    const { input, roleBefore } = this.#step;
+    if (input.kind === "tick" && effects.length === 0 && this.#core.role === roleBefore) return;
+    checkFields(this.#core, this.#host);
+    checkNoSharing(this.#core, this.#host);
+  }
+}

@@ -1,0 +1,58 @@
+/** Validates a few traces of the core against its specification, as `pnpm spec` does for many. */
+import { nodeCountOf, simulate } from "@raftarium/simulator";
+import { describe, expect, test } from "vitest";
+import { LATE_VOTE_MUTANTS } from "../../../tools/mutants/late-votes.ts";
+import { loadMutant } from "../../../tools/mutants/load.ts";
+import { loadSpecification } from "../../../tools/spec/specification.ts";
+import type { CoreTrace } from "../../../tools/spec/trace.ts";
+import { describeRejection, validateSeed } from "../../../tools/spec/validate.ts";
+
+const SEEDS = Array.from({ length: 20 }, (_, at) => at + 1);
+
+/** Returns the first result that is not null, without trying the remaining seeds. */
+function firstOf<Result>(attempt: (seed: number) => Result | null): Result | null {
+  for (const seed of SEEDS) {
+    const result = attempt(seed);
+    if (result !== null) return result;
+  }
+  return null;
+}
+
+test("the specification allows every step of 20 seeds, which take every kind of action", () => {
+  const spec = loadSpecification();
+  const taken = new Set<string>();
+  const onStep = ({ actions }: CoreTrace) => actions.forEach(({ tag }) => taken.add(tag));
+  for (const seed of SEEDS) {
+    const { rejection, violation } = validateSeed(spec, seed, { onStep });
+    expect(rejection && describeRejection(seed, rejection)).toBeNull();
+    expect(violation).toBeNull();
+  }
+  expect([...taken].toSorted().join(" ")).toBe(
+    "Apply BecomeLeader BeginRead Commit Compact Confirm CountOwnVote EndRead Exclude Ignore Install " +
+      "Propose Receive Reconfigure Restore Send Serve StartElection StartPreVote StepDown Sync " +
+      "TakeSnapshot Write",
+  );
+});
+
+describe.each(LATE_VOTE_MUTANTS)("if $bug", (mutant) => {
+  test("trace validation names the seed, the step, the rule and the fields", async () => {
+    const spec = loadSpecification();
+    using loaded = await loadMutant(mutant);
+    const report = firstOf((seed) => {
+      const { rejection } = validateSeed(spec, seed, loaded.sabotage);
+      return rejection && describeRejection(seed, rejection);
+    });
+    expect(report).toMatch(/^Seed \d+, step \d+: node \d breaks the rule ".+"\./);
+    expect(report).toMatch(/differs: votes is Set\(.+\) in the core, and Set\(.*\) in the spec/);
+  });
+
+  test("an internal invariant fails", async () => {
+    using loaded = await loadMutant(mutant);
+    const { sabotage } = loaded;
+    const violation = firstOf(
+      (seed) => simulate({ seed, nodeCount: nodeCountOf(seed), seconds: 20, sabotage }).violation,
+    );
+    expect(violation?.invariant).toBe("internal state");
+    expect(violation?.explanation).toMatch(/both votes and lateVotes|that node \d has not cast/);
+  });
+});

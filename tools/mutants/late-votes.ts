@@ -1,0 +1,56 @@
+/** The bug that gave a term two leaders, and took 14,198 seeds to find by its outcome. */
+import type { Mutant } from "./mutant.ts";
+
+export const LATE_VOTE_MUTANTS: readonly Mutant[] = [
+  {
+    // The core has no late votes, so the first three patches restore them.
+    bug: "late votes and pre-votes share a map after a victory by a late vote",
+    packageName: "raft",
+    patches: [
+      {
+        file: "core.ts",
+        from: "  readonly votes = new Map<NodeId, boolean>();",
+        to: "  votes = new Map<NodeId, boolean>();\n  lateVotes = new Map<NodeId, boolean>();",
+      },
+      {
+        file: "election.ts",
+        from: '  startCampaign(core, "pre-candidate", reason);',
+        to: `  if (core.role === "candidate") core.lateVotes = new Map(core.votes);
+  startCampaign(core, "pre-candidate", reason);`,
+      },
+      {
+        file: "election.ts",
+        from: "  core.term = term;\n",
+        to: "  core.term = term;\n  core.lateVotes.clear();\n",
+      },
+      {
+        file: "election.ts",
+        from: '  if (core.role !== (preVote ? "pre-candidate" : "candidate")) return;',
+        to: `  if (core.role === "pre-candidate" && !preVote && term === core.term) {
+    if (!core.lateVotes.has(core.id) || core.lateVotes.has(from)) return;
+    core.lateVotes.set(from, voteGranted);
+    if (tally(core.configuration, core.lateVotes) !== "won") return;
+    core.role = "candidate";
+    core.votes = core.lateVotes;
+    return becomeLeader(core);
+  }
+  if (core.role !== (preVote ? "pre-candidate" : "candidate")) return;`,
+      },
+    ],
+  },
+  {
+    // This is the harm that the shared map did.
+    bug: "a pre-vote that arrives during the election counts as a vote",
+    packageName: "raft",
+    patches: [
+      {
+        file: "election.ts",
+        from: '  if (core.role !== (preVote ? "pre-candidate" : "candidate")) return;',
+        to: `  if (core.role === "candidate" && preVote && voteGranted && term === core.term) {
+    return recordVote(core, from, true);
+  }
+  if (core.role !== (preVote ? "pre-candidate" : "candidate")) return;`,
+      },
+    ],
+  },
+];

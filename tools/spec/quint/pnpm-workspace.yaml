@@ -1,0 +1,3 @@
+# This file makes the folder a workspace of its own.
+allowBuilds:
+  protobufjs: false
