@@ -1,5 +1,5 @@
 /** Outlined buttons and inline text buttons. */
-import { useEffect, useRef, type ComponentProps } from "react";
+import { useLayoutEffect, useRef, type ComponentProps } from "react";
 
 type ButtonProps = Omit<ComponentProps<"button">, "type">;
 
@@ -14,7 +14,8 @@ export function TextButton({ className = "", ...rest }: ButtonProps) {
 /** A panel's close button. It takes the keyboard focus when the panel opens. */
 export function CloseButton({ onClick }: Pick<ButtonProps, "onClick">) {
   const button = useRef<HTMLButtonElement>(null);
-  useEffect(() => button.current?.focus(), []);
+  // Focusing scrolls the panel, so it must happen before a lesson scrolls to one of the controls.
+  useLayoutEffect(() => button.current?.focus(), []);
   return (
     <TextButton ref={button} onClick={onClick}>
       close
