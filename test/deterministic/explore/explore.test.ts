@@ -56,19 +56,19 @@ describe("model checking of the correct core", () => {
 
 /** Pairs of a mutant, given by part of its description, and the invariant that it violates. */
 const KILLED: readonly (readonly [bug: string, invariant: string])[] = [
-  ["a vote is not on disk", "persist before promise"],
+  ["a vote is not on disk", "internal state"],
   ["a new term is not written", "persist before promise"],
   ["acknowledgements are sent before", "persist before promise"],
   ["without looking at the candidate's log", "leader completeness"],
-  ["votes for two candidates", "election safety"],
+  ["votes for two candidates", "internal state"],
   ["votes of an earlier election", "election safety"],
   ["truncates on every append", "committed is durable"],
   ["keeps its own entry", "committed is durable"],
   ["prevLogTerm is not", "log matching"],
-  ["commits beyond the last entry", "state-machine safety"],
-  ["acknowledges its whole log", "committed is durable"],
-  ["reads without confirming its leadership", "linearizability"],
-  ["reads before it has committed", "linearizability"],
+  ["commits beyond the last entry", "rules of Figure 2"],
+  ["acknowledges its whole log", "rules of Figure 2"],
+  ["reads without confirming its leadership", "read quorum"],
+  ["reads before it has committed", "read quorum"],
 ];
 
 describe("model checking of a core with an injected bug", () => {
@@ -77,7 +77,7 @@ describe("model checking of a core with an injected bug", () => {
     { timeout: TIMEOUT_MS },
     async (bug, invariant) => {
       const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
-      const { found } = findViolation(await loadInspectableCore(mutant.patches), 200_000, true);
+      const { found } = findViolation(await loadInspectableCore(mutant.patches), 200_000);
       expect(found?.found?.violation.invariant).toBe(invariant);
     },
   );

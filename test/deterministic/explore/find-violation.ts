@@ -65,7 +65,6 @@ const SEARCHES: readonly Pick<Preset, "bounds" | "start">[] = [
 export function findViolation(
   create: typeof createRaft,
   presetStatesMax = STATES_MAX,
-  outcomesOnly = false,
 ): { found: ExploreResult | null; states: number } {
   let states = 0;
   for (const preset of SEARCHES) {
@@ -73,7 +72,6 @@ export function findViolation(
     const explored = explore(create, preset.bounds, {
       statesMax,
       start: preset.start,
-      outcomesOnly,
     });
     states += explored.states;
     if (explored.found !== null) return { found: explored, states };
