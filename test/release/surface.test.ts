@@ -11,7 +11,7 @@ import type { Observation } from "@raftarium/observer";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { run as client } from "../../apps/cli/src/testing/run.ts";
 import { playgroundOf, type Playground } from "../e2e/processes/playground.ts";
-import { freePorts } from "../e2e/processes/ports.ts";
+import { freePorts } from "@raftarium/supervisor";
 import { end, eventually, run } from "../e2e/processes/spawn.ts";
 import { COMMANDS, TXN } from "./surface/client.ts";
 

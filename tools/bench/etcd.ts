@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
 import { Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
-import { freePorts } from "../../test/e2e/processes/ports.ts";
+import { freePorts } from "@raftarium/supervisor";
 import { end, eventually, run, type Running } from "../../test/e2e/processes/spawn.ts";
 
 export interface EtcdCluster {

@@ -14,7 +14,7 @@ import {
 } from "@raftarium/protocol/etcd";
 import { callForBytes, callUnary } from "@raftarium/grpc";
 import { startCluster, type Member, type TestCluster } from "../../test/e2e/processes/cluster.ts";
-import { freePorts } from "../../test/e2e/processes/ports.ts";
+import { freePorts } from "@raftarium/supervisor";
 import { eventually } from "../../test/e2e/processes/spawn.ts";
 import { PUTS_PER_TXN, VALUE_BYTES, fill } from "./fill.ts";
 import { appliedIndex } from "./node-stats.ts";

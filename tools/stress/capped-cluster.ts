@@ -8,7 +8,7 @@ import {
   type NodeHost,
   type TestCluster,
 } from "../../test/e2e/processes/cluster.ts";
-import { freePorts } from "../../test/e2e/processes/ports.ts";
+import { freePorts } from "@raftarium/supervisor";
 import { residentMb } from "../bench/node-stats.ts";
 
 export async function startCappedCluster(

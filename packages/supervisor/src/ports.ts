@@ -8,28 +8,61 @@ import { readFileSync } from "node:fs";
 const LOOPBACK = "127.0.0.1";
 
 /**
- * The range from which free ports are chosen. It lies below the ephemeral range, whose ports an
- * outgoing connection could take before a node starts or while it is down.
+ * Free ports are chosen below the ephemeral range, whose ports an outgoing connection could take
+ * before a node starts or while it is down. Each process takes them from a block of its own, so
+ * that concurrent playgrounds, drills and tests never choose the same port. `startCluster` uses the
+ * ports above the last block.
  */
-const PORT_RANGE = { first: 12_000, count: 8_000 };
-const TRIES_MAX = 1_000;
+const FIRST_PORT = 10_000;
+const BLOCK_COUNT = 80;
+const BLOCK_PORTS = 125;
+
+/** The first port of this process's block. The process claims it by listening there until it exits. */
+let claimedBlock: Promise<number> | undefined;
+/** It starts at random, because a cluster may be restarted on ports of a block that it has left. */
+let nextOffset = randomInt(1, BLOCK_PORTS);
 
 /**
- * Returns `count` distinct ports that are currently free on 127.0.0.1. They are not reserved, so
- * use them promptly.
+ * Returns the first of `count` consecutive ports that are free on 127.0.0.1. Successive calls cycle
+ * through this process's block.
  */
-export async function freePorts(count: number): Promise<readonly number[]> {
-  const ports = new Set<number>();
-  for (let tries = 0; ports.size < count; tries += 1) {
-    const port = PORT_RANGE.first + randomInt(PORT_RANGE.count);
+export async function freePortsInARow(count: number): Promise<number> {
+  const block = await (claimedBlock ??= claimBlock());
+  const triesMax = count < BLOCK_PORTS ? BLOCK_PORTS : 0;
+  for (let tries = 0; tries < triesMax; tries += 1) {
+    if (nextOffset + count > BLOCK_PORTS) nextOffset = 1;
+    const first = block + nextOffset;
+    nextOffset += count;
+    const results = await Promise.allSettled(portsFrom(first, count).map(tryPort));
+    if (results.every(({ status }) => status === "fulfilled")) return first;
+  }
+  throw new SupervisorError(
+    "port-in-use",
+    `expected ${count} consecutive free ports from ${block + 1} to ${block + BLOCK_PORTS - 1}, found none; try again, or choose the ports with --port`,
+  );
+}
+
+/** Returns `count` distinct ports that are free on 127.0.0.1. */
+export async function freePorts(count: number): Promise<number[]> {
+  return portsFrom(await freePortsInARow(count), count);
+}
+
+function portsFrom(first: number, count: number): number[] {
+  return Array.from({ length: count }, (_, index) => first + index);
+}
+
+async function claimBlock(): Promise<number> {
+  const start = randomInt(BLOCK_COUNT);
+  for (let tries = 1; ; tries += 1) {
+    const block = FIRST_PORT + ((start + tries) % BLOCK_COUNT) * BLOCK_PORTS;
     try {
-      await tryPort(port);
-      ports.add(port);
+      return await listen(createServer((socket) => socket.destroy()).unref(), block, LOOPBACK);
     } catch (error) {
-      if (tries >= TRIES_MAX) throw error;
+      if (tries < BLOCK_COUNT) continue;
+      const advice = "stop other playgrounds and drills, or choose the ports with --port";
+      throw new SupervisorError("port-in-use", portProblem(block, "the nodes", advice, error));
     }
   }
-  return [...ports];
 }
 
 /** Listens on the port and closes it again. Rejects with the error if listening fails. */

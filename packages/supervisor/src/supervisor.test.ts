@@ -277,6 +277,13 @@ test("freePorts returns distinct ports, and requireFreePort rejects a port in us
   await requireFreePort(taken, "node 1", "choose others with --port");
 });
 
+test("a process claims the block of its free ports, so that no other process chooses them", async () => {
+  const ports = [...(await freePorts(5)), ...(await freePorts(5))];
+  const blocks = new Set(ports.map((port) => port - (port % 125)));
+  expect(blocks.size).toBe(1);
+  await expect(requireFreePort([...blocks][0]!, "", "")).rejects.toThrow("another program listens");
+});
+
 test("requireFreePort distinguishes an outgoing connection from a listener", async ({ skip }) => {
   skip(process.platform !== "linux", "it requires Linux");
   const server = createServer();

@@ -8,7 +8,7 @@ import { callUnary } from "@raftarium/grpc";
 import { beforeAll } from "vitest";
 import { missingCommand, testUnless } from "../../support/requirements.ts";
 import { startCluster } from "../processes/cluster.ts";
-import { freePorts } from "../processes/ports.ts";
+import { freePorts } from "@raftarium/supervisor";
 import { end, eventually, run } from "../processes/spawn.ts";
 
 const missingEtcd = missingCommand("etcd", "--version");

@@ -10,7 +10,7 @@ import { stringify } from "yaml";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { playgroundOf, type Playground } from "./playground.ts";
-import { freePorts } from "./ports.ts";
+import { freePorts } from "@raftarium/supervisor";
 import { end, eventually, run, type Running } from "./spawn.ts";
 
 const apps = join(import.meta.dirname, "../../../apps");

@@ -11,7 +11,7 @@ import { beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { COMMONJS_BANNER } from "../../../apps/playground/src/local/bundle.ts";
 import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
 import { nodeProgram, startCluster, type TestCluster } from "./cluster.ts";
-import { freePorts } from "./ports.ts";
+import { freePorts } from "@raftarium/supervisor";
 import { end, eventually, run, type Running } from "./spawn.ts";
 
 const program = join(tmpdir(), "raft-client.mjs");

@@ -10,7 +10,7 @@ import { stringify } from "yaml";
 import { Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { bundleNode } from "../../../apps/playground/src/local/bundle.ts";
-import { freePorts } from "./ports.ts";
+import { freePorts } from "@raftarium/supervisor";
 import { end, eventually, run, type Running } from "./spawn.ts";
 
 export interface Member {

@@ -10,7 +10,7 @@ import { callUnary } from "@raftarium/grpc";
 import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
 import { nodeProgram, startCluster, type TestCluster } from "./cluster.ts";
-import { freePorts } from "./ports.ts";
+import { freePorts } from "@raftarium/supervisor";
 import { end, eventually, run } from "./spawn.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

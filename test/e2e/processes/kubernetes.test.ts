@@ -14,7 +14,7 @@ import { stringify } from "yaml";
 import { expect, onTestFinished } from "vitest";
 import { nodeProgram } from "./cluster.ts";
 import { mountTest } from "./mounts.ts";
-import { freePorts } from "./ports.ts";
+import { freePorts } from "@raftarium/supervisor";
 import { eventually, run, type Running } from "./spawn.ts";
 
 const SERVICE_ACCOUNT_PATH = "/run/secrets/kubernetes.io/serviceaccount";

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { stringify } from "yaml";
 import { nodeProgram } from "./cluster.ts";
-import { freePorts } from "./ports.ts";
+import { freePorts } from "@raftarium/supervisor";
 import { eventually, run, type Running } from "./spawn.ts";
 import { Writers, type Store } from "./writers.ts";
 

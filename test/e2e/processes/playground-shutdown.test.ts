@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { playgroundOf, startPlayground, type Playground } from "./playground.ts";
-import { freePortsInARow } from "./ports.ts";
+import { freePortsInARow } from "@raftarium/supervisor";
 import { eventually, run } from "./spawn.ts";
 
 const main = join(import.meta.dirname, "../../../apps/playground/src/main.ts");

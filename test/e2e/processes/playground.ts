@@ -3,7 +3,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterView, Observation } from "@raftarium/observer";
 import { viewOf } from "@raftarium/observer/testing";
-import { freePortsInARow } from "./ports.ts";
+import { freePortsInARow } from "@raftarium/supervisor";
 import { end, eventually, run, type Running } from "./spawn.ts";
 
 export interface NodeStatus {

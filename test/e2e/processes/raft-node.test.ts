@@ -7,7 +7,7 @@ import { KV, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { beforeAll, describe, expect, test } from "vitest";
 import { nodeProgram, startCluster, type Member, type TestCluster } from "./cluster.ts";
-import { freePorts } from "./ports.ts";
+import { freePorts } from "@raftarium/supervisor";
 import { eventually, run } from "./spawn.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

@@ -10,7 +10,7 @@ import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
-import { freePorts } from "../../../test/e2e/processes/ports.ts";
+import { freePorts } from "@raftarium/supervisor";
 import { eventually } from "../../../test/e2e/processes/spawn.ts";
 import { cpuTimeUs } from "../node-stats.ts";
 import { formatRate, formatRatio, geometricMean, ratioOf, type Ratio } from "../ratio.ts";
