@@ -12,7 +12,7 @@ interface Written {
   readonly done: boolean;
 }
 
-function setUp(chunkSizes: readonly number[]) {
+function setUp(chunkSizes: readonly number[], overrides: Partial<RaftNodeOptions> = {}) {
   const written: Written[] = [];
   const completions: ((kept?: boolean) => void)[] = [];
   const dropped: string[] = [];
@@ -36,6 +36,7 @@ function setUp(chunkSizes: readonly number[]) {
     snapshotEntries: 3,
     snapshotBytes: KIB * KIB,
     snapshotPieceBytes: 256 * KIB,
+    ...overrides,
   } as unknown as RaftNodeOptions;
   const taker = new SnapshotTaker(options, ports, (index) => saved.push(index));
   const apply = (index: number, bytes = 8): void => {
@@ -80,6 +81,24 @@ test.each([
     expect(saved).toEqual(indexes);
   },
 );
+
+test("the first snapshot after a start, a requested snapshot or an installed one comes early", () => {
+  const options = { snapshotEntries: 10, firstSnapshotFraction: 0.4 };
+  const { taker, completions, saved, apply } = setUp([5], options);
+  const applyRange = (first: number, last: number): void => {
+    for (let index = first; index <= last; index += 1) {
+      apply(index);
+      while (completions.length > 0) completions.shift()!();
+    }
+  };
+  applyRange(1, 19);
+  taker.request();
+  applyRange(20, 35);
+  const configuration = { voters: [1], votersOutgoing: [], learners: [], addresses: {} };
+  taker.restored({ index: 50, term: 1, configuration, configurationIndex: 0 });
+  applyRange(51, 65);
+  expect(saved).toEqual([4, 14, 20, 24, 34, 54, 64]);
+});
 
 test("an empty chunk from the state machine pauses the snapshot until the next write completes", () => {
   const { written, completions, saved, apply } = setUp([10, 0, 0, 5]);
