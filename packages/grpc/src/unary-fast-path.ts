@@ -48,14 +48,17 @@ export function serveUnaryFastPath(
   const take = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders): boolean => {
     const method = methods.get(headers[":path"] ?? "");
     if (method === undefined) return false;
-    const call = new FastPathCall(method, stream, headers, limits);
-    stream.on("data", (bytes: Buffer) => call.receive(bytes));
-    stream.on("end", () => call.handle());
+    let call: FastPathCall | null = new FastPathCall(method, stream, headers, limits);
+    stream.on("data", (bytes: Buffer) => call?.receive(bytes));
+    stream.on("end", () => call?.handle());
     // An error is always followed by the "close" event, so it needs no handling of its own.
     stream.on("error", ignore);
     openCount += 1;
     stream.on("close", () => {
       openCount -= 1;
+      // node:http2 keeps its streams in a Map, whose discarded tables retain closed streams until the
+      // next full collection (see `SequenceMap`). The request must not be retained with them.
+      call = null;
     });
     return true;
   };

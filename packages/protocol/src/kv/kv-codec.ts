@@ -42,8 +42,15 @@ export function readPutRequest(bytes: Uint8Array<ArrayBuffer>): PutRequest | nul
   const fields = readCommonFields(bytes, varintTag(4));
   if (fields === null) return null;
   const { first: key, second: value, flag: prevKv } = fields;
-  const rest = { lease: 0n, prevKv, ignoreValue: false, ignoreLease: false };
-  return { $typeName: "etcdserverpb.PutRequest", key, value, ...rest };
+  return {
+    $typeName: "etcdserverpb.PutRequest",
+    key,
+    value,
+    lease: 0n,
+    prevKv,
+    ignoreValue: false,
+    ignoreLease: false,
+  };
 }
 
 export function readRangeRequest(bytes: Uint8Array<ArrayBuffer>): RangeRequest | null {

@@ -20,8 +20,8 @@ export interface ReadOperation<Response> {
    */
   readonly serializable: boolean;
   describe(): string;
-  /** Returns the key of a single-key read, formatted for display. Omitted for other reads. */
-  key?(): string;
+  /** Returns the key of a single-key read, formatted for display. Other reads have none. */
+  key?(): string | undefined;
   /** Executes the read. A read that may take long runs incrementally, and may then be restarted. */
   execute(): ReadResult<Response> | Steps<ReadResult<Response>>;
 }
@@ -40,7 +40,8 @@ export class ReadPath {
     request.start(() => {
       const { serializable } = read;
       const facts = { description: read.describe(), write: false, serializable };
-      return read.key === undefined ? facts : { ...facts, key: read.key() };
+      const key = read.key?.();
+      return key === undefined ? facts : { ...facts, key };
     });
     if (request.finished) return;
     const start = (): void => this.#execute(read, request);

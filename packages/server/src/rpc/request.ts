@@ -202,6 +202,11 @@ export class Rpc extends OpenRequest<StatusError> {
    * slowly. Only the client's own deadline applies during the wait.
    */
   whenWritable(proceed: () => void): void {
+    if (this.requests.backpressure.bytes === 0 && !this.#isBackpressured) proceed();
+    else this.#waitUntilWritable(proceed);
+  }
+
+  #waitUntilWritable(proceed: () => void): void {
     const { backpressure, host } = this.requests;
     const resume = (): void => {
       if (this.#isBackpressured) {

@@ -62,7 +62,7 @@ export interface KvServiceParts {
 }
 
 export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
-  const { hosted, headers, requests, reads, writes } = parts;
+  const { hosted, requests, reads, writes } = parts;
   const { machine, limits } = hosted;
   const reservations = new ResponseReservations(limits.responseBytesMax ?? Infinity);
 
@@ -92,16 +92,7 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
     range(call, done) {
       const request = rangeFromWire(call.request);
       if (!accepted(KV.method.range, request, call, done)) return;
-      const isSingleKey = (request.rangeEnd?.length ?? 0) === 0;
-      const execute = () =>
-        isSingleKey
-          ? responseOf(machine.range(request), (response) => rangeToWire(response, headers.now()))
-          : rangeInSteps(parts, request, call.sendsChunks === true ? 1 : RESPONSE_COPIES_MAX);
-      const describe = (): string => describeRequest(request);
-      const { serializable } = call.request;
-      const key = isSingleKey ? { key: (): string => textOf(request.key) } : {};
-      const read = { method: KV.method.range, permission: request, serializable, ...key };
-      reads.read({ ...read, describe, execute }, call, done);
+      reads.read(new KvRange(parts, request, call), call, done);
     },
     put(call, done) {
       const request = putFromWire(call.request);
@@ -136,6 +127,41 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
     },
   };
   return handlers;
+}
+
+/** The `ReadOperation` of a valid range request. */
+class KvRange {
+  readonly method = KV.method.range;
+  readonly permission: RangeRequest;
+  readonly serializable: boolean;
+  readonly #parts: KvServiceParts;
+  readonly #responseCopies: number;
+
+  constructor(parts: KvServiceParts, request: RangeRequest, call: Call<{ serializable: boolean }>) {
+    this.permission = request;
+    this.serializable = call.request.serializable;
+    this.#parts = parts;
+    this.#responseCopies = call.sendsChunks === true ? 1 : RESPONSE_COPIES_MAX;
+  }
+
+  describe(): string {
+    return describeRequest(this.permission);
+  }
+
+  key(): string | undefined {
+    return isSingleKey(this.permission) ? textOf(this.permission.key) : undefined;
+  }
+
+  execute() {
+    const request = this.permission;
+    if (!isSingleKey(request)) return rangeInSteps(this.#parts, request, this.#responseCopies);
+    const result = this.#parts.hosted.machine.range(request);
+    return result.ok ? rangeToWire(result.response, this.#parts.headers.now()) : kvFailure(result);
+  }
+}
+
+function isSingleKey({ rangeEnd }: RangeRequest): boolean {
+  return (rangeEnd?.length ?? 0) === 0;
 }
 
 type KvCommand = Extract<Command, { readonly kind: "put" | "delete-range" | "txn" | "compact" }>;
@@ -236,7 +262,7 @@ function rangeBytesMaxOf(operation: Operation, storeBytes: number): number {
     return Math.max(sum(operation.success), sum(operation.failure));
   }
   if (operation.kind !== "range" || operation.countOnly === true) return 0;
-  if ((operation.rangeEnd?.length ?? 0) === 0) return 0;
+  if (isSingleKey(operation)) return 0;
   const { limit = 0 } = operation;
   return limit > 0 ? Math.min(storeBytes, limit * COPIED_PAIR_BYTES_MAX) : storeBytes;
 }
@@ -261,13 +287,6 @@ function* readTxnInSteps(
   return result.ok
     ? yield* encodeResponseIncrementally(result.response, headers.now())
     : kvFailure(result);
-}
-
-function responseOf<Response extends KvResponse, Wire>(
-  result: KvResult<Response>,
-  toWire: (response: Response) => Wire,
-): Wire | StatusError {
-  return result.ok ? toWire(result.response) : kvFailure(result);
 }
 
 /**
