@@ -1,5 +1,4 @@
 /** The entry point of `raftarium node` and `raft-node`: parses the arguments, and runs one Raft node in this process. */
-import { setFlagsFromString } from "node:v8";
 import { CommanderError } from "commander";
 import { ignoreOutputErrors, printLine } from "@raftarium/system";
 import { EXIT_USAGE } from "@raftarium/system/command-line";
@@ -11,13 +10,6 @@ import { createLog } from "@raftarium/server/base/logger";
 import { startProcess } from "@raftarium/server/process";
 import { checkCertificates } from "@raftarium/server/net/tls-certificates";
 import { parseNodeOptions } from "./options.ts";
-
-/**
- * The percentage by which V8's old generation may outgrow its live objects before it is collected.
- * V8's default for a heap of this size is 300, which left most of a busy leader's memory filled
- * with garbage.
- */
-const HEAP_GROWING_PERCENT = 75;
 
 /** Returns the exit code, or null if the node has started and keeps running. */
 async function main(): Promise<number | null> {
@@ -70,6 +62,5 @@ async function main(): Promise<number | null> {
 
 ignoreOutputErrors();
 exitOnSignalsDuringStartup();
-setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
 const exitCode = await main();
 if (exitCode !== null) process.exit(exitCode);
