@@ -30,7 +30,7 @@ export async function measureLargeValues(
     },
   };
   // The rounds are short, because both stores keep every value as history.
-  const shape = { clients: [64], seconds: 4, rounds: 3, warmUpSeconds: 3 };
+  const shape = { clients: [64], seconds: 4, rounds: 6, warmUpSeconds: 3 };
   const firstTerm = await termOf();
   const rows = await compare(
     clusters,

@@ -24,7 +24,7 @@ import { benchHistory } from "./history.ts";
 import { measureIdle } from "./idle.ts";
 import { measureLargeStore } from "./large-store.ts";
 import { measureLargeValues } from "./large-values.ts";
-import { currentTerm } from "./node-stats.ts";
+import { currentTerm, residentMb } from "./node-stats.ts";
 import { measureLimits } from "../stress/benchmark.ts";
 import { measureMemory } from "./memory.ts";
 import { measureObservers } from "./observers.ts";
@@ -167,6 +167,10 @@ async function measureCluster(directory: string): Promise<unknown> {
       return await measureLargeValues(clusters, client, termOf, log);
     }
     const rows = await compare(clusters, client, comparisonOptions(), log);
+    for (const { name, members } of clusters) {
+      const peaks = (await members()).map(({ pid }) => residentMb(pid, "VmHWM").toFixed(0));
+      log(`peak memory of ${name}: ${peaks.join(", ")} MB`);
+    }
     return { rows, failover: values["no-failover"] ? null : await measureFailover(ours, log) };
   } finally {
     await ours.close();

@@ -26,8 +26,9 @@ export function cpuTimeUs(pid: number): number {
   }
 }
 
-/** Returns the current (VmRSS) or peak (VmHWM) resident memory of a process in MB. Linux only. */
+/** Returns the current (VmRSS) or peak (VmHWM) resident memory of a process in MB, or NaN outside Linux. */
 export function residentMb(pid: number, field: "VmRSS" | "VmHWM" = "VmRSS"): number {
+  if (process.platform !== "linux") return Number.NaN;
   const status = readFileSync(`/proc/${pid}/status`, "utf8");
   return Number(new RegExp(`${field}:\\s+(\\d+) kB`).exec(status)?.[1]) / 1024;
 }

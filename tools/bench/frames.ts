@@ -1,13 +1,13 @@
 /**
- * `node tools/bench/live/frames.ts [--nodes N] [--writes N] [--seconds S]`
+ * `node tools/bench/frames.ts [--nodes N] [--writes N] [--seconds S]`
  *
  * Measures the web UI's frame rate while real nodes on the same host compete with the browser for
  * the CPU. It also counts elections, which a starved node would start.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { launch } from "../../../test/e2e/browser/recorded-page.ts";
-import { startPlayground } from "../../../test/e2e/processes/playground.ts";
+import { launch } from "../../test/e2e/browser/recorded-page.ts";
+import { startPlayground } from "../../test/e2e/processes/playground.ts";
 
 const WARM_UP_MS = 5000;
 
