@@ -113,17 +113,8 @@ export async function compare(
     const targets = target === "all" ? members : members.slice(0, 1);
     const addresses = targets.map(({ address }) => address);
     const before = members.map(({ pid }) => cpuTimeUs(pid));
-    const {
-      slowest: _slowest,
-      typical: _typical,
-      ...result
-    } = await client.run({
-      ...load,
-      ...workload,
-      seconds,
-      addresses,
-      trust: cluster.trust,
-    });
+    const { trust } = cluster;
+    const result = await client.run({ ...load, ...workload, seconds, addresses, trust });
     const used = members.map(({ pid }, at) => cpuTimeUs(pid) - before[at]!);
     return { ...result, processorUs: used.map((us) => us / result.count) };
   };

@@ -5,7 +5,6 @@
 import { Client, credentials, type ChannelCredentials } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
-import type { Intervals } from "./tail/probe.ts";
 
 export type Operation = "put" | "get";
 
@@ -34,10 +33,6 @@ export interface LoadResult {
   readonly count: number;
   readonly errors: number;
   readonly firstError?: string;
-  /** The start and end times of the slowest 1 % of requests. Only the Go client reports them. */
-  readonly slowest?: Intervals;
-  /** The start and end times of the 1 % of requests around the median latency. */
-  readonly typical?: Intervals;
 }
 
 /** The number of clients that share one connection. */

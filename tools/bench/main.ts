@@ -30,8 +30,6 @@ import { measureMemory } from "./memory.ts";
 import { measureObservers } from "./observers.ts";
 import type { Operation } from "./load.ts";
 import { measureStalls } from "./stalls.ts";
-import { measureTail } from "./tail/attribution.ts";
-import { measureWatchers } from "./watchers.ts";
 import { measureManyWatches } from "./watches/scenarios.ts";
 import { measureTls } from "./tls.ts";
 
@@ -55,11 +53,9 @@ Each of these options runs a different benchmark instead:
   --memory           resident memory when idle and after a million puts
   --large            resident memory and restart time with a million keys
   --large-values     throughput, errors and elections with 1 MiB puts from 64 clients
-  --tail             what the nodes do during the slowest 1 % of requests
   --followers        throughput while a follower catches up or is paused
   --observers        overhead of observing the nodes, as the web UI does
   --tls              overhead of TLS on puts
-  --watchers         overhead of 100 watchers on a node
   --many-watches     bursts, writes and a 1 MiB put with 10,000 to 50,000 watches
   --stalls           longest event loop stall for each kind of request
   --limits           cost of rejecting oversized txns, and of reaching the quota under a memory limit
@@ -88,11 +84,9 @@ const { values } = parseArgs({
     memory: { type: "boolean", default: false },
     large: { type: "boolean", default: false },
     "large-values": { type: "boolean", default: false },
-    tail: { type: "boolean", default: false },
     followers: { type: "boolean", default: false },
     observers: { type: "boolean", default: false },
     tls: { type: "boolean", default: false },
-    watchers: { type: "boolean", default: false },
     "many-watches": { type: "boolean", default: false },
     stalls: { type: "boolean", default: false },
     limits: { type: "boolean", default: false },
@@ -128,12 +122,7 @@ async function measure(): Promise<unknown> {
     if (values.embedded && values.idle) return await measureEmbeddedIdle(directory, log);
     if (values.embedded) return await measureEmbedded(directory, comparisonOptions(), log);
     if (values.observers) return await measureObservers(directory, log);
-    if (values.tail) {
-      const client = await createLoadClient(join(process.cwd(), ".raftarium"));
-      return await measureTail(directory, client, comparisonOptions(), log);
-    }
     if (values.tls) return await measureTls(directory, log);
-    if (values.watchers) return await measureWatchers(directory, log);
     if (values.limits) return await measureLimits(directory, log);
     if (values["many-watches"]) {
       const options = { againstEtcd: values.against === "etcd", only: values.only };

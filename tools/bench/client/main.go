@@ -5,7 +5,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"flag"
@@ -32,24 +31,6 @@ type result struct {
 	OperationsPerSecond float64 `json:"operationsPerSecond"`
 	P50Ms               float64 `json:"p50Ms"`
 	P99Ms               float64 `json:"p99Ms"`
-	// The start and end times of the slowest 1 % of requests, and of the 1 % around the median.
-	Slowest [][2]float64 `json:"slowest"`
-	Typical [][2]float64 `json:"typical"`
-}
-
-type request struct {
-	sent    time.Time
-	latency time.Duration
-}
-
-// intervalsOf returns the start and end of each request in milliseconds since the epoch.
-func intervalsOf(requests []request) [][2]float64 {
-	intervals := make([][2]float64, len(requests))
-	for i, each := range requests {
-		start := float64(each.sent.UnixMicro()) / 1000
-		intervals[i] = [2]float64{start, start + each.latency.Seconds()*1000}
-	}
-	return intervals
 }
 
 func main() {
@@ -97,7 +78,7 @@ func main() {
 
 	var next, errors atomic.Int64
 	var firstError string
-	latencies := make([][]request, *clients)
+	latencies := make([][]time.Duration, *clients)
 	started := time.Now()
 	until := started.Add(*duration)
 	var group sync.WaitGroup
@@ -110,7 +91,7 @@ func main() {
 						firstError = err.Error()
 					}
 				} else {
-					latencies[i] = append(latencies[i], request{sent, time.Since(sent)})
+					latencies[i] = append(latencies[i], time.Since(sent))
 				}
 			}
 		})
@@ -119,13 +100,12 @@ func main() {
 	seconds := time.Since(started).Seconds()
 
 	all := slices.Concat(latencies...)
-	slices.SortFunc(all, func(a, b request) int { return cmp.Compare(a.latency, b.latency) })
-	percent := len(all) / 100
+	slices.Sort(all)
 	quantile := func(part float64) float64 {
 		if len(all) == 0 {
 			return 0
 		}
-		return all[min(len(all)-1, int(float64(len(all))*part))].latency.Seconds() * 1000
+		return all[min(len(all)-1, int(float64(len(all))*part))].Seconds() * 1000
 	}
 	if err := json.NewEncoder(os.Stdout).Encode(result{
 		Count:               len(all),
@@ -134,8 +114,6 @@ func main() {
 		OperationsPerSecond: float64(len(all)) / seconds,
 		P50Ms:               quantile(0.5),
 		P99Ms:               quantile(0.99),
-		Slowest:             intervalsOf(all[len(all)-percent:]),
-		Typical:             intervalsOf(all[len(all)/2:][:percent]),
 	}); err != nil {
 		log.Fatal(err)
 	}
