@@ -36,8 +36,7 @@ export async function setUpLesson(
     return executeMoves(cluster, begin(lesson, { view: viewOf(cluster), names }));
   }
   await resetCluster(cluster, lesson);
-  const { commands } = cluster;
-  await (lesson.frozen ? commands.freeze() : commands.thaw());
+  // Time runs during the setup, because real clients time out while the cluster is being stepped.
   return executeMoves(cluster, setUp(lesson, viewOf(cluster)));
 }
 
