@@ -1,6 +1,7 @@
 /**
  * Compares the state that a node recovers with what its storage had reported. Each function returns
- * words that follow "restart", or null if it finds nothing wrong.
+ * a phrase that can follow the verb "restart" in a report, such as "without index 7, but …", or
+ * null if it finds nothing wrong.
  */
 import type { EntryRegistry } from "./entry-registry.ts";
 import type { StartFact } from "./facts.ts";

@@ -172,7 +172,7 @@ describe("non-linearizable histories", () => {
     expect(sentence).toMatch(/^x = "v{32}…v{7}1" was read after/);
   });
 
-  test("an exhausted budget gives the verdict unknown, never ok", () => {
+  test("a search that exhausts its budget returns the verdict unknown, never ok", () => {
     const history: Operation[] = [];
     for (let at = 0; at < 20; at += 1) {
       history.push(ok(at, at, 100, put(`${at}`)), ok(100 + at, 0, 100, get(`${at}`)));

@@ -55,7 +55,7 @@ describe("registering directory ids", () => {
 });
 
 describe("a node with a mismatched directory id", () => {
-  test("a candidate ignores a vote from a mismatched directory", () => {
+  test("a candidate ignores a vote from a member with an unexpected data directory id", () => {
     const node = member(3);
     node.step({ kind: "campaign" });
     receive(node, 2, vote(2, true), { directoryId: 999 });
@@ -64,7 +64,7 @@ describe("a node with a mismatched directory id", () => {
     expect(node.raft.status().role).toBe("leader");
   });
 
-  test("a leader ignores an acknowledgment from a mismatched directory", () => {
+  test("a leader ignores an acknowledgment from a member with an unexpected data directory id", () => {
     const node = member(1);
     node.step({ kind: "campaign" });
     receive(node, 3, vote(2, true), {});
@@ -81,7 +81,7 @@ describe("a node with a mismatched directory id", () => {
     expect(node.raft.status().role).toBe("candidate");
   });
 
-  test("a node that learns of its directory mismatch stops voting and campaigning", () => {
+  test("a node stops voting and campaigning once a peer expects it to have another data directory id", () => {
     const node = new Driver(optionsFor(2, { directoryId: 999 }));
     receive(node, 3, requestVote(2, [3, 1]), { targetDirectoryId: 102, clusterId: 101 });
     expect(node.raft.status()).toMatchObject({ exclusion: "forgotten", term: 0 });

@@ -125,7 +125,7 @@ describe("receiving a removal notice", () => {
     expect(node.raft.status().exclusion).toBe("removed");
   });
 
-  test("a node ignores a removal notice from a mismatched directory", () => {
+  test("a node ignores a removal notice from a member with an unexpected data directory id", () => {
     const node = candidate();
     receive(node, 1, notice, { directoryId: 999, clusterId: 101 });
     expect(node.raft.status().exclusion).toBeUndefined();

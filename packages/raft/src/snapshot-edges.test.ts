@@ -141,7 +141,10 @@ describe("the leader's side", () => {
 });
 
 describe("pipelining", () => {
-  /** Starts a transfer of `size` bytes to node 3. Each function returns the offsets that it sent. */
+  /**
+   * Starts a snapshot transfer of `size` bytes to node 3. The returned `respond` and `wait` return
+   * the offsets of the chunks that the leader sends as a result.
+   */
   function transferOf(size: number, overrides: Partial<RaftOptions> = {}) {
     const node = leader({ inflightAppendsMax: 4, electionTicksMax: 1000, ...overrides });
     const serveReads = (effects: readonly Effect[]): number[] => [
@@ -162,17 +165,17 @@ describe("pipelining", () => {
     };
   }
 
-  test("the window grows by one chunk per acknowledgment, up to the append window", () => {
+  test("the snapshot window grows by one chunk per acknowledgment, up to inflightAppendsMax", () => {
     const { respond } = transferOf(400);
     expect([4, 8, 12, 16].map(respond)).toEqual([[4, 8], [12, 16], [20, 24], [28]]);
   });
 
-  test("the chunks in flight stay within inflightBytesMax", () => {
+  test("the snapshot chunks in flight stay within inflightBytesMax", () => {
     const { respond } = transferOf(400, { inflightBytesMax: 8 });
     expect([4, 8, 12].map(respond)).toEqual([[4, 8], [12], [16]]);
   });
 
-  test("the last chunk is sent only after all others are acknowledged", () => {
+  test("the leader sends the last snapshot chunk only after all others are acknowledged", () => {
     const { respond } = transferOf(20);
     expect([4, 8, 12, 16].map(respond)).toEqual([[4, 8], [12], [], [16]]);
   });
@@ -189,7 +192,7 @@ describe("pipelining", () => {
     expect([8, 12, 16].map(respond)).toEqual([[8, 12], [16], [20]]);
   });
 
-  test("the window shrinks when a round trip takes an election timeout", () => {
+  test("the snapshot window shrinks when a round trip takes an election timeout", () => {
     const { respond, wait } = transferOf(400, { electionTicksMin: 10 });
     const afterDelay = (offset: number) => [...wait(8), ...respond(offset)];
     expect([4, 8, 12].map(afterDelay)).toEqual([[4, 8], [12, 16], []]);

@@ -1,4 +1,4 @@
-/** Tests the record of used node ids against a set of the removed ones. */
+/** Tests the record of used node ids against a reference model: a plain set of the removed ids. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { decodeConfiguration, encodeConfiguration, isRetiredId, withTombstones } from "./index.ts";
@@ -19,7 +19,7 @@ function withHighestOnly({ voters, addresses }: Configuration): Configuration {
 const retiredIn = (configuration: Configuration): NodeId[] =>
   IDS.filter((id) => isRetiredId(configuration, id));
 
-test("exactly the removed ids are retired, and the skipped ones too after a leader of 0.2.0", () => {
+test("only removed ids are retired, unless a leader of version 0.2.0 also retires skipped ids", () => {
   const change = fc.record({ id: fc.constantFrom(...IDS), isOld: fc.nat(7).map((n) => n === 0) });
   fc.assert(
     fc.property(fc.subarray(IDS, { minLength: 1 }), fc.array(change), (founders, changes) => {
@@ -48,7 +48,7 @@ test("exactly the removed ids are retired, and the skipped ones too after a lead
   );
 });
 
-test("a large id takes one tombstone, however many ids it skips", () => {
+test("adding a large node id needs only one tombstone, however many ids it skips", () => {
   const founded = withTombstones(null, configurationOf([1]));
   const grown = withTombstones(founded, configurationOf([1, 2 ** 52]));
   expect(Object.keys(grown.addresses)).toEqual(["0", "1", String(2 ** 52)]);

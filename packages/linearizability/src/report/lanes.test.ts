@@ -20,7 +20,7 @@ test("lanes are assigned by call time, regardless of the order in the history", 
   expect(lanesOf([put(1, 15, 30), put(1, 10, 20)]).of).toEqual([1, 0]);
 });
 
-test("an operation without a response keeps its lane", () => {
+test("an operation without a response never frees its lane for later operations", () => {
   expect(lanesOf([put(1, 10, null), put(1, 50, 60), put(1, 70, 80)]).of).toEqual([0, 1, 1]);
 });
 

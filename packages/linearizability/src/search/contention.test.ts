@@ -67,7 +67,7 @@ test("the verdict on tiny contended histories matches brute force", { timeout: 6
 
 const oneKey: HistoryShape = { ...DEFAULT_SHAPE, keys: 1 };
 
-test("unobservable writes of unknown outcome do not stay pending", () => {
+test("the search drops writes of unknown outcome that no operation can observe", () => {
   for (const group of groupsOf(generateHistory(oneKey, createRng(1)))) {
     expect(searchPlanOf(boundUnknownWrites(toMoves(group)!)).words).toBe(1);
   }

@@ -52,7 +52,8 @@ export type FaultAction = Readonly<
   | ({ kind: "members" } & MembershipRequest)
   /**
    * Copies the node's data directory now, and starts the copy at another address after `laterUs`.
-   * With `stopsOriginal`, this is a move after which the old machine boots when the fault ends.
+   * With `stopsOriginal`, the copy acts as a moved node: the original is stopped, and starts again
+   * when the fault ends.
    */
   | {
       kind: "copy";
@@ -88,7 +89,10 @@ export type FaultAction = Readonly<
 
 type Pair = readonly [number, number];
 
-/** The entries of `peers` that are brought up to date when a fault ends. */
+/**
+ * Configuration file edits that are made when a fault ends. For each pair, the member's entry in
+ * the editor's `peers` setting is set to the member's current address.
+ */
 export type FileEdits = readonly (readonly [editorId: number, memberId: number])[];
 
 /** A requested membership change. */

@@ -165,7 +165,10 @@ export interface Swarm extends NodeSettings {
   readonly readShare: number;
   /** Mean pause of the client that uses the whole key-value API. With 0, that client is disabled. */
   readonly storeCommandUs: number;
-  /** Number of that client's transactions that create many keys at once. */
+  /**
+   * Number of bulk transactions, each creating many keys, sent by the client that uses the whole
+   * key-value API.
+   */
   readonly bulkWrites: number;
   /**
    * If true, clients give writes sequence numbers, and a retried write must be applied only once.

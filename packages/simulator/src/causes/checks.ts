@@ -1,4 +1,6 @@
-/** The cause checks that a monitor hands to the simulated environment. */
+/**
+ * Bundles the cause checks (see monitor.ts), which the simulated environment calls via a monitor.
+ */
 import { monitorCore } from "./core-checks.ts";
 import type { CauseChecks } from "./monitor.ts";
 import { monitorNode } from "./node-checks.ts";

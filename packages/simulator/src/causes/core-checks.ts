@@ -7,7 +7,10 @@ import type { NodeMonitor } from "./monitor.ts";
 import { ReadChecks } from "./read-checks.ts";
 import { ReplicationChecks } from "./replication-checks.ts";
 
-/** Wraps a core that `tapRaft` has wrapped, so that the invariant checker sees each step first. */
+/**
+ * Adds the internal invariants and the cause checks to a core. `raft` must already be wrapped by
+ * `tapRaft`, so that the invariant checker sees each step first.
+ */
 export function monitorCore(raft: Raft, options: RaftOptions, monitor: NodeMonitor): Raft {
   const checks = new CoreChecks(raft, options, monitor);
   return {
@@ -70,14 +73,18 @@ class CoreChecks {
     this.#clusterCommitIndex = this.#monitor.run.checker.commitIndex;
   }
 
-  /** Returns true if a message is not from the copy of its sender that the configuration names. */
+  /**
+   * Returns true if a message comes from a different copy of the sender's data directory than the
+   * one whose address is in the configuration.
+   */
   #isFromCopy(
     { from, message }: Input & { kind: "message" },
     address: string | undefined,
   ): boolean {
     const { serverIdAt } = this.#monitor;
     const logged = this.#step.configurationBefore.addresses[from] ?? "";
-    // Only a leader sends this response, and a lagging follower may not know it as a member yet.
+    // A ReadIndex response is exempt: only a leader sends one, and a lagging follower may not know
+    // that leader as a member yet.
     if (logged === "" || message.type === "read-index-response") return false;
     return serverIdAt(from, address) !== serverIdAt(from, logged);
   }

@@ -10,7 +10,10 @@ import type { NodeMonitor } from "./monitor.ts";
 type VoteRequest = Extract<Message, { readonly type: "request-vote" }>;
 type VoteResponse = Extract<Message, { readonly type: "request-vote-response" }>;
 
-/** Random timeouts repeat this often in a row with a probability of at most 2^-64. */
+/**
+ * Number of equal election timeouts in a row that is reported as a lack of randomization. Random
+ * timeouts repeat this often with a probability of at most 2^-64.
+ */
 const EQUAL_TIMEOUTS_MAX = 64;
 
 export class ElectionChecks {
@@ -193,7 +196,8 @@ export class ElectionChecks {
       const detail = `asks voters to ignore the leader lease in term ${term} without a TimeoutNow`;
       this.#monitor.fail("leader lease", detail);
     }
-    // A request that waited for the disk describes the log as it was when the election began.
+    // A vote request that waited for a disk write describes the log as it was when the election
+    // began, so check it only while the node is still a candidate.
     if (!preVote && role !== "candidate") return;
     if (lastLogIndex === log.lastIndex && lastLogTerm === log.lastTerm) return;
     this.#fail(

@@ -25,8 +25,9 @@ export interface RecoveryCheckPorts {
 }
 
 /**
- * The simulated environment calls the checks through a monitor instead of importing them, so that
- * the web UI's cluster, which has no monitor, does not download them.
+ * The entry points of the cause checks. The simulated environment calls them through a monitor
+ * instead of importing them, so that the web UI, whose cluster has no monitor, does not download
+ * their code.
  */
 export interface CauseChecks {
   monitorCore(raft: Raft, options: RaftOptions, monitor: NodeMonitor): Raft;
@@ -43,7 +44,9 @@ export interface MonitorOptions {
   readonly checks: CauseChecks;
   readonly checker: InvariantChecker;
   readonly timeline: Timeline;
-  /** If true, violations are discarded. The run stays the same, because probes still count. */
+  /**
+   * If true, violations are discarded. Coverage points are still recorded, so the run is unchanged.
+   */
   readonly isMuted: boolean;
   /** Receives the result of each command that a node applies. */
   readonly onResult: (nodeId: number, index: number, result: KvResult | SessionNotice) => void;
@@ -82,7 +85,7 @@ export class Monitor {
   }
 }
 
-/** The monitor as the checks of one node use it. */
+/** One node's view of the run's `Monitor`, used by that node's cause checks. */
 export class NodeMonitor {
   readonly checks: CauseChecks;
   readonly run: Monitor;

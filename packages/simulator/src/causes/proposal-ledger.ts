@@ -22,7 +22,10 @@ export class ProposalLedger {
     this.#unrepeatable.add(fingerprint);
   }
 
-  /** Records an append. Returns the earlier entry that the append wrongly repeats, if there is one. */
+  /**
+   * Records that a command was appended. If the command must not be repeated and an earlier entry
+   * with it is committed or can still be committed, returns that entry's position.
+   */
   appended(fingerprint: number, command: Uint8Array, at: LogPosition): LogPosition | undefined {
     const repeated = this.#unrepeatable.has(fingerprint) ? this.liveEntry(fingerprint) : undefined;
     this.#commands.set(fingerprint, command);
@@ -39,7 +42,10 @@ export class ProposalLedger {
     return this.#positions.get(fingerprint)?.find((position) => this.isLive(position));
   }
 
-  /** An entry is lost for good once its index, or any entry of a later term, is committed without it. */
+  /**
+   * Returns true if the entry is committed or can still be committed. An entry is permanently lost
+   * once a different entry is committed at its index, or an entry of a later term before its index.
+   */
   isLive({ index, term }: LogPosition): boolean {
     const checker = this.#checker;
     if (index <= checker.commitIndex) return checker.committedTerm(index) === term;

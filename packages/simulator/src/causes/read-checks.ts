@@ -76,7 +76,10 @@ export class ReadChecks {
     }
   }
 
-  /** One tick is subtracted from the lease, because the voters' clocks tick at other moments. */
+  /**
+   * Returns true if this leader's lease is valid. The lease is shortened by one tick, because the
+   * voters' clocks do not tick at the same moments as the leader's.
+   */
   holdsLease(): boolean {
     const { leaseReads, electionTicksMin } = this.#options;
     if (!leaseReads || this.#hasSentTimeoutNow) return false;
@@ -85,7 +88,7 @@ export class ReadChecks {
 
   /** Returns the tick at which this leader sent the latest round that a quorum has acknowledged. */
   #leaseTickOf(configuration: Configuration): number {
-    // The only voter grants itself the lease, and keeps it when other voters are added.
+    // A sole voter grants itself the lease, and keeps that lease when other voters are added.
     if (isQuorum(configuration, (voter) => voter === this.#monitor.nodeId)) return this.#step.ticks;
     let leaseTick = this.#inheritedLeaseTick;
     for (const tick of this.#grantedTicks.values()) {

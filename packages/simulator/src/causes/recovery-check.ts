@@ -58,7 +58,10 @@ class RecoveryTrial {
     this.#ports.monitor.fail("recovery", `would not survive ${event} now: ${detail}`);
   }
 
-  /** Opens storage, and stops the disk as soon as the node could start. */
+  /**
+   * Opens storage on the disk copy. Disk operations run only until storage has opened or failed, or
+   * until `isInterrupted` returns true.
+   */
   #open(isInterrupted?: () => boolean): RecoveredState | Pick<StorageError, "message"> {
     const outcomes: (RecoveredState | Pick<StorageError, "message">)[] = [];
     const options = { ...this.#ports.options, disk: this.disk, onFatal: () => undefined };

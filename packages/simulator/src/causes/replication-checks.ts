@@ -150,7 +150,10 @@ export class ReplicationChecks {
     );
   }
 
-  /** Checks that a leader blocks writes only for a successor that keeps up with the log. */
+  /**
+   * Checks that the target of an automatic leadership transfer keeps up with the log, because the
+   * transfer blocks writes.
+   */
   #checkAutomaticTransfer(targetId: NodeId): void {
     this.#monitor.reach("a leader transfers leadership of its own accord");
     const { electionTicksMin } = this.#options;

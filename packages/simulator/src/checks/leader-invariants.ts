@@ -34,7 +34,7 @@ export class LeaderInvariants {
   #term: Term = 0;
   #lastIndex: LogIndex = 0;
   readonly #peers = new Map<NodeId, Peer>();
-  /** The server behind each peer, if that is not the one with the peer's ID. */
+  /** The server ID of each peer. It differs from the peer's ID only for a copied data directory. */
   readonly #servers = new Map<NodeId, number>();
   #diskFull = false;
   /**
@@ -53,7 +53,10 @@ export class LeaderInvariants {
     this.#now += 1;
   }
 
-  /** Forgets each peer that a copy has replaced, because the copy may lack the peer's snapshot. */
+  /**
+   * Discards the state of each peer that was replaced by a copy of its data directory, because the
+   * copy may lack the snapshot that the peer received.
+   */
   serversChanged(serverOf: (peerId: NodeId) => number): void {
     for (const peerId of this.#peers.keys()) {
       const serverId = serverOf(peerId);

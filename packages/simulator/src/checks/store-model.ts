@@ -16,7 +16,9 @@ export class StoreModel {
   /** The index of the last command that the model applied. */
   lastIndex = 0;
 
-  /** Applies a committed command in its log encoding, which the session layer has let through. */
+  /**
+   * Decodes and applies a committed command that the session layer did not deduplicate or reject.
+   */
   applyLogged(index: number, bytes: Uint8Array): void {
     const logged = readCommand(bytes);
     if (!("command" in logged)) return;

@@ -1,4 +1,7 @@
-/** The nodes as a simulated client reaches them: the fleet itself, or a gate in front of it. */
+/**
+ * The interface through which a simulated client reaches the nodes. It is implemented by `Fleet`,
+ * and by `ClientGate`, which injects client faults.
+ */
 import type { KvServices } from "../environment/kv-services.ts";
 import type { VirtualProcess } from "../environment/process.ts";
 

@@ -12,12 +12,14 @@ import { bytesOfAscii } from "../base/text.ts";
 import { leaderOf } from "../environment/fleet.ts";
 import type { RunContext } from "./run-context.ts";
 
-/** The keys sort between those of the lock workload and those of the key-value workload. */
+/**
+ * This workload's keys, which sort between the lock workload's and the key-value workload's keys.
+ */
 const KEYS = ["d", "d\0", "da", "daa", "db", "db\xff", "dc", "d\xff"].map(bytesOfAscii);
 const KEYS_END = bytesOfAscii("e");
 const VALUES = ["", "a", "ab", "b", "\xc8"].map(bytesOfAscii);
 const LEASE_IDS = [5n, -5n, 2n ** 60n + 1n];
-/** A TTL in seconds that no run reaches. */
+/** A lease TTL in seconds, long enough that no lease expires during a run. */
 const TTL = 100_000;
 const NESTING_MAX = 2;
 /** The number of keys that one bulk write creates. A few such writes outgrow an index page. */

@@ -77,11 +77,13 @@ export class VirtualClient {
         const { outcome } = reply;
         const pauseMs = retries.next({ outcome, cause, isConnected, isRemoved }, nowMs());
         const giveUp = (): void => {
-          // The state machine's rejection is the result of every attempt.
+          // A rejection by the state machine is the definite result of all attempts, so it needs no
+          // check.
           if (wasUnknown && cause !== "state-machine") this.#checkGivingUp(reply, retries.outcome);
           callback({ ...reply, outcome: retries.outcome }, { nodeId, attempts });
         };
-        // A node reports a lost session as unknown only because it cannot know of earlier attempts.
+        // A lost session does not make this attempt's outcome unknown. The node reports it as
+        // unknown only because the node cannot know about earlier attempts.
         wasUnknown ||= kind !== "read" && outcome === "unknown" && cause !== "session-lost";
         if (pauseMs === null) return giveUp();
         if (wasUnknown) this.#checkRetry(kind);
@@ -93,13 +95,15 @@ export class VirtualClient {
     attempt();
   }
 
-  /** Checks the decision to retry a write of which some attempt may have taken effect. */
+  /** Checks the decision to retry a write after an attempt that may have taken effect. */
   #checkRetry(kind: CallKind): void {
     this.#ports.monitor?.probes.reach("a client retries after an unknown outcome");
     if (kind === "write") this.#report("repeats a write without a session");
   }
 
-  /** Checks the reported outcome of a write of which some attempt may have taken effect. */
+  /**
+   * Checks the outcome that is reported for a write after an attempt that may have taken effect.
+   */
   #checkGivingUp(last: Rejection, reported: Rejection["outcome"]): void {
     if (last.outcome === "failed") {
       this.#ports.monitor?.probes.reach("a client gives up after an unknown outcome and a failure");

@@ -47,7 +47,7 @@ export interface WatchClientListener {
   lost(): void;
 }
 
-/** The watch id of a response to the whole stream. */
+/** The watch id in a response that applies to the whole stream rather than to one watch. */
 const NO_WATCH = -1n;
 
 class EventBatch implements WatchEvents {

@@ -74,9 +74,15 @@ export interface CoreHost {
   hasDurableOwnVote(term: number): boolean;
   /** Returns the index through which the node's disk has its log. */
   durableIndex(): number;
-  /** Returns true if this process, and no copy of it, is the configuration's member. */
+  /**
+   * Returns true if the configuration lists this process as a member, rather than another copy of
+   * its data directory.
+   */
   isListedIn(configuration: Configuration): boolean;
-  /** Returns true if two configurations name different servers for a member. */
+  /**
+   * Returns true if the two configurations assign the member to different copies of its data
+   * directory.
+   */
   isReplaced(nodeId: NodeId, before: Configuration, after: Configuration): boolean;
   /** Returns true if a lease lets this leader confirm a read without a quorum. */
   holdsLease(): boolean;
@@ -106,7 +112,7 @@ export class CoreStep {
   configurationBefore: Configuration;
   configurationIndexBefore = 0;
   transferBefore: CoreView["transfer"] = null;
-  /** The matchIndex of the sender of `message`. */
+  /** The matchIndex of the sender of `message` before the step. */
   matchIndexBefore = 0;
 
   constructor(core: CoreView) {

@@ -1,8 +1,9 @@
 /**
  * The invariants of a core's internal state, which the simulator and the model checker check after
- * every step. They restate the rules of packages/raft/spec/raft.qnt that keep a node's state true:
- * whatever it counts toward a quorum has really happened, and each decision has its quorum. A bug
- * then fails where it corrupts the state, and need not lead to a second leader or a lost write.
+ * every step. They restate two kinds of rule from packages/raft/spec/raft.qnt: everything that a
+ * node counts toward a quorum has really happened, and each decision is backed by a quorum. A bug
+ * is thus detected in the step that corrupts the state, even if it never leads to a second leader
+ * or a lost write.
  */
 import type { Effect } from "@raftarium/raft";
 import type { CoreHost, CoreStep, CoreView } from "./core-step.ts";
@@ -15,7 +16,10 @@ import { VoteInvariants } from "./votes.ts";
 export { CoreStep } from "./core-step.ts";
 export type { CoreHost, CoreView } from "./core-step.ts";
 
-/** Follows one core from its start. Call `step.begin` before each step, and `check` after it. */
+/**
+ * Checks one core, beginning with its first step. Call `step.begin` before each step, and `check`
+ * after it.
+ */
 export class CoreInvariants {
   readonly #core: CoreView;
   readonly #step: CoreStep;
@@ -35,7 +39,9 @@ export class CoreInvariants {
     this.#obligations = new Obligations(core, step, host);
   }
 
-  /** Runs only the checks that keep a history. Use it to replay a step that was checked before. */
+  /**
+   * Runs only the checks that keep state across steps. Use it to replay an already checked step.
+   */
   follow(effects: readonly Effect[]): void {
     this.#votes.check();
     this.#replication.check(effects);

@@ -1,6 +1,7 @@
 /**
- * The actions that a core must take as soon as the specification allows them. Omitting one is safe,
- * but can block a cluster forever, and a run shows that only if nothing else resolves the situation.
+ * Checks that a core takes certain actions as soon as the specification allows them. Omitting such
+ * an action is safe, but can block a cluster forever. A liveness check would detect the omission
+ * only if no other event happened to unblock the cluster.
  */
 import { isRetiredId } from "@raftarium/raft";
 import type { Configuration, Effect, NodeId, RequestVote } from "@raftarium/raft";
@@ -37,7 +38,10 @@ export class Obligations {
     if (step.input.kind !== "tick") this.#checkConfiguration();
   }
 
-  /** A candidate that can win may be unknown to a node that has missed its addition. */
+  /**
+   * Checks that a node does not ignore a vote request from a candidate with an up-to-date log. The
+   * candidate may be able to win even if this node has missed its addition to the cluster.
+   */
   #checkCandidateIsHeard(request: RequestVote): void {
     const { term, role, now, options, leaderLeaseUntilTick, exclusion, log } = this.#core;
     const { from, isFromMember } = this.#step;
@@ -50,7 +54,10 @@ export class Obligations {
     this.#fail(`ignores the election of node ${from} in term ${request.term}`);
   }
 
-  /** A voter whose removal may be uncommitted can be the only node that can win (thesis 4.2.2). */
+  /**
+   * Checks that a voter campaigns until its removal is known to be committed, because it may be the
+   * only node that can win (thesis 4.2.2).
+   */
   #checkCampaign(): void {
     const core = this.#core;
     const { input, elapsedTicksBefore } = this.#step;
@@ -63,7 +70,10 @@ export class Obligations {
     this.#fail("does not campaign, although it is a voter until its removal is committed");
   }
 
-  /** A leader rejects proposals during a transfer, so a transfer must end. */
+  /**
+   * Checks that a leadership transfer ends within an election timeout, because the leader rejects
+   * proposals until it ends.
+   */
   #checkTransfer(): void {
     const { transfer, options } = this.#core;
     const { transferBefore, ticks } = this.#step;

@@ -1,6 +1,7 @@
 /**
- * Every read is confirmed by responses to requests that were sent after it arrived (thesis, section
- * 6.4). A leader's requests are ordered by their read round, and a follower's by their id.
+ * Checks that every read is confirmed by responses to requests that were sent after the read
+ * arrived (thesis, section 6.4). A leader's requests are ordered by their read round, and a
+ * follower's by their id.
  */
 import type { Effect, LogIndex, Message, NodeId } from "@raftarium/raft";
 import { formatConfiguration } from "../checks/configuration-chain.ts";
@@ -64,7 +65,8 @@ export class ReadInvariants {
   }
 
   #add(from: NodeId, id: number): void {
-    // Both copies of a duplicated request stand for the same reads, which began before the first.
+    // A duplicate ReadIndex request covers the same reads as the original, and those reads began
+    // before the original arrived.
     const original = from === this.#core.id ? undefined : this.#find(from, id, false);
     const [round, requestId] = [this.#sentRound, this.#sentRequestId];
     const { commitIndexBefore: commitIndex } = this.#step;
@@ -142,7 +144,8 @@ export class ReadInvariants {
 
   #checkLeaderEvidence(read: Read, index: LogIndex): void {
     const { id, term, log, configuration } = this.#core;
-    // A follower's ReadIndex request is itself a message from after its reads began.
+    // The requesting follower counts toward the quorum, because it sent its ReadIndex request after
+    // its reads began.
     const confirms = (voter: NodeId): boolean =>
       voter === id || voter === read.from || (this.#echoedRounds.get(voter) ?? 0) > read.round;
     const hasQuorum = [this.#step.configurationBefore, configuration].some((voters) =>

@@ -1,7 +1,7 @@
 /**
- * Every matchIndex is durable at its follower, and a quorum of them precedes each commit. A leader
- * may record only what a follower has acknowledged, and a follower may acknowledge only what its
- * leader has sent and its disk has.
+ * Checks that every matchIndex is durable on its follower, and that each commit is backed by a
+ * quorum of matchIndex values. A leader may record only what a follower has acknowledged. A
+ * follower may acknowledge only entries that its leader has sent and that are on its disk.
  */
 import type { Effect, LogIndex, Message, NodeId } from "@raftarium/raft";
 import { formatConfiguration } from "../checks/configuration-chain.ts";
@@ -52,7 +52,10 @@ export class ReplicationInvariants {
     }
   }
 
-  /** A copy that replaces a member inherits neither its acknowledgments nor its old vote. */
+  /**
+   * Checks that a copied data directory that replaces a member inherits neither the member's
+   * acknowledgments nor its place among the outgoing voters.
+   */
   #checkReplacedPeers(): void {
     const [before, after] = [this.#step.configurationBefore, this.#core.configuration];
     const isOwnEntry = this.#step.roleBefore === "leader" && this.#core.role === "leader";

@@ -122,7 +122,8 @@ export class CommandClients {
   #generate(): Uint8Array | null {
     const { rng, timeline, checker } = this.#run;
     const { custom } = this.#replicas;
-    // A generator that calls `Math.random()` or `Date.now()` is reproducible too.
+    // Use a virtual clock and RNG, so that a generator that calls `Math.random()` or `Date.now()`
+    // is reproducible.
     const host = createVirtualHost(rng, () => timeline.nowUs());
     try {
       return custom.runOn(host, () => this.#replicas.generateCommand(rng));

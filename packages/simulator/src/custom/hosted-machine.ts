@@ -11,9 +11,15 @@ import { EPOCH_MS } from "./machine.ts";
 import type { ReplicaChecker } from "./replica-checker.ts";
 import type { Replica } from "./replica.ts";
 
-/** A snapshot begins with the index of its last command, so that a restore can be checked. */
+/**
+ * Size of the snapshot header. It holds the index of the last command, so that a restore can be
+ * checked.
+ */
 const HEADER_BYTES = 8;
-/** A restore gets chunks with other boundaries than the snapshot's, as on a real node. */
+/**
+ * Number of chunks into which a snapshot is split for a restore. As on a real node, their
+ * boundaries differ from those with which the snapshot was written.
+ */
 const RESTORE_CHUNK_COUNT = 3;
 
 /** @param nodeId the node, or null if it follows another cluster's log and is not checked. */

@@ -12,7 +12,9 @@ export interface VirtualHost {
   nowMs(caller: string): number;
   /** Returns a number in the range [0, 1). */
   random(caller: string): number;
-  /** Is told of a call whose result depends on the host's time zone or locale. */
+  /**
+   * Called when the user's code calls a function that depends on the host's time zone or locale.
+   */
   readLocale(caller: string): void;
 }
 
@@ -28,9 +30,15 @@ export interface SimulatedStateMachine {
   formatResult(result: Uint8Array): string;
   /** Returns the error with which the machine rejected a command, or null if it did not. */
   rejectionOf(result: Uint8Array): { readonly text: string; readonly isBug: boolean } | null;
-  /** Returns the versions of a definition's replica, or null for a byte-level machine. */
+  /**
+   * Returns the version information of a replica that was created from a state machine definition,
+   * or null for a byte-level state machine.
+   */
   versionsOf(machine: StateMachine): Versions | null;
-  /** The release that every run begins with, and upgrades node by node. */
+  /**
+   * An earlier release of the state machine. If set, every run begins with that release and
+   * performs a rolling upgrade to this one.
+   */
   readonly upgradeFrom?: SimulatedStateMachine;
   /** Calls `run` with the runtime's clock and random numbers redirected to `host`. */
   runOn<Value>(host: VirtualHost, run: () => Value): Value;
@@ -48,7 +56,7 @@ export function overridesForCustomMachine(sampled: Swarm): Partial<Swarm> {
     keyCount: 0,
     valueBytesMax: 8,
     historyRevisionsMax: 1_000_000,
-    // Every run takes snapshots, and their chunks suit a state of unknown size.
+    // Take snapshots in every run, and use large chunks because the size of the state is unknown.
     snapshotEntries: Math.min(sampled.snapshotEntries, 8),
     snapshotChunkBytes: 1 << 20,
     snapshotReadUsMax: sampled.snapshotReadUsMax,

@@ -109,7 +109,10 @@ export class ReplicaChecker {
     return this.#switchIndex === 0 || rng.happens(0.3) ? 0 : rng.integer(0, this.#switchIndex);
   }
 
-  /** Before the switch, clients send the new release's commands only if no version guards them. */
+  /**
+   * Generates a command. While the reference replica runs the earlier release, commands of the new
+   * release are generated only if the upgrade does not raise the state machine's version.
+   */
   generateCommand(rng: Rng): Uint8Array {
     const { custom } = this;
     const { release, machine } = this.#reference;
@@ -120,7 +123,10 @@ export class ReplicaChecker {
     return (this.#isVersionRaised || rng.happens(0.5) ? release : custom).generateCommand(rng);
   }
 
-  /** Reports calls whose results differ between hosts, even though the replicas have agreed so far. */
+  /**
+   * Reports a violation if the state machine called a host-dependent function, such as
+   * `Date.now()`, even though the replicas have agreed so far.
+   */
   checkHostCalls(): void {
     const calls = [...this.#reference.hostCalls];
     if (calls.length === 0 || this.#ports.checker.violations.length > 0) return;
@@ -233,7 +239,8 @@ export class ReplicaChecker {
   #compare(nodeId: number, replica: Replica, found: Step): void {
     const { index, restoredIndex } = replica;
     const expected = this.#steps.get(index)!;
-    // Two releases may word their results and answers differently, as long as the state is the same.
+    // Two releases may return different command results and query answers, as long as their states
+    // are the same.
     const isMixed = replica.release === this.custom && index < this.#switchIndex;
     const { result, query, answer } = expected;
     const compared = isMixed ? { ...found, result: found.result && result, query, answer } : found;
@@ -274,7 +281,9 @@ export class ReplicaChecker {
     return this.#differenceOf({ ...replica.observe(), result }, this.#steps.get(index)!) === null;
   }
 
-  /** Returns a function that describes the most telling difference, or null if there is none. */
+  /**
+   * Returns a function that describes the most informative difference, or null if there is none.
+   */
   #differenceOf(found: Step, expected: Step): ((node: string) => string) | null {
     const format = (value: Uint8Array | string): string =>
       typeof value === "string" ? `the error "${value}"` : this.custom.formatResult(value);

@@ -76,7 +76,10 @@ export class Replica {
     this.machine = this.change(() => this.release.create());
   }
 
-  /** Restarts with the new release if that is due before `index`. Call it within `change`. */
+  /**
+   * Restarts the replica with the new release if its upgrade is scheduled at or before `index`.
+   * Must be called inside `change`.
+   */
   upgradeFor(index: number): void {
     const custom = this.#custom;
     if (this.release === custom || index < this.#upgrade.restartIndex) return;

@@ -128,7 +128,7 @@ function disk(fault: Partial<VirtualDiskFault>, nodeId: number | null): FaultAct
   return onNode({ kind: "disk", disk: { ...NO_DISK_FAULT, ...fault } }, nodeId);
 }
 
-/** The victim of an election is the node whose term it ends, so another node campaigns. */
+/** Makes a node other than `victimId` campaign, which ends the victim's term. */
 function campaignAgainst(
   victimId: number | null,
   nodeIds: readonly number[],

@@ -16,8 +16,9 @@ export function chooseLostDirectory({ fleet, chain }: FaultTargets, rng: Rng): F
   const survivors = usable.filter(({ nodeId }) => !victimIds.includes(nodeId));
   if (nextId === null || survivors.length + victimIds.length > usable.length) return null;
   if (!includeMajority(survivors, requiredConfigurations(usable, chain.committed))) return null;
-  // A node that counts a member's vote must know its directory ID. Promotion registers the ID, so
-  // only a founder or a directly added voter has to wait until every node has stored it.
+  // A voter may lose its directory only if every node that counts its vote knows its directory ID.
+  // Promotion registers the ID. A founding member or a directly added voter votes without a
+  // registered ID, so it is chosen only once every node has stored its ID.
   const isProtected = (nodeId: number): boolean =>
     identities?.directories[nodeId] !== undefined &&
     (!chain.hasVotedUnregistered(nodeId) ||

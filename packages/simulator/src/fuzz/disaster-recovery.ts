@@ -1,7 +1,7 @@
 /**
- * Ends a run as the recovery guide does: one node continues alone, in whatever state the faults have
- * left it, and must grow into a cluster again. Recovery may lose acknowledged writes, so the
- * invariants of the old cluster do not apply to the new one.
+ * Ends a run with the procedure of the disaster recovery guide: one node continues alone, in
+ * whatever state the faults have left it, and must grow into a cluster again. Recovery may lose
+ * acknowledged writes, so the invariants of the old cluster do not apply to the new one.
  */
 import { loggedState, recoverAlone } from "@raftarium/node";
 import type { ConfigurationChange } from "@raftarium/raft";

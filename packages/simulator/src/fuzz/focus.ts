@@ -63,7 +63,10 @@ function slowDisk(swarm: Swarm): Partial<Swarm> {
   return { syncUsMin, syncJitterUs: syncUsMin, requestTimeoutUs: 5000 * US_PER_MS };
 }
 
-/** Leaders stay long enough to hand over to a preferred node, or must do so because a disk is full. */
+/**
+ * Leaders stay in office long enough to transfer leadership to a preferred node, or must transfer
+ * it because their disk is full.
+ */
 const handovers: ApplyFocus = (swarm, rng) => ({
   priorities: true,
   entriesPerAppendMax: 256,
@@ -304,8 +307,9 @@ const requests: ApplyFocus = (swarm, rng) => {
 };
 
 /**
- * Values that exceed a WAL segment and most AppendEntries limits, and of which a few fill a watch
- * stream. The history is short and the clients are few, so that the run stays fast.
+ * Settings for values that are larger than a WAL segment and most AppendEntries limits. A few such
+ * values fill a watch stream. The history is short and the clients are few, so that the run stays
+ * fast.
  */
 const LARGE_VALUES: Partial<Swarm> = {
   valueBytesMax: 40_000,

@@ -1,6 +1,9 @@
 /**
- * Moves nodes and edits their configuration files, as an operator who does no more than the
- * membership guide requires. Entries that the operator does not touch stay stale or missing.
+ * Moves nodes to new addresses and edits their configuration files, like an operator who does only
+ * what the membership guide requires. Other entries in the files stay stale or missing.
+ *
+ * To _declare_ a move is to change the member's address in other nodes' files before the log has
+ * the new address (docs/guides/membership.md).
  */
 import type { FaultAction } from "../base/faults.ts";
 import type { RunContext } from "../clients/run-context.ts";
@@ -9,7 +12,9 @@ import { includeMajority, requiredConfigurations } from "./healing.ts";
 
 type Cluster = Pick<RunContext, "fleet" | "chain">;
 
-/** Restarts nodes with their data directories at new addresses. Nothing stays at the old ones. */
+/**
+ * Restarts nodes with their data directories at new addresses, leaving the old addresses unused.
+ */
 export function moveNodes(
   cluster: Cluster,
   { nodeIds, corrected }: Extract<FaultAction, { kind: "move" }>,
@@ -27,11 +32,12 @@ export function moveNodes(
 }
 
 /**
- * Writes the current addresses of `members` to the files of `editors`. This declares each move that
- * the log lacks, so the operator first deletes the other copies of that member's data directory.
- * Returns the members whose address the operator could vouch for.
+ * Writes the current addresses of `members` to the configuration files of `editors`. Writing an
+ * address that is not in the log declares a move, so the operator first deletes the other copies of
+ * that member's data directory. Returns the members whose addresses were written, which excludes
+ * those that a copy is replacing.
  *
- * @param isRepeated true to make even the unchanged entries declare a move
+ * @param isRepeated true to make unchanged entries declare their moves again
  */
 export function editConfigurationFiles(
   cluster: Cluster,
@@ -51,7 +57,10 @@ export function editConfigurationFiles(
   return declared;
 }
 
-/** Returns true if a configuration that may be in effect names another copy of the member. */
+/**
+ * Returns true if the committed or a pending configuration has the address of another copy of the
+ * member's data directory.
+ */
 function isBeingReplaced({ nodeId, serverId }: VirtualProcess, { fleet, chain }: Cluster): boolean {
   return requiredConfigurations(fleet.processes, chain.committed).some(
     ({ configuration: { addresses } }) =>
@@ -61,8 +70,8 @@ function isBeingReplaced({ nodeId, serverId }: VirtualProcess, { fleet, chain }:
 }
 
 /**
- * Declares all moves if too few healed nodes are at their logged addresses to elect a leader, and
- * otherwise edits no file. Returns false if even that cannot give them a majority.
+ * Declares all moves if too few healed nodes are at their logged addresses to elect a leader.
+ * Otherwise no file is edited. Returns false if the healed nodes lack a majority even after that.
  */
 export function declareMovesIfNeeded(cluster: Cluster, healed: readonly VirtualProcess[]): boolean {
   const { fleet, chain } = cluster;
@@ -70,7 +79,7 @@ export function declareMovesIfNeeded(cluster: Cluster, healed: readonly VirtualP
   const required = requiredConfigurations(alive, chain.committed);
   const placed = healed.filter(({ nodeId }) =>
     required.every(({ index, configuration }) => {
-      // Until the log has a configuration, each node has its own in its file.
+      // Until the log has a configuration, each node uses the addresses in its own file.
       const addresses =
         index === 0 && nodeId in configuration.addresses
           ? healed.flatMap(({ configuredAddresses }) => configuredAddresses[nodeId] ?? [])
@@ -86,8 +95,9 @@ export function declareMovesIfNeeded(cluster: Cluster, healed: readonly VirtualP
 }
 
 /**
- * Returns true if a healed node has ended a declared move that the log still lacks. That happens when
- * it catches up on an earlier change of that member's address. The operator then repeats the declaration.
+ * Returns true if a healed node has stopped using a declared address that is not in its log yet.
+ * That happens when the node catches up on an earlier change of the same member's address. The
+ * operator must then declare the move again.
  */
 export function hasLostDeclaration(healed: readonly VirtualProcess[]): boolean {
   return healed.some(({ running, configuredAddresses }) => {
@@ -121,7 +131,10 @@ export function updateUnannouncedMoves(
   }
 }
 
-/** A node asks to be moved with its vote requests, which go to the voters in its own log. */
+/**
+ * Returns true if the moved node can itself ask the leader to update its address. It asks in its
+ * vote requests, which go only to the voters in its own log.
+ */
 function asksToMove(mover: VirtualProcess, leader: VirtualProcess): boolean {
   const { voters, learners } = mover.configuration.configuration;
   const { moved, targetAddress } = mover.running!.node.senderTo(leader.nodeId);

@@ -154,8 +154,9 @@ function sampleBase(rng: Rng, nodeCount: number): Swarm {
 }
 
 /**
- * Samples the chunk size and the read latency of snapshots. Each chunk costs a round trip and a read,
- * so a transfer finishes in time only if small chunks belong to a small snapshot and fast reads.
+ * Samples the chunk size and the read latency of snapshots. Each chunk costs a round trip and a
+ * read, so small chunks are used only with a small snapshot and fast reads. Otherwise a transfer
+ * would not finish in time.
  */
 function sampleSnapshotTransfer(swarm: Swarm, rng: Rng): Partial<Swarm> {
   if (swarm.snapshotReadUsMax > 0) return {};
@@ -221,7 +222,7 @@ function crashCountOf(kind: FaultKind, nodeCount: number): number {
  */
 export function withOverrides(swarm: Swarm, overrides: Partial<Swarm>): Swarm {
   const changed = { ...swarm, ...overrides };
-  // A caller who lists the faults gets no others.
+  // Overriding `faults` disables the sampled triggers, so that only the listed faults are injected.
   const triggers = overrides.triggers ?? (overrides.faults === undefined ? swarm.triggers : []);
   const leaseReads =
     overrides.leaseReads ??

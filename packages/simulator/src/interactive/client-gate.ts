@@ -1,5 +1,5 @@
 /**
- * The client gate of a simulated cluster. It stands between one long-lived client and the nodes,
+ * The client gate: a proxy between one long-lived client and the nodes of a simulated cluster. It
  * injects that client's faults, and reports the client's activity as a playground's nodes do.
  */
 import { nameOf } from "@raftarium/bytes";
@@ -99,7 +99,9 @@ export class ClientGate implements Endpoints {
     this.#connections.clear();
   }
 
-  /** Calls `connect` to open a watch on `key`, unless or until the fault holds watch requests. */
+  /**
+   * Calls `connect` to open a watch on `key`. A `hold-watches` fault defers the call until it ends.
+   */
   openWatch(key: Uint8Array, startRevision: () => number, connect: Task): void {
     this.#watchedRange = { key: nameOf(key), rangeEnd: "" };
     this.#startRevision = startRevision;

@@ -135,7 +135,7 @@ test.each([
   expect(queue()).toEqual(expected);
 });
 
-test("a watch that is away during a compaction is rejected once, and then watches again", () => {
+test("a watch that is disconnected during a compaction is rejected once and then recreated", () => {
   const { cluster, run, client, put, fault, stateOf } = createCluster();
   client("reader", "watch", "fruit");
   run(1);
@@ -153,7 +153,7 @@ test("a watch that is away during a compaction is rejected once, and then watche
   });
 });
 
-test("held watch requests leave a reset client without a watch until it is restored", () => {
+test("after a connection reset, a client has no watch until the hold-watches fault ends", () => {
   const { run, client, fault, stateOf } = createCluster();
   client("reader", "watch", "fruit");
   run(1);
@@ -166,7 +166,7 @@ test("held watch requests leave a reset client without a watch until it is resto
   expect(stateOf("reader").watches).toHaveLength(1);
 });
 
-test("a client whose Lock response is lost asks again, and the fault ends by itself", () => {
+test("a client retries Lock after its response is lost, and the fault then clears itself", () => {
   const { fold, run, client, fault, stateOf, queue } = createCluster();
   fault("first", "lose-response");
   client("first", "lock", "jobs");
@@ -204,7 +204,7 @@ test("a named client can be addressed by its name, and has no connection after i
   expect(stateOf("reader")).toMatchObject({ connections: [], watches: [] });
 });
 
-test("a crash of a watch's node is an outage until the watch has moved", () => {
+test("a crash of a watch's node is reported as an outage until the watch reconnects elsewhere", () => {
   const { cluster, fold, run, client } = createCluster();
   const nodeId = cluster.nodeIds.find((id) => id !== cluster.leaderId)!;
   client("reader", "watch", "fruit", nodeId);

@@ -34,8 +34,8 @@ export class ObservationSampler {
   #isLogBusy = false;
 
   /**
-   * True if updates of the log should be batched. Batches report events late and out of order, so
-   * many heartbeats alone do not justify them.
+   * True if observations of log changes should be batched. Batching reports events late and out of
+   * order, so it is used only if the log grows quickly, and not merely because of many heartbeats.
    */
   get shouldBatch(): boolean {
     return this.isSampling && this.#isLogBusy;

@@ -1,4 +1,7 @@
-/** Writes given logs to the disks of a new cluster, so that a run can start from a figure. */
+/**
+ * Writes given logs to the disks of a new cluster, so that a run can start from a state such as a
+ * figure in the Raft paper.
+ */
 import { bytesOf, encodePut } from "@raftarium/kv";
 import { loggedCommand } from "@raftarium/node";
 import type { Entry } from "@raftarium/raft";

@@ -21,7 +21,7 @@ test(
       const replayed = simulate({ ...options, schedule: original.schedule });
       expect(replayed.traceHash).toBe(original.traceHash);
       const none = simulate({ ...options, schedule: [] });
-      // A fault may miss, such as a trap that the node never reaches.
+      // A fault may have no effect, such as a disk trap whose operation the node never performs.
       if (none.traceHash !== original.traceHash) changedRuns += 1;
       expect(none.violation).toBeNull();
     }

@@ -5,7 +5,9 @@
 import { formatMembers } from "@raftarium/narration";
 import { createRaft, type Raft, type RaftStatus } from "@raftarium/raft";
 
-/** The voters that had an entry on disk, and all voters, of one voter set. */
+/**
+ * For one voter set, the number of voters that had an entry on disk and the total number of voters.
+ */
 export interface VoterShare {
   readonly stored: number;
   readonly voters: number;
@@ -16,7 +18,7 @@ export class GroundTruth {
   readonly facts = new Set<string>();
   /** The term of each committed entry, by index. */
   readonly committedTerms = new Map<number, number>();
-  /** The disks at each commit, keyed by "leader index". */
+  /** How many voters had the entry on disk at each commit, keyed by "<leader ID> <index>". */
   readonly commits = new Map<string, readonly VoterShare[]>();
   /** The highest durable index that each node has had. */
   readonly durableIndexes = new Map<number, number>();
