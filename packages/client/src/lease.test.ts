@@ -40,7 +40,10 @@ test("lock fails if its lease was not renewed in time, even though its key still
   expect(await locking).toMatchObject({ outcome: "failed", code: "aborted" });
 });
 
-/** Returns a fake client that responds to the methods in `outcomes` with these, and otherwise succeeds. */
+/**
+ * Returns a fake client that gives each method listed in `outcomes` that outcome. All other methods
+ * succeed.
+ */
 function clientWith(outcomes: Record<string, string>): RaftClient {
   const value = { ID: 1n, TTL: 2n, key: new Uint8Array(), kvs: [{ createRevision: 7n }] };
   const call = async ({ localName }: { localName: string }) => ({
@@ -68,7 +71,7 @@ test("a held lock reports the key and the create revision that a fenced write co
   expect(await lock(client, Uint8Array.of(1))).toMatchObject({ value: { key, fence: 7n } });
 });
 
-test("the timeout of lock does not limit how long the lock is held", async () => {
+test("the timeout passed to lock() does not limit how long the lock is held", async () => {
   const locked = await lock(clientWith({}), new Uint8Array(), { timeoutMs: 100 });
   await vi.advanceTimersByTimeAsync(60_000);
   expect(locked).toMatchObject({ outcome: "ok", value: { lost: { aborted: false } } });

@@ -54,7 +54,7 @@ test("a watch resumes at the next node after the last revision that it received"
   expect(starts).toEqual([0n, 8n, 10n]);
 });
 
-test("a watch leaves a node that has no leader", async () => {
+test("a watch fails over to another node if its node has no leader", async () => {
   const isolated = createRouterTransport(({ service }) => {
     service(Watch, {
       async *watch(_requests, { requestHeader }) {

@@ -102,7 +102,7 @@ test("a response of small and large chunks arrives as one message", async () => 
   expect(received.subarray(5).equals(Buffer.concat(chunks))).toBe(true);
 });
 
-test("aborting closes a call whose client does not read, with a code that clients retry", async () => {
+test("abort() closes a call whose client does not read, with a status code that clients retry", async () => {
   const { stream, call } = await openCall();
   call.write(new Uint8Array(1 << 20));
   await once(stream, "response");

@@ -151,7 +151,10 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
     this.#deliver();
   }
 
-  /** Passes the complete requests to the handler until it pauses. It may resume from its listener. */
+  /**
+   * Passes complete requests to the handler until the handler pauses the call. The handler may
+   * resume the call from its listener, which re-enters this method.
+   */
   #deliver(): void {
     if (this.#isDelivering) return;
     this.#isDelivering = true;

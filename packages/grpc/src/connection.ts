@@ -14,10 +14,13 @@ const CLOSED: Connection = { peer: "unknown", certificate: undefined };
  */
 const CONNECTION_WINDOW_BYTES = 1024 * 1024;
 
-/** Parsing a certificate takes longer than serving a request, so it is done once per connection. */
+/**
+ * Caches each session's address and certificate, because parsing a certificate takes longer than
+ * serving a request.
+ */
 const connections = new WeakMap<Http2Session, Connection>();
 
-/** The client addresses of sessions that run on a stream other than a socket. */
+/** The client address of each HTTP/2 session that runs on a stream that relays a socket. */
 export const relayedPeers = new WeakMap<Http2Session, string>();
 
 /**

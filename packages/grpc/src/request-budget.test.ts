@@ -36,7 +36,7 @@ function createBudget() {
   };
 }
 
-test("a connection may use half of the budget, and does not delay other connections beyond that", () => {
+test("a connection may use half of the request budget, and its further requests do not delay other connections", () => {
   const { send, end, events } = createBudget();
   for (const name of ["a1", "a2", "a3", "b1"]) send(name, 25);
   expect(events()).toEqual(["a1", "a2", "b1"]);
@@ -107,7 +107,10 @@ test("complete requests that never end are aborted once they hold eight times th
   expect(events()).toEqual(["b1 aborted", "c1"]);
 });
 
-/** Starts a server whose budget is full of overdue requests, and whose checks `check` runs. */
+/**
+ * Starts a server whose budget is full of overdue requests. The returned `check` advances the time
+ * by a number of check intervals.
+ */
 async function serveOverloaded(put: Put) {
   vi.useFakeTimers({ toFake: ["setTimeout"] });
   onTestFinished(() => void vi.useRealTimers());

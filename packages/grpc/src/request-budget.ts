@@ -7,9 +7,14 @@ import { Metadata, status as Status } from "@grpc/grpc-js";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { StatusError } from "./status-error.ts";
 
-/** Smaller requests take less memory than their call does, and never wait. */
+/**
+ * The smallest request that counts against the budget. A smaller one takes less memory than its
+ * call does, and never waits.
+ */
 export const BUDGETED_BYTES_MIN = 1024;
-/** The most that a waiting request buffers: its flow-control window and its stream's buffer. */
+/**
+ * The most bytes that a waiting request buffers: its flow-control window plus its stream's buffer.
+ */
 const WAITING_BYTES_MAX = 128 * 1024;
 /** Waiting requests may buffer this multiple of the budget. Further ones are rejected. */
 export const QUEUE_BUDGET_MULTIPLE = 16;
@@ -18,9 +23,9 @@ const OVERDUE_FACTOR = 8;
 /** The interval at which reservations are checked while requests wait. */
 export const CHECK_INTERVAL_MS = 1000;
 /**
- * A reservation is overdue after this many checks, or if its body made no progress between two. It
- * then delays only its own connection, so that a stalled upload or a waiting lock cannot block
- * other clients.
+ * A reservation is overdue after this many checks, or if its body made no progress between two
+ * checks. An overdue reservation delays only its own connection, so that a stalled upload or a
+ * request that waits for a lock cannot block other clients.
  */
 const CHECKS_MAX = 5;
 

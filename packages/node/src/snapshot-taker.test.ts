@@ -82,7 +82,7 @@ test.each([
   },
 );
 
-test("the first snapshot after a start, a requested snapshot or an installed one comes early", () => {
+test("firstSnapshotFraction lowers the threshold once after a start, a requested snapshot or an installed snapshot", () => {
   const options = { snapshotEntries: 10, firstSnapshotFraction: 0.4 };
   const { taker, completions, saved, apply } = setUp([5], options);
   const applyRange = (first: number, last: number): void => {

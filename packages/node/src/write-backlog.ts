@@ -33,7 +33,10 @@ export class WriteBacklog {
     this.#stuckTicks = 0;
   }
 
-  /** Counts ticks of a full backlog. Returns true after every `HUNG_DISK_ELECTION_TIMEOUTS` without a write. */
+  /**
+   * Counts the ticks during which the backlog is full. Returns true each time
+   * `HUNG_DISK_ELECTION_TIMEOUTS` election timeouts pass without a completed write.
+   */
   tick(count: number, electionTicks: number): boolean {
     this.#stuckTicks += count;
     if (this.#stuckTicks < HUNG_DISK_ELECTION_TIMEOUTS * electionTicks) return false;
@@ -42,7 +45,10 @@ export class WriteBacklog {
   }
 }
 
-/** Returns the other voter with the longest log, or null if there is none or this is no leader. */
+/**
+ * Returns the other voter with the longest log, or null if there is none or this node is not the
+ * leader.
+ */
 export function successorOf({ progress, configuration }: RaftStatus): NodeId | null {
   const voters = progress.filter(({ nodeId }) => configuration.voters.includes(nodeId));
   return voters.toSorted((a, b) => b.matchIndex - a.matchIndex)[0]?.nodeId ?? null;

@@ -14,7 +14,10 @@ import { scanProtobuf } from "./protobuf-scanner.ts";
 const UNSCANNED_BYTES_MAX = 192;
 /** A request with at most this many fields is decoded as soon as it arrives. */
 export const EAGER_DECODE_FIELDS_MAX = 128;
-/** No further queued request is decoded in a turn of the event loop once this many fields were. */
+/**
+ * Once this many fields have been decoded in one event loop turn, the remaining queued requests
+ * wait for the next turn.
+ */
 const FIELDS_PER_TURN = 2048;
 /** The limit on the total size of the queued requests. */
 export const QUEUED_BYTES_MAX = 64 * 1024 * 1024;

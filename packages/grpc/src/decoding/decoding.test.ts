@@ -30,7 +30,7 @@ const { txn: txnInit } = fc.letrec<{ txn: object; operation: object }>((tie) => 
 }));
 const txns = txnInit.map((init) => create(TxnRequestSchema, init));
 
-/** The number that etcd compares with its limit on operations. */
+/** Returns a txn's operation count, as etcd computes it for its limit on operations. */
 function widthOf({ compare, success, failure }: TxnRequest): number {
   const nested = [...success, ...failure].map(({ request }) =>
     request.case === "requestTxn" ? widthOf(request.value) : 0,
@@ -62,7 +62,7 @@ function mutated(inputs: fc.Arbitrary<Uint8Array>, byte: fc.Arbitrary<number>) {
   });
 }
 
-test("both scans accept a txn exactly if it is within etcd's limit on operations", () => {
+test("the protobuf and JSON scanners accept a txn if and only if it is within etcd's limit on operations", () => {
   const property = fc.property(txns, fc.boolean(), (txn, useProtoFieldName) => {
     const binary = toBinary(TxnRequestSchema, txn);
     const json = Buffer.from(
@@ -100,7 +100,7 @@ test("the generated decoder finds no more operations in corrupt bytes than the s
   fc.assert(property, { numRuns: 1000 });
 });
 
-test("the JSON reader returns what the generated parser returns, whenever that accepts the text", () => {
+test("the JSON reader returns the same message as the generated parser for any text that the parser accepts", () => {
   const texts = txns.map((txn) => Buffer.from(toJsonString(TxnRequestSchema, txn)));
   const inputs = mutated(texts, fc.constantFrom(...Buffer.from('{}[]",:\\ \n0-.eAu')));
   const property = fc.property(inputs, (body) => {

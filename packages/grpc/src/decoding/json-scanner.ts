@@ -10,11 +10,11 @@ import { CostCounter, type RequestLimits } from "./limits.ts";
  * to a bigint takes more than linear time.
  */
 export const SCALAR_LENGTH_MAX = 128;
-/** A longer name is not the name of a field, even if each of its characters is escaped. */
+/** The maximum length of a field name in JSON, even if each of its characters is escaped. */
 const NAME_LENGTH_MAX = 512;
 /** An integer with this many digits may exceed 2^53. */
 const LARGE_INTEGER_LENGTH = 16;
-/** The payload bytes that one character of a string stands for, in base64. */
+/** The number of payload bytes that one base64 character encodes. */
 const BYTES_PER_CHARACTER = 3 / 4;
 
 const [QUOTE, BACKSLASH, COMMA, COLON, SPACE, LETTER_U] = [0x22, 0x5c, 0x2c, 0x3a, 0x20, 0x75];

@@ -43,7 +43,8 @@ class ProtobufScanner {
       let elements = 1;
       if (field === undefined) this.#skip(tag, end, depth);
       else if (isPacked(field, tag)) elements = this.#packed(wireTypeOf(field), end);
-      // The generated decoder ignores wire types, so it would read other fields than this scan did.
+      // Reject a wrong wire type: the generated decoder ignores wire types, so it would read
+      // different fields than this scan.
       else if ((tag & 7) !== wireTypeOf(field))
         throw new Error(`wrong wire type ${tag & 7} for the field ${field.name}`);
       else if (field.message === undefined) this.#skip(tag, end, depth);

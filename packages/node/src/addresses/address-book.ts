@@ -1,6 +1,7 @@
 /**
  * Decides whether a process is the member that the active configuration names. The log has one
- * address for each member, and only a declared move lets another address stand in for it.
+ * address for each member. Another address is accepted in its place only if the operator has
+ * declared that the member moved there (see `DeclaredMove`).
  */
 import type { Addresses, ConfigurationAt, NodeId, Raft } from "@raftarium/raft";
 import { hasHost, isSameAddress, keepsEndpoints } from "./endpoints.ts";
@@ -14,7 +15,10 @@ export class AddressBook {
   readonly #id: NodeId;
   readonly #core: Configurations;
   readonly #moves = new Map<NodeId, DeclaredMove>();
-  /** The logged address at which a peer has reached this process, however it spells its own. */
+  /**
+   * This node's address in the log, once a peer has reached this process by dialing it. That proves
+   * the address to be this process's, even if `ownAddress` is spelled differently.
+   */
   #reachedAt: string | null = null;
 
   constructor(core: Configurations, options: RaftOptions, address: string) {
@@ -34,7 +38,9 @@ export class AddressBook {
     return this.#core.activeConfiguration().configuration.addresses[nodeId] ?? "";
   }
 
-  /** True if the active configuration has an address for this node that is not this process's. */
+  /**
+   * True if the active configuration lists this node's id at an address other than this process's.
+   */
   get isUnlisted(): boolean {
     return !this.#isListedIn(this.#core.activeConfiguration());
   }
@@ -50,7 +56,8 @@ export class AddressBook {
   #isListedIn({ configuration, configurationIndex }: ConfigurationAt): boolean {
     const logged = configuration.addresses[this.#id] ?? "";
     if (logged === "" || logged === this.#reachedAt) return true;
-    // The initial configuration comes from the node's own file, so it moves with the node.
+    // The initial configuration comes from the node's own configuration file, so the address in it
+    // does not count as listed while this node has a declared move.
     if (configurationIndex === 0 && this.#moves.has(this.#id)) return false;
     return hasHost(this.ownAddress) && isSameAddress(this.ownAddress, logged);
   }
@@ -59,7 +66,7 @@ export class AddressBook {
   recordReachedAt(address: string | undefined): void {
     const logged = this.loggedAddressOf(this.#id);
     if (address === undefined || logged === this.#reachedAt) return;
-    // A list that also has a declared address does not show which one was dialed.
+    // If the peer's endpoint list also has a declared address, it is unknown which one was dialed.
     if (keepsEndpoints(address, logged)) this.#reachedAt = logged;
   }
 
@@ -83,16 +90,16 @@ export class AddressBook {
     const logged = this.#core.activeConfiguration().configuration.addresses[nodeId];
     const declared = this.declaredAddressOf(nodeId);
     if (declared === undefined || logged === undefined || logged === "") return logged;
-    // The operator may have declared the move before making it.
+    // Dial both addresses, because the operator may have declared the move before making it.
     return declared === logged ? logged : `${logged},${declared}`;
   }
 
-  /** Ends a declared move that has turned out to be false. */
+  /** Discards a declared move, because the member turned out not to have moved. */
   discardMove(nodeId: NodeId): void {
     this.#moves.delete(nodeId);
   }
 
-  /** Ends each declared move whose member has another address in the committed log. */
+  /** Ends each declared move once the committed log has a new address for its member. */
   endMoves(): void {
     if (this.#moves.size === 0) return;
     const { configuration, configurationIndex } = this.#core.committedConfiguration();
@@ -100,7 +107,8 @@ export class AddressBook {
     for (const [nodeId, { from, to }] of this.#moves) {
       const committed = configuration.addresses[nodeId] ?? "";
       if (committed !== this.loggedAddressOf(nodeId)) continue;
-      // This node knows where it is, even if its log passes through an earlier move.
+      // This node's own move ends only when its actual address is committed, because its log may
+      // first replay an earlier move.
       const isOver = nodeId === this.#id ? isSameAddress(to, committed) : committed !== from;
       if (isOver) this.#moves.delete(nodeId);
     }

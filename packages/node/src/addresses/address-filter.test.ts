@@ -17,7 +17,7 @@ const CONFIGURATION: Configuration = {
   identities: { clusterId: 101, directories: { 1: 101, 2: 102, 3: 103 } },
 };
 
-/** Creates node 1 in term 1, with one committed entry that has `CONFIGURATION`. */
+/** Creates node 1 in term 1, with one committed entry that contains `CONFIGURATION`. */
 function createNode(overrides: Partial<RaftOptions> = {}) {
   const data = encodeConfiguration(CONFIGURATION);
   const raft = createRaft({
@@ -95,7 +95,7 @@ describe("votes", () => {
     expect(raft.senderTo(2).misplaced).toBeUndefined();
   });
 
-  test("the real member is not excluded by the notice that a peer sends to its copy", () => {
+  test("the real member is not excluded when a peer reports that it ignores a copy of that member", () => {
     const { raft, receive } = createNode();
     receive(2, vote(1, false, true), { misplaced: true, targetAddress: "one:1" });
     expect(raft.status().expectedAt).toBeUndefined();
@@ -103,7 +103,7 @@ describe("votes", () => {
     expect(raft.status().expectedAt).toBe("other:1");
   });
 
-  test("a vote is repeated for its candidate, but not for another process with the same id", () => {
+  test("a vote is granted again to the same candidate, but not to another process with the same id", () => {
     const { receive } = createNode();
     const request = requestVote(2, [2, 1]);
     expect(receive(2, request)).toMatchObject([granted]);
@@ -111,7 +111,7 @@ describe("votes", () => {
     expect(receive(2, request)).toMatchObject([granted]);
   });
 
-  test("a vote that waits for the disk goes to its candidate, although another process has asked since", () => {
+  test("a vote that waits for the disk is sent to its candidate, even if another process with that id has requested it since", () => {
     const { raft, step, inputOf } = createNode();
     raft.step(inputOf(2, requestVote(2, [2, 1]), { address: "new:1" }));
     raft.step(inputOf(2, PRE_VOTE));
@@ -163,7 +163,7 @@ describe("moves", () => {
     expect(raft.status().configuration.addresses).toEqual(ADDRESSES);
   });
 
-  test("the leader starts no move that it could not commit", () => {
+  test("the leader does not propose an address change that it could not commit", () => {
     const { raft, step, receive } = createLeader();
     for (let tick = 0; tick < SETTINGS.electionTicksMin; tick += 1) step({ kind: "tick" });
     receive(2, PRE_VOTE, MOVED);
@@ -215,7 +215,7 @@ describe("moves", () => {
     expect([raft.addressOf(2), raft.status().namedAddresses]).toEqual(["new:1", undefined]);
   });
 
-  test("a declared move does not apply to an address that the member has left since", () => {
+  test("a declared move is ignored if the log no longer lists the member at the move's old address", () => {
     const { raft, receive } = createLeader({
       declaredMoves: { 2: { from: "old:1", to: "new:1" } },
     });

@@ -1,10 +1,12 @@
 /**
- * Tells a member from other processes that use its id, such as a copy of its data directory.
+ * Distinguishes a member from other processes that use its id, such as one that runs on a copy of
+ * its data directory.
  *
  * To Raft, each address is a different server, and a configuration names one of them for each id.
- * The filter stands between the network and the core. It drops messages, addresses responses and
- * proposes ordinary membership changes, all of which Raft tolerates. It drops whatever would let a
- * process count as a member that it is not. docs/internals/safety.md has the argument.
+ * The filter sits between the network and the core. It drops messages, sets the destination of
+ * responses and proposes ordinary membership changes, all of which Raft tolerates. It drops every
+ * message that would let another process count as the member. See docs/internals/safety.md for the
+ * safety argument.
  */
 import { isReply } from "@raftarium/observer";
 import { createRaft as createCore } from "@raftarium/raft";
@@ -57,11 +59,17 @@ class AddressFilter {
   readonly #core: Core.Raft;
   readonly #book: AddressBook;
   readonly #id: NodeId;
-  /** The address of the last request that passed under each id. Responses go there. */
+  /**
+   * For each node id, the source address of the last request that passed the filter. Responses are
+   * sent there.
+   */
   readonly #requesters = new Map<NodeId, string>();
   /** The process that received this node's last vote. The core records only the candidate's id. */
   #vote: { readonly term: Term; readonly address: string | undefined } | null = null;
-  /** The address of each ignored process, until the member itself sends a message. */
+  /**
+   * For each node id, the address of a process that uses the id but is ignored. The entry is
+   * removed when the real member sends a message.
+   */
   readonly #misplaced = new Map<NodeId, string>();
   /** The peers that ignore this process, and the address at which each expects this node. */
   readonly #expectedAt = new Map<NodeId, string>();
@@ -114,21 +122,25 @@ class AddressFilter {
       if (!hasMemberIds(core, from, sender)) return effects;
       return [...effects, ...proposeMove(core, from, declared, true)];
     }
-    // The process there has not moved, so the entry in `peers` leads to an old data directory, or
-    // the log is behind. The effect makes the caller stop dialing that address.
+    // The process at the declared address does not report a move, so either the entry in `peers`
+    // leads to an old data directory, or the log is behind. The `configuration` effect makes the
+    // caller stop dialing that address.
     book.discardMove(from);
     const { configuration, configurationIndex: index } = core.activeConfiguration();
     return [{ kind: "configuration", configuration, index }, ...effects];
   }
 
-  /** Returns true if the core may see a message that no declared move covers. */
+  /**
+   * Returns true if a message may be passed to the core although its sender has no declared move.
+   */
   #admits({ from, message }: MessageInput, sender: Sender, isLogged: boolean): boolean {
     // Version 0.2.0 sends only `moved`.
     const isUnlisted = sender.unlisted ?? sender.moved === true;
     switch (message.type) {
       case "request-vote":
-        // An unlisted candidate would count its own vote for a member that it is not. Its pre-vote
-        // passes if this log has no address for it, so that a removed node learns of its removal.
+        // An unlisted candidate would count its own vote as the vote of the real member. Its
+        // pre-vote passes if this node's log has no address for it, so that a removed node learns
+        // of its removal.
         if (isUnlisted) return message.preVote && this.#book.loggedAddressOf(from) === "";
         // A candidate with a newer log may have been moved by an entry that this node has missed.
         return isLogged || hasNewerLog(message, this.#core.status());
@@ -177,7 +189,7 @@ class AddressFilter {
     }
     this.#misplaced.set(from, address);
     if (message.type !== "request-vote") return [];
-    // A rejected pre-vote promises nothing, so it need not wait for the term to be durable.
+    // A rejected pre-vote grants nothing, so it need not wait for the term to be durable.
     const { term } = core.basicStatus();
     const type = "request-vote-response";
     const rejection: Message = { type, term, preVote: true, voteGranted: false };
@@ -194,7 +206,7 @@ class AddressFilter {
       // Only the member's own ReadIndex requests pass, so their responses go to its address.
       let address = message.type === "read-index-response" ? undefined : this.#requesters.get(to);
       if (message.type === "request-vote-response" && message.voteGranted && !message.preVote) {
-        // A vote that waited for the disk until after a later one has no known receiver.
+        // If a later vote was cast while this one waited for the disk, its receiver is unknown.
         address = this.#vote?.term === message.term ? this.#vote.address : "";
       }
       if (address === undefined || address === this.#book.addressOf(to)) continue;
@@ -205,7 +217,8 @@ class AddressFilter {
   }
 
   #recordExpectation(from: NodeId, { misplaced, targetAddress }: Sender): void {
-    // The flag also reaches the real member, while a peer ignores a copy of it.
+    // The real member also receives the `misplaced` flag while a peer ignores a copy of it, so
+    // check which process is meant.
     const isAboutThisProcess =
       misplaced === true &&
       targetAddress !== undefined &&

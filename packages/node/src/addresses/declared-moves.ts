@@ -1,6 +1,6 @@
 /**
- * Derives an operator's declared moves from the changes to `peers` between two starts of a node. An
- * entry that has not changed declares nothing, however stale it is.
+ * Derives the moves (address changes) that an operator has declared by editing `peers` between two
+ * starts of a node. An unchanged entry is never treated as a move, however stale it is.
  */
 import { loggedState } from "@raftarium/raft";
 import type { Addresses, NodeId, RecoveredState } from "@raftarium/raft";
@@ -15,10 +15,10 @@ export interface AddressRecord {
 }
 
 /**
- * Returns the record for a node that starts with the addresses `file`.
+ * Returns the record for a node that starts with `file` as the addresses in `peers`.
  *
- * @param before the previous record. If it is null, every entry counts as changed, so a node's first
- *   start passes a record of `file`.
+ * @param before the previous record. If it is null, every entry counts as changed, so do not pass
+ *   null on a node's first start.
  */
 export function declareMoves(
   file: Addresses,

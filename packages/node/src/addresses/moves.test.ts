@@ -1,4 +1,7 @@
-/** Tests whole clusters in which nodes move, are copied or wiped, and have stale files. */
+/**
+ * Tests whole clusters in which nodes change address, are copied or wiped, or have stale
+ * configuration files.
+ */
 import { recoverAlone } from "@raftarium/raft";
 import type { Addresses } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
@@ -24,7 +27,7 @@ function addVoter(cluster: AddressCluster, nodeId: number, address: string): Hos
 const addressesAt = ({ raft }: Host): Addresses => raft.status().configuration.addresses;
 
 describe("the three ways to move nodes", () => {
-  test("the leader replaces a silent member with the node that has its directory at a new address", () => {
+  test("the leader changes a silent member's address when its data directory starts at a new address", () => {
     const [cluster, one, two, three] = found(THREE);
     const moved = cluster.start(2, { ...THREE, 2: "b:2" }, { directory: cluster.stop(two) });
     cluster.settle();
@@ -46,7 +49,7 @@ describe("the three ways to move nodes", () => {
     expect(cluster.commits(leader, moved)).toBe(true);
   });
 
-  test("a majority that moves with corrected files elects a leader, and the declarations end", () => {
+  test("a majority that restarts at new addresses with updated `peers` elects a leader, and the declared moves end", () => {
     const [cluster, ...hosts] = found(THREE);
     const directories = hosts.map((host) => cluster.stop(host));
     const moved = [1, 2].map((id) => cluster.start(id, MOVED, { directory: directories[id - 1]! }));
@@ -59,7 +62,7 @@ describe("the three ways to move nodes", () => {
     }
   });
 
-  test("nodes that restart one at a time with corrected files keep the cluster available", () => {
+  test("nodes that move one at a time with updated `peers` keep the cluster available", () => {
     const [cluster, ...all] = found(THREE);
     const hosts = [...all];
     for (const [at, host] of all.entries()) {
@@ -71,7 +74,7 @@ describe("the three ways to move nodes", () => {
     expect(addressesAt(hosts[0]!)).toEqual(MOVED);
   });
 
-  test("one of two nodes moves only once the other's file declares it", () => {
+  test("in a two-node cluster, a node's new address is accepted only once the other node's `peers` has it", () => {
     const [cluster, one, two] = found({ 1: "a:1", 2: "b:1" });
     const peers = { 1: "a:1", 2: "b:2" };
     const moved = cluster.start(2, peers, { directory: cluster.stop(two) });
@@ -122,7 +125,7 @@ describe("stale files and old data directories", () => {
     expect(edited.raft.addressOf(2)).toBe("b:2");
   });
 
-  test("a copy cannot lead with the vote of a node that has missed the original's addition", () => {
+  test("a copied data directory cannot be elected by a node that missed the addition of the original member", () => {
     const [cluster, one, two, three] = found(THREE);
     const directoryOfThree = cluster.stop(three);
     cluster.settle();
@@ -138,7 +141,7 @@ describe("stale files and old data directories", () => {
     expect(cluster.commits(copy, lagging)).toBe(false);
   });
 
-  test("a copy from before the first configuration entry cannot lead", () => {
+  test("a data directory that was copied before the first configuration entry cannot become the leader", () => {
     const cluster = new AddressCluster();
     const [one, two] = [1, 2].map((id) => cluster.start(id, THREE)) as [Host, Host];
     expect(cluster.commits(one, two)).toBe(true);
@@ -152,7 +155,7 @@ describe("stale files and old data directories", () => {
     expect(cluster.commits(...side)).toBe(false);
   });
 
-  test("a copy does not displace a member that responds", () => {
+  test("a copied data directory does not displace a member that still responds", () => {
     const [cluster, one, two] = found(THREE);
     const copy = cluster.start(2, { ...THREE, 2: "copy:1" }, { directory: cluster.copy(two) });
     cluster.settle();
@@ -160,7 +163,7 @@ describe("stale files and old data directories", () => {
     expect(copy.raft.status().expectedAt).toBe("b:1");
   });
 
-  test("a voter that has missed the moves of the other two elects one of them", () => {
+  test("a voter that missed the address changes of the other two voters still elects one of them", () => {
     const [cluster, one, two, three, four, five] = found(FIVE);
     const directoryOfThree = cluster.stop(three);
     const moved = [four, five].map((host) => {
@@ -182,10 +185,10 @@ describe("stale files and old data directories", () => {
 });
 
 describe("lost data directories", () => {
-  test("wiped founders whose files say `join` form no second cluster", () => {
+  test("initial members that restart with wiped data directories and `join` do not form a second cluster", () => {
     const [cluster, one, two, three] = found(THREE);
     const others = [three, addVoter(cluster, 4, "d:1"), addVoter(cluster, 5, "e:1")];
-    // A founder keeps working with `join`, because its log has the membership.
+    // An initial member keeps working with `join`, because its log has the membership.
     const restarted = cluster.start(1, THREE, { directory: cluster.stop(one), join: true });
     cluster.settle();
     expect(restarted.raft.status().configuration.voters).toEqual([1, 2, 3, 4, 5]);

@@ -14,9 +14,10 @@ export function hasMemberIds(core: Raft, nodeId: NodeId, sender: Sender): boolea
 }
 
 /**
- * Returns true if this node, as the leader, should replace a member with the process that asks for
- * its place. The change is safe in any case. These conditions keep a copy from displacing a running
- * member, and keep the leader from starting a change that it could not commit.
+ * Returns true if this node, as the leader, should change a member's address to the address of the
+ * process that claims to be that member. The change is safe in any case. These conditions keep a
+ * copy from displacing a running member, and keep the leader from starting a change that it could
+ * not commit.
  */
 export function mayMoveTo(core: Raft, nodeId: NodeId, sender: Sender): boolean {
   const { id, role, configuration, progress } = core.status();
@@ -24,7 +25,8 @@ export function mayMoveTo(core: Raft, nodeId: NodeId, sender: Sender): boolean {
   if (!hasMemberIds(core, nodeId, sender)) return false;
   const isActive = (member: NodeId): boolean =>
     member === id || progress.some((peer) => peer.nodeId === member && peer.recentlyActive);
-  // The new node does not count, because it may first need a snapshot.
+  // The process at the new address does not count toward the quorum, because it may first need a
+  // snapshot.
   const { voters } = configuration;
   return !isActive(nodeId) && voters.filter(isActive).length * 2 > voters.length;
 }

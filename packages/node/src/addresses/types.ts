@@ -28,15 +28,19 @@ export interface RaftOptions extends Core.RaftOptions {
 export interface Sender extends Core.Sender {
   /** The sender's own address. For a response, it is the endpoint that the receiver dialed. */
   readonly address?: string | undefined;
-  /** The address at which the sender dials the receiver. For a request, it is the dialed endpoint. */
+  /**
+   * The address at which the sender dials the receiver. For a request, it is the endpoint that was
+   * actually dialed.
+   */
   readonly targetAddress?: string | undefined;
   /** True if the sender has ignored a process that uses the receiver's id at another address. */
   readonly misplaced?: boolean | undefined;
   /** True if the sender asks to be moved, because its committed log lacks its address. */
   readonly moved?: boolean | undefined;
   /**
-   * True if the sender's active configuration has another address for it, so that it must not count
-   * its own vote. Unlike `moved`, this is false once the sender's log has its uncommitted move.
+   * True if the sender's active configuration lists it at another address, so that it must not
+   * count its own vote. Unlike `moved`, this is false as soon as the sender's log has the address
+   * change, even if that entry is uncommitted.
    */
   readonly unlisted?: boolean | undefined;
 }
@@ -53,8 +57,8 @@ export type Input = Exclude<Core.Input, { kind: "message" }> | MessageInput;
 export type Effect =
   | Exclude<Core.Effect, { kind: "send" }>
   /**
-   * Sends a message. A response with an `address` must go to the process that sent its request from
-   * there. Any other message goes to `addressOf(to)`.
+   * Sends a message. A response with an `address` must go to the process that sent the request from
+   * that address. Any other message goes to `addressOf(to)`.
    */
   | Readonly<{ kind: "send"; to: NodeId; message: Message; address?: string }>;
 

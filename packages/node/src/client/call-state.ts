@@ -44,10 +44,11 @@ export class CallState {
    */
   record({ outcome, cause }: FailedAttempt): "retry" | "new-session" | "give-up" {
     if (cause === "session-lost" && this.kind === "session") {
-      // Only the lost cache could tell whether an earlier attempt was applied.
+      // Only the lost session's response cache could tell whether an earlier attempt was applied.
       return this.outcome === "failed" ? "new-session" : "give-up";
     }
-    // A duplicate gets the cached result, so the state machine's rejection covers earlier attempts.
+    // A duplicate gets the cached result, so a rejection by the state machine proves that no
+    // earlier attempt took effect either.
     if (cause === "state-machine") this.outcome = "failed";
     if (outcome === "unknown" && this.kind !== "read") this.outcome = "unknown";
     const isSafe = this.isRepeatable || this.outcome === "failed";

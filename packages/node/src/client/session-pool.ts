@@ -29,15 +29,18 @@ export class SequenceWindow {
   }
 }
 
-/** A write's place in a session. */
+/** A write's session and sequence number, and the window that issued the number. */
 export interface SessionSlot extends SessionPosition {
   readonly window: SequenceWindow;
 }
 
-/** The cluster keeps a limited number of sessions for all of its clients. */
+/** The most sessions that one pool opens, because all clients share the cluster's session limit. */
 const SESSIONS_MAX = 16;
 
-/** A session caches a limited number of results, so many concurrent writes need several sessions. */
+/**
+ * The open sessions of one client. A session caches a limited number of results, so many concurrent
+ * writes need several sessions.
+ */
 export class SessionPool {
   readonly #resultsPerSessionMax: number;
   #sessions: { readonly id: number; readonly window: SequenceWindow }[] = [];

@@ -1,8 +1,9 @@
 /**
  * Hashes what a command changed. The hash is a sum over the changed values and their paths in the
- * state, so the order of the writes does not matter, nor whether an object was changed in place or
- * replaced by a changed copy. Its cost is proportional to the new data. The price is that it cannot
- * tell those two apart even if the state has another reference to the object.
+ * state, so the order of the writes does not matter. Its cost is proportional to the new data.
+ *
+ * Changing an object in place and replacing it with a changed copy give the same hash. This is a
+ * limitation if the state has another reference to the object, because the two results then differ.
  *
  * Checkpoints in the log hold these hashes, so no release may change how they are computed.
  */
@@ -32,7 +33,7 @@ function mixText(hash: number, text: string): number {
   return mix(sum, text.length);
 }
 
-/** Extends a hash by a key or a primitive value. All objects count as the same. */
+/** Mixes a key or a primitive value into a hash. All objects hash to the same value. */
 export function extendHash(hash: number, value: unknown): number {
   if (typeof value === "string") return mixText(mix(hash, 1), value);
   if (typeof value === "number" && Object.is(value, value | 0)) return mix(mix(hash, 2), value);
@@ -59,13 +60,16 @@ export class ChangeHash {
     this.#hasWrites = hasWrites;
   }
 
-  /** Adds that the value at `path` changes from `before`, which is part of the state, to `after`. */
+  /**
+   * Adds a change to the hash: the value at `path` changes from `before`, which is part of the
+   * state, to `after`.
+   */
   add(path: number, before: unknown, after: unknown): void {
     if (!isObject(after)) {
       if (!Object.is(before, after)) this.#count(extendHash(path, after));
       return;
     }
-    // A list avoids recursion, whose limit differs between replicas.
+    // Use a work list instead of recursion, because the stack limit differs between replicas.
     const changes: [number, unknown, object][] = [[path, before, after]];
     for (const change of changes) {
       this.#addObject(...change, (at, old, value) => {
@@ -87,7 +91,8 @@ export class ChangeHash {
     (this.#seen ??= new Map()).set(after, path);
     const kind = kindOf(after);
     if (isLeaf(kind)) return this.#count(mix(path, hashOfLeaf(after)));
-    // Writes to the replaced object are in the hash too, so an equal copy does change something.
+    // If the command wrote to the replaced object, those writes are already in the hash. The new
+    // object is then hashed in full, because even an equal copy undoes them.
     const isComparable = isObject(before) && kindOf(before) === kind && !this.#hasWrites(before);
     const old = isComparable ? before : null;
     if (kind === "map" || kind === "set") {

@@ -183,7 +183,7 @@ describe("commands", () => {
     );
   });
 
-  test("a snapshot holds the state of its first moment while commands continue", () => {
+  test("a snapshot holds the state from when it was started, while commands continue to change the state", () => {
     fc.assert(
       fc.property(fc.array(step), (steps) => {
         const replica = replicaOf(initial);
@@ -249,7 +249,7 @@ describe("commands", () => {
     expect(replica.query((state) => structuredClone(state).map.size)).toBe(2);
   });
 
-  test("structuredClone gives an object without a prototype one, as in earlier releases", () => {
+  test("structuredClone turns a null-prototype object into an ordinary object, as in earlier releases", () => {
     const replica = replicaOf(() => ({ names: Object.create(null) as object }));
     expect(replica.query((state) => "toString" in structuredClone(state.names))).toBe(true);
   });
@@ -265,7 +265,7 @@ describe("commands", () => {
     expect(replica.apply((state) => original(state.settings))).toEqual({ value: { limit: 1 } });
   });
 
-  test("a command that earlier releases may have applied still drops what the state cannot hold", () => {
+  test("a command that an earlier release may have applied drops unsupported data instead of failing", () => {
     const apply = (state: { found: unknown }) => void (state.found = /a/.exec("a"));
     const machine = defineStateMachine({
       name: "a",
@@ -317,7 +317,7 @@ describe("commands", () => {
     }
   });
 
-  test("checksums do not change between releases, nor when a write is restated", () => {
+  test("checksums are the same in every release, and for equivalent writes", () => {
     const checksumOf = (command: (state: State) => unknown) => replicaOf(initial).checksum(command);
     const inPlace = checksumOf((state) => [(state.fields["1"]!.n = 9), state.set.add("a")]);
     expect(checksumOf((state) => [state.set.add("a"), (state.fields["1"] = { n: 9 })])).toBe(

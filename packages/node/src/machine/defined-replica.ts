@@ -1,4 +1,7 @@
-/** One replica of a definition: a byte-level `StateMachine` that runs the version in force. */
+/**
+ * One replica of a `defineStateMachine` definition: a byte-level `StateMachine` that runs the
+ * cluster's current version of it.
+ */
 import { EntryContext, type ApplyContext } from "../apply-context.ts";
 import type { Applied, StateMachine } from "../ports.ts";
 import { REJECTED_CHECKSUM, UNCHANGED_CHECKSUM, checksumOf } from "../replica/checksums.ts";
@@ -22,7 +25,10 @@ export interface DefinedStateMachine extends StateMachine {
 type Spec = StateMachineSpec<object, unknown, unknown, unknown, unknown, object>;
 
 interface Change {
-  /** False for a command that earlier releases may have applied, which drop what they cannot store. */
+  /**
+   * True if the command fails when it stores data that the state cannot hold. False for a command
+   * that an earlier release may have applied, because those releases silently drop such data.
+   */
   readonly isStrict: boolean;
 }
 
@@ -86,8 +92,8 @@ class VersionedState implements Versions {
   }
 
   /**
-   * Runs `work` on the state, again if it calls `structuredClone`, which refuses proxies. Returns its
-   * value, and the hash of its changes or null if none were kept.
+   * Runs `work` on a draft of the state. If `work` fails because `structuredClone` refuses proxies,
+   * it is run again. Returns its value, and the hash of its changes or null if none were kept.
    *
    * @param change null to discard the changes
    */
@@ -102,7 +108,8 @@ class VersionedState implements Versions {
     } catch (error) {
       if (!isCloneError(error)) throw error;
     }
-    // The application keeps its own reference to the function, so it gets a copy of the state.
+    // The application holds its own reference to `structuredClone`, so replacing the global did not
+    // help. Run `work` on a full copy of the state instead.
     const copy = deepCopy(this.state);
     const value = work(copy);
     if (change === null) return [value, null];
@@ -139,7 +146,7 @@ export function createReplica(latest: Spec): DefinedStateMachine {
     versions: current,
     apply(bytes, index, given?: ApplyContext) {
       const context = given ?? new EntryContext(index);
-      // The class may be from another bundle.
+      // Avoid `instanceof`, because the context's class may come from another bundle.
       const entry = context as Partial<EntryContext>;
       const work = (view: object): Uint8Array => {
         entry.rewind?.();

@@ -139,7 +139,12 @@ function refuse(found: string): never {
   throw new TypeError(`expected plain data, got ${found}, which the state cannot hold`);
 }
 
-/** @throws TypeError if a copy of the object would lack something that the object has. */
+/**
+ * Checks that an object can be copied without loss.
+ *
+ * @throws TypeError if the object has something that a copy would lack, such as an accessor, a
+ *   symbol key or array holes.
+ */
 export function checkPlain(value: object, kind: Kind): void {
   if (kind === "array" && classNameOf(value) !== "Array") throw unsupportedValueError(value);
   // Listing the indexes of a byte array would take much longer than copying it.

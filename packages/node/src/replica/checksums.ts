@@ -1,7 +1,13 @@
-/** Keeps the checksum of each applied entry until a checkpoint has settled it. */
+/**
+ * Keeps the checksum of each applied entry until it has been compared with a checkpoint, the log
+ * entry that records the checksums on which the replicas agree.
+ */
 import type { ChecksumRange } from "./entries.ts";
 
-/** The entry is Raft's own or a checkpoint, or this node did not apply it. It matches every checksum. */
+/**
+ * Matches every checksum. It is used for Raft's own entries, for checkpoints, and for entries that
+ * this node did not apply.
+ */
 export const UNKNOWN_CHECKSUM = 0;
 export const REJECTED_CHECKSUM = 1;
 export const UNCHANGED_CHECKSUM = 2;
@@ -23,8 +29,9 @@ export function firstDifference(left: readonly number[], right: readonly number[
 }
 
 /**
- * Returns, for each entry, the checksum of most replicas that have not been outvoted before it. A
- * tie goes to the first list, which is the leader's, because clients have received its results.
+ * Returns the majority's checksum for each entry. A replica that is outvoted at one entry has no
+ * vote on later entries. A tie goes to the first list, which is the leader's, because clients have
+ * received the leader's results.
  */
 export function majorityChecksums(lists: readonly (readonly number[])[]): readonly number[] {
   let remaining = lists;

@@ -14,7 +14,10 @@ import {
 import { checkpointEntry, timestampedEntry, switchEntry } from "./entries.ts";
 import { Replica } from "./replica.ts";
 
-/** Returns a replica of a sum. With `storedIndex`, its state is on disk. */
+/**
+ * Returns a replica of a state machine that keeps a sum. With `storedIndex`, the state machine
+ * counts as storing its own state on disk.
+ */
 function replicaOf(overrides: Partial<StateMachine> = {}, start = 0) {
   const state = { sum: start };
   const machine: StateMachine = {
@@ -61,7 +64,7 @@ function restore(target: Pick<StateMachine<unknown>, "restore">, bytes: Uint8Arr
   return count;
 }
 
-test("earlier releases can restore a snapshot only until the first switch", () => {
+test("earlier releases can restore a snapshot only if it was taken before the first version switch", () => {
   const { machine, apply, snapshot } = replicaOf();
   const earlier = withSessions(machine, { encode: (bytes) => bytes, decode: (bytes) => bytes });
   apply(Uint8Array.of(3), 1);
@@ -70,7 +73,7 @@ test("earlier releases can restore a snapshot only until the first switch", () =
   expect(() => restore(earlier, Buffer.concat([...snapshot()]), 2)).toThrow("a different version");
 });
 
-test("a checkpoint confirms what agrees, and names the first entry that differs", () => {
+test("a checkpoint confirms the entries whose checksums match, and identifies the first entry that differs", () => {
   const [leader, odd] = [replicaOf(), replicaOf({}, 1)];
   const outcomes = [leader, odd].map(({ apply, replica }) => {
     for (const [at, entry] of LOG.entries()) apply(entry, at + 1);
@@ -87,7 +90,7 @@ test("a checkpoint confirms what agrees, and names the first entry that differs"
   expect([odd.replica.divergedIndex, odd.state.sum]).toEqual([null, 3]);
 });
 
-test("a replica that skips a command, because larger results fill its session, has diverged", () => {
+test("a replica has diverged if it skips a command because its larger results filled the session's cache", () => {
   const replicaWith = (resultBytes: number) =>
     replicaOf({ apply: () => ({ result: new Uint8Array(resultBytes), changes: [], checksum: 7 }) });
   const [small, large] = [replicaWith(1), replicaWith(600_000)];
@@ -100,7 +103,7 @@ test("a replica that skips a command, because larger results fill its session, h
   expect([small.replica.divergedIndex, large.replica.divergedIndex]).toEqual([5, 5]);
 });
 
-test("a replay follows the first of two leaders' checkpoints, as the first run did", () => {
+test("if two leaders' checkpoints overlap, a replay uses the first one, as the original run did", () => {
   const apply = vi.fn<StateMachine["apply"]>(() => ({ result: Uint8Array.of(), changes: [] }));
   const restarted = replicaOf({ apply });
   const log = [
@@ -148,7 +151,7 @@ test.each([
   expect(majorityChecksums(lists)).toEqual(expected);
 });
 
-test("the checksum of a switch does not change between releases, because logs hold it", () => {
+test("the checksum of a version switch is the same in every release, because logs store it", () => {
   const shared = { at: new Date(1), bytes: Uint8Array.of(1), tags: new Set([2n, null]) };
   // The state fills several chunks of a snapshot.
   const rows = new Map(Array.from({ length: 3000 }, (_, id) => [`row ${id}`, [id / 2, shared]]));
@@ -162,7 +165,7 @@ test("the checksum of a switch does not change between releases, because logs ho
   `);
 });
 
-test("an apply that returns a promise is an error", () => {
+test("a state machine whose apply returns a promise causes an error", () => {
   const { apply } = replicaOf({ apply: () => Promise.reject(new Error("late")) as never });
   expect(() => apply(Uint8Array.of(1), 1)).toThrow("expected apply to be synchronous");
 });
@@ -172,7 +175,7 @@ describe("a state machine on disk", () => {
   for (const [at, entry] of LOG.slice(0, 3).entries()) first.apply(entry, at + 1);
   const snapshot = Buffer.concat([...first.snapshot()]);
 
-  test("it neither restores nor replays what it has stored, and still discards duplicates", () => {
+  test("an on-disk state machine neither restores nor replays what it has stored, and still discards duplicates", () => {
     const restarted = replicaOf({ storedIndex: () => 4 }, 3);
     expect(restore(restarted, snapshot, 3)).toBeLessThan(snapshot.length);
     expect(restarted.replica.maySnapshot(3)).toBe(false);
@@ -182,7 +185,7 @@ describe("a state machine on disk", () => {
     expect(restarted.state.sum).toBe(7);
   });
 
-  test("it restores a snapshot only if that has a later command", () => {
+  test("an on-disk state machine restores a snapshot only if the snapshot includes a command that it lacks", () => {
     const [behind, current] = [2, 3].map((index) => replicaOf({ storedIndex: () => index }, 50));
     for (const each of [behind!, current!]) restore(each, snapshot, 9);
     expect([behind!.state.sum, current!.state.sum]).toEqual([1, 50]);

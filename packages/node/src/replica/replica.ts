@@ -44,8 +44,9 @@ const BYTES_CODEC: ResultCodec<Uint8Array> = {
 };
 
 /**
- * A state machine on disk skips commands after a restart, so their results are lost. Sessions must
- * still be evicted alike on all nodes, so only the number of results counts, and their size is capped.
+ * The session limits for a state machine that stores its own state on disk. After a restart it
+ * skips the commands that it has already applied, so their results are lost. All nodes must still
+ * evict the same sessions, so only the number of results counts, and each result's size is capped.
  */
 const ON_DISK_LIMITS: SessionLimits = {
   ...SESSION_LIMITS,
@@ -111,14 +112,15 @@ export class Replica implements SnapshotGate {
         return command === null ? { writes: [], conditional: false } : sessions.intent!(command);
       },
       freesSpace(bytes) {
-        // The log is compacted only by a snapshot, which waits for a checkpoint.
+        // Accept checkpoints and switches even on a full disk: only a snapshot compacts the log,
+        // and a snapshot waits for a checkpoint.
         const command = commandOf(bytes);
         return command === null || sessions.freesSpace!(command);
       },
     };
   }
 
-  /** The version in force, or 0 before the first switch. */
+  /** The state machine version that is in use, or 0 before the first version switch. */
   get version(): number {
     return this.#state.version;
   }
@@ -128,7 +130,10 @@ export class Replica implements SnapshotGate {
     return this.divergedIndex !== null && this.stopsOnDivergence;
   }
 
-  /** Puts the restored state of a backup in force, which every node of the new cluster does alike. */
+  /**
+   * Adopts the version of a state that was restored from a backup. Every node of the new cluster
+   * does the same.
+   */
   adoptBackup(seed: number): void {
     Object.assign(this.#state, { version: this.versions.current(), seed, commandIndex: 1 });
   }
@@ -187,7 +192,10 @@ export class Replica implements SnapshotGate {
     return this.#waiters.length > 0;
   }
 
-  /** Calls `done` once the entries through `index` are settled, with false if this node is quarantined. */
+  /**
+   * Calls `done` once checkpoints cover all entries through `index`, with false if this node is
+   * quarantined.
+   */
   whenSettled(index: LogIndex, done: (agrees: boolean) => void): void {
     if (index < this.#pending.firstIndex) done(!this.isQuarantined);
     else this.#waiters.push({ index, done });
@@ -262,7 +270,10 @@ export class Replica implements SnapshotGate {
     return new EntryContext(index, context?.term, state.timeMs, state.seed, wasRejected);
   }
 
-  /** Records an entry that the session layer has handled itself, because another replica may not have. */
+  /**
+   * Records a checksum for an entry that the session layer handled without the state machine.
+   * Another replica may have applied the entry, which must be detected as a divergence.
+   */
   #leave(index: LogIndex, applied: Applied<Result>): Applied<Result> {
     const { version, commandIndex } = this.#state;
     if (version > 0 && commandIndex !== index) this.#pending.add(index, UNCHANGED_CHECKSUM);
@@ -288,8 +299,8 @@ export class Replica implements SnapshotGate {
     if (this.isEmpty) this.#begin(version, index);
     this.#require(version, index);
     this.versions.migrate(version);
-    // The whole state is compared, which covers migrations, `initial` and all earlier commands. A
-    // byte-level state machine may write different snapshots of the same state.
+    // Hash the whole state, which covers migrations, `initial` and all earlier commands. Skip a
+    // byte-level state machine, because it may write different snapshots of the same state.
     let hash = version;
     if (this.versions !== FIRST_VERSION_ONLY) {
       for (const chunk of this.#machine.snapshot()) {

@@ -6,7 +6,7 @@ import { getU64, putU64 } from "@raftarium/bytes";
 
 /** The replicated state that the header holds. */
 export interface ReplicaState {
-  /** The version in force, or 0 before the first switch. */
+  /** The state machine version that is in use, or 0 before the first version switch. */
   readonly version: number;
   readonly seed: number;
   /** The highest timestamp so far. */

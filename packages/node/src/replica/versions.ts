@@ -29,7 +29,11 @@ export const FIRST_VERSION_ONLY: Versions = {
   missingFields: () => [],
 };
 
-/** @param action completes the phrase "cannot …" */
+/**
+ * Returns the error for a state machine version that this node cannot run.
+ *
+ * @param action completes the phrase "cannot …"
+ */
 export function missingVersion(
   action: string,
   version: number,

@@ -40,7 +40,8 @@ export class LongReads {
     if (request.over) return;
     const steps = execute();
     if (!isSteps<Response>(steps)) return respond(steps);
-    // One confirmed read index can release thousands of reads at once, so first steps count too.
+    // The first step also counts against the scheduler's time budget, because one confirmed read
+    // index can release thousands of reads at once.
     const first = this.#scheduler.stepIfTimeLeft(steps);
     if (first === null) {
       steps.return(undefined as never);

@@ -1,4 +1,7 @@
-/** A cluster of filtered cores on instant disks, whose messages are routed by address. */
+/**
+ * A test cluster of Raft cores behind address filters. Disk writes complete at once, and messages
+ * are routed by address.
+ */
 import type { Addresses, ConfigurationChange, Entry, HardState, NodeId } from "@raftarium/raft";
 import { createRaft } from "../addresses/address-filter.ts";
 import { declareMoves, withPendingMoves } from "../addresses/declared-moves.ts";

@@ -99,7 +99,7 @@ test("a login keeps waiting beyond the request timeout while there is no leader"
   expect((await login).token).not.toBe("");
 });
 
-test("a cached password is valid only for its own account, and admits no other password", async () => {
+test("a cached password is valid only for its own account, and a wrong password is still rejected", async () => {
   const passwords = new Passwords();
   const ann = { password: await passwords.hash("ann's", never) };
   const bob = { password: await passwords.hash("bob's", never) };

@@ -1,4 +1,7 @@
-/** One connection at the client gate: its client, and what waits for its fault to end. */
+/**
+ * One connection at the client gate: its client, its injected fault, and the events and listeners
+ * that wait for the fault to end.
+ */
 import type { Socket } from "node:net";
 import type { ClientFault, ClientIdentity } from "@raftarium/observer";
 import { GatedSocket } from "./gated-socket.ts";
@@ -8,7 +11,7 @@ import type { ClientReporter } from "./reporter.ts";
 /** The maximum number of events that wait for held responses. Further ones are omitted. */
 const UNDELIVERED_MAX = 20_000;
 
-/** A client, on a connection that has carried one of its calls. */
+/** A client's identity and event reporter. A connection has one once it has carried a call. */
 export interface Client {
   readonly identity: ClientIdentity;
   readonly reporter: ClientReporter;
@@ -19,7 +22,10 @@ export class ClientConnection {
   /** The node's port. */
   readonly localPort: number;
   readonly acceptedMs = performance.now();
-  /** The client's id and that of its program. Empty until its process or user agent is known. */
+  /**
+   * The ids of the client and of the client's program. Empty until the client's process or user
+   * agent is known.
+   */
   ids: readonly string[] = [];
   client: Client | null = null;
   /** The search for the client's process, once it has started. */
@@ -28,7 +34,9 @@ export class ClientConnection {
   wasReset = false;
   readonly #tcp: Socket;
   #fault: ClientFault | null = null;
-  /** True if a response was lost, so that nothing more may pass before the reset. */
+  /**
+   * True if a fault dropped a response. No more bytes may then pass until the connection is reset.
+   */
   #isDoomed = false;
   #undelivered: (() => void)[] = [];
   #hasDroppedEvents = false;
@@ -39,7 +47,8 @@ export class ClientConnection {
     this.socket = new GatedSocket(socket, tcp);
     this.#tcp = socket;
     this.localPort = socket.localPort ?? 0;
-    // This precedes the listener that closes the calls, which ask why they were closed.
+    // This listener must run before the one that closes the calls, because they check why the
+    // connection was closed.
     socket.prependOnceListener("close", () => {
       this.isClosed = true;
       this.#undelivered = [];
@@ -82,7 +91,7 @@ export class ClientConnection {
     else this.#tcp.once("close", listener);
   }
 
-  /** Silences the connection for good. The caller resets it later. */
+  /** Blocks all traffic on the connection permanently. The caller resets the connection later. */
   doom(): void {
     this.#isDoomed = true;
     this.socket.setFlow("none");
@@ -93,7 +102,10 @@ export class ClientConnection {
     this.socket.reset();
   }
 
-  /** Calls `report` when the responses so far pass the gate, and never if they are discarded. */
+  /**
+   * Calls `report` once the responses sent so far have passed the gate. If they are discarded,
+   * `report` is never called.
+   */
   whenDelivered(report: () => void): void {
     if (this.delivers) report();
     else if (this.#undelivered.length >= UNDELIVERED_MAX) this.#hasDroppedEvents = true;

@@ -31,7 +31,7 @@ import { requestTargetOf, tapResponse } from "./unary-calls.ts";
 const FIRST_SETTINGS_MS_MAX = 3000;
 /** A connection that lost a response is reset after this time, even if the fault has not ended. */
 const LOST_RESPONSE_MS_MAX = 2000;
-/** The time for which a new fault waits for the search of a connection's process. */
+/** The longest time that applying a new fault waits for the lookup of each connection's process. */
 const SEARCH_WAIT_MS_MAX = 2000;
 /** The number of clients whose rate limits are remembered. */
 const REPORTERS_MAX = 256;
@@ -116,7 +116,8 @@ export class ClientGate implements ConnectionGate {
       caller.header(FORWARDED_HEADER) !== undefined;
     const connection = isExempt ? undefined : this.#connections.get(caller.peer);
     if (connection === undefined) return handle(call, done);
-    // The search for the process is the node's delay, and not a pause of the client.
+    // Count the first call from when the connection was accepted, so that the node's process lookup
+    // is not measured as a pause of the client.
     const arrivedMs = connection.client === null ? connection.acceptedMs : performance.now();
     const serve = (client: Client): void => {
       setClientId(caller, client.identity.id);
@@ -135,7 +136,7 @@ export class ClientGate implements ConnectionGate {
         requests?.resume();
       }
     };
-    // A search would only delay the playground's own clients, which are known by name.
+    // Skip the process lookup for the playground's own clients, which are known by name.
     const isNamed = ownClientNameOf(caller.header("user-agent") ?? "") !== undefined;
     void Promise.all([isNamed ? null : this.#findProcess(connection), this.#configured]).then(
       ([found]) => {
@@ -217,8 +218,8 @@ export class ClientGate implements ConnectionGate {
   }
 
   /**
-   * Identifies the connections that have carried no call yet, such as a client's spare ones. It need
-   * not wait long for them, because their first call waits for the search too.
+   * Identifies the connections that have carried no call yet, such as a client's spare ones. The
+   * wait can be short, because a connection's first call also waits for the process lookup.
    */
   async #identifyAll(onIdentified: (connection: ClientConnection) => void): Promise<void> {
     const searches = [...this.#connections.values()].map(async (connection) => {
@@ -275,7 +276,10 @@ export class ClientGate implements ConnectionGate {
   }
 }
 
-/** The playground's own watch and lock clients have their names as ids, as in a simulation. */
+/**
+ * Returns the name in the user agent of one of the playground's own watch and lock clients. As in a
+ * simulation, that name is the client's id.
+ */
 function ownClientNameOf(agent: string): string | undefined {
   const [name, suffix] = agent.split(" ");
   return suffix === PLAYGROUND_AGENT ? name : undefined;

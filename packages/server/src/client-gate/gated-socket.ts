@@ -18,7 +18,7 @@ const ignore = (): void => undefined;
 export class GatedSocket extends Duplex {
   readonly remoteAddress: string;
   readonly remotePort: number;
-  /** Sees the bytes that the node sends. */
+  /** Called with the bytes that the node sends. */
   onResponse: (bytes: Buffer) => void = ignore;
   readonly #socket: Socket;
   readonly #tcp: Socket;

@@ -2,7 +2,10 @@
 import { viewAsBuffer } from "@raftarium/grpc";
 import type { KeySpan } from "@raftarium/observer";
 
-/** The event of a call with a longer key, or with more keys in total, is omitted. */
+/**
+ * The longest key that an event carries. An event is omitted if it has a longer key, or if its keys
+ * exceed `EVENT_KEY_BYTES_MAX` in total.
+ */
 export const KEY_BYTES_MAX = 1024;
 const EVENT_KEY_BYTES_MAX = 16 * 1024;
 const NO_END = new Uint8Array(0);
@@ -17,7 +20,10 @@ export function isReportable(spans: readonly KeySpan[]): boolean {
   return total <= EVENT_KEY_BYTES_MAX && lengths.every((length) => length <= KEY_BYTES_MAX);
 }
 
-/** Returns one character for each byte, and just enough of a long key to show that it is too long. */
+/**
+ * Converts a key to a string with one character per byte. A long key is cut one byte beyond
+ * `KEY_BYTES_MAX`, so that it can still be recognized as too long.
+ */
 export function truncatedKeyOf(key: Uint8Array): string {
   return viewAsBuffer(key).toString("latin1", 0, KEY_BYTES_MAX + 1);
 }

@@ -28,7 +28,7 @@ describe.each([
   ["/proc", new ProcTables(), process.platform === "linux"],
   ["lsof", LSOF_TABLES, hasLsof],
 ])("with %s", (name, tables, isAvailable) => {
-  test("a client is its own process, and names the playground's child", async ({ skip }) => {
+  test("the lookup returns the client's own pid, and the pid of the playground's child that started it", async ({ skip }) => {
     skip(!isAvailable && process.env["CI"] !== "true", `${name} is not available`);
     const { ports, shellPid, pid } = await connectFromGrandchild();
     const find = (playgroundPid: number, client = ports.client) =>

@@ -20,7 +20,10 @@ export interface ClientProcess {
 export interface Ports {
   readonly client: number;
   readonly server: number;
-  /** The search for a closed connection ends early, because it would have to try every process. */
+  /**
+   * Returns false once the connection has closed. The search then ends early, because it would
+   * otherwise try every process.
+   */
   readonly isOpen: () => boolean;
 }
 
@@ -105,7 +108,7 @@ const RECENT_PIDS_MAX = 16;
 const TABLE_READS_MAX = 3;
 
 export class ProcTables implements ProcessTables {
-  /** The latest owners, which are searched first. */
+  /** The pids that most recently owned a connection. They are searched first. */
   #recentPids: number[] = [];
 
   async owners(connections: readonly Ports[]): Promise<(number | undefined)[]> {

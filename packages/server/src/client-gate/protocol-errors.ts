@@ -11,7 +11,9 @@ const CODE_OFFSETS = new Map([
   [RST_STREAM, 0],
   [GOAWAY, 4],
 ]);
-/** A connection that has sent this much has served a request. */
+/**
+ * Only this many outgoing bytes are scanned. A connection that has sent more has served a request.
+ */
 const SCANNED_BYTES_MAX = 1024;
 
 /** Returns a function that takes a connection's outgoing bytes, and calls `onError` at most once. */

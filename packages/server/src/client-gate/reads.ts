@@ -65,7 +65,11 @@ export function summarizeRange(
   return summary;
 }
 
-/** @param revision the revision of the enclosing transaction. */
+/**
+ * Summarizes a decoded RangeResponse.
+ *
+ * @param revision the revision of the enclosing transaction
+ */
 export function summarizeDecoded(response: RangeResponse, revision: number): RangeSummary {
   const { header, kvs, more, count } = response;
   const own = Number(header?.revision ?? 0n);
@@ -81,7 +85,8 @@ function returnedSpan(request: RangeRequest, summary: RangeSummary): KeySpan | u
   if (!summary.more && !isFiltered(request)) return range;
   if (summary.bounds === null) return undefined;
   const [lowest, highest] = summary.bounds;
-  // The first page in key order also shows that there is no key before its first one.
+  // The first page in key order also proves that the range has no key below the lowest returned
+  // key.
   const isFirstPage =
     !isFiltered(request) &&
     request.sortTarget === SortTarget.KEY &&

@@ -32,7 +32,7 @@ export class RepeatTimer {
   attempted(method: string, subject: string, atMs: number): void {
     const request = `${method} ${subject}`;
     const response = this.#responses.get(request);
-    // A call that was already on its way is no reaction to the response.
+    // A call that arrived before the response was sent is not a reaction to that response.
     if (response === undefined || atMs < response.atMs) return;
     this.#responses.delete(request);
     const [{ code }, pauseMs] = [response, atMs - response.atMs];

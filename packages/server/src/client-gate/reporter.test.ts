@@ -16,7 +16,7 @@ afterEach(() => void vi.useRealTimers());
 const admittedOf = (count: number): number =>
   Array.from({ length: count }, () => reporter.admits("watch")).filter(Boolean).length;
 
-test("events beyond the limit are announced at once and counted exactly", () => {
+test("events beyond the rate limit are reported as omitted at once, and are counted exactly", () => {
   expect(admittedOf(30_000)).toBe(EVENT_BURST);
   expect(reporter.admits("lease")).toBe(true);
   expect(events).toEqual([{ kind: "omitted", eventClass: "watch", count: 1 }]);
@@ -50,7 +50,7 @@ test("frequent updates are merged, and the latest value of each is reported", ()
   expect(vi.getTimerCount()).toBe(0);
 });
 
-test("the pause between a response and the same request is reported, however slow the response is", () => {
+test("the pause between a response and the client's repeat of the request is reported, however slow the response is", () => {
   for (let count = 0; count < 10; count += 1) {
     reporter.attempt("Put", "a");
     reporter.attempt("Put", `other ${count}`);

@@ -1,11 +1,11 @@
 /**
- * Reports one client's events at a bounded rate. What exceeds a limit is counted and announced, so
- * that a reader never mistakes an omitted event for one that did not happen.
+ * Reports one client's events at a bounded rate. Events beyond a limit are counted and the count is
+ * reported, so that a reader never mistakes an omitted event for one that did not happen.
  */
 import type { ClientEvent, ClientEventClass, RejectedCalls } from "@raftarium/observer";
 import { RepeatTimer } from "./repeats.ts";
 
-/** The token bucket of each class of events. */
+/** The size of the token bucket that limits each class of events. */
 export const EVENT_BURST = 500;
 export const EVENTS_PER_SECOND = 50;
 /** The interval at which the counts of calls and of omitted events are reported. */
@@ -40,7 +40,9 @@ class TokenBucket {
 }
 
 export class ClientReporter {
-  /** Reports an event without a limit. It suits an event that follows from an admitted one. */
+  /**
+   * Reports an event without rate limiting. Use it for an event that follows from an admitted one.
+   */
   readonly report: (event: ClientEvent) => void;
   readonly #buckets = new Map<ClientEventClass, TokenBucket>();
   readonly #omitted = new Map<ClientEventClass, number>();

@@ -34,7 +34,7 @@ export function statusNameOf(error: StatusError | null | undefined): string | nu
   return error === null || error === undefined ? null : Status[error.code];
 }
 
-/** Returns the call that the handler serves instead of `call`. */
+/** Wraps a streaming call so that it reports events. The handler serves the returned call. */
 export function tapStream(call: BidiStreamCall, context: StreamContext): Stream {
   const { method } = context;
   if (method === Watch.method.watch) return new TappedWatch(call, context);

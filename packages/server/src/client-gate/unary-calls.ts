@@ -32,11 +32,14 @@ export interface CompletedCall {
   readonly response: unknown;
   readonly connection: ClientConnection;
   readonly reporter: ClientReporter;
-  /** Loses this response. Null if the client has just lost one. */
+  /** Drops this response, as an injected fault. Null if the client has just lost a response. */
   readonly lose: (() => void) | null;
 }
 
-/** Reports a successful call. It must precede the response, which a fault may have to lose. */
+/**
+ * Reports a successful call. Call this before the response is sent, because an injected fault may
+ * have to drop it.
+ */
 export function tapResponse(answered: CompletedCall): void {
   const { method, call, response, connection, reporter } = answered;
   if (method === KV.method.range) {
@@ -57,7 +60,7 @@ export function tapResponse(answered: CompletedCall): void {
   });
 }
 
-/** Returns what a request is about, by which a repeat of it is recognized: its key or its lease. */
+/** Returns a request's key or lease, which is used to recognize a repeat of the request. */
 export function requestTargetOf(request: unknown): string {
   const { key, name, ID, compare, success } = request as Partial<
     Pick<TxnRequest, "compare" | "success"> & { key: unknown; name: unknown; ID: bigint }

@@ -11,8 +11,9 @@ const WATCH_BYTES_MAX = 256 * MIB;
 const HEAP_SHARE = 0.4;
 
 /**
- * Returns a third of the memory, because the log can be as large as the store, and a snapshot that
- * is being installed or a response can be too. With little memory, the reserve comes first.
+ * Returns a third of the memory, because the log can be as large as the store, and so can a
+ * response or a snapshot that is being installed. With little memory, returns half of what remains
+ * after `RESERVED_BYTES`, but at least `QUOTA_BYTES_MIN`.
  */
 export function defaultQuotaBytes(memoryBytes = memoryLimitBytes()): number {
   const bytes = Math.min(memoryBytes / 3, (memoryBytes - RESERVED_BYTES) / 2);

@@ -1,4 +1,4 @@
-/** Tests which entries of `peers` declare a move, across restarts. */
+/** Tests which entries of `peers` are treated as address changes, across restarts. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -30,14 +30,14 @@ function listing(address: string) {
 
 const MOVE = { 1: { from: "old:1", to: "new:1" } };
 
-test("an entry that has not changed since the first start declares no move", () => {
+test("a `peers` entry that is unchanged since the first start is not treated as an address change", () => {
   const config = createConfig();
   expect(loadDeclaredMoves(config, EMPTY, true)).toEqual({});
   const peers = [...config.peers, { id: 2, address: "added:1" }];
   expect(loadDeclaredMoves({ ...config, peers }, listing("old:1"), false)[1]).toBeUndefined();
 });
 
-test("a changed entry declares a move across restarts, until the node reports that it has ended", () => {
+test("a changed `peers` entry counts as an address change across restarts, until the node reports that the move has ended", () => {
   const config = createConfig();
   loadDeclaredMoves({ ...config, peers: [{ id: 1, address: "old:1" }] }, EMPTY, true);
   expect(loadDeclaredMoves(config, listing("old:1"), false)).toEqual(MOVE);

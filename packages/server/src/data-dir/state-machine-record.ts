@@ -11,8 +11,9 @@ import type { FormatCheck, StoredData } from "./state-machine-format.ts";
 const FILE = "state-machine";
 const RECORD = /^(?:kv|custom(?::\S+)?)$/;
 /**
- * Follows the identity once the log has a switch of versions. Version 0.2.0 would skip the commands
- * after the switch, but takes this record for another state machine's and refuses to start.
+ * The suffix that is appended to the recorded identity once the log has a version switch. Raftarium
+ * 0.2.0 would skip the commands after the switch. With the suffix, it sees the record of a
+ * different state machine and refuses to start.
  */
 const SWITCHED = "#needs-a-later-raftarium";
 
@@ -22,7 +23,10 @@ export function writeMachineRecord(dataDir: string, identity: MachineIdentity): 
   writeDurably(join(dataDir, FILE), `${identity}\n`);
 }
 
-/** Keeps version 0.2.0 from opening the directory. */
+/**
+ * Records that the log has a version switch, which keeps Raftarium 0.2.0 from opening the
+ * directory.
+ */
 export function recordSwitch(dataDir: string, identity: MachineIdentity): void {
   writeDurably(join(dataDir, FILE), `${identity === "custom" ? "custom:" : identity}${SWITCHED}\n`);
 }

@@ -16,7 +16,7 @@ test("a list keeps its order after removals at both ends, in the middle and twic
   expect([visited, list.size]).toEqual([[1, 4, 6], 3]);
 });
 
-test("a visit skips the elements that an earlier visit removed", () => {
+test("forEach skips the elements that its callback removed earlier in the iteration", () => {
   const { list, links } = listOf(4);
   const visited: number[] = [];
   list.forEach(({ id }) => {

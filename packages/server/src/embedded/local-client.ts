@@ -58,7 +58,7 @@ interface Operation {
   readonly startedMs: number;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
-  /** The operation's place among all pending ones. */
+  /** The operation's link in the list of pending operations. */
   link: Link<Operation> | null;
   /** The current attempt, or null while the operation waits. */
   call: Attempt | null;
@@ -97,7 +97,10 @@ export class LocalClient {
   #admittedBytes = 0;
   /** Checks deadlines and starts retries. It runs only while there are operations. */
   #timer: NodeJS.Timeout | null = null;
-  /** The options for the errors of all further requests, once the node is stopping. */
+  /**
+   * The options (such as the cause) of the error that rejects all further requests. Null until the
+   * node is stopping.
+   */
   #stopped: ErrorOptions | null = null;
 
   constructor(server: RunningServer, { timing, limits }: NodeConfig) {
@@ -215,7 +218,7 @@ export class LocalClient {
   }
 
   #startWaiting(): void {
-    // A handler may respond before it returns, which leads back here.
+    // Guard against re-entry: a handler may respond synchronously, which calls this method again.
     if (this.#isStarting) return;
     this.#isStarting = true;
     for (const operation of this.#waiting) {
@@ -270,7 +273,7 @@ export class LocalClient {
       this.#sessions.add(Number(session));
       this.#startWaiting();
     };
-    // A timeout is left to the proposals, which have their own.
+    // A timeout while opening the session is ignored, because each proposal has its own timeout.
     const onError = (error: RaftError): void => {
       this.#isOpeningSession = false;
       if (error.code !== "overloaded" && error.code !== "refused") return;
@@ -361,7 +364,7 @@ export class LocalClient {
     else this.#abandon(operation, this.#isQueued(operation) ? "overloaded" : "no-leader");
   }
 
-  /** Returns true if a proposal waits only for earlier ones. */
+  /** Returns true if a proposal waits only because too many earlier proposals are in flight. */
   #isQueued({ request, isAdmitted }: Operation): boolean {
     const hasLeader = this.#node.basicStatus().leaderId !== null;
     return request.kind === "proposal" && !isAdmitted && this.#isFull && hasLeader;
@@ -470,7 +473,11 @@ export function errorOf(
   return new RaftError(code, isDoubtful ? "unknown" : "failed", message, options);
 }
 
-/** @throws RaftError if the options are invalid. Call it before the request can take effect. */
+/**
+ * Validates a request's options. Call this before the request can take effect.
+ *
+ * @throws RaftError if the options are invalid
+ */
 export function checkOptions(action: string, options: unknown): void {
   const problem = problemOf(options);
   if (problem !== null) throw new RaftError("invalid", "failed", `cannot ${action}: ${problem}`);

@@ -37,7 +37,7 @@ test("the type of the options has every key of the configuration file", () => {
 });
 
 describe("a single node", () => {
-  test("it applies proposals made before the election, and keeps its state across a restart", async () => {
+  test("a single node applies proposals made before the election, and keeps its state across a restart", async () => {
     const options = { ...alone(), stateMachine: counter, limits: { snapshotEntries: 100 } };
     await using first = await startNode(options);
     expectTypeOf<(typeof first)["propose"]>().parameter(0).toEqualTypeOf<{ add: number }>();
@@ -74,7 +74,7 @@ describe("a single node", () => {
     ]);
   });
 
-  test("after a restart, a restored event stands for the commands that no listener could see", async () => {
+  test("after a restart, a node emits a restored event for the commands that were applied before listeners could be added", async () => {
     const options = { ...alone(), stateMachine: counter };
     await using first = await startNode(options);
     await first.propose({ add: 1 });
@@ -397,7 +397,7 @@ describe("a test cluster", () => {
     await expect(startCluster({ stateMachine: counter })).rejects.toThrow("found fake ones");
   });
 
-  test("without a state machine, it serves etcd's API", async () => {
+  test("a test cluster without a stateMachine option serves etcd's API", async () => {
     await using cluster = await startCluster({ timing });
     const { client, close } = connectNodes(cluster.endpoints, { timeoutMs: 120_000 });
     onTestFinished(close);

@@ -68,7 +68,10 @@ function contactOf(join: unknown): string | null {
   throw new TypeError(`join: expected true or a member's host:port, got ${formatValue(join)}`);
 }
 
-/** Heartbeats are most of an idle node's CPU time, which an embedded node takes from its host. */
+/**
+ * The default heartbeat interval of an embedded node. It is long because heartbeats are most of an
+ * idle node's CPU time, which the host program pays for.
+ */
 const QUIET_HEARTBEAT_MS = 100;
 
 /** Lengthens the default heartbeat interval, provided that three still fit in an election timeout. */

@@ -6,7 +6,10 @@ import { describe, expect, test, vi } from "vitest";
 import { alone, errorOf, pollTimeout, timing } from "../testing/embedded.ts";
 import { startCluster, startNode, type EmbeddedNode } from "./index.ts";
 
-/** Returns a release that has not raised its version. A bonus of 0 means that it lacks that command. */
+/**
+ * Returns a wallet state machine whose behavior varies while its version stays 1. With a bonus of
+ * 0, it lacks the `bonus` command.
+ */
 const wallet = ({ deposit = 1, bonus = 0 } = {}) =>
   defineStateMachine({
     name: "wallet",
@@ -37,7 +40,7 @@ const silent = () => ({ info() {}, warn: vi.fn(), error: vi.fn() });
 const logged = (text: string) => [expect.anything(), expect.stringContaining(text)];
 
 describe("versions", () => {
-  test("the cluster switches once every member has the version, and then needs no other", async () => {
+  test("the cluster switches to a new version once every member has it, and then no longer needs the old version", async () => {
     await using cluster = await startCluster({ stateMachine: wallet(), timing });
     await cluster.node(1).propose("deposit");
     await cluster.restart(1, { stateMachine: second });
@@ -136,7 +139,7 @@ describe("versions", () => {
 });
 
 describe("a release that has not raised its version", () => {
-  test("a command that failed stays without effect when the new code replays it", async () => {
+  test("a rejected command still has no effect when changed code that would accept it replays the log", async () => {
     const options = alone();
     await using first = await startNode({ ...options, stateMachine: wallet() });
     await first.propose("deposit");
@@ -148,7 +151,7 @@ describe("a release that has not raised its version", () => {
     expect(await node.propose("bonus")).toBe(101);
   });
 
-  test("a leader does not report as failed what the majority applies", async () => {
+  test("a leader reports an unknown outcome for a command that it rejects but the majority applies", async () => {
     const stable = { ...timing, electionTimeoutMinMs: 60_000, electionTimeoutMaxMs: 90_000 };
     await using cluster = await startCluster({ stateMachine: wallet(), timing: stable });
     await cluster.node(1).propose("deposit");
@@ -156,12 +159,12 @@ describe("a release that has not raised its version", () => {
       await (await cluster.restart(id, { stateMachine: wallet({ bonus: 100 }) })).query();
     }
     expect(await errorOf(cluster.node(1).propose("bonus"))).toMatchObject({ outcome: "unknown" });
-    // The leader has diverged, so it hands over.
+    // The leader has diverged, so it transfers leadership.
     expect(await cluster.node(1).propose("deposit")).toBe(102);
     expect((await cluster.leader()).id).not.toBe(1);
   });
 
-  test("a replay with another effect is refused, and the earlier release finds its data", async () => {
+  test("a node has diverged if changed code replays the log differently, and the original code still finds its data", async () => {
     const options = { ...alone(), stateMachine: wallet() };
     await using first = await startNode(options);
     await first.propose("deposit");
@@ -190,7 +193,7 @@ describe("a release that has not raised its version", () => {
     expect(await accepted.query()).toBe(3);
   });
 
-  test("a field that is added to initial() is reported", async () => {
+  test("a warning is logged if initial() has a field that the stored state lacks", async () => {
     const [options, logger] = [alone(), silent()];
     await using first = await startNode({ ...options, stateMachine: wallet() });
     await first.propose("deposit");
@@ -268,7 +271,7 @@ describe("a state machine on disk", () => {
   });
   const ANY = Uint8Array.of(1);
 
-  test("it remembers a divergence across restarts, until its state is deleted", async () => {
+  test("an on-disk state machine remains diverged across restarts, until its state is deleted", async () => {
     const options = alone();
     await using first = await startNode({ ...options, stateMachine: sumOn({ sum: 0, index: 0 }) });
     await first.propose(ANY);
@@ -290,12 +293,13 @@ describe("a state machine on disk", () => {
     expect(existsSync(join(options.dataDir, "diverged"))).toBe(false);
   });
 
-  test("a state that is ahead of the cluster's log has diverged, and acknowledges no skipped command", async () => {
+  test("an on-disk state that is ahead of the cluster's log counts as diverged, and skipped commands are not acknowledged", async () => {
     const [options, disk] = [alone(), { sum: 0, index: 0 }];
     await using first = await startNode({ ...options, stateMachine: sumOn(disk) });
     await first.propose(ANY);
     await first.stop();
-    // The state is from the future of this log, as after a recovery or with an older data directory.
+    // The stored index is beyond the end of the log, as after a recovery or with an older data
+    // directory.
     await using node = await startNode({ ...options, stateMachine: sumOn({ sum: 9, index: 100 }) });
     const error = await errorOf(node.propose(ANY));
     expect(error).toMatchObject({ outcome: "unknown" });

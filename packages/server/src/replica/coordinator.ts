@@ -17,13 +17,19 @@ import { CHECKSUMS_MAX, pollReplicas, type ReplicaReports } from "./polling.ts";
 
 type Node = NodeApi<Uint8Array | SessionNotice>;
 
-/** The interval of checkpoints while commands arrive, and of attempts to switch, in cluster time. */
+/**
+ * The interval between checkpoints while commands arrive, and between attempts to switch versions,
+ * in cluster time.
+ */
 const INTERVAL_MS = 250;
 /** The time that the members get to report their versions. */
 const VERSION_POLL_MS = 1000;
-/** The time that slow voters get to settle a disagreement. */
+/** The time that slow voters get to report their checksums if the other voters disagree. */
 const CHECKSUM_POLL_MS = 5000;
-/** A switch that waits is logged after this long, so that an ordinary restart is not. */
+/**
+ * A blocked version switch is logged only after this long, so that an ordinary restart is not
+ * logged.
+ */
 const WAIT_LOG_MS = 2000;
 
 export class ReplicaCoordinator {
@@ -36,7 +42,7 @@ export class ReplicaCoordinator {
   readonly #switches = new Rounds(() => this.#trySwitch());
   readonly #checkpoints = new Rounds(() => this.#checkpoint());
   readonly #handovers = new Rounds(() => this.#handOver());
-  /** The proposals that wait for the first switch, which gives them a timestamp. */
+  /** The proposals that wait for the first version switch, after which they get a timestamp. */
   #held: (() => void)[] = [];
   /** The term in which this leader found that the first switch has to wait, or 0. */
   #unswitchedTerm = 0;
@@ -53,7 +59,7 @@ export class ReplicaCoordinator {
     this.#log = host.log;
     this.#unsubscribe = host.onTimeAdvance(this.#step);
     replica.listeners.add({
-      // The node is in the middle of applying the entry.
+      // Defer the work, because the node is still applying the switch entry.
       onSwitched: () => setImmediate(this.#afterSwitch),
     });
   }
@@ -74,8 +80,8 @@ export class ReplicaCoordinator {
   };
 
   /**
-   * Starts a last checkpoint if this node is the only voter, which has only its own log to compare a
-   * replay with. Returns true if there is nothing to wait for.
+   * Starts a final checkpoint if this node is the only voter, because a later replay can then be
+   * compared only with the checksums in its own log. Returns true if there is nothing to wait for.
    */
   settleAlone(): boolean {
     const isSettled = this.#replica.unsettled(0) === null || this.#replica.isQuarantined;
@@ -98,7 +104,10 @@ export class ReplicaCoordinator {
     return this.#replica.version === 0 && this.#isLeader && !isKnownToWait;
   }
 
-  /** Holds a rejection back until the log records it, because other replicas may apply the command. */
+  /**
+   * Delays the state machine's rejection of a command until a checkpoint confirms it, because other
+   * replicas may apply the command.
+   */
   #confirm(
     outcome: ProposalOutcome<Uint8Array | SessionNotice>,
     done: Parameters<Node["propose"]>[1],
@@ -138,7 +147,7 @@ export class ReplicaCoordinator {
     for (const propose of this.#held.splice(0)) propose();
   }
 
-  /** The snapshot ends this node's need for earlier versions. */
+  /** Requests a snapshot, after which this node no longer needs earlier state machine versions. */
   readonly #afterSwitch = (): void => {
     if (this.#isClosed) return;
     this.#host.guard?.(() => this.#node.requestSnapshot())();

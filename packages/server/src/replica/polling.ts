@@ -39,7 +39,8 @@ export function replicaService(
         done(null, {
           latestVersion: replica.versions.latest,
           isDiverged: replica.isQuarantined,
-          // Nodes that have diverged in the same way must not outvote the others.
+          // A diverged node reports no checksums, so that nodes that have diverged in the same way
+          // cannot outvote the others.
           checksums: encodeChecksums(
             replica.isQuarantined ? [] : replica.checksums(firstIndex, count),
           ),

@@ -17,7 +17,8 @@ export function divergenceText(nodeId: NodeId, index: number): string {
 }
 
 /**
- * Call it before the replica restores its snapshot.
+ * Checks the recovered log, and reports the replica's version switches, missing fields and
+ * divergence. Call this before the replica restores its snapshot.
  *
  * @throws Error if the state machine cannot apply the recovered log
  */

@@ -11,7 +11,10 @@ export interface ConnectionGate {
   wrap<S extends DescService>(service: S, handlers: ServiceHandlers<S>): ServiceHandlers<S>;
 }
 
-/** A call of the client gate, which learns of each response without having to decode it. */
+/**
+ * The methods through which the Watch service tells the client gate about each response, so that
+ * the gate need not decode it.
+ */
 export interface WatchTap {
   tapNotice(notice: WatchNotice): void;
   tapEvents(watchId: bigint, revision: number, count: number, isFragment: boolean): void;

@@ -132,7 +132,10 @@ function metadataOf(call: Call): RequestMetadata {
   };
 }
 
-/** A call from the node's own process. It can tell whether its request may have taken effect. */
+/**
+ * A call from the node's own process. It receives its `Rpc` through `track`, so that it can tell
+ * whether the request may have taken effect.
+ */
 export interface TrackingCall extends Call {
   track(request: Rpc): void;
 }

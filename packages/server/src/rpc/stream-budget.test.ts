@@ -46,7 +46,7 @@ const times = <Item>(count: number, make: (at: number) => Item): Item[] =>
 const sentBy = (streams: readonly { sentCount: number }[]): number =>
   streams.reduce((sum, { sentCount }) => sum + sentCount, 0);
 
-test("the streams of a connection use half of its limit, and the others follow as the client reads", () => {
+test("the streams of a connection use at most half of its limit, and waiting streams resume as the client reads", () => {
   const { backpressure, open } = setUp();
   const streams = times(20, () => open("slow"));
   for (const stream of streams) stream.send(LARGE);
@@ -82,7 +82,8 @@ test("a stream whose client reads keeps receiving events beside stalled streams 
     vi.advanceTimersByTime(1000);
   }
   expect(healthy.sentCount).toBe(4);
-  // Streams that only seem healthy leave part of the connection's limit to its requests.
+  // New streams have no unread responses and so look healthy, but they must leave part of the
+  // connection's limit for unary requests.
   for (const stream of times(100, () => open("client")))
     stream.send(new Chunks([new Uint8Array(300_000)]));
   vi.advanceTimersByTime(1000);

@@ -21,11 +21,14 @@ const STREAM_SHARE_MIN = 0.125;
  */
 const ALWAYS_ADMITTED_BYTES = 4 * 1024;
 /**
- * The share of a connection's limit up to which its streams without unread responses may still send
- * one response per poll, because stalled streams may never free the rest.
+ * Streams without unread responses may still send one response per poll until their connection uses
+ * this share of its limit, because the connection's stalled streams may never free memory.
  */
 const IDLE_STREAM_SHARE = 0.75;
-/** The largest response for that share. It holds a batch of ordinary events from the history. */
+/**
+ * The largest response that `IDLE_STREAM_SHARE` admits. It fits a batch of ordinary events from the
+ * history.
+ */
 const IDLE_RESPONSE_BYTES_MAX = 512 * 1024;
 /** The approximate memory of a buffered response, excluding its bytes. */
 const RESPONSE_OVERHEAD_BYTES = 1024;
@@ -131,7 +134,7 @@ export class StreamBudget {
   /**
    * Returns true if the stream may send a response of this size now, and otherwise queues it.
    *
-   * @param isResumed true if the stream has had its wait, and so may pass those that still wait
+   * @param isResumed true if the stream has already waited, and so may overtake the waiting streams
    */
   admit(stream: StreamAccount, bytes: number, isResumed: boolean): boolean {
     const { connection } = stream;

@@ -41,7 +41,10 @@ export interface WriteResult<Result> {
   readonly term: Term;
 }
 
-/** An error, a function that releases what the write has reserved, or null if it reserved nothing. */
+/**
+ * The result of admitting a write: an error if it is rejected, a function that releases what it has
+ * reserved, or null if it reserved nothing.
+ */
 export type Admission = StatusError | (() => void) | null;
 
 /** What the leader does for a write. */

@@ -15,8 +15,9 @@ export interface ErrorBoundary {
 }
 
 /**
- * The first error halts the boundary, because the node's state is then undefined. Without `onError`,
- * callbacks are not wrapped.
+ * Creates a boundary that passes the first error of a guarded callback to `onError`. Later
+ * callbacks do nothing, because the node's state is then undefined. Without `onError`, callbacks
+ * are not wrapped.
  */
 export function createErrorBoundary(onError?: (error: unknown) => void): ErrorBoundary {
   let isHalted = false;

@@ -1,7 +1,7 @@
 /**
- * Implements etcd's Alarm method. An alarm for the quota, or from a client, is replicated and lasts
- * until it is disarmed. A full disk is also reported as NOSPACE, for as long as it is full; the leader
- * knows that of all members, and a follower only of itself.
+ * Implements etcd's Alarm method. An alarm that the quota or a client raises is replicated, and
+ * lasts until it is disarmed. A full disk is also reported as NOSPACE, for as long as it is full.
+ * The leader knows which members' disks are full, while a follower knows only about its own.
  */
 import { status as Status } from "@grpc/grpc-js";
 import { ALARM_TYPES, encodeCommand, type Alarm, type KvResult } from "@raftarium/kv";

@@ -227,7 +227,8 @@ export class AuthService {
       const { $typeName: _, password, hashedPassword, ...fields } = request;
       if (password === "" && hashedPassword !== "") {
         // The request is already hashed, as when a follower has hashed the password and forwarded
-        // the request. A user without a password has no use for the hash.
+        // the request. Any hash is accepted for a user without a password, because it is never
+        // used.
         const isAccepted = isHash(hashedPassword) || request.options?.noPassword === true;
         return isAccepted ? handle(call, done) : done(UNSUPPORTED_HASH);
       }

@@ -251,7 +251,10 @@ function checkSupport(
     : null;
 }
 
-/** The most memory that one pair takes in a response. A larger value is shared with the store. */
+/**
+ * The most memory that one key-value pair takes in a response. A larger value is not copied but
+ * shared with the store.
+ */
 const COPIED_PAIR_BYTES_MAX = 16 * 1024;
 
 /** Returns an upper bound on the memory that the results of a txn's multi-key ranges take. */

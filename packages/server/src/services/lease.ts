@@ -35,7 +35,7 @@ import type { StorageQuota } from "./quota.ts";
 
 /** The minimum TTL in seconds, as in etcd. A shorter lease would not survive a leader change. */
 const TTL_SECONDS_MIN = 2;
-/** A keep-alive stream is not read while this many of its renewals have no response sent yet. */
+/** The node stops reading a keep-alive stream while this many of its renewals await a response. */
 export const OPEN_RENEWALS_MAX = 512;
 const describeList = (): string => "list the leases";
 
@@ -81,7 +81,8 @@ export class LeaseService {
     );
     this.handlers = {
       leaseGrant: (call, done) => {
-        // Store the id in the request, so that a leader to which it is forwarded grants the same.
+        // Store the generated id in the request, so that if the request is forwarded, the leader
+        // grants the same id.
         if (call.request.ID === 0n) amendRequest(call.request, { ID: newId() });
         const { ID: id, TTL } = call.request;
         const ttl = Math.max(TTL_SECONDS_MIN, Number(TTL));

@@ -44,7 +44,7 @@ export class StorageQuota {
     const { machine, node } = this.#hosted;
     if (cost === 0 || node.basicStatus().role !== "leader") return null;
     if (machine.alarms().has("no-space")) {
-      // A retry in a session must get its cached response, so the state machine has to see it.
+      // Admit a write in a session: it may be a retry, which must get its cached response.
       return call.caller.header(SESSION_HEADER) === undefined ? kvFailure(ERRORS.noSpace) : null;
     }
     const space = this.#spaceFor(this.#reservedBytes + cost);
@@ -53,7 +53,8 @@ export class StorageQuota {
       return failed(Status.RESOURCE_EXHAUSTED, TEXT.tooManyRequests, undefined, advice);
     }
     if (space === "exceeded") {
-      // The write follows the alarm in the log and fails there, so its client finds the alarm active.
+      // The write is appended after the alarm and fails when it is applied, so the alarm is already
+      // active when the client gets the error.
       return this.#raise(this.#host.nodeId) ? null : kvFailure(ERRORS.noSpace);
     }
     this.#reservedBytes += cost;

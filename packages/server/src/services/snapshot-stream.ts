@@ -95,7 +95,8 @@ function send(
       const text =
         "raftarium: the snapshot was aborted, because the client has not read from it for a minute";
       call.end(failed(Status.DEADLINE_EXCEEDED, text));
-      // The call closes only if the client reads again, which it may never do.
+      // Release the snapshot now: the call closes only if the client reads again, which it may
+      // never do.
       release();
     }, IDLE_TIMEOUT_MS).unref();
     // Yield to the event loop between chunks.

@@ -195,7 +195,8 @@ export class WatchCallStream extends WatchStream<WatchEventBatch> {
     if (kind === "createRequest") this.create(creationFromWire(value));
     else if (kind === "cancelRequest") this.cancel(value.watchId);
     else if (kind === "progressRequest") this.requestProgress();
-    // Responses to requests cannot be dropped and built again, so their source is paused instead.
+    // Unlike events, responses to requests cannot be dropped and built again, so stop reading
+    // requests instead.
     this.#awaitsRead = this.#account.unreadCount > unreadCount && this.#account.isBackedUp;
     if (!this.#awaitsRead) this.#call.resume();
   }

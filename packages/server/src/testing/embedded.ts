@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import type { NodeOptions, RaftError } from "../embedded/index.ts";
 
-/** No request times out because the host is slow. */
+/** A long request timeout, so that no request times out on a slow host. */
 export const timing = { requestTimeoutMs: 120_000 };
 
-/** Returns the options of a single node that is alone in its cluster. */
+/** Returns the options of a node in a single-node cluster, with a temporary data directory. */
 export function alone(): NodeOptions {
   const dataDir = mkdtempSync(join(tmpdir(), "raftarium-embedded-"));
   onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
