@@ -17,7 +17,7 @@ export interface FileResult {
   readonly failures: readonly Failure[];
   /** The reason for each skipped test. */
   readonly skips: readonly string[];
-  /** The annotations of the tests, which advise without failing. */
+  /** The tests' annotations, which are warnings that do not fail a test. */
   readonly notes: readonly string[];
 }
 

@@ -13,7 +13,7 @@ export function missingCommand(program: string, ...args: readonly string[]): str
   return status === 0 ? undefined : `'${[program, ...args].join(" ")}' failed: ${reason}`;
 }
 
-/** Ends the running test if `missing` names a requirement. */
+/** Skips the running test, or fails it in CI, if `missing` names a missing requirement. */
 export function skipIfMissing({ skip }: TestContext, missing: string | undefined): void {
   if (missing === undefined) return;
   if (process.env["CI"] === "true") {

@@ -106,8 +106,9 @@ export class TestRun {
   }
 
   /**
-   * Prints the notes, skips and failures, `leftOut` and the counts, and returns the exit code. The failures
-   * come last and in full, because often only the end of a long output is kept.
+   * Prints the notes, skips, failures and counts, and returns the exit code. `leftOut` says which
+   * tests this run did not include. The failures come last and in full, because often only the end
+   * of a long output is kept.
    */
   finish(leftOut: string): number {
     const durations = this.#files

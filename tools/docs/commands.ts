@@ -5,7 +5,9 @@ import { code, table } from "./markdown.ts";
 
 type Command = ReturnType<typeof COMMAND_FACTORIES.client>;
 
-/** The client's subcommands that are also commands of their own, and are documented there. */
+/**
+ * The client subcommands that also exist as top-level commands, and are documented under that name.
+ */
 const SHORTCUTS: ReadonlySet<string> = new Set(COMMANDS.map(({ name }) => name));
 
 const linkTo = (name: string): string => `[${code(name)}](#raftarium-${name})`;

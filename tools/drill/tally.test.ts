@@ -1,4 +1,4 @@
-/** Tests that the campaign accepts only the results that prove something. */
+/** Tests which drill results the campaign accepts for correct and for buggy programs. */
 import { expect, test } from "vitest";
 import { tally, type Report } from "./tally.ts";
 

@@ -5,7 +5,7 @@
  */
 import type { Mutant } from "./mutant.ts";
 
-/** Parts of the descriptions of the bugs whose situation seeds 1 to 1,000 do not reach. */
+/** Substrings of the descriptions of the bugs that seeds 1 to 1,000 never trigger. */
 export const SURVIVORS = [
   "resets a moved member's progress only",
   "leaves joint consensus only in",

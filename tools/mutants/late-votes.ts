@@ -1,9 +1,13 @@
-/** The bug that gave a term two leaders, and took 14,198 seeds to find by its outcome. */
+/**
+ * Mutants for a past bug that elected two leaders in one term. The simulator needed 14,198 seeds to
+ * observe the two leaders.
+ */
 import type { Mutant } from "./mutant.ts";
 
 export const LATE_VOTE_MUTANTS: readonly Mutant[] = [
   {
-    // The core has no late votes, so the first three patches restore them.
+    // The core no longer counts votes that arrive late, so the first three patches restore that
+    // feature.
     bug: "late votes and pre-votes share a map after a victory by a late vote",
     packageName: "raft",
     patches: [
@@ -39,7 +43,7 @@ export const LATE_VOTE_MUTANTS: readonly Mutant[] = [
     ],
   },
   {
-    // This is the harm that the shared map did.
+    // This mutant injects the effect of the previous mutant's shared map directly.
     bug: "a pre-vote that arrives during the election counts as a vote",
     packageName: "raft",
     patches: [

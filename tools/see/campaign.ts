@@ -20,8 +20,8 @@ function alarmIn(runs: readonly Run[]): string | null {
 }
 
 /**
- * Returns what `see` objects to in a seed of the correct implementation, both as it is printed and
- * in each of the named variations.
+ * Returns the false alarms of `see` for one seed of the correct implementation. The output is
+ * checked as printed and in each of the named variations.
  */
 export function falseAlarms(seed: number, variations: readonly string[]): readonly string[] {
   const lines: string[] = [];
@@ -51,13 +51,21 @@ export interface Detection {
   readonly name: string;
 }
 
-/** The search ends once this many seeds have failed without a violation in `see`. */
+/**
+ * The search for a mutant ends once this many seeds have failed without `see` reporting a
+ * violation.
+ */
 const FAILED_SEEDS_MAX = 3;
 
-/** A run that violates one of these may flood the network, so it is not continued. */
+/**
+ * The liveness invariants. A run that violates one may flood the network, so it is not continued.
+ */
 const LIVENESS: ReadonlySet<string> = new Set(["no time lost", "progress", "convergence"]);
 
-/** The budget of each seed of a mutant. The correct implementation needs far fewer events. */
+/**
+ * The maximum number of simulator events in one seed of a mutant. The correct implementation needs
+ * far fewer.
+ */
 export const EVENTS_MAX = 50_000;
 
 /** Prints and checks the seeds in which a mutant fails, until `see` reports a violation. */

@@ -1,6 +1,6 @@
 /**
- * Ways in which correct programs differ in what they print, and in which order. Each varies an
- * assumption that packages/any-raft/README.md lists for the rules, and must cause no alarm.
+ * Variations in what correct Raft programs print, and in which order. Each one tests an assumption
+ * that packages/any-raft/README.md lists for the rules, and must cause no false alarm.
  */
 
 type Message = Readonly<Record<string, unknown>>;
@@ -58,10 +58,16 @@ function delayStates(isDue: (event: PrintedEvent) => boolean): Variation {
   };
 }
 
-/** Merges the state in which a node is elected with its states since its log last changed. */
+/**
+ * Merges the state event in which a node becomes leader with the node's earlier state events, back
+ * to its last log change.
+ */
 const electionsShowEarlierChanges: Variation = (events) => {
   const result: (PrintedEvent | null)[] = [...events];
-  /** For each node, the positions of its states since the last one with a log, if it has not led. */
+  /**
+   * For each node, the positions of the state events to merge if it becomes leader: its last one
+   * with a log, and those after it.
+   */
   const positions = new Map<number, number[]>();
   const started = new Set<number>();
   for (const [at, event] of events.entries()) {
@@ -98,7 +104,10 @@ const earlierTermInVoteReplies: Variation = (events) => {
   });
 };
 
-/** Lets each stopped instance start an election that a peer hears, and that its node then forgets. */
+/**
+ * Makes each stopped instance start an election that a peer receives, but that the node's next
+ * instance knows nothing about.
+ */
 const stoppedInstancesAreHeard: Variation = (events) => {
   const states = new Map<number, PrintedEvent>();
   return events.flatMap((event) => {

@@ -6,7 +6,7 @@ import { variant } from "./specification.ts";
 import type * as Spec from "./specification.ts";
 import { ValueSet, type Variant } from "./values.ts";
 
-/** Caches a conversion, so that most comparisons of the results end at their identity. */
+/** Memoizes a conversion, so that most comparisons of its results succeed on object identity. */
 function cached<From extends object, To>(convert: (value: From) => To): (value: From) => To {
   const results = new WeakMap<From, To>();
   return (value) => results.get(value) ?? results.set(value, convert(value)).get(value)!;

@@ -65,7 +65,7 @@ export function differencesOf(
   compare("committed configIndex", committedIndex, committed?.configurationIndex ?? -1);
 
   for (const [id, peer] of core.peers) {
-    // The core also tracks removed members for a while, and they count for nothing.
+    // Skip removed members, which the core tracks for a while but never counts toward a quorum.
     if (!config.voters.has(id) && !config.outgoing.has(id) && !config.learners.has(id)) continue;
     const { matchIndex, round, directory } = spec.peer(node, id);
     compare("matchIndex", matchIndex, peer.matchIndex, id);

@@ -1,10 +1,15 @@
-/** Random runs of the specification's cluster. They can find a counterexample, and prove nothing. */
+/**
+ * Random runs of the specification's cluster. They can find a counterexample, but cannot prove that
+ * there is none.
+ */
 import { createRng } from "@raftarium/simulator";
 import { brokenRule, type Message, type Specification } from "./specification.ts";
 import { formatValue, type Variant } from "./values.ts";
 
 const TRIES_PER_RUN = 1_000;
-/** The possible weights of the kinds of events without which a run makes no progress. */
+/**
+ * The weights that a seed can choose from for each kind of event that a run needs to make progress.
+ */
 const WEIGHTS: Readonly<Record<string, readonly number[]>> = {
   call: [6, 12, 24],
   sync: [3, 10, 20],
@@ -24,8 +29,8 @@ export interface Counterexample {
 }
 
 /**
- * Takes random events of cluster.qnt, as its action `step` does. Each seed also has partitions and
- * its own weights for the kinds of events, because most bugs need a few kinds many times.
+ * Runs random events of cluster.qnt, as its action `step` does. Each seed also has partitions and
+ * its own weights for the kinds of events, because most bugs need many events of a few kinds.
  */
 export function searchSeed(spec: Specification, seed: number): Counterexample | null {
   const rng = createRng(seed);

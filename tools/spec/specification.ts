@@ -48,7 +48,7 @@ export interface Node {
 
 export type Rule = readonly [name: string, holds: boolean];
 
-/** A cluster and its history. Only the specification looks inside. */
+/** The state of a cluster and its history, which is opaque outside the specification. */
 export interface World {
   readonly processes: ReadonlyMap<string, unknown>;
 }
@@ -72,7 +72,7 @@ export interface Specification {
   invariants(world: World): readonly Rule[];
 }
 
-/** @param removedRule the name of a rule that is taken to hold always, or null. */
+/** @param removedRule the name of a rule to disable by treating it as always true, or null. */
 export function loadSpecification(removedRule: string | null = null): Specification {
   const { definitions, rules } = translate(parseSpec(), { cached: ["configsIn"], removedRule });
   return { ...(definitions as unknown as Specification), rules };

@@ -20,13 +20,19 @@ export interface Mismatch {
   readonly differences: readonly Difference[];
 }
 
-/** The name under which a state that differs is reported. */
+/** The rule name that is reported if the core's state differs from the specification's. */
 const SAME_STATE = "the node's state is the result of its actions";
 
-/** Everything that a step changes, so that another explanation can start from the same state. */
+/**
+ * The state that validating a step changes. It is saved so that another sequence of actions can be
+ * tried for the same step.
+ */
 interface Position {
   node: Spec.Node;
-  /** The tickets of the node's writes in progress. Chunks before a snapshot's last are left out. */
+  /**
+   * The tickets of the node's writes in progress. Of a snapshot's chunks, only the last is
+   * included.
+   */
   tickets: readonly number[];
   hardState: HardState;
 }
@@ -43,7 +49,7 @@ export class CoreTrace {
 
   constructor(spec: Spec.Specification, raft: Raft, options: RaftOptions) {
     const { id, directoryId = 0, preVote, leaseReads, incarnation, recovered } = options;
-    // Each start has its own range of request ids.
+    // Each incarnation has its own range of request ids.
     const requestId = (incarnation - 1) * 2 ** 32;
     this.start = [
       { id, directory: directoryId, preVote, leaseReads },
@@ -109,7 +115,8 @@ export class CoreTrace {
     switch (input.kind) {
       case "message": {
         const { from, sender, message } = input;
-        // A notice of removal carries no term that counts. Its effect is the node's exclusion.
+        // Ignore a response that reports the node's removal: its term is not adopted, and its only
+        // effect is the node's exclusion.
         if (message.type === "request-vote-response" && message.removed === true) return;
         const delivery = { sender: senderOf(from, sender), message: messageOf(core.id, message) };
         return this.#take(reception, delivery);
@@ -127,7 +134,7 @@ export class CoreTrace {
     }
   }
 
-  /** Takes the actions that have no effect of their own, and show only in the core's state. */
+  /** Performs the actions that emit no effect, and can only be inferred from the core's state. */
   #takeDecisions(input: Input, effects: readonly Effect[]): void {
     const core = this.#core;
     const isNewElection = core.term > this.node.term && core.votedFor === core.id;
@@ -163,7 +170,7 @@ export class CoreTrace {
         this.#at.tickets = [...this.#at.tickets, effect.ticket];
         const { term, votedFor, commitIndex } = this.#at.hardState;
         const entries = effect.entries.map(entryOf);
-        // The hint on disk may exceed a log that a crash has shortened.
+        // The commit index on disk is only a hint, and may exceed a log that a crash has shortened.
         const hint = effect.hardState === null ? 0 : commitIndex;
         return this.#take("Write", { term, votedFor: votedFor ?? 0, commitIndex: hint, entries });
       }

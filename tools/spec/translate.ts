@@ -34,7 +34,10 @@ export interface Module {
 export interface TranslationOptions {
   /** Functions of one record whose results are cached, because they are called in every step. */
   readonly cached: readonly string[];
-  /** The name of a rule that is taken to hold always. A rule is a pair `"name" -> condition`. */
+  /**
+   * The name of a rule to disable by treating it as always true. A rule is a pair
+   * `"name" -> condition`.
+   */
   readonly removedRule: string | null;
 }
 
@@ -210,7 +213,8 @@ class Translator {
           .map(([name, value]) => `${name}: ${value}`)
           .join(", ")} })`;
       case "with": {
-        // Quint nests one `with` for each field of a spread, and one copy of the record is enough.
+        // Quint expands a spread into one nested `with` per field. Merge them, so that the record
+        // is copied only once.
         const [record, name, value] = args;
         const isNested = nodes[0]!.kind === "app" && nodes[0]!.opcode === "with";
         return `${isNested ? record!.slice(0, -" })".length) : `({ ...${record}`}, ${name}: ${value} })`;

@@ -1,4 +1,7 @@
-/** Starts nodes under a memory limit, and reads what a case has cost them. Requires Linux and `prlimit`. */
+/**
+ * Starts nodes under a memory limit, and measures their stalls and peak memory for each stress
+ * case. Requires Linux and `prlimit`.
+ */
 import { writeFileSync } from "node:fs";
 import { callUnary } from "@raftarium/grpc";
 import { AlarmRequest_AlarmAction, KV, Maintenance } from "@raftarium/protocol/etcd";
@@ -62,7 +65,7 @@ async function takeCostOf({ address, process: running }: Member): Promise<NodeCo
   const metric = (name: string): number =>
     Number(new RegExp(`^raftarium_${name} (.+)$`, "m").exec(text)?.[1]);
   const peakMb = residentMb(running!.pid, "VmHWM");
-  // This resets the peak. See proc_pid_clear_refs(5).
+  // Reset the peak resident memory. See proc_pid_clear_refs(5).
   try {
     writeFileSync(`/proc/${running!.pid}/clear_refs`, "5");
   } catch {

@@ -89,7 +89,10 @@ function pathsTo(
   ]);
 }
 
-/** Returns a message with just its first string set, which makes most requests valid. */
+/**
+ * Returns a message in which only the first string or bytes field is set, which makes most requests
+ * valid.
+ */
 function minimal(desc: DescMessage): Message {
   const first = desc.fields.find((field) => isText(field) && !isList(field));
   return first === undefined ? [] : [{ name: first.name, value: "x" }];

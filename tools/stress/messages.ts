@@ -10,7 +10,10 @@ export type Message = readonly Field[];
 export interface Field {
   /** The name in the proto file. A name that the message does not have makes an unknown field. */
   readonly name: string;
-  /** A string is ASCII text, a number is an integer or enum value, and a bigint is a count of digits. */
+  /**
+   * A string is ASCII text, and a number is an integer or enum value. A bigint stands for an
+   * oversized integer with that many digits.
+   */
   readonly value: string | number | bigint | Message;
   /** How often the field is repeated. Defaults to 1. */
   readonly count?: number;

@@ -3,10 +3,13 @@ import type { ClusterView } from "@raftarium/observer";
 import { isStepComplete, nextTaskOf, type Progress } from "./progress.ts";
 import { act, type Move } from "./task.ts";
 
-/** A move on the cluster, restarting the current step, or moving on to the next step. */
+/**
+ * One thing that 'Do it for me' does: a move on the cluster, a restart of the current lesson step,
+ * or an advance to the next step.
+ */
 export type AutoplayMove = Move | { readonly kind: "restart" } | { readonly kind: "next" };
 
-/** Returns the current view, and the progress after that view. */
+/** Returns the current cluster view, and the lesson's progress updated with that view. */
 type Current = () => { readonly progress: Progress; readonly view: ClusterView };
 
 const RESTARTS_MAX = 3;

@@ -1,11 +1,11 @@
-/** Tests the predictions that precede steps. */
+/** Tests the predictions that the user makes before a lesson step. */
 import { expect, test } from "vitest";
 import { choiceOf, choose, openPredictionOf } from "./choices.ts";
 import { quorumLesson } from "./lessons/quorum.ts";
 import { plainText } from "./template.ts";
 import { Student } from "./testing/student.ts";
 
-/** Returns a student at the second step, whose third option is right. */
+/** Returns a student at a lesson's second step, where the prediction's third option is right. */
 function atPrediction(): Student {
   const student = new Student(quorumLesson);
   student.doItForMe();

@@ -28,9 +28,9 @@ export function openPredictionOf(
 
 export interface Choice {
   readonly text: Text;
-  /** It is null until the step is complete, because the cluster gives the answer. */
+  /** Whether the prediction was right, or null until the completed step has shown the answer. */
   readonly isRight: boolean | null;
-  /** It is empty unless the prediction has turned out to be wrong. */
+  /** The explanation of the user's mistake. Empty unless the prediction turned out to be wrong. */
   readonly misconception: Text;
 }
 

@@ -57,9 +57,14 @@ export interface Step {
   readonly title: string;
   /** The explanation. Texts may contain `code`, **terms** and {name} placeholders. */
   readonly text: string;
-  /** A question that precedes the checklist. Neither the title nor the text may give it away. */
+  /**
+   * A multiple-choice question that precedes the checklist. The step's title and text must not
+   * reveal the answer.
+   */
   readonly prediction?: Prediction;
-  /** Shows two replicas without Raft, on which the user performs this step. */
+  /**
+   * Shows a model of two replicas without Raft (`sketch.ts`), on which the user performs this step.
+   */
   readonly sketch?: Sketch;
   /** The checklist. The step completes when these tasks are done and `until` holds. */
   readonly tasks: readonly Task[];
@@ -70,7 +75,10 @@ export interface Step {
    * be used in the result.
    */
   readonly meanwhile?: Condition;
-  /** If true, time is frozen when the step completes, because the next step needs that moment. */
+  /**
+   * If true, time is frozen when the step completes, because the next step starts from exactly that
+   * state.
+   */
   readonly freezes?: true;
   /** The text that is shown when the step is complete, filled in with values from this run. */
   readonly result: string | readonly Outcome[];
@@ -110,7 +118,7 @@ export interface Lesson {
   readonly frozen?: true;
   /** The initial speed, if slow motion does not suit the lesson. */
   readonly speed?: number;
-  /** If true, any write other than the listed ones spoils the step, which must then be restarted. */
+  /** If true, any write that the tasks do not ask for forces a restart of the step. */
   readonly needsExactWrites?: true;
   /**
    * The term of each entry in each node's initial log. Such a cluster starts without a leader, and

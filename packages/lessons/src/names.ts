@@ -26,14 +26,14 @@ export type Names = Readonly<Record<string, Binding>>;
 export interface LessonContext {
   readonly view: ClusterView;
   readonly names: Names;
-  /** The deliveries that the user has made in the step's sketch. */
+  /** The writes that the user has delivered in the step's two-replica model (`sketch.ts`). */
   readonly deliveries?: readonly Delivery[];
 }
 
 /**
- * Binds the initial node names: `leader`, and `a`, `b`, `c`… for the nodes that follow it on the
+ * Binds the initial node names: `leader`, and `a`, `b`, `c`… for the nodes after it on the drawn
  * ring. One straight line can therefore separate consecutive names from the rest. If there is no
- * leader yet, the first node takes its name.
+ * leader yet, the first node is named `leader`.
  */
 export function initialNames(view: ClusterView): Names {
   const leaderId = (leaderOf(view) ?? view.nodes[0])?.nodeId;

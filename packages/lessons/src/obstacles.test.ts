@@ -1,4 +1,4 @@
-/** Tests the explanations that a lesson gives when a step cannot complete, and its ways out. */
+/** Tests the explanations and fixes that a lesson offers when a step cannot complete. */
 import { CUT, NO_LINK_FAULT } from "@raftarium/faults";
 import { expect, test } from "vitest";
 import { LESSONS } from "./lessons/index.ts";
@@ -80,7 +80,7 @@ test("crashing the wrong node is explained, with a fix", () => {
   });
 });
 
-test("a stray cut is named, and 'Do it for me' reconnects it without a rewind", () => {
+test("a lesson names a link that was cut by mistake, and 'Do it for me' reconnects it without a rewind", () => {
   const student = start("figure-8");
   student.act({ kind: "link", link: { ...CUT, source: 3, target: 2 } });
   expect(student.obstacle).toBe("This step needs the link 2–3 connected.");
@@ -88,7 +88,7 @@ test("a stray cut is named, and 'Do it for me' reconnects it without a rewind", 
   expect([student.isDone, student.restarts]).toEqual([true, 0]);
 });
 
-test("'Do it for me' rewinds a step whose moment has passed", () => {
+test("'Do it for me' restarts a step if time has run past the moment that the step needs", () => {
   const student = start("no-answer", 1);
   student.perform({ kind: "thaw" });
   student.wait(1);
@@ -97,7 +97,7 @@ test("'Do it for me' rewinds a step whose moment has passed", () => {
   expect([student.isDone, student.restarts]).toEqual([true, 1]);
 });
 
-test("a step that stays incomplete for an unforeseen reason says so after a while", () => {
+test("a lesson reports a step as overdue if it stays incomplete for an unknown reason", () => {
   const student = start("a-leader");
   student.act({ kind: "link", link: { ...NO_LINK_FAULT, source: 2, target: 1, dropRate: 1 } });
   put(student, "color", "red", 3);

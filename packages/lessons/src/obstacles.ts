@@ -1,6 +1,6 @@
 /**
- * Explains why a step is not completing. A step expects the faults that existed at its start, plus
- * those that its tasks inject, so most mistakes are found without any help from the lesson.
+ * Explains why a step is not completing. A step expects only the faults that existed at its start
+ * and those that its tasks inject, so most mistakes are detected without lesson-specific checks.
  */
 import { isFaulty, type ClusterAction } from "@raftarium/faults";
 import {
@@ -202,7 +202,10 @@ export function requestMistakeOf(
   return (closest ?? checks[0])?.mismatchOf(requestId, context) ?? null;
 }
 
-/** Finds a write that the step's tasks do not account for. `mistake` says what was wrong with it. */
+/**
+ * Returns an obstacle if the user made a write that no task asks for. `mistake` says what was wrong
+ * with the write.
+ */
 export function strayWriteOf(
   done: readonly Task[],
   mistake: Mismatch | null,

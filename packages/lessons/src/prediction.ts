@@ -11,7 +11,10 @@ export interface Prediction {
   readonly options: readonly Option[];
 }
 
-/** Exactly one option is right, and it must be right in every run that completes the step. */
+/**
+ * Creates a prediction. Exactly one option must be right, and it must be right in every run that
+ * completes the step.
+ */
 export function predict(question: string, ...options: readonly Option[]): Prediction {
   return { question, options };
 }

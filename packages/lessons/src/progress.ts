@@ -27,7 +27,7 @@ export interface StepResult {
   readonly view: ClusterView;
   /** The names that were bound when the step completed. */
   readonly names: Names;
-  /** The deliveries that completed the step's sketch. */
+  /** The deliveries of writes that completed the step's two-replica model (`sketch.ts`). */
   readonly deliveries?: readonly Delivery[];
 }
 
@@ -45,7 +45,10 @@ export interface Attempt {
   /** For each task, the names that it bound, or null if it is not done. */
   readonly tasks: readonly (Names | null)[];
   readonly earlyRequestIds: readonly string[];
-  /** The last request from before the step was shown, which is not reported as a mistake. */
+  /**
+   * The id of the last request before the step was shown. That request is not reported as a
+   * mistake.
+   */
   readonly priorRequestId?: string;
   /** The names that the step's `meanwhile` condition has bound. */
   readonly transientNames: Names;
@@ -83,8 +86,9 @@ export const NEW_ATTEMPT: Attempt = {
 };
 
 /**
- * A wait is overdue after both durations, or after this many messages while time is frozen. The
- * longest legitimate wait is an election followed by the expiry of a lease.
+ * A step is overdue once both the cluster time and the wall-clock limit have passed, or after the
+ * given number of messages while time is frozen. The longest legitimate wait is an election
+ * followed by the expiry of a lease.
  */
 const WAIT_CLUSTER_US_MAX = 4_000_000;
 const WAIT_WALL_US_MAX = 15_000_000;
@@ -276,7 +280,8 @@ export function restartStep(progress: Progress): Progress {
   const { lesson, at, begun, results } = progress;
   const count = stepsBefore(progress);
   const view = results[count - 1]?.view ?? begun;
-  // A step that freezes time does so just after the view that completes it.
+  // A step with `freezes` stops time just after its final view, so that view is not yet marked as
+  // frozen.
   const start = lesson.steps[count - 1]?.freezes === true ? { ...view, frozen: true } : view;
   const restarted: Progress = {
     ...progress,
@@ -311,7 +316,7 @@ export function checklistOf(progress: Progress): readonly ChecklistItem[] {
   }));
 }
 
-/** Returns what is in the way of the current step, or null if nothing is. */
+/** Returns the obstacle that blocks the current step, or null if there is none. */
 export function obstacleOf(
   progress: Progress,
 ): { readonly text: readonly LessonSpan[]; readonly wayOut: Obstacle["wayOut"] } | null {

@@ -6,7 +6,7 @@ import { holds, type Condition } from "./condition.ts";
 import type { Task } from "./task.ts";
 
 export const SKETCH_KEY = "color";
-/** The values of the two writes. In a numbered sketch, this is also their order in the log. */
+/** The values of the two writes. If the sketch numbers its writes, this is also their log order. */
 export const SKETCH_VALUES = ["red", "blue"] as const;
 export const SKETCH_REPLICAS = ["A", "B"] as const;
 

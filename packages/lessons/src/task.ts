@@ -27,7 +27,7 @@ export type Control =
       readonly kind: "button";
       readonly name: "Freeze" | "Step" | "Partition" | "Heal all" | "Add node";
     }
-  /** A control inside the lesson: a task's own button, or the sketch. */
+  /** A control inside the lesson panel: a task's own button, or one in the two-replica sketch. */
   | { readonly kind: "lesson"; readonly name: string }
   /** A dropdown in the 'Faults and settings' panel. */
   | { readonly kind: "setting"; readonly name: string; readonly value: number }
@@ -37,7 +37,7 @@ export type Control =
 export type FormRequest = Omit<ClientRequest, "requestId" | "timeoutMs">;
 
 export interface TaskContext extends ConditionContext {
-  /** The ids of the requests that finished before the tasks that precede theirs were done. */
+  /** The ids of the requests that finished too early: before the preceding tasks were done. */
   readonly earlyRequestIds: readonly string[];
 }
 

@@ -3,7 +3,7 @@ import type { ClientFault } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { createFeedFixture } from "./testing/feed.ts";
 
-test("the feed names a client's faults and their effects, and is silent about its calls", () => {
+test("the feed reports a client's faults and their effects, but not its ordinary calls", () => {
   const { emit, texts } = createFeedFixture();
   const clientId = "pid-812";
   const set = (fault?: ClientFault): void =>

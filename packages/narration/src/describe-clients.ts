@@ -29,7 +29,7 @@ function describeSettings(described: DescribedEvent<"client-settings-changed">):
     const client = subject(view, id);
     if (fault !== before?.fault) {
       if (fault !== undefined) return [richText`${client} ${FAULT_TEXTS[fault]}`];
-      // A fault that loses one response ends by itself, and the loss has a line of its own.
+      // A `lose-` fault ends by itself after one lost response, which has its own feed line.
       if (before?.fault?.startsWith("lose-") === true) return [];
       return [richText`The connections of ${client} were restored`];
     }

@@ -40,7 +40,9 @@ const LIBRARIES: readonly (readonly [string, string])[] = [
   ["grpc-c", ""],
 ];
 
-/** Returns true for an executable that runs programs of any purpose, and therefore names none. */
+/**
+ * Returns true for a general-purpose runtime, whose executable name does not identify the program.
+ */
 function isRuntime(command: string): boolean {
   return command === "node" || command === "java" || command.startsWith("python");
 }
@@ -68,8 +70,8 @@ export function programName({ agent }: ClientView): ProgramName {
 }
 
 /**
- * Names an identified client: as the user did, else as its user agent does, else after its
- * executable.
+ * Returns the name of an identified client: the name that the user gave it, else the name in its
+ * user agent, else the name of its executable.
  */
 export function clientName(client: ClientState): ProgramName {
   const { name, command, pid } = client;
@@ -80,7 +82,7 @@ export function clientName(client: ClientState): ProgramName {
   return isRuntime(command) ? { ...derived, language } : { name: command, language, isNamed: true };
 }
 
-/** The number of calls above which a client is no longer taken for a one-off command. */
+/** The maximum number of calls that a client can make and still count as a one-off command. */
 const ONE_OFF_CALLS_MAX = 3;
 
 /** Returns true unless the client looks like a command that makes a call or two and exits. */
@@ -96,7 +98,7 @@ function longLivedClientOf({ id }: ClientView, view: ClusterView): ClientState |
   return client !== undefined && isLongLived(client) ? client : undefined;
 }
 
-/** Names the client of a request or a watch in the same way as its row on the stage. */
+/** Names the client of a request or a watch as the client list in the cluster drawing does. */
 export function programNameIn(view: ClusterView, client: ClientView): ProgramName {
   const known = longLivedClientOf(client, view);
   return known === undefined ? programName(client) : clientName(known);

@@ -26,7 +26,7 @@ const calls: ClientEvent = {
   rejected: [{ method: "Put", code: "UNAVAILABLE", count: 3 }],
 };
 
-test("a client's connections and watches end with their node, and its counts add up", () => {
+test("a node's crash removes a client's connections and watches on it, and call counts are summed over nodes", () => {
   const view = clusterOf(3, [
     ...[1, 2].flatMap((nodeId) => [
       did(nodeId, { kind: "connected", address: `127.0.0.1:${nodeId}`, client }),

@@ -12,7 +12,7 @@ import type { Observation, Stamp } from "./observation.ts";
 import { hasProcess, type ClusterView } from "./view.ts";
 
 const CLIENTS_MAX = 64;
-/** The number of clients without a connection, a lease, a name or a fault that are kept. */
+/** The maximum number of idle clients to keep: those without a connection, lease, name or fault. */
 const IDLE_CLIENTS_MAX = 8;
 /** The maximum length of each list in a client's state. The newest items are kept. */
 const ITEMS_MAX = 32;
@@ -67,8 +67,8 @@ export function foldClients(view: ClientsDraft, observation: Observation): void 
       watches: client.watches.filter((each) => each.nodeId !== nodeId),
     }));
   } else if (body.kind === "leases-changed") {
-    // A lease that is missing from a complete list has ended. If it is only newer than the list,
-    // its next renewal adds it again.
+    // A lease that is missing from a complete list is treated as ended. If the lease was in fact
+    // granted after the list was made, its next renewal adds it again.
     const hasEnded = (leaseId: string): boolean =>
       body.expired.includes(leaseId) ||
       (body.otherCount === 0 && !body.leases.some((lease) => lease.leaseId === leaseId));

@@ -16,8 +16,8 @@ export interface ClientIdentity {
   /** The name of the process's executable, or empty if it is unknown. */
   readonly command: string;
   /**
-   * The ancestor of the process that the playground's process started, such as a shell script. A
-   * fault of that ancestor also applies to the client.
+   * The pid of the client's ancestor that the playground started directly, such as a shell script.
+   * A fault injected for that ancestor also applies to the client.
    */
   readonly programPid?: number;
 }
@@ -87,7 +87,7 @@ export interface KeyChange extends KeySpan {
   readonly valueDigest: string;
 }
 
-/** Stands for the method of a request that HTTP/2 itself refused, before its headers were read. */
+/** The placeholder method name of a request that HTTP/2 rejected before its headers were read. */
 export const MALFORMED_CALL = "HTTP/2";
 
 /** The number of calls of one method that failed with one status. */
@@ -99,7 +99,10 @@ export interface RejectedCalls {
   readonly count: number;
 }
 
-/** The calls with which a client repeated one request, such as a read of one key, after a response. */
+/**
+ * Statistics of one request that a client sent again after each response, such as a read of one
+ * key.
+ */
 export interface RepeatedCalls {
   readonly method: string;
   /** The status of the responses, as in `RejectedCalls`, or empty if they were successes. */
@@ -209,8 +212,8 @@ export type ClientEvent =
       readonly repeated?: RepeatedCalls;
     }
   /**
-   * Events of one class exceeded a limit and were not reported. The first one is announced at once,
-   * and the others are counted about once a second.
+   * Events of one class exceeded a rate limit and were not reported. The first omission is reported
+   * at once, and later ones are counted and reported about once a second.
    */
   | { readonly kind: "omitted"; readonly eventClass: ClientEventClass; readonly count: number };
 
@@ -229,7 +232,7 @@ export interface ClientFinding {
   readonly waitedUs: number;
   /** The usual fix, in the client's programming language if that is known. */
   readonly fix: string;
-  /** The time of the moment that shows the defect. */
+  /** The time at which the defect is visible. */
   readonly atUs: number;
 }
 

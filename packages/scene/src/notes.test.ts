@@ -58,7 +58,7 @@ test.each([2, 3, 4, 5, 6, 7, 8, 9])(
   },
 );
 
-test("when all nine nodes are isolated, texts without room are omitted instead of overlapping", () => {
+test("when all nine nodes are isolated, notes and labels that do not fit are omitted instead of overlapping", () => {
   const groups = Array.from({ length: 9 }, (_, at) => [at + 1]);
   expect(expectNoOverlap(groups, groups)).toBeGreaterThan(2);
 });

@@ -25,10 +25,10 @@ export interface NoteMark extends Note, Point {
 }
 
 const LINE_HEIGHT = 15;
-/** The spacing of the positions that are tried, and their greatest distance from a node. */
+/** The grid spacing of a note's candidate positions, and their maximum distance from a node. */
 const GRID = 8;
 const REACH = 176;
-/** The cost of a position among the links, in pixels of distance from the node. */
+/** The penalty for placing a note inside the ring, as extra pixels of distance from the node. */
 const INSIDE_RING_COST = 70;
 
 /** Breaks a text into lines of about equal length, preferably after a semicolon. */
@@ -60,7 +60,10 @@ function obstaclesOf({ layout, nodes, walls, links }: Stage): Box[] {
 
 const distance = (a: Point, b: Point): number => Math.hypot(a.x - b.x, a.y - b.y);
 
-/** One way to write a note. If it names its nodes, it may be closer to other nodes than to them. */
+/**
+ * One wording of a note. A note that names its nodes may be placed closer to other nodes than to
+ * its own.
+ */
 interface Wording {
   readonly lines: readonly string[];
   readonly isNamed: boolean;

@@ -12,7 +12,10 @@ const DIRECTIONS: readonly Point[] = [0, -1, 1, -2, 2, -3, 3, 4].map((eighth) =>
   y: Math.sin((eighth * Math.PI) / 4),
 }));
 
-/** Returns the positions to try for a wall's label: its own, and then those around the wall's ends. */
+/**
+ * Returns the candidate positions of a wall's label: its initial position, and then positions
+ * around the wall's ends.
+ */
 function candidatesFor(label: Label, dots: readonly Point[]): readonly Label[] {
   const { halfWidth, halfHeight } = textBox(label);
   const ends = [

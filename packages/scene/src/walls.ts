@@ -96,7 +96,8 @@ function firstCrossing(lane: Lane, borders: readonly Segment[]): number {
   const fractions = borders.flatMap(([from, to]) => {
     const fraction = fractionCrossingLine(lane, from, to);
     if (fraction === null) return [];
-    // The crossing may lie on the line beyond the end of the border.
+    // `fractionCrossingLine` treats the border as an infinite line, so check that the crossing is
+    // between the border's ends.
     const isOnBorder =
       vectorBetween(from, pointAt(lane, fraction)).length <= vectorBetween(from, to).length + 1;
     return isOnBorder ? [fraction] : [];

@@ -57,7 +57,7 @@ describe("correct implementation", () => {
 });
 
 describe("mutated implementation", () => {
-  test("a seed ends as failed when it has used up its budget of events", () => {
+  test("a seed counts as failed once it exceeds its budget of simulator events", () => {
     const { runs, simulation } = readBack({ seed: 1, seconds: SECONDS, eventsMax: 500 });
     expect(simulation).toMatchObject({ eventCount: 500, violation: { invariant: "progress" } });
     expect(runs).toMatchObject([{ outcome: "failed" }]);

@@ -47,7 +47,7 @@ function violatedRulesOf(end: RunUntil): readonly string[] {
   return tracer.decisions.flatMap(({ effect, rules }) => (effect === "violated" ? [rules[0]] : []));
 }
 
-/** Plays a script on the start of a challenge, as a learner who takes another route would. */
+/** Runs a script from the start of a challenge, like a learner who tries another solution. */
 function play(start: RunUntil, act: (script: Script) => void): RunUntil {
   const observed = new ObservedRun(start.run, variants).replay(start);
   act(new Script(observed));
@@ -61,20 +61,20 @@ test("every rule that can be removed has a challenge", () => {
 });
 
 describe.each(CHALLENGES)("$name", ({ name, goal, missingRule, level }) => {
-  test("the start violates no invariant, and waiting does not reach the goal", () => {
+  test("a challenge's initial state violates no invariant, and waiting does not reach the goal", () => {
     const start = referee.start(name);
     expect(new ObservedRun(start.run, variants).replay(start).view.violations).toEqual([]);
     expect(referee.checkGoal(later(start, 1_000_000), goal, start.atUs)).toBeNull();
   });
 
-  test("the solution reaches the goal without the rule, and violates only that rule", () => {
+  test("a challenge's solution reaches the goal without the rule, and violates only that rule", () => {
     const [start, solution] = [referee.start(name), referee.solution(name)];
     expect(referee.checkGoal(solution, goal, start.atUs)).not.toBeNull();
     expect(new Set(violatedRulesOf(solution))).toEqual(new Set([missingRule]));
     if (level === "easy") expect(referee.countMoves(start, solution)).toBeLessThan(6);
   });
 
-  test("the solution does not reach the goal with the rule, and its replay stops at the rule", () => {
+  test("on correct Raft a challenge's solution does not reach the goal, and its replay stops at the rule's decision", () => {
     const [start, solution] = [referee.start(name), referee.solution(name)];
     const correct = later(referee.withMissingRule(solution, null), 1_000_000);
     expect(referee.checkGoal(correct, goal, start.atUs)).toBeNull();
@@ -85,7 +85,7 @@ describe.each(CHALLENGES)("$name", ({ name, goal, missingRule, level }) => {
   });
 });
 
-test("a session that plays the moves of a solution repeats its run exactly", () => {
+test("a simulation session that plays the moves of a solution reproduces its run exactly", () => {
   const [start, solution] = [referee.start("replica-counter"), referee.solution("replica-counter")];
   const driver = new SessionDriver();
   driver.variants.set("commit-current-term", variants.get("commit-current-term")!);
@@ -97,7 +97,7 @@ test("a session that plays the moves of a solution repeats its run exactly", () 
   expect(driver.moment()).toEqual(solution);
 });
 
-test("undo takes back a wait, a reconnect or an action at a time, but never the setup", () => {
+test("undo reverts one wait, reconnect or action at a time, but never the challenge's setup", () => {
   const start = referee.start("trusting-follower");
   const undone: string[] = [];
   let end: RunUntil | null = referee.solution("trusting-follower");
@@ -118,7 +118,7 @@ test("undo takes back a wait, a reconnect or an action at a time, but never the 
   ]);
 });
 
-test("the replay with the rule passes over harmless uses of the rule", () => {
+test("the replay on correct Raft skips earlier uses of the rule that do not affect the goal", () => {
   const start = referee.start("impatient-leader");
   const win = play(start, (script) =>
     script.put("fig").rest().isolate(1).put("pear").timeOut(2).waitForLeader(2),
@@ -127,7 +127,7 @@ test("the replay with the rule passes over harmless uses of the rule", () => {
   expect(decision?.text).toMatch(/^Node 1 has entry 4 on its own disk/);
 });
 
-test("a retry that follows its first attempt directly overwrites nothing", () => {
+test("a retry directly after its first attempt violates deduplication but does not reach the repeat-write goal", () => {
   const start = referee.start("echo");
   const end = play(start, (script) =>
     script.put("pear", { once: true }).crash(1).rest().rest().rest().rest().rest(),
@@ -156,7 +156,7 @@ describe("goals of exercises on correct Raft", () => {
       .map(({ kind }) => kind);
   };
 
-  test("electing node 3 overwrites the entry that is on a majority", () => {
+  test("electing node 3 reaches the goal of overwriting an entry that is on a majority", () => {
     expect(reachedBy((script) => script.timeOut(3).rest())).toEqual([
       "elect",
       "converge",
@@ -164,7 +164,7 @@ describe("goals of exercises on correct Raft", () => {
     ]);
   });
 
-  test("a write commits while node 3 is down, but the logs do not converge", () => {
+  test("a write while node 3 is down reaches the commit-write goal, but not the converge goal", () => {
     expect(
       reachedBy((script) => script.crash(3).timeOut(1).rest().put("pear").rest().get(2).rest()),
     ).toEqual(["commit-write"]);

@@ -5,7 +5,7 @@ import { loadVariant } from "../../../tools/mutants/load.ts";
 
 const RUN = { seed: 1, nodeCount: 3, actions: [], basicElections: true };
 
-test("nodes start with the given logs, and a leader makes them equal", () => {
+test("nodes start with the given logs, and the logs converge once a leader is elected", () => {
   const logs = [[1, 1, 3], [1, 2], []];
   const driver = new SessionDriver().begin({ ...RUN, logs }, 10_000);
   const terms = () => driver.view.nodes.map(({ entries }) => entries.map(({ term }) => term));

@@ -1,7 +1,8 @@
 /**
- * The only places where the state encoding loses information, each at its exact path and with its
- * reason. A field that is not listed here is encoded in full. After a search, `findAmbiguity` in
- * node-states.ts tests these rules against the behavior of the core.
+ * The abstraction rules: the only places where the state encoding loses information. Each rule
+ * names a field's exact path and gives its reason. A field that is not listed here is encoded in
+ * full. After a search, `findAmbiguity` in node-states.ts tests these rules against the behavior of
+ * the core.
  */
 import type { RaftOptions } from "@raftarium/raft";
 
@@ -23,7 +24,7 @@ export interface Context {
   readonly hasReads: boolean;
 }
 
-/** Returns the value to encode in place of a field's, or undefined to leave the field out. */
+/** Returns the value to encode instead of a field's real value, or undefined to omit the field. */
 type Abstraction = (value: number, context: Context) => number | undefined;
 export type Rule = Abstraction | Rules;
 
@@ -36,13 +37,15 @@ export interface Rules {
 const omitted: Abstraction = () => undefined;
 const immutable: Rules = { [IMMUTABLE]: true };
 
-/** A write's ticket matters only in how many writes must complete before it. */
+/** Encodes a write's ticket as the number of writes that must complete until it is durable. */
 const ticket: Abstraction = (value, { core }) => Math.max(0, value - core.persistedTicket);
 
-/** A deadline matters only in the time that is left. */
+/** Encodes a deadline as the number of ticks that remain. */
 const deadline: Abstraction = (value, { core }) => Math.max(0, value - core.now);
 
-/** A past tick matters only in its age, up to the longest reachable timeout that applies to it. */
+/**
+ * Encodes a past tick as its age, capped at the longest applicable timeout that a search can reach.
+ */
 function age(timeoutsOf: (min: number, max: number) => readonly number[]): Abstraction {
   return (value, { core: { now, options } }) => {
     const timeouts = timeoutsOf(options.electionTicksMin, options.electionTicksMax);
@@ -77,16 +80,17 @@ export const CORE_RULES: Rules = {
   id: (value, { permutation }) => permutation[value],
   // The options are constant, except for the state at startup, which only the constructor reads.
   options: omitted,
-  // Each step begins with a new list.
+  // Each step starts with a new list of effects.
   effects: omitted,
   // The search decides when a node times out, so the election timer never fires.
   electionElapsedTicks: omitted,
   electionTimeoutTicks: omitted,
   electionCount: omitted,
-  // A leader transfers on its own only with different priorities or a full disk.
+  // A leader starts a transfer by itself only if priorities differ or its disk is full, which no
+  // search models.
   steadySinceTick: omitted,
 
-  // The uptime is the age of tick 0.
+  // Only the uptime matters, which is the age of tick 0.
   now: (_value, context) => ageUpToEither(0, context),
   leaderLeaseUntilTick: withClock(deadline),
   noSnapshotUntilTick: deadline,
@@ -114,12 +118,12 @@ export const CORE_RULES: Rules = {
     leaseTick: ageUpToMin,
   },
   peers: {
-    // This is the core's own object.
+    // A peer shares the core's options object.
     options: omitted,
     nextRestartTick: deadline,
     lastHeardTick: ageUpToEither,
     caughtUpTick: ageUpToMin,
-    // The round only determines `caughtUpTick`.
+    // The catch-up round only determines `caughtUpTick`.
     catchUpRound: { lastIndex: withClock(unchanged), sinceTick: ageUpToMin },
     snapshot: {
       metadata: immutable,

@@ -22,7 +22,9 @@ export class CheckedCore {
     this.#invariants = new CoreInvariants(this.#core, this.#step, this.#createHost());
   }
 
-  /** Repeats a step that has been checked. The invariants need its messages as history. */
+  /**
+   * Replays a step without checking it again. The invariants need the step's messages as history.
+   */
   replay(input: Input): void {
     this.#step.begin(this.#core, input);
     this.#invariants.follow(this.raft.step(input));
@@ -36,7 +38,10 @@ export class CheckedCore {
     return effects;
   }
 
-  /** The model checker has no copies of nodes, and checks lease reads by their results. */
+  /**
+   * Returns the environment that the invariants query. The model checker never copies a node, and
+   * it checks lease reads by their results, so those queries have constant answers.
+   */
   #createHost(): CoreHost {
     const { id, options } = this.#core;
     return {

@@ -63,7 +63,7 @@ test.each([
   expect(() => encodeLeader((core) => (core["added"] = value))).toThrow("cannot encode added");
 });
 
-test("a search notices a rule that leaves out a field that matters", () => {
+test("findAmbiguity detects an abstraction rule that omits a field on which behavior depends", () => {
   const bounds = { ...ELECTIONS_ONLY, requests: 1, heartbeats: 1, drops: 1, inFlight: 2 };
   const options = { statesMax: 5000 };
   expect(explore(createRaft, bounds, options).findAmbiguity()).toBeNull();

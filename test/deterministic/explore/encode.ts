@@ -62,7 +62,7 @@ class Encoder {
       return String(isNodeId ? this.#permuted(value) : value);
     }
     const isCollection = Array.isArray(value) || value instanceof Map || value instanceof Set;
-    // The rules of a collection describe its items.
+    // A collection's rules apply to its items, so `IMMUTABLE` does not cover the collection itself.
     isImmutable ||= !isCollection && rules[IMMUTABLE] === true;
     if (!isImmutable) {
       const number = this.#visited.get(value);
@@ -80,7 +80,8 @@ class Encoder {
       const cells = [...(value as Map<unknown, unknown>).entries()].map(
         ([key, cell]) => [this.encode("nodeId", key, NO_RULES, isImmutable), cell] as const,
       );
-      // Sorting precedes the walk, because the numbers of shared objects depend on the order.
+      // Sort before encoding, because shared objects are numbered in the order of their first
+      // visit.
       cells.sort(([left], [right]) => (left < right ? -1 : 1));
       const texts = cells.map(([key, cell]) =>
         value instanceof Set ? key : `${key}:${this.encode("", cell, rules, isImmutable)}`,

@@ -59,7 +59,7 @@ export const COMPACTED: InitialState = {
   ...THREE_WITH_PRE_VOTE,
   setupSteps: [
     { nodeId: 1, step: { kind: "time-out" }, among: [1, 2] },
-    // The commands of the search count from 1.
+    // Use a high command number, because the search numbers its own commands from 1.
     { nodeId: 1, step: { kind: "request", command: 26 }, among: [1, 2] },
     { nodeId: 1, step: { kind: "snapshot" }, among: [] },
   ],

@@ -93,7 +93,7 @@ export class NodeStates {
   readonly #createRaft: typeof createRaft;
   readonly #options: NodeOptions;
   readonly #origins: Origin[] = [];
-  /** For each state, the latest other way in which it was reached. */
+  /** For each state, the most recent alternative origin that produced the same encoding. */
   readonly #twins = new Map<number, Origin>();
   /** Each pair of a state and a step whose transition was computed. */
   readonly #computed: (readonly [number: number, step: Step])[] = [];

@@ -1,4 +1,7 @@
-/** Tests that `pnpm simulate` ends whatever the code does, and `pnpm mutants --ordinary`. */
+/**
+ * Tests that `pnpm simulate` terminates even if the simulated code does not. Also tests
+ * `pnpm mutants --ordinary`.
+ */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -24,7 +27,7 @@ function onStart(bug: string, code: string): Bug {
 
 const run = (bug: Bug, args: string) => simulateWith(overlayOf(bug), args.split(" "));
 
-test("the watchdog stops each seed that loops within an event, and the campaign goes on", () => {
+test("the watchdog stops each seed that is stuck in an infinite loop, and the campaign continues", () => {
   const args = "--seeds 2 --jobs 1 --watchdog 1 --explain";
   const { status, stdout, stderr } = run(onStart("loop", "for (;;);"), args);
   expect(stdout).toMatch(

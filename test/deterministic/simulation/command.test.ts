@@ -10,7 +10,10 @@ import { invariantName } from "@raftarium/narration";
 
 const PROGRAM = fileURLToPath(new URL("../../../apps/simulate/src/main.ts", import.meta.url));
 const SABOTAGE = new URL("sabotage.ts", import.meta.url).href;
-/** The first failing seed from here on needs an injected fault, which the tests of shrinking expect. */
+/**
+ * The start of the seed range. The first failing seed in the range fails only with an injected
+ * fault, as the tests of shrinking require.
+ */
 const FIRST_SEED = 18;
 const SEEDS = 20;
 

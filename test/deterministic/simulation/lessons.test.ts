@@ -14,7 +14,7 @@ interface Claim {
   /** The title of the step whose result makes the claim. */
   readonly step: string;
   readonly rule: RemovableRule;
-  /** What the step's result says cannot happen. */
+  /** The failure that, according to the step's result text, the rule prevents. */
   readonly harm: string;
   readonly hasHappened: (student: Student) => boolean;
 }
@@ -123,7 +123,9 @@ const CLAIMS: readonly Claim[] = [
   },
 ];
 
-/** Takes the lesson up to the end of the claim's step, and reports whether the harm happened in it. */
+/**
+ * Runs the lesson through the claim's step, and reports whether the failure occurred in that step.
+ */
 function take(student: Student, { step, hasHappened }: Claim) {
   while (stepOf(student.progress).title !== step) {
     student.doItForMe();

@@ -82,7 +82,7 @@ test("lock contention on slow disks extends the liveness bound without causing a
   expect(kinds).toContain("clients waited for a queue");
 });
 
-test("the simulator does not copy the only voter, whose copy would be a quorum by itself", () => {
+test("the simulator injects no copy fault into a single-voter cluster, where the copy would be a quorum by itself", () => {
   const overrides = {
     faults: [{ kind: "copy", intervalUs: 500_000, durationUs: 2_000_000 }] as const,
   };

@@ -1,4 +1,7 @@
-/** Checks the specification itself: its invariants hold, they can fail, and Quint agrees. */
+/**
+ * Checks the specification itself: its invariants hold, they can be violated, and Quint's evaluator
+ * agrees with the JavaScript translation.
+ */
 import { cpSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -40,7 +43,7 @@ test.each([
 
 type Sample = Pick<CoreTrace, "start" | "actions" | "node">;
 
-/** Returns the beginning of a real core's trace: the one with the most kinds of actions. */
+/** Returns the start of a real core's trace, choosing the trace with the most kinds of actions. */
 function sampleTrace(spec: Specification, actionsMax: number) {
   const samples = new Map<CoreTrace, Sample>();
   const onStep = (trace: CoreTrace) => {

@@ -46,7 +46,7 @@ describe.each(LATE_VOTE_MUTANTS)("if $bug", (mutant) => {
     expect(report).toMatch(/differs: votes is Set\(.+\) in the core, and Set\(.*\) in the spec/);
   });
 
-  test("an internal invariant fails", async () => {
+  test("the simulator reports a violation of an internal invariant", async () => {
     using loaded = await loadMutant(mutant);
     const { sabotage } = loaded;
     const violation = firstOf(

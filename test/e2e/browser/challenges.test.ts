@@ -41,7 +41,7 @@ async function choose(nodeId: number, item: string): Promise<void> {
   await page.getByRole("menuitem", { name: item }).click();
 }
 
-test("a learner solves a challenge, sees the rule hold, and hands in a link", async () => {
+test("a learner solves a challenge, replays it with the rule restored, and shares a link to the solution", async () => {
   await page.goto(site.url);
   await button("Challenges").click();
   await page.getByRole("list", { name: "Challenges" }).getByRole("link").first().click();
@@ -74,7 +74,7 @@ test("a learner solves a challenge, sees the rule hold, and hands in a link", as
   await page.getByText("Solved in 3 actions").waitFor();
 });
 
-test("a lecturer's exercise rejects impossible logs, and shows its text as text", async () => {
+test("the exercise editor rejects impossible logs, and HTML in a title is rendered as text", async () => {
   await page.goto(`${site.url}?simulate&editor`);
   await page.getByLabel("Title").fill("<img src=x> Elect");
   const logs = page.getByRole("textbox", { name: "Logs" });

@@ -43,7 +43,10 @@ async function resize(size: typeof SMALLEST): Promise<void> {
   await waitForAnimations(page);
 }
 
-/** Returns what overlaps, leaves the stage or is cut off at the current window size. */
+/**
+ * Returns the elements that overlap, leave the cluster drawing or are clipped at the current window
+ * size.
+ */
 async function layoutProblems(): Promise<readonly string[]> {
   const [stage, ...marks] = await boxesOf(page, `.stage, ${MARKS}`);
   const isCutOff = await page

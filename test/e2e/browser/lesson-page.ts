@@ -50,7 +50,9 @@ async function deliverInOppositeOrders(page: Page, press: Press): Promise<void> 
   }
 }
 
-/** Performs one checklist item, or one repetition of it. Neither waits nor steps. */
+/**
+ * Performs one checklist item, or one repetition of it, without waiting for the item to complete.
+ */
 async function perform(page: Page, item: string, press: Press): Promise<void> {
   const [, name, value] = /set (.+) to (.+)\.$/u.exec(item) ?? [];
   const [, button] = /^Press (Step|Freeze|Unfreeze|Partition|Heal all|Add node)/u.exec(item) ?? [];
@@ -71,7 +73,7 @@ async function perform(page: Page, item: string, press: Press): Promise<void> {
   }
 }
 
-/** Holds N until the checklist item is no longer the current one. */
+/** Holds the N key, which steps time, until the checklist item is no longer the current one. */
 async function holdN(page: Page, current: Locator): Promise<void> {
   while ((await current.count()) > 0) await page.keyboard.down("n");
   await page.keyboard.up("n");

@@ -7,7 +7,7 @@ useLivePage(["--nodes", "3"]);
 const button = (name: string) => page.getByRole("button", { name, exact: true });
 const speed = () => page.getByRole("combobox", { name: "Speed" });
 
-test("a lease granted through a follower keeps its id and switches to real time, with Undo", async () => {
+test("a lease granted through a follower is observed with its id and switches the playground to real time, which Undo reverts", async () => {
   const leaderId = await displayedLeaderId();
   await expect.poll(() => speed().inputValue()).toBe("0.05");
   const follower = (await playground.nodes()).find(({ id }) => id !== leaderId)!;

@@ -265,7 +265,7 @@ test("lessons run from the first step to the conclusion", { timeout: 600_000 }, 
 });
 
 test(
-  "Figure 8 can be followed literally on a phone, with each control in view",
+  "on a phone, the Figure 8 lesson completes by following its checklist, with each control in view",
   { timeout: 600_000 },
   async () => {
     await visit(async (page) => {

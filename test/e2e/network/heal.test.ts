@@ -32,8 +32,9 @@ function socketsOf(from: Member, to: Member, state: SocketState): string[] {
 }
 
 /**
- * Waits until a node dials a silent peer again, and then replaces that attempt with another. If the
- * node left either to the kernel, it would recover only at the next of ever rarer retransmissions.
+ * Waits until a node redials an unresponsive peer, and then until it replaces that connection
+ * attempt with a new one. A node that relied on the kernel's retransmissions instead would recover
+ * late, because of their exponential backoff.
  */
 async function expectRedialing(from: Member, to: Member): Promise<void> {
   const link = `from node ${from.id} to node ${to.id}`;

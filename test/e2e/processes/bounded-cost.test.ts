@@ -41,7 +41,7 @@ prlimitTest(
   },
 );
 
-test("the lowest quota raises the alarm, replicas agree, and a directory over its quota opens", async () => {
+test("the node with the lowest quota raises NOSPACE, replicas stay equal, and a node that is over its quota restarts", async () => {
   const quotaOf = (id: number): number => (id === 3 ? 4 : 64) * MIB;
   const cluster = await startCluster(3, (id) => ({ limits: { quotaBytes: quotaOf(id) } }));
   onTestFinished(() => cluster.close());

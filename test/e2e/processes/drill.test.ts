@@ -12,7 +12,9 @@ const root = join(import.meta.dirname, "../../..");
 /** The user's directory, from which pnpm is called. */
 const directory = mkdtempSync(join(tmpdir(), "raftarium-drill-"));
 
-/** Starts the command as pnpm does. The words of `options` precede those of `command`. */
+/**
+ * Starts `pnpm drill` as pnpm would. `options` is split at spaces, and `command` is appended to it.
+ */
 function drill({ onTestFinished }: TestContext, options: string, ...command: string[]): Running {
   const main = join(root, "apps/drill/src/main.ts");
   const env = { ...process.env, INIT_CWD: directory, npm_lifecycle_event: "drill" };
@@ -30,7 +32,7 @@ function parents(): ReadonlyMap<number, number> {
   return new Map(rows.map(([, pid, parent]) => [Number(pid), Number(parent)]));
 }
 
-test.concurrent("the example's bug is found, and its link opens after the run", async (context) => {
+test.concurrent("the drill finds the example's bug, and the link to the finding opens after the run", async (context) => {
   const example = readFileSync(join(root, "examples/drill/service.mjs"), "utf8");
   // Longer timeouts keep the lease alive on a busy host.
   const patient = example.replace("TTL: 5", "TTL: 60").replace("timeout(1500)", "timeout(20_000)");
@@ -70,7 +72,7 @@ describe.concurrent("bad input and signals", () => {
   });
 
   test(
-    "a program that exits at once is inconclusive, with its output",
+    "a drill of a program that exits at once is inconclusive and reports the program's output",
     IN_TURN,
     async (context) => {
       const script = 'test "$1" = "$ETCD_ENDPOINTS" && echo "cannot reach $1" >&2; exit 3';
@@ -90,7 +92,7 @@ describe.concurrent("bad input and signals", () => {
   );
 
   test(
-    "a program that floods its output and never connects is inconclusive",
+    "a drill of a program that floods its output and never connects is inconclusive",
     IN_TURN,
     async (context) => {
       const running = drill(context, "--connect-timeout 1 --verbose -- yes");
@@ -105,7 +107,8 @@ describe.concurrent("bad input and signals", () => {
     ["SIGINT", 130],
     ["SIGKILL", "SIGKILL"],
   ] as const)("no process is left after %s", IN_TURN, async ([signal, exit], context) => {
-    // Only Linux has setsid(1), and the /proc in which the drill finds such a daemon.
+    // Only Linux has setsid(1), and the /proc file system through which the drill finds a
+    // daemonized child.
     const setsid = process.platform === "linux" ? "setsid" : "";
     const script = `(${setsid} sh -c 'echo daemon $$; exec sleep 600' &); sleep 600`;
     const running = drill(context, "--verbose -- sh -c", script);
@@ -114,7 +117,7 @@ describe.concurrent("bad input and signals", () => {
     const table = parents();
     for (const pid of family)
       for (const [child, parent] of table) if (parent === pid) family.add(child);
-    // The drill, the daemon, the program, three nodes and two watchdogs.
+    // The processes are the drill, the daemon, the program, three nodes and two watchdogs.
     expect(family.size).toBeGreaterThanOrEqual(8);
 
     running.child.kill(signal);

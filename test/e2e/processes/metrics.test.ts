@@ -37,7 +37,7 @@ const put = ({ client }: Member, lease = 0n): Promise<unknown> =>
 const runningExcept = (member: Member): Member[] =>
   cluster.members.filter((other) => other !== member && other.process !== null);
 
-test("no HELP text looks like a sample to a script that searches for a name and a value", async () => {
+test("no HELP line contains a metric name followed by a number, which a script could mistake for a sample", async () => {
   const text = await (await fetch(`http://${cluster.members[0]!.address}/metrics`)).text();
   const helpLines = text.split("\n").filter((line) => line.startsWith("# HELP "));
   expect(helpLines).toContainEqual(expect.stringContaining("etcd_server_is_leader"));

@@ -24,7 +24,9 @@ export interface NodeConfigFile {
 }
 
 const RAFTARIUM = join(import.meta.dirname, "../../../apps/raftarium/src/checkout.ts");
-/** The state needs several snapshot chunks, and the log after a snapshot several appends. */
+/**
+ * Small limits, so that a snapshot takes several chunks and the log after it takes several appends.
+ */
 const LIMITS = {
   snapshotEntries: 100,
   trailingEntries: 10,
@@ -54,7 +56,7 @@ export class OperatedCluster implements Store {
     onTestFinished(() => this.stop(...this.#running.keys()));
   }
 
-  /** Starts three founders with the names `node-1` to `node-3`, and fills them past a snapshot. */
+  /** Bootstraps a cluster of `node-1` to `node-3`, and writes until every node has a snapshot. */
   static async found(): Promise<{ cluster: OperatedCluster; peers: Peers; writers: Writers }> {
     const cluster = new OperatedCluster();
     const peers = await newPeers(1, 2, 3);
@@ -128,7 +130,10 @@ export class OperatedCluster implements Store {
     await this.change("promote", { ID: id }, (members) => members[id] === address);
   }
 
-  /** Repeats a membership request until it shows in the member list, since its outcome may be unknown. */
+  /**
+   * Repeats a membership request until the member list reflects it, because its outcome may be
+   * unknown.
+   */
   async change(method: string, body: object, isDone: (members: Peers) => boolean): Promise<void> {
     let failure: unknown;
     await eventually(`member ${method} ${JSON.stringify(body)}`, async () => {

@@ -14,7 +14,7 @@ test("members are added, replaced and removed without losing a write", async () 
   const added = await newPeers(4, 5);
   await cluster.addVoter(4, added[4]!, { 1: peers[1]! });
 
-  // The fifth node becomes a voter directly, and then leads.
+  // Add node 5 as a voter without a learner phase, and then make it the leader.
   await cluster.start({ id: 5, address: added[5]!, name: "node-5", peers, join: true });
   await cluster.change("add", { peerURLs: [`http://${added[5]}`] }, (members) => 5 in members);
   await cluster.expectServing({ ...peers, ...added });
@@ -43,18 +43,19 @@ test("members are added, replaced and removed without losing a write", async () 
   await writers.expectNothingLost();
 });
 
-test("nodes move in each documented way, and an old machine that boots stays excluded", async () => {
+test("nodes change their addresses in each documented way, and a stale copy that boots at an old address stays excluded", async () => {
   const { cluster, peers: founded, writers } = await OperatedCluster.found();
   const moved = await newPeers(2, 3);
 
-  // One node: only its own file is corrected.
+  // Move one node, and update only its own configuration file.
   await cluster.stop("node-2");
   cluster.copyDirectory("node-2", "moved-2");
   let peers: Peers = { ...founded, 2: moved[2]! };
   await cluster.start({ id: 2, address: moved[2]!, name: "moved-2", peers });
   await cluster.expectServing(peers);
 
-  // Node 1's file is edited but keeps the old address, at which the old machine then boots.
+  // Edit node 1's file but keep node 2's old address in it. Then boot node 2's old copy at that
+  // address.
   await cluster.stop("node-1");
   const edited = { ...founded, ...(await newPeers(9)) };
   await cluster.start({ id: 1, address: founded[1]!, name: "node-1", peers: edited });
@@ -70,10 +71,10 @@ test("nodes move in each documented way, and an old machine that boots stays exc
   await cluster.expectServing(peers);
   await cluster.stop("node-2");
 
-  // One node, announced in advance.
+  // Move one node after announcing its new address with `member update`.
   peers = { ...peers, 3: moved[3]! };
   await eventually("node 3's new address to be announced", async () => {
-    // A leader cannot move itself.
+    // A leader cannot change its own address.
     await cluster.client("move-leader", "1");
     const update = ["client", "--endpoints", founded[1]!, "member", "update", "3", moved[3]!];
     await cluster.raftarium(...update).catch(() => undefined);
@@ -83,7 +84,7 @@ test("nodes move in each documented way, and an old machine that boots stays exc
   await cluster.start({ id: 3, address: moved[3]!, name: "node-3", peers });
   await cluster.expectServing(peers);
 
-  // All nodes at once, with every member's new address in all files.
+  // Move all nodes at once, with every member's new address in all files.
   await cluster.stop("node-1", "moved-2", "node-3");
   peers = await newPeers(1, 2, 3);
   for (const [at, name] of ["node-1", "moved-2", "node-3"].entries()) {
@@ -91,7 +92,8 @@ test("nodes move in each documented way, and an old machine that boots stays exc
   }
   await cluster.expectServing(peers);
 
-  // All files get other names for the same addresses, so each node responds at two.
+  // Switch all files to host names for the same addresses, so that each node has two valid
+  // addresses.
   await cluster.stop("node-1", "moved-2", "node-3");
   const renamed = Object.fromEntries(
     Object.entries(peers).map(([id, address]) => [id, address.replace("127.0.0.1", "localhost")]),
@@ -104,7 +106,7 @@ test("nodes move in each documented way, and an old machine that boots stays exc
   await writers.expectNothingLost();
 });
 
-test("a recovered node grows into a cluster of three again, and a backup of it restores another", async () => {
+test("a node recovered from quorum loss grows into a cluster of three, whose backup restores another cluster", async () => {
   const { cluster, peers, writers: first } = await OperatedCluster.found();
   // Node 3 must have these writes. Recovery may lose later ones.
   const beforeDisaster = new Map(first.acknowledged);
@@ -124,7 +126,8 @@ test("a recovered node grows into a cluster of three again, and a backup of it r
   await cluster.stop("node-3");
   await writers.waitForWrites(10);
 
-  // The backup comes from one node, so a linearizable read first brings both up to date.
+  // The backup may come from either running node, so first bring both up to date with linearizable
+  // reads.
   const beforeBackup = new Map(writers.acknowledged);
   for (let count = 0; count < 2; count += 1) await cluster.get("up");
   await cluster.client("snapshot", "save", "backup.db");

@@ -9,8 +9,9 @@ import { expect, onTestFinished, test } from "vitest";
 const urlOf = (path: string): string => new URL(`../../../${path}`, import.meta.url).href;
 
 /**
- * It reports the revision of one document at the start and after each write, and counts restores. It
- * kills itself at the moment that its argument names.
+ * The program under test. It reports one document's revision and the number of restores, at startup
+ * and after each write. It kills itself at the point that its argument names: `snapshot`, `restore`
+ * or `restored`.
  */
 const PROGRAM = `
 import { startNode } from "${urlOf("apps/raftarium/libraries/server.ts")}";
@@ -49,12 +50,15 @@ interface Report {
   readonly restores: number;
 }
 
-test("every acknowledged write is applied once across SIGKILL, also in a snapshot or a restore", async () => {
+test("every acknowledged write is applied exactly once across SIGKILL, even during a snapshot or a restore", async () => {
   const cwd = mkdtempSync(join(tmpdir(), "raftarium-sqlite-"));
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }));
   writeFileSync(join(cwd, "main.mjs"), PROGRAM);
   let acknowledged = 0;
-  /** Returns the first report. The process is killed after a number of writes, or at a moment. */
+  /**
+   * Runs the program until it is killed, and returns its first report. `until` is a number of
+   * writes, or the name of the point at which the program kills itself.
+   */
   const run = async (until: number | string): Promise<Report | undefined> => {
     const child = fork("main.mjs", [String(until)], { cwd, execArgv: ["--no-warnings"] });
     const reports: Report[] = [];

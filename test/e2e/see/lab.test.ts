@@ -107,7 +107,7 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     expect(code).toBe(2);
   });
 
-  test("a flag whose name does not say what it means is uncertain, and cannot cause a violation", () => {
+  test("see marks the mapping of an ambiguously named boolean field as uncertain, and reports no violation from it", () => {
     const src = copyLab();
     edit(join(src, "raft/raft.go"), "Yes", "Flag");
     const { code, out } = see(join(src, "raft"), ["--", "go", "test", "-run", "BlindVote"]);
@@ -142,7 +142,7 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
   });
 });
 
-test("a missing Go and a folder that is no lab each get a message", () => {
+test("see explains that Go is not installed, or that a folder contains no Raft lab", () => {
   const withoutGo = see(join(LAB, "raft"), ["--", "go", "test"], { PATH: LAB });
   expect(withoutGo).toMatchObject({ code: 64, err: expect.stringContaining("Install Go") });
   expect(see(join(LAB, "labrpc"), ["--", "go", "test"])).toMatchObject({

@@ -53,7 +53,7 @@ export const COMMANDS: readonly (readonly [command: string, fields: string])[] =
   ["thaw", "outcome"],
 ];
 
-/** A txn takes words with blanks. */
+/** The `txn` command, which is listed separately because its arguments contain spaces. */
 export const TXN = {
   args: ["txn", "--if", "create(t) = 0", "--then", "put t 1", "--else", "get t"],
   fields: "nodeId outcome responses revision succeeded term",

@@ -1,7 +1,7 @@
 /**
- * A state machine of one's own: counters with names. A command is a line of text, `add apples 3`;
- * its result is the new number, or a line that begins with `cannot`. A question is a name; the
- * answer is its number. See docs/guides/custom-state-machine.md.
+ * A custom state machine with named counters. A command is a line of text, such as `add apples 3`.
+ * Its result is the new value, or a line that begins with `cannot`. A query is a counter's name,
+ * and returns its value. See docs/guides/custom-state-machine.md.
  */
 import type { Applied, StateMachine } from "../../../packages/node/src/ports.ts";
 
@@ -12,14 +12,17 @@ const decoder = new TextDecoder();
 const COMMAND = /^add ([a-z][a-z0-9-]{0,31}) (-?\d{1,9})$/;
 
 export default function createCounter(): StateMachine {
-  /** The whole state. The order of names is that of their first command: the same on all nodes. */
+  /**
+   * The whole state. Counters are ordered by their first command, so the order is the same on all
+   * nodes.
+   */
   let counters = new Map<string, number>();
 
   return {
     apply(command): Applied<Uint8Array> {
       const text = decoder.decode(command);
       const [, name, amount] = COMMAND.exec(text) ?? [];
-      // A command that makes no sense must not throw: it is in the log, and every node meets it.
+      // An invalid command must not throw, because it is in the log and every node applies it.
       if (name === undefined) return refuse(`cannot carry out '${text}': expected add NAME AMOUNT`);
       const before = counters.get(name) ?? 0;
       const after = before + Number(amount);
@@ -33,7 +36,7 @@ export default function createCounter(): StateMachine {
       return encoder.encode(String(counters.get(decoder.decode(question)) ?? 0));
     },
 
-    // Small enough for one piece, made at the call: what is applied meanwhile is not in it.
+    // The state fits in one chunk, which is built at once so that it excludes later commands.
     snapshot: () => [encoder.encode(JSON.stringify([...counters]))].values(),
 
     restore() {

@@ -1,4 +1,7 @@
-/** Imports that programs of 0.1.0 have: what its READMEs showed, and histories to try a checker on. */
+/**
+ * The imports that programs written for 0.1.0 use: those in its READMEs, and sample histories for
+ * testing a checker.
+ */
 import type { NodeApi } from "@raftarium/node";
 
 export { decodeFrame, encodeFrame, observationFromWire } from "@raftarium/protocol";

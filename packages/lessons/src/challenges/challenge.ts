@@ -17,7 +17,7 @@ export interface Exercise {
   readonly hints: readonly string[];
 }
 
-/** A built-in exercise. Its text states the situation, and never the method. */
+/** A built-in exercise. Its text describes the situation but never how to solve it. */
 export interface Challenge extends Exercise {
   /** The challenge's name in links and in saved progress. */
   readonly name: string;
@@ -35,7 +35,7 @@ export interface Challenge extends Exercise {
   readonly solve: (script: Script) => void;
 }
 
-/** Returns the moment at which the learner takes over. */
+/** Runs a challenge's setup, and returns the moment at which the learner takes control. */
 export function startOf(challenge: Challenge, variants: LoadedVariants): Moment {
   const { missingRule, cluster } = challenge;
   const options = { seed: 42, nodeCount: 3, basicElections: true, ...cluster };

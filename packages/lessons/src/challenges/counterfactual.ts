@@ -1,4 +1,6 @@
-/** Repeats the actions of a run on a cluster that has other rules. */
+/**
+ * Replays the actions of a run on a cluster with a different rule of Raft missing, or with none.
+ */
 import type { ClusterAction } from "@raftarium/faults";
 import {
   messageKey,
@@ -17,12 +19,12 @@ import { ObservedRun, type RunUntil } from "./observed-run.ts";
 type Observer = { take(observation: Observation): void };
 
 /**
- * Two runs that have diverged draw different latencies, so corresponding events can be this far
- * apart.
+ * The maximum time between corresponding events of two runs. Once the runs have diverged, they
+ * sample different latencies.
  */
 const SKEW_US = 10_000;
 
-/** Returns the message of the other run that plays the part of `original`, if there is one. */
+/** Returns the message of the other run that corresponds to `original`, if there is one. */
 function counterpartOf(
   original: MessageFlight,
   others: readonly MessageFlight[],
@@ -43,8 +45,9 @@ function counterpartOf(
 }
 
 /**
- * Returns the action for the other run. Messages are numbered as they are sent, so an id can name
- * another message there. Returns null if the message does not exist in that run.
+ * Translates an action of the run `from` for the run `to`. Messages are numbered in send order, so
+ * the same id can name different messages in the two runs. Returns null if the action's message
+ * does not exist in `to`.
  */
 function translate(
   action: ClusterAction,
@@ -59,7 +62,7 @@ function translate(
     : { kind: "step", step: { ...action.step, messageId: found.id } };
 }
 
-/** Runs a cluster and its twin with another missing rule in lockstep. */
+/** Runs two clusters in lockstep: the original, and a twin that differs in its missing rule. */
 class Twins {
   readonly #original: ObservedRun;
   readonly twin: ObservedRun;
@@ -95,7 +98,10 @@ class Twins {
   }
 }
 
-/** Returns the same actions as a run that lacks `missingRule`, or that lacks nothing if it is null. */
+/**
+ * Returns a run with the same actions on a cluster that lacks `missingRule`, or on correct Raft if
+ * `missingRule` is null.
+ */
 export function withMissingRule(
   end: RunUntil,
   missingRule: RemovableRule | null,
@@ -110,14 +116,20 @@ export function withMissingRule(
 
 export interface RunWithRule {
   readonly start: RunUntil;
-  /** The run up to the decision that saves the cluster, or all of it if there is no such decision. */
+  /**
+   * The run up to the decision at which the rule prevents the failure, or the whole run if there is
+   * no such decision.
+   */
   readonly end: RunUntil;
   readonly decision: Decision | null;
-  /** True if the actions reach the goal on correct Raft too, as those of an exercise may. */
+  /** True if the actions also reach the goal on correct Raft, which is possible in an exercise. */
   readonly reachesGoal: boolean;
 }
 
-/** Repeats a winning run on correct Raft, and finds the step at which the rule makes the difference. */
+/**
+ * Replays a run that reached its goal on correct Raft, and finds the decision at which the restored
+ * rule changes the outcome.
+ */
 export function replayWithRule(
   start: RunUntil,
   win: RunUntil,
@@ -130,7 +142,7 @@ export function replayWithRule(
     new RuleTracer(),
     new GoalTracker(goal, start.atUs),
   ];
-  // Under load, the decisions of other rules would fill the memory.
+  // Keep only the decisions about the missing rule. Under load, the others would fill the memory.
   const keepRelevant = (tracer: RuleTracer): Observer => ({
     take(observation) {
       tracer.take(observation);

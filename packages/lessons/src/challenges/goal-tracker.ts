@@ -1,4 +1,7 @@
-/** Decides from the observations of a run whether it has reached a goal, by whatever route. */
+/**
+ * Decides from the observations of a run whether it has reached a goal, with any sequence of
+ * actions.
+ */
 import { capitalized, formatNodes } from "@raftarium/narration";
 import {
   createFold,
@@ -17,7 +20,7 @@ import { formatWrite, Retries } from "../rules/retries.ts";
 import type { Goal } from "./goals.ts";
 
 export interface GoalReached {
-  /** Says what happened, with the nodes and numbers of the run. */
+  /** A description of how the goal was reached, with the node ids and indexes of this run. */
   readonly text: string;
   /** The virtual time at which the goal was reached. */
   readonly atUs: number;
@@ -32,7 +35,7 @@ interface Committed {
   acknowledged?: KeyWrite;
 }
 
-/** Bounds the memory of a run under load. */
+/** The maximum number of entries or reads that the tracker remembers. Bounds memory under load. */
 const REMEMBERED_MAX = 1000;
 
 function formatEntry({ kind, term, intent }: EntryView): string {
@@ -147,7 +150,7 @@ export class GoalTracker {
   }
 
   #recordMajorities(node: ClusterNode, afterIndex: number, view: ClusterView): void {
-    // A run can start with entries on a majority, so the first report covers the whole log.
+    // A run can start with entries already on a majority, so scan all logs until one is recorded.
     const fromIndex = this.#onMajority.size === 0 ? 0 : afterIndex;
     const entries = fromIndex === 0 ? view.nodes.flatMap((each) => each.entries) : node.entries;
     for (const { index, term } of entries.filter((entry) => entry.index > fromIndex)) {
@@ -170,7 +173,8 @@ export class GoalTracker {
       return `The cluster acknowledged ${formatWrite(write)} at index ${index}.`;
     }
     const { acknowledged, inTerm = 0 } = this.#mustSee.get(requestId) ?? {};
-    // A node that knows the term of the write has also learned the write before it serves a read.
+    // The read can be stale only if the node is in an earlier term than the write. Otherwise the
+    // node learns of the write before it serves the read.
     if (acknowledged === undefined || node.term >= inTerm) return null;
     const value = node.rows.find(({ key }) => key === acknowledged.key)?.value ?? null;
     if (value === acknowledged.value) return null;

@@ -1,4 +1,7 @@
-/** Divides a run into moves: what a learner did with one click, or one stretch of waiting. */
+/**
+ * Divides a run into moves. A move is the actions of one click by the learner, or one period of
+ * waiting.
+ */
 import { formatAction, type TimedAction } from "@raftarium/faults";
 import { capitalized, dueText } from "@raftarium/narration";
 import { messageKey, type ClusterView } from "@raftarium/observer";
@@ -34,7 +37,7 @@ export function movesOf(start: RunUntil, end: RunUntil): readonly Move[] {
     const { atUs, action } = timed;
     waitUntil(atUs);
     const last = moves.at(-1);
-    // Reconnecting a node changes each of its links with an action of its own.
+    // Reconnecting a node takes one action for each of its links, and they form a single move.
     const continues = action.kind === "link" && last?.actions[0]?.action.kind === "link";
     if (continues) moves[moves.length - 1] = { ...last, actions: [...last.actions, timed] };
     else moves.push({ actions: [timed], fromUs: atUs, untilUs: atUs });
@@ -54,7 +57,7 @@ export function withoutLastMove(start: RunUntil, end: RunUntil): RunUntil | null
   };
 }
 
-/** Returns the moves of a run, each described in the words of the control that performs it. */
+/** Returns the moves of a run, each described with the label of the UI control that performs it. */
 export function describeMoves(
   start: RunUntil,
   end: RunUntil,

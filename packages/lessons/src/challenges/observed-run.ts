@@ -1,4 +1,4 @@
-/** A simulated run that is built action by action, with a view of its present. */
+/** A simulated run that is built one action at a time, together with its current cluster view. */
 import type { ClusterAction, TimedAction } from "@raftarium/faults";
 import {
   createFold,
@@ -14,7 +14,7 @@ import {
   type SimulatedRun,
 } from "@raftarium/simulator/cluster";
 
-/** A run up to a virtual time. */
+/** A simulated run, and the virtual time at which it ends. */
 export type RunUntil = Pick<Moment, "run" | "atUs">;
 
 export class ObservedRun {
@@ -54,7 +54,8 @@ export class ObservedRun {
   act(action: ClusterAction): void {
     this.#actions.push({ atUs: this.cluster.nowUs, action });
     this.cluster.act(action);
-    // The view takes a message for delivered once its duplicate is.
+    // Report the waiting messages again. The view marks a message as delivered when its duplicate
+    // is delivered, although the original is still in flight.
     if (action.kind === "step" && action.step.what === "duplicate") this.cluster.emitWaiting(false);
   }
 

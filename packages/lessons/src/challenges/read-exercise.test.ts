@@ -39,7 +39,7 @@ const EXERCISE = {
   hints: ["a"],
 };
 
-test("an exercise keeps its text and loses unknown fields", () => {
+test("readExercise keeps an exercise's text and drops unknown fields", () => {
   expect(readExercise({ ...EXERCISE, extraAction: {} }, [1, 2])).toEqual(EXERCISE);
 });
 

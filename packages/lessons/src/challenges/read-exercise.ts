@@ -1,4 +1,7 @@
-/** Validates what a lecturer writes and what a link contains. Errors are addressed to the user. */
+/**
+ * Validates exercises that a lecturer writes or that a link contains. Error messages are written
+ * for the user.
+ */
 import { NODES_MAX } from "@raftarium/faults";
 import type { StartingLogs } from "@raftarium/simulator/cluster";
 import type { Exercise } from "./challenge.ts";
@@ -62,7 +65,10 @@ function readLog(line: string, nodeId: number): readonly number[] {
   });
 }
 
-/** All entries of a term come from one leader's log, so they have the same entries before them. */
+/**
+ * Throws if two logs cannot occur in one cluster. All entries of a term come from one leader's log,
+ * so both logs must have the same entries before them.
+ */
 function checkPair(
   one: readonly number[],
   oneId: number,
@@ -86,8 +92,9 @@ function checkPair(
 }
 
 /**
- * The leader of the latest term needed a majority of the votes. A node that has no entry of that
- * term still has the log with which it voted, so it must not be ahead of the leader's log then.
+ * Throws if the leader of the latest term could not have won a majority of the votes. A node with
+ * no entry of that term still has the log that it had during the election. If that log is more
+ * up-to-date than the leader's was, the node cannot have voted for the leader.
  */
 function checkElections(logs: StartingLogs): void {
   const term = Math.max(0, ...logs.flat());

@@ -17,7 +17,9 @@ function challengeNamed(name: string): Challenge {
   return found;
 }
 
-/** @param variants must contain the variant of each rule that an argument lacks. */
+/**
+ * @param variants must contain a variant of Raft for every missing rule that the calls will use.
+ */
 export function createReferee(variants: LoadedVariants) {
   return {
     start: (name: string): RunUntil => startOf(challengeNamed(name), variants),

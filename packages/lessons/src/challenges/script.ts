@@ -1,13 +1,14 @@
 /**
- * The commands in which challenges write their setup and their solution. A script names messages by
- * their route and waits for conditions, so it survives changes to the simulator's timing.
+ * The commands with which challenges define their setup and their solution. A script selects
+ * messages by sender and receiver and waits for conditions, so it survives changes to the
+ * simulator's timing.
  */
 import { CUT, type ClientRequest, type ClusterAction } from "@raftarium/faults";
 import { nodeById, type ClusterNode, type MessageKind } from "@raftarium/observer";
 import type { ObservedRun } from "./observed-run.ts";
 
 const STEPS_MAX = 2000;
-/** The time in which a healthy cluster finishes whatever it has begun. */
+/** The time that a healthy cluster needs to finish all work in progress. */
 const QUIET_US = 200_000;
 
 export interface MessageRoute {

@@ -19,9 +19,13 @@ import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
 
 const ONE_ENTRY_PER_MESSAGE = { ...DEFAULT_TIMING, entriesPerAppendMax: 1 };
 
-/** The tasks that let the node with the plum run for election against the remaining two nodes. */
+/**
+ * The tasks that take down the nodes that have the entry "pear", so that the node with the later
+ * entry "plum" can campaign among the remaining two nodes.
+ */
 const REPLACE_PEAR_HOLDERS = [
-  // The leader has already sent its no-op, and a message in flight would outlive a crash.
+  // Isolate the leader to drop the no-op that it has already sent. A crash would not stop a message
+  // in flight.
   { ...isolate("again"), isLatched: true },
   crash("leader"),
   crash("a"),

@@ -12,7 +12,10 @@ import { put } from "../tasks/requests.ts";
 import { freeze, unfreeze, waitUntil } from "../tasks/time.ts";
 
 const timeOutD = timeOut("d", "node {d}", ahead("d", "heir", 1));
-/** Node `d` missed a term. In that term, the others would reject it whatever its log. */
+/**
+ * Makes node `d` campaign in a term above the current leader's. Node `d` missed the leader's term,
+ * and in that term the other nodes would reject it regardless of its log.
+ */
 const campaignInNewTerm: Task = {
   ...timeOutD,
   text: `${timeOutD.text} Repeat this until it has passed {heir.term}.`,
@@ -113,7 +116,7 @@ export const logRepairLesson: Lesson = {
     text: "You are back before the repair. As leader, node {d} would overwrite a committed entry.",
     tasks: [
       crash("heir"),
-      // Until then, they would reject any candidate, whatever its log.
+      // Until their timeouts expire, the followers reject any candidate regardless of its log.
       waitUntil(
         "its followers have timed out",
         any(leaderForgotten, leader({ not: ["leader", "heir"] })),

@@ -5,7 +5,7 @@ import type { RuleName } from "./rules.ts";
 export interface Verdict {
   /** The rules that decided, the most specific one first. */
   readonly rules: readonly [RuleName, ...RuleName[]];
-  /** A sentence with the actual values. */
+  /** A sentence that explains the decision, with the values from this run. */
   readonly text: string;
   /**
    * - `routine`: the decision is too frequent to show unless it is selected.
@@ -18,7 +18,10 @@ export interface Verdict {
 
 export interface Decision extends Verdict {
   readonly nodeId: number;
-  /** The time of the cause. It precedes `atUs` if the node had to wait for its disk. */
+  /**
+   * The time of the event that caused the decision. It precedes `atUs` if the node had to wait for
+   * its disk.
+   */
   readonly fromUs: number;
   readonly atUs: number;
   /** The keys of the message that caused the decision and of the message that resulted from it. */
@@ -33,7 +36,7 @@ export function verdict(
   return { effect, rules: typeof rules === "string" ? [rules] : rules, text };
 }
 
-/** A request that awaits its reply, with the state in which it found the receiver. */
+/** A request that awaits its reply, with the receiver's state when the request arrived. */
 export interface ReceivedRequest {
   readonly key: string;
   readonly atUs: number;

@@ -1,6 +1,7 @@
 /**
- * Explains a node's reply to RequestVote or AppendEntries. The outcome is always the node's own. The
- * state in which the request found the node supplies the reason, or shows that a rule was violated.
+ * Explains a node's reply to RequestVote or AppendEntries. The outcome is always taken from the
+ * actual reply. The node's state when the request arrived supplies the reason, or shows that a rule
+ * was violated.
  */
 import type { MessageSummary } from "@raftarium/observer";
 import { formatEntries, termAt, verdict, type ReceivedRequest, type Verdict } from "./decision.ts";

@@ -28,7 +28,10 @@ export class Retries {
     dropOldest(this.#requestIds, PROPOSALS_MAX);
   }
 
-  /** Returns the retry among the newly applied entries, if the rows show what became of it. */
+  /**
+   * Returns the retried write among the newly applied entries. Returns null if there is none, or if
+   * the store's rows do not show whether it was executed.
+   */
   applied({ appliedIndex, rows }: BodyOf<"applied">, before: ClusterNode): AppliedRetry | null {
     const requestAt = (index: number) =>
       this.#requestIds.get(`${index}.${entryAt(before, index)?.term}`);

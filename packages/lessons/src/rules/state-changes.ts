@@ -1,4 +1,4 @@
-/** Explains the observations that need no history: a node's state before them is sufficient. */
+/** Explains the observations for which the node's previous state is enough to identify the rule. */
 import { formatNodes } from "@raftarium/narration";
 import {
   formatList,

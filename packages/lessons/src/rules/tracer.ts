@@ -20,13 +20,17 @@ const UNANSWERED_MAX = 64;
 interface NodeTrace {
   unanswered: (ReceivedRequest & { readonly earlierVote: CastVote | undefined })[];
   vote?: CastVote;
-  /** The last message that the node received. It causes the observations of the same moment. */
+  /**
+   * The last message that the node received. Observations with the same timestamp are attributed to
+   * it.
+   */
   cause?: { readonly key: string; readonly atUs: number; readonly staleVoteOf: number | null };
 }
 
 function awaitReply(trace: NodeTrace, request: ReceivedRequest): void {
   const { senderId, message, receiver } = request;
-  // A node answers a vote request before the next one from that candidate, or never.
+  // A node replies to a vote request before the candidate's next one arrives or not at all, so the
+  // new request replaces the earlier one.
   const isVote = message.kind === "vote" || message.kind === "pre-vote";
   const others = trace.unanswered.filter(
     (other) =>
@@ -36,7 +40,10 @@ function awaitReply(trace: NodeTrace, request: ReceivedRequest): void {
   trace.unanswered = [...others.slice(-UNANSWERED_MAX), { ...request, earlierVote: trace.vote }];
 }
 
-/** Removes and returns the request that a reply answers. Appends can wait for the disk in a queue. */
+/**
+ * Removes and returns the request that a reply belongs to. Several appends can be waiting for the
+ * disk at once.
+ */
 function takeRequest(
   trace: NodeTrace,
   senderId: number,
@@ -153,7 +160,10 @@ export class RuleTracer {
     add(explainChange(body, before));
   }
 
-  /** Records a decision. A violation disproves a claim of the same moment that the rule was obeyed. */
+  /**
+   * Records a decision. A `violated` decision replaces a `prevented` decision with the same node,
+   * rule and timestamp.
+   */
   #add(decision: Decision): void {
     const { decisions } = this;
     for (let at = decisions.length - 1; decisions[at]?.atUs === decision.atUs; at -= 1) {

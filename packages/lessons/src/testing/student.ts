@@ -77,7 +77,7 @@ export class Student {
     return plainText(results[at]?.pieces ?? []);
   }
 
-  /** The explanation of what is in the way, or an empty string if nothing is. */
+  /** The explanation of the current obstacle, or an empty string if there is none. */
   get obstacle(): string {
     return plainText(obstacleOf(this.progress)?.text ?? []);
   }

@@ -22,7 +22,7 @@ const ALERT: Font = { ...STATE, weight: 600 };
 const NOTE: Font = { ...STATE, anchor: "end" };
 const OUTLINE = "M8,0L3,5.5L-7,5.5L-7,-5.5L3,-5.5Z";
 const TICK = 10;
-/** The distance from a row to the wall that shows its fault. */
+/** The distance from a client's row to the dotted wall that shows the client's fault. */
 const WALL = 9;
 /**
  * The left margin of the client list's text, aligned with the status line above the cluster

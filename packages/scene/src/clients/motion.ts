@@ -65,7 +65,7 @@ function keyOf(request: RequestView, rows: readonly ClientMark[], view: ClusterV
     leaseId === intent?.leaseId || description.endsWith(`/${leaseId}`);
   const row = rows.find(({ lockQueue }) => lockQueue !== null && isOf(lockQueue));
   const key = row?.key ?? programKey(request.client, false, view);
-  // A client whose only row is in a lock's queue sends its other requests from there.
+  // If a client's only row is in a lock's wait queue, draw its other requests from that row.
   const own =
     rows.find((each) => each.key === key) ?? rows.find(({ clientId }) => clientId === key);
   return own?.key ?? key;
