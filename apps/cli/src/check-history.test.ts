@@ -118,7 +118,7 @@ test.each([
   expect(output).toContain("all 2 operations");
 });
 
-describe("doubt and note records", () => {
+describe("records that mark a history as incomplete, and note records", () => {
   const doubt = { doubt: "two writes may be missing" };
 
   test("a non-linearizable history that is marked as incomplete prints Unknown and exits with 2", async () => {

@@ -8,7 +8,7 @@ import { generateCertificates } from "./certificates.ts";
 
 const load = (file: string): X509Certificate => new X509Certificate(readFileSync(file));
 
-test("one CA signs the nodes' certificate, which names loopback, and the client's", async () => {
+test("one CA signs the node and client certificates, and the node's is valid for 127.0.0.1", async () => {
   const { caFile, node, client } = await generateCertificates(mkdtempSync(join(tmpdir(), "tls-")));
   const authority = load(caFile);
   expect(authority.ca).toBe(true);

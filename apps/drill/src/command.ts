@@ -25,9 +25,12 @@ export interface DrillDistribution {
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 type StopSignal = (typeof SIGNALS)[number];
 
-/** Limits the shutdown after a signal. The watchdogs then kill whatever is left. */
+/** The shutdown timeout after a signal. The watchdogs then kill the remaining processes. */
 const SHUTDOWN_MS_MAX = 10_000;
-/** A launcher such as pnpm forwards Ctrl-C, which must not count as a second one. */
+/**
+ * A signal that repeats within this time counts only once, because a launcher such as pnpm forwards
+ * Ctrl-C to the drill, which has already received it.
+ */
 const REPEATED_SIGNAL_MS_MIN = 1_000;
 
 const exitCodeOf = (signal: StopSignal): number => 128 + osConstants.signals[signal];
@@ -78,7 +81,7 @@ async function test(options: DrillOptions, distribution: DrillDistribution): Pro
   if (process.platform === "win32") {
     throw new UsageError("the drill needs POSIX signals, which Windows lacks; run it in WSL");
   }
-  // The setup command may build the program.
+  // Skip the check with `--setup`, because the setup command may create the executable.
   if (options.setup === undefined) requireExecutable(options.command[0] ?? "");
   for (const name of ["json", "junit", "recording"] as const) requireWritable(name, options[name]);
 
@@ -110,7 +113,7 @@ function openCommandFor({ recording }: Report, commandName: string): string | nu
   return `${commandName} --open ${shellQuote(path.startsWith("..") ? recording : path)}`;
 }
 
-/** Checks an output file before the drill, so that a wrong path does not cost its result. */
+/** Checks before the drill that an output file is writable, so that a bad path loses no result. */
 function requireWritable(option: string, path: string | undefined): void {
   if (path === undefined || path === STDOUT_FILE_NAME) return;
   let problem: string | undefined;
@@ -129,7 +132,7 @@ function requireWritable(option: string, path: string | undefined): void {
   }
 }
 
-/** Returns false after printing an error. */
+/** Writes a report file. Returns false after printing an error if that fails. */
 function writeReport(path: string | undefined, text: string): boolean {
   try {
     if (path === STDOUT_FILE_NAME) process.stdout.write(text);

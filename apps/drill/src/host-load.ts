@@ -3,13 +3,13 @@ import { cpus, loadavg } from "node:os";
 
 const SAMPLE_MS = 5000;
 
-/** Returns the load average of the last minute, for each CPU core. */
+/** Returns the one-minute load average divided by the number of CPU cores. */
 export function currentLoad(): number {
-  // In a container, both figures are those of the whole host.
+  // In a container, the load average and the core count both describe the whole host.
   return loadavg()[0]! / Math.max(1, cpus().length);
 }
 
-/** Starts sampling the load. Returns the function that stops, and returns the mean. */
+/** Starts sampling the load. Returns a function that stops sampling and returns the mean load. */
 export function measureLoad(): () => number {
   let [sum, count] = [0, 1];
   const timer = setInterval(() => {

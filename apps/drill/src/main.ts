@@ -7,7 +7,8 @@ const root = fileURLToPath(new URL("../../..", import.meta.url));
 // The node processes inherit the compile cache.
 process.env["NODE_COMPILE_CACHE"] = enableCodeCache();
 
-// pnpm runs a script in the repository's root, but the user's paths start where pnpm was called.
+// pnpm runs scripts in the repository root, but the user's relative paths refer to the directory in
+// which pnpm was called.
 const { INIT_CWD: userDirectory, npm_lifecycle_event: script = "" } = process.env;
 if (userDirectory !== undefined && ["drill", "raftarium"].includes(script)) {
   process.chdir(userDirectory);

@@ -29,18 +29,18 @@ export interface DrillOptions {
   readonly probeValue?: string;
   readonly tls: boolean;
   readonly user?: User;
-  /** In seconds. */
+  /** The length of the long outage, in seconds. */
   readonly outage?: number;
-  /** In seconds. */
+  /** How long to wait for the program to connect, in seconds. */
   readonly connectTimeout: number;
-  /** In seconds. */
+  /** How long the program may take to recover from a fault, in seconds. */
   readonly wait: number;
   readonly json?: string;
   readonly junit?: string;
   readonly recording?: string;
   readonly verbose: boolean;
   readonly list: boolean;
-  /** The recording to open, or true for that of the latest drill. */
+  /** The recording to open, or true to open the latest drill's recording. */
   readonly open?: string | true;
 }
 

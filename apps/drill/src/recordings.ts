@@ -18,7 +18,7 @@ export const VIEWER_PORT = 7099;
 const RECORDINGS_MAX = 10;
 const EXTENSION = ".jsonl.gz";
 
-/** The path names the run, so that a link never opens a moment of another recording. */
+/** The URL path contains the run's start time, so that a link never opens another recording. */
 const pathOf = (begunUs: number): string => `/recordings/${begunUs}${EXTENSION}`;
 
 const addressOf = (begunUs: number, port: number): string =>
@@ -61,7 +61,11 @@ export function nextRecordingPath(directory: string): string {
   return join(directory, `${time}-${process.pid}${EXTENSION}`);
 }
 
-/** @throws UsageError if there is none. */
+/**
+ * Returns the path of the newest recording.
+ *
+ * @throws UsageError if there is no recording.
+ */
 export function latestRecording(directory: string): string {
   const latest = recordingsIn(directory).at(-1);
   if (latest !== undefined) return latest;

@@ -28,11 +28,14 @@ export interface RunLoopContext {
   readonly begunUs: number;
   readonly linkTo: (finding: Finding) => Promise<string>;
   readonly nowUs: () => number;
-  /** Called once the program was first spawned, since it may connect only when it gets load. */
+  /**
+   * Called after the program is first spawned, to start the load: the program may not connect to
+   * the cluster until it receives load.
+   */
   readonly onSpawned: () => void;
 }
 
-/** The number of lines of output that a finding shows from before its moment, and from after it. */
+/** The numbers of output lines that are shown before and after the time of a finding. */
 const LINES_BEFORE = 4;
 const LINES_AFTER = 6;
 

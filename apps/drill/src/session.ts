@@ -25,7 +25,7 @@ import { createDrill, enableAuth } from "./scenarios/index.ts";
 
 /** Limits the time for the nodes to start and elect a leader. */
 const CLUSTER_START_MS_MAX = 120_000;
-/** The `--ready` command gets this time, or `--connect-timeout` if that is longer. */
+/** The timeout of the `--ready` command, unless `--connect-timeout` is longer. */
 const READY_SECONDS = 120;
 
 export interface SessionContext {
@@ -81,7 +81,7 @@ export async function runSession(context: SessionContext): Promise<Report> {
   } finally {
     ended.abort();
     progress.status("stopping the program and the cluster");
-    // The recording ends before the program does, so that it shows the last state of the test.
+    // Save the recording before stopping the program, so that it ends with the test's last state.
     if (playground !== null && results.profile !== null) {
       recording = await save(playground, context).catch((error: Error) => {
         progress.note(`The recording could not be saved: ${error.message}`);

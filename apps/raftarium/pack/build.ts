@@ -9,7 +9,10 @@ import { buildLibraries } from "./libraries.ts";
 import { noticesOf } from "./notices.ts";
 import { buildPrograms } from "./programs.ts";
 
-/** The chunks of the first screen. Compressed copies of the others are not worth their size. */
+/**
+ * Matches the chunks that the web UI loads first. Only these are shipped precompressed, because
+ * compressed copies of the others are not worth the package size.
+ */
 const FIRST_SCREEN = /^(index|live|client|headers|rpc-error|playground_pb)-/;
 
 /** @param outDir the package's `dist` directory. Its previous contents are deleted. */

@@ -32,7 +32,7 @@ export function createCompletionCommand(): Command {
 
 const createClientCommand = (): Command => createProgram(processIo(), async () => {});
 
-/** Returns a subcommand of the client as a command of its own, with the client's global options. */
+/** Returns a client subcommand as a top-level command, with the client's global options added. */
 function clientSubcommand(name: string): Command {
   const subcommand = createClientCommand().commands.find((each) => each.name() === name)!;
   const command = defineCommand(name);
@@ -58,7 +58,8 @@ export const COMMAND_FACTORIES: Readonly<Record<CommandName, () => Command>> = {
 };
 
 function createFullProgram(): Command {
-  // commander requires positional options above a command that passes options through, as drill does.
+  // commander requires `enablePositionalOptions` on the parent of a command that passes options
+  // through, as `drill` does.
   const program = new Command("raftarium").helpCommand(false).enablePositionalOptions();
   for (const { name, description } of COMMANDS) {
     program.addCommand(COMMAND_FACTORIES[name]().name(name).description(description));

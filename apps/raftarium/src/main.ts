@@ -18,8 +18,8 @@ const { version, engines } = JSON.parse(
   readFileSync(new URL("../package.json", import.meta.url), "utf8"),
 ) as { readonly version: string; readonly engines: { readonly node: string } };
 /**
- * The oldest Node.js that runs the package. It is below `engines`, about which npm only warns,
- * because version 0.2.0 supported it. An older one would fail with a confusing error.
+ * The oldest Node.js version that can run the package; older ones fail with a confusing error. It
+ * is lower than `engines`, for which npm only warns, because Raftarium 0.2.0 supported it.
  */
 const TOLERATED_NODE_VERSION = "22.13";
 

@@ -4,7 +4,7 @@
 export interface OverBudget {
   readonly seed: number;
   readonly nodeCount: number;
-  /** Only the budget of events is deterministic. The others depend on the host. */
+  /** The exceeded budget. The event budget is deterministic; time and memory depend on the host. */
   readonly budget: "events" | "time" | "memory";
   readonly explanation: string;
 }
@@ -19,6 +19,6 @@ export function eventsMaxOf(seconds: number): number {
  * of events, so that the watchdog stops only runs that are stuck within an event.
  */
 export function watchdogSecondsOf(seconds: number, hasCustomMachine: boolean): number {
-  // The cost of a user's state machine is unknown.
+  // Allow more time for a user's state machine, whose cost per event is unknown.
   return Math.ceil(20 + seconds) * (hasCustomMachine ? 3 : 1);
 }

@@ -27,7 +27,7 @@ export interface Inspection {
   readonly recordingError?: string;
 }
 
-/** @param onRun called before each run, with the state of shrinking if the run is part of it. */
+/** @param onRun called before each run, with the shrinking progress, or null outside shrinking. */
 export async function inspect(
   work: SeedSettings,
   { seed, nodeCount, shrinks, explains, recording }: InspectionRequest,

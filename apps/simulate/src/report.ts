@@ -41,7 +41,7 @@ export function emptySummary() {
     /** The seeds of those histories. */
     linearizabilityUnknownSeeds: [] as number[],
     faults: {} as Record<string, number>,
-    /** The number of times that each coverage point was reached. Coverage points that never were are absent. */
+    /** The hit count of each coverage point. Points that were never reached are absent. */
     probes: {} as Record<string, number>,
     /** The seeds that exceeded a budget. They count in `seeds` and `failed`, and nowhere else. */
     overBudget: [] as OverBudget[],
@@ -81,7 +81,10 @@ function probesNeverReached({ probes }: Summary): readonly string[] {
   return PROBES.filter((probe) => probes[probe] === undefined);
 }
 
-/** Lists the coverage points with their counts. A single seed misses most of them, so those are omitted. */
+/**
+ * Lists the coverage points with their hit counts. For a single seed, which misses most points, the
+ * missed ones are not listed.
+ */
 function formatProbes(summary: Summary): readonly string[] {
   const { probes, seeds } = summary;
   const missed = probesNeverReached(summary);
@@ -226,7 +229,7 @@ export function formatSummary(
   ].join("\n");
 }
 
-/** Describes what a user's state machine went through. The counts about Raft are only in `--json`. */
+/** Formats the counters of a user's state machine. Raft's counters appear only in `--json`. */
 function formatMachineCounts({ faults }: Summary): readonly string[] {
   const { accepted, rejected, restored, upgraded, error } = COMMAND_COUNTS;
   const errors = Object.entries(faults)

@@ -63,7 +63,7 @@ function bank(after: (state: Bank, transfer: Transfer) => unknown = () => null):
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** Defines a byte-level tally of commands, whose methods `change` may replace. */
+/** Defines a byte-level state machine that sums and counts commands. `change` overrides methods. */
 function tally(
   change: (state: { sum: number; count: number }) => Partial<StateMachine> = () => ({}),
 ): Exports {
@@ -141,7 +141,7 @@ describe("a planted bug", () => {
     expect(violation?.explanation).toContain(`${call}, first at command 1 `);
   });
 
-  test("a programming error is a violation, and an intended error is only counted", () => {
+  test("a programming error in a state machine is a violation, but an error thrown on purpose is only counted", () => {
     const { violation } = firstFailure(bank(({ note }) => (note as { id: number }).id));
     expect(violation?.explanation).toMatch(
       /^command 1 .*TypeError: Cannot read .* programming error/,
@@ -158,7 +158,7 @@ describe("a planted bug", () => {
     );
   });
 
-  test("state in an outer variable is reported", () => {
+  test("a state machine that keeps state in an outer variable is reported", () => {
     let receipts = 0;
     const { violation } = firstFailure(bank(() => (receipts += 1)));
     expect(violation?.explanation).toMatch(
@@ -176,7 +176,7 @@ describe("a planted bug", () => {
     );
   });
 
-  test("missing state that only results reveal is reported at the first command after a restore", () => {
+  test("state that is missing from snapshots and visible only in results is reported at the first command after a restore", () => {
     const { violation } = firstFailure(
       tally(() => {
         let receipts = 0;
@@ -247,7 +247,7 @@ describe("a rolling upgrade", () => {
     });
   };
 
-  test("a release with a new version passes", () => {
+  test("a rolling upgrade to a release that raises its state machine version passes", () => {
     const { violation, faults } = upgradeTo(next);
     expect(violation).toBeNull();
     expect(faults).toContainEqual([COMMAND_COUNTS.upgraded, 1]);

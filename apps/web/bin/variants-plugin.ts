@@ -8,7 +8,7 @@ import { REMOVABLE_RULES, VARIANTS, type RemovableRule } from "@raftarium/simula
 import { transformWithOxc, type Plugin } from "vite";
 
 const LOADERS = "virtual:variants";
-/** The id of a patched file continues with the rule and the file's path within `src`. */
+/** The prefix of a patched file's module id. The rule and the path within `src` follow it. */
 const PREFIX = "virtual:variant/";
 const PACKAGES = join(import.meta.dirname, "../../../packages");
 

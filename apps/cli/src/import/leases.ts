@@ -67,8 +67,8 @@ export class LeaseMirror {
   }
 
   /**
-   * Renews the leases at the target in the background, so that they outlive an outage of the source.
-   * Returns a function that stops it.
+   * Renews the target's leases in the background, so that they outlive an outage of the source.
+   * Returns a function that stops the renewals.
    */
   keepAlive(): () => Promise<void> {
     const stopping = new AbortController();

@@ -15,7 +15,7 @@ export interface ClusterAccess {
   /** The files of the CA, and of a client's certificate and key. Omitted without `--tls`. */
   readonly tls?: Readonly<Record<"cacert" | "cert" | "key", string>> | undefined;
   readonly user?: User | undefined;
-  /** The number of the program's instance, from 1. */
+  /** The 1-based number of the program instance. */
   readonly instance?: number;
 }
 
@@ -41,7 +41,7 @@ export function environmentFor(
   };
 }
 
-/** Replaces the placeholders in an argument, such as `{endpoints}`. Others stay as they are. */
+/** Replaces placeholders such as `{endpoints}` in an argument. Unknown ones are left unchanged. */
 export function expandPlaceholders(
   argument: string,
   { endpoints, tls, instance }: ClusterAccess,

@@ -50,10 +50,10 @@ export function createLauncher(): Launcher {
       if (isClosed) throw new Error(`cannot start ${command}: the drill has ended`);
       const marker = `${drillId}/${randomUUID()}`;
       const child = spawn(command, args, {
-        // A session of its own keeps Ctrl-C from the command, and makes it a process group.
+        // Start the command in its own session and process group, which Ctrl-C does not reach.
         detached: true,
         env: { ...env, [MARKER_VARIABLE]: marker },
-        // Standard input stays open, because some programs run until it ends.
+        // Standard input stays open, because some programs exit when it is closed.
         stdio: ["pipe", "pipe", "pipe"],
       });
       const { pid } = child;

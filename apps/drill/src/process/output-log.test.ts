@@ -16,7 +16,7 @@ function createLog() {
   };
 }
 
-test("lines are joined across chunks, without colors and carriage returns", () => {
+test("output lines are joined across chunks, and color codes and carriage returns are removed", () => {
   const { write, close, texts } = createLog();
   for (const byte of Buffer.from("\u001b[31mgrün\u001b[0m\r\n\nlast")) write(Buffer.of(byte));
   close();
@@ -30,7 +30,7 @@ test("a long line is truncated, and the next line is intact", () => {
   expect(texts()).toEqual([`${"x".repeat(LINE_BYTES_MAX)}…`, "next"]);
 });
 
-test("a flood is limited to a rate, and the discarded bytes are counted", () => {
+test("output above the rate limit is discarded, and the discarded bytes are counted", () => {
   const { write, advance, texts } = createLog();
   write("flood\n".repeat(BURST_LINES + 1_000));
   advance(1);
@@ -46,7 +46,7 @@ test("a flood is limited to a rate, and the discarded bytes are counted", () => 
   expect(texts().length).toBeLessThan(BURST_LINES + 12 * LINES_PER_SECOND);
 });
 
-test("the rest of a discarded line is discarded too", () => {
+test("a line whose start was discarded by the rate limit is discarded completely", () => {
   const { write, advance, texts } = createLog();
   write(`${"flood\n".repeat(BURST_LINES)}flo`);
   advance(1);
@@ -54,14 +54,14 @@ test("the rest of a discarded line is discarded too", () => {
   expect(texts().slice(BURST_LINES)).toEqual(["[the drill discarded 6 bytes of output]", "again"]);
 });
 
-test("the end of a burst appears once the program falls silent", async () => {
+test("the last lines of a rate-limited burst appear once the program stops printing", async () => {
   const { write, texts } = createLog();
   write(`${"frame\n".repeat(BURST_LINES + 100)}caused by: timeout\n`);
   await expect.poll(() => texts().at(-1)).toBe("caused by: timeout");
   expect(texts()).toContain("[the drill discarded 546 bytes of output]");
 });
 
-test("the last lines of a flood are kept, because they may explain an exit", () => {
+test("the last lines of rate-limited output are kept, because they may explain an exit", () => {
   const { write, close, texts } = createLog();
   write("flood\n".repeat(100_000));
   write("panic: lease not found\nexit status 2");

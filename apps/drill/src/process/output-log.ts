@@ -18,9 +18,9 @@ export const LINES_PER_SECOND = 20;
 /** The number of lines that are kept from a burst, such as a stack trace. */
 export const BURST_LINES = 500;
 const LINES_MAX = 10_000;
-/** The number of discarded lines that are recovered after a flood, since they often explain an exit. */
+/** The number of trailing lines of discarded output to keep, since they often explain an exit. */
 const LAST_LINES = 10;
-/** A flood has ended once the pipe has been silent for this long. */
+/** A flood (output above the rate limit) has ended once the pipe has been idle for this long. */
 const SILENCE_MS = 500;
 const NEWLINE = 0x0a;
 const EMPTY: Buffer = Buffer.alloc(0);
@@ -71,7 +71,7 @@ class LineReader {
   readonly #emit: (text: string) => void;
   #tokens = BURST_LINES;
   #refilledUs: number;
-  /** The start of the current line. One byte above the limit shows that it was truncated. */
+  /** The current line so far. One byte beyond the length limit is kept, to detect truncation. */
   #partial = EMPTY;
   #droppedBytes = 0;
   /** The end of the discarded output. */
@@ -87,7 +87,8 @@ class LineReader {
     this.#refill();
     let from = 0;
     if (this.#droppedBytes > 0) {
-      // Resume at the start of a line, and only with a second's worth of tokens.
+      // Stop discarding only at the start of a line, and only once the bucket holds enough tokens
+      // for one second.
       if (this.#tokens < LINES_PER_SECOND) return this.#drop(chunk);
       if (this.#droppedTail.at(-1) !== NEWLINE) {
         from = chunk.indexOf(NEWLINE) + 1;

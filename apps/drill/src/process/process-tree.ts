@@ -12,7 +12,7 @@ export const MARKER_VARIABLE = "RAFTARIUM_DRILL_ID";
 
 /** The unit of CPU times in /proc, which is the same on every Linux host. */
 const MS_PER_TICK = 10;
-/** Limits how often `force` looks for processes that were forked meanwhile. */
+/** The maximum number of times that `force` scans for newly forked processes. */
 const KILL_ROUNDS_MAX = 20;
 
 interface ProcessEntry {
@@ -30,7 +30,10 @@ export class ProcessTree {
   #rootPids: readonly number[];
   readonly #marker: string;
   readonly #startTicksMin: number;
-  /** The start time of each member found earlier, which stays a member after its parent exits. */
+  /**
+   * Maps the pid of each process found in the tree to its start time, so that the process is still
+   * recognized after its parent exits.
+   */
   #known = new Map<number, number>();
 
   /**
@@ -44,7 +47,7 @@ export class ProcessTree {
     this.#startTicksMin = startTicksMin;
   }
 
-  /** Returns the ids of the running processes. Without /proc, returns only those of the roots. */
+  /** Returns the pids of the running processes. Without /proc, returns only the root pids. */
   pids(): readonly number[] {
     return this.#members()?.map(({ pid }) => pid) ?? this.#rootPids.filter((pid) => send(-pid, 0));
   }
@@ -60,11 +63,11 @@ export class ProcessTree {
     return targets.filter((target) => send(target, name)).length > 0;
   }
 
-  /** Sends a signal that cannot be handled, also to processes that are forked meanwhile. */
+  /** Sends SIGKILL or SIGSTOP to all processes, including those that are forked meanwhile. */
   force(name: "SIGKILL" | "SIGSTOP"): void {
     const signaled = new Set<number>();
     for (let round = 0; round < KILL_ROUNDS_MAX; round += 1) {
-      // List the members first, because a killed parent no longer leads to its children.
+      // List the processes first, because children cannot be found through a killed parent.
       const pids = this.pids().filter((pid) => !signaled.has(pid));
       if (pids.length === 0) return;
       for (const pid of this.#rootPids) send(-pid, name);
@@ -81,7 +84,8 @@ export class ProcessTree {
       .filter((name) => /^\d+$/.test(name))
       .flatMap((name) => readEntry(Number(name)) ?? [])
       .filter(({ startTicks }) => startTicks >= this.#startTicksMin);
-    // The id of a session without members may be reused, as after a daemon has left it.
+    // Forget sessions that have no processes left, as after a daemon has detached, because their
+    // ids may be reused.
     const sessionIds = new Set(candidates.map(({ sessionId }) => sessionId));
     this.#rootPids = this.#rootPids.filter((pid) => sessionIds.has(pid));
     const members = new Set(candidates.filter((entry) => this.#isMember(entry)));

@@ -49,7 +49,7 @@ function stateOf(pid: number): string | null {
   }
 }
 
-test("a restart is reported, and the first start is not", async () => {
+test("the restart callback is called for a restart of the program, but not for its first start", async () => {
   let restartCount = 0;
   const { launcher, env } = createContext();
   const output = new OutputLog(nowUs);
@@ -63,13 +63,13 @@ test("a restart is reported, and the first start is not", async () => {
 describe("a program that forks", () => {
   beforeEach(({ skip }) => skip(process.platform !== "linux", "it requires Linux"));
 
-  test("is paused, resumed and stopped with its descendants, also in other sessions", async () => {
+  test("pause, resume and stop reach all of a program's descendants, even in other sessions", async () => {
     const { program, printedPids } = await start(
       [
         "sleep 600 & echo $!",
-        // An orphan in another session is known only by its environment.
+        // An orphan in another session can be found only by the marker in its environment.
         "(setsid sh -c 'echo $$; exec sleep 600' &)",
-        // A child without that environment is known only by its parent.
+        // A child without the marker can be found only through its parent.
         "env -i setsid sh -c 'echo $$; exec sleep 600' &",
         "wait",
       ].join("\n"),
@@ -84,21 +84,21 @@ describe("a program that forks", () => {
     expect(pids.map(stateOf)).toEqual([null, null, null]);
   });
 
-  test("is killed if it ignores SIGTERM", async () => {
+  test("stopping a program that ignores SIGTERM kills it", async () => {
     const { program, printedPids } = await start("trap '' TERM; sleep 600 & echo $!; wait");
     const pids = await printedPids(1);
     await program.stop();
     expect(pids.map(stateOf)).toEqual([null]);
   });
 
-  test("has exited when its first process fails, and its other processes are stopped", async () => {
+  test("a program counts as exited when its first process fails, and its other processes are stopped", async () => {
     const { program, printedPids } = await start("sleep 600 & echo $!; exit 3");
     const pids = await printedPids(1);
     await expect.poll(() => program.exit()).toBe("exit code 3");
     await expect.poll(() => pids.map(stateOf)).toEqual([null]);
   });
 
-  test("is not confused with a later session that has the same id", async () => {
+  test("a process tree does not include a later session that reuses its root pid", async () => {
     // The shell stands in for a process that has reused the pid: its session begins only later.
     const stranger = spawn("sh", ["-c", "read line; exec setsid sh -c 'echo ready; exec cat'"]);
     onTestFinished(() => void stranger.stdin.end());
@@ -109,7 +109,7 @@ describe("a program that forks", () => {
     expect(tree.pids()).toEqual([]);
   });
 
-  test("runs as long as the daemon that it started", async () => {
+  test("a program that starts a daemon counts as running until the daemon exits", async () => {
     const { program, printedPids } = await start("sleep 600 & echo $!");
     const pids = await printedPids(1);
     // The shell must be reaped, because only then does the program look for a daemon.
@@ -140,14 +140,14 @@ test("a failed setup command is reported with its output", async () => {
   });
 });
 
-test("a load command is repeated, and is a problem until it has succeeded once", async () => {
+test("a --load command is repeated, and is reported as a problem until it has succeeded once", async () => {
   const flag = `"\${TMPDIR:-/tmp}/drill-load-${process.pid}"`;
   const load = startLoad(`rm ${flag} || { touch ${flag}; exit 7; }`, createContext());
   await expect.poll(() => load.problem()?.message).toContain("failed every time (exit code 7)");
   await expect.poll(() => load.problem()).toBeNull();
 });
 
-test("a command gets the endpoints, but neither the operator key nor a proxy for them", () => {
+test("a command's environment has the endpoints, no operator key and no proxy for loopback", () => {
   const endpoints = ["127.0.0.1:1", "127.0.0.1:2"];
   const inherited = {
     [OPERATOR_VARIABLE]: "key",
@@ -177,7 +177,7 @@ test.each([
   expect(() => requireExecutable(command)).toThrow(message);
 });
 
-test("a --ready command that never succeeds is a problem", async () => {
+test("a --ready command that never succeeds is reported as a problem", async () => {
   expect(await awaitReady("true", createContext(), 60)).toBeNull();
   expect(await awaitReady("exit 7", createContext(), 0)).toMatchObject({
     message: expect.stringContaining("The --ready command did not succeed"),

@@ -6,7 +6,7 @@ import { requireExecutable } from "./environment.ts";
 import type { Job, Launcher } from "./launcher.ts";
 import type { OutputSink } from "./output-log.ts";
 
-/** The interval at which a daemon is checked, since only a child process reports its exit. */
+/** The polling interval for a daemon's exit. Only a direct child process reports its own exit. */
 const DAEMON_POLL_MS = 250;
 
 export class ProgramProcess {

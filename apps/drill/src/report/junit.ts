@@ -29,7 +29,7 @@ function element(name: string, attributes: Attributes, content = ""): string {
 interface TestCase {
   readonly name: string;
   readonly durationMs: number;
-  /** The child element, which a case that passed without a warning lacks. */
+  /** The name of the child element, or null if the test case passed without a warning. */
   readonly outcome: "failure" | "error" | "skipped" | "system-out" | null;
   readonly attributes: Attributes;
   readonly text: string;

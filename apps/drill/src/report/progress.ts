@@ -7,7 +7,7 @@ import type { Row } from "./report.ts";
 import { Table, displayText, formatProfile, formatResult, type TextStyle } from "./text.ts";
 
 export interface Progress {
-  /** Prints a line that stays. */
+  /** Prints a permanent line, which later status updates do not overwrite. */
   note(text: string): void;
   /** Reports what the drill is doing now. */
   status(text: string): void;
@@ -122,7 +122,7 @@ function createLogProgress(
   return {
     note: (text) => print(displayText(text)),
     status(text) {
-      // A scenario logs each step once, without its timer.
+      // Log each step of a scenario only once, without the elapsed seconds.
       const step = prefix + displayText(text.replace(/ \(\d+ s\)$/, ""));
       if (!loggedSteps.has(step)) print(step);
       loggedSteps.add(step);

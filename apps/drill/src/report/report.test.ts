@@ -80,7 +80,7 @@ test.each([
   },
 );
 
-test("a repeated finding is printed once with its frequency, and its output is harmless", () => {
+test("a repeated finding is printed once with its frequency, and control characters in its output are escaped", () => {
   const text = formatConclusion(
     reportOf(["ok", "fail", "fail"]),
     "raftarium drill --open r",

@@ -13,13 +13,13 @@ export interface ReportedFinding extends Omit<Finding, "atUs"> {
   /** True if `--allow` accepts the finding, so that it does not fail the drill. */
   readonly allowed: boolean;
   readonly scenario: string;
-  /** The repetition of the scenario, from 1. */
+  /** The 1-based number of the scenario's repetition. */
   readonly run: number;
   /** The time since the start of the recording. */
   readonly atSeconds: number;
-  /** The link to that moment, which works while `raftarium drill --open` serves the recording. */
+  /** The link to the finding. It works while `raftarium drill --open` serves the recording. */
   readonly url: string;
-  /** The program's output around that moment. */
+  /** The program's output around the time of the finding. */
   readonly output: readonly ReportedLine[];
 }
 
@@ -40,7 +40,10 @@ export interface Report {
   readonly repeat: number;
   readonly startedAt: string;
   readonly durationMs: number;
-  /** The host's mean load average for each CPU core. Above `BUSY_LOAD`, a busy loop is harder to see. */
+  /**
+   * The host's mean load average per CPU core. Above `BUSY_LOAD`, a busy loop in the program is
+   * harder to detect.
+   */
   readonly load: number;
   /** The program's watches, leases and locks, or null if it never became steady. */
   readonly profile: UsageProfile | null;
@@ -69,7 +72,10 @@ export function findingsOf({ rows }: Pick<Report, "rows">): readonly ReportedFin
   return rows.flatMap(({ findings }) => findings);
 }
 
-/** A drill passes only if it exercised a scenario, and reached a result in all that it exercised. */
+/**
+ * Returns the verdict. Without a failing finding, a drill passes if it exercised at least one
+ * scenario, no scenario was inconclusive, and no problem occurred outside the scenarios.
+ */
 export function verdictOf(report: Report): Verdict {
   if (findingsOf(report).some((finding) => isFailing(finding, report.strict))) return "failed";
   const exercised = report.rows.filter(({ status }) => status !== "not-exercised");

@@ -23,7 +23,7 @@ export const PLAIN_TEXT_STYLE: TextStyle = { hasColors: false, columns: Infinity
 type Format = Parameters<typeof styleText>[0];
 
 const OUTAGE_WIDTH = 8;
-/** Leaves room for the figures that a scenario adds to its title. */
+/** The title column's minimum width, which leaves room for the numbers that a scenario adds. */
 const TITLE_WIDTH_MIN = 30;
 const WRAPPED_WIDTH_MIN = 30;
 const LISTED_MAX = 4;
@@ -178,7 +178,10 @@ export function formatFinding(finding: ReportedFinding, style: TextStyle, seen =
   ].join("\n");
 }
 
-/** Formats all findings. Of a repeated scenario, only the first run with each kind is shown. */
+/**
+ * Formats all findings. If several runs of a scenario have the same kind of finding, only the first
+ * of those runs is shown.
+ */
 function formatFindings(report: Report, style: TextStyle): readonly string[] {
   const all = findingsOf(report);
   return all.flatMap((finding) => {

@@ -3,12 +3,15 @@ import { SECOND_US, secondsText } from "@raftarium/drill";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import { NotExercised, type Run, type Script } from "./run.ts";
 
-/** Nodes end the streams that require a leader after about 5 s, and a busy loop needs 4 s to show. */
+/**
+ * The duration of a quorum loss. Nodes end the streams that require a leader after about 5 s, and
+ * detecting a busy loop takes another 4 s.
+ */
 const NO_QUORUM_US = 12 * SECOND_US;
-/** The longest isolation. A watch on the isolated node counts as stale before that. */
+/** The maximum time for which a node is isolated. A watch on it counts as stale sooner. */
 const ISOLATION_US_MAX = 25 * SECOND_US;
 
-/** Allows for a program that is just replacing its lease or reopening its watch. */
+/** How long to wait for a program that may be replacing its lease or reopening its watch. */
 const RESUME_US = 3 * SECOND_US;
 
 export async function requireActivity(run: Run): Promise<void> {

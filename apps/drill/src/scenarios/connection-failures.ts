@@ -5,13 +5,19 @@ import { requireActivity, requireWatch } from "./cluster-failures.ts";
 import { NotExercised, type Script } from "./run.ts";
 import { sumOf } from "./subject.ts";
 
-/** Long enough for three of gRPC's reconnection attempts to fail, and shorter than most leases. */
+/**
+ * The duration of a disconnect. It is long enough for three gRPC reconnection attempts to fail, and
+ * shorter than most lease TTLs.
+ */
 const DISCONNECT_US = 4 * SECOND_US;
-/** The time to wait for a transaction if the program has sent one recently, and if it has not. */
+/**
+ * The two timeouts for the program's next transaction. The first applies if the program has sent a
+ * transaction recently, and the second otherwise.
+ */
 const TRANSACTION_US_MAX = 15 * SECOND_US;
 const FIRST_TRANSACTION_US_MAX = 3 * SECOND_US;
 const RECENT_US = 60 * SECOND_US;
-/** The time in which a library that retries a write has done so. */
+/** How long to wait for a client library to retry a write. */
 const RETRY_US = 4 * SECOND_US;
 const WATCH_REQUEST_US_MAX = 20 * SECOND_US;
 
@@ -41,7 +47,7 @@ export const COMPACTION: Script = {
     const count = compactions();
     run.beginFault();
     await run.setFault("hold-responses");
-    // A compaction keeps its own revision, so only the first of two changes is discarded.
+    // Compaction keeps the revision that it compacts at, so two changes are needed to discard one.
     await run.change();
     await run.change();
     await run.cluster.compact();
@@ -71,7 +77,7 @@ export const WRITE_BEFORE_WATCH: Script = {
     await run.restartProgram("hold-watches");
     const isHeld = (): boolean => run.models.some(({ watches }) => watches.heldCount > 0);
     const wasHeld = await run.until("waiting for a watch request", isHeld, WATCH_REQUEST_US_MAX);
-    // The other watches of the program, and their reads, usually follow at once.
+    // Wait briefly, because the program's other watch requests and reads usually follow at once.
     await run.hold("holding the program's watch requests", SECOND_US / 2);
     const probeCount = await run.probe(ranges, former);
     await run.setFault("restore");

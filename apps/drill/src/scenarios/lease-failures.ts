@@ -8,13 +8,16 @@ import { NotExercised, type Run, type Script } from "./run.ts";
 const EXPIRED_TTL_US_MAX = 20 * SECOND_US;
 /** The TTL that determines the length of an outage if no lease is left to expire. */
 const DEFAULT_TTL_US = 10 * SECOND_US;
-/** An outage exceeds the TTL by this much, so that the program has tried to reconnect in vain. */
+/** An outage exceeds the TTL by this much, so that the program's attempts to reconnect fail. */
 const PAST_TTL_US = 4 * SECOND_US;
-/** A program notices a lost lease at its next renewal. By default the drill waits this long for it. */
+/**
+ * By default, the longest renewal interval that the drill waits for. A program notices a lost lease
+ * only at its next renewal.
+ */
 const INTERVAL_US_MAX = 60 * SECOND_US;
 const FIRST_RENEWAL_US_MAX = 30 * SECOND_US;
 
-/** The long outage exceeds the TTL by this much, which exhausts five attempts with a backoff. */
+/** The long outage exceeds the TTL by this much, enough to use up five retries with backoff. */
 const LONG_PAST_TTL_US = 35 * SECOND_US;
 
 const registrationsOf = (run: Run) => run.models.flatMap(({ leases }) => leases.registrations());
@@ -79,7 +82,8 @@ export const LEASE_REVOKED: Script = {
   description: "Revokes the leases that the program renews, which deletes their keys.",
   async play(run) {
     await requireLeases(run);
-    // Just after a renewal, a lock's holder has the most time to write before it notices the loss.
+    // Revoke just after a renewal, because a lock holder then has the most time to write before it
+    // notices that its lease is gone.
     const [sinceUs, holding] = [nowUs(), lockLeases(run)];
     const isRenewed = (): boolean => holding.every(({ renewedAtUs }) => renewedAtUs > sinceUs);
     await run.until("waiting for a lease to be renewed", isRenewed, DEFAULT_TTL_US / 2);
@@ -96,7 +100,8 @@ export const CUT_OFF: Script = {
   description:
     "Drops the program's traffic for longer than its leases last, and changes a watched key.",
   async play(run) {
-    // A lease that is renewed rarely does not make the program active.
+    // Skip the activity check if there is a lease to test, because a program that only renews a
+    // lease at long intervals would count as idle.
     if (testableLeases(run).length === 0) await requireActivity(run);
     const leases = testableLeases(run);
     const durationUs = expiredTtlUs(leases) + PAST_TTL_US;

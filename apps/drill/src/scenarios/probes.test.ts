@@ -24,7 +24,7 @@ test.each([
   expect(chooseKey(range, [], NONE)).toEqual({ key, exists: false });
 });
 
-test("a probe neither touches a lock nor fills a range that the program's own key has left", () => {
+test("a probe write neither rewrites a lock key nor creates a key in a range where the program had a leased key", () => {
   const lock = { key: "app/leader", rangeEnd: "" };
   const avoided = { locks: [lock], reserved: [lock] };
   expect(chooseKey(RANGE, [existing("app/leader", 1, true)], avoided)).toBeNull();

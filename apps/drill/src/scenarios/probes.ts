@@ -18,7 +18,10 @@ export interface Probe {
 export interface ProtectedKeys {
   /** The ranges of the program's locks, in which a probe could take or disturb the lock. */
   readonly locks: readonly KeySpan[];
-  /** The keys that the program has leased. It may be unable to restore one that a probe created. */
+  /**
+   * The keys that the program has leased. If a probe created one of them, the program might be
+   * unable to create it again.
+   */
   readonly reserved: readonly KeySpan[];
 }
 
@@ -47,8 +50,9 @@ export function chooseKey(
   const isLock = (key: string): boolean => locks.some((lock) => contains(lock, key));
   const isContender = ({ key, isLeased }: ExistingKey): boolean =>
     isLeased && isQueueKey({ key, rangeEnd: "" });
-  // Leased keys belong to running processes, so they come last. The least recently written key is
-  // the least likely to be in a compare-and-swap, and makes successive probes use different keys.
+  // Prefer keys without a lease, because leased keys belong to running processes. Then prefer the
+  // least recently written key: it is the least likely to be in a compare-and-swap, and this order
+  // makes successive probes use different keys.
   const rank = (each: ExistingKey): number => Number(each.isLeased) + Number(isContender(each));
   const [best] = existing
     .filter(({ key }) => !isLock(key))
@@ -62,13 +66,13 @@ export function chooseKey(
 
 export class Prober {
   readonly #transport: () => Transport;
-  /** The keys that probes have created, which are the only ones that they may delete. */
+  /** The keys that probes have created. Probes may delete no other keys. */
   readonly #created = new Set<string>();
-  /** The values of keys that were rewritten, by range. A created key gets a value like theirs. */
+  /** For each range, the value of a rewritten key. A key that is created there copies it. */
   readonly #values = new Map<string, Uint8Array>();
   readonly #value: Uint8Array | undefined;
 
-  /** @param value the value of a created key, instead of one like those of its range. */
+  /** @param value the value for created keys. By default it is taken from a key in the range. */
   constructor(transport: () => Transport, value?: string) {
     this.#value = value === undefined ? undefined : Buffer.from(value);
     this.#transport = transport;
@@ -92,7 +96,8 @@ export class Prober {
     const choice = chooseKey(range, existing, avoided);
     if (choice === null) return [];
     const { key, exists } = choice;
-    // A watch on one key may have been meant to end with that key.
+    // Do not recreate a watched key that has disappeared, because the program may have meant to
+    // watch it only for as long as it existed.
     const hasVanished = !exists && range.rangeEnd === "" && this.#values.has(key);
     if (hasVanished && !this.#created.has(key)) return [];
     if (noPut && exists && !this.#created.has(key)) return [];

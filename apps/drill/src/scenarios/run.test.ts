@@ -108,7 +108,7 @@ test("a scenario ends as soon as the program has recovered, and reports the outa
   expect(result.durationMs).toBeLessThan(2000);
 });
 
-test("a failure is emitted under the id of the program's daemon, and needs a restart", async () => {
+test("a failure finding is emitted with the client id of the program's daemon, and the program needs a restart", async () => {
   const { run, emitted } = drillOf(DAEMON_PID);
   const finding = { kind: "registration-lost" };
   const result = await run("lease-revoked");
@@ -118,18 +118,18 @@ test("a failure is emitted under the id of the program's daemon, and needs a res
   ]);
 });
 
-test("another process, such as the --load command, is not taken for the program", async () => {
+test("another process, such as the --load command, is not mistaken for the program", async () => {
   const { run, cluster } = drillOf(OTHER_PID);
   expect(await run("lease-revoked")).toMatchObject({ status: "inconclusive", findings: [] });
   expect(cluster.revokeLease).not.toHaveBeenCalled();
 });
 
-test("a scenario that does not apply is not exercised", async () => {
+test("a scenario that does not apply to the program is reported as not exercised", async () => {
   const result = await drillOf().run("compaction");
   expect(result).toMatchObject({ status: "not-exercised", reason: "the program has no watch" });
 });
 
-test("a gap in the facts makes a would-be failure inconclusive", async () => {
+test("a scenario that would fail is inconclusive if the nodes omitted client events", async () => {
   const { run, report } = drillOf();
   const result = await run("lease-revoked", () =>
     report({ kind: "omitted", eventClass: "write", count: 1 }),
@@ -145,7 +145,7 @@ test("an inconclusive scenario does not shorten the wait of a later one", async 
   expect(result).toMatchObject({ status: "ok", findings: [] });
 });
 
-test("the program is still followed after many runs of the --load command", async () => {
+test("the drill still tracks the program after many runs of the --load command", async () => {
   const { run, report } = drillOf();
   const result = await run("lease-revoked", () => {
     report({ kind: "lease-revoked", leaseId: LEASE_ID });
@@ -157,7 +157,7 @@ test("the program is still followed after many runs of the --load command", asyn
   expect(await run("compaction")).toMatchObject({ reason: "the program has no watch" });
 });
 
-test("a connection whose process is unknown belongs to the program if it has its user agent", async () => {
+test("a connection with an unknown pid is attributed to the program if the user agents match", async () => {
   const { run, report, register } = drillOf();
   const result = await run("lease-revoked", () => {
     const id = agentClientId("127.0.0.1", AGENT);
@@ -168,7 +168,7 @@ test("a connection whose process is unknown belongs to the program if it has its
   expect(result).toMatchObject({ status: "ok", findings: [] });
 });
 
-test("a result says so if no watched key changed", async () => {
+test("a scenario's result notes that watches were not checked if no watched key changed", async () => {
   const { run, register, watch } = drillOf();
   watch();
   const result = await run("lease-revoked", () => register("2f"));
@@ -176,7 +176,7 @@ test("a result says so if no watched key changed", async () => {
   expect(result.reason).toContain("its watches were not checked");
 });
 
-test("a compaction that the program neither hit nor read around is not exercised", async () => {
+test("the compaction scenario is not exercised if the program got no compaction error and did not read again", async () => {
   const { run, watch, change } = drillOf();
   watch();
   const result = await run("compaction", () => {
@@ -203,14 +203,14 @@ test("nodes that do not respond make the scenario inconclusive instead of blamin
   expect(result.reason).toContain("responded too slowly");
 });
 
-test("a program may exit once it has lost its lease", async () => {
+test("a program that exits after losing its lease passes, with a note that it needs a supervisor", async () => {
   const { run, exit } = drillOf();
   const result = await run("lease-revoked", () => exit.mockReturnValue("exit code 1"));
   expect(result).toMatchObject({ status: "ok", findings: [], needsRestart: true });
   expect(result.reason).toContain("needs a supervisor");
 });
 
-test("a process continues the part of one that has exited, but not of one that is running", async () => {
+test("a new process counts as the successor of a process that has exited, but not of a running one", async () => {
   for (const hasExited of [true, false]) {
     const { run, isRunning, connect, register } = drillOf();
     const result = await run("lease-revoked", () => {

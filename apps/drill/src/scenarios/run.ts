@@ -35,7 +35,7 @@ export interface Script extends Scenario {
 export interface DrillState extends DrillContext {
   readonly subject: ProgramUnderTest;
   readonly prober: Prober;
-  /** The ids of the concerns that became findings in earlier scenarios. */
+  /** The ids of the concerns (suspected defects) that became findings in earlier scenarios. */
   readonly known: Set<string>;
   /** True once the program has exited or stayed unregistered because it lost a lease. */
   hasGivenUp: boolean;
@@ -46,15 +46,15 @@ export class NotExercised extends Error {}
 /** Ends a scenario because the program's process has ended. */
 class ProgramExited extends Error {}
 
-/** The time that the cluster has for an election or a restart, even on a busy host. */
+/** The timeout for an election or a node restart, which allows for a busy host. */
 const CLUSTER_US_MAX = 60 * SECOND_US;
-/** The program has recovered once it has had no concern for this long. */
+/** The program counts as recovered once the drill has had nothing to wait for during this time. */
 const SETTLED_US = 0.4 * SECOND_US;
 /** A wait may take this many times as long as planned if the host stalls. */
 const SLOWDOWN_MAX = 3;
 const LOAD_US_MAX = 10 * SECOND_US;
 const PROBED_RANGES_MAX = 16;
-/** A process must be unable to work for this long before its CPU time counts against it. */
+/** High CPU use counts as a busy loop only after the process has been unable to work this long. */
 const SPIN_US = 6 * SECOND_US;
 
 export class Run {
@@ -72,7 +72,7 @@ export class Run {
   readonly #reservations = new Map<number, () => Promise<void>>();
   #changeCount: number;
   #concerns: readonly Concern[] = [];
-  /** The processes that called on a schedule when the scenario began. */
+  /** The processes that were polling or renewing leases when the scenario began. */
   readonly #scheduled: readonly ClientModel[];
   #faultAtUs = this.#startedUs;
   #outageUs: number | null = null;
@@ -90,14 +90,14 @@ export class Run {
     this.#canary = new StallCanary(this.cluster);
     this.#changeCount = this.changeCount();
     const recoveryUs = state.recoveryMs === undefined ? RECOVERY_US : state.recoveryMs * 1000;
-    // A defect that is found during this scenario must not shorten its other waits.
+    // Copy `known`, so that a defect found in this scenario does not shorten its other waits.
     this.#waitPolicy = { recoveryUs, known: new Set(state.known) };
     this.#scheduled = this.models.filter(
       ({ leases, traffic }) => traffic.isPoller || leases.maintained().length > 0,
     );
   }
 
-  /** The models of the program's processes. */
+  /** The detector's model of each of the program's processes. */
   get models(): readonly ClientModel[] {
     return this.#state.subject.models();
   }
@@ -110,7 +110,7 @@ export class Run {
     return this.models.flatMap(({ watches }) => watches.subscriptions());
   }
 
-  /** Returns the number of changes that the program's processes had to learn about. */
+  /** Returns the number of changes to keys that the program's processes were watching. */
   changeCount(): number {
     return sumOf(this.models, ({ watches }) => watches.changeCount);
   }
@@ -119,7 +119,7 @@ export class Run {
     return this.#waitPolicy.recoveryUs;
   }
 
-  /** True once the scenario has a finding, or a concern that it could not decide. */
+  /** True once the scenario has a finding or a reason to be inconclusive. */
   get isDecided(): boolean {
     return this.#findings.size + this.#doubts.length > 0;
   }
@@ -147,7 +147,7 @@ export class Run {
     this.#outageUs = null;
   }
 
-  /** Kills a node, and keeps its port from other programs until `restart`. */
+  /** Kills a node, and reserves its port until `restart` so that no other program takes it. */
   async crash(nodeId: number): Promise<void> {
     await this.cluster.crash(nodeId);
     this.#reservations.set(nodeId, await reservePort(this.cluster.process(nodeId).address));
@@ -159,7 +159,10 @@ export class Run {
     await this.cluster.restart(nodeId);
   }
 
-  /** Returns the processes other than standbys, which then can take over. Undefined stands for all. */
+  /**
+   * Returns the processes that are not standbys, so that a fault can spare the standbys and let
+   * them take over. Returns undefined, meaning all processes, if all or none are standbys.
+   */
   active(): readonly ClientModel[] | undefined {
     const active = this.models.filter(({ isStandby }) => !isStandby);
     return active.length > 0 && active.length < this.models.length ? active : undefined;
@@ -237,7 +240,7 @@ export class Run {
     await this.until(activity, () => this.#findings.size > count, durationUs);
   }
 
-  /** Waits for a step of the plan, without which the scenario is inconclusive. */
+  /** Waits for a condition that the scenario needs. A timeout makes the scenario inconclusive. */
   async require(awaited: string, condition: () => boolean): Promise<void> {
     if (await this.until(`waiting for ${awaited}`, condition, CLUSTER_US_MAX)) return;
     throw new Error(`waited ${secondsText(CLUSTER_US_MAX)} in vain for ${awaited}`);
@@ -336,7 +339,8 @@ export class Run {
     const sinceUs = nowUs();
     await this.settle();
     const outageUs = this.#outageUs;
-    // This probe comes last, because the read that it may cause would hide a skipped change.
+    // Probe only after recovery, because a probe may make the program read its keys again, which
+    // would hide a change that its watch skipped.
     if (!this.#isDamaged() && (await this.probe()) > 0)
       await this.settle(undefined, Infinity, sinceUs);
     this.#outageUs = outageUs;
@@ -421,7 +425,10 @@ export class Run {
     return this.models.map((model) => model.unconfirmed(sinceUs)).find((it) => it !== null) ?? null;
   }
 
-  /** Turns the concerns that are due into findings. Throws if the program has exited. */
+  /**
+   * Turns suspected defects whose deadline has passed into findings. Throws if the program has
+   * exited.
+   */
   #assess(): void {
     const { subject, program } = this.#state;
     subject.advance();
@@ -468,7 +475,7 @@ export class Run {
     if (atUs - this.#sampledAtUs < SECOND_US) return;
     this.#sampledAtUs = atUs;
     const cpuMs = this.#state.program.cpuMs?.() ?? null;
-    // The CPU time is that of the whole program, so the first process stands for it.
+    // CPU time is measured for the whole program, so attribute it to the first process.
     const [model] = this.models;
     if (model === undefined || cpuMs === null) return;
     const defect = model.spin.add({ atUs, cpuUs: cpuMs * 1000 });
@@ -493,12 +500,13 @@ export class Run {
   async #checkExit(): Promise<void> {
     const { program, playground, subject } = this.#state;
     const [cause, atUs] = [program.exit()!, nowUs()];
-    // The other instances are still running.
+    // Consider only the processes that have ended, because other instances may still be running.
     const ended = this.models.filter((model) => subject.hasEnded(model));
     const models = ended.length > 0 ? ended : this.models;
     await playground.stream.caughtUp();
     this.#outageUs = null;
-    // A defect that needs no waiting may have been the program's last act.
+    // Report the defects that have no waiting period, since one may have occurred just before the
+    // program exited.
     for (const model of this.models) {
       for (const concern of model.concerns(this.#waitPolicy)) {
         if (concern.timeoutUs === 0) this.#decide(model, concern);
@@ -519,7 +527,7 @@ export class Run {
       const { watches, leases, traffic } = model;
       const recoveredUs = Math.max(watches.deliveredAtUs, leases.restoredAtUs) - this.#faultAtUs;
       const { usualPauseUs, longestPauseUs } = traffic;
-      // A pause between calls is an outage only for a program that calls on a schedule.
+      // A pause between calls is an outage only for a program that polls or renews leases.
       const isUnusual =
         this.#scheduled.includes(model) && usualPauseUs > 0 && longestPauseUs > 1.5 * usualPauseUs;
       const pauseUs = isUnusual

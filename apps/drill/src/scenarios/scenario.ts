@@ -15,7 +15,7 @@ export interface Program {
   pids(): readonly number[];
   /** Stops the process if it is running, and starts it again. Resolves once it was spawned. */
   restart(): Promise<void>;
-  /** Suspends these processes, or else all of the program's, with SIGSTOP. */
+  /** Suspends the given processes with SIGSTOP. By default, suspends all of the program's. */
   pause(pids?: readonly number[]): void;
   /** Continues the process and its children with SIGCONT. */
   resume(): void;
@@ -52,9 +52,11 @@ export interface DrillContext extends DrillSettings {
   readonly progress: (text: string) => void;
   /** Aborts the drill. Pending calls then reject with the signal's reason. */
   readonly signal: AbortSignal;
-  /** Waits until the program says that it is ready, or `signal` aborts. Resolves with null if it is. */
+  /**
+   * Waits until the program reports readiness or `signal` aborts. Resolves to null if it is ready.
+   */
   readonly awaitReady?: ((signal: AbortSignal) => Promise<DrillProblem | null>) | undefined;
-  /** Returns the host's load average for each CPU core. */
+  /** Returns the host's load average per CPU core. */
   readonly hostLoad?: () => number;
 }
 
@@ -83,7 +85,7 @@ export type Startup =
   | { readonly state: "steady"; readonly profile: UsageProfile }
   | { readonly state: "exited"; readonly exit: string }
   | { readonly state: "not-ready"; readonly problem: DrillProblem }
-  /** `rejected` is the most frequent failure if the program called, but was never served. */
+  /** If the program made calls but none succeeded, `rejected` is the most frequent failure. */
   | { readonly state: "not-connected"; readonly rejected: RejectedCalls | undefined };
 
 export type { FindingKind };
@@ -101,7 +103,7 @@ export interface Finding {
   readonly waitedMs: number;
   /** The usual fix, in the program's language if that is known. */
   readonly fix: string;
-  /** The moment that shows the problem, on the clock of the observations. */
+  /** The time at which the problem is visible, on the same clock as the observations. */
   readonly atUs: number;
 }
 
@@ -109,7 +111,7 @@ export interface ScenarioResult {
   readonly status: "ok" | "warn" | "fail" | "not-exercised" | "inconclusive";
   /** Why the scenario was not exercised or is inconclusive. Otherwise empty, or a remark. */
   readonly reason: string;
-  /** The fault, with its actual figures, such as "cut off for 14 s". */
+  /** The fault with its actual values, such as "cut off for 14 s". */
   readonly title: string;
   /** The time from the fault until the program worked again. Null if it is unknown or never did. */
   readonly outageMs: number | null;

@@ -7,18 +7,21 @@ import { profileOf, type ProgramUnderTest } from "./subject.ts";
 export const POLL_MS = 50;
 /** The program is steady once its watches, leases and locks have not changed for this long. */
 const QUIET_US = 3 * SECOND_US;
-/** The reads of a slow startup look like polling, so a program without streams gets longer. */
+/**
+ * The longer quiet period for a program without streams, because the reads of a slow startup look
+ * like polling.
+ */
 const POLLER_QUIET_US = 10 * SECOND_US;
-/** A program that seems idle is tested as it is after this long without a change. */
+/** Testing starts anyway if the program seems idle and nothing has changed for this long. */
 const IDLE_US = 25 * SECOND_US;
-/** A program that keeps changing is tested as it is after this time. */
+/** Testing starts anyway after this time, even if the program's usage keeps changing. */
 const STARTUP_US_MAX = 60 * SECOND_US;
 /** The drill waits for the first renewal of a lease with at most this TTL. */
 const SHORT_TTL_US = 15 * SECOND_US;
 
 /**
- * Returns a text that changes when the program adds a watch, a leased key or a lock. Until it has
- * one, a new key also shows that it is still starting.
+ * Returns a fingerprint that changes when the program adds a watch, a leased key or a lock. For a
+ * program without streams, it changes when the program accesses a new key range.
  */
 function shapeOf({ watches, leases, hasStreams }: ClientModel): string {
   if (!hasStreams) return `${watches.touchedRangeCount()} ranges`;
@@ -40,7 +43,7 @@ export async function waitUntilSteady(
   return (await waitUntilReady(context)) ?? learn(context, subject, connectTimeoutMs);
 }
 
-/** Returns null once the program is ready, or if it has no command that says so. */
+/** Returns null once the program is ready, or at once if there is no `--ready` command. */
 async function waitUntilReady({
   awaitReady,
   program,
@@ -90,7 +93,7 @@ async function learn(
       continue;
     }
     connectedUs ??= clockUs;
-    // A shape that recurs belongs to the program's routine, such as reopening a watch.
+    // A fingerprint seen before is not a change: it comes from routine, such as reopening a watch.
     const shape = models.map(shapeOf).join();
     if (!shapes.has(shape)) changedUs = clockUs;
     shapes.add(shape);

@@ -1,6 +1,6 @@
 /**
- * Follows the program under test in the observations. Processes that run at the same time are
- * separate clients, and a process that follows one that has exited continues its part.
+ * Tracks the program under test in the observations. Concurrent processes are modeled as separate
+ * clients, and a process that replaces an exited one inherits its model.
  */
 import { Detector, keyText, rangeText, type ClientModel } from "@raftarium/drill";
 import type { ClientFaultAction } from "@raftarium/faults";
@@ -13,11 +13,11 @@ import {
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import type { DrillContext, UsageProfile } from "./scenario.ts";
 
-/** Limits the number of a program's models, each of which needs its own fault. */
+/** The maximum number of process models per program, because each needs its own client fault. */
 const MEMBERS_MAX = 16;
 const CLIENTS_MAX = 256;
 
-/** One of the program's concurrent processes, together with its predecessors. */
+/** One of the program's concurrent processes, together with the exited processes it replaced. */
 interface Member {
   readonly modelId: string;
   /** The identity of the latest process. */
@@ -27,12 +27,12 @@ interface Member {
 export class ProgramUnderTest {
   readonly detector = new Detector();
   readonly #context: Pick<DrillContext, "playground" | "program">;
-  /** The instances to which `#members` belong. */
+  /** The root pids of the program instances to which `#members` belong. */
   #rootPids: readonly number[] = [];
   #members: Member[] = [];
-  /** The member of each client of the program. It is null if the nodes could not tell which it is. */
+  /** Maps each client id of the program to its member, or to null if the process is ambiguous. */
   readonly #byClientId = new Map<string, Member | null>();
-  /** The models of earlier starts, whose leases may still exist. */
+  /** The ids of the models from before the program's restarts. Their leases may still exist. */
   #formerIds: string[] = [];
   readonly #faulty = new Set<string>();
   #isClosed = false;
@@ -51,12 +51,12 @@ export class ProgramUnderTest {
     return this.#currentMembers().flatMap(({ modelId }) => this.detector.client(modelId) ?? []);
   }
 
-  /** Returns the identity of a model's latest process, under whose id the web UI shows it. */
+  /** Returns the identity of a model's latest process. The web UI shows the model under that id. */
   identityOf(model: ClientModel): ClientIdentity {
     return this.#members.find(({ modelId }) => modelId === model.id)?.identity ?? model.identity!;
   }
 
-  /** Returns true if a model's process has exited, and no other process has continued its part. */
+  /** Returns true if a model's process has exited and no other process has replaced it. */
   hasEnded(model: ClientModel): boolean {
     const { pid } = this.identityOf(model);
     return pid !== 0 && !this.#context.program.isRunning(pid);
@@ -104,7 +104,7 @@ export class ProgramUnderTest {
     this.#isClosed = true;
   }
 
-  /** Returns the members, after noticing a restart. */
+  /** Returns the members. Resets them first if the program has restarted since the last call. */
   #currentMembers(): readonly Member[] {
     const rootPids = this.#context.program.rootPids();
     if (rootPids.join() !== this.#rootPids.join()) {
@@ -129,7 +129,7 @@ export class ProgramUnderTest {
     }
     const member = this.#byClientId.get(clientId);
     if (member === undefined) return observation;
-    // Short-lived processes must not displace one that keeps calling.
+    // Refresh the LRU order, so that short-lived processes do not evict one that keeps calling.
     this.#byClientId.delete(clientId);
     this.#byClientId.set(clientId, member);
     if (member !== null) return { ...observation, body: { ...body, clientId: member.modelId } };
@@ -145,8 +145,8 @@ export class ProgramUnderTest {
     if (this.#rootPids.length === 0) return false;
     if (pid !== 0)
       return this.#rootPids.includes(programPid) || this.#context.program.pids().includes(pid);
-    // Where the nodes cannot find any process, every client counts as the program. If only one
-    // search has failed, the user agent decides.
+    // The client's pid is unknown. If no member has a known pid either, every client counts as the
+    // program. Otherwise its user agent must match a member's.
     const known = this.#members.map(({ identity }) => identity);
     return known.every((each) => each.pid === 0) || known.some((each) => each.agent === agent);
   }

@@ -48,8 +48,8 @@ export class UserLogin {
       return await request(token);
     } catch (error) {
       const message = messageOf(error);
-      // Without a token, a node takes the user from the client certificate, so a denied permission
-      // also calls for a login.
+      // Without a token, a node takes the user from the client certificate. That user may lack the
+      // permission, so log in after a permission error too.
       const isOtherUser = token === "" && message === PERMISSION_DENIED;
       if (!isOtherUser && message !== MISSING_TOKEN_ERROR && !STALE_TOKEN_ERRORS.includes(message))
         throw error;

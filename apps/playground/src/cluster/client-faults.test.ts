@@ -54,11 +54,12 @@ function eventsOf<Kind extends ClientEvent["kind"]>(id: string, kind: Kind): Cli
   );
 }
 
-/** Writes as the playground, which no fault affects, and returns the revision. */
+/** Puts a key as the playground, which client faults do not affect, and returns the revision. */
 async function put(key: string, nodeId: number | null = null): Promise<number> {
   const kv = createClient(KV, playground.cluster.route(nodeId).transport);
   const { header } = await kv.put({ key: bytes(key) });
-  // The node has applied the write and has handled earlier requests once it has served this read.
+  // This read is a barrier: once it returns, the node has applied the write and has handled earlier
+  // requests.
   await kv.range({ key: bytes(key) });
   await playground.stream.caughtUp();
   return Number(header?.revision);
@@ -84,7 +85,7 @@ async function newClient(nodeId = followerId()) {
   const json = (path: string, body: object): Promise<Response> =>
     fetch(`${baseUrl}/v3/${path}`, {
       method: "POST",
-      // fetch would share a kept connection with other clients.
+      // Close the connection, because fetch would otherwise reuse it for other test clients.
       headers: { "user-agent": agent, connection: "close" },
       body: JSON.stringify(body),
     });
@@ -164,7 +165,7 @@ test("the unary renewals of raftarium/client are reported like keep-alives", asy
     .toEqual([60, 0]);
 });
 
-test("a client that is cut off gets nothing until Heal all, while another one is served", async () => {
+test("a client that is cut off receives nothing until the cluster is healed, while another client is served", async () => {
   const [client, other] = [await newClient(), await newClient()];
   const [watch, otherWatch] = [client.watch("cut"), other.watch("cut")];
   await expect.poll(() => watch.responses.length + otherWatch.responses.length).toBe(2);
@@ -246,7 +247,7 @@ test.each(["gRPC", "JSON"])("only one response to a %s write is lost", async (pr
   expect(clientById(playground.stream.view(), id)?.fault).toBeUndefined();
 });
 
-test("lose-txn-response lets other writes pass, and loses a transaction that changes a key", async () => {
+test("the lose-txn-response fault drops only the response to a transaction that changes a key", async () => {
   const { id, kv } = await newClient();
   const key = bytes("lost transaction");
   const success = [{ request: { case: "requestPut", value: { key } } } as const];
@@ -279,7 +280,7 @@ test("a streamed range is reported as one read", async () => {
     ]);
 });
 
-test("a storm of compacted watches is counted exactly, and few of them are reported", async () => {
+test("a burst of watches on a compacted revision is counted exactly, but only some are reported individually", async () => {
   const { id, nodeId, watch } = await newClient();
   await put("storm");
   const compactRevision = await playground.cluster.compact();
@@ -317,7 +318,7 @@ async function startRelay(
   return { id, programId, url: `http://127.0.0.1:${port}` };
 }
 
-test("a process that is cut off gets no ping or handshake answered, even by a restarted node", async ({
+test("a process that is cut off gets no response to pings or handshakes, even from a restarted node", async ({
   skip,
 }) => {
   skip(!["linux", "darwin"].includes(process.platform), "it requires Linux or macOS");
@@ -342,7 +343,7 @@ test("a process that is cut off gets no ping or handshake answered, even by a re
   await cluster.setClientFault("relay", "restore");
   await expect.poll(() => answers.toSorted()).toEqual(["idle", "new", "ping"]);
 
-  // A fault of the program that started the process applies too.
+  // A fault that is set on the parent program also applies to the process that it started.
   await cluster.setClientFault(programId, "refuse");
   await cluster.crash(nodeId);
   await cluster.restart(nodeId);
@@ -367,7 +368,7 @@ test("a request that HTTP/2 refuses as malformed is counted", async () => {
     .toContainEqual({ method: "HTTP/2", code: "PROTOCOL_ERROR", count: 1 });
 });
 
-test("a fault of an unknown client is rejected with the known ids", async () => {
+test("setting a fault on an unknown client fails with an error that lists the known ids", async () => {
   await newClient();
   await expect(playground.cluster.setClientFault("stranger", "cut")).rejects.toThrow(
     /expected the id or name of a client, got stranger; the ids are .*client-/,

@@ -73,8 +73,8 @@ export function createClientSettings(parts: ClientSettingsParts) {
       .filter(({ fault }) => fault === "lose-response" || fault === "lose-txn-response");
     if (losing.length === 0) return;
     for (const { clientId, name } of losing) store({ clientId, name });
-    // The reporting node resets the connection when it learns that the fault has ended. It learns
-    // that last, so that no other node loses the response to the client's retry.
+    // The reporting node resets the connection when it learns that the fault has ended. Configure
+    // that node last, so that no other node drops the response to the client's retry.
     const others = nodeIds().filter((each) => each !== nodeId);
     configureAll(others, [nodeId]).catch(() => {});
   }
@@ -83,7 +83,10 @@ export function createClientSettings(parts: ClientSettingsParts) {
   return {
     faults: (): ClientSettings[] => [...byId.values()].filter(({ fault }) => fault !== undefined),
     actions: {
-      /** Replaces a client's fault, ends it, or resets the client's connections and keeps it. */
+      /**
+       * Sets a client's fault. "restore" ends the current fault, and "reset" resets the client's
+       * connections without changing the fault.
+       */
       setClientFault: async (idOrName: string, fault: ClientFaultAction): Promise<void> => {
         validateAction({ kind: "client-fault", clientId: idOrName, fault }, []);
         if (parts.attached !== undefined) {

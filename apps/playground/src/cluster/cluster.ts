@@ -24,8 +24,8 @@ export interface ClusterOptions extends TimeOptions {
 }
 
 /**
- * The nodes rank below the browser, so that the web UI stays smooth under load. The difference is
- * small, because a starved node misses heartbeats and starts elections.
+ * The nodes get a lower CPU priority than the browser, so that the web UI stays smooth under load.
+ * The difference is small, because a starved node misses heartbeats and starts elections.
  */
 const NODE_NICENESS = 5;
 
@@ -33,7 +33,8 @@ function superviseNodes(
   { keepRunning, isUnattended }: ClusterOptions,
   onChange: (view: ProcessView) => void,
 ) {
-  // Only Linux schedules by session. A node in the terminal's session would exit when it closes.
+  // Linux divides CPU time by session, so niceness works there only if the nodes share this
+  // session. With `keepRunning` they must not, because they would exit when the terminal closes.
   const sharesSession = process.platform === "linux" && keepRunning !== true;
   const niceness = isUnattended === true ? 0 : NODE_NICENESS;
   return createSupervisor({ onChange, niceness, sharesSession });

@@ -33,7 +33,7 @@ function start(isSpeedDefault: boolean) {
   return { time, stream, elect, takeLease };
 }
 
-test("a program's lease switches the default speed to real time, until the user undoes that", async () => {
+test("a program's lease switches the default speed to real time, until the user sets a speed", async () => {
   const { time, stream, elect, takeLease } = start(true);
   await elect();
   await takeLease(`Alice ${OWN_CLIENT_AGENT}`);

@@ -45,7 +45,7 @@ function monitorOf(pid: number) {
   };
 }
 
-test("a put from the web UI reveals a running program's lost watch, unlike a read or an empty delete", async () => {
+test("a put from the web UI reveals that a program lost its watch, but a read or a no-op delete does not", async () => {
   const { emittedAfter } = monitorOf(process.pid);
   expect(await emittedAfter("range")).toEqual([]);
   expect(await emittedAfter("deleteRange")).toEqual([]);

@@ -1,4 +1,4 @@
-/** Runs the drill's detector on the programs that people connect themselves, and emits its findings. */
+/** Runs the drill's defect detector on users' own client programs, and emits its findings. */
 import { readFileSync } from "node:fs";
 import { Detector, createLiveFindings } from "@raftarium/drill";
 import type { DeleteRangeRequest, DeleteRangeResponse } from "@raftarium/protocol/etcd";
@@ -7,7 +7,9 @@ import type { ObservationStream } from "./observation-stream.ts";
 const CHECK_MS = 250;
 
 export interface ClientMonitor {
-  /** Runs a KV call of the web UI and records its change, which the nodes do not report. */
+  /**
+   * Runs a KV call of the web UI and tells the detector of its write, which nodes do not report.
+   */
   readonly record: <T>(method: string, request: object, call: () => Promise<T>) => Promise<T>;
   readonly stop: () => void;
 }
@@ -32,7 +34,7 @@ export function monitorClients(
     async record(method, request, call) {
       const sentUs = nowUs();
       const response = await call();
-      // The request and the response of a put have the fields of a delete that are needed here.
+      // The casts also work for a put, which has the same `key` and `header` fields as a delete.
       const { key, rangeEnd } = request as DeleteRangeRequest;
       const { header, deleted } = response as DeleteRangeResponse;
       const deletes = method === "deleteRange" && rangeEnd.length === 0 && deleted > 0n;

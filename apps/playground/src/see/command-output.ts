@@ -29,14 +29,14 @@ export async function streamCommand(options: CommandOptions): Promise<void> {
   const { command, env, file, signal, onChunk } = options;
   const [program = "", ...args] = command;
   const output = await open(file, "ax+");
-  // A process group also reaches the nodes that a crashed tester has left running.
+  // Use a process group, so that `kill` also reaches nodes that a crashed tester left running.
   const detached = process.platform !== "win32";
   const child = spawn(program, args, { env, detached, stdio: ["ignore", output.fd, output.fd] });
   const kill = (): void => {
     try {
       if (child.pid !== undefined) process.kill(detached ? -child.pid : child.pid, "SIGKILL");
     } catch {
-      // All of its processes have ended.
+      // The command's processes have all exited already.
     }
   };
   child.once("exit", kill);

@@ -20,7 +20,10 @@ const BINARY_BYTES_MAX = 16 * 1024 * 1024;
 // oxlint-disable-next-line no-control-regex -- control characters are what distinguishes binary data
 const CONTROL_CHARACTER = /[\0-\x06\x0e-\x1a\x1c-\x1f]/g;
 
-/** One random byte in ten is a control character, which text in any encoding hardly contains. */
+/**
+ * Detects binary data by its control characters, which make up a tenth of random bytes but are rare
+ * in text of any encoding.
+ */
 function isBinary(text: string): boolean {
   const sample = text.slice(0, SAMPLE_LENGTH);
   const shareOf = (pattern: RegExp): number => (sample.match(pattern)?.length ?? 0) / sample.length;

@@ -5,7 +5,7 @@ import { readFile, readdir } from "node:fs/promises";
 import { basename, delimiter, join } from "node:path";
 import { UnreadableError } from "./input.ts";
 
-/** One line of the mapping: what a term of Figure 2 is called in the solution. */
+/** Maps a name from Figure 2 of the Raft paper to its expression in the student's solution. */
 export interface Binding {
   readonly name: string;
   /** A Go expression, or empty if none was found. */
@@ -40,7 +40,10 @@ export interface InstrumentedLab {
   readonly tests: { readonly command: readonly string[]; readonly env: NodeJS.ProcessEnv } | null;
 }
 
-/** Where the Raft package may be. `make` runs in `src`, and the folder is `raft1` since 2025. */
+/**
+ * The folders to search for the Raft package. `make` runs in `src`, and since 2025 the lab's folder
+ * is named `raft1`.
+ */
 const PACKAGE_FOLDERS = [".", "raft1", "raft", "src/raft1", "src/raft"];
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -103,7 +106,8 @@ export async function instrumentLab(options: LabOptions): Promise<InstrumentedLa
   if (!hasOverlay) return { mapping, tests: null };
 
   const overlay = `-overlay=${join(workFolder, "overlay.json")}`;
-  // Cached results would hide a new run, and older versions of vet cannot read an overlay.
+  // Disable the test cache, which would skip the run, and vet, whose older versions cannot read an
+  // overlay.
   const added = [overlay.includes(" ") ? `'${overlay}'` : overlay, "-count=1", "-vet=off"];
   const GOFLAGS = [flags.trim(), ...added].join(" ").trim();
   const env = { ...plain.env, GOFLAGS, RAFTARIUM_LAB: workFolder };

@@ -70,7 +70,7 @@ function indented(text: string): readonly string[] {
   return wrapped(escapeControls(text)).map((line) => `  ${line}`);
 }
 
-/** Lists the skipped lines by reason, each with its first line and with what to change. */
+/** Lists the skipped lines by reason, with the first affected line and a suggested fix for each. */
 export function formatSkipped(all: readonly SkippedLines[], files: readonly string[]): string[] {
   const byReason = new Map<string, SkippedLines>();
   for (const skipped of all) {

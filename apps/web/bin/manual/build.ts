@@ -94,7 +94,8 @@ function writePages(directory: string, sourceUrl: string | null): void {
     // The pages are plain Markdown, in which <NAME> and {…} are text.
     markdown: { html: false, attrs: { disable: true }, languageAlias: { jsonl: "json" } },
     themeConfig: {
-      // The web UI is in the parent folder. A target keeps the router from handling the link.
+      // The web UI is in the parent folder. Setting `target` makes VitePress's router skip the
+      // link.
       nav: [{ text: "Playground", link: "/../", target: "_self" }],
       sidebar: sidebarOf(readFileSync(join(ROOT, INDEX), "utf8")),
       search: { provider: "local" },

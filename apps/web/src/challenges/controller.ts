@@ -35,7 +35,10 @@ export interface Replay {
   readonly isRunning: boolean;
 }
 
-/** The result of repeating a win on correct Raft. `text` explains the decision that saved it. */
+/**
+ * The result of replaying a winning run on correct Raft. If the goal is no longer reached, `text`
+ * explains the decision that prevented it.
+ */
 export type Outcome =
   | { readonly kind: "held"; readonly text: string | null }
   | { readonly kind: "reached" };
@@ -56,7 +59,7 @@ export interface ChallengeState {
 const PAUSE_MS = 700;
 /** A long replay shortens its pauses, so that they add up to no more than this. */
 const PAUSES_MS_MAX = 20_000;
-/** A wait is played at 1/30 of real time, or faster if it would take longer than this. */
+/** A wait is replayed at `REPLAY_SPEED`, or faster if it would take longer than this. */
 const WAIT_US_MAX = 3_000_000;
 const REPLAY_SPEED = 1 / 30;
 
@@ -70,11 +73,11 @@ export class ChallengeController {
   /** The built-in challenge, or null for a lecturer's exercise. */
   readonly challenge: Challenge | null;
   readonly start: RunUntil;
-  /** False if the page showed a replay before it was reloaded. */
+  /** False if a replay was displayed before the page was reloaded, instead of the learner's run. */
   readonly wasPlaying: boolean;
   readonly #simulation: Simulation;
   #task = new AbortController();
-  /** Undo and the detection of a win read the run, so they wait for each other. */
+  /** Serializes operations that read the run, such as undo and recording a win. */
   #queue = Promise.resolve();
 
   constructor(
@@ -104,7 +107,7 @@ export class ChallengeController {
       if (replay?.isRunning === true || hasRule) return;
       if (goalReached === null) return this.state.change(NO_RESULT);
       void simulation.commands.freeze();
-      // Release a held N key, as a completed lesson step does.
+      // Stop the automatic stepping of a held N key, as completing a lesson step does.
       lessonNavigation.change({ completedSteps: lessonNavigation.get().completedSteps + 1 });
       this.#enqueue(() => this.#recordWin());
     });
@@ -129,7 +132,7 @@ export class ChallengeController {
     this.stopReplay();
     this.#enqueue(async () => {
       const { hasRule, win } = this.state.get();
-      // A run with the rule is not the learner's own, so Undo returns to the win.
+      // After a replay on correct Raft, which is not the learner's run, Undo returns to the win.
       const now = await this.#simulation.moment(null);
       const target =
         hasRule && win !== null

@@ -35,7 +35,10 @@ const EMPTY_DRAFT = {
 
 type Draft = typeof EMPTY_DRAFT;
 
-/** The draft survives closing the editor and loading a simulation in which to prepare a moment. */
+/**
+ * Loads the draft from session storage, so that it survives closing the editor and loading a
+ * simulation to prepare the exercise's starting state.
+ */
 function loadDraft(): Draft {
   return {
     ...EMPTY_DRAFT,

@@ -13,7 +13,10 @@ import {
   URL_LENGTH_MAX,
 } from "../sources/simulation-url.ts";
 
-/** Opening a link simulates its start and its solution several times, so each is limited. */
+/**
+ * The maximum cluster time of an exercise's setup and of its solution. They are limited because
+ * opening a link simulates each several times.
+ */
 const DURATION_US_MAX = 600_000_000;
 
 function checkDuration(what: string, us: number): void {
@@ -101,7 +104,10 @@ export function encodeSolution(start: RunUntil, end: RunUntil): Promise<string> 
   );
 }
 
-/** A solution holds only the learner's actions, so it can change neither the start nor the rule. */
+/**
+ * Decodes a solution. It holds only the learner's actions, so it cannot change the starting state
+ * or which rule is missing.
+ */
 export function decodeSolution(text: string, start: RunUntil): Promise<RunUntil> {
   return readParameter(text, (input) => {
     const fields = (input ?? {}) as Readonly<Record<string, unknown>>;

@@ -67,7 +67,7 @@ export async function openChallenge(
     openedChallenge.set({ simulation, controller, problem: "" });
     if (end !== null)
       void whenReady(simulation).then(() => controller.showRun("link", () => Promise.resolve(end)));
-    // A reload continues the learner's own attempt, but no replay.
+    // After a reload, resume the learner's own attempt, but not a replay.
     else if (saved !== undefined && controller.wasPlaying) return saved;
     return { ...start, traceHash: null };
   } catch (error) {

@@ -13,7 +13,8 @@ export function formatRpcError(error: unknown, description?: string): string {
   const prefix = description === undefined ? "" : `cannot ${description}: `;
   // Each browser words network errors differently, so use a fixed message.
   if (cause instanceof TypeError) return `${prefix}the connection to the playground broke`;
-  // A node explains itself if it lacks the API, as one with a custom state machine lacks KV.
+  // A node that lacks an API, such as KV with a custom state machine, sends the outcome header and
+  // its own message. Use the generic message only for other `Unimplemented` errors.
   if (code === Code.Unimplemented && !metadata.has(OUTCOME_HEADER))
     return `${prefix}this is not built yet`;
   const message = rawMessage.trim();

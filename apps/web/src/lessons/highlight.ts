@@ -110,7 +110,7 @@ export function useHighlight(
       hasOpenedPanel.current = true;
       sheets.change({ networkOpen: true });
     } else if (current?.kind === "request" || (hasOpenedPanel.current && (current || !isActing))) {
-      // The panel replaces the client form.
+      // Close the settings panel, which is shown in place of the client form.
       hasOpenedPanel.current = false;
       sheets.change({ networkOpen: false });
     }

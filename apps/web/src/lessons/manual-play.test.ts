@@ -93,7 +93,7 @@ class User extends Student {
     else this.perform({ kind: this.view.frozen ? "thaw" : "freeze" });
   }
 
-  /** Does what the lesson shows until the step is complete, using `way` where it applies. */
+  /** Follows the lesson's highlights until the step is complete, using `way` where it applies. */
   follow(way: Way = () => false): void {
     for (let turn = 0; !this.isDone; turn += 1) {
       const { control, obstacle } = this.progress.attempt;
@@ -109,7 +109,7 @@ class User extends Student {
   }
 }
 
-/** Operates a control in a particular way. Returns false if the way does not apply to it. */
+/** A user behavior for operating a control. Returns false if it does not apply to the control. */
 interface Way {
   (user: User, control: Control): boolean;
   /** Selects the controls to which the way applies. If omitted, it may apply to any. */
@@ -140,7 +140,7 @@ type RequestControl = Extract<Control, { kind: "request" }>;
 const isMenu = (control: Control): boolean => control.kind === "menu";
 const isRequest = (control: Control): boolean => control.kind === "request";
 
-/** Ways that must complete every step without the lesson raising an objection. */
+/** Correct user behaviors. Each must complete every step without the lesson showing an obstacle. */
 const CORRECT_WAYS: Record<string, Way> = {
   "with the highlighted controls": () => false,
   "by dragging cuts": (user, control) => {
@@ -155,7 +155,7 @@ const CORRECT_WAYS: Record<string, Way> = {
   ),
   "by unfreezing instead of stepping": wayOf(isStep, (user) => user.perform({ kind: "thaw" })),
   "by stepping instead of unfreezing": (user, control) => {
-    // A lease lasts too many steps for anyone to do this.
+    // Skip this if there is a lease, because no user would single-step until it expires.
     const applies = isButton(control, "Freeze") && user.view.frozen && !user.view.leases;
     const onlyWaits = stepOf(user.progress).tasks.every(({ request }) => request === undefined);
     if (applies && onlyWaits) user.perform({ kind: "time" });
@@ -300,7 +300,8 @@ describe.each(PLAIN_RUNS)("lesson $lesson.name", ({ lesson, controls }) => {
 
   test.each(applicable(MISTAKES))("guides a user who %s", SLOW, (_, mistake) => {
     const { user } = take(lesson, () => once(mistake));
-    // The general explanation appears only after a long wait, so known mistakes need their own.
+    // The generic explanation appears only after a long wait, so each known mistake must get a
+    // specific one.
     expect([...user.obstacles].filter((text) => text.includes("should have"))).toEqual([]);
   });
 
@@ -326,7 +327,7 @@ test.each(Object.entries(CORRECT_WAYS))("Figure 8 loses the pear when taken %s",
   expect(results[5]).toContain("the pear stays");
 });
 
-test("every claim about a key appears in some lesson", SLOW, () => {
+test("every pattern in CLAIMS matches a result text of some lesson", SLOW, () => {
   const results = PLAIN_RUNS.flatMap((run) => run.results).join("\n");
   expect(CLAIMS.filter(([pattern]) => !pattern.test(results))).toEqual([]);
 });

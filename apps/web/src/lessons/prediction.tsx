@@ -9,7 +9,10 @@ interface PredictionProps {
   readonly onChoose: (option: number) => void;
 }
 
-/** The options are buttons, because the arrow keys that move between radio buttons turn the steps. */
+/**
+ * Renders a prediction question. The options are not radio buttons, because the arrow keys already
+ * navigate between the lesson's steps.
+ */
 export function Prediction({ question, options, onChoose }: PredictionProps) {
   const id = useId();
   return (

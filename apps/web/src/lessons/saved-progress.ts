@@ -26,7 +26,10 @@ interface SavedProgress extends Pick<Progress, "at" | "names"> {
     readonly atUs: number;
     readonly names?: Names;
   })[];
-  /** Older versions saved neither this field, the following ones, nor the names of each step. */
+  /**
+   * Progress that an older version saved lacks this field, the fields below and each step's
+   * `names`.
+   */
   readonly attempt?: Attempt;
   readonly branchIds?: readonly number[];
   readonly choices?: Progress["choices"];

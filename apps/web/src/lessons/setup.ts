@@ -62,7 +62,7 @@ export async function replayLesson(
   };
   while (progress.at < stepsBefore(target)) {
     for (const move of doItForMe(current)) {
-      // An unplanned election can spoil a step at any time.
+      // An unplanned election can invalidate a step at any time, so start the replay over.
       if (move.kind === "restart" || move.kind === "next") {
         return replayLesson(cluster, target, attemptsLeft - 1);
       }
@@ -72,7 +72,7 @@ export async function replayLesson(
     if (stepOf(progress).freezes === true) await executeMove(cluster, { kind: "freeze" });
     progress = nextStep(progress);
   }
-  // The lesson's names may refer to different nodes now.
+  // The node placeholders in the lesson's text may now refer to different nodes.
   return { ...target, names: { ...target.names, ...progress.names }, start: viewOf(cluster) };
 }
 

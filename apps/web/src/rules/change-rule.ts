@@ -5,7 +5,10 @@ import type { Simulation } from "../sources/simulation.ts";
 import type { Timeline } from "../state/timeline.ts";
 import { showNotice } from "../state/ui.ts";
 
-/** Repeats the run up to the displayed moment on nodes that lack `rule`, or nothing if it is null. */
+/**
+ * Reruns the simulation up to the displayed moment on nodes that lack `rule`. If `rule` is null,
+ * the nodes run correct Raft.
+ */
 export async function changeMissingRule(
   simulation: Simulation,
   timeline: Timeline,

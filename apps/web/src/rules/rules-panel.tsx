@@ -17,7 +17,7 @@ import { decisionsAbout, mainDecision, useDecisions } from "./use-decisions.ts";
 
 const NAMES = Object.keys(RULES) as readonly RuleName[];
 const GROUPS = [...new Set(NAMES.map((name) => RULES[name].group))];
-/** One moment can have a decision for each peer, and the first few tell the story. */
+/** The maximum number of decisions shown per rule. One event can cause a decision for each peer. */
 const SHOWN_PER_RULE_MAX = 3;
 
 const isTelling = ({ effect }: Decision): boolean => effect !== "routine";
@@ -129,7 +129,7 @@ export default function RulesPanel() {
   const mainText = main?.text;
   // Scroll only the list, so that a running cluster does not move the page.
   useEffect(() => {
-    // The list holds still under the pointer, which may be about to remove a rule.
+    // Do not scroll while the pointer is over the list: the user may be about to remove a rule.
     if (mainText === undefined || list.current?.matches(":hover") === true) return;
     const item = list.current?.querySelector<HTMLElement>("[data-main]");
     if (item != null) list.current?.scrollTo({ top: item.offsetTop - 26 });

@@ -1,4 +1,4 @@
-/** Finds the decisions of the nodes near a moment of the recording. */
+/** Finds the nodes' decisions, which are applications of Raft's rules, near a recorded moment. */
 import { RuleTracer, type Decision } from "@raftarium/lessons/rules";
 import type { Chunk, MessageFlight } from "@raftarium/observer";
 import { createOpener } from "@raftarium/recording";
@@ -9,7 +9,10 @@ import type { UiRecording } from "../state/recording.ts";
 const RETRY_MS = 100;
 const NO_DECISIONS: readonly Decision[] = [];
 
-/** Traces the chunks around a moment, and continues where it stopped as the last one grows. */
+/**
+ * Returns a function that finds the decisions in the recording chunks around a time. As the last
+ * chunk grows, only its new observations are traced.
+ */
 function createDecisionFinder(recording: UiRecording) {
   const open = createOpener();
   let traced: {
@@ -20,7 +23,7 @@ function createDecisionFinder(recording: UiRecording) {
   /** Returns null while a chunk is being decompressed. */
   return (atUs: number): readonly Decision[] | null => {
     const [around] = recording.between(atUs, atUs);
-    // The chunk before holds the requests whose replies open this one.
+    // Include the previous chunk, which holds the requests for this chunk's first replies.
     const stored = recording.between((around?.fromUs ?? atUs) - 1, atUs);
     const chunks = stored.flatMap((each) => open(each) ?? []);
     const first = chunks[0]?.keyframe;
@@ -48,7 +51,7 @@ export function useDecisions(atUs: number | null): readonly Decision[] {
   return decisions ?? NO_DECISIONS;
 }
 
-/** Returns the decisions that sent a message and that it caused. */
+/** Returns the decisions that caused a message or were caused by it. */
 export function decisionsAbout(
   { key }: MessageFlight,
   decisions: readonly Decision[],
@@ -56,7 +59,10 @@ export function decisionsAbout(
   return decisions.filter(({ messageKeys }) => messageKeys.includes(key));
 }
 
-/** Returns the most telling of some decisions: a violation, or else the last that is not routine. */
+/**
+ * Returns the decision to highlight: a violation, or else the last one that is not routine,
+ * preferably one that involves several messages.
+ */
 export function mainDecision(decisions: readonly Decision[]): Decision | undefined {
   return (
     decisions.find(({ effect }) => effect === "violated") ??

@@ -29,7 +29,7 @@ test("findings with the same name and source lines are grouped in order of appea
   expect(times).toEqual([[1, 3], [2], [4]]);
 });
 
-test("the time span covers the first step, even if it is much older than the last one", () => {
+test("a finding's time span covers its first step, even if that is much older than its last step", () => {
   const steps = [1_000_000, 4_999_000].map((atUs) => ({ atUs, nodeId: 1, words: [] }));
   expect(chainSpanUs(finding("election safety", 5_000_000, { steps }))).toBeGreaterThan(4_000_000);
 });

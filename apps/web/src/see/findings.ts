@@ -7,7 +7,7 @@ export interface FindingGroup {
   readonly similar: readonly Finding[];
 }
 
-/** Groups the findings that one mistake probably causes again and again, in order of appearance. */
+/** Groups the findings that probably have the same cause, in order of first appearance. */
 export function groupFindings(findings: readonly Finding[]): readonly FindingGroup[] {
   const groups = new Map<string, { first: Finding; similar: Finding[] }>();
   for (const finding of findings) {
@@ -20,7 +20,7 @@ export function groupFindings(findings: readonly Finding[]): readonly FindingGro
 }
 
 const SPAN_US_MIN = 2000;
-/** The diagram puts the finding left of its right edge, and the first step needs a margin. */
+/** Widens the time span, to leave a margin after the finding and before its first step. */
 const SPAN_FACTOR = 1.4;
 
 /** Returns the time span in which the time diagram shows all steps that led to a finding. */

@@ -203,7 +203,8 @@ export class OutputController {
       onObservation: (observation) => batch.push(observation),
       onPrinted: (line) => opened.addPrintedLine(line),
     });
-    // Only the first reading has seen the other runs, which may show that this one is inconclusive.
+    // Prefer the summary from the first pass over the output. Only that pass has seen the other
+    // runs, which may show that this run is inconclusive.
     const now = (): Run => {
       const summary = this.state.get().runs[run.id - 1];
       return summary?.isOver === true ? summary : (reader.runs()[run.id - 1] ?? run);

@@ -1,4 +1,7 @@
-/** Parses the options of a run that only challenges, exercises and the rules panel put in a URL. */
+/**
+ * Parses the URL options of a simulated run that only challenges, exercises and the rules panel
+ * set.
+ */
 import { readLogs } from "@raftarium/lessons/challenges";
 import type { SimulatedRun } from "@raftarium/simulator/cluster";
 import { isRemovableRule, REMOVABLE_RULES } from "@raftarium/simulator/variants";

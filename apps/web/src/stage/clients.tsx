@@ -53,7 +53,7 @@ export function ClientButtons({ layout, onPress }: ButtonsProps) {
       width: x - BUTTON_LEFT - 4,
       height: height + 2 * BUTTON_PADDING,
     };
-    // A client's first button keeps its identity, and the focus, when its row changes.
+    // A client's first button keeps its React key, and so the focus, when its row changes.
     const isFirst = rows.findIndex((row) => row.clientId === clientId) === at;
     return (
       <button

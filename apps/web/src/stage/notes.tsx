@@ -47,7 +47,8 @@ export function Notes() {
   const omitted = useTimeline((state) => state.view.omittedCount);
   const omittedRequests = useTimeline((state) => state.view.omittedRequestCount);
   const lost = useTimeline((state) => state.view.lostCount);
-  // The nodes of a variant all report its bug, so a recording of one is marked too.
+  // In a Raft variant that lacks a rule, every node reports the bug, so this also works for a
+  // recording.
   const bug = useTimeline(({ view: { nodes } }) =>
     nodes.every((node) => node.bug !== undefined) ? nodes[0]?.bug : undefined,
   );

@@ -33,7 +33,10 @@ export type Claims = readonly (readonly [RegExp, Check])[];
 const numbersIn = (text = ""): number[] => text.match(/\d+/g)?.map(Number) ?? [];
 const statusOf = ({ truth }: World, nodeId: number): RaftStatus => truth.statuses.get(nodeId)!;
 
-/** Requires a fact, in which `$0` stands for the node and `$1` for the pattern's first group. */
+/**
+ * Returns a check that the ground truth contains a fact. In `template`, `$0` stands for the node id
+ * and `$1` for the pattern's first group.
+ */
 function fact(template: string): Check {
   return ({ truth }, nodeId, found) =>
     truth.facts.has(template.replaceAll(/\$(\d)/g, (_, at) => [nodeId, ...found][Number(at)] + ""));
@@ -45,7 +48,7 @@ const hasVotes: Check = ({ truth }, nodeId, [term, voters]) =>
 
 const ranPreVote: Check = ({ truth }, nodeId, [term]) =>
   truth.facts.has(`${nodeId} is pre-candidate in ${Number(term) - 1}`) ||
-  // The only voter wins within one step.
+  // A sole voter becomes leader within one step, so it is never seen as a pre-candidate.
   truth.facts.has(`${nodeId} is leader in ${term}`);
 
 const wasSent = (outcome?: string): Check => {
@@ -253,7 +256,8 @@ export const INSPECTOR_CLAIMS: Claims = [
     /^Last log index (\d+), commit index (\d+)$|^Its log is empty$/,
     (world, nodeId, [last = "0", commit = "0"]) => {
       const [now, before] = [statusOf(world, nodeId), world.recent.get(nodeId)];
-      // A follower's commit index is aligned with the leader's, which it learns a moment later.
+      // The web UI shows the leader's commit index for a follower slightly before the follower
+      // learns it.
       return (
         isBetween(last, before?.lastIndex ?? 0, now.lastIndex) &&
         Number(commit) >= Math.min(before?.commitIndex ?? 0, now.commitIndex) &&

@@ -45,10 +45,12 @@ function Term({ definition: { term, meaning, source }, isTabStop, children }: Te
       aria-describedby={isOpen ? id : undefined}
       onFocus={open}
       onBlur={() => setOpen(false)}
-      // Text that appears under a resting pointer must not open a tooltip that covers a button.
+      // Open on move instead of on enter, so that text that appears under a resting pointer does
+      // not open a tooltip over a button.
       onPointerMove={open}
       onPointerLeave={({ pointerType }) => {
-        // A finger leaves as soon as it is lifted, so a tap elsewhere closes the tooltip instead.
+        // A touch fires this event as soon as the finger lifts, so ignore it. A tap elsewhere
+        // closes the tooltip instead.
         if (pointerType !== "touch") closing.current = setTimeout(() => setOpen(false), LINGER_MS);
       }}
     >

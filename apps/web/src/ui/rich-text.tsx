@@ -16,7 +16,9 @@ interface StyledSpan extends TextSpan {
 
 interface RichTextProps {
   readonly spans: readonly StyledSpan[];
-  /** Whether glossary terms show their definitions: also by keyboard, or only by pointer. */
+  /**
+   * If set, glossary terms show their definitions on hover. With "keyboard", they also take focus.
+   */
   readonly glossary?: "keyboard" | "pointer";
 }
 

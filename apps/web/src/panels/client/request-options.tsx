@@ -54,7 +54,7 @@ export function RequestOptions({ choice, onChange }: RequestOptionsProps) {
     return [id, `node ${id}`, Number(id) === leaderId ? `node ${id}, leader` : `node ${id}`];
   });
   const isLesson = useSelector(lessonNavigation, ({ shown }) => shown === "lesson");
-  // The summary names the changed options, so that none takes effect unseen.
+  // The collapsed section's summary lists the non-default options, so that none is hidden.
   const changed = [choice.serializable && "serializable", choice.once && "retry"].filter(Boolean);
   return (
     <div className="picks">

@@ -12,7 +12,8 @@ export default function FailoverOffer() {
     (before, now) => before.at(-1) === now.at(-1),
   );
   const winner = bands.at(-1);
-  // The election ended where the term's first timeline band begins. A pause splits a term into several.
+  // Find the term's first band on the timeline bar, which starts when the election ended. A term
+  // has several bands if its leader was paused and resumed.
   const firstOfTerm = bands.find(({ term }) => term === winner?.term);
   const previous = firstOfTerm && bands[bands.indexOf(firstOfTerm) - 1];
   if (firstOfTerm === undefined || previous === undefined) return null;

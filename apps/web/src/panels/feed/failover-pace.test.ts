@@ -4,7 +4,7 @@ import { ObservedCluster } from "@raftarium/simulator/testing";
 import { expect, test } from "vitest";
 import { failoverPace } from "./failover-pace.ts";
 
-test("a replay begins before the crash, shows the election for seconds, and then ends", () => {
+test("a failover replay starts before the crash, stretches the election over several seconds, and then ends", () => {
   const sim = new ObservedCluster(1, 3).run(1);
   const crashedUs = sim.cluster.nowUs;
   sim.act({ kind: "crash", nodeId: sim.leaderId });

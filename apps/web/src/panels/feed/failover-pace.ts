@@ -2,10 +2,10 @@
 import type { LeaderBand, ClusterView } from "@raftarium/observer";
 import type { PlaybackTimeMapping } from "../../state/player.ts";
 
-/** The wall-clock durations of the replay's two parts. */
+/** The wall-clock durations of the replay's two parts: the election timeout, and the election. */
 const WAIT_SHOWN_US = 3_000_000;
 const ELECTION_SHOWN_US = 7_000_000;
-/** The longest part of the time without a leader that is replayed, in cluster time. */
+/** At most this much of the leaderless period is replayed, in cluster time. */
 const WAIT_US_MAX = 1_000_000;
 /** The time that is replayed before the old leader was lost, in cluster time. */
 const LEAD_IN_US = 60_000;
@@ -21,7 +21,8 @@ function electionUs({ messages, speed }: ClusterView, { leaderId, fromUs }: Lead
     requests.findLast(({ message }) => message.kind === kind)?.sentAtUs;
   const [preVoteUs, voteUs] = [lastSentUs("pre-vote"), lastSentUs("vote")];
   if (preVoteUs !== undefined) return fromUs - preVoteUs;
-  // In slow motion the first of the two round trips has already left the view.
+  // In slow motion, the PreVote round trip is too old to be in the view, so estimate the election
+  // as twice the vote round trip.
   return voteUs === undefined ? (4 * DEFAULT_LATENCY_US) / speed : 2 * (fromUs - voteUs);
 }
 
@@ -38,7 +39,7 @@ export function failoverPace(
 ): { readonly fromUs: number; readonly pace: PlaybackTimeMapping } {
   const tookUs = Math.max(1000, electionUs(view, winner));
   const slowFromUs = winner.fromUs - 1.1 * tookUs;
-  // The same time again covers the round trip that commits the new leader's first entry.
+  // Continue for one more election duration, to show the commit of the new leader's first entry.
   const untilUs = winner.fromUs + tookUs;
   const lostUs = Math.min(previous.toUs ?? slowFromUs, slowFromUs);
   const earliestUs = Math.max(previous.fromUs, slowFromUs - WAIT_US_MAX / view.speed);

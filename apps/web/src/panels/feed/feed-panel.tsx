@@ -26,7 +26,7 @@ const Line = memo(function Line({ line }: { readonly line: FeedLine }) {
 /** The number of lines that the event feed shows until the user asks for earlier ones. */
 const INITIAL_LINES = 120;
 
-/** The number of lines shown while the cluster has only started. */
+/** The number of lines shown while nothing has happened since the cluster started. */
 const BRIEF_LINES = 2;
 
 /** Returns true for the lines that tell how the leader was elected. */

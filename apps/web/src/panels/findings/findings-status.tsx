@@ -17,8 +17,8 @@ export default function FindingsStatus() {
     if (newest === undefined || keyOf(newest) === announced) return;
     announced = keyOf(newest);
     if (!isConnected || areFindingsVisible(sheets.get())) return;
-    // Equal notices replace each other, so a burst of findings leaves only one. A notice
-    // with a button would stay, and cover the status bar.
+    // Identical notices replace each other, so a burst of findings shows only one. The notice has
+    // no button, because it would then stay open and cover the status bar.
     showNotice("There is a new finding about a client. Open Findings in the status bar.");
   }, [newest, isConnected]);
   return (

@@ -10,7 +10,10 @@ import "./findings.css";
 
 type Lines = NonNullable<ClusterView["output"]>;
 
-/** Later lines are loaded again whenever the displayed moment enters another window of this length. */
+/**
+ * Time is divided into windows of this length. The lines after the displayed moment are reloaded
+ * when that moment moves into another window.
+ */
 const WINDOW_US = 10_000_000;
 const LOOKAHEAD_US = 60_000_000;
 const LATER_LINES_MAX = 50;

@@ -20,7 +20,8 @@ export function Inspector() {
     );
   }
   if (nodeId === null || !exists) return null;
-  // The dock has its size before the inspector has loaded, so that the node's menu can avoid it.
+  // The container has its final size while the inspector is still loading, so that the node's menu
+  // can be positioned clear of it.
   return (
     <div className="inspector-dock">
       <NodeInspector nodeId={nodeId} />

@@ -24,7 +24,7 @@ export interface History {
 
 /** The archive is emptied above this size, which bounds its memory. */
 const ARCHIVE_ENTRIES_MAX = 20_000;
-/** The search ends at this precision, because nodes report less often. */
+/** The bisection stops at this interval, which is shorter than the time between node reports. */
 const SEARCH_US_MIN = 1000;
 
 function collect(archive: EntryArchive, view: ClusterView): void {
@@ -41,7 +41,8 @@ async function search(archive: EntryArchive, history: History, index: number): P
     // oxlint-disable-next-line no-await-in-loop -- each step depends on the previous one
     const view = await history.viewAt(middleUs);
     collect(archive, view);
-    // The commit index is volatile, so it is too low after a restart. Compaction is not.
+    // The commit index is volatile, so it is too low after a restart. The compaction point is
+    // durable, so use it too.
     const compacted = view.nodes.map(({ entries }) => (entries[0]?.index ?? 1) - 1);
     if (Math.max(committedIndex(view), ...compacted) < index) fromUs = middleUs;
     else toUs = middleUs;
@@ -72,7 +73,7 @@ function committedThrough(view: ClusterView, { entries: [first], commitIndex }: 
   return isCommitted ? Math.max(commitIndex, first.index) : commitIndex;
 }
 
-/** Returns the view with each node's entries moved back to `range`, if the archive has them. */
+/** Returns the view with each node's entries in `range` filled in from the archive. */
 export function withEarlierEntries(
   view: ClusterView,
   archive: EntryArchive,

@@ -113,7 +113,10 @@ function CommitLine({ table, visibleRange, sizes, cellWidth }: CommitLineProps) 
   );
 }
 
-/** Explains the entries of a new cluster, and later the commit states. Always explains the markers. */
+/**
+ * Renders the legend. It explains a new cluster's two initial entries, or otherwise the commit
+ * states, and always the markers.
+ */
 function Legend({ table: { rows, lastIndex } }: { readonly table: LogTable }) {
   const isProbing = rows.some(({ sending }) => sending === "probe");
   const [first, second] = rows[0]?.node.entries ?? [];

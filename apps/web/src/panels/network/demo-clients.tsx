@@ -1,4 +1,6 @@
-/** Starts long-lived clients, on which client faults can be tried without a program of one's own. */
+/**
+ * Starts long-lived demo clients, so that users can try client faults without their own program.
+ */
 import type { ClusterAction, LongLivedClient } from "@raftarium/faults";
 import { customMachineOf } from "@raftarium/observer";
 import { isSame, useTimeline } from "../../state/hooks.ts";
@@ -29,7 +31,8 @@ export function DemoClients() {
   if (isCustom) return null;
   const next = Math.max(0, ...demos.map(({ number }) => number)) + 1;
   const running = demos.filter(({ isRunning }) => isRunning);
-  // A client is also restored, so that it can release its lease and no fault outlives it.
+  // Clear a client's fault before stopping it, so that it can release its lease and leaves no fault
+  // behind.
   const stopActions = running.flatMap(({ id, hasFault }): ClusterAction[] => [
     ...(hasFault ? [{ kind: "client-fault", clientId: id, fault: "restore" } as const] : []),
     actionOf(id, "leave"),
