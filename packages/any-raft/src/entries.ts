@@ -5,7 +5,7 @@ import type { PrintedEntry } from "./printed-log.ts";
 import type { Vocabulary } from "./vocabulary.ts";
 
 const COMMANDS = ["command", "cmd", "data", "op", "value"];
-/** Fields that say where an entry is or what a node has done with it, rather than what it is. */
+/** Fields that hold an entry's position or its commit and apply status, rather than its content. */
 const METADATA = /^(?:term|(?:log)?(?:index|idx)|(?:is)?(?:committed|applied))$/;
 /** Longest description that fits in the log table of the web UI. */
 const DESCRIPTION_MAX = 200;

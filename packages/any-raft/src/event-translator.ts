@@ -44,7 +44,7 @@ export class EventTranslator {
   readonly #emit: TranslatorOutput["emit"];
   readonly #step: TranslatorOutput["step"];
   readonly #rpcs = new RpcTracker(this.conventions);
-  /** The last incarnation of each node that printed its state before the current one. */
+  /** For each node, its latest earlier incarnation that printed a `state` event. */
   readonly #previous = new Map<NodeId, NodeState>();
   #hasRoles = false;
   #nowUs = 0;
@@ -223,7 +223,8 @@ export class EventTranslator {
   /** Returns the vote in a state. An unknown vote keeps its value while the term is unchanged. */
   #voteOf(node: NodeState, { vote }: PrintedState, term: Term): NodeId | null {
     const votedFor = this.#names.knownId(vote ?? null);
-    // Numbers that are not nodes, such as -1, mean no vote. Other names could be anyone's.
+    // A number that names no node, such as -1, means no vote. An unknown name that is not a number
+    // could refer to any node, so the vote is then unknown.
     node.isVoteKnown = vote === null || votedFor !== null || Number.isFinite(Number(vote));
     if (!node.isVoteKnown) return term === node.term ? node.votedFor : null;
     // There is no election in term 0, so a vote there is only the zero value of the field.
@@ -235,7 +236,8 @@ export class EventTranslator {
     const { log } = node;
     Object.assign(node, next, { isKnown: true, voters: this.membership.voters });
     if (next.role === "leader") node.leaderId = node.nodeId;
-    // The helpers always print `first`, and omit a log that is empty.
+    // Our instrumentation helpers always print `first` but omit an empty log, so either field shows
+    // that the log is known.
     log.isKnown ||= first !== null || from !== null;
     log.beginAt(Math.max(first ?? 1, from ?? 1), 0);
     if (from !== null) log.replace(from, entries);
@@ -285,7 +287,7 @@ export class EventTranslator {
     this.#emit(node, { kind: "role-changed", role, term, votedFor, leaderId, reason: "" });
   }
 
-  /** Moves the start of the log if the state says so. */
+  /** Advances the log's first index if the `state` event shows a compaction or a gap. */
   #compact(node: NodeState, { first, from }: PrintedChange): Compaction | null {
     const { log } = node;
     // If output is missing, treat the entries that were never printed as compacted.
@@ -368,8 +370,9 @@ export class EventTranslator {
   }
 
   /**
-   * Takes a candidate's word that its log is empty. That stays valid only if changes would be
-   * printed, so another node must have printed its log.
+   * Marks a candidate's log as known and empty if its RequestVote says that it is empty. This
+   * requires that another node has printed its log, which shows that later changes would be
+   * printed.
    */
   #inferEmptyLog({ log, isKnown }: NodeState, { index, logTerm }: PrintedMessage): void {
     if (log.isKnown || !isKnown || (index ?? 1) > 0 || (logTerm ?? 1) > 0) return;

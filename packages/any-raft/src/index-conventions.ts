@@ -14,14 +14,14 @@ export interface PrintedChange {
 }
 
 export class IndexConventions {
-  /** Added to `first` and `from`. */
+  /** The offset that converts a printed `first` or `from` to the numbering of Figure 2. */
   #logShift = 0;
   /** True if the printed log begins with a placeholder for index 0 or for the snapshot. */
   #hasPlaceholder = false;
   #isLogSettled = false;
   #commitShift = 0;
   #isCommitSettled = false;
-  /** Added to the indexes in messages. Null until the output reveals it. */
+  /** The offset that converts an index in a message. Null until the output reveals it. */
   #messageShift: number | null = null;
 
   get countsFromZero(): boolean {
@@ -29,8 +29,8 @@ export class IndexConventions {
   }
 
   /**
-   * True if messages count from 0 but the commit index does not start at -1. It may then be either
-   * a count or a zero-based index, and is taken as the former, which claims one entry less.
+   * True if messages count from 0 but the commit index does not start at -1. The commit index may
+   * then be an entry count or a zero-based index. It is read as a count, which may be one too low.
    */
   get mayUnderstateCommit(): boolean {
     return this.#messageShift === 1 && this.#commitShift === 0;

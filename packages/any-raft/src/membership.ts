@@ -52,7 +52,10 @@ export class Membership {
     return this.#names.idOf(name);
   }
 
-  /** A cluster of N is assumed to begin with node 0, until node N appears instead. */
+  /**
+   * If `peers` is a count N, the nodes are assumed to be 0 to N - 1. If node N appears and node 0
+   * has printed nothing, node N takes over the id of node 0.
+   */
   #renumber(name: string): void {
     const isLast = this.#count > 0 && name === String(this.#count) && !this.#active.has("0");
     if (isLast && this.#names.knownId("0") !== null) this.#names.replace("0", name);
@@ -87,7 +90,7 @@ export class Membership {
 
   #numbered(own: string, count: number): readonly string[] {
     const size = Math.max(0, Math.min(count, NODES_MAX));
-    // A size says nothing about the names of the others unless the nodes are numbered.
+    // A cluster size reveals the names of the other nodes only if the nodes are numbered.
     if (integerOf(own) === null) return [];
     this.#count = size;
     if (this.#names.knownId(own) === null) this.#renumber(own);

@@ -56,7 +56,7 @@ export class NodeNames {
     }
   }
 
-  /** Gives the id of a name that turned out not to exist to another name. */
+  /** Reassigns the id of `unused`, an assumed node that turned out not to exist, to `name`. */
   replace(unused: string, name: string): void {
     this.addAlias(name, unused);
     this.#idByName.delete(keyOf(unused));

@@ -87,7 +87,7 @@ const MESSAGE_SYNONYMS = bySynonym(MESSAGE_FIELDS);
 const EVENT_SYNONYMS = bySynonym(EVENT_FIELDS);
 const MAPPINGS_MAX = 1000;
 
-/** Returns true if a key of `Vocabulary.message` has a meaning. */
+/** Returns true if `name` is a recognized message field, as keyed by `Vocabulary.message`. */
 export function isMessageField(name: string): boolean {
   return MESSAGE_SYNONYMS.has(name);
 }

@@ -1,6 +1,6 @@
 /**
  * The model of one client. Its trackers record the client's steady state: its keys, leases, watched
- * ranges and the rhythm of its calls. What is missing from that state after a failure is a concern.
+ * ranges and call frequency. Any part of that state that is missing after a failure is a `Concern`.
  */
 import {
   dropOldest,
@@ -45,7 +45,7 @@ const BACKOFF_US_MAX = 144 * SECOND_US;
 const FAULT_IDS_MAX = 16;
 const ROLES_MAX = 128;
 
-/** A client's part in one lock, for which another client contends too. */
+/** Whether a client holds or waits for a lock that another client also contends for. */
 interface Role {
   readonly isHolder: boolean;
   readonly sinceUs: number;
@@ -56,7 +56,7 @@ export class ClientModel {
   identity: ClientIdentity | null = null;
   readonly agents = new Set<string>();
   fault: ClientFault | undefined;
-  /** True while the owner of the client's process has suspended it. */
+  /** True while the program that started the client's process has suspended it. */
   isSuspended = false;
   readonly spin = new SpinDetector();
   readonly watches: WatchTracker;
@@ -67,13 +67,13 @@ export class ClientModel {
   /** True once a call of the client has succeeded. */
   wasServed = false;
   readonly #cluster: ClusterState;
-  /** The ids whose faults apply to the client. */
+  /** The client ids under which an injected fault applies to this client. */
   readonly #faultIds: Set<string>;
   readonly #roles = new Map<string, Role>();
   readonly #history: () => readonly Change[];
-  /** The defects that need no waiting, by id. */
+  /** Defects that are reported immediately, without a recovery period, keyed by concern id. */
   readonly #incidents = new Map<string, Defect>();
-  /** The lock key that each watch of a waiting contender follows. */
+  /** For each watch in a lock's wait queue, the key of the predecessor that it watches. */
   readonly #queueWatches = new Map<string, string>();
   #disturbedAtUs = -Infinity;
   /** The last period in which the cluster was not available to the client. */
@@ -104,7 +104,9 @@ export class ClientModel {
     return this.#roles.size > 0 && [...this.#roles.values()].every(({ isHolder }) => !isHolder);
   }
 
-  /** Returns true if a fault or a reset of this id applies to the client. */
+  /**
+   * Returns true if a fault or a connection reset that targets `clientId` applies to this client.
+   */
   answersTo(clientId: string): boolean {
     return this.#faultIds.has(clientId);
   }
@@ -174,7 +176,8 @@ export class ClientModel {
         return leases.released(event.key, now);
       case "calls":
         leases.rejected(event, now);
-        // The client is trying, and the cluster is not as available as its state suggests.
+        // UNAVAILABLE shows that the client is retrying and that its outage has not ended, whatever
+        // the cluster's state suggests.
         if (event.rejected.some(({ code }) => code === "UNAVAILABLE")) this.#extendOutage(now);
         return this.loops.counted(event, now, {
           nodeId: node.nodeId,
@@ -188,7 +191,7 @@ export class ClientModel {
     }
   }
 
-  /** Records that events of these classes were not reported. */
+  /** Records that the nodes omitted events of these classes from their observations. */
   gap(classes: readonly ClientEventClass[], now: Moment): void {
     for (const eventClass of classes) {
       if (eventClass === "watch" || eventClass === "read") this.watches.gap(eventClass, now);
@@ -211,7 +214,9 @@ export class ClientModel {
     this.watches.nodeExited(node, now);
   }
 
-  /** Returns true if the client has a watch or calls regularly, so that silence is a symptom. */
+  /**
+   * Returns true if the client has a watch or calls regularly, so that silence suggests a defect.
+   */
   needsCluster(nowUs: number): boolean {
     return (
       this.watches.subscriptions().length > 0 ||
@@ -222,7 +227,7 @@ export class ClientModel {
   }
 
   /**
-   * Follows the cluster's state. Call it after `ClusterState.advance`.
+   * Updates the client's lock roles and outage period. Call it after `ClusterState.advance`.
    *
    * @param holderOf returns the key with which some client holds a lock.
    */
@@ -237,7 +242,9 @@ export class ClientModel {
     this.writes.advance(now);
   }
 
-  /** Returns what the client has yet to do, and the defects that were seen and not dismissed. */
+  /**
+   * Returns the client's pending recovery steps, and its detected defects that were not dismissed.
+   */
   concerns(waitPolicy: WaitPolicy): readonly Concern[] {
     const cluster = this.#cluster;
     const { from, to } = this.#outage;
@@ -260,7 +267,8 @@ export class ClientModel {
       rejected === undefined
         ? []
         : [`Its last ${rejected.method} calls failed with ${rejected.code}.`];
-    // A watch shows by its changes whether it is stuck.
+    // Only clients without a watch need this check. A stuck watch is detected by its missed
+    // changes.
     const mustCall =
       traffic.isPoller ||
       leases
@@ -279,13 +287,14 @@ export class ClientModel {
   }
 
   /**
-   * Returns what the client has yet to show for its steady state to be confirmed, or null if it has
-   * shown everything since `sinceUs`. What it fails to show becomes a concern.
+   * Describes what must still be observed to confirm the client's steady state, or returns null if
+   * everything has been observed since `sinceUs`. Anything that never happens becomes a concern.
    */
   unconfirmed(sinceUs: number): string | null {
     const { now, isServing } = this.#cluster;
     if (this.loops.isLooping(now)) return "the program's request rate to return to normal";
-    // While a node is impaired, the failure has not ended, and one call shows that the client copes.
+    // While a node is still impaired, one successful call since `sinceUs` is enough to confirm
+    // recovery.
     const isSilent = isServing
       ? this.traffic.isUnconfirmed(this.#disturbedAtUs)
       : this.traffic.isPoller && this.traffic.servedAtUs < sinceUs;
@@ -324,8 +333,8 @@ export class ClientModel {
   }
 
   /**
-   * Stops following watches on the client's own leased keys. They end with the key, whose
-   * successor may have another name, or with the wait for a lock.
+   * Stops checking watches on the client's own leased keys. A client may end such a watch when the
+   * key is replaced by one with another name, or when its wait for a lock ends.
    */
   #ignoreOwnKeys(): void {
     for (const { key } of this.leases.registrations()) this.watches.ignoreKey(key);

@@ -8,21 +8,30 @@ import {
 } from "@raftarium/observer";
 import { SECOND_US, type Moment } from "./concern.ts";
 
-/** A longer step of the clock means that the host stalled, and the client probably stalled too. */
+/**
+ * The most that the clock advances at once. A longer gap means that the host stalled, and the
+ * client probably stalled too.
+ */
 const STEP_US_MAX = SECOND_US;
 
 export class ClusterState {
   now: Moment = { atUs: 0, clockUs: 0 };
   /** True if a leader reaches a majority, and time is not frozen. */
   hasQuorum = false;
-  /** True if there is a quorum, and no node is paused or running without contact to it. */
+  /**
+   * True if there is a quorum, no node is paused or cut off from it, and there is no cut link,
+   * packet loss, or full or slow disk.
+   */
   isServing = false;
   /** True if the cluster is serving and no node is down. */
   isHealthy = false;
   /** Set by the caller while the nodes respond too slowly for a client to be expected to succeed. */
   isOverloaded = false;
   #view: ClusterView = EMPTY_VIEW;
-  /** The detector's times since which each node has been isolated or down while there is a quorum. */
+  /**
+   * When each node became isolated or went down, on the detector's clock. Reset while there is no
+   * quorum.
+   */
   readonly #isolatedSinceUs = new Map<number, number>();
   readonly #downSinceUs = new Map<number, number>();
 
@@ -55,7 +64,10 @@ export class ClusterState {
     return this.#view.nodes.some((node) => node.nodeId === nodeId && node.health === "paused");
   }
 
-  /** Returns how long the others have had a quorum without a node, or null if the node is up. */
+  /**
+   * Returns how long the other nodes have had a quorum while this node is down, or null if it is
+   * up.
+   */
   downUs(nodeId: number): number | null {
     const sinceUs = this.#downSinceUs.get(nodeId);
     return sinceUs === undefined ? null : this.now.clockUs - sinceUs;

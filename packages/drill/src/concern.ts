@@ -1,15 +1,23 @@
-/** Defines concerns, which become findings if a client does not resolve them in time. */
+/**
+ * Defines concerns: pending recovery steps, which become findings if a client misses their timeout.
+ */
 
 export const SECOND_US = 1_000_000;
 /** The default time that a client has to recover. Some libraries check their state every 30 s. */
 export const RECOVERY_US = 35 * SECOND_US;
 
-/** A client's reaction can still be due to a failure for this long after the failure has ended. */
+/** For this long after a failure has ended, a client's actions may still be a reaction to it. */
 export const REACTION_WINDOW_US = 3 * SECOND_US;
-/** A key or a watch from this soon after a client's first call presumably lasts as long as it runs. */
+/**
+ * Keys and watches that a client creates this soon after its first call are assumed to be
+ * permanent.
+ */
 export const STARTUP_US = 15 * SECOND_US;
 
-/** The severity of each kind of finding. A warning depends on an intent that a server cannot see. */
+/**
+ * The severity of each kind of finding. A finding is only a warning if it depends on the program's
+ * intent, which a server cannot observe.
+ */
 export const SEVERITIES = {
   "registration-lost": "failure",
   "watch-not-resumed": "failure",
@@ -44,7 +52,7 @@ export interface InconclusiveReason {
   readonly reason: string;
 }
 
-/** The content of a finding, without what is derived from its kind and its client. */
+/** A detected defect: a finding without the severity, the client id and the suggested fix. */
 export interface Defect {
   readonly kind: FindingKind;
   readonly summary: string;
@@ -53,11 +61,11 @@ export interface Defect {
   readonly waitedUs: number;
 }
 
-/** Something that a client has yet to do. It is due once `waitedUs` reaches `timeoutUs`. */
+/** A recovery step that a client has yet to take. It is due once `waitedUs` reaches `timeoutUs`. */
 export interface Concern extends Defect {
   /** Equal for concerns about the same defect, also after the client was restarted. */
   readonly id: string;
-  /** Completes "waiting for …". */
+  /** The expected event, phrased to follow "waiting for …". */
   readonly awaited: string;
   readonly timeoutUs: number;
   readonly doubt: InconclusiveReason | null;
@@ -72,10 +80,12 @@ export interface WaitPolicy {
   readonly known: ReadonlySet<string>;
 }
 
-/** The situation of one client, in which its concerns are assessed. */
+/** The availability of the cluster to one client, against which its concerns are assessed. */
 export interface ClientSituation extends WaitPolicy {
   readonly now: Moment;
-  /** The detector's time since which the cluster has been available to the client. */
+  /**
+   * The time, on the detector's clock, since which the cluster has been available to the client.
+   */
   readonly availableSinceUs: number;
   /** The time that the client may still spend in its reconnection backoff. */
   readonly backoffUs: number;

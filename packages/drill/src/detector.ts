@@ -26,7 +26,7 @@ export class Detector {
   readonly #clients = new Map<string, ClientModel>();
   /** The recent changes, by revision and key. */
   readonly #history = new Map<string, Change>();
-  /** The last incarnation of each node that has exited, and the moment of its exit. */
+  /** For each node, the latest incarnation that has exited and the moment of its exit. */
   readonly #exits = new Map<number, { readonly incarnation: number; readonly at: Moment }>();
   #settings: readonly ClientSettings[] = [];
 
@@ -48,7 +48,8 @@ export class Detector {
   advance(view: ClusterView, nowUs: number): void {
     this.cluster.advance(view, nowUs);
     const contenders = this.clients().filter(({ leases }) => leases.locks().length > 0);
-    // A contender looks like a holder until it watches its predecessor, so the earliest key counts.
+    // A contender looks like a holder until it watches its predecessor, so take the earliest key as
+    // the holder.
     const holderOf = (lock: KeySpan): Registration | undefined =>
       contenders
         .flatMap(({ leases }) => leases.holding(lock) ?? [])
@@ -90,7 +91,9 @@ export class Detector {
     }
   }
 
-  /** Records a committed write of the playground itself, which was sent at `atUs`. */
+  /**
+   * Records a committed probe write: a write by the drill or the playground itself, sent at `atUs`.
+   */
   probed(key: string, revision: number, deletes: boolean, atUs: number): void {
     this.#changed({ ...this.#momentAt(atUs), key, revision, deletes, clientId: null });
   }
@@ -118,7 +121,7 @@ export class Detector {
     if (!event.succeeded)
       for (const { leases } of others) leases.contendedBy(client.leases, event.compared);
     for (const change of event.changes) {
-      // A range delete does not name its keys, so it is not known which watches it concerns.
+      // A range delete does not name its keys, so the watches that it affects are unknown.
       const { key, rangeEnd, deletes } = change;
       if (rangeEnd === "" && this.#history.has(`${event.revision} ${key}`)) continue;
       if (rangeEnd === "")

@@ -6,7 +6,9 @@ import type { FindingKind } from "./concern.ts";
 
 export type Language = "Go" | "Java" | "Python" | "Node.js";
 
-/** For each language, the user agents of its gRPC libraries, of its HTTP clients, and its runtime. */
+/**
+ * For each language, patterns for its gRPC user agents, its HTTP user agents and its executables.
+ */
 const SIGNS: readonly (readonly [Language, grpc: RegExp, http: RegExp, command: RegExp])[] = [
   ["Go", /\bgrpc-go\b/u, /\bGo-http-client\b/u, /^go$/u],
   ["Java", /\bgrpc-java/u, /\bJava\b|\bApache-HttpClient\b/u, /^java$/u],

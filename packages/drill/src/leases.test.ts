@@ -21,7 +21,7 @@ function registered(
 }
 
 describe("a registration", () => {
-  test("is lost if its lease is revoked and the key does not return within 35 s", () => {
+  test("a key is reported as lost if its lease is revoked and it is not put again within 35 s", () => {
     const script = registered();
     script.renew(OLD, 0);
     script.revoke(OLD);
@@ -35,7 +35,7 @@ describe("a registration", () => {
     expect(finding.fix).toContain("`KeepAlive` channel");
   });
 
-  test("is lost 35 s after the end of the fault during which it expired", () => {
+  test("a key that expires during a fault is reported as lost 35 s after the fault ends", () => {
     const script = registered();
     script.setFault("cut");
     script.wait(10);
@@ -46,7 +46,7 @@ describe("a registration", () => {
     expect(script.kindsAfter(1)).toEqual(["registration-lost"]);
   });
 
-  test("is lost if the client gets a new lease but does not put the key again", () => {
+  test("a key is reported as lost if the client gets a new lease but does not put the key again", () => {
     const script = registered();
     script.revoke(OLD);
     script.register("other/key", NEW);
@@ -58,7 +58,7 @@ describe("a registration", () => {
     ["a key with the new lease id", `orders/${OLD}`, `orders/${NEW}`, "b"],
     ["a generated name in the middle", "nodes/3f2a-77/address", "nodes/9c1b-e0/address", "b"],
     ["another name with the same value", "orders-red", "orders-blue", "a"],
-  ])("is restored by %s", (_title, before, after, value) => {
+  ])("a lost key counts as restored by %s", (_title, before, after, value) => {
     const script = registered(before, { value: "a" });
     script.revoke(OLD);
     script.wait(30);
@@ -66,7 +66,7 @@ describe("a registration", () => {
     expect(script.kindsAfter(40)).toEqual([]);
   });
 
-  test("may be replaced before its old lease expires", () => {
+  test("a key that is replaced before its old lease expires is not reported", () => {
     const script = registered(`orders/${OLD}`);
     script.setFault("cut");
     script.setFault();
@@ -75,7 +75,7 @@ describe("a registration", () => {
     expect(script.concerns()).toEqual([]);
   });
 
-  test("is lost if only its sibling is restored", () => {
+  test("a key is reported as lost if the client restores only another key of the same lease", () => {
     const script = registered("orders/http");
     script.write([put("orders/grpc", OLD)]);
     script.revoke(OLD);
@@ -86,7 +86,7 @@ describe("a registration", () => {
     ]);
   });
 
-  test("is meant to end if its lease was never renewed, or is abandoned or revoked by the client", () => {
+  test("a key is not reported if its lease was never renewed, or the client abandoned or revoked it", () => {
     const never = new Script();
     never.register("cache/a", OLD);
     never.revoke(OLD);
@@ -98,7 +98,7 @@ describe("a registration", () => {
     for (const script of [never, abandoned, revoked]) expect(script.concerns()).toEqual([]);
   });
 
-  test("is doubted if the client has let such a key expire on purpose before", () => {
+  test("a lost key is inconclusive if the client has deliberately let a similar key expire before", () => {
     const script = registered("jobs/1");
     script.wait(10);
     script.expire(OLD);
@@ -110,21 +110,21 @@ describe("a registration", () => {
     expect(script.concerns()[0]?.doubt?.about).toBe("intent");
   });
 
-  test("is not lost if another client has taken the key", () => {
+  test("a lost key is not reported if another client has taken it", () => {
     const script = registered();
     script.revoke(OLD);
     script.write([put("services/orders/1", RIVAL)], {}, "pid-8");
     expect(script.concerns()).toEqual([]);
   });
 
-  test("with a long TTL gets time to notice the loss", () => {
+  test("a key with a long TTL is reported as lost only after that TTL has passed", () => {
     const script = registered("services/orders/1", { ttlSeconds: 90 });
     script.revoke(OLD);
     expect(script.kindsAfter(94)).toEqual([]);
     expect(script.kindsAfter(1)).toEqual(["registration-lost"]);
   });
 
-  test("does not take the first quick renewals of a lease for its usual interval", () => {
+  test("the first quick renewals of a lease are not mistaken for its usual renewal interval", () => {
     const script = new Script();
     script.register("services/orders/1", OLD, { ttlSeconds: 600 });
     script.renew(OLD, 600);
@@ -133,7 +133,7 @@ describe("a registration", () => {
     expect(script.kindsAfter(200)).toEqual([]);
   });
 
-  test("is noticed as revoked when it leaves the list of the leader that had listed it", () => {
+  test("a lease counts as revoked once it is missing from the full list of the leader that had listed it", () => {
     const script = registered();
     const list = { kind: "leases-changed", otherCount: 0, expired: [] } as const;
     const lease = { leaseId: OLD, ttlMs: 10_000, leftMs: 9000, keys: [], keyCount: 1 };
@@ -145,14 +145,14 @@ describe("a registration", () => {
     expect(script.concerns()).toHaveLength(1);
   });
 
-  test("is not lost while the cluster rejects the client's attempts", () => {
+  test("a lost key is not reported while the cluster rejects the client's attempts to restore it", () => {
     const script = registered();
     script.revoke(OLD);
     for (let second = 0; second < 40; second += 1) script.calls(1, "UNAVAILABLE", "LeaseGrant");
     expect(script.kindsAfter(30)).toEqual([]);
   });
 
-  test("is inconclusive if the nodes omitted writes from their observations", () => {
+  test("a lost key is inconclusive if the nodes omitted writes from their observations", () => {
     const script = registered();
     script.revoke(OLD);
     script.event({ kind: "omitted", eventClass: "write", count: 1 });
@@ -170,7 +170,7 @@ describe("a lock", () => {
     return script;
   }
 
-  test("that is lost must be acquired again, which is in doubt if the client releases it", () => {
+  test("a lost lock that is not acquired again is reported, but is inconclusive if the client releases it", () => {
     const script = holder();
     script.revoke(OLD);
     expect(script.kindsAfter(35)).toEqual(["registration-lost"]);
@@ -180,7 +180,7 @@ describe("a lock", () => {
     expect(script.concerns()).toEqual([]);
   });
 
-  test("that was released only because of an earlier failure must still be acquired again", () => {
+  test("a lost lock is reported even if the client released it once before, during a failure", () => {
     const script = holder();
     script.crash(3);
     script.event({ kind: "lease-revoked", leaseId: OLD });
@@ -190,7 +190,7 @@ describe("a lock", () => {
     expect(script.kindsAfter(36)).toEqual(["registration-lost"]);
   });
 
-  test("that was released once during startup is still awaited after its loss", () => {
+  test("a lost lock remains a concern even if the client released it once during startup", () => {
     const script = new Script();
     script.register(`locks/report/${RIVAL}`, RIVAL, { isLock: true });
     script.event({ kind: "lease-revoked", leaseId: RIVAL });
@@ -201,7 +201,7 @@ describe("a lock", () => {
     expect(script.concerns()).toMatchObject([{ doubt: { about: "intent" } }]);
   });
 
-  test("is not lost if the client tried to release it during an outage", () => {
+  test("a lost lock is inconclusive if the client tried to release it during an outage", () => {
     const script = holder();
     script.crash(3);
     script.calls(1, "UNAVAILABLE", "DeleteRange");
@@ -210,14 +210,14 @@ describe("a lock", () => {
     expect(script.concerns()[0]?.doubt?.about).toBe("intent");
   });
 
-  test("is not lost by a waiter, which learns of the loss only when its turn comes", () => {
+  test("a waiter's lost key is not reported, because the waiter learns of the loss only at its turn", () => {
     const script = registered(KEY, { isLock: true });
     script.watch(singleKey(`locks/report/${RIVAL}`));
     script.revoke(OLD);
     expect(script.kindsAfter(40)).toEqual([]);
   });
 
-  test("is not lost while the client may wait in the Lock service with a new lease", () => {
+  test("a lost lock is not reported while the client may be waiting in the Lock service with a new lease", () => {
     const script = registered("other");
     script.event({ kind: "lease-granted", leaseId: RIVAL, ttlSeconds: 10 });
     script.event({ kind: "lock-acquired", key: `lock/${RIVAL}`, leaseId: RIVAL });
@@ -227,7 +227,7 @@ describe("a lock", () => {
     expect(script.kindsAfter(40)).toEqual([]);
   });
 
-  test("whose lost session is used again and again is a finding", () => {
+  test("a client that keeps using its lost lease is reported", () => {
     const script = holder();
     script.write([{ ...put(KEY), deletes: true }], { method: "delete" });
     script.revoke(OLD);
@@ -236,7 +236,7 @@ describe("a lock", () => {
     expect(script.kindsAfter(1)).toEqual(["registration-lost"]);
   });
 
-  test("that is lost makes an unfenced write a warning", () => {
+  test("an unfenced write after the client has lost its lock is reported", () => {
     const script = holder();
     script.revoke(OLD);
     script.write([put("report")]);
@@ -248,7 +248,7 @@ describe("a lock", () => {
     ]);
   });
 
-  test("that is lost allows fenced writes, compare-and-swap, cleanup, other keys and a new acquisition", () => {
+  test("after a lock is lost, fenced writes, compare-and-swap, deletes, other keys and reacquiring are allowed", () => {
     const script = holder();
     script.revoke(OLD);
     script.write([put("report")], { compared: [singleKey(KEY)] });
@@ -261,7 +261,7 @@ describe("a lock", () => {
     expect(script.concerns()).toEqual([]);
   });
 
-  test("does not protect a key that the client has also written without it", () => {
+  test("a write after a lock is lost is not reported if the client has written that key without the lock before", () => {
     const script = new Script();
     script.write([put("report")]);
     script.register(KEY, OLD, { isLock: true });
@@ -272,7 +272,7 @@ describe("a lock", () => {
     expect(script.findings()).toEqual([]);
   });
 
-  test("is not assumed for a registration that is put only if absent", () => {
+  test("a registration that is put only if absent is not mistaken for a lock", () => {
     const script = registered("services/orders/1", { isLock: true });
     script.write([put("report")]);
     script.revoke(OLD);
@@ -291,11 +291,11 @@ describe("an exit", () => {
       ?.kind;
   }
 
-  test("is a warning while the client's lease is safe", () => {
+  test("an exit is reported while the client's lease is not close to expiring", () => {
     expect(kindOfExit(2, false)).toBe("exited");
   });
 
-  test("is valid once the lease is lost or about to expire", () => {
+  test("an exit is not reported once the client's lease is lost or about to expire", () => {
     expect(kindOfExit(2, true)).toBeUndefined();
     expect(kindOfExit(8, false)).toBeUndefined();
   });

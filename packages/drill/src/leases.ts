@@ -1,6 +1,6 @@
 /**
- * Tracks a client's leases and the keys on them, and checks one rule: a key on a renewed lease must
- * return, unless the client ended it while that key was steady.
+ * Tracks a client's leases and their keys, and checks one rule: a lost key whose lease was being
+ * renewed must be put again, unless the client removed it on purpose (see `#isSteady`).
  */
 import {
   dropOldest,
@@ -36,11 +36,13 @@ export interface Lease {
   renewalCount: number;
   /** The time of the last successful renewal, or of the grant. */
   renewedAtUs: number;
-  /** The longest time between two renewals without a failure, or 0 if it is unknown. */
+  /** The longest time between two renewals outside of failures, or 0 if it is unknown. */
   intervalUs: number;
   /** True once a key was attached to the lease. */
   isUsed: boolean;
-  /** The leader that last listed the lease. Another one may not have applied its grant yet. */
+  /**
+   * The leader that last listed the lease. A different leader may not have applied its grant yet.
+   */
   listedBy: string;
   /** True once a renewal told the client that the lease does not exist. */
   isReportedLost: boolean;
@@ -55,17 +57,20 @@ export interface Registration {
   readonly putAtUs: number;
   /** The keys of all contenders for the lock, or null if the key is not a lock. */
   lock: KeySpan | null;
-  /** True if the put compared the key, so that the key is a lock if another client fails to put it. */
+  /**
+   * True if the put was conditional on the key. The key then counts as a lock once another client
+   * fails to put it.
+   */
   readonly isExclusive: boolean;
   /** True while the client waits for another contender to release the lock. */
   isWaiting: boolean;
-  /** The moment at which the key ceased to be the client's. Null while it is. */
+  /** The moment at which the client lost or released the key, or null while it owns the key. */
   lost: Moment | null;
   /** True once the client has given the key up. */
   isReleased: boolean;
-  /** True if the key need not return, because another client has taken its place. */
+  /** True if the client need not put the key again, because another client has taken its place. */
   isOptional: boolean;
-  /** The time at which the key took the place of one that a failure had ended, or null. */
+  /** The time at which this key was put to replace one that was lost in a failure, or null. */
   readonly restoredAtUs: number | null;
   /** The number of times in a row that the key was restored and then expired without a renewal. */
   readonly relapseCount: number;
@@ -75,20 +80,24 @@ const LEASES_MAX = 128;
 const REGISTRATIONS_MAX = 128;
 const FIRST_RENEWALS_US = 2 * SECOND_US;
 const SIBLING_US = 2 * SECOND_US;
-/** Renewals at most this far apart are covered by the ordinary time for recovery. */
+/**
+ * The normal recovery timeout covers renewal intervals up to this length. Longer ones extend it.
+ */
 const USUAL_INTERVAL_US = 5 * SECOND_US;
 const TTL_WAITED_US_MAX = 120 * SECOND_US;
 /** A client keeps using a lost lease if its calls are rejected in this many separate seconds. */
 const REJECTED_SECONDS_MIN = 3;
-/** A key that has expired without a renewal after this many restorations has not been restored. */
+/**
+ * A key is reported without further waiting once it has expired unrenewed this many times in a row.
+ */
 const RELAPSES_MAX = 2;
-/** The steady state includes the renewal of a lease with at most this TTL. */
+/** Confirming the steady state waits for a lease's renewal only if its TTL is at most this long. */
 const CONFIRMED_TTL_US_MAX = 30 * SECOND_US;
 /** A lease that is not renewed expires within this many TTLs, although each new leader extends it. */
 const EXPIRY_TTLS_MAX = 4;
 /** The time by which the expiry of a lease may lag behind its TTL. */
 const EXPIRY_LAG_US = 0.5 * SECOND_US;
-/** A lock that is a single key is put like many registrations, so its name has to tell. */
+/** A single-key lock is written just like many registrations, so it is recognized by its name. */
 const LOCK_NAME = /lock|leader|elect|master|mutex|primary/iu;
 
 /** Returns the expected time between a lease's renewals. */
@@ -101,13 +110,15 @@ export function isOverdue({ renewalCount, renewedAtUs, ttlUs }: Lease, atUs: num
   return renewalCount > 0 && atUs - renewedAtUs > (ttlUs * 2) / 3;
 }
 
-/** Returns the lock that a key would stand for if its put were exclusive. */
+/**
+ * Returns the range of the lock that this key would represent if its put were conditional, or null.
+ */
 function lockOf({ key, leaseId }: KeyChange): KeySpan | null {
   if (key.endsWith(`/${leaseId}`)) return prefixRange(key.slice(0, -leaseId.length));
   return LOCK_NAME.test(key) ? singleKey(key) : null;
 }
 
-/** Returns true if `next` takes the place of `old`. Its name may contain a new lease id. */
+/** Returns true if `next` replaces `old`. The keys may differ, for example by a new lease id. */
 function replaces(next: Registration, old: Registration): boolean {
   if (next.lease === old.lease) return false;
   // Two keys that are put in quick succession are siblings, such as a service's two ports.
@@ -121,18 +132,24 @@ export class LeaseTracker {
   restoredAtUs = 0;
   /** The time at which the client last lost a lease that it was renewing. */
   lostAtUs = -Infinity;
-  /** The time at which the client last renewed or revoked a lease that it could have given up. */
+  /**
+   * The time at which the client last renewed or revoked a lease that was overdue (see
+   * `isOverdue`).
+   */
   overdueAtUs = -Infinity;
   readonly #leases = new Map<string, Lease>();
   readonly #registrations = new Map<string, Registration>();
-  /** The patterns of the keys that the client has removed, or has let expire, by itself. */
+  /** The patterns of the keys that the client has deliberately deleted or let expire. */
   readonly #temporary = new Set<string>();
   /** The ranges in which a key of another writer could block the client or be mistaken for it. */
   readonly #reserved = new Map<string, KeySpan>();
   /** The patterns of the keys that the client put when it started. */
   readonly #startupPatterns = new Set<string>();
   readonly #locks = new Map<string, KeySpan>();
-  /** A lease that was lost while it had no keys, such as a session between two uses of a lock. */
+  /**
+   * A lease that was lost while it had no keys, such as a client's session between two uses of a
+   * lock.
+   */
   #lostSession: { readonly lease: Lease; rejectedSeconds: number; rejectedAtUs: number } | null =
     null;
   #gapAtUs = -Infinity;
@@ -226,7 +243,8 @@ export class LeaseTracker {
     if (known !== undefined && isOverdue(known, now.atUs)) this.overdueAtUs = now.atUs;
     for (const registration of this.registrations()) {
       if (registration.lease.leaseId !== leaseId) continue;
-      // The lease existed until now, even if the leader's list without it was reported first.
+      // Undo a recorded loss: the leader's list without the lease may have been reported before
+      // this revocation.
       registration.lost = null;
       this.#release(registration, now);
     }
@@ -242,7 +260,7 @@ export class LeaseTracker {
     lease.end = { ...now, how };
     const keys = this.registrations().filter((each) => each.lease === lease);
     for (const registration of keys) {
-      // A lease that was never renewed is meant to expire, unless it replaces one that was.
+      // A lease that was never renewed is meant to expire, unless its key restores a lost one.
       const isMeantToLast = lease.renewalCount > 0 || registration.restoredAtUs !== null;
       if (isMeantToLast) registration.lost ??= now;
       else this.#registrations.delete(registration.key);
@@ -254,7 +272,9 @@ export class LeaseTracker {
     this.#lostSession = { lease, rejectedSeconds: 0, rejectedAtUs: 0 };
   }
 
-  /** Compares the client's leases with the leader's list. */
+  /**
+   * Marks the client's leases as ended if the leader's lease list shows them expired or missing.
+   */
   listed(
     { leases, otherCount, expired }: BodyOf<"leases-changed">,
     leader: string,
@@ -308,18 +328,25 @@ export class LeaseTracker {
     }
   }
 
-  /** Records that `rival` failed to write these keys, which are locks if this client has claimed them. */
+  /**
+   * Records that a conditional write by `rival` failed on these keys. Any of them that this client
+   * put conditionally is therefore a lock.
+   */
   contendedBy(rival: LeaseTracker, compared: readonly KeySpan[]): void {
     for (const { key, rangeEnd } of compared) {
       const registration = this.#registrations.get(key);
       if (rangeEnd !== "" || registration?.isExclusive !== true) continue;
       const lock = (registration.lock ??= singleKey(key));
-      // A lock's queue is joined with a key of one's own, so a comparison of another's key is no attempt.
+      // A client joins a queued lock with its own key, so comparing another client's key is not an
+      // attempt to acquire that lock.
       if (lock.rangeEnd === "") for (const each of [this, rival]) each.#addLock(lock);
     }
   }
 
-  /** Records the end of a role, such as leader, to which the keys since `sinceUs` may have belonged. */
+  /**
+   * Records the end of a role, such as leader. Keys put since `sinceUs` may have belonged to that
+   * role, so they need not be restored.
+   */
   roleEnded(sinceUs: number): void {
     for (const each of this.#registrations.values()) {
       if (each.lock === null && each.putAtUs >= sinceUs) each.isOptional = true;
@@ -358,7 +385,10 @@ export class LeaseTracker {
     this.#lostSession.rejectedAtUs = now.atUs;
   }
 
-  /** Allows for a node that crashed before it reported that the client had registered again. */
+  /**
+   * Records a possible gap in the observations: the node may have crashed before it reported that
+   * the client had registered again.
+   */
   nodeExited(now: Moment): void {
     const isLost = this.registrations().some(
       ({ lost, isOptional }) => lost !== null && !isOptional,
@@ -375,13 +405,15 @@ export class LeaseTracker {
   }
 
   /**
-   * Returns what has yet to show that the client's keys are steady, or null if they are. A lease must
-   * have been renewed since `sinceUs`, and a restored key must have lasted for longer than its TTL.
+   * Describes what must still be observed to confirm that the client's keys are stable, or returns
+   * null. A lease must have been renewed since `sinceUs`, and a restored key must have outlived its
+   * TTL.
    */
   unconfirmed(sinceUs: number, { atUs }: Moment): string | null {
     for (const { key, lease, lost, restoredAtUs } of this.#registrations.values()) {
       const { ttlUs } = lease;
-      // A lease that is no longer renewed has expired by then, and is a concern.
+      // Stop waiting after `EXPIRY_TTLS_MAX` TTLs: an unrenewed lease has then expired and become a
+      // concern.
       const isExpected = atUs < Math.max(sinceUs, restoredAtUs ?? 0) + EXPIRY_TTLS_MAX * ttlUs;
       if (lost !== null || restoredAtUs === null || ttlUs > CONFIRMED_TTL_US_MAX || !isExpected)
         continue;
@@ -409,13 +441,14 @@ export class LeaseTracker {
       const isAbandoned =
         lease.end?.how === "expired" && !lease.isReportedLost && this.#isSteady(registration);
       if (isAbandoned) this.#markTemporary(key);
-      // The Lock service shows a waiter only by its new lease.
+      // A client that waits in the Lock service is visible only through its new, unused lease.
       const isQueued = lock !== null && isStandby && this.#hasUnusedLeaseSince(lease.renewedAtUs);
       registration.isOptional ||= isQueued;
       // A lock that another client has taken is kept for a while, to check the writes that follow.
       const isOver =
         registration.isOptional && (lock === null || situation.now.atUs - lost.atUs > RECOVERY_US);
-      // A waiter learns of its loss only when the lock is released.
+      // Drop a waiter's key too, because a waiter learns of the loss only when the lock is
+      // released.
       if (isAbandoned || isWaiting || isOver) this.#registrations.delete(key);
       else if (!registration.isOptional)
         concerns.push(this.#keyConcern(registration, lost, situation));
@@ -543,7 +576,10 @@ export class LeaseTracker {
     }
   }
 
-  /** Returns what a key takes over from the one that it replaces. */
+  /**
+   * Returns the restoration time and relapse count that a new key inherits from the key it
+   * replaces.
+   */
   #inheritanceOf(old: Registration, now: Moment): Partial<Registration> {
     if (old.isOptional || this.#temporary.has(parentPatternOf(old.key))) return {};
     const isRestored = old.lost !== null || (old.lease.renewalCount > 0 && !this.#isSteady(old));
@@ -575,7 +611,10 @@ export class LeaseTracker {
     return renewedAtUs > Math.max(this.#disturbedAtUs(), (restoredAtUs ?? -Infinity) + ttlUs);
   }
 
-  /** Records that the client removed a key. That is its intent only if the key was steady. */
+  /**
+   * Records that the client removed a key. The removal counts as deliberate only if `#isSteady`
+   * holds.
+   */
   #release(registration: Registration, now: Moment): void {
     const { key, lease, lock, lost, restoredAtUs } = registration;
     const isCalm = now.atUs - this.#disturbedAtUs() >= REACTION_WINDOW_US;
@@ -622,7 +661,10 @@ export class LeaseTracker {
   }
 }
 
-/** Allows for a client that notices the loss only at its next renewal, or when the TTL has passed. */
+/**
+ * Returns the recovery timeout for a lost lease. It is extended because a client may notice the
+ * loss only at its next renewal, or when the TTL has passed.
+ */
 function leaseTimeoutUs(id: string, lease: Lease, situation: ClientSituation): number {
   const noticeUs = Math.max(0, renewalIntervalUs(lease) - USUAL_INTERVAL_US);
   const ttlUs = Math.min(lease.ttlUs, TTL_WAITED_US_MAX) + USUAL_INTERVAL_US;

@@ -29,7 +29,7 @@ test("a running program's defect is reported once", () => {
   expect(kindsAfter(40)).toEqual([]);
 });
 
-test("a program that was stopped has no defect", () => {
+test("a program that is no longer running is not reported", () => {
   expect(unregistered({ isRunning: false }).kindsAfter(40)).toEqual([]);
 });
 
@@ -40,7 +40,7 @@ test("a client without a known process is checked only while its connection last
   expect(kindsAfter(40)).toEqual([]);
 });
 
-test("the wait stops while time is frozen, and is longer in slow motion", () => {
+test("the recovery timeout pauses while time is frozen, and is longer in slow motion", () => {
   const { script, kindsAfter } = unregistered();
   script.emit(0, { kind: "speed-changed", speed: 1, frozen: true });
   expect(kindsAfter(40)).toEqual([]);
@@ -49,7 +49,7 @@ test("the wait stops while time is frozen, and is longer in slow motion", () => 
   expect(kindsAfter(45)).toEqual(["registration-lost"]);
 });
 
-test("neither a fast cluster nor a stall of the host shortens the wait", () => {
+test("neither a fast cluster nor a stall of the host shortens the recovery timeout", () => {
   const { script, kindsAfter } = unregistered();
   script.emit(0, { kind: "speed-changed", speed: 4, frozen: false });
   script.stall(600);

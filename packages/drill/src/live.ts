@@ -1,4 +1,4 @@
-/** Reports findings about the programs that people connect to a playground themselves. */
+/** Reports findings about the client programs that users connect to a running playground. */
 import { dropOldest, type ClientFinding } from "@raftarium/observer";
 import type { ClientModel } from "./client.ts";
 import { RECOVERY_US, isDue, type Concern, type WaitPolicy } from "./concern.ts";
@@ -20,8 +20,9 @@ export function createLiveFindings(
   const reported = new Set<string>();
 
   /**
-   * Returns true if the client has been running since the concern arose. A client without a known process
-   * shares its id with later runs, so only a connection that has lasted shows that.
+   * Returns true if the client has been running since the concern arose. A client without a known
+   * pid shares its id with later runs of the program, so it must have kept a connection open since
+   * then.
    */
   function isPresent({ identity, traffic }: ClientModel, { kind, atUs }: Concern): boolean {
     const pid = identity?.pid ?? 0;

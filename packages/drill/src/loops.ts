@@ -7,26 +7,31 @@ import { RECOVERY_US, SECOND_US, secondsText, type Defect, type Moment } from ".
 
 const WINDOW_US = 4 * SECOND_US;
 const SAMPLES_MAX = 64;
-/** A client that repeats a request after this time has not waited. Few backoffs start below 10 ms. */
+/** A request that is repeated within this time had no backoff. Few backoffs start below 10 ms. */
 const PAUSE_US_MAX = 8000;
-/** A busy host can stretch such a pause up to this length, and an overloaded one further. */
+/**
+ * A busy host can lengthen a busy loop's pause up to this value, and an overloaded host further.
+ */
 const STRETCHED_PAUSE_US_MAX = 20_000;
-/** A client that spends more of its time in long pauses retries in bursts, with a backoff. */
+/**
+ * A client that spends more than this share of its time in long pauses is retrying in bursts, with
+ * a backoff.
+ */
 const IDLE_SHARE_MAX = 0.6;
 /** A loop below this rate does no harm, whatever its pauses. */
 const LOOP_PER_SECOND_MIN = 15;
 /**
- * The rate of rejected calls that is a busy loop even if their requests differ. etcd's Go client
- * retries one read up to 80 times per second.
+ * The rate of rejected calls that counts as a busy loop even if their requests differ. etcd's Go
+ * client retries one read up to 80 times per second.
  */
 const BUSY_PER_SECOND = 200;
 /** The limit for watch requests alone is lower, because libraries retry them more slowly. */
 const BUSY_WATCHES_PER_SECOND = 70;
 /** The rate at which a client with backoff may retry each of its watches and leases. */
 const RETRIES_PER_SECOND = 10;
-/** A single burst is not a loop: many calls can time out at once. */
+/** Rejected calls must continue this long to count as a loop, because many can time out at once. */
 const REJECTED_LOOP_US_MIN = 2.5 * SECOND_US;
-/** A loop of successful calls may be working off a backlog for this long. */
+/** Successful calls must continue this long to count as a loop, because they may be a backlog. */
 const SUCCESSFUL_LOOP_US_MIN = 10 * SECOND_US;
 /** etcd's Go client retries all other methods by itself, in rounds that have no pause within them. */
 const NOT_RETRIED_BY_GO = new Set(["Watch", "Put", "Txn", "DeleteRange"]);
@@ -34,7 +39,7 @@ const NOT_RETRIED_BY_GO = new Set(["Watch", "Put", "Txn", "DeleteRange"]);
 /** The time for which a process may wait for each other process that competes for its core. */
 const TIME_SLICE_US = 4000;
 
-/** Returns the longest pause that a busy loop may show at this load average for each core. */
+/** Returns the longest pause that a busy loop may show, given the load average per core. */
 export function busyLoopPauseUsMax(load: number): number {
   return load <= 1 ? 0 : Math.max(STRETCHED_PAUSE_US_MAX, load * TIME_SLICE_US);
 }
@@ -70,13 +75,16 @@ const countOf = (calls: readonly RejectedCalls[]): number => sum(calls, ({ count
 
 export class LoopDetector {
   /**
-   * The shortest pause of a lasting repetition that was no finding. A host that is slow enough could
-   * have stretched a busy loop to it. The caller may reset it.
+   * The shortest pause between repeats of a request that continued for long but was not reported.
+   * On a slow enough host, such a repetition could be a busy loop. The caller may reset this value.
    */
   shortestPauseUs = Infinity;
   #repetition = { sinceUs: 0, atUs: -Infinity };
   #samples: Sample[] = [];
-  /** The highest rates without a failure: of successful calls in a window, and of one request. */
+  /**
+   * Baselines from outside failures: the most successful calls in one window, and
+   * (`#healthyPerSecond`) the highest rate of one request.
+   */
   #okCountMax = 0;
   #healthyPerSecond = 0;
   #loop: { readonly sinceUs: number; readonly atUs: number; readonly isRejected: boolean } | null =
@@ -124,7 +132,8 @@ export class LoopDetector {
     const idleShare = sum(alike, (it) => it.repeated!.idleUs) / sum(alike, (it) => it.durationUs);
     const fromUs = alike[0]!.atUs - alike[0]!.durationUs;
     const perSecond = (sum(alike, (it) => it.repeated!.count) * SECOND_US) / (now.atUs - fromUs);
-    // A client that takes the nodes in turn makes its other attempts during each node's pause.
+    // A client that rotates through the nodes calls the others during each node's pause, so divide
+    // the pause by the number of nodes.
     const nodeCount = new Set(alike.map(({ nodeId }) => nodeId)).size;
     const pauseUs = Math.min(...alike.map((it) => it.repeated!.pauseUs)) / nodeCount;
     return { method, code, perSecond, pauseUs, fromUs, isIdle: idleShare > IDLE_SHARE_MAX };
@@ -141,11 +150,12 @@ export class LoopDetector {
     if (context.usesGrpcGo && code === "UNAVAILABLE" && !NOT_RETRIED_BY_GO.has(method)) return null;
     const streamCount =
       method === "Watch" ? context.watchCount : method.startsWith("Lease") ? context.leaseCount : 0;
-    // Short pauses between long ones are a burst, which a slow host does not explain.
+    // Ignore short pauses between long ones: they are a burst of retries, not a busy loop on a slow
+    // host.
     if (perSecond > 2 * this.#healthyPerSecond && (!isIdle || pauseUs > STRETCHED_PAUSE_US_MAX)) {
       this.#noteRepetition(now, fromUs, pauseUs * Math.max(1, streamCount));
     }
-    // A client that is this busy without failures is only passing on its load.
+    // Allow for the client's rate outside failures, which is its normal workload.
     const allowed =
       LOOP_PER_SECOND_MIN +
       RETRIES_PER_SECOND * streamCount +
@@ -156,7 +166,8 @@ export class LoopDetector {
     this.#loop = { sinceUs, atUs: now.atUs, isRejected };
     const waitedUs = now.atUs - sinceUs;
     if (waitedUs < (isRejected ? REJECTED_LOOP_US_MIN : SUCCESSFUL_LOOP_US_MIN)) return null;
-    // A retry may follow a short backoff, but no pause excuses a tenfold rate of successful calls.
+    // A rejected call may be retried after a short backoff. A tenfold rate of successful calls is
+    // reported even with such pauses.
     if (isRejected && pauseUs > PAUSE_US_MAX) {
       this.#loop = null;
       return null;

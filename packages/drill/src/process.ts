@@ -1,4 +1,4 @@
-/** Checks what only the owner of a client's process can see: its exit and its CPU time. */
+/** Checks a client's exit and CPU time, which only the program that started it can observe. */
 import { secondsText, type Defect } from "./concern.ts";
 import { isOverdue, type LeaseTracker } from "./leases.ts";
 
@@ -37,10 +37,13 @@ export interface CpuSample {
   readonly cpuUs: number;
 }
 
-/** The share of a core above which a process is spinning, and below which it is idle. */
+/** A process is spinning above this share of a core, and idle below `IDLE_SHARE`. */
 const SPINNING_SHARE = 0.6;
 const IDLE_SHARE = 0.15;
-/** A spin lasts for two such periods, which exceeds a burst of JIT compilation or collection. */
+/**
+ * High CPU use must last two such periods, longer than a burst of JIT compilation or garbage
+ * collection.
+ */
 const PERIOD_US = 3_000_000;
 const SAMPLES_MAX = 64;
 
@@ -53,12 +56,14 @@ export class SpinDetector {
   #samples: CpuSample[] = [];
   #idleShare = Infinity;
 
-  /** Discards the recent samples, because a suspended process is not idle by its own choice. */
+  /** Discards the recent samples, so that the time while suspended does not count as idle. */
   suspend(): void {
     this.#samples = [];
   }
 
-  /** Adds a sample, about once a second. Returns a defect if a once idle process is spinning. */
+  /**
+   * Adds a sample, about once a second. Returns a defect if a previously idle process is spinning.
+   */
   add(sample: CpuSample): Defect | null {
     this.#samples = [...this.#samples.slice(1 - SAMPLES_MAX), sample];
     const before = ({ atUs }: CpuSample): CpuSample | undefined =>

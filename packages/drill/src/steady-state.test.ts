@@ -33,7 +33,7 @@ describe("a registered key", () => {
       (script: Script) => script.event({ kind: "lease-revoked", leaseId: OLD }),
     ],
     ["deletes it", (script: Script) => script.write([{ ...put(KEY), deletes: true }])],
-  ])("must return if the client %s before it has recovered, but not afterward", (_title, end) => {
+  ])("a key must be put again if the client %s before recovering from a failure, but not afterward", (_title, end) => {
     for (const hasRecovered of [false, true]) {
       const script = registered();
       fail(script);
@@ -44,7 +44,7 @@ describe("a registered key", () => {
     }
   });
 
-  test("may be revoked by a steady client, even if the leader's list reports that first", () => {
+  test("a key that a healthy client revokes is not reported, even if the leader's lease list shows that first", () => {
     const script = registered();
     script.revoke(OLD);
     script.event({ kind: "lease-revoked", leaseId: OLD });
@@ -58,7 +58,7 @@ describe("a registered key", () => {
     return script;
   }
 
-  test("is confirmed only once it has lasted for longer than its TTL", () => {
+  test("a restored key is confirmed only once it has outlived its TTL", () => {
     const script = restored();
     const sinceUs = script.nowUs;
     renewFor(script, NEW, 10);
@@ -67,7 +67,7 @@ describe("a registered key", () => {
     expect(script.model.unconfirmed(sinceUs)).toBeNull();
   });
 
-  test.each([0, 2])("is lost if its new lease is renewed for only %i s", (seconds) => {
+  test.each([0, 2])("a restored key is reported as lost if its new lease is renewed for only %i s", (seconds) => {
     const script = restored();
     renewFor(script, NEW, seconds);
     script.wait(10);
@@ -75,14 +75,14 @@ describe("a registered key", () => {
     expect(script.kindsAfter(36)).toEqual(["registration-lost"]);
   });
 
-  test("is lost if a late cleanup deletes its successor", () => {
+  test("a restored key is reported as lost if the client's late cleanup deletes it", () => {
     const script = restored();
     renewFor(script, NEW, 4);
     script.write([{ ...put(KEY), deletes: true }]);
     expect(script.kindsAfter(36)).toEqual(["registration-lost"]);
   });
 
-  test("is lost if it keeps returning on leases that are never renewed", () => {
+  test("a key is reported as lost if it is repeatedly restored on leases that are never renewed", () => {
     const script = restored();
     script.wait(10);
     script.expire(NEW);
@@ -97,7 +97,7 @@ describe("a registered key", () => {
 });
 
 describe("a watched range", () => {
-  test("must be watched again if the client cancels its watch because of a failure", () => {
+  test("a watch that the client cancels because of a failure is reported unless it is reopened", () => {
     for (const wasSatisfied of [false, true]) {
       const script = new Script();
       const watch = script.watch();
@@ -115,7 +115,7 @@ describe("a watched range", () => {
     ["other keys", { key: "config/", rangeEnd: "config/a\0" }, 1],
     ["the changed key", { key: "config/", rangeEnd: "config/b\0" }, 0],
   ])(
-    "is not covered by a partial read, except for what it returned: %s",
+    "a partial read delivers only the changes to the keys that it returned: %s",
     (_title, returned, count) => {
       const script = new Script();
       script.watch().end("closed", "reset");
@@ -125,7 +125,7 @@ describe("a watched range", () => {
     },
   );
 
-  test("on a frozen node gets the whole wait for a keep-alive", () => {
+  test("a watch on a frozen node is reported as stuck only after the full 35 s", () => {
     const script = new Script();
     script.watch();
     script.freeze(2);
@@ -142,7 +142,7 @@ describe("a client that has lost its lock", () => {
   }
 
   test.each(["controller/leader", "controller/owner"])(
-    "need not watch while another holds %s",
+    "a former lock holder need not resume its watch while another client holds %s",
     (key) => {
       for (const hasRival of [true, false]) {
         const script = registered(key, true);
@@ -160,7 +160,7 @@ describe("a client that has lost its lock", () => {
     },
   );
 
-  test("writes without it even if another client has taken it meanwhile", () => {
+  test("a write after a lock is lost is reported even if another client has taken the lock meanwhile", () => {
     const script = registered("leader", true);
     script.write([put("report")]);
     script.revoke(OLD);
@@ -184,19 +184,19 @@ describe("a client that only reads", () => {
     [0, ["calls-not-resumed"]],
     [1, ["calls-not-resumed"]],
     [5, []],
-  ])("and stops %i s after a failure has the findings %j", (seconds, kinds) => {
+  ])("a polling client that stops %i s after a failure has the findings %j", (seconds, kinds) => {
     const script = poll(new Script(), 10);
     fail(script);
     expect(poll(script, seconds).kindsAfter(40)).toEqual(kinds);
   });
 
-  test("may stop after a short startup", () => {
+  test("a client that reads only during a short startup may stop without a finding", () => {
     const script = poll(new Script(), 5);
     fail(script);
     expect(script.kindsAfter(40)).toEqual([]);
   });
 
-  test("must leave a frozen node", () => {
+  test("a polling client is reported as stuck unless it leaves a frozen node", () => {
     for (const moves of [false, true]) {
       const script = poll(new Script(), 10);
       script.freeze(2);
@@ -213,11 +213,11 @@ describe("a request that is repeated", () => {
     return script.kindsAfter(0);
   }
 
-  test("without a pause is a busy loop, even at the low rate of a slow host", () => {
+  test("a request repeated without a pause is a busy loop, even at the low rate of a slow host", () => {
     expect(kindsAfter(4, new Script(), 30, 2)).toEqual(["busy-loop"]);
   });
 
-  test("at each node in turn is a busy loop", () => {
+  test("a request repeated at each node in turn is a busy loop", () => {
     const script = new Script();
     for (let count = 0; count < 9; count += 1) {
       script.nodeId = 1 + (count % 2);
@@ -226,13 +226,13 @@ describe("a request that is repeated", () => {
     expect(script.kindsAfter(0)).toEqual(["busy-loop"]);
   });
 
-  test("after a backoff, in bursts, or by etcd's Go client is no busy loop", () => {
+  test("a request repeated after a backoff, in bursts, or by etcd's Go client is not a busy loop", () => {
     expect(kindsAfter(8, new Script(), 40, 25)).toEqual([]);
     expect(kindsAfter(8, new Script(), 60, 1, { idleUs: 900_000 })).toEqual([]);
     expect(kindsAfter(8, new Script(), 160, 1, { method: "Range" })).toEqual([]);
   });
 
-  test("after a pause that a slow host could have stretched is only suspect", () => {
+  test("a request repeated after a pause that a slow host could explain is recorded but not reported", () => {
     const script = new Script();
     expect(kindsAfter(5, script, 60, 12)).toEqual([]);
     expect(script.model.loops.shortestPauseUs).toBe(12_000);
@@ -241,7 +241,7 @@ describe("a request that is repeated", () => {
     expect(starved.model.loops.shortestPauseUs).toBe(150_000);
   });
 
-  test("successfully for 10 s is a busy loop, unless the healthy client did so too", () => {
+  test("a successful request repeated for 10 s is a busy loop, unless the client did so before the failure", () => {
     const success = { method: "Range", code: "" };
     for (const wasUsual of [false, true]) {
       const script = new Script();

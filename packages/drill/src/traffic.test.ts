@@ -15,35 +15,35 @@ describe("a busy loop", () => {
     return script.kindsAfter(0);
   }
 
-  test("is found in three seconds of rejected calls", () => {
+  test("three seconds of rejected calls at a high rate are reported as a busy loop", () => {
     expect(kindsFor([1500, 1500, 1500])).toEqual(["busy-loop"]);
   });
 
-  test("is not found in a single burst, or in the retries of etcd's Go client", () => {
+  test("a single burst of rejected calls, or the retry rate of etcd's Go client, is not a busy loop", () => {
     expect(kindsFor([1, 1, 5000, 1, 1, 1])).toEqual([]);
     expect(kindsFor([160, 160, 160, 160, 160, 160])).toEqual([]);
   });
 
-  test("is found at a lower rate for watches, unless the client has several on one range", () => {
+  test("rejected watch requests are a busy loop at a lower rate, unless the client has several watches", () => {
     expect(kindsFor([120, 120, 120], new Script(), "Watch")).toEqual(["busy-loop"]);
     const script = new Script();
     for (let count = 0; count < 12; count += 1) script.watch();
     expect(kindsFor([120, 120, 120, 120], script, "Watch")).toEqual([]);
   });
 
-  test("is not found if the client has many watches that each back off", () => {
+  test("a client with many watches that each back off is not in a busy loop", () => {
     const script = new Script();
     for (let count = 0; count < 100; count += 1) script.watch(singleKey(`key/${count}`));
     expect(kindsFor([500, 500, 500, 500], script)).toEqual([]);
   });
 
-  test("is not found if the client is as busy without a failure", () => {
+  test("a client that calls just as often without a failure is not in a busy loop", () => {
     const script = new Script();
     for (let second = 0; second < 5; second += 1) script.calls(1000, null);
     expect(kindsFor([1000, 1000, 1000, 1000, 1000], script)).toEqual([]);
   });
 
-  test("is found in the CPU time of a process that was idle, but not in a burst", () => {
+  test("sustained CPU use by a previously idle process is a busy loop, but a short burst is not", () => {
     const spins = (shares: readonly number[]): boolean => {
       const detector = new SpinDetector();
       let cpuUs = 0;
@@ -57,7 +57,7 @@ describe("a busy loop", () => {
     expect(spins([1, 1, 1, 1, 1, 1, 1, 1, 1, 1])).toBe(false);
   });
 
-  test("is not found in a process that is always busy, except while it is suspended", () => {
+  test("a process that is idle only while suspended is not reported as a busy loop", () => {
     const script = new Script();
     let cpuUs = 0;
     for (let second = 0; second < 30; second += 1) {
@@ -89,20 +89,20 @@ describe("a client whose node is down", () => {
     return script.kindsAfter(0);
   }
 
-  test("has no failover if it returns only with that node", () => {
+  test("a client that resumes only when its crashed node restarts is reported for not failing over", () => {
     expect(kindsOnReturn(poller(1), 36, 2)).toEqual(["no-failover"]);
   });
 
-  test("has no finding if the outage was short, or if it returns at another node", () => {
+  test("a client is not reported if its node was down only briefly, or if it resumes at another node", () => {
     expect(kindsOnReturn(poller(1), 20, 2)).toEqual([]);
     expect(kindsOnReturn(poller(1), 36, 3)).toEqual([]);
   });
 
-  test("has no finding if it calls so rarely that its silence means nothing", () => {
+  test("a client that calls rarely is not reported for being silent while its node is down", () => {
     expect(kindsOnReturn(poller(40), 36, 2)).toEqual([]);
   });
 
-  test("has no finding while the other nodes have no quorum", () => {
+  test("a client is not reported for missing failover while the other nodes have no quorum", () => {
     const script = poller(1);
     script.crash(3);
     expect(kindsOnReturn(script, 60, 2)).toEqual([]);

@@ -1,4 +1,7 @@
-/** Tracks a client's connections and the rhythm of its calls, and checks that the calls continue. */
+/**
+ * Tracks a client's connections and call frequency, and checks that its calls continue after a
+ * failure.
+ */
 import { dropOldest } from "@raftarium/observer";
 import {
   SECOND_US,
@@ -12,7 +15,9 @@ import {
 } from "./concern.ts";
 
 const CONNECTIONS_MAX = 256;
-/** A client calls regularly if it has called in this many further seconds, without a long pause. */
+/**
+ * A regular caller has called in at least this many seconds after its first, without a long pause.
+ */
 const REGULAR_SECONDS_MIN = 2;
 
 /** The pause after which a client that only reads and writes no longer counts as calling regularly. */
@@ -24,7 +29,7 @@ const POLLING_US_MIN = 8 * SECOND_US;
 interface Stranding {
   readonly nodeId: number;
   readonly since: Moment;
-  /** Set once the client was silent for the whole time that it had to fail over. */
+  /** The node's downtime, set once the client has been silent for the whole failover timeout. */
   silentUs: number | null;
 }
 
@@ -36,14 +41,19 @@ export class TrafficTracker {
   servedAtUs = -Infinity;
   /** The node that last served the client. */
   lastNodeId = 0;
-  /** The longest pause between successful calls without a failure. */
+  /**
+   * The longest pause between successful calls, not counting pauses that a failure may have caused.
+   */
   usualPauseUs = 0;
   /** The longest pause between successful calls. The caller may reset it. */
   longestPauseUs = 0;
   #activeSeconds = 0;
   readonly #connections = new Map<string, { readonly nodeId: number; readonly atUs: number }>();
   #firstServedAtUs = Infinity;
-  /** The moment of the last read or write, while the client makes them regularly and has no streams. */
+  /**
+   * The moment of the last read or write of a polling client (see `isPoller`), or null for any
+   * other.
+   */
   #polled: Moment | null = null;
   #stranding: Stranding | null = null;
   /** The value of `heardAtUs` when the client was last found to be stuck on a frozen node. */
@@ -152,7 +162,10 @@ export class TrafficTracker {
     }
   }
 
-  /** Returns the concern that a poller has fallen silent since a failure. Otherwise it may stop. */
+  /**
+   * Returns a concern if a polling client has stopped calling since a failure. Stopping at any
+   * other time is allowed.
+   */
   silence(
     situation: ClientSituation,
     disturbedAtUs: number,
@@ -244,7 +257,7 @@ export class TrafficTracker {
     ];
   }
 
-  /** True once a stranded client has used up the time that it had to fail over. */
+  /** True once a client whose node went down has stayed silent for the whole failover timeout. */
   get hasMissedFailover(): boolean {
     return (this.#stranding?.silentUs ?? null) !== null;
   }

@@ -12,7 +12,7 @@ function disconnected(): { script: Script; missed: number } {
 }
 
 describe("a watch that is not resumed", () => {
-  test("is a finding after 35 s, with the change and the reason as evidence", () => {
+  test("a watch that is not resumed is reported after 35 s, with the missed change and the cause as evidence", () => {
     const { script } = disconnected();
     expect(script.kindsAfter(34)).toEqual([]);
     expect(script.kindsAfter(1)).toEqual(["watch-not-resumed"]);
@@ -24,7 +24,7 @@ describe("a watch that is not resumed", () => {
     ]);
   });
 
-  test("is found for a change by another client, and for a node that crashed", () => {
+  test("a watch that a node's crash ended is reported once it misses another client's write", () => {
     const script = new Script();
     script.watch();
     script.crash(2);
@@ -34,13 +34,13 @@ describe("a watch that is not resumed", () => {
     expect(script.kindsAfter(36)).toEqual(["watch-not-resumed"]);
   });
 
-  test("is found sooner if an earlier scenario had the same result", () => {
+  test("a watch that is not resumed is reported sooner if an earlier scenario had the same result", () => {
     const { script } = disconnected();
     script.known.add(script.concerns()[0]!.id);
     expect(script.kindsAfter(10)).toEqual(["watch-not-resumed"]);
   });
 
-  test("is given time for gRPC's backoff after a long outage", () => {
+  test("after a long outage, a client gets extra time for gRPC's backoff to resume its watch", () => {
     const { script } = disconnected();
     script.setFault("refuse");
     script.wait(100);
@@ -49,7 +49,7 @@ describe("a watch that is not resumed", () => {
     expect(script.kindsAfter(6)).toEqual(["watch-not-resumed"]);
   });
 
-  test("is no finding if the client polls, but a stale or unrelated read does not count", () => {
+  test("an ended watch is not reported if the client polls, but a stale or unrelated read does not count", () => {
     const { script, missed } = disconnected();
     script.read(CONFIG, missed - 1);
     script.read(prefixRange("other/"));
@@ -62,14 +62,14 @@ describe("a watch that is not resumed", () => {
     ["canceled the watch", "client", ""],
     ["closed its stream", "closed", "stream"],
     ["closed its connection without any failure", "closed", "connection"],
-  ] as const)("is no finding if the client %s", (_title, cause, reason) => {
+  ] as const)("an ended watch is not reported if the client %s", (_title, cause, reason) => {
     const script = new Script();
     script.watch().end(cause, reason);
     script.probe();
     expect(script.concerns()).toEqual([]);
   });
 
-  test("is no finding if the client closes its connection long after another node went down", () => {
+  test("an ended watch is not reported if the client closed its connection long after another node went down", () => {
     const script = new Script();
     const watch = script.watch();
     script.crash(3);
@@ -79,7 +79,7 @@ describe("a watch that is not resumed", () => {
     expect(script.concerns()).toEqual([]);
   });
 
-  test("is doubted if the client has ended such a watch by itself before", () => {
+  test("an ended watch is inconclusive if the client has deliberately ended a similar watch before", () => {
     const script = new Script();
     script.watch(singleKey("jobs/1")).end("client");
     script.wait(5);
@@ -89,7 +89,7 @@ describe("a watch that is not resumed", () => {
     expect(script.concerns()[0]?.doubt?.about).toBe("intent");
   });
 
-  test("is no finding for a lock's waiter, a filtered change or the client's own write", () => {
+  test("an ended watch is not reported for a lock's waiter, a filtered change or the client's own write", () => {
     const script = new Script();
     script.watch(singleKey("lock/694d7a1b2c3d4e5f")).end("closed", "reset");
     script.watch(CONFIG, { noPut: true }).end("closed", "reset");
@@ -102,7 +102,7 @@ describe("a watch that is not resumed", () => {
     expect(script.concerns()).toHaveLength(1);
   });
 
-  test("is no finding for a watch on the client's own leased key", () => {
+  test("an ended watch on the client's own leased key is not reported", () => {
     const script = new Script();
     script.register("services/17", "11");
     script.watch(singleKey("services/17")).end("closed", "reset");
@@ -110,14 +110,14 @@ describe("a watch that is not resumed", () => {
     expect(script.concerns()).toEqual([]);
   });
 
-  test.each(["watch", "read"] as const)("is doubted if %s events were omitted", (eventClass) => {
+  test.each(["watch", "read"] as const)("an ended watch is inconclusive if %s events were omitted", (eventClass) => {
     const { script } = disconnected();
     script.event({ kind: "omitted", eventClass, count: 1 });
     expect(script.kindsAfter(40)).toEqual([]);
     expect(script.concerns()[0]?.doubt?.about).toBe("facts");
   });
 
-  test("is doubted after a gap in a node's observations", () => {
+  test("an ended watch is not reported after a gap in a node's observations", () => {
     const { script } = disconnected();
     script.emit(3, { kind: "gap", droppedCount: 5 });
     expect(script.kindsAfter(40)).toEqual([]);
@@ -125,20 +125,20 @@ describe("a watch that is not resumed", () => {
 });
 
 describe("skipped events", () => {
-  test("are found if the new watch begins at the current revision", () => {
+  test("skipped events are reported if the new watch begins at the current revision", () => {
     const { script } = disconnected();
     const watch = script.watch();
     watch.send(script.probe());
     expect(script.kindsAfter(35)).toEqual(["events-skipped"]);
   });
 
-  test("are not found if the watch resumes from its revision, even with a wider range", () => {
+  test("no events are skipped if the watch resumes from its revision, even with a wider range", () => {
     const { script, missed } = disconnected();
     script.watch(prefixRange("c"), { startRevision: missed }).send();
     expect(script.concerns()).toEqual([]);
   });
 
-  test("are not found if the client watches first and reads afterward", () => {
+  test("no events are skipped if the client watches first and reads afterward", () => {
     const { script } = disconnected();
     script.watch();
     script.wait(20);
@@ -146,7 +146,7 @@ describe("skipped events", () => {
     expect(script.kindsAfter(40)).toEqual([]);
   });
 
-  test("are found between the first read and the first watch, but only after a read", () => {
+  test("a change before the first watch counts as skipped only if the client had read the range earlier", () => {
     for (const reads of [true, false]) {
       const script = new Script();
       if (reads) script.read();
@@ -156,7 +156,7 @@ describe("skipped events", () => {
     }
   });
 
-  test("are not found if the event is reported before its write", () => {
+  test("an event that is observed before its write does not count as skipped", () => {
     const script = new Script();
     const watch = script.watch();
     watch.send(script.revision + 1);
@@ -165,7 +165,7 @@ describe("skipped events", () => {
     expect(script.concerns()).toEqual([]);
   });
 
-  test("are not found if the client resumes from a progress notification", () => {
+  test("no events are skipped if the client resumes from a progress notification", () => {
     const script = new Script();
     const watch = script.watch();
     script.revision += 50;
@@ -175,7 +175,7 @@ describe("skipped events", () => {
     expect(script.concerns()).toEqual([]);
   });
 
-  test("are not found if a node may have sent the event just before it crashed", () => {
+  test("an event that a node may have sent just before it crashed does not count as skipped", () => {
     const script = new Script();
     script.watch();
     script.probe();
@@ -195,18 +195,18 @@ describe("a compaction", () => {
     return script;
   }
 
-  test("is ignored if the client falls silent", () => {
+  test("a client that falls silent after a compaction is reported for ignoring it", () => {
     expect(compacted().kindsAfter(35)).toEqual(["compaction-ignored"]);
   });
 
-  test("is ignored if the client jumps ahead without reading", () => {
+  test("a client that watches from a later revision without rereading is reported for ignoring a compaction", () => {
     const script = compacted();
     script.watch(CONFIG, { startRevision: script.revision }).send();
     expect(script.kindsAfter(35)).toEqual(["compaction-ignored"]);
     expect(script.findings()[0]?.summary).toMatch(/^1 change under config\/\* never reached/u);
   });
 
-  test("is ignored by a long-polling client, which keeps closing and reopening its watch", () => {
+  test("a client that ignores a compaction is reported even if it keeps closing and reopening its watch", () => {
     const script = compacted();
     const startRevision = script.revision + 1;
     for (let round = 0; round < 7; round += 1) {
@@ -219,14 +219,14 @@ describe("a compaction", () => {
     expect(script.kindsAfter(0)).toEqual(["compaction-ignored"]);
   });
 
-  test("is of no concern once the client has stopped watching for good", () => {
+  test("an ignored compaction is not reported once the client has deliberately stopped watching", () => {
     const script = compacted();
     script.watch().end("client");
     script.wait(5);
     expect(script.concerns()).toEqual([]);
   });
 
-  test("of old changes leaves a new watch the full time to read them", () => {
+  test("a new watch whose start revision was compacted gets the full 35 s to reread the range", () => {
     const script = new Script();
     const startRevision = script.probe();
     script.probe();
@@ -236,7 +236,7 @@ describe("a compaction", () => {
     expect(script.kindsAfter(1)).toEqual(["compaction-ignored"]);
   });
 
-  test("is handled by a read, after which the client must still watch again", () => {
+  test("a read handles a compaction, but the client is still reported unless it watches again", () => {
     const script = compacted();
     script.read();
     expect(script.concerns()).toEqual([]);
@@ -246,7 +246,7 @@ describe("a compaction", () => {
 });
 
 describe("a watch on an isolated node", () => {
-  test("is stale once a change has not arrived for 15 s", () => {
+  test("a watch on an isolated node is reported as stale once a change is 15 s late", () => {
     const script = new Script();
     script.watch();
     script.isolate(2);
@@ -256,7 +256,7 @@ describe("a watch on an isolated node", () => {
     expect(script.kindsAfter(1)).toEqual(["stale-on-isolated-node"]);
   });
 
-  test("is not stale if the client moves to another node, even after several attempts", () => {
+  test("a watch on an isolated node is not stale if the client moves it, even after several attempts", () => {
     const script = new Script();
     const watch = script.watch(CONFIG, { requireLeader: true });
     script.isolate(2);

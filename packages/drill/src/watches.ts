@@ -24,11 +24,14 @@ export interface Change extends Moment {
   readonly key: string;
   readonly revision: number;
   readonly deletes: boolean;
-  /** The client that made the change, or null for a probe write, whose time is known exactly. */
+  /**
+   * The client that made the change. Null for a probe write (see `Detector.probed`), whose time is
+   * known exactly.
+   */
   readonly clientId: string | null;
 }
 
-/** One run of a node's process. */
+/** One incarnation of a node's process. */
 export interface NodeRef {
   readonly nodeId: number;
   readonly incarnation: number;
@@ -49,7 +52,7 @@ interface Watch extends WatchedRange, NodeRef {
   sentRevision: number;
   /** The time at which the watch was last sent an event. */
   sentAtUs: number;
-  /** How the watch ended, as a clause. Null while it is open. */
+  /** Why the watch ended, phrased to follow "because". Null while it is open. */
   end: string | null;
 }
 
@@ -63,7 +66,10 @@ interface Subscription extends WatchedRange {
   fromRevision: number;
   /** The oldest changes that have not reached the client. */
   missed: Change[];
-  /** The last compaction response, until the client reads the range. */
+  /**
+   * The last response that said that the watch's revision was compacted. Cleared when the client
+   * reads the range.
+   */
   compaction: { readonly revision: number; readonly atUs: number } | null;
   /** Set when the client ends the watch itself. A long-polling client reopens it soon. */
   closed: (Moment & { readonly isDisturbed: boolean }) | null;
@@ -81,15 +87,24 @@ const WATCHES_MAX = 512;
 const SUBSCRIPTIONS_MAX = 128;
 const READS_MAX = 256;
 const MISSED_MAX = 64;
-/** A watch continues a read of its range if it follows the read within this time. */
+/**
+ * A watch created within this time after a read of its range must cover all changes since that
+ * read.
+ */
 const READ_TO_WATCH_US = 10 * SECOND_US;
 /** A client that has ended a watch is still interested if it watches again within this time. */
 const REOPEN_US = 4 * SECOND_US;
-/** The time by which a node's reports may lag, so that a crash or a gap can have lost them. */
+/** The maximum delay of a node's observations. A crash or a gap can lose those of this period. */
 const REPORT_LAG_US = 2 * SECOND_US;
-/** This allows for a client that rereads every 10 s and then needs a timeout to fail over. */
+/**
+ * How long a watch may be stale on an isolated node. This allows for a client that rereads every 10
+ * s and then needs a timeout to fail over.
+ */
 const STALE_US = 15 * SECOND_US;
-/** A client whose watch requires a leader, or has ended, may need several attempts to fail over. */
+/**
+ * The longer limit for a watch that requires a leader or has ended, because its client may need
+ * several attempts to fail over.
+ */
 const STALE_AFTER_END_US = 20 * SECOND_US;
 
 function reports({ range, noPut, noDelete }: WatchedRange, { key, deletes }: Change): boolean {
@@ -105,7 +120,7 @@ function subscriptionKey({ range, noPut, noDelete }: WatchedRange): string {
 }
 
 export class WatchTracker {
-  /** The number of changes that the client had to learn about. */
+  /** The number of changes in the client's watched ranges that it was expected to receive. */
   changeCount = 0;
   /** The time at which a probe write or a delayed change last reached the client. */
   deliveredAtUs = 0;
@@ -166,7 +181,8 @@ export class WatchTracker {
     history: () => readonly Change[],
   ): void {
     const { range, noPut, noDelete, startRevision, headerRevision, requireLeader } = event;
-    // A lock's waiter needs only one event, and may have been given the lock in another way.
+    // Ignore watches in a lock's wait queue. A waiter needs only one event, and may have acquired
+    // the lock in another way.
     if (isQueueKey(range)) return;
     const fromRevision = startRevision > 0 ? startRevision : headerRevision + 1;
     const watched = { range, noPut, noDelete };
@@ -258,9 +274,13 @@ export class WatchTracker {
     for (const subscription of this.#subscriptions.values()) subscription.isOptional = true;
   }
 
-  /** Returns what has yet to show that the client's watches are steady, or null if they are. */
+  /**
+   * Describes the watch that the client must still reopen to be in its steady state, or returns
+   * null.
+   */
   unconfirmed(sinceUs: number, { atUs }: Moment): string | null {
-    // Without its watch, a client that learns of changes in another way may be reading in a loop.
+    // Wait briefly for an ended watch to reopen even if no change is missed, because the client may
+    // be reading in a loop instead.
     const ended = [...this.#subscriptions.values()].find((subscription) => {
       if (subscription.closed !== null) return this.#isCleanup(subscription);
       return (
@@ -271,13 +291,16 @@ export class WatchTracker {
     return ended === undefined ? null : `the program to watch ${rangeText(ended.range)} again`;
   }
 
-  /** Returns true if the client closed a lasting watch because of a failure, so that it must return. */
+  /**
+   * Returns true if the client closed a permanent watch in reaction to a failure, and so must
+   * reopen it.
+   */
   #isCleanup({ range, since, watch, closed }: Subscription): boolean {
     return (
       closed?.isDisturbed === true &&
       since.atUs - this.#startedAtUs < STARTUP_US &&
       !this.#temporary.has(patternOf(range.key)) &&
-      // A watch that ends right after an event was waiting for that event.
+      // A watch that is closed right after an event was only waiting for that event.
       closed.atUs - watch.sentAtUs > SECOND_US
     );
   }
@@ -322,7 +345,7 @@ export class WatchTracker {
     }
   }
 
-  /** Records that events were not reported. */
+  /** Records that the nodes omitted watch or read events from their observations. */
   gap(eventClass: "watch" | "read", now: Moment): void {
     if (eventClass === "watch") this.#watchGapAtUs = now.atUs;
     else this.#readGapAtUs = now.atUs;
@@ -420,7 +443,7 @@ export class WatchTracker {
       return;
     }
     subscription.closed = { ...now, isDisturbed };
-    // The client chose not to wait for the changes that were just on their way.
+    // Drop the changes that were still in flight, because the client chose not to wait for them.
     subscription.missed = subscription.missed.filter((change) => isNoticeable(change, now));
   }
 
@@ -442,7 +465,10 @@ export class WatchTracker {
   }
 }
 
-/** Returns false for the changes that are always on their way while other clients keep writing. */
+/**
+ * Returns true for a probe write, or a change that is over a second old. Other clients' newer
+ * changes may simply be in flight.
+ */
 function isNoticeable({ clientId, atUs }: Change, now: Moment): boolean {
   return clientId === null || now.atUs - atUs > SECOND_US;
 }

@@ -6,7 +6,7 @@ const JOB = [put("jobs/a")];
 const LOST = { digest: "same", response: "lost" } as const;
 const REPEAT = { digest: "same" };
 
-test("a transaction that is applied twice is a warning that shows the next write", () => {
+test("a transaction that is applied twice is reported, with the client's next write as evidence", () => {
   const script = new Script();
   script.write(JOB, LOST);
   script.write(JOB, REPEAT);
@@ -20,7 +20,7 @@ test("a transaction that is applied twice is a warning that shows the next write
   expect(script.findings()[0]?.evidence.at(-1)).toBe("Its next write was put done at revision 13.");
 });
 
-test("a repeat that fails because of its first attempt is a warning", () => {
+test("a retried transaction that fails because its first attempt committed is reported", () => {
   const script = new Script();
   script.write(JOB, LOST);
   script.write([], { ...REPEAT, succeeded: false });
@@ -38,7 +38,7 @@ test.each([
   expect(script.kindsAfter(2)).toEqual([]);
 });
 
-test("a request that the client sends routinely, or a different one, is no repeat", () => {
+test("a request that the client sends routinely, or a different request, is not reported as repeated", () => {
   const script = new Script();
   script.write(JOB, REPEAT);
   script.write(JOB, LOST);

@@ -8,9 +8,11 @@ type Write = ClientEventOf<"write">;
 
 const DIGESTS_MAX = 512;
 const PATTERNS_MAX = 256;
-/** An equal request is a retry if it follows the lost response within this time. */
+/** An identical request counts as a retry if it follows the lost response within this time. */
 const RETRY_US_MAX = 30 * SECOND_US;
-/** The time after a repeat in which the client's next write is added to the evidence. */
+/**
+ * The client's next write is added to the evidence if it follows a repeated write within this time.
+ */
 const FOLLOW_UP_US = SECOND_US;
 
 function writeText({ changes }: Write): string {
@@ -27,7 +29,7 @@ export class WriteTracker {
   /** The time of the last write whose response was lost. */
   lostAtUs = -Infinity;
   readonly #digests = new Set<string>();
-  /** For the pattern of each written key, the key of a lock that was held at every such write. */
+  /** For each pattern of written keys, the locks that the client held at every such write. */
   readonly #guards = new Map<string, ReadonlySet<string>>();
   #lost: { readonly write: Write; readonly atUs: number } | null = null;
   #repeat: { readonly defect: Defect; readonly at: Moment } | null = null;

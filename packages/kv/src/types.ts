@@ -311,7 +311,10 @@ export interface ResponseMemory {
   readonly unsentBytes?: () => number;
 }
 
-/** The copies of a response that is collected first, then encoded, and then joined for its transport. */
+/**
+ * The number of copies of a response in memory if it is collected, encoded and then concatenated
+ * for sending.
+ */
 export const RESPONSE_COPIES_MAX = 3;
 
 /** The maximum size of any response, as in etcd. */

@@ -19,7 +19,10 @@ const BLOCK_PORTS = 125;
 
 /** The first port of this process's block. The process claims it by listening there until it exits. */
 let claimedBlock: Promise<number> | undefined;
-/** It starts at random, because a cluster may be restarted on ports of a block that it has left. */
+/**
+ * The next port to try, as an offset in the block. It starts at random, because a cluster may be
+ * restarted on ports of a block that its process no longer claims.
+ */
 let nextOffset = randomInt(1, BLOCK_PORTS);
 
 /**

@@ -33,12 +33,15 @@ export function linuxLimitBytes(read: ReadText): number {
   return Math.min(...limits);
 }
 
-/** The unused mappings are rounded up to this, so that the limit is the same at each start. */
+/**
+ * Unused mapped memory is rounded up to a multiple of this, so that the limit is the same at each
+ * start.
+ */
 const MAPPING_STEP_BYTES = 64 * 1024 * 1024;
 
 /**
- * Returns the part of a resource limit that can hold data. These limits also count memory that is
- * mapped but unused, such as V8's code range of 512 MiB and the stacks of threads.
+ * Returns a resource limit (rlimit) minus the memory that is mapped but unused, which also counts
+ * against it. Examples are V8's code range of 512 MiB and the stacks of threads.
  */
 function resourceLimit(read: ReadText, name: string, mappedField: string): number {
   const softLimit = new RegExp(`^Max ${name} +(\\d+)`, "m").exec(read("/proc/self/limits"))?.[1];

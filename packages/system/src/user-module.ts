@@ -59,7 +59,9 @@ const resolve: ResolveHookSync = (specifier, context, nextResolve) => {
   }
 };
 
-/** Finds a library of the checkout or the installed package that contains this code. */
+/**
+ * Finds the file for `raftarium/NAME` in the checkout or installed package that contains this code.
+ */
 function findOwnLibrary(name: string): URL | undefined {
   // In a checkout, this code runs from its source or from the node's bundle, both three levels deep.
   return [`lib/${name}.js`, `../../../apps/raftarium/libraries/${name}.ts`]

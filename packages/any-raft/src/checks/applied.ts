@@ -39,7 +39,7 @@ export class AppliedCommands {
   take(applied: AppliedCommand, naming: NodeFormatter): Explanation | null {
     const { nodeId, incarnation, index, command } = applied;
     const last = this.#last.get(nodeId);
-    // A restarted state machine may replay the log.
+    // Compare only within one incarnation, because a restarted state machine may replay the log.
     if (last?.incarnation === incarnation && index <= last.index) {
       const sentence = richText`${naming.Node(nodeId)} applies index ${index} after index ${last.index}.`;
       return { sentence, steps: [], ...CAUSE };

@@ -1,4 +1,6 @@
-/** Finds the lines of the program that are responsible for a finding, from the `at` of its events. */
+/**
+ * Finds the source lines responsible for a finding, using the `at` field of the program's events.
+ */
 import { isJsonObject, type JsonObject } from "../events.ts";
 import type { NodeState, StatePart } from "../node-state.ts";
 import type { Finding, SourceLines } from "../run.ts";
@@ -6,7 +8,7 @@ import type { Finding, SourceLines } from "../run.ts";
 const PARTS: readonly StatePart[] = ["term", "vote", "role", "commit", "log"];
 const TEXT_MAX = 300;
 
-/** The part of the state whose change breaks each rule. */
+/** For each rule, the part of a node's state whose change breaks it. */
 const PART_BY_FINDING: Partial<Record<Finding["name"], StatePart>> = {
   "vote for a less up-to-date log": "vote",
   "election safety": "vote",
@@ -19,7 +21,7 @@ const PART_BY_FINDING: Partial<Record<Finding["name"], StatePart>> = {
   "commit of an unverified entry": "commit",
 };
 
-/** The same for the invariants, by the kind of the checker's facts. */
+/** For each kind of invariant violation (`facts.kind`), the part of the state that causes it. */
 const PART_BY_FACTS: Readonly<Record<string, StatePart>> = {
   "two-leaders": "role",
   "committed-missing": "role",
@@ -29,7 +31,7 @@ const PART_BY_FACTS: Readonly<Record<string, StatePart>> = {
   "committed-beyond-log": "commit",
 };
 
-/** Remembers the lines that a `state` event names. */
+/** Records the source lines that a `state` event reports for each part of the state. */
 export function recordLines({ changedAt }: NodeState, { at }: JsonObject): void {
   if (!isJsonObject(at)) return;
   for (const part of PARTS) {
@@ -38,13 +40,13 @@ export function recordLines({ changedAt }: NodeState, { at }: JsonObject): void 
   }
 }
 
-/** Returns the lines that last changed a part of a node's state. */
+/** Returns the source lines that last changed a part of a node's state. */
 export function linesOfPart(node: NodeState | undefined, part: StatePart): SourceLines | null {
   const lines = node?.changedAt[part];
   return lines === undefined ? null : { action: part, lines };
 }
 
-/** Returns the lines at which a `send` or `applied` event was caused. */
+/** Returns the source lines that caused a `send` or `applied` event. */
 export function linesOfEvent({ raft, at }: JsonObject): SourceLines | null {
   if (typeof at !== "string" || at === "") return null;
   return { action: raft === "applied" ? "apply" : "message", lines: at.slice(0, TEXT_MAX) };

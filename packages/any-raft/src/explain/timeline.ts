@@ -152,7 +152,7 @@ export class Timeline {
     remember(this.#stored, stored);
   }
 
-  /** Returns when a node last stored an entry at `index`. */
+  /** Returns the latest record of a node storing an entry at `index`. */
   storedBefore(nodeId: NodeId, index: LogIndex): StoredEntries | undefined {
     return this.#stored.findLast(
       (stored) =>

@@ -13,7 +13,9 @@ export interface LibraryLine {
 
 const SECOND_US = 1_000_000;
 const LINE_US = 1000;
-/** The libraries log no longer lines about elections. The limit bounds the cost of the patterns. */
+/**
+ * No library's log line about elections exceeds this length. The limit bounds the matching cost.
+ */
 export const LIBRARY_LINE_LENGTH_MAX = 4000;
 
 /** Marks an event as derived from a library's log, which omits much of what the rules need. */

@@ -9,9 +9,9 @@ import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
 
 const REPLICATION = "A leader eventually replicates its log to every follower that responds.";
 
-/** Fewer steps back than this are normal, even without fast backtracking. */
+/** Fewer nextIndex decrements than this are normal, even without fast backtracking. */
 const STEPS_MIN = 15;
-/** A search that has ended explains a failure only if it has lasted this long. */
+/** A finished search for the matching entry is reported only if it took at least this long. */
 const SLOW_US = 2_000_000;
 
 /** A leader's search for the last entry that it shares with one follower. */
@@ -44,7 +44,7 @@ function durationOf({ first, lastUs }: Search): number {
 export class SlowBacktracking implements Detector {
   readonly #context: DetectorContext;
   readonly #open = new Map<string, Search>();
-  /** The latest search that ended after a long time. */
+  /** The latest finished search that was slow enough to report. */
   #slow: Search | null = null;
 
   constructor(context: DetectorContext) {

@@ -189,7 +189,10 @@ const IGNORED_REPLIES_MAX = 5;
 /** Detects a leader that keeps sending requests after replies have told it of a later term. */
 export class StaleLeaders implements Detector {
   readonly #context: DetectorContext;
-  /** For each leader, the last reply of a later term, and how many it has ignored before. */
+  /**
+   * For each leader: its term, the later term in a reply that it has just received, and the number
+   * of such replies that it has ignored.
+   */
   readonly #leaders = new Map<NodeId, { term: Term; laterTerm: Term | null; count: number }>();
 
   constructor(context: DetectorContext) {

@@ -10,7 +10,10 @@ export interface SentMessage {
   readonly summary: MessageSummary;
   /** For a reply, the term of its request, or null if that is ambiguous. */
   readonly requestTerm: Term | null;
-  /** False if a stopped instance may have sent the message, so that it says nothing about the node. */
+  /**
+   * False if a stopped instance may have sent the message, which then cannot be held against the
+   * restarted node.
+   */
   readonly isBinding: boolean;
 }
 

@@ -26,7 +26,10 @@ export interface Request {
     readonly votedFor: NodeId | null;
     readonly end: LogEnd | null;
   };
-  /** False as long as the receiver's log has provably failed the consistency check. */
+  /**
+   * False if the receiver's log has provably failed the consistency check since the request
+   * arrived.
+   */
   mayMatch: boolean;
 }
 
@@ -88,8 +91,8 @@ export class Inbox {
   }
 
   /**
-   * Removes the request that a reply answers. Among several candidates, this picks the one that
-   * claims the least about the node, so that a wrong guess cannot lead to a false alarm.
+   * Removes the request that a reply answers. Among several candidates, picks the one that implies
+   * the least about the node's log, so that a wrong guess cannot cause a false positive.
    */
   answer(candidates: readonly Request[], isSuccess: boolean): Request | undefined {
     const fitting = candidates.filter((request) => isAcceptable(request) === isSuccess);

@@ -131,7 +131,7 @@ function hasMisreadField(message: PrintedMessage, fields: NormalizedFields): boo
   if (isReply === true) {
     return success === null && rpc !== "snapshot" && hasUnknown((value) => value === true);
   }
-  // Protobuf omits both values at the start of the log, but never only one of them.
+  // Protobuf omits both the index and its term at the start of the log, but never only one of them.
   const lacksPosition =
     (index === null && (logTerm ?? 1) > 0) || (logTerm === null && (index ?? 1) > 0);
   return lacksPosition && hasUnknown((value) => (integerOf(value) ?? 0) > 0);

@@ -11,13 +11,13 @@ export type Rpc = Exclude<MessageKind, "heartbeat">;
 export interface PrintedMessage {
   readonly rpc: Rpc | null;
   readonly isReply: boolean | null;
-  /** True for a heartbeat that is an RPC of its own, without a consistency check, and its reply. */
+  /** True for a dedicated heartbeat RPC, which has no consistency check, and for its reply. */
   readonly isHeartbeat: boolean;
   readonly term: number | null;
   readonly success: boolean | null;
   /** The prevLogIndex, lastLogIndex or lastIncludedIndex. */
   readonly index: number | null;
-  /** The term that belongs to `index`. */
+  /** The term of the entry at `index`. */
   readonly logTerm: number | null;
   readonly entryCount: number | null;
   readonly leaderCommit: number | null;

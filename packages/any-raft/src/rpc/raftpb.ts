@@ -12,7 +12,9 @@ const FIELDS = new Set(
   ),
 );
 
-/** The types by number. The two projects agree up to 9, and TinyKV has nothing to check beyond. */
+/**
+ * Message types by number. etcd and TinyKV agree up to 9, and TinyKV's higher types need no check.
+ */
 const NUMBERED = [
   "hup",
   "beat",
@@ -33,7 +35,10 @@ const TYPE_NUMBER_MAX = 23;
 const UNCHECKED =
   /^(?:hup|beat|prop|other|unreachable|snapstatus|checkquorum|transferleader|timeoutnow|readindex|storage|forget)/;
 
-/** Returns the type in etcd's spelling without `Msg`, or null if it is not one of these projects. */
+/**
+ * Returns a message type in etcd's spelling without `Msg`, or null if the value cannot be a type of
+ * etcd or TinyKV.
+ */
 function typeOf(value: unknown): string | null {
   const number = integerOf(value);
   if (number !== null) {
@@ -84,7 +89,8 @@ export function parseRaftpb(message: JsonObject): PrintedMessage | "unchecked" |
   const entryCount = Array.isArray(entries) ? entries.length : integer("entries");
   const term = integer("term");
   if (integer("to") === integer("from") && integer("to") > 0) return "unchecked";
-  // A program with a numbering of its own may use these numbers for RPCs, which have a term.
+  // Another program may use these type numbers for real RPCs. Unlike MsgHup and MsgBeat, those have
+  // a term.
   if (UNCHECKED.test(type)) return /^(?:hup|beat)/.test(type) && term > 0 ? null : "unchecked";
   if (term <= 0 || (entryCount > 0 && type !== "app")) return null;
   const position = { index: integer("index"), logTerm: integer("logterm") };
@@ -101,7 +107,8 @@ export function parseRaftpb(message: JsonObject): PrintedMessage | "unchecked" |
     case "app":
       return { ...request, rpc: "append", ...position, entryCount, leaderCommit };
     case "appresp": {
-      // This reply also answers a snapshot. Without an index, it only tells a deposed leader the new term.
+      // MsgAppResp also acknowledges a snapshot. Without an index, it only tells a deposed leader
+      // the new term.
       const success = reply.success && position.index > 0;
       return { ...reply, success, matchIndex: success ? position.index : null };
     }

@@ -13,7 +13,7 @@ import type { PrintedMessage, Rpc } from "./printed-message.ts";
 export interface TrackedSend extends SentMessage {
   /** For a reply, all requests that it may answer. */
   readonly candidates: readonly Request[];
-  /** For a reply, the one of `candidates` that claims the least about the sender. */
+  /** For a reply, the request in `candidates` that implies the least about the sender's log. */
   readonly request: Request | undefined;
   /** True if `summary.prevLogIndex` was printed, in a numbering that is understood. */
   readonly hasPosition: boolean;
@@ -109,7 +109,10 @@ export class RpcTracker {
     });
   }
 
-  /** Compares the position in a request with the sender's log, to learn or doubt the numbering. */
+  /**
+   * Compares the log position in a request with the sender's log, to calibrate the program's index
+   * numbering or to mark it as unknown.
+   */
   #verifyNumbering({ log, role, term }: NodeState, rpc: Rpc, message: PrintedMessage): void {
     if (!log.isKnown || message.index === null) return;
     if (rpc === "vote" || rpc === "pre-vote") {

@@ -12,7 +12,7 @@ import { mergeStepsByTime, requestSteps } from "./steps.ts";
 
 export class AppendRules implements RuleCheck {
   readonly #context: RuleContext;
-  /** The requests that have been reported, because both a state and a reply may reveal one. */
+  /** Requests already reported. A state change and a reply may both reveal the same violation. */
   readonly #reported = new WeakSet<Request>();
 
   constructor(context: RuleContext) {
@@ -62,7 +62,8 @@ export class AppendRules implements RuleCheck {
     if (request === undefined || this.#reported.has(request)) return null;
     if (request.summary.term !== node.term || requests.some(({ mayMatch }) => mayMatch))
       return null;
-    // An entry at prevLogIndex that has changed, too, came from a request that was not printed.
+    // If the entry at prevLogIndex now matches, a request that was not printed has repaired the
+    // log.
     const { prevLogIndex, prevLogTerm } = request.summary;
     const isRepaired = prevLogTerm > 0 && node.log.termAt(prevLogIndex) === prevLogTerm;
     return isRepaired ? null : this.#mismatch(node, request, before.end.index);

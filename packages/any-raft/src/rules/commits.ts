@@ -22,7 +22,7 @@ export interface CommitContext extends RuleContext {
   readonly printedUs: () => number;
   /** How far the clocks of two nodes may differ without being corrected. */
   readonly skewUs: () => number;
-  /** Returns true if the program may have committed one entry more than its state is read as. */
+  /** Returns true if the program's real commit index may be one higher than the parsed value. */
   readonly mayUnderstateCommit: () => boolean;
 }
 
@@ -91,7 +91,8 @@ export class CommitRules implements RuleCheck {
     const isLeader = node.role === "leader" && before.role !== "follower";
     if (!isLeader || term >= node.term || membership.size === 1) return null;
     if (this.#context.mayUnderstateCommit() && log.termAt(index + 1) === node.term) return null;
-    // A leader may advance in small steps once a majority has an entry of its own term.
+    // A leader may advance its commit index in small steps, through entries of earlier terms, once
+    // a majority has an entry of its own term.
     let own = index + 1;
     while (own <= log.lastIndex && log.termAt(own) !== node.term) own += 1;
     const neverHad = (other: NodeId): boolean => history.neverHad(other, own, node.term);
@@ -106,7 +107,10 @@ export class CommitRules implements RuleCheck {
     };
   }
 
-  /** Lists the leader's election, and when each of `nodeIds` stored the entry or its last one. */
+  /**
+   * Lists the leader's election, and when each of `nodeIds` stored the committed entry. For a node
+   * that never stored it, lists its last append instead.
+   */
   #stepsOf({ term, commitIndex }: NodeState, nodeIds: readonly NodeId[]): readonly FindingStep[] {
     const { timeline, naming } = this.#context;
     const stored = nodeIds.flatMap(

@@ -1,4 +1,6 @@
-/** Tests what counts as evidence: the claims of messages, their order, and reasons for doubt. */
+/**
+ * Tests which message fields and orderings prove a violation, and what makes a run inconclusive.
+ */
 import { spansToText } from "@raftarium/narration";
 import { describe, expect, test } from "vitest";
 import { PrintedCluster, runsOf } from "../testing/cluster.ts";
@@ -29,7 +31,7 @@ function sentences({ runs }: PrintedCluster): readonly string[] {
 }
 
 describe("correct runs", () => {
-  test("a vote reply may carry the voter's earlier term", () => {
+  test("a vote reply that carries the voter's earlier term is not a violation", () => {
     const cluster = led();
     cluster.state(2, { role: "Candidate", term: 2, vote: 2 });
     cluster.send(2, 1, ballot(2));
@@ -54,7 +56,7 @@ describe("correct runs", () => {
     expect(verdictOf(cluster.runs)).toBe(verdict);
   });
 
-  test("a stored vote that no candidate has requested is not a vote", () => {
+  test("a votedFor value that no candidate has requested does not count as a vote", () => {
     const cluster = led([A], [1]);
     cluster.state(2, { role: "Candidate", term: 2, vote: 2 });
     cluster.state(1, { role: "Candidate", term: 2, vote: 2 });
@@ -124,7 +126,7 @@ describe("requests", () => {
     );
   });
 
-  test("a lastLogIndex that is always one too high is a convention, but one that varies is not", () => {
+  test("a lastLogIndex that is always one too high is accepted, but one with a varying error is reported", () => {
     const cluster = led([A, B]);
     for (const [term, index] of [
       [2, 3],
@@ -140,7 +142,7 @@ describe("requests", () => {
 });
 
 describe("causes", () => {
-  test("a mismatch that only the reply reveals comes before the commit that it causes", () => {
+  test("a log mismatch that only the reply reveals is reported before the wrong commit that it causes", () => {
     const cluster = led();
     cluster.state(0, { log: [A] });
     cluster.elect(1, 2, [2]);
@@ -177,7 +179,7 @@ describe("doubts", () => {
     return cluster;
   };
 
-  test("a doubt about the mapping withdraws the earlier findings", () => {
+  test("a doubt event about the field mapping withdraws the run's earlier findings", () => {
     const cluster = withViolation(led());
     expect(verdictOf(cluster.runs)).toBe("violation");
     cluster.print("doubt", 0, { about: "mapping", reason: "the term is wrong" });
@@ -186,7 +188,7 @@ describe("doubts", () => {
     ]);
   });
 
-  test("a change without the lock matters only if there is a violation", () => {
+  test("a state change without the mutex makes a run inconclusive only if the run has a violation", () => {
     const cluster = led();
     cluster.print("doubt", 0, { about: "lock", reason: "a race" });
     expect(verdictOf(cluster.runs)).toBe("no violation");

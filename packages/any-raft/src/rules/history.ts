@@ -9,7 +9,7 @@ import type { Step } from "../step.ts";
 export interface Leadership {
   readonly nodeId: NodeId;
   readonly atUs: number;
-  /** The terms of the last entries that the leader had when it was elected, by index. */
+  /** The terms of the last entries in the leader's log at its election, keyed by log index. */
   readonly inherited: ReadonlyMap<LogIndex, Term>;
 }
 

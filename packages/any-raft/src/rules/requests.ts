@@ -11,7 +11,10 @@ import { electedSteps } from "./steps.ts";
 
 export class RequestRules implements RuleCheck {
   readonly #context: RuleContext;
-  /** The term of each node's last report, because a node sends the same request to all peers. */
+  /**
+   * The term in which each node was last reported. This avoids one finding for each peer that
+   * receives the same request.
+   */
   readonly #reported = new Map<NodeId, Term>();
   /**
    * The difference between lastLogIndex and the end of the log. A program may consistently send the

@@ -19,7 +19,7 @@ import { TERMS_MAX } from "./history.ts";
 import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
 import type { StateChangeStep, ReceiveStep, SendStep, Step } from "../step.ts";
 
-/** A message that its sender must stand by. */
+/** A message whose term, vote or acknowledgment its sender must still honor after a restart. */
 interface Evidence {
   readonly atUs: number;
   readonly messageId: MessageId;
@@ -37,7 +37,9 @@ class Obligations {
   entries: Acknowledgment | null = null;
   /** The highest index that the node has committed as a leader. */
   ledCommitIndex: LogIndex = 0;
-  /** The highest of those indexes whose majority included the node's own copy. */
+  /**
+   * The highest index that the node committed as a leader with a majority that needed its own copy.
+   */
   countedIndex: LogIndex = 0;
   /** The votes in the node's printed states, by term. */
   readonly printedVotes = new Map<Term, NodeId>();
@@ -139,8 +141,8 @@ export class RestartRules implements RuleCheck {
       obligations.vote = { ...evidence, candidateId: reply ? peerId : sender.nodeId };
     }
     if (rpc !== "append" || !reply || !success || obligations.undelivered[0]?.term !== term) return;
-    // Replies look alike, so it is unknown which one has arrived. But if n have arrived, the first n
-    // were sent while the node was alive.
+    // Replies look alike, so it is unknown which one has arrived. But if n have arrived, at least
+    // the first n were sent before the node was stopped.
     const acknowledged = obligations.undelivered.shift()!;
     if (acknowledged.index > (obligations.entries?.index ?? 0)) obligations.entries = acknowledged;
   }

@@ -131,7 +131,7 @@ describe("a follower's commits", () => {
     expect(first(cluster)).toBeNull();
   });
 
-  test("a commit after a heartbeat without a position is not checked", () => {
+  test("a follower's commit after a heartbeat without prevLogIndex is not checked", () => {
     const cluster = inherited();
     commitAfter(cluster, { term: 2 }, 2);
     expect(first(cluster)).toBeNull();
@@ -196,7 +196,7 @@ describe("AppendEntries", () => {
     expect(first(cluster)).toBeNull();
   });
 
-  test("positions that contradict the leader's own log are not checked", () => {
+  test("a prevLogIndex that contradicts the leader's own log is not checked", () => {
     const cluster = led([A]);
     cluster.send(0, 1, append(1, 2, 1));
     cluster.send(1, 0, { term: 1, success: true });
@@ -322,7 +322,7 @@ describe("snapshots", () => {
     );
   });
 
-  test("a commit index below the snapshot after a restart does not go back", () => {
+  test("a commit index below the snapshot after a restart is not reported as a decrease", () => {
     const cluster = led([A, B]);
     cluster.print("start", 1, { peers: 3 });
     for (const commit of [0, 1, 2])

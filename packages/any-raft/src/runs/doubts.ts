@@ -6,9 +6,11 @@ import { SKIP_REASONS, skipReasonOfWarning, type Position } from "../skips.ts";
 import type { Ambiguity } from "./run-separation.ts";
 
 export class InstrumentationWarnings {
-  /** The instrumentation may have read the wrong fields. */
+  /** Set if the instrumentation reports that it may have read the wrong fields. */
   #mapping: Ambiguity | null = null;
-  /** The state was changed without the lock, so a printed state may be half changed. */
+  /**
+   * Set if the state was changed without the node's mutex, so a printed state may be inconsistent.
+   */
   #lock: Ambiguity | null = null;
   /** The members according to the first `start` event that lists them. */
   #cluster: string | null = null;
@@ -20,7 +22,7 @@ export class InstrumentationWarnings {
     const { raft, node, peers, to, about, reason } = event;
     if (raft === "doubt") {
       const text = nodeNameOf(reason) ?? "the instrumentation doubts its own output";
-      // The reason says everything, so the line is not quoted.
+      // Omit the excerpt of the line, because it would only repeat the reason.
       const bare = { ...position, text: "" };
       if (about === "lock")
         this.#lock ??= { skip: skipReasonOfWarning("lock", text), position: bare };
@@ -32,7 +34,7 @@ export class InstrumentationWarnings {
 
   #takeStart(name: string, peers: unknown, position: Position): void {
     const list = peerList(peers) ?? [];
-    // Addresses cannot be compared, because a node's own is missing from its list.
+    // Lists of addresses cannot be compared, because each node omits its own address.
     if (list.length === 0 || list.some(isAddress)) return;
     const cluster = [...new Set([name, ...list])].toSorted().join();
     this.#cluster ??= cluster;
@@ -40,8 +42,8 @@ export class InstrumentationWarnings {
   }
 
   /**
-   * Returns the doubt that makes the run inconclusive, or null. Some doubts can only cause false
-   * alarms, so they do not matter in a run without a violation.
+   * Returns the warning that makes the run inconclusive, or null. Warnings that can only cause
+   * false positives are ignored in a run without a violation.
    *
    * @param isMixed true if the run contains several clusters, which explains different peers.
    */

@@ -25,7 +25,7 @@ function resultOf(...lines: readonly string[]) {
   return [verdictOf(runs), runs.length, ...reasons].join("; ");
 }
 
-test("two tests that are not announced are inconclusive, not a restart", () => {
+test("two tests without start markers are inconclusive, and are not read as a restart", () => {
   expect(resultOf(...linesOf(0), ...linesOf(1))).toMatch(/^inconclusive; 1; a new cluster starts/);
 });
 
@@ -34,7 +34,7 @@ test("a violation before the second cluster starts is still reported", () => {
   expect(resultOf(...linesOf(0), second, ...linesOf(1))).toMatch(/^violation/);
 });
 
-test("a whole cluster that restarts blank within a failed test has lost its state", () => {
+test("a cluster whose nodes all restart empty is a violation in a failed test, and inconclusive in a passed one", () => {
   const lines = ["=== RUN   TestPersist", ...linesOf(0), ...linesOf(1)];
   expect(resultOf(...lines, "--- FAIL: TestPersist (1s)")).toBe("violation; 1");
   expect(resultOf(...lines, "--- PASS: TestPersist (1s)")).toMatch(/^inconclusive/);
@@ -96,7 +96,7 @@ test("a cluster with other node names is not compared with the previous one", ()
   );
 });
 
-test("a cluster that is stopped before its first election has nothing to remember", () => {
+test("a cluster that is stopped before its first election may restart with empty state", () => {
   const cluster = new PrintedCluster();
   cluster.state(0, { role: "Candidate", term: 1, vote: 0 });
   for (const node of [0, 1, 2]) cluster.print("stop", node, {});

@@ -18,22 +18,27 @@ export interface Ambiguity {
   readonly position: Position;
 }
 
-/** One start of a node. It is retired when the node starts again or the run ends. */
+/** One incarnation of a node. It is retired when the node starts again or the run ends. */
 interface Instance {
   readonly life: string | null;
   term: number;
   vote: string | null;
-  /** The term in which it was last a candidate or the leader. */
+  /** The term in which the instance was last a candidate or the leader. */
   campaignTerm: number;
-  /** True once it has led a term or followed in one. A lone candidate has affected no other node. */
+  /**
+   * True once the instance has led a term or followed in one. A lone candidate has affected no
+   * other node.
+   */
   hasTakenPart: boolean;
   hasState: boolean;
   isStopped: boolean;
   /** The input position at which this instance was replaced, or null if it is the node's latest instance. */
   replacedAt: Position | null;
-  /** True if it has printed an event since it was retired. */
+  /** True if the instance has printed an event since it was retired. */
   hasOutlived: boolean;
-  /** The number of requests that it has received since it was retired, and the time of the first. */
+  /**
+   * The number of requests received since retirement. `firstRequestUs` is the time of the first.
+   */
   requestCount: number;
   firstRequestUs: number;
 }
@@ -49,8 +54,8 @@ interface BlankRestarts {
 
 const RETIRED_MAX = 10_000;
 /**
- * A killed instance still handles the requests that had already reached it. An instance that gets
- * this many, or a few over this long a time, is still part of a cluster.
+ * A killed instance still handles the requests that had already reached it. An instance counts as
+ * alive if it receives this many requests, or `LIVE_REQUESTS_MIN` that span `LIVE_US`.
  */
 const LIVE_REQUESTS = 30;
 const LIVE_REQUESTS_MIN = 3;
@@ -67,7 +72,7 @@ export class RunSeparation {
   readonly #replaced = new Map<string, Instance>();
   readonly #members = new Set<string>();
   #restarts: BlankRestarts | null = null;
-  /** The first time that all nodes restarted blank. */
+  /** The first time that all nodes restarted with empty state. */
   #wipe: BlankRestarts | null = null;
   #ambiguity: Ambiguity | null = null;
 
@@ -84,8 +89,8 @@ export class RunSeparation {
   ambiguity(isNamed: boolean, outcome: Run["outcome"]): Ambiguity | null {
     const wipe = this.#completeRestarts();
     if (wipe === null) return this.#ambiguity;
-    // A cluster without persistence looks like a new cluster. It is taken for the former only within
-    // a test that failed, or that stopped the nodes and has no outcome.
+    // If all nodes restart empty, either persistence is broken or a new cluster has started. Assume
+    // broken persistence only if the test failed, or if it stopped the nodes and has no outcome.
     const wasStopped = [...wipe.replaced.values()].every((old) => old?.isStopped === true);
     if (isNamed && (outcome === "failed" || (outcome === null && wasStopped)))
       return this.#ambiguity;

@@ -49,7 +49,8 @@ const CODES: readonly KvErrorCode[] = [
 
 /** Encodes a result, or returns null if its key-value pairs make it larger than `bytesMax`. */
 export function encodeResultWithin(result: KvResult, bytesMax: number): Uint8Array | null {
-  // A replica with a higher limit has built this response, and also finds it too large to encode.
+  // This replica could not build the response. A replica with a higher limit builds it but finds it
+  // too large to encode, so return null here too.
   if (!result.ok && result.tookEffect === true && bytesMax < Infinity) return null;
   const writer = new ByteWriter();
   if (result.askedBy !== undefined) writer.byte(FOR_USER).text(result.askedBy);

@@ -2,7 +2,9 @@
 import { WorkBudget, type Steps } from "../steps.ts";
 import { RESPONSE_BYTES_MAX, type ResponseMemory } from "../types.ts";
 
-/** The share of the memory that a read may use whatever the other responses use. */
+/**
+ * The share of the response memory that a read may always use, however much other responses use.
+ */
 const GUARANTEED_SHARE = 1 / 8;
 
 export class ReadMemory {
@@ -14,7 +16,10 @@ export class ReadMemory {
     this.#bytesMax = bytesMax;
   }
 
-  /** Runs a read that may use what the older reads and the unsent responses leave. */
+  /**
+   * Runs a read whose response is limited to the memory not used by older reads and unsent
+   * responses.
+   */
   *run<Result>(
     { copies = 1, unsentBytes }: ResponseMemory,
     read: (budget: WorkBudget) => Steps<Result>,

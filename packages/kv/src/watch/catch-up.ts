@@ -45,7 +45,10 @@ interface Backlog {
 export class CatchUp {
   readonly #ports: CatchUpPorts;
   readonly #backlogs = new Map<object, Backlog>();
-  /** The backlogs whose owners are not known to apply backpressure. */
+  /**
+   * The backlogs that wait for a turn. A backlog leaves the queue if its owner applies
+   * backpressure.
+   */
   readonly #ready = new FifoSet<Backlog>();
   #isRunning = false;
 
@@ -120,7 +123,8 @@ export class CatchUp {
       watch.listener.compacted(store.oldestKept);
       return;
     }
-    // The batch needs a hold of its own, because the backlog's ends if the watch is closed meanwhile.
+    // The batch needs its own hold, because the backlog's hold is released if the watch is closed
+    // meanwhile.
     const batchHold = isHeld ? hold.share() : new SharedCompactionHold(store);
     yield* this.#sendBatch(watch, store, budget);
     batchHold.release();

@@ -15,7 +15,8 @@ export class FifoSet<Item> {
   }
 
   delete(item: Item): void {
-    // An idle iterator would keep every table that the set has outgrown alive.
+    // Drop the iterator, which would otherwise retain every internal hash table that the Set has
+    // replaced.
     if (this.#items.delete(item)) this.#iterator = null;
   }
 

@@ -78,7 +78,7 @@ export class WatchResponseEncoder {
     segments.push({ events, withPrevious, chunks });
     this.#segments.set(revision, segments);
     this.#segmentCount += 1;
-    // The events retain their previous values even if those are not encoded.
+    // Count previous values even if they are not encoded, because the cached events retain them.
     for (const event of events) this.#cachedBytes += sizeOf(event, true);
     return chunks;
   }
@@ -134,7 +134,10 @@ function areSame(left: readonly KvEvent[], right: readonly KvEvent[]): boolean {
   return left.length === right.length && left.every((event, at) => isSame(event, right[at]!));
 }
 
-/** A watch that catches up reads its own event objects, so events are compared by their position. */
+/**
+ * Compares events by revision, order and key, because a watch that catches up has its own event
+ * objects.
+ */
 function isSame(a: KvEvent, b: KvEvent): boolean {
   return (
     a === b ||

@@ -11,8 +11,8 @@
  * Fixed-size blocks allow seeking to any offset, and allow a chunk to be verified before it is
  * served without reading the whole file.
  *
- * The header's checksum does not cover the format version. A later format must change that, because
- * a header of this format with another version counts as corrupt.
+ * The header's checksum does not cover the format version. A later format must compute the checksum
+ * differently, because a header with a valid checksum and another version counts as corrupt.
  */
 import { ByteReader, ByteWriter, crc32c, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
 import type { Configuration, Identities, NodeId, SnapshotMetadata } from "@raftarium/node";

@@ -62,7 +62,7 @@ describe("an unfinished snapshot", () => {
       expect(rig.fatal).toEqual([]);
     });
 
-    test(`chunks that follow one of a ${origin} snapshot that ran out of space are not kept`, () => {
+    test(`once a ${origin} snapshot has run out of space, its later chunks are not kept`, () => {
       const rig = new StorageFixture();
       const storage = rig.open();
       const results = writeUntilFull(rig, storage, origin);
