@@ -8,7 +8,7 @@ import { testUnless } from "../support/requirements.ts";
 import { openNamespace, type Namespace } from "../e2e/network/namespace.ts";
 import { openNetwork } from "../e2e/network/network.ts";
 import { root } from "../e2e/package/external-project.ts";
-import { eventually, type Running } from "../e2e/processes/spawn.ts";
+import { eventually, type RunningProcess } from "../e2e/processes/spawn.ts";
 import { Image, missingBuildPrerequisite } from "./container.ts";
 
 const missing = missingBuildPrerequisite();
@@ -22,7 +22,7 @@ beforeAll(() => {
 const containerTest = testUnless(missing);
 
 /** Waits for a container to exit with code 0 and returns its output. */
-async function outputOf(container: Running): Promise<string> {
+async function outputOf(container: RunningProcess): Promise<string> {
   expect(await container.ended, container.output()).toBe(0);
   return container.output();
 }
@@ -99,6 +99,6 @@ containerTest("the three nodes of compose.yaml form one cluster", async () => {
     "follower",
     "leader",
   ]);
-  expect(await image.stop(nodes[0] as Running)).toBe(0);
+  expect(await image.stop(nodes[0] as RunningProcess)).toBe(0);
   expect(await runClient("get", "fruit")).toBe("pear\n");
 });

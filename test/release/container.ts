@@ -10,7 +10,7 @@ import { join } from "node:path";
 import type { Namespace } from "../e2e/network/namespace.ts";
 import { missingPrerequisite } from "../e2e/network/namespace.ts";
 import { packTarball, root } from "../e2e/package/external-project.ts";
-import { run, type Running } from "../e2e/processes/spawn.ts";
+import { startChildProcess, type RunningProcess } from "../e2e/processes/spawn.ts";
 
 const DEBIAN = "docker.io/library/debian:trixie-slim";
 const NODE = "docker.io/library/node:24-trixie-slim";
@@ -74,7 +74,11 @@ export class Image {
   }
 
   /** Starts a container in a network namespace. `args` defaults to the image's CMD. */
-  start(namespace: Namespace, args = this.config.Cmd, mounts: readonly Mount[] = []): Running {
+  start(
+    namespace: Namespace,
+    args = this.config.Cmd,
+    mounts: readonly Mount[] = [],
+  ): RunningProcess {
     return this.execute(namespace, [...this.config.Entrypoint, ...args], mounts);
   }
 
@@ -83,7 +87,7 @@ export class Image {
     namespace: Namespace,
     command: readonly string[],
     mounts: readonly Mount[] = [],
-  ): Running {
+  ): RunningProcess {
     const files = this.#files;
     const { User, Env, WorkingDir } = this.config;
     for (const { target } of mounts) {
@@ -104,7 +108,7 @@ export class Image {
     const inside = ["sh", "-c", 'cd "$0" && exec "$@"', WorkingDir, ...command];
     const unshareArgs = ["--mount", "--pid", "--fork", "--kill-child", "sh", "-c", script, "sh"];
     const [program, ...args] = namespace.inside("unshare", [...unshareArgs, ...Env, ...inside]);
-    return run(program, args);
+    return startChildProcess(program, args);
   }
 
   /**
@@ -122,7 +126,7 @@ export class Image {
   }
 
   /** Sends the image's stop signal to the container's PID 1 and returns the exit code. */
-  async stop(container: Running): Promise<number | string> {
+  async stop(container: RunningProcess): Promise<number | string> {
     if (container.child.exitCode !== null) return container.ended;
     const first = execFileSync("pgrep", ["-P", String(container.pid)], { encoding: "utf8" });
     process.kill(Number(first), this.config.StopSignal);

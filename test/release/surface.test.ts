@@ -9,10 +9,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Observation } from "@raftarium/observer";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { run as client } from "../../apps/cli/src/testing/run.ts";
+import { runCli as client } from "../../apps/cli/src/testing/run.ts";
 import { playgroundOf, type Playground } from "../e2e/processes/playground.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { end, eventually, run } from "../e2e/processes/spawn.ts";
+import { stopChildProcess, eventually, startChildProcess } from "../e2e/processes/spawn.ts";
 import { COMMANDS, TXN } from "./surface/client.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -53,7 +53,9 @@ function at(value: unknown, path: string): unknown {
 beforeAll(async () => {
   const [program, ...script] = scriptOf("start");
   const flags = "--nodes 3 --port 0 --speed 1 --lease-reads --prefer 2 --data-dir".split(" ");
-  playground = await playgroundOf(run(program, [...script, ...flags, directory], root));
+  playground = await playgroundOf(
+    startChildProcess(program, [...script, ...flags, directory], root),
+  );
   endpoints = (await playground.nodes()).map(({ address }) => address).join(",");
 });
 afterAll(() => playground?.close());
@@ -123,8 +125,8 @@ test("a node still starts with the released configuration keys and a custom stat
     .replace("STATE_MACHINE", join(surface, "counter.ts"));
   writeFileSync(file, text);
   const [program, ...script] = scriptOf("raft-node");
-  const node = run(program, [...script, "--config", file], root);
-  onTestFinished(() => end(node));
+  const node = startChildProcess(program, [...script, "--config", file], root);
+  onTestFinished(() => stopChildProcess(node));
   const listening = () => /^{"event":"listening".*$/m.exec(node.output())?.[0];
   const line = await eventually("the node's listening event", listening, 60_000);
   expect(JSON.parse(line)).toEqual({

@@ -6,13 +6,18 @@ const EXIT_USAGE = 64;
 export const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
 /** Formats a row of a Markdown table. */
-export const row = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
+export const markdownRow = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
 
 /**
  * Parses an option's value as an integer from `min` to `max`.
  * @throws Error with a message for the user if the value is invalid
  */
-export function wholeNumber(name: string, text: string, min: number, max = Infinity): number {
+export function parseIntegerOption(
+  name: string,
+  text: string,
+  min: number,
+  max = Infinity,
+): number {
   const value = Number(text);
   if (text.trim() !== "" && Number.isSafeInteger(value) && value >= min && value <= max) {
     return value;

@@ -3,7 +3,7 @@
  * printed periodically when the output goes to a log.
  */
 
-export interface Progress {
+export interface GroupProgress {
   readonly files: number;
   readonly filesDone: number;
   readonly filesFailed: number;
@@ -13,7 +13,7 @@ const TERMINAL_INTERVAL_MS = 1000;
 const LOG_INTERVAL_MS = 60_000;
 
 export class ProgressDisplay {
-  readonly #groups = new Map<string, Progress>();
+  readonly #groups = new Map<string, GroupProgress>();
   readonly #output = process.stdout;
 
   constructor() {
@@ -21,7 +21,7 @@ export class ProgressDisplay {
     setInterval(() => this.#draw(), intervalMs).unref();
   }
 
-  update(group: string, progress: Progress): void {
+  update(group: string, progress: GroupProgress): void {
     this.#groups.set(group, progress);
   }
 

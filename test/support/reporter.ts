@@ -5,7 +5,7 @@ import { stripVTControlCharacters } from "node:util";
 import type { Reporter, TestModule, TestSpecification } from "vitest/node";
 import { logDirectory } from "./reports.ts";
 
-export interface Failure {
+export interface TestFailure {
   readonly name: string;
   readonly message: string;
 }
@@ -14,14 +14,14 @@ export interface FileResult {
   readonly file: string;
   readonly durationMs: number;
   readonly passed: number;
-  readonly failures: readonly Failure[];
+  readonly failures: readonly TestFailure[];
   /** The reason for each skipped test. */
   readonly skips: readonly string[];
   /** The tests' annotations, which are warnings that do not fail a test. */
   readonly notes: readonly string[];
 }
 
-export type Message = { readonly files: number } | FileResult;
+export type ReporterMessage = { readonly files: number } | FileResult;
 
 /** An error that vitest has passed from a worker to the reporter. */
 interface SerializedError {
@@ -33,7 +33,7 @@ interface SerializedError {
 
 export default class ParentReporter implements Reporter {
   onTestRunStart(specifications: readonly TestSpecification[]): void {
-    process.send?.({ files: specifications.length } satisfies Message);
+    process.send?.({ files: specifications.length } satisfies ReporterMessage);
   }
 
   onTestModuleEnd(module: TestModule): void {
@@ -41,14 +41,14 @@ export default class ParentReporter implements Reporter {
     if (result.failures.length === 0) {
       rmSync(logDirectory(module.moduleId), { recursive: true, force: true });
     }
-    process.send?.(result satisfies Message);
+    process.send?.(result satisfies ReporterMessage);
   }
 }
 
 function resultOf(module: TestModule): FileResult {
   const file = relative("", module.moduleId);
   const logs = logDirectory(module.moduleId);
-  const failures: Failure[] = [];
+  const failures: TestFailure[] = [];
   const addFailure = (name: string, errors: readonly SerializedError[]): void => {
     const lines = errors.map((error) => describeError(error, module.moduleId));
     if (existsSync(logs)) lines.push(`The logs of its processes are in ${logs}.`);

@@ -11,8 +11,8 @@ import { installBrowser, findBrowser } from "../e2e/browser/find-browser.ts";
 import { buildSiteIn } from "../e2e/browser/static-site.ts";
 import { runCommand } from "./command.ts";
 import { VERSION_TESTS, installNodeVersions } from "./node-versions.ts";
-import { REPORTS } from "./reports.ts";
-import { TestRun, type Group } from "./test-run.ts";
+import { REPORTS_DIRECTORY } from "./reports.ts";
+import { TestRun, type TestGroup } from "./test-run.ts";
 
 const USAGE = `usage: pnpm test
        pnpm test:slow
@@ -30,7 +30,7 @@ const WORKERS_MAX = 12;
 
 const projects = (...names: string[]): string[] => names.map((name) => `--project=${name}`);
 
-const realTime = (name: string, selection: readonly string[]): Group => ({
+const realTime = (name: string, selection: readonly string[]): TestGroup => ({
   name,
   selection,
   // These tests spend much of their time waiting.
@@ -38,7 +38,7 @@ const realTime = (name: string, selection: readonly string[]): Group => ({
   isBackground: false,
 });
 
-const cpuBound = (name: string, selection: readonly string[]): Group => ({
+const cpuBound = (name: string, selection: readonly string[]): TestGroup => ({
   name,
   selection,
   workers: CORES,
@@ -46,7 +46,7 @@ const cpuBound = (name: string, selection: readonly string[]): Group => ({
 });
 
 async function runDefaultTests(): Promise<number> {
-  const run = new TestRun(join(REPORTS, "test"));
+  const run = new TestRun(join(REPORTS_DIRECTORY, "test"));
   const runRealTime = async (): Promise<void> => {
     await prepareBrowserTests();
     await run.runGroup(realTime("e2e", projects("e2e:system")));
@@ -62,7 +62,7 @@ async function runDefaultTests(): Promise<number> {
 }
 
 async function runSlowTests(): Promise<number> {
-  const run = new TestRun(join(REPORTS, "slow"));
+  const run = new TestRun(join(REPORTS_DIRECTORY, "slow"));
   const nodeVersions = installNodeVersions();
   const runRealTime = async (): Promise<void> => {
     await Promise.all([prepareBrowserTests(), prepareStaticSite()]);

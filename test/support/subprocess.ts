@@ -10,7 +10,7 @@ export function lowerPriority({ pid }: ChildProcess): void {
   if (pid !== undefined) setPriority(pid, Math.max(NICE, getPriority()));
 }
 
-export interface Outcome {
+export interface SubprocessResult {
   readonly passed: boolean;
   /** Everything that the command wrote to stdout and stderr, or the reason why it did not start. */
   readonly output: string;
@@ -19,7 +19,7 @@ export interface Outcome {
 export function runToEnd(
   [program, ...args]: readonly [string, ...string[]],
   { isBackground = false } = {},
-): Promise<Outcome> {
+): Promise<SubprocessResult> {
   const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
   if (isBackground) lowerPriority(child);
   let output = "";

@@ -6,9 +6,9 @@ import { join, resolve } from "node:path";
 import { lowerPriority } from "./subprocess.ts";
 import { runChecks } from "./check.ts";
 import { ProgressDisplay, formatDuration } from "./progress-display.ts";
-import type { Failure, FileResult, Message } from "./reporter.ts";
+import type { TestFailure, FileResult, ReporterMessage } from "./reporter.ts";
 
-export interface Group {
+export interface TestGroup {
   readonly name: string;
   /** The vitest arguments that select the group's files. */
   readonly selection: readonly string[];
@@ -25,7 +25,7 @@ export class TestRun {
   readonly #directory: string;
   readonly #display = new ProgressDisplay();
   readonly #files: FileResult[] = [];
-  readonly #failures: Failure[] = [];
+  readonly #failures: TestFailure[] = [];
   readonly #skips: string[] = [];
   #passed = 0;
 
@@ -36,7 +36,7 @@ export class TestRun {
     mkdirSync(directory, { recursive: true });
   }
 
-  addFailure(failure: Failure): void {
+  addFailure(failure: TestFailure): void {
     this.#failures.push(failure);
   }
 
@@ -53,7 +53,7 @@ export class TestRun {
   }
 
   /** Runs vitest once, with its output in a log file. */
-  async runGroup({ name, selection, workers, isBackground, env }: Group): Promise<void> {
+  async runGroup({ name, selection, workers, isBackground, env }: TestGroup): Promise<void> {
     const startedMs = performance.now();
     const logFile = join(this.#directory, `${name}.log`);
     const log = openSync(logFile, "w");
@@ -72,7 +72,7 @@ export class TestRun {
 
     const progress = { files: 0, filesDone: 0, filesFailed: 0 };
     let tests = 0;
-    vitest.on("message", (message: Message) => {
+    vitest.on("message", (message: ReporterMessage) => {
       if ("files" in message) progress.files = message.files;
       else {
         this.#addFile(name, message);

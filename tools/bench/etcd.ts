@@ -5,7 +5,12 @@ import { Client, credentials } from "@grpc/grpc-js";
 import { Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { freePorts } from "@raftarium/supervisor";
-import { end, eventually, run, type Running } from "../../test/e2e/processes/spawn.ts";
+import {
+  stopChildProcess,
+  eventually,
+  startChildProcess,
+  type RunningProcess,
+} from "../../test/e2e/processes/spawn.ts";
 
 export interface EtcdCluster {
   /** The members, with the leader first. */
@@ -23,9 +28,9 @@ export async function startEtcd(directory: string, count: number): Promise<EtcdC
   const clientPorts = await freePorts(count);
   const peerPorts = await freePorts(count);
   const initial = peerPorts.map((port, index) => `m${index}=${url(port)}`).join(",");
-  const start = (port: number, index: number): Running => {
+  const start = (port: number, index: number): RunningProcess => {
     const peer = url(peerPorts[index] as number);
-    return run("etcd", [
+    return startChildProcess("etcd", [
       `--name=m${index}`,
       `--data-dir=${join(directory, `m${index}`)}`,
       `--listen-client-urls=${url(port)}`,
@@ -69,7 +74,7 @@ export async function startEtcd(directory: string, count: number): Promise<EtcdC
       return processes[at].pid;
     },
     async close() {
-      await Promise.all(processes.map((each) => end(each)));
+      await Promise.all(processes.map((each) => stopChildProcess(each)));
     },
   };
 }

@@ -6,7 +6,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { launch } from "../../test/e2e/browser/recorded-page.ts";
+import { launchBrowser } from "../../test/e2e/browser/recorded-page.ts";
 import { startPlayground } from "../../test/e2e/processes/playground.ts";
 
 const WARM_UP_MS = 5000;
@@ -33,7 +33,7 @@ const COUNT_FRAMES = `new Promise((resolve) => {
 })`;
 
 const playground = await startPlayground(["--nodes", values.nodes, "--speed", "1"]);
-const browser = await launch();
+const browser = await launchBrowser();
 try {
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
   await page.goto(playground.url);

@@ -4,7 +4,7 @@ import type { RaftClient } from "@raftarium/client";
 import type { Network } from "../../test/e2e/network/network.ts";
 import type { ChaosNode } from "./node.ts";
 import { replaceMember } from "./replace-member.ts";
-import { describeFault, type ChaosFault, type Target } from "./plan.ts";
+import { describeFault, type ChaosFault, type FaultTarget } from "./plan.ts";
 
 export interface FaultContext {
   readonly network: Network;
@@ -169,7 +169,10 @@ async function applyProcessFault(
   }
 }
 
-async function resolveTarget(target: Target, { nodes, client }: FaultContext): Promise<ChaosNode> {
+async function resolveTarget(
+  target: FaultTarget,
+  { nodes, client }: FaultContext,
+): Promise<ChaosNode> {
   const leader = target === "leader" ? await client.findLeader({ timeoutMs: 500 }) : null;
   const found =
     target === "leader"

@@ -5,7 +5,7 @@ import { readActionFile } from "@raftarium/faults/action-file";
 import { readFileUpTo } from "@raftarium/system/bounded-files";
 import { TEXT_BYTES_MAX, textOfFile } from "@raftarium/protocol/file-text";
 import { FAULT_KINDS, type FaultKind, type PlanOptions } from "./plan.ts";
-import { wholeNumber } from "../../test/support/command.ts";
+import { parseIntegerOption } from "../../test/support/command.ts";
 
 export const USAGE = `usage: pnpm chaos [options]
 
@@ -65,13 +65,13 @@ export function readOptions(args: readonly string[]): Options {
       help: { type: "boolean", default: false },
     },
   });
-  const seed = wholeNumber("--seed", values.seed, 0, SEED_MAX);
+  const seed = parseIntegerOption("--seed", values.seed, 0, SEED_MAX);
   return {
     help: values.help,
     plan: values.plan,
     minutes: readMinutes(values.minutes),
     seed,
-    nodes: wholeNumber("--nodes", values.nodes, 3, 9),
+    nodes: parseIntegerOption("--nodes", values.nodes, 3, 9),
     only: values.only.split(",").map(readKind),
     actions: values.actions === undefined ? null : readFile(values.actions),
     out: values.out ?? `.raftarium/chaos-${seed}`,

@@ -3,7 +3,7 @@ import { createRandom } from "@raftarium/node";
 import type { Random } from "@raftarium/raft";
 
 /** A host id, starting at 1, or the host that is the leader when the fault begins. */
-export type Target = number | "leader";
+export type FaultTarget = number | "leader";
 
 export type ChaosFault =
   /** A network partition: hosts on different sides cannot reach each other. */
@@ -16,20 +16,20 @@ export type ChaosFault =
       readonly sources: readonly number[];
       readonly targets: readonly number[];
     }
-  | { readonly kind: "isolate"; readonly target: Target }
+  | { readonly kind: "isolate"; readonly target: FaultTarget }
   | { readonly kind: "loss"; readonly percent: number }
   /** The node is killed with SIGKILL and restarted when the fault ends. */
-  | { readonly kind: "kill"; readonly target: Target }
+  | { readonly kind: "kill"; readonly target: FaultTarget }
   /** The node is paused with SIGSTOP and resumed with SIGCONT when the fault ends. */
-  | { readonly kind: "pause"; readonly target: Target }
-  | { readonly kind: "full-disk"; readonly target: Target }
+  | { readonly kind: "pause"; readonly target: FaultTarget }
+  | { readonly kind: "full-disk"; readonly target: FaultTarget }
   /** The node loses its data directory. The member is then removed and added again. */
-  | { readonly kind: "replace"; readonly target: Target }
+  | { readonly kind: "replace"; readonly target: FaultTarget }
   /**
    * The node loses its data directory and restarts under its old id. When the fault ends, the node
    * is replaced with a new member.
    */
-  | { readonly kind: "wipe"; readonly target: Target }
+  | { readonly kind: "wipe"; readonly target: FaultTarget }
   /**
    * The worst case of a lost data directory. The `lagging` hosts are cut off while a bare majority
    * acknowledges writes. One node of that majority is then wiped and connected only to the lagging
@@ -164,7 +164,7 @@ const formatHosts = (hosts: readonly number[]): string => hosts.toSorted((a, b) 
  * @param actualHost the host that the fault was applied to, if known
  */
 export function describeFault(fault: ChaosFault, actualHost?: number): string {
-  const name = (target: Target): string => {
+  const name = (target: FaultTarget): string => {
     const host = actualHost ?? target;
     return host === "leader" ? "the leader" : `host ${host}`;
   };

@@ -16,7 +16,7 @@ import { WatchAndLockWorkload } from "./watch-lock-workload.ts";
 import { RunLog } from "./run-log.ts";
 import { RegisterWorkload } from "./register-workload.ts";
 import { untilAllServe, untilLogStopsGrowing } from "./stores.ts";
-import { report, summaryOf } from "./summary.ts";
+import { printReport, summaryOf } from "./summary.ts";
 import { UniqueWriteWorkload } from "./unique-write-workload.ts";
 
 const START_TIMEOUT_MS = 60_000;
@@ -76,7 +76,7 @@ async function main(options: Options): Promise<number> {
     runLog,
   );
   const finished = { options, directory, summary, runLog, verdicts: [clusterVerdict, history] };
-  const code = report(finished);
+  const code = printReport(finished);
   await cluster.close(code !== 0);
   return code;
 }

@@ -51,7 +51,7 @@ interface Report {
 }
 
 /** Prints the statistics and verdicts, and returns the exit code. */
-export function report({ options, directory, summary, runLog, verdicts }: Report): number {
+export function printReport({ options, directory, summary, runLog, verdicts }: Report): number {
   const exits = [...runLog.unexpectedExits.values()].map(
     ({ reason, count }) =>
       `a node exited unexpectedly ${count === 1 ? "once" : `${count} times`}: ${reason}`,

@@ -3,8 +3,8 @@ import { globSync, mkdtempSync, readFileSync, readdirSync, realpathSync, rmSync 
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { print, row, runCommand, wholeNumber } from "../../test/support/command.ts";
-import { simulateWith } from "../mutants/ordinary.ts";
+import { print, markdownRow, runCommand, parseIntegerOption } from "../../test/support/command.ts";
+import { simulateWithOverlay } from "../mutants/ordinary.ts";
 import { branchesOf, instrument } from "./branches.ts";
 import type { Branch, FileCoverage } from "./branches.ts";
 
@@ -44,8 +44,8 @@ function readOptions(args: readonly string[]) {
       help: { type: "boolean", default: false },
     },
   });
-  const seeds = wholeNumber("--seeds", values.seeds, 1);
-  return { ...values, seeds, jobs: wholeNumber("--jobs", values.jobs, 1, 256) };
+  const seeds = parseIntegerOption("--seeds", values.seeds, 1);
+  return { ...values, seeds, jobs: parseIntegerOption("--jobs", values.jobs, 1, 256) };
 }
 
 function main({ seeds, jobs, uncovered }: ReturnType<typeof readOptions>): number {
@@ -64,7 +64,7 @@ function main({ seeds, jobs, uncovered }: ReturnType<typeof readOptions>): numbe
   process.env["RAFTARIUM_COVERAGE"] = directory;
   try {
     const args = ["--seeds", String(seeds), "--jobs", String(jobs), "--no-shrink"];
-    const { status, stdout } = simulateWith(overlay, args, "inherit");
+    const { status, stdout } = simulateWithOverlay(overlay, args, "inherit");
     if (status !== 0) {
       print(stdout);
       return status ?? 1;
@@ -96,14 +96,14 @@ function printUncovered(files: readonly CoveredFile[]): void {
 
 function printTables(files: readonly CoveredFile[]): void {
   const printTable = (heading: string, prefixes: readonly string[]): void => {
-    print(row([heading, "branches", "taken", "coverage"]));
-    print(row(["---", "---:", "---:", "---:"]));
+    print(markdownRow([heading, "branches", "taken", "coverage"]));
+    print(markdownRow(["---", "---:", "---:", "---:"]));
     for (const prefix of prefixes) {
       const all = files.flatMap(({ path, branches }) => (path.startsWith(prefix) ? branches : []));
       if (all.length === 0) continue;
       const taken = all.filter(({ count }) => count > 0).length;
       const percent = ((100 * taken) / all.length).toFixed(1);
-      print(row([prefix || "total", String(all.length), String(taken), `${percent} %`]));
+      print(markdownRow([prefix || "total", String(all.length), String(taken), `${percent} %`]));
     }
     print("");
   };

@@ -11,7 +11,10 @@ import { QUEUE_BUDGET_MULTIPLE } from "../../packages/grpc/src/request-budget.ts
 import { ALARMS_MAX } from "../../packages/kv/src/quota/alarms.ts";
 import { RESPONSE_BYTES_MAX } from "../../packages/kv/src/types.ts";
 import { SESSION_LIMITS } from "../../packages/node/src/sessions/table.ts";
-import { requirementOf, type Requirement } from "../../packages/server/src/auth/permissions.ts";
+import {
+  authRequirementOf,
+  type AuthRequirement,
+} from "../../packages/server/src/auth/permissions.ts";
 import { BODY_BYTES_MAX } from "../../packages/server/src/http/request-body.ts";
 import { SMALL_BYTES_MAX } from "../../packages/server/src/rpc/backpressure.ts";
 import {
@@ -20,10 +23,10 @@ import {
 } from "../../packages/server/src/rpc/request-limits.ts";
 import { STALLED_MS_MAX } from "../../packages/server/src/rpc/stream-budget.ts";
 import { AUTH_STORE_BYTES_MAX } from "../../packages/server/src/services/auth.ts";
-import { URLS_MAX } from "../../packages/server/src/services/cluster.ts";
+import { PEER_URLS_MAX } from "../../packages/server/src/services/cluster.ts";
 import { CLIENT_SERVICES } from "../../packages/server/src/services/index.ts";
 import { OPEN_RENEWALS_MAX } from "../../packages/server/src/services/lease.ts";
-import { STREAMS_MAX } from "../../packages/server/src/services/snapshot-stream.ts";
+import { SNAPSHOT_STREAMS_MAX } from "../../packages/server/src/services/snapshot-stream.ts";
 import {
   FRAME_BYTES_MAX,
   REQUESTS_PER_CONNECTION_MAX,
@@ -31,7 +34,7 @@ import {
 import { defaultOf } from "./configuration.ts";
 import { code, formatBytes, formatCount, table } from "./markdown.ts";
 
-const CALLERS: Readonly<Record<Requirement, string>> = {
+const CALLERS: Readonly<Record<AuthRequirement, string>> = {
   none: "anyone",
   user: "any user",
   root: "`root`",
@@ -41,7 +44,7 @@ const CALLERS: Readonly<Record<Requirement, string>> = {
 function callerOf(method: DescMethod): string {
   // Alarm is the only method whose requirement depends on the request.
   const [reader, writer] = [AlarmAction.GET, AlarmAction.ACTIVATE].map(
-    (action) => CALLERS[requirementOf(method)({ action })],
+    (action) => CALLERS[authRequirementOf(method)({ action })],
   );
   return reader === writer ? reader! : `${reader} to list, ${writer} to change`;
 }
@@ -97,7 +100,7 @@ const LIMITS: readonly (readonly [limit: string, value: string, consequence: str
   ["elements of another list", formatCount(DEFAULT_REQUEST_LIMITS.elementsMax), INVALID],
   ["nested messages; a nested txn counts twice", formatCount(NESTING_MAX), INVALID],
   ["characters of a JSON number", formatCount(SCALAR_LENGTH_MAX), INVALID],
-  ["peer URLs of a member", formatCount(URLS_MAX), INVALID],
+  ["peer URLs of a member", formatCount(PEER_URLS_MAX), INVALID],
   ["revisions, versions and node ids", "2^53 - 1", "a larger revision is a future revision"],
   [
     `undecoded requests of over ${EAGER_DECODE_FIELDS_MAX} fields`,
@@ -119,7 +122,7 @@ const LIMITS: readonly (readonly [limit: string, value: string, consequence: str
     formatCount(OPEN_RENEWALS_MAX),
     "the node stops reading the stream",
   ],
-  ["concurrent snapshot streams", formatCount(STREAMS_MAX), "further ones wait"],
+  ["concurrent snapshot streams", formatCount(SNAPSHOT_STREAMS_MAX), "further ones wait"],
   [
     "milliseconds until a request's outcome",
     setting("timing.requestTimeoutMs"),

@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { print, runCommand, wholeNumber } from "../../test/support/command.ts";
-import { PROGRAMS, PROVOKING_SCENARIOS, type Program } from "./programs.ts";
-import { tally, type Report } from "./tally.ts";
+import { print, runCommand, parseIntegerOption } from "../../test/support/command.ts";
+import { PROGRAMS, PROVOKING_SCENARIOS, type CampaignProgram } from "./programs.ts";
+import { tallyReports, type Report } from "./tally.ts";
 
 const USAGE = `usage: pnpm drill:campaign [options]
 
@@ -35,7 +35,7 @@ const STAGGER_MS = 10_000;
 interface Variant {
   /** The name for `--only`, such as "go/busy-loop" or "go/correct". */
   readonly name: string;
-  readonly program: Program;
+  readonly program: CampaignProgram;
   readonly bug: string | null;
   readonly args: readonly string[];
   readonly runCount: number;
@@ -53,8 +53,8 @@ function readOptions(args: readonly string[]) {
       help: { type: "boolean", default: false },
     },
   });
-  const runs = wholeNumber("--runs", values.runs, 0);
-  const bugRuns = wholeNumber("--bug-runs", values["bug-runs"], 0);
+  const runs = parseIntegerOption("--runs", values.runs, 0);
+  const bugRuns = parseIntegerOption("--bug-runs", values["bug-runs"], 0);
   const variants = PROGRAMS.flatMap((program) =>
     [[null, program.correct] as const, ...Object.entries(program.bugs)].map(
       ([bug, args]): Variant => ({
@@ -70,7 +70,7 @@ function readOptions(args: readonly string[]) {
     const got = values.only.join(", ");
     throw new Error(`nothing to run: expected part of a name such as "go/busy-loop", got "${got}"`);
   }
-  const jobCount = wholeNumber("--jobs", values.jobs, 1);
+  const jobCount = parseIntegerOption("--jobs", values.jobs, 1);
   return { help: values.help, variants, jobCount, out: values.out };
 }
 
@@ -95,7 +95,7 @@ function printTable(reports: ReadonlyMap<Variant, readonly (Report | null)[]>): 
   print("| --- | --- | --- | --- | --- | --- | --- |");
   let isExpected = true;
   for (const [{ name, bug }, runs] of reports) {
-    const result = tally(bug, runs);
+    const result = tallyReports(bug, runs);
     const cells = [
       name,
       runs.length,
@@ -114,7 +114,7 @@ function printTable(reports: ReadonlyMap<Variant, readonly (Report | null)[]>): 
 async function run({ variants, jobCount, out }: Options): Promise<number> {
   const directory = resolve(out ?? mkdtempSync(join(tmpdir(), "raftarium-drill-campaign-")));
   mkdirSync(directory, { recursive: true });
-  const commands = new Map<Program, readonly string[]>();
+  const commands = new Map<CampaignProgram, readonly string[]>();
   for (const program of new Set(variants.map((variant) => variant.program))) {
     process.stderr.write(`building ${program.name}\n`);
     commands.set(program, await program.build(join(directory, program.name)));
@@ -139,7 +139,7 @@ async function run({ variants, jobCount, out }: Options): Promise<number> {
         join(reportDirectory, name),
       );
       reports.get(variant)!.push(report);
-      const result = tally(variant.bug, [report]).isExpected ? "ok" : "UNEXPECTED";
+      const result = tallyReports(variant.bug, [report]).isExpected ? "ok" : "UNEXPECTED";
       process.stderr.write(`${name}: ${result}\n`);
     }
   };

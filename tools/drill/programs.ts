@@ -4,7 +4,7 @@ import { cpSync, mkdirSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 
-export interface Program {
+export interface CampaignProgram {
   readonly name: string;
   /** The arguments that select the correct variant. */
   readonly correct: readonly string[];
@@ -36,7 +36,7 @@ const SOURCES = join(import.meta.dirname, "programs");
 const TUTORIAL = join(import.meta.dirname, "../../examples/drill/service.mjs");
 
 /** Describes a program whose only argument is the kind of the bug to enable. */
-function withSwitch(...kinds: readonly string[]): Pick<Program, "correct" | "bugs"> {
+function withSwitch(...kinds: readonly string[]): Pick<CampaignProgram, "correct" | "bugs"> {
   return { correct: [], bugs: Object.fromEntries(kinds.map((kind) => [kind, [kind]])) };
 }
 
@@ -58,7 +58,7 @@ async function buildGo(directory: string): Promise<readonly string[]> {
   return [join(directory, "service")];
 }
 
-export const PROGRAMS: readonly Program[] = [
+export const PROGRAMS: readonly CampaignProgram[] = [
   {
     name: "go",
     ...withSwitch(

@@ -1,6 +1,6 @@
 /** Tests which drill results the campaign accepts for correct and for buggy programs. */
 import { expect, test } from "vitest";
-import { tally, type Report } from "./tally.ts";
+import { tallyReports, type Report } from "./tally.ts";
 
 const clean: Report = { verdict: "passed", findings: [] };
 const failed: Report = {
@@ -11,18 +11,24 @@ const warned: Report = { ...clean, findings: [{ kind: "exited", severity: "warni
 const inconclusive: Report = { ...clean, verdict: "inconclusive" };
 
 test("a correct variant may cause warnings, but no failure and no inconclusive run", () => {
-  expect(tally(null, [clean, warned])).toMatchObject({
+  expect(tallyReports(null, [clean, warned])).toMatchObject({
     isExpected: true,
     otherKinds: new Map([["exited", 1]]),
   });
-  expect(tally(null, [clean, failed])).toMatchObject({ isExpected: false, failureCount: 1 });
-  expect(tally(null, [inconclusive, null])).toMatchObject({
+  expect(tallyReports(null, [clean, failed])).toMatchObject({ isExpected: false, failureCount: 1 });
+  expect(tallyReports(null, [inconclusive, null])).toMatchObject({
     isExpected: false,
     inconclusiveCount: 2,
   });
 });
 
 test("a bug counts as found only if every run reports its kind", () => {
-  expect(tally("busy-loop", [failed, failed])).toMatchObject({ isExpected: true, failureCount: 0 });
-  expect(tally("busy-loop", [failed, warned])).toMatchObject({ isExpected: false, foundCount: 1 });
+  expect(tallyReports("busy-loop", [failed, failed])).toMatchObject({
+    isExpected: true,
+    failureCount: 0,
+  });
+  expect(tallyReports("busy-loop", [failed, warned])).toMatchObject({
+    isExpected: false,
+    foundCount: 1,
+  });
 });

@@ -6,7 +6,7 @@ export interface Report {
   readonly findings: readonly { readonly kind: string; readonly severity: string }[];
 }
 
-export interface Tally {
+export interface DrillTally {
   /** The runs that reported the variant's bug. */
   readonly foundCount: number;
   /** The runs that reported a failure other than the variant's bug. */
@@ -23,7 +23,7 @@ export interface Tally {
  * @param bug the kind of finding that the variant must cause, or null for a correct variant
  * @param reports one for each run, or null if the run produced none
  */
-export function tally(bug: string | null, reports: readonly (Report | null)[]): Tally {
+export function tallyReports(bug: string | null, reports: readonly (Report | null)[]): DrillTally {
   const otherKinds = new Map<string, number>();
   let [foundCount, failureCount, inconclusiveCount] = [0, 0, 0];
   for (const report of reports) {

@@ -3,7 +3,7 @@
  * for its flags.
  */
 import { invariantName } from "@raftarium/narration";
-import { print, row, runCommand } from "../../test/support/command.ts";
+import { print, markdownRow, runCommand } from "../../test/support/command.ts";
 import { findViolation } from "../../test/deterministic/explore/find-violation.ts";
 import { loadInspectableCore } from "../../test/deterministic/explore/inspectable-core.ts";
 import { loadMutant } from "./load.ts";
@@ -11,7 +11,7 @@ import type { Mutant } from "./mutant.ts";
 import { readOptions, USAGE } from "./options.ts";
 import type { Options } from "./options.ts";
 import { runOracles, ORACLES } from "./oracles.ts";
-import type { Limits, Verdicts } from "./oracles.ts";
+import type { OracleSearchLimits, OracleVerdicts } from "./oracles.ts";
 import { runOrdinarySeeds } from "./ordinary.ts";
 import { refreshSeeds } from "./seeds.ts";
 import { runUnitTests } from "./unit-tests.ts";
@@ -38,8 +38,8 @@ async function runMutants(options: Options): Promise<number> {
   const { reportEnd } = progressOf(chosen.length);
   const headings = ["Bug", "killed by seed", ...ORACLES];
   if (!options.simulationOnly) headings.push("`pnpm explore`: steps, invariant", "unit tests");
-  print(row(headings));
-  print(row(headings.map(() => "---")));
+  print(markdownRow(headings));
+  print(markdownRow(headings.map(() => "---")));
   let survivors = 0;
   for (const mutant of chosen) {
     const simulated = await runSimulation(mutant, limits);
@@ -51,7 +51,7 @@ async function runMutants(options: Options): Promise<number> {
       cells.push(await runModelChecker(mutant), tested.text);
     }
     if (!isFound) survivors += 1;
-    print(row(cells));
+    print(markdownRow(cells));
     reportEnd(mutant, isFound);
   }
   print("");
@@ -86,7 +86,7 @@ interface Simulated {
   readonly cells: readonly string[];
 }
 
-async function runSimulation(mutant: Mutant, limits: Limits): Promise<Simulated> {
+async function runSimulation(mutant: Mutant, limits: OracleSearchLimits): Promise<Simulated> {
   if (mutant.unreachable !== undefined)
     return { isFound: false, cells: [NOT_TRIED, ...ORACLES.map(() => NOT_TRIED)] };
   using loaded = await loadMutant(mutant);
@@ -97,7 +97,10 @@ async function runSimulation(mutant: Mutant, limits: Limits): Promise<Simulated>
   return { isFound, cells: [killedBy, ...oracleCells(verdicts, limits)] };
 }
 
-function oracleCells({ first, seedsToTheEnd }: Verdicts, { oracleSeeds }: Limits): string[] {
+function oracleCells(
+  { first, seedsToTheEnd }: OracleVerdicts,
+  { oracleSeeds }: OracleSearchLimits,
+): string[] {
   return ORACLES.map((oracle) => {
     const detection = first.get(oracle);
     if (detection === undefined) {

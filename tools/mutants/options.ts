@@ -5,7 +5,7 @@ import { BLIND_CORE_MUTANTS } from "./blind-core.ts";
 import { BLIND_MUTANTS } from "./blind.ts";
 import { MUTANTS } from "./mutants.ts";
 import type { Bug, Mutant } from "./mutant.ts";
-import { wholeNumber } from "../../test/support/command.ts";
+import { parseIntegerOption } from "../../test/support/command.ts";
 
 export const USAGE = `usage: pnpm mutants [options]
 
@@ -102,17 +102,21 @@ export function readOptions(args: readonly string[]): Options {
     chosen: choose(
       values.bugs === undefined ? builtIn : readBugs(values.bugs),
       values.only,
-      wholeNumber("--first", values.first, 1),
-      wholeNumber("--count", values.count, 1),
+      parseIntegerOption("--first", values.first, 1),
+      parseIntegerOption("--count", values.count, 1),
     ),
-    oracleSeeds: wholeNumber("--oracle-seeds", values["oracle-seeds"], 1),
+    oracleSeeds: parseIntegerOption("--oracle-seeds", values["oracle-seeds"], 1),
     simulationOnly: values.simulation,
-    seedsMax: wholeNumber("--seeds", values.seeds ?? (values.refresh ? "100000" : "1000"), 1),
+    seedsMax: parseIntegerOption(
+      "--seeds",
+      values.seeds ?? (values.refresh ? "100000" : "1000"),
+      1,
+    ),
     list: values.list,
     ordinary: values.ordinary,
     refresh: values.refresh,
-    firstSeed: wholeNumber("--seed", values.seed ?? "1", 1),
-    jobs: wholeNumber("--jobs", values.jobs ?? "1", 1, 256),
+    firstSeed: parseIntegerOption("--seed", values.seed ?? "1", 1),
+    jobs: parseIntegerOption("--jobs", values.jobs ?? "1", 1, 256),
     explain: values.explain === true,
   };
 }

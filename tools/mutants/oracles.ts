@@ -29,7 +29,7 @@ export interface Detection {
   readonly invariant: string;
 }
 
-export interface Verdicts {
+export interface OracleVerdicts {
   /** The first detection by each oracle. Oracles that detected nothing are absent. */
   readonly first: ReadonlyMap<Oracle, Detection>;
   /**
@@ -41,7 +41,7 @@ export interface Verdicts {
   readonly seeds: number;
 }
 
-export interface Limits {
+export interface OracleSearchLimits {
   /**
    * The maximum number of seeds to simulate while waiting for every test oracle to detect the bug.
    */
@@ -63,7 +63,7 @@ export interface Limits {
  * continue past violations, so that each oracle is evaluated independently. If no oracle detects
  * the bug, more seeds are simulated until the first violation.
  */
-export function runOracles(sabotage: Sabotage, limits: Limits): Verdicts {
+export function runOracles(sabotage: Sabotage, limits: OracleSearchLimits): OracleVerdicts {
   const first = new Map<Oracle, Detection>();
   const startMs = performance.now();
   const elapsedMs = (): number => performance.now() - startMs;

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { invariantName } from "@raftarium/narration";
-import { print, row } from "../../test/support/command.ts";
+import { print, markdownRow } from "../../test/support/command.ts";
 import { applyPatch } from "./load.ts";
 import type { Bug } from "./mutant.ts";
 import type { Options } from "./options.ts";
@@ -17,7 +17,7 @@ import type { Options } from "./options.ts";
 const ROOT = realpathSync(join(import.meta.dirname, "../.."));
 
 /** The source of modified files, by absolute path. */
-export type Overlay = ReadonlyMap<string, string>;
+export type SourceOverlay = ReadonlyMap<string, string>;
 
 /** The fields of the output of `pnpm simulate --json` that are used here. */
 interface Campaign {
@@ -28,7 +28,7 @@ interface Campaign {
 }
 
 /** Returns the files that a bug changes. Throws if a patch does not match exactly once. */
-export function overlayOf({ bug, packageName, patches }: Bug): Overlay {
+export function overlayOf({ bug, packageName, patches }: Bug): SourceOverlay {
   const overlay = new Map<string, string>();
   for (const patch of patches) {
     const path = join(ROOT, "packages", packageName, "src", patch.file);
@@ -39,8 +39,8 @@ export function overlayOf({ bug, packageName, patches }: Bug): Overlay {
 }
 
 /** Runs `pnpm simulate` as if the files of `overlay` were on disk. */
-export function simulateWith(
-  overlay: Overlay,
+export function simulateWithOverlay(
+  overlay: SourceOverlay,
   args: readonly string[],
   stderr: "pipe" | "inherit" = "pipe",
 ): SpawnSyncReturns<string> {
@@ -68,12 +68,12 @@ export function runOrdinarySeeds(options: Options): number {
   const overlays = chosen.map(overlayOf);
   const args = ["--seed", firstSeed, "--seeds", seedsMax, "--jobs", jobs, "--bail", "--json"];
   args.push(explain ? "--explain" : "--no-shrink");
-  print(row(["Bug", "first failing seed", "invariant", "CPU seconds"]));
-  print(row(["---", "---", "---", "---"]));
+  print(markdownRow(["Bug", "first failing seed", "invariant", "CPU seconds"]));
+  print(markdownRow(["---", "---", "---", "---"]));
   let foundCount = 0;
   let totalSeconds = 0;
   for (const [index, { bug }] of chosen.entries()) {
-    const { status, stdout, stderr } = simulateWith(overlays[index]!, args.map(String));
+    const { status, stdout, stderr } = simulateWithOverlay(overlays[index]!, args.map(String));
     if (stdout === "" || (status !== 0 && status !== 1)) {
       throw new Error(`expected a result of the simulation of "${bug}", got:\n${stderr}`);
     }
@@ -85,11 +85,13 @@ export function runOrdinarySeeds(options: Options): number {
     if (first !== undefined) foundCount += 1;
     totalSeconds += processorSeconds;
     const seed = first === undefined ? `none of ${seedsMax}` : String(first.seed);
-    print(row([bug, seed, invariantName(first?.invariant ?? ""), processorSeconds.toFixed(1)]));
+    print(
+      markdownRow([bug, seed, invariantName(first?.invariant ?? ""), processorSeconds.toFixed(1)]),
+    );
     if (first !== undefined && story !== undefined) print(`\n${story.join("\n")}`);
   }
   for (const { bug, unreachable } of options.chosen) {
-    if (unreachable !== undefined) print(row([bug, `not counted: ${unreachable}`, "", ""]));
+    if (unreachable !== undefined) print(markdownRow([bug, `not counted: ${unreachable}`, "", ""]));
   }
   const percent = ((100 * foundCount) / Math.max(1, chosen.length)).toFixed(1);
   print(

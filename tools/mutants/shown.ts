@@ -30,9 +30,9 @@ const SHOWN: Readonly<Record<string, { readonly bug: string; readonly see: strin
   },
 };
 
-export const SHOWN_NAMES = Object.keys(SHOWN);
+export const DEMO_BUG_NAMES = Object.keys(SHOWN);
 
-export interface ShownBug {
+export interface DemoBug {
   readonly bug: string;
   readonly see: string;
   readonly packageName: string;
@@ -40,7 +40,7 @@ export interface ShownBug {
 }
 
 /** Returns the bug with this `--bug` name, or null if there is none. */
-export function shownBug(name: string): ShownBug | null {
+export function findDemoBug(name: string): DemoBug | null {
   const shown = Object.hasOwn(SHOWN, name) ? SHOWN[name] : undefined;
   const mutant = MUTANTS.find(({ bug }) => bug === shown?.bug);
   if (shown === undefined || mutant === undefined) return null;

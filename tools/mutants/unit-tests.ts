@@ -4,7 +4,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from
 import { symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Report } from "../../test/support/reports.ts";
+import type { VitestReport } from "../../test/support/reports.ts";
 import { patchSources } from "./load.ts";
 import type { Mutant } from "./mutant.ts";
 
@@ -45,13 +45,13 @@ export function runUnitTests({ packageName, patches, bug }: Mutant): UnitTestRes
       timeout: TIME_LIMIT_MS,
     });
     if (!existsSync(file)) throw new Error(`the tests of ${packageName} did not run: ${stderr}`);
-    return resultOf(JSON.parse(readFileSync(file, "utf8")) as Report);
+    return resultOf(JSON.parse(readFileSync(file, "utf8")) as VitestReport);
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-function resultOf({ numTotalTests, testResults }: Report): UnitTestResult {
+function resultOf({ numTotalTests, testResults }: VitestReport): UnitTestResult {
   const failed = testResults.flatMap(({ name, status, assertionResults }) =>
     status === "failed" && assertionResults.length === 0
       ? [name]

@@ -4,7 +4,12 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
-import { end, eventually, run, type Running } from "../../test/e2e/processes/spawn.ts";
+import {
+  stopChildProcess,
+  eventually,
+  startChildProcess,
+  type RunningProcess,
+} from "../../test/e2e/processes/spawn.ts";
 import { ROOT, openPage, saveScreenshot } from "./screenshot.ts";
 
 const DRILL = join(ROOT, "apps/drill/src/main.ts");
@@ -13,7 +18,7 @@ const SEE = join(ROOT, "apps/playground/src/see/main.ts");
 /** Opens the first link that a command prints, saves a screenshot once `text` shows, and ends the command. */
 async function takeLinkedPicture(
   browser: Browser,
-  command: Running,
+  command: RunningProcess,
   { name, text, query = "" }: { name: string; text: RegExp; query?: string },
 ): Promise<void> {
   try {
@@ -25,7 +30,7 @@ async function takeLinkedPicture(
     await saveScreenshot(page, name);
     await page.close();
   } finally {
-    await end(command);
+    await stopChildProcess(command);
   }
 }
 
@@ -43,13 +48,13 @@ export function takeDrillPicture(browser: Browser): Promise<void> {
     const recording = join(directory, "drill.jsonl.gz");
     const options = ["--only", "lease-revoked", "--wait", "10", "--recording", recording];
     const program = ["node", "service.mjs"];
-    const drill = run(
+    const drill = startChildProcess(
       process.execPath,
       [DRILL, ...options, "--", ...program],
       join(ROOT, "examples/drill"),
     );
     if ((await drill.ended) !== 1) throw new Error(`expected a finding, got:\n${drill.output()}`);
-    const viewer = run(process.execPath, [DRILL, "--port", "0", "--open", recording]);
+    const viewer = startChildProcess(process.execPath, [DRILL, "--port", "0", "--open", recording]);
     await takeLinkedPicture(browser, viewer, {
       name: "drill-finding",
       text: /was not registered again/,
@@ -64,7 +69,7 @@ export function takeSeePicture(browser: Browser): Promise<void> {
     const log = join(directory, "votes-blindly.log");
     const args = [example, "--bug", "votes-blindly"];
     writeFileSync(log, spawnSync(process.execPath, args, { maxBuffer: 2 ** 28 }).stdout);
-    await takeLinkedPicture(browser, run(process.execPath, [SEE, log]), {
+    await takeLinkedPicture(browser, startChildProcess(process.execPath, [SEE, log]), {
       name: "see-finding",
       text: /Does RequestVote compare/,
     });

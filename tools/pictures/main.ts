@@ -6,7 +6,7 @@ import {
   runCommand,
 } from "@raftarium/system/command-line";
 import type { Browser } from "playwright-core";
-import { launch } from "../../test/e2e/browser/recorded-page.ts";
+import { launchBrowser } from "../../test/e2e/browser/recorded-page.ts";
 import { print } from "../../test/support/command.ts";
 import { drawArchitecture } from "./architecture.ts";
 import { takeDrillPicture, takeSeePicture } from "./findings.ts";
@@ -33,7 +33,7 @@ process.exitCode = await runCommand(async () => {
   if (unknown !== undefined) {
     throw new UsageError(`expected one of ${NAMES.join(", ")}, got ${unknown}`);
   }
-  const browser = await launch();
+  const browser = await launchBrowser();
   try {
     for (const name of command.args.length === 0 ? NAMES : command.args) {
       await GENERATORS.get(name)!(browser);

@@ -6,9 +6,9 @@ import { nodeCountOf, simulate } from "@raftarium/simulator";
 import { loadMutant } from "../mutants/load.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { readBack } from "./read-back.ts";
-import { VARIATIONS, type PrintedEvent } from "./variations.ts";
+import { OUTPUT_VARIATIONS, type PrintedEvent } from "./variations.ts";
 
-export const SECONDS = 5;
+export const SECONDS_PER_SEED = 5;
 const MUTANT_SECONDS = 20;
 
 function alarmIn(runs: readonly Run[]): string | null {
@@ -25,11 +25,15 @@ function alarmIn(runs: readonly Run[]): string | null {
  */
 export function falseAlarms(seed: number, variations: readonly string[]): readonly string[] {
   const lines: string[] = [];
-  const { runs } = readBack({ seed, seconds: SECONDS, onLine: (line) => lines.push(line) });
+  const { runs } = readBack({
+    seed,
+    seconds: SECONDS_PER_SEED,
+    onLine: (line) => lines.push(line),
+  });
   const events = lines.map((line) => JSON.parse(line) as PrintedEvent);
   const varied = variations.flatMap((name) => {
     const reader = createReader();
-    for (const event of VARIATIONS[name]!(events)) reader.read(`${JSON.stringify(event)}\n`);
+    for (const event of OUTPUT_VARIATIONS[name]!(events)) reader.read(`${JSON.stringify(event)}\n`);
     reader.end();
     const alarm = alarmIn(reader.runs());
     return alarm === null ? [] : [`if ${name}, ${alarm}`];
@@ -69,7 +73,7 @@ const LIVENESS: ReadonlySet<string> = new Set(["no time lost", "progress", "conv
 export const EVENTS_MAX = 50_000;
 
 /** Prints and checks the seeds in which a mutant fails, until `see` reports a violation. */
-export async function detect(
+export async function detectMutant(
   mutant: Mutant,
   seedsMax: number,
   eventsMax = EVENTS_MAX,

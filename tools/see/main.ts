@@ -1,10 +1,10 @@
 /** The `pnpm see:campaign` command, which tests `raftarium see` against the simulator. */
 import { parseArgs } from "node:util";
-import { print, runCommand, wholeNumber } from "../../test/support/command.ts";
+import { print, runCommand, parseIntegerOption } from "../../test/support/command.ts";
 import { MUTANTS } from "../mutants/mutants.ts";
-import { EVENTS_MAX, SECONDS, detect, falseAlarms } from "./campaign.ts";
+import { EVENTS_MAX, SECONDS_PER_SEED, detectMutant, falseAlarms } from "./campaign.ts";
 import { readBack } from "./read-back.ts";
-import { VARIATIONS } from "./variations.ts";
+import { OUTPUT_VARIATIONS } from "./variations.ts";
 
 const USAGE = `usage: pnpm see:campaign [options]
 
@@ -47,11 +47,11 @@ function readOptions(args: readonly string[]) {
   return {
     help: values.help,
     isPrinting: values.print,
-    seedCount: wholeNumber("--seeds", values.seeds, 0),
-    firstSeed: wholeNumber("--seed", values.seed, 1),
-    variedCount: wholeNumber("--varied", values.varied, 0),
-    bugSeeds: wholeNumber("--bug-seeds", values["bug-seeds"], 0),
-    eventsMax: wholeNumber("--events", values.events, 1),
+    seedCount: parseIntegerOption("--seeds", values.seeds, 0),
+    firstSeed: parseIntegerOption("--seed", values.seed, 1),
+    variedCount: parseIntegerOption("--varied", values.varied, 0),
+    bugSeeds: parseIntegerOption("--bug-seeds", values["bug-seeds"], 0),
+    eventsMax: parseIntegerOption("--events", values.events, 1),
     bugs,
   };
 }
@@ -62,7 +62,7 @@ function countFalseAlarms({ firstSeed, seedCount, variedCount }: Options): numbe
   let count = 0;
   for (let done = 1; done <= seedCount; done += 1) {
     const seed = firstSeed + done - 1;
-    const alarms = falseAlarms(seed, done <= variedCount ? Object.keys(VARIATIONS) : []);
+    const alarms = falseAlarms(seed, done <= variedCount ? Object.keys(OUTPUT_VARIATIONS) : []);
     for (const alarm of alarms) print(`seed ${seed}: ${alarm}`);
     count += alarms.length;
     if (done % 100 === 0) process.stderr.write(`${done} of ${seedCount} seeds\n`);
@@ -76,7 +76,7 @@ async function countMissedBugs({ bugs, bugSeeds, eventsMax }: Options): Promise<
   print("\n| bug | result | seed | finding or invariant |\n| --- | --- | --- | --- |");
   const counts = new Map<string, number>();
   for (const mutant of bugs) {
-    const { result, seed, name } = await detect(mutant, bugSeeds, eventsMax);
+    const { result, seed, name } = await detectMutant(mutant, bugSeeds, eventsMax);
     counts.set(result, (counts.get(result) ?? 0) + 1);
     print(`| ${mutant.bug} | ${result} | ${seed ?? ""} | ${name} |`);
   }
@@ -86,7 +86,7 @@ async function countMissedBugs({ bugs, bugSeeds, eventsMax }: Options): Promise<
 
 async function run(options: Options): Promise<number> {
   if (options.isPrinting) {
-    readBack({ seed: options.firstSeed, seconds: SECONDS, onLine: print });
+    readBack({ seed: options.firstSeed, seconds: SECONDS_PER_SEED, onLine: print });
     return 0;
   }
   const failures = countFalseAlarms(options) + (await countMissedBugs(options));

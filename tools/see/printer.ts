@@ -55,7 +55,7 @@ function fieldsOf(message: MessageSummary, source: number): object {
  * Prints observations in the any-raft event format. Consecutive changes to one node are merged into
  * a single `state` event.
  */
-export class Printer {
+export class AnyRaftPrinter {
   readonly #nodes = new Map<number, PrintedNode>();
   readonly #nodeIds: readonly number[];
   readonly #print: (line: string) => void;

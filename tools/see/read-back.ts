@@ -7,7 +7,7 @@ import {
   type Sabotage,
   type SimulationResult,
 } from "@raftarium/simulator";
-import { Printer } from "./printer.ts";
+import { AnyRaftPrinter } from "./printer.ts";
 
 export interface ReadBackOptions {
   readonly seed: number;
@@ -38,7 +38,7 @@ export function readBack(options: ReadBackOptions): ReadBackResult {
     onLine?.(line);
     reader.read(`${line}\n`);
   };
-  const printer = new Printer(nodeCount, print);
+  const printer = new AnyRaftPrinter(nodeCount, print);
   const simulation = observeRun(
     { seed, nodeCount, seconds, sabotage, toTheEnd, eventsMax, checksCauses: false },
     (observation) => {

@@ -12,10 +12,10 @@ export interface PrintedEvent {
   readonly [field: string]: unknown;
 }
 
-export type Variation = (events: readonly PrintedEvent[]) => readonly PrintedEvent[];
+export type OutputVariation = (events: readonly PrintedEvent[]) => readonly PrintedEvent[];
 
 const without =
-  (...kinds: readonly string[]): Variation =>
+  (...kinds: readonly string[]): OutputVariation =>
   (events) =>
     events.filter(({ raft }) => !kinds.includes(raft));
 
@@ -31,7 +31,7 @@ function mergeStates(earlier: PrintedEvent, later: PrintedEvent): PrintedEvent {
 }
 
 /** Delays each state until its node prints an event for which `isDue` holds, and merges states. */
-function delayStates(isDue: (event: PrintedEvent) => boolean): Variation {
+function delayStates(isDue: (event: PrintedEvent) => boolean): OutputVariation {
   return (events) => {
     const result: PrintedEvent[] = [];
     const held = new Map<number, PrintedEvent>();
@@ -62,7 +62,7 @@ function delayStates(isDue: (event: PrintedEvent) => boolean): Variation {
  * Merges the state event in which a node becomes leader with the node's earlier state events, back
  * to its last log change.
  */
-const electionsShowEarlierChanges: Variation = (events) => {
+const electionsShowEarlierChanges: OutputVariation = (events) => {
   const result: (PrintedEvent | null)[] = [...events];
   /**
    * For each node, the positions of the state events to merge if it becomes leader: its last one
@@ -87,7 +87,7 @@ const electionsShowEarlierChanges: Variation = (events) => {
 };
 
 /** Gives each vote reply the term that the voter had before the request. */
-const earlierTermInVoteReplies: Variation = (events) => {
+const earlierTermInVoteReplies: OutputVariation = (events) => {
   const terms = new Map<number, number>();
   /** The voter's earlier term, by voter, candidate and the real term of the reply. */
   const earlier = new Map<string, number>();
@@ -108,7 +108,7 @@ const earlierTermInVoteReplies: Variation = (events) => {
  * Makes each stopped instance start an election that a peer receives, but that the node's next
  * instance knows nothing about.
  */
-const stoppedInstancesAreHeard: Variation = (events) => {
+const stoppedInstancesAreHeard: OutputVariation = (events) => {
   const states = new Map<number, PrintedEvent>();
   return events.flatMap((event) => {
     const { raft, node, us } = event;
@@ -153,7 +153,7 @@ function toRaftpb(message: Message, from: unknown, to: unknown): Message | null 
   return Object.fromEntries(all.filter(([, value]) => value !== 0 && value !== false));
 }
 
-const raftpbMessages: Variation = (events) =>
+const raftpbMessages: OutputVariation = (events) =>
   events.flatMap((event) => {
     const { node, message, from = node, to = node } = event;
     if (message === undefined) return [event];
@@ -161,7 +161,7 @@ const raftpbMessages: Variation = (events) =>
     return converted === null ? [] : [{ ...event, message: converted }];
   });
 
-export const VARIATIONS: Readonly<Record<string, Variation>> = {
+export const OUTPUT_VARIATIONS: Readonly<Record<string, OutputVariation>> = {
   "states follow the messages that they cause": delayStates(({ raft }) => raft === "got"),
   "one state covers all changes since the last send": delayStates(({ raft }) => raft === "send"),
   "one state shows both an election and the log changes before it": electionsShowEarlierChanges,

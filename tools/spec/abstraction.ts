@@ -51,7 +51,7 @@ export const snapshotOf = cached(
   }),
 );
 
-export function storedOf({ recovered, initialConfiguration }: Raft.RaftOptions): Spec.Stored {
+export function storedStateOf({ recovered, initialConfiguration }: Raft.RaftOptions): Spec.Stored {
   const { hardState, snapshot, entries } = recovered;
   const initial = { index: 0, term: 0, configuration: initialConfiguration, configurationIndex: 0 };
   const log = { base: snapshotOf(snapshot ?? initial), entries: entries.map(entryOf) };

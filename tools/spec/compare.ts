@@ -4,7 +4,7 @@ import { configOf, entryOf } from "./abstraction.ts";
 import type * as Spec from "./specification.ts";
 import { formatValue, isEqual, ValueSet } from "./values.ts";
 
-export interface Difference {
+export interface StateDifference {
   readonly field: string;
   readonly specified: string;
   readonly found: string;
@@ -24,8 +24,8 @@ export function differencesOf(
   node: Spec.Node,
   core: Core,
   hasLogChanged: boolean,
-): Difference[] {
-  const differences: Difference[] = [];
+): StateDifference[] {
+  const differences: StateDifference[] = [];
   function compare(field: string, specified: unknown, found: unknown, id?: number): void {
     if (isEqual(specified, found)) return;
     differences.push({

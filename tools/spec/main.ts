@@ -1,6 +1,6 @@
 /** The `pnpm spec` command, which checks the core against its specification in Quint. */
 import { parseArgs } from "node:util";
-import { print, runCommand, wholeNumber } from "../../test/support/command.ts";
+import { print, runCommand, parseIntegerOption } from "../../test/support/command.ts";
 import { loadMutant } from "../mutants/load.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { MUTANTS } from "../mutants/mutants.ts";
@@ -60,8 +60,8 @@ function readOptions(args: readonly string[]): Options {
   if (without !== null && !loadSpecification().rules.includes(without)) {
     throw new Error(`cannot read --without: expected a name that --rules prints, got "${without}"`);
   }
-  const first = wholeNumber("--seed", values.seed, 0);
-  const count = wholeNumber("--seeds", values.seeds ?? (isSearch ? "1000" : "100"), 1);
+  const first = parseIntegerOption("--seed", values.seed, 0);
+  const count = parseIntegerOption("--seeds", values.seeds ?? (isSearch ? "1000" : "100"), 1);
   return {
     help,
     seeds: [first, first + count - 1],

@@ -6,18 +6,18 @@
 import type { Effect, HardState, Input, Raft, RaftOptions } from "@raftarium/raft";
 import type { Core, PendingRead } from "../../packages/raft/src/core.ts";
 import { commandOf, configOf, entryOf, messageOf } from "./abstraction.ts";
-import { senderOf, snapshotOf, storedOf } from "./abstraction.ts";
-import { differencesOf, type Difference } from "./compare.ts";
+import { senderOf, snapshotOf, storedStateOf } from "./abstraction.ts";
+import { differencesOf, type StateDifference } from "./compare.ts";
 import { brokenRule, variant } from "./specification.ts";
 import type * as Spec from "./specification.ts";
 import { ValueSet, type Variant } from "./values.ts";
 
 /** The reason why the specification does not allow a step. */
-export interface Mismatch {
+export interface SpecMismatch {
   /** The actions of the step. If a rule is broken, it belongs to the last one. */
   readonly actions: readonly Variant[];
   readonly rule: string;
-  readonly differences: readonly Difference[];
+  readonly differences: readonly StateDifference[];
 }
 
 /** The rule name that is reported if the core's state differs from the specification's. */
@@ -53,7 +53,7 @@ export class CoreTrace {
     const requestId = (incarnation - 1) * 2 ** 32;
     this.start = [
       { id, directory: directoryId, preVote, leaseReads },
-      storedOf(options),
+      storedStateOf(options),
       requestId,
     ];
     this.#spec = spec;
@@ -66,12 +66,12 @@ export class CoreTrace {
   }
 
   /** Checks the state in which the core has started. */
-  checkStart(): Mismatch | null {
+  checkStart(): SpecMismatch | null {
     return this.#verdict(true);
   }
 
   /** Checks the step that the core has just taken. */
-  checkStep(input: Input, effects: readonly Effect[]): Mismatch | null {
+  checkStep(input: Input, effects: readonly Effect[]): SpecMismatch | null {
     const before = this.#at;
     const mismatch = this.#explain(before, input, effects, "Receive");
     if (mismatch === null || input.kind !== "message") return mismatch;
@@ -83,7 +83,7 @@ export class CoreTrace {
     input: Input,
     effects: readonly Effect[],
     reception: "Receive" | "Ignore",
-  ): Mismatch | null {
+  ): SpecMismatch | null {
     this.#at = { ...before };
     this.actions = [];
     this.#brokenRule = null;
@@ -94,7 +94,7 @@ export class CoreTrace {
     return this.#verdict(this.node.log !== before.node.log);
   }
 
-  #verdict(hasLogChanged: boolean): Mismatch | null {
+  #verdict(hasLogChanged: boolean): SpecMismatch | null {
     const differences = differencesOf(this.#spec, this.node, this.#core, hasLogChanged);
     const rule = this.#brokenRule ?? (differences.length > 0 ? SAME_STATE : null);
     return rule === null ? null : { actions: this.actions, rule, differences };

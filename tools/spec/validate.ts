@@ -5,13 +5,13 @@ import { createRaft } from "@raftarium/raft";
 import type { Input, Raft, RaftOptions } from "@raftarium/raft";
 import { nodeCountOf, simulate } from "@raftarium/simulator";
 import type { Specification } from "./specification.ts";
-import { CoreTrace, type Mismatch } from "./trace.ts";
+import { CoreTrace, type SpecMismatch } from "./trace.ts";
 import { formatValue } from "./values.ts";
 
 /** The duration of a seed in `pnpm simulate`. */
 const SIMULATED_SECONDS = 20;
 
-export interface Rejection extends Mismatch {
+export interface TraceRejection extends SpecMismatch {
   /** The position of the step among the steps of all cores in the run, counted from 1. */
   readonly step: number;
   readonly nodeId: number;
@@ -19,10 +19,10 @@ export interface Rejection extends Mismatch {
   readonly input: Input | null;
 }
 
-export interface Validation {
+export interface TraceValidation {
   readonly seed: number;
   readonly stepCount: number;
-  readonly rejection: Rejection | null;
+  readonly rejection: TraceRejection | null;
   /** A violation that the simulator's own checks found first. The trace ends there. */
   readonly violation: Violation | null;
 }
@@ -38,14 +38,14 @@ export function validateSeed(
   spec: Specification,
   seed: number,
   { createRaft: createCore = createRaft, onStep }: ValidationOptions = {},
-): Validation {
+): TraceValidation {
   let stepCount = 0;
-  let rejection = null as Rejection | null;
+  let rejection = null as TraceRejection | null;
 
   function createValidated(options: RaftOptions): Raft {
     const raft = createCore(options);
     const trace = new CoreTrace(spec, raft, options);
-    const judge = (input: Input | null, mismatch: Mismatch | null): void => {
+    const judge = (input: Input | null, mismatch: SpecMismatch | null): void => {
       stepCount += 1;
       if (mismatch === null) return onStep?.(trace);
       rejection ??= { ...mismatch, step: stepCount, nodeId: options.id, input };
@@ -73,7 +73,7 @@ export function validateSeed(
   return { seed, stepCount, rejection, violation: rejection === null ? violation : null };
 }
 
-export function describeRejection(seed: number, rejection: Rejection): string {
+export function describeRejection(seed: number, rejection: TraceRejection): string {
   const { step, nodeId, input, actions, rule, differences } = rejection;
   const inputText = inspect(input, { depth: 3, breakLength: Infinity, maxArrayLength: 8 });
   return [

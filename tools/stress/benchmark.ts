@@ -4,10 +4,10 @@ import { KV } from "@raftarium/protocol/etcd";
 import type { TestCluster } from "../../test/e2e/processes/cluster.ts";
 import { eventually } from "../../test/e2e/processes/spawn.ts";
 import { startCappedCluster, takePeakCosts } from "./capped-cluster.ts";
-import type { Case } from "./cases.ts";
+import type { StressCase } from "./cases.ts";
 import type { Message } from "./messages.ts";
 import { REWRITTEN_KEY, rewriteUntilRejected } from "./quota-scenario.ts";
-import { bodyOf, send } from "./send.ts";
+import { requestBodyOf, sendCase } from "./send.ts";
 
 const MEMORY_MB = 1024;
 const ROUNDS = 5;
@@ -42,7 +42,7 @@ async function measureRejections(cluster: TestCluster, log: Log): Promise<object
   for (const [name, message] of Object.entries(TXNS)) {
     for (const encoding of ["grpc", "json"] as const) {
       const counts = { messageCount: 1, callCount: 1 };
-      const each: Case = {
+      const each: StressCase = {
         name,
         method: KV.method.txn,
         encoding,
@@ -51,13 +51,13 @@ async function measureRejections(cluster: TestCluster, log: Log): Promise<object
         mustBeRejected: true,
         target: "leader",
       };
-      const body = bodyOf(each);
+      const body = requestBodyOf(each);
       const before = await takePeakCosts([leader]);
       const durations: number[] = [];
       let outcome = "";
       for (let round = 0; round < ROUNDS; round += 1) {
         const startMs = performance.now();
-        outcome = Object.keys(await send(leader.address, each, body)).join();
+        outcome = Object.keys(await sendCase(leader.address, each, body)).join();
         durations.push(Math.round(performance.now() - startMs));
       }
       const medianMs = durations.toSorted((left, right) => left - right)[ROUNDS >> 1];

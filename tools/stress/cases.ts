@@ -31,7 +31,7 @@ const METHODS = [...ETCD_SERVICES, ...OTHER_SERVICES].flatMap(({ methods }) => m
 
 export type Encoding = "grpc" | "gzip" | "json";
 
-export interface Case {
+export interface StressCase {
   /** Identifies the case, such as `Txn wide json`. */
   readonly name: string;
   readonly method: DescMethod;
@@ -265,7 +265,7 @@ export function* generateCases(
   seed: number,
   scale: CaseScale,
   isWanted: (name: string) => boolean,
-): Generator<Case> {
+): Generator<StressCase> {
   const random = createRandom(seed);
   const plans = METHODS.flatMap((method) =>
     Object.entries({ ...GENERIC_SHAPES, ...KV_SHAPES }).flatMap(([shape, build]) =>

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { startCappedCluster } from "./capped-cluster.ts";
 import { generateCases } from "./cases.ts";
-import { fill, runCases, type CaseResult } from "./run.ts";
+import { storeInitialData, runCases, type CaseResult } from "./run.ts";
 
 const HELP = `usage: pnpm stress [options]
 
@@ -84,7 +84,7 @@ async function main(): Promise<void> {
   );
   const results: CaseResult[] = [];
   try {
-    await fill(cluster, 50_000, 16);
+    await storeInitialData(cluster, 50_000, 16);
     for await (const result of runCases(cluster, cases)) {
       results.push(result);
       print(values.json ? JSON.stringify(result) : describe(result));

@@ -4,15 +4,15 @@ import { KV } from "@raftarium/protocol/etcd";
 import type { TestCluster } from "../../test/e2e/processes/cluster.ts";
 import { eventually } from "../../test/e2e/processes/spawn.ts";
 import { freeSpace, isRunning, takePeakCosts, type NodeCost } from "./capped-cluster.ts";
-import { INITIAL_DATA, type Case } from "./cases.ts";
-import { send, type Outcomes } from "./send.ts";
+import { INITIAL_DATA, type StressCase } from "./cases.ts";
+import { sendCase, type CallOutcomeCounts } from "./send.ts";
 
 const PUTS_PER_TXN = 100;
 const SMALL_VALUE_BYTES = 100;
 
 export interface CaseResult extends Omit<NodeCost, "term"> {
   readonly name: string;
-  readonly outcomes: Outcomes;
+  readonly outcomes: CallOutcomeCounts;
   readonly leaderStayed: boolean;
   /** The findings that do not depend on the speed of the host. */
   readonly failures: readonly string[];
@@ -27,7 +27,7 @@ const put = (key: string, bytes: number) =>
   }) as const;
 
 /** Stores the keys that the cases read. */
-export async function fill(
+export async function storeInitialData(
   cluster: TestCluster,
   smallCount: number,
   largeCount: number,
@@ -48,14 +48,14 @@ export async function fill(
 /** Runs the cases one after the other. A node that dies is reported and restarted. */
 export async function* runCases(
   cluster: TestCluster,
-  cases: Iterable<Case>,
+  cases: Iterable<StressCase>,
 ): AsyncGenerator<CaseResult> {
   const { members } = cluster;
   let leader = await cluster.leader();
   let before = await takePeakCosts(members);
   for (const each of cases) {
     const follower = members.find((member) => member !== leader) ?? leader;
-    const outcomes = await send((each.target === "leader" ? leader : follower).address, each);
+    const outcomes = await sendCase((each.target === "leader" ? leader : follower).address, each);
     const failures = failuresOf(each, outcomes);
     const { term, ...cost } = await eventually("the nodes report their cost", async () => {
       for (const member of members.filter((one) => !isRunning(one))) {
@@ -72,7 +72,7 @@ export async function* runCases(
   }
 }
 
-function failuresOf({ mustBeRejected }: Case, outcomes: Outcomes): string[] {
+function failuresOf({ mustBeRejected }: StressCase, outcomes: CallOutcomeCounts): string[] {
   const unexpected = ["timeout", "INTERNAL", ...(mustBeRejected ? ["OK"] : [])];
   return unexpected
     .filter((outcome) => outcome in outcomes)

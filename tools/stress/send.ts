@@ -3,12 +3,12 @@ import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from "node
 import { gzipSync } from "node:zlib";
 import type { DescMethod } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
-import { PREFIX_BYTES, httpPathsOf } from "@raftarium/grpc";
+import { MESSAGE_PREFIX_BYTES, httpPathsOf } from "@raftarium/grpc";
 import { Election } from "@raftarium/protocol/election";
 import { Watch } from "@raftarium/protocol/etcd";
 import { Health } from "@raftarium/protocol/health";
 import { Lock } from "@raftarium/protocol/lock";
-import type { Case } from "./cases.ts";
+import type { StressCase } from "./cases.ts";
 import { toJson, toProtobuf } from "./messages.ts";
 
 const CONNECTIONS_MAX = 4;
@@ -24,25 +24,32 @@ const OPEN_MS = 1000;
 const TIMEOUT_MS = 120_000;
 
 /** The number of calls for each outcome: `OK`, a gRPC or HTTP error, `open`, `timeout` or `broken`. */
-export type Outcomes = Record<string, number>;
+export type CallOutcomeCounts = Record<string, number>;
 
-export function bodyOf({ method, encoding, message, messageCount }: Case): Buffer {
+export function requestBodyOf({ method, encoding, message, messageCount }: StressCase): Buffer {
   if (encoding === "json") return Buffer.from(toJson(method.input, message).repeat(messageCount));
   const plain = toProtobuf(method.input, message);
   const bytes = encoding === "gzip" ? gzipSync(plain, { level: 1 }) : plain;
-  const prefix = Buffer.alloc(PREFIX_BYTES, encoding === "gzip" ? 1 : 0);
+  const prefix = Buffer.alloc(MESSAGE_PREFIX_BYTES, encoding === "gzip" ? 1 : 0);
   prefix.writeUInt32BE(bytes.length, 1);
-  return Buffer.alloc((PREFIX_BYTES + bytes.length) * messageCount, Buffer.concat([prefix, bytes]));
+  return Buffer.alloc(
+    (MESSAGE_PREFIX_BYTES + bytes.length) * messageCount,
+    Buffer.concat([prefix, bytes]),
+  );
 }
 
-export async function send(address: string, each: Case, body = bodyOf(each)): Promise<Outcomes> {
+export async function sendCase(
+  address: string,
+  each: StressCase,
+  body = requestBodyOf(each),
+): Promise<CallOutcomeCounts> {
   const sessions = Array.from({ length: Math.min(CONNECTIONS_MAX, each.callCount) }, () =>
     connect(`http://${address}`, { maxSessionMemory: 4096, peerMaxConcurrentStreams: 10_000 }).on(
       "error",
       () => undefined,
     ),
   );
-  const outcomes: Outcomes = {};
+  const outcomes: CallOutcomeCounts = {};
   const calls = Array.from({ length: each.callCount }, async (_, at) => {
     const outcome = await call(sessions[at % sessions.length]!, each, body);
     outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
@@ -52,7 +59,7 @@ export async function send(address: string, each: Case, body = bodyOf(each)): Pr
   return outcomes;
 }
 
-function headersOf({ method, encoding }: Case) {
+function headersOf({ method, encoding }: StressCase) {
   if (encoding === "json")
     return { ":path": httpPathsOf(method)[0], "content-type": "application/json" };
   return {
@@ -63,7 +70,7 @@ function headersOf({ method, encoding }: Case) {
   };
 }
 
-function call(session: ClientHttp2Session, each: Case, body: Buffer): Promise<string> {
+function call(session: ClientHttp2Session, each: StressCase, body: Buffer): Promise<string> {
   const stream = session.request({ ":method": "POST", ...headersOf(each) });
   const mayStayOpen = BLOCKING.has(each.method) && !each.mustBeRejected;
   return new Promise((resolve) => {

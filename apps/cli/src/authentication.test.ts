@@ -2,11 +2,11 @@
 import { Server, status as Status } from "@grpc/grpc-js";
 import { Auth, KV } from "@raftarium/protocol/etcd";
 import { StatusError, addService } from "@raftarium/grpc";
-import { bind } from "@raftarium/grpc/testing/servers";
+import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
-import { EXIT } from "./exit-code.ts";
-import { run, type TestEnvironment } from "./testing/run.ts";
-import { unimplemented } from "./testing/serve.ts";
+import { EXIT_CODE } from "./exit-code.ts";
+import { runCli, type TestEnvironment } from "./testing/run.ts";
+import { unimplementedHandlers } from "./testing/serve.ts";
 
 /**
  * Starts a test node that issues the auth token `name/password` on login, and records the token of
@@ -16,12 +16,12 @@ async function serve() {
   const tokens: string[] = [];
   const server = new Server();
   addService(server, Auth, {
-    ...unimplemented(Auth),
+    ...unimplementedHandlers(Auth),
     authenticate: ({ request }, done) =>
       done(null, { token: `${request.name}/${request.password}` }),
   });
   addService(server, KV, {
-    ...unimplemented(KV),
+    ...unimplementedHandlers(KV),
     put({ metadata }, done) {
       const [token] = metadata.get("token");
       if (token === undefined) {
@@ -32,7 +32,7 @@ async function serve() {
     },
   });
   onTestFinished(() => server.forceShutdown());
-  return { tokens, endpoints: ["--endpoints", await bind(server)] };
+  return { tokens, endpoints: ["--endpoints", await bindGrpcServer(server)] };
 }
 
 test.each<[string, TestEnvironment, string]>([
@@ -48,20 +48,24 @@ test.each<[string, TestEnvironment, string]>([
 ])("the flags '%s' with %j authenticate as %s", async (flags, environment, token) => {
   const { tokens, endpoints } = await serve();
   const argv = [...endpoints, ...flags.split(" ").filter(Boolean), "put", "a", "1"];
-  expect(await run(argv, environment)).toMatchObject({ exitCode: EXIT.ok });
+  expect(await runCli(argv, environment)).toMatchObject({ exitCode: EXIT_CODE.ok });
   expect(tokens).toEqual([token]);
 });
 
 test.each([
-  ["--user ann put a 1", EXIT.usage, "expected the password of ann on standard input, got none"],
-  ["--user ann snapshot save never.db", EXIT.usage, "expected the password of ann"],
-  ["--password secret put a 1", EXIT.usage, "expected a user together with the password"],
-  ["--auth-jwt-token secret\u20AC put a 1", EXIT.usage, "another character at position 7"],
-  ["put a 1", EXIT.failed, "Name a user with --user"],
-  ["elect leader", EXIT.failed, "unimplemented"],
+  [
+    "--user ann put a 1",
+    EXIT_CODE.usage,
+    "expected the password of ann on standard input, got none",
+  ],
+  ["--user ann snapshot save never.db", EXIT_CODE.usage, "expected the password of ann"],
+  ["--password secret put a 1", EXIT_CODE.usage, "expected a user together with the password"],
+  ["--auth-jwt-token secret\u20AC put a 1", EXIT_CODE.usage, "another character at position 7"],
+  ["put a 1", EXIT_CODE.failed, "Name a user with --user"],
+  ["elect leader", EXIT_CODE.failed, "unimplemented"],
 ])("'%s' exits with %i and names the cause", async (commandLine, exitCode, cause) => {
   const { tokens, endpoints } = await serve();
-  const result = await run([...endpoints, ...commandLine.split(" ")]);
+  const result = await runCli([...endpoints, ...commandLine.split(" ")]);
   expect(result).toMatchObject({ exitCode, stderr: expect.stringContaining(cause) as string });
   expect(result.stderr).not.toContain("secret");
   expect(tokens).toEqual([]);
@@ -71,9 +75,9 @@ test("an unexpected error after a write exits with the code for an unknown outco
   const { tokens, endpoints } = await serve();
   const outputError = new Error("no space left on device");
   expect(
-    await run([...endpoints, "--user", "ann:a", "put", "a", "1"], { outputError }),
+    await runCli([...endpoints, "--user", "ann:a", "put", "a", "1"], { outputError }),
   ).toMatchObject({
-    exitCode: EXIT.unknown,
+    exitCode: EXIT_CODE.unknown,
     stderr: expect.stringContaining(outputError.message) as string,
   });
   expect(tokens).toHaveLength(1);

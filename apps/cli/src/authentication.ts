@@ -2,9 +2,9 @@
 import type { ClientOptions } from "@raftarium/client";
 import { CredentialsError, withPassword, type Credentials } from "@raftarium/client/credentials";
 import { parseToken } from "@raftarium/grpc/token-file";
-import type { Io } from "./io.ts";
+import type { CliIo } from "./io.ts";
 
-export type Authentication = Pick<ClientOptions, "user" | "token">;
+export type ClientCredentials = Pick<ClientOptions, "user" | "token">;
 
 /**
  * Returns a function that resolves the credentials once. That function rejects with a
@@ -15,15 +15,15 @@ export function createAuthenticator(
     user,
     authJwtToken,
   }: { readonly user?: Credentials | undefined; readonly authJwtToken?: string | undefined },
-  io: Pick<Io, "readSecret">,
+  io: Pick<CliIo, "readSecret">,
   alternative?: string,
-): () => Promise<Authentication> {
-  const resolve = async (): Promise<Authentication> => {
+): () => Promise<ClientCredentials> {
+  const resolve = async (): Promise<ClientCredentials> => {
     if (authJwtToken !== undefined) return { token: checkedToken(authJwtToken) };
     if (user === undefined) return {};
     return { user: await withPassword(user, (prompt) => io.readSecret(prompt), alternative) };
   };
-  let resolved: Promise<Authentication> | undefined;
+  let resolved: Promise<ClientCredentials> | undefined;
   return () => (resolved ??= resolve());
 }
 

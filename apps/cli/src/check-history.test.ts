@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { beforeAll, describe, expect, test } from "vitest";
-import { run, type RunResult } from "./testing/run.ts";
+import { runCli, type CliRunResult } from "./testing/run.ts";
 
 let directory = "";
 beforeAll(async () => {
@@ -15,8 +15,8 @@ beforeAll(async () => {
 async function check(
   input: string | Uint8Array,
   ...options: string[]
-): Promise<Omit<RunResult, "bytes">> {
-  const { exitCode, output, stderr } = await run(["check-history", "-", ...options], { input });
+): Promise<Omit<CliRunResult, "bytes">> {
+  const { exitCode, output, stderr } = await runCli(["check-history", "-", ...options], { input });
   return { exitCode, output, stderr };
 }
 
@@ -92,7 +92,7 @@ describe("verdicts", () => {
   test("timestamps too large for a double are shown relative to the first one", async () => {
     const file = join(directory, "history.ndjson");
     await writeFile(file, stale.replaceAll(/"(call|return)":/g, '"$1":179544960000000000'));
-    const { exitCode, output } = await run(["check-history", file]);
+    const { exitCode, output } = await runCli(["check-history", file]);
     expect(exitCode).toBe(1);
     expect(output).toContain('4     3       40    50      read x = "1"  <- impossible');
     expect(output).toContain("(times are relative to the earliest, 17954496000000000010)");
@@ -251,9 +251,9 @@ describe("invalid input", () => {
   });
 
   test("a missing file or a missing file argument exits with 64", async () => {
-    const { exitCode, stderr } = await run(["check-history", join(directory, "none")]);
+    const { exitCode, stderr } = await runCli(["check-history", join(directory, "none")]);
     expect(exitCode).toBe(64);
     expect(stderr).toMatch(/^error: cannot read .*none: ENOENT/);
-    expect((await run(["check-history"])).exitCode).toBe(64);
+    expect((await runCli(["check-history"])).exitCode).toBe(64);
   });
 });

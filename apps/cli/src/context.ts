@@ -5,17 +5,17 @@ import type {
   MessageInitShape,
   MessageShape,
 } from "@bufbuild/protobuf";
-import { explain } from "@raftarium/client";
+import { formatCallFailure } from "@raftarium/client";
 import type { CallKind, Failure, Outcome, RaftClient } from "@raftarium/client";
 import { connectNodes, connectPlayground } from "@raftarium/client/connect";
 import type { Credentials } from "@raftarium/client/credentials";
 import { MISSING_TOKEN_ERROR } from "@raftarium/client/login";
 import { sanitizeOutput } from "@raftarium/system";
-import { EXIT, type ExitCode } from "./exit-code.ts";
-import type { Io } from "./io.ts";
+import { EXIT_CODE, type ExitCode } from "./exit-code.ts";
+import type { CliIo } from "./io.ts";
 
-import { escapedJson, type Timeout } from "./text.ts";
-import { createAuthenticator, type Authentication } from "./authentication.ts";
+import { escapedJson, type TimeoutOption } from "./text.ts";
+import { createAuthenticator, type ClientCredentials } from "./authentication.ts";
 
 export interface GlobalOptions {
   readonly endpoints: readonly string[];
@@ -27,7 +27,7 @@ export interface GlobalOptions {
   readonly key?: string | undefined;
   readonly playground: string;
   readonly output: "text" | "json";
-  readonly timeout: Timeout;
+  readonly timeout: TimeoutOption;
   /**
    * The value of `--timeout` in milliseconds, or null if it was not given. Without it, commands
    * such as `lock` and `import` wait indefinitely.
@@ -40,7 +40,7 @@ export interface ClusterAccess extends Pick<
   GlobalOptions,
   "endpoints" | "cacert" | "cert" | "key"
 > {
-  readonly authenticate: () => Promise<Authentication>;
+  readonly authenticate: () => Promise<ClientCredentials>;
   /** Cancels requests in flight. Null if they must not be canceled. */
   readonly signal: AbortSignal | null;
 }
@@ -52,12 +52,12 @@ export interface ClusterAccess extends Pick<
 const CONNECT_TIMEOUT_MS = 2000;
 
 /** The context of a single command invocation. */
-export type Context = ReturnType<typeof createContext>;
+export type CommandContext = ReturnType<typeof createCommandContext>;
 
 /** Runs a command with the global options, and uses its result as the exit code. */
-export type RunCommand = (act: (context: Context) => Promise<number>) => Promise<void>;
+export type RunCommand = (act: (context: CommandContext) => Promise<number>) => Promise<void>;
 
-export function createContext(io: Io, options: GlobalOptions) {
+export function createCommandContext(io: CliIo, options: GlobalOptions) {
   const json = (value: unknown): void => io.write(`${escapedJson(value)}\n`);
   const line = (text: string): void =>
     io.write(`${sanitizeOutput(text, { isTTY: io.terminal })}\n`);
@@ -76,11 +76,11 @@ export function createContext(io: Io, options: GlobalOptions) {
     if (asJson) json(failed);
     else {
       io.printError(
-        `${outcome}: ${code}: ${explain(failed)}${endpoint === "" ? "" : ` (${endpoint})`}`,
+        `${outcome}: ${code}: ${formatCallFailure(failed)}${endpoint === "" ? "" : ` (${endpoint})`}`,
       );
       for (const hint of hintsFor(failed)) io.printError(hint);
     }
-    return EXIT[outcome];
+    return EXIT_CODE[outcome];
   }
 
   /**
@@ -98,7 +98,7 @@ export function createContext(io: Io, options: GlobalOptions) {
       const text = toText(outcome.value);
       if (text !== null) line(text);
     }
-    return EXIT.ok;
+    return EXIT_CODE.ok;
   }
 
   /**
@@ -124,12 +124,12 @@ export function createContext(io: Io, options: GlobalOptions) {
     fail: (message: string, outcome: "failed" | "unknown" = "failed"): ExitCode => {
       io.printError(message);
       if (asJson) json({ outcome, message });
-      return EXIT[outcome];
+      return EXIT_CODE[outcome];
     },
     /** Reports a usage error that is detected only while the command runs. */
     usage: (text: string): ExitCode => {
       io.printError(`error: ${text}`);
-      return EXIT.usage;
+      return EXIT_CODE.usage;
     },
     /** Sends a request to the cluster and prints the response. */
     callCluster: async <Value>(

@@ -3,16 +3,16 @@ import {
   health,
   intentTo,
   killed,
-  observed,
+  stampObservations,
   role,
   type ObservationSpec,
 } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
-import { EXIT } from "./exit-code.ts";
-import { run } from "./testing/run.ts";
+import { EXIT_CODE } from "./exit-code.ts";
+import { runCli } from "./testing/run.ts";
 
 const recorded = (...events: readonly ObservationSpec[]): string =>
-  observed(events, 1_500_000)
+  stampObservations(events, 1_500_000)
     .map((observation) => `${JSON.stringify(observation)}\n`)
     .join("");
 const recording = recorded(
@@ -22,11 +22,11 @@ const recording = recorded(
 );
 
 test("the recording command prints each event with the seconds since the start", async () => {
-  const { exitCode, output } = await run(["recording", "-"], { input: recording });
-  expect(exitCode).toBe(EXIT.ok);
+  const { exitCode, output } = await runCli(["recording", "-"], { input: recording });
+  expect(exitCode).toBe(EXIT_CODE.ok);
   expect(output).toMatch(/^ +1\.5 {2}Node 1 leads term 3/m);
   expect(output).toMatch(/^ +3\.0 {2}Node 1 was killed \(SIGKILL\)$/m);
-  const json = await run(["--output", "json", "recording", "-"], { input: recording });
+  const json = await runCli(["--output", "json", "recording", "-"], { input: recording });
   expect(JSON.parse(json.output.trim().split("\n").at(-1) ?? "")).toMatchObject({ seconds: 3 });
 });
 
@@ -36,16 +36,16 @@ test("the recording command escapes control characters and isolates right-to-lef
     return [1, { kind: "request-started", ...request, intent: intentTo(key, value) }];
   };
   const input = recorded(put("a\u001b[2J", "b\u202e"), put("שלום", "123"));
-  const { output } = await run(["recording", "-"], { input });
+  const { output } = await runCli(["recording", "-"], { input });
   expect(output).toContain("to put a\\u{1b}[2J = b\\u{202e}\n");
   expect(output).toContain("to put \u2068שלום\u2069 = 123\n");
 });
 
 test("the recording command exits with 64 if the file is missing or is not a recording", async () => {
-  const { exitCode, stderr } = await run(["recording", "-"], { input: "Dear diary" });
-  expect(exitCode).toBe(EXIT.usage);
+  const { exitCode, stderr } = await runCli(["recording", "-"], { input: "Dear diary" });
+  expect(exitCode).toBe(EXIT_CODE.usage);
   expect(stderr).toContain(
     "expected a recording of Raftarium (.jsonl.gz or .jsonl), got other text",
   );
-  expect((await run(["recording", "/no/such/file"])).stderr).toContain("ENOENT");
+  expect((await runCli(["recording", "/no/such/file"])).stderr).toContain("ENOENT");
 });

@@ -3,8 +3,8 @@ import { TooLongError } from "@raftarium/system/bounded-files";
 import { createFold } from "@raftarium/observer";
 import { createFeed, spansToText, type FeedLine } from "@raftarium/narration";
 import { RecordingError, openRecording, type SavedRecording } from "@raftarium/recording/file";
-import { EXIT, type ExitCode } from "./exit-code.ts";
-import type { Context } from "./context.ts";
+import { EXIT_CODE, type ExitCode } from "./exit-code.ts";
+import type { CommandContext } from "./context.ts";
 
 /**
  * Returns all events except heartbeats. The events of compressed chunks come from their summaries.
@@ -21,7 +21,7 @@ function linesOf({ chunks, start, observations }: SavedRecording): readonly Feed
 }
 
 /** Prints the recording in `file` (`-` for standard input). */
-export async function describeRecording(context: Context, file: string): Promise<ExitCode> {
+export async function describeRecording(context: CommandContext, file: string): Promise<ExitCode> {
   try {
     const bytes = await context.io.readBytes(file);
     const saved = await openRecording(new Uint8Array(bytes));
@@ -33,7 +33,7 @@ export async function describeRecording(context: Context, file: string): Promise
       if (context.options.output === "json") context.json({ seconds, nodeIds, text });
       else context.line(`${seconds.toFixed(1).padStart(8)}  ${text}`);
     }
-    return EXIT.ok;
+    return EXIT_CODE.ok;
   } catch (error) {
     const { message } = error as Error;
     context.io.printError(
@@ -41,6 +41,6 @@ export async function describeRecording(context: Context, file: string): Promise
         ? `${file}: ${message}`
         : message,
     );
-    return EXIT.usage;
+    return EXIT_CODE.usage;
   }
 }

@@ -1,6 +1,6 @@
 /** The exit codes of `raft-client`. They are documented in the README. */
 
-export const EXIT = {
+export const EXIT_CODE = {
   ok: 0,
   /** The request failed and will never take effect. */
   failed: 1,
@@ -10,4 +10,4 @@ export const EXIT = {
   usage: 64,
 } as const;
 
-export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
+export type ExitCode = (typeof EXIT_CODE)[keyof typeof EXIT_CODE];

@@ -1,12 +1,12 @@
 /** Tests `raft-client --recording FILE`. */
-import { listen } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { EXIT } from "./exit-code.ts";
-import { run } from "./testing/run.ts";
+import { EXIT_CODE } from "./exit-code.ts";
+import { runCli } from "./testing/run.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "raftarium-cli-"));
 const server = createServer((request, response) => {
@@ -15,7 +15,7 @@ const server = createServer((request, response) => {
 });
 let url = "";
 beforeAll(async () => {
-  url = `http://127.0.0.1:${await listen(server)}`;
+  url = `http://127.0.0.1:${await listenOnLoopback(server)}`;
 });
 afterAll(() => {
   server.close();
@@ -24,19 +24,19 @@ afterAll(() => {
 
 test("--recording saves the playground's recording byte for byte", async () => {
   const file = join(directory, "talk.jsonl.gz");
-  const { exitCode, output } = await run(["--playground", url, "--recording", file]);
-  expect([exitCode, output]).toEqual([EXIT.ok, expect.stringContaining(`${file} saved`)]);
+  const { exitCode, output } = await runCli(["--playground", url, "--recording", file]);
+  expect([exitCode, output]).toEqual([EXIT_CODE.ok, expect.stringContaining(`${file} saved`)]);
   expect([...readFileSync(file)]).toEqual([0x1f, 0x8b, 7]);
 });
 
 test("--recording exits with 1 and the cause if the file is unwritable or the playground is down", async () => {
   const file = join(directory, "no/such/place");
-  const unwritable = await run(["--playground", url, "--recording", file]);
-  expect(unwritable.exitCode).toBe(EXIT.failed);
+  const unwritable = await runCli(["--playground", url, "--recording", file]);
+  expect(unwritable.exitCode).toBe(EXIT_CODE.failed);
   expect(unwritable.stderr).toMatch(/cannot save the recording of http.* to .*ENOENT/);
   server.close();
   server.closeAllConnections();
-  const unreachable = await run(["--playground", url, "--recording", file]);
-  expect(unreachable.exitCode).toBe(EXIT.failed);
+  const unreachable = await runCli(["--playground", url, "--recording", file]);
+  expect(unreachable.exitCode).toBe(EXIT_CODE.failed);
   expect(unreachable.stderr).toContain("fetch failed");
 });

@@ -62,14 +62,14 @@ export function parseDuration(text: string): number {
  * The value of `--timeout`. A number without a unit means milliseconds for a request, but seconds
  * for `check-history`.
  */
-export interface Timeout {
+export interface TimeoutOption {
   readonly callMs: number;
   readonly checkMs: number;
   /** The timeout as the user typed it. Set only if it had no unit. */
   readonly bare?: string;
 }
 
-export function parseTimeout(text: string): Timeout {
+export function parseTimeout(text: string): TimeoutOption {
   const bare = /^\d+(?:\.\d+)?$/.test(text) ? Number(text) : null;
   const callMs = parseDuration(bare !== null && bare > 0 && bare < 1 ? "1" : text);
   if (bare === null) return { callMs, checkMs: callMs };
@@ -94,7 +94,7 @@ export function leaseIdOf(text: string): bigint | null {
 }
 
 /** Parses a hexadecimal lease id as an option value, and throws if it is invalid. */
-export function parseLease(text: string): bigint {
+export function parseLeaseOption(text: string): bigint {
   const id = leaseIdOf(text);
   if (id !== null) return id;
   throw new InvalidArgumentError(
@@ -103,7 +103,7 @@ export function parseLease(text: string): bigint {
 }
 
 /** Parses a comma-separated list of node ids, such as `1,2,3`. */
-export function parseIds(text: string): readonly number[] {
+export function parseNodeIds(text: string): readonly number[] {
   if (!/^\d+(,\d+)*$/.test(text)) {
     throw new InvalidArgumentError(`expected node ids such as 1,2, got ${text}`);
   }
@@ -135,7 +135,7 @@ export function parseEnum<Value>(values: Readonly<Record<string, Value>>): (text
 }
 
 /** Returns the lines of a table in which each column is padded to its widest cell. */
-export function table(
+export function formatTableLines(
   header: readonly string[],
   rows: readonly (readonly (string | number | bigint)[])[],
 ): readonly string[] {

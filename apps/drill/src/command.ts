@@ -5,13 +5,13 @@ import { constants as osConstants } from "node:os";
 import { dirname, relative } from "node:path";
 import { ignoreOutputErrors, onLauncherExit, printLine } from "@raftarium/system";
 import { UsageError, runCommand, shellQuote } from "@raftarium/system/command-line";
-import type { Assets } from "@raftarium/app-playground/assets";
+import type { PlaygroundAssets } from "@raftarium/app-playground/assets";
 import { STDOUT_FILE_NAME, parseDrillOptions, type DrillOptions } from "./options.ts";
 import { requireExecutable } from "./process/environment.ts";
 import { VIEWER_PORT, latestRecording, loadRecording, serveRecording } from "./recordings.ts";
 import { formatJunit } from "./report/junit.ts";
-import { createProgress, styleOf } from "./report/progress.ts";
-import { EXIT_CODES, formatJson, verdictOf, type Report } from "./report/report.ts";
+import { createProgressDisplay, textStyleOf } from "./report/progress.ts";
+import { EXIT_CODES, formatJson, verdictOf, type DrillReport } from "./report/report.ts";
 import { formatConclusion, formatScenarioList } from "./report/text.ts";
 import { recordingsDirectory, runSession } from "./session.ts";
 
@@ -19,7 +19,7 @@ import { recordingsDirectory, runSession } from "./session.ts";
 export interface DrillDistribution {
   /** The command in instructions that the user can copy, such as `raftarium drill`. */
   readonly commandName: string;
-  readonly assets: (report: (text: string) => void) => Assets;
+  readonly assets: (report: (text: string) => void) => PlaygroundAssets;
 }
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
@@ -49,7 +49,7 @@ export async function drill(
   const exitCode = await runCommand(() => {
     const options = parseDrillOptions(args);
     if (options.list) {
-      printLine(process.stdout, formatScenarioList(options.scenarios, styleOf(process.stdout)));
+      printLine(process.stdout, formatScenarioList(options.scenarios, textStyleOf(process.stdout)));
       return 0;
     }
     return options.open === undefined ? test(options, distribution) : open(options, distribution);
@@ -88,7 +88,7 @@ async function test(options: DrillOptions, distribution: DrillDistribution): Pro
   const screen = [options.json, options.junit].includes(STDOUT_FILE_NAME)
     ? process.stderr
     : process.stdout;
-  const progress = createProgress(screen, options.scenarios, options.repeat);
+  const progress = createProgressDisplay(screen, options.scenarios, options.repeat);
   const assets = distribution.assets((text) => progress.note(text));
   const signal = stopSignal();
   const report = await runSession({ options, assets, progress, signal }).finally(() =>
@@ -96,7 +96,7 @@ async function test(options: DrillOptions, distribution: DrillDistribution): Pro
   );
 
   const openCommand = openCommandFor(report, distribution.commandName);
-  screen.write(`\n${formatConclusion(report, openCommand, styleOf(screen))}\n`);
+  screen.write(`\n${formatConclusion(report, openCommand, textStyleOf(screen))}\n`);
   const areWritten = [
     writeReport(options.json, formatJson(report)),
     writeReport(options.junit, formatJunit(report)),
@@ -107,7 +107,7 @@ async function test(options: DrillOptions, distribution: DrillDistribution): Pro
   return EXIT_CODES[areWritten ? verdict : "inconclusive"];
 }
 
-function openCommandFor({ recording }: Report, commandName: string): string | null {
+function openCommandFor({ recording }: DrillReport, commandName: string): string | null {
   if (recording === null) return null;
   const path = relative(".", recording);
   return `${commandName} --open ${shellQuote(path.startsWith("..") ? recording : path)}`;

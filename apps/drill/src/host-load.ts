@@ -4,20 +4,20 @@ import { cpus, loadavg } from "node:os";
 const SAMPLE_MS = 5000;
 
 /** Returns the one-minute load average divided by the number of CPU cores. */
-export function currentLoad(): number {
+export function currentHostLoad(): number {
   // In a container, the load average and the core count both describe the whole host.
   return loadavg()[0]! / Math.max(1, cpus().length);
 }
 
 /** Starts sampling the load. Returns a function that stops sampling and returns the mean load. */
-export function measureLoad(): () => number {
+export function startHostLoadSampling(): () => number {
   let [sum, count] = [0, 1];
   const timer = setInterval(() => {
-    sum += currentLoad();
+    sum += currentHostLoad();
     count += 1;
   }, SAMPLE_MS).unref();
   return () => {
     clearInterval(timer);
-    return Math.round(((sum + currentLoad()) / count) * 10) / 10;
+    return Math.round(((sum + currentHostLoad()) / count) * 10) / 10;
   };
 }

@@ -8,7 +8,7 @@ import {
   integerParser,
   parseArguments,
 } from "@raftarium/system/command-line";
-import { SCENARIOS, type Scenario, type User } from "./scenarios/index.ts";
+import { SCENARIOS, type Scenario, type UserCredentials } from "./scenarios/index.ts";
 
 /** The parsed command line. `createDrillCommand` describes each flag. */
 export interface DrillOptions {
@@ -28,7 +28,7 @@ export interface DrillOptions {
   readonly probes: boolean;
   readonly probeValue?: string;
   readonly tls: boolean;
-  readonly user?: User;
+  readonly user?: UserCredentials;
   /** The length of the long outage, in seconds. */
   readonly outage?: number;
   /** How long to wait for the program to connect, in seconds. */
@@ -148,7 +148,7 @@ function addKinds(text: string, earlier: readonly string[] = []): readonly strin
   throw new InvalidArgumentError(`Expected one of ${known.join(", ")}, got '${unknown}'.`);
 }
 
-function parseUser(text: string): User {
+function parseUser(text: string): UserCredentials {
   const [, name, password] = /^([^:]+):(.+)$/s.exec(text) ?? [];
   if (name !== undefined && password !== undefined) return { name, password };
   throw new InvalidArgumentError("Expected a name and a password, such as orders:secret.");

@@ -7,10 +7,10 @@ import type { ClientFinding } from "@raftarium/observer";
 import { RecordingError, openRecording, recordingFile } from "@raftarium/recording/file";
 import { UsageError } from "@raftarium/system/command-line";
 import type { WebUi } from "@raftarium/app-playground/gateway";
-import { listenOnLocalhost, type Listener } from "@raftarium/app-playground/http/localhost";
+import { listenOnLocalhost, type HttpListener } from "@raftarium/app-playground/http/localhost";
 import { checkOrigin } from "@raftarium/app-playground/http/origin-guard";
 import type { ObservationStream } from "@raftarium/app-playground/observations/observation-stream";
-import type { Finding } from "./scenarios/index.ts";
+import type { DrillFinding } from "./scenarios/index.ts";
 
 /** The port of `--open`. It is fixed, so that a link in a report from CI works on any computer. */
 export const VIEWER_PORT = 7099;
@@ -28,7 +28,9 @@ const addressOf = (begunUs: number, port: number): string =>
  * Returns a function that gives the URL of a finding, once the stream has recorded it. The web UI
  * identifies a finding by its position among those of the recording.
  */
-export function createLinker(stream: ObservationStream): (finding: Finding) => Promise<string> {
+export function createFindingUrlBuilder(
+  stream: ObservationStream,
+): (finding: DrillFinding) => Promise<string> {
   const recorded: ClientFinding[] = [];
   stream.onChange((_view, observations) => {
     for (const { body } of observations) {
@@ -103,7 +105,7 @@ export async function serveRecording(
   { bytes, begunUs }: LoadedRecording,
   webUi: WebUi,
   port: number,
-): Promise<Listener & { readonly address: string }> {
+): Promise<HttpListener & { readonly address: string }> {
   const server = createServer();
   const listener = await listenOnLocalhost(server, port);
   server.on("request", (request, response) => {

@@ -1,14 +1,14 @@
 /** Tests when the run loop restarts the program, with a scripted drill. */
 import { expect, test } from "vitest";
 import { OutputLog } from "./process/output-log.ts";
-import { createProgress } from "./report/progress.ts";
-import { runScenarios, type Results } from "./run-loop.ts";
+import { createProgressDisplay } from "./report/progress.ts";
+import { runScenarios, type DrillResults } from "./run-loop.ts";
 import type { UsageProfile, ScenarioResult } from "./scenarios/index.ts";
 
 /** Runs the scenarios "breaks" and "harmless" twice each. The program starts `startCount` times. */
 async function runLoop(startCount: number) {
   const calls: string[] = [];
-  const results: Results = { profile: null, rows: [], problems: [] };
+  const results: DrillResults = { profile: null, rows: [], problems: [] };
   const scenarios = ["breaks", "harmless"].map((name) => ({ name, title: name, description: "" }));
   const profile = { agents: [], watches: [], leases: [], locks: [] } as unknown as UsageProfile;
   await runScenarios(
@@ -32,7 +32,7 @@ async function runLoop(startCount: number) {
         markSteady() {},
       },
       output: new OutputLog(() => 0),
-      progress: createProgress({ write() {} }, scenarios, 2),
+      progress: createProgressDisplay({ write() {} }, scenarios, 2),
       scenarios,
       repeat: 2,
       allowedKinds: [],

@@ -1,16 +1,22 @@
 /** Runs the scenarios against the program, and restarts the program where one of them broke it. */
 import { MALFORMED_CALL, type RejectedCalls } from "@raftarium/observer";
-import { lastLines, type DrillProblem } from "./process/hooks.ts";
+import { lastOutputLines, type DrillProblem } from "./process/hooks.ts";
 import type { OutputLog } from "./process/output-log.ts";
 import type { ProgramInstances } from "./process/instances.ts";
-import type { Progress } from "./report/progress.ts";
-import type { ReportedFinding, ReportedLine, Row } from "./report/report.ts";
-import type { Drill, Finding, UsageProfile, Scenario, ScenarioResult } from "./scenarios/index.ts";
+import type { ProgressDisplay } from "./report/progress.ts";
+import type { ReportedFinding, ReportedLine, ScenarioRow } from "./report/report.ts";
+import type {
+  Drill,
+  DrillFinding,
+  UsageProfile,
+  Scenario,
+  ScenarioResult,
+} from "./scenarios/index.ts";
 
 /** The results so far. The loop adds to them as it goes, so that an interrupted drill has them. */
-export interface Results {
+export interface DrillResults {
   profile: UsageProfile | null;
-  readonly rows: Row[];
+  readonly rows: ScenarioRow[];
   readonly problems: DrillProblem[];
 }
 
@@ -18,7 +24,7 @@ export interface RunLoopContext {
   readonly drill: Drill;
   readonly program: Pick<ProgramInstances, "exit" | "restart" | "stop" | "markSteady">;
   readonly output: OutputLog;
-  readonly progress: Progress;
+  readonly progress: ProgressDisplay;
   readonly scenarios: readonly Scenario[];
   readonly repeat: number;
   /** The kinds of findings that do not fail the drill. */
@@ -26,7 +32,7 @@ export interface RunLoopContext {
   readonly connectTimeoutMs: number;
   /** The start of the recording. */
   readonly begunUs: number;
-  readonly linkTo: (finding: Finding) => Promise<string>;
+  readonly linkTo: (finding: DrillFinding) => Promise<string>;
   readonly nowUs: () => number;
   /**
    * Called after the program is first spawned, to start the load: the program may not connect to
@@ -39,7 +45,7 @@ export interface RunLoopContext {
 const LINES_BEFORE = 4;
 const LINES_AFTER = 6;
 
-export async function runScenarios(context: RunLoopContext, results: Results): Promise<void> {
+export async function runScenarios(context: RunLoopContext, results: DrillResults): Promise<void> {
   const { drill, program, progress } = context;
   if (!(await startProgram(context, results))) return;
   let needsRestart = false;
@@ -65,7 +71,7 @@ export async function runScenarios(context: RunLoopContext, results: Results): P
 }
 
 /** Starts or restarts the program. Returns false after recording a problem. */
-async function startProgram(context: RunLoopContext, results: Results): Promise<boolean> {
+async function startProgram(context: RunLoopContext, results: DrillResults): Promise<boolean> {
   const { drill, program, progress } = context;
   const isFirst = results.profile === null;
   progress.status(isFirst ? "starting the program" : "restarting the program");
@@ -92,7 +98,10 @@ async function startProgram(context: RunLoopContext, results: Results): Promise<
       : startup.rejected !== undefined
         ? `${subject} was never served. ${rejectionText(startup.rejected)}`
         : `${subject} sent no request within ${context.connectTimeoutMs / 1000} s. ${isFirst ? CONNECTION_ADVICE : ""}`;
-  results.problems.push({ message: message.trim(), output: lastLines(context.output, startedUs) });
+  results.problems.push({
+    message: message.trim(),
+    output: lastOutputLines(context.output, startedUs),
+  });
   return false;
 }
 
@@ -109,7 +118,7 @@ function rejectionText({ method, code }: RejectedCalls): string {
   );
 }
 
-function notRun({ name, title }: Scenario, run: number): Row {
+function notRun({ name, title }: Scenario, run: number): ScenarioRow {
   const reason = "the program could not be restarted";
   return {
     name,
@@ -128,7 +137,7 @@ async function rowOf(
   { name }: Scenario,
   run: number,
   result: ScenarioResult,
-): Promise<Row> {
+): Promise<ScenarioRow> {
   const { begunUs, output, linkTo } = context;
   const secondsAt = (timeUs: number): number => Math.round((timeUs - begunUs) / 1000) / 1000;
 
@@ -141,7 +150,7 @@ async function rowOf(
     }));
   }
   const urls = await Promise.all(result.findings.map(linkTo));
-  const reported = ({ atUs, ...finding }: Finding, index: number): ReportedFinding => ({
+  const reported = ({ atUs, ...finding }: DrillFinding, index: number): ReportedFinding => ({
     ...finding,
     waitedMs: Math.round(finding.waitedMs),
     allowed: context.allowedKinds.includes(finding.kind),

@@ -5,22 +5,28 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { ConnectError } from "@connectrpc/connect";
 import { UsageError } from "@raftarium/system/command-line";
-import type { Assets } from "@raftarium/app-playground/assets";
+import type { PlaygroundAssets } from "@raftarium/app-playground/assets";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import { startPlayground, type Playground } from "@raftarium/app-playground/playground";
 import { generateCertificates, type Certificates } from "./certificates.ts";
-import { currentLoad, measureLoad } from "./host-load.ts";
+import { currentHostLoad, startHostLoadSampling } from "./host-load.ts";
 import type { DrillOptions } from "./options.ts";
 import { environmentFor, expandPlaceholders, type ClusterAccess } from "./process/environment.ts";
-import { awaitReady, runSetup, startLoad, type Load, type DrillProblem } from "./process/hooks.ts";
+import {
+  awaitReady,
+  runSetup,
+  startLoadCommand,
+  type LoadCommand,
+  type DrillProblem,
+} from "./process/hooks.ts";
 import { ProgramInstances } from "./process/instances.ts";
-import { createLauncher, type Launcher } from "./process/launcher.ts";
+import { createCommandLauncher, type CommandLauncher } from "./process/launcher.ts";
 import { OutputLog } from "./process/output-log.ts";
 import { ProgramProcess } from "./process/program.ts";
-import { createLinker, nextRecordingPath, saveRecording } from "./recordings.ts";
-import type { Progress } from "./report/progress.ts";
-import type { Report } from "./report/report.ts";
-import { runScenarios, type Results } from "./run-loop.ts";
+import { createFindingUrlBuilder, nextRecordingPath, saveRecording } from "./recordings.ts";
+import type { ProgressDisplay } from "./report/progress.ts";
+import type { DrillReport } from "./report/report.ts";
+import { runScenarios, type DrillResults } from "./run-loop.ts";
 import { createDrill, enableAuth } from "./scenarios/index.ts";
 
 /** Limits the time for the nodes to start and elect a leader. */
@@ -30,30 +36,31 @@ const READY_SECONDS = 120;
 
 export interface SessionContext {
   readonly options: DrillOptions;
-  readonly assets: Assets;
-  readonly progress: Progress;
+  readonly assets: PlaygroundAssets;
+  readonly progress: ProgressDisplay;
   readonly signal: AbortSignal;
 }
 
 /** Returns the directory for the recordings of drills without `--recording`. */
-export const recordingsDirectory = ({ freshDir }: Assets): string => join(freshDir, "drills");
+export const recordingsDirectory = ({ freshDir }: PlaygroundAssets): string =>
+  join(freshDir, "drills");
 
 /**
  * Runs a drill. Any failure, and an interruption, becomes a problem in the report.
  *
  * @throws UsageError if the program cannot be executed.
  */
-export async function runSession(context: SessionContext): Promise<Report> {
+export async function runSession(context: SessionContext): Promise<DrillReport> {
   const { options, progress, signal } = context;
   const startedAt = new Date().toISOString();
   const startedMs = performance.now();
-  const results: Results = { profile: null, rows: [], problems: [] };
-  const launcher = createLauncher();
+  const results: DrillResults = { profile: null, rows: [], problems: [] };
+  const launcher = createCommandLauncher();
   const ended = new AbortController();
   let playground: Playground | null = null;
   let recording: string | null = null;
   const tlsDirectory = options.tls ? mkdtempSync(join(tmpdir(), "raftarium-drill-tls-")) : null;
-  const meanLoad = measureLoad();
+  const meanLoad = startHostLoadSampling();
   const addProblem = (message: string) => results.problems.push({ message, output: [] });
 
   try {
@@ -143,8 +150,8 @@ async function drillProgram(
   { options, progress, signal }: SessionContext,
   playground: Playground,
   access: ClusterAccess,
-  launcher: Launcher,
-  results: Results,
+  launcher: CommandLauncher,
+  results: DrillResults,
 ): Promise<void> {
   const { stream } = playground;
   const expand = (argument: string): string => expandPlaceholders(argument, access);
@@ -197,14 +204,14 @@ async function drillProgram(
     progress: (text) => progress.status(text),
     signal,
     awaitReady: ready === undefined ? undefined : (stop) => awaitInstances(ready, stop),
-    hostLoad: currentLoad,
+    hostLoad: currentHostLoad,
     recoveryMs: options.wait * 1000,
     outageMs: options.outage && options.outage * 1000,
     writesProbes: options.probes,
     probeValue: options.probeValue,
     user: options.user,
   });
-  const loads: Load[] = [];
+  const loads: LoadCommand[] = [];
   try {
     await runScenarios(
       {
@@ -217,10 +224,10 @@ async function drillProgram(
         allowedKinds: options.allow ?? [],
         connectTimeoutMs: options.connectTimeout * 1000,
         begunUs: stream.begunUs,
-        linkTo: createLinker(stream),
+        linkTo: createFindingUrlBuilder(stream),
         nowUs,
         onSpawned() {
-          if (options.load !== undefined) loads.push(startLoad(expand(options.load), hooks));
+          if (options.load !== undefined) loads.push(startLoadCommand(expand(options.load), hooks));
         },
       },
       results,

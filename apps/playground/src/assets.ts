@@ -6,7 +6,7 @@ import type { PlaygroundOptions } from "./base/options.ts";
  * The programs that a playground runs and serves. A checkout builds them, and the npm package ships
  * them.
  */
-export interface Assets {
+export interface PlaygroundAssets {
   /** The parent directory for node data if --data-dir is not given. */
   readonly freshDir: string;
   /** Returns the path of the node program. */
@@ -39,4 +39,4 @@ export interface StartOptions extends PlaygroundOptions {
   readonly nodeTls?: Readonly<Record<"certFile" | "keyFile" | "trustedCaFile", string>> | undefined;
 }
 
-export type AssetsFactory = (options: StartOptions) => Assets;
+export type AssetsFactory = (options: StartOptions) => PlaygroundAssets;

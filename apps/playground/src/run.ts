@@ -4,7 +4,7 @@ import { CommanderError } from "commander";
 import { onLauncherExit, ignoreOutputErrors, printLine } from "@raftarium/system";
 import { EXIT_USAGE, UsageError } from "@raftarium/system/command-line";
 import { parseAttachOptions } from "./attached/options.ts";
-import { parseOptions, type PlaygroundOptions } from "./base/options.ts";
+import { parsePlaygroundOptions, type PlaygroundOptions } from "./base/options.ts";
 import { isWildcard } from "./http/url.ts";
 import type { AssetsFactory } from "./assets.ts";
 import { startPlayground } from "./playground.ts";
@@ -22,9 +22,9 @@ const SHUTDOWN_MS_MAX = 2_900;
 export function run(
   args: readonly string[],
   createAssets: AssetsFactory,
-  extend?: Parameters<typeof parseOptions>[1],
+  extend?: Parameters<typeof parsePlaygroundOptions>[1],
 ): Promise<string> {
-  return runWith(() => parseOptions(args, extend), createAssets);
+  return runWith(() => parsePlaygroundOptions(args, extend), createAssets);
 }
 
 /** Like `run`, but attaches to nodes that are already running (`raftarium attach`). */

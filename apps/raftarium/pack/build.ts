@@ -6,7 +6,7 @@ import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path";
 import { buildWebUi } from "@raftarium/app-playground/web-ui/build-page";
 import { buildLibraries } from "./libraries.ts";
-import { noticesOf } from "./notices.ts";
+import { formatLicenseNotices } from "./notices.ts";
 import { buildPrograms } from "./programs.ts";
 
 /**
@@ -32,5 +32,8 @@ export async function buildPackage(root: string, outDir: string): Promise<void> 
   const bundled = [programs, ...libraries].flatMap(({ inputs }) =>
     Object.keys(inputs).map((path) => join(root, path)),
   );
-  writeFileSync(join(outDir, "THIRD-PARTY-NOTICES.txt"), noticesOf([...bundled, ...page]));
+  writeFileSync(
+    join(outDir, "THIRD-PARTY-NOTICES.txt"),
+    formatLicenseNotices([...bundled, ...page]),
+  );
 }

@@ -1,12 +1,12 @@
 /** The prebuilt web UI and the bundled node program of the installed package. */
 import { fileURLToPath } from "node:url";
-import type { Assets } from "@raftarium/app-playground/assets";
+import type { PlaygroundAssets } from "@raftarium/app-playground/assets";
 import { staticWebUi } from "@raftarium/app-playground/web-ui/page";
 import { DATA_DIR } from "./directories.ts";
 
 const built = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 
-export const packagedAssets: Assets = {
+export const packagedAssets: PlaygroundAssets = {
   freshDir: DATA_DIR,
   nodeProgram: async () => built("node.js"),
   page: async () => staticWebUi(built("page")),

@@ -2,11 +2,11 @@
 import { fileURLToPath } from "node:url";
 import { enableCodeCache, VERSION } from "@raftarium/system";
 import { selectCommand } from "./dispatch.ts";
-import { createPrograms } from "./programs.ts";
+import { createSubcommandRunners } from "./programs.ts";
 
 enableCodeCache();
 
-const runProgram = createPrograms({
+const runProgram = createSubcommandRunners({
   commandName: "pnpm raftarium",
   nodeProgram: fileURLToPath(import.meta.resolve("@raftarium/app-node/main")),
   start: () => import("@raftarium/app-playground/main"),

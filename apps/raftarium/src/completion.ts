@@ -9,7 +9,7 @@ import { completionScript, type Shell } from "@raftarium/app-cli/commands/comple
 import { createNodeCommand, createRestoreCommand } from "@raftarium/app-node/options";
 import { createAgentCommand } from "@raftarium/app-playground/agent/options";
 import { createAttachCommand } from "@raftarium/app-playground/attached/options";
-import { createCommand } from "@raftarium/app-playground/base/options";
+import { createStartCommand } from "@raftarium/app-playground/base/options";
 import { createDrillCommand } from "@raftarium/app-drill/options";
 import { createCommand as createSeeCommand } from "@raftarium/app-playground/see/options";
 import { createSimulateCommand } from "@raftarium/app-simulate/options";
@@ -42,7 +42,7 @@ function clientSubcommand(name: string): Command {
 }
 
 export const COMMAND_FACTORIES: Readonly<Record<CommandName, () => Command>> = {
-  start: createCommand,
+  start: createStartCommand,
   drill: createDrillCommand,
   attach: createAttachCommand,
   agent: createAgentCommand,

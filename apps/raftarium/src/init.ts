@@ -17,7 +17,7 @@ import {
   runCommand,
   shellQuote,
 } from "@raftarium/system/command-line";
-import { localConfig, hostConfig, NODES, type HostsOptions } from "./init-templates.ts";
+import { localConfig, hostConfig, LOCAL_NODE_IDS, type HostsOptions } from "./init-templates.ts";
 
 const DEFAULT_PORT = 7101;
 
@@ -36,7 +36,7 @@ export function createInitCommand(): Command {
     .option(
       "--port <port>",
       "port of node 1; the other nodes use the following ports",
-      integerParser(1, PORT_MAX - NODES.length),
+      integerParser(1, PORT_MAX - LOCAL_NODE_IDS.length),
       DEFAULT_PORT,
     )
     .option(
@@ -74,7 +74,9 @@ function write(
 }
 
 function initLocal(directory: string, port: number, commandName: string): string {
-  const files = NODES.map((id) => [`node${id}.yaml`, localConfig(id, directory, port)] as const);
+  const files = LOCAL_NODE_IDS.map(
+    (id) => [`node${id}.yaml`, localConfig(id, directory, port)] as const,
+  );
   const paths = write(directory, new Map(files));
   // The client tries the default ports by itself, so only other ports need `--endpoints`.
   const endpointsFlag = port === DEFAULT_PORT ? "" : `--endpoints 127.0.0.1:${port} `;

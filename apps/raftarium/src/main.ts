@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { CACHE_DIR } from "./directories.ts";
 import { selectCommand } from "./dispatch.ts";
-import { createPrograms } from "./programs.ts";
+import { createSubcommandRunners } from "./programs.ts";
 import { isVersionAtLeast, rerunOnNewerNode } from "./runtime.ts";
 
 /** Child processes inherit this variable and so share the compile cache. */
@@ -26,7 +26,7 @@ const TOLERATED_NODE_VERSION = "22.13";
 // Under npx, `raftarium` is not on the user's PATH.
 const commandName = process.env["npm_command"] === "exec" ? "npx raftarium" : "raftarium";
 
-const runProgram = createPrograms({
+const runProgram = createSubcommandRunners({
   commandName,
   nodeProgram: fileURLToPath(new URL("node.js", import.meta.url)),
   start: () => import("./start.ts"),

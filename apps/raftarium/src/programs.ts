@@ -20,7 +20,7 @@ const client: Program = async (args) =>
   (await import("@raftarium/app-cli/run")).runClient(args, "raftarium client");
 const completion: Program = async (args) => (await import("./completion.ts")).completion(args);
 
-export function createPrograms({
+export function createSubcommandRunners({
   commandName,
   nodeProgram,
   ...playgroundPrograms

@@ -1,7 +1,7 @@
 /** The budgets that make every seed end, and the record of a seed that exceeded one. */
 
 /** A seed that was stopped before it ended. Such a seed counts as failed. */
-export interface OverBudget {
+export interface OverBudgetSeed {
   readonly seed: number;
   readonly nodeCount: number;
   /** The exceeded budget. The event budget is deterministic; time and memory depend on the host. */

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PROBES } from "@raftarium/simulator";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { readOptions } from "./options.ts";
+import { parseSimulateOptions } from "./options.ts";
 import { main } from "./program.ts";
 import { addToSummary, emptySummary, toJsonReport } from "./report.ts";
 import type { SeedResult } from "./run-seed.ts";
@@ -40,7 +40,7 @@ afterEach(() => {
 
 /** Returns the output of `simulate --json` for `args`, assuming that the seeds in `broken` fail. */
 function resultOf(args: string, broken: readonly number[] = []): string {
-  const options = readOptions(args.split(" "));
+  const options = parseSimulateOptions(args.split(" "));
   const summary = { ...emptySummary(), wallSeconds: 1, processorSeconds: 2 };
   const results = Array.from({ length: options.seedCount }, (_, offset): SeedResult => {
     const seed = options.firstSeed + offset;

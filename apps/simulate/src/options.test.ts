@@ -1,23 +1,23 @@
 /** Tests the command-line parsing of `pnpm simulate`. */
 import { expect, onTestFinished, test, vi } from "vitest";
-import { nodeCountOf, readOptions } from "./options.ts";
+import { nodeCountOf, parseSimulateOptions } from "./options.ts";
 
 test("the default is 100 seeds of 20 seconds, and --seed alone selects a single seed", () => {
-  expect(readOptions([])).toMatchObject({ firstSeed: 1, seedCount: 100, seconds: 20 });
-  expect(readOptions(["--seed", "42"])).toMatchObject({ firstSeed: 42, seedCount: 1 });
-  expect(readOptions(["--seed", "42", "--seeds", "7"])).toMatchObject({ seedCount: 7 });
+  expect(parseSimulateOptions([])).toMatchObject({ firstSeed: 1, seedCount: 100, seconds: 20 });
+  expect(parseSimulateOptions(["--seed", "42"])).toMatchObject({ firstSeed: 42, seedCount: 1 });
+  expect(parseSimulateOptions(["--seed", "42", "--seeds", "7"])).toMatchObject({ seedCount: 7 });
 });
 
 test("a run is recorded only if --recording names a file", () => {
-  expect(readOptions([]).recording).toBeNull();
-  expect(readOptions(["--seed", "1", "--recording", "run.jsonl.gz"]).recording).toBe(
+  expect(parseSimulateOptions([]).recording).toBeNull();
+  expect(parseSimulateOptions(["--seed", "1", "--recording", "run.jsonl.gz"]).recording).toBe(
     "run.jsonl.gz",
   );
 });
 
 test("--seed accepts a negative number with or without an equals sign", () => {
-  expect(readOptions(["--seed", "-5"]).firstSeed).toBe(-5);
-  expect(readOptions(["--seed=-5"]).firstSeed).toBe(-5);
+  expect(parseSimulateOptions(["--seed", "-5"]).firstSeed).toBe(-5);
+  expect(parseSimulateOptions(["--seed=-5"]).firstSeed).toBe(-5);
   expect(nodeCountOf(null, -5)).toBe(nodeCountOf(null, 5));
 });
 
@@ -29,9 +29,9 @@ test.each([
 ])(
   "sharding %s into %i parts covers every seed once, in parts of nearly equal size",
   (run, parts) => {
-    const all = readOptions(run.split(" "));
+    const all = parseSimulateOptions(run.split(" "));
     const shards = Array.from({ length: parts }, (_, index) =>
-      readOptions([...run.split(" "), "--shard", `${index + 1}/${parts}`]),
+      parseSimulateOptions([...run.split(" "), "--shard", `${index + 1}/${parts}`]),
     );
     const seedsOf = ({ firstSeed, seedCount }: typeof all): number[] =>
       Array.from({ length: seedCount }, (_, offset) => firstSeed + offset);
@@ -69,5 +69,5 @@ test.each([
 ])("readOptions rejects %j with an error message", (args, message) => {
   const silenced = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   onTestFinished(() => silenced.mockRestore());
-  expect(() => readOptions(args)).toThrow(message);
+  expect(() => parseSimulateOptions(args)).toThrow(message);
 });

@@ -1,11 +1,11 @@
 /** Formats the text and JSON output of `raftarium simulate`. */
 import { escapeControlCharacters } from "@raftarium/bytes";
-import { invariantName, COMMAND_COUNTS, PROBES, listFaults } from "@raftarium/simulator";
+import { invariantName, COMMAND_COUNTER_NAMES, PROBES, listFaults } from "@raftarium/simulator";
 import { shellQuote } from "@raftarium/system/command-line";
-import type { OverBudget } from "./budget.ts";
+import type { OverBudgetSeed } from "./budget.ts";
 import { labelOfCount } from "./count-labels.ts";
 import type { Inspection, ShrinkSummary } from "./inspect.ts";
-import type { Options } from "./options.ts";
+import type { SimulateCommandOptions } from "./options.ts";
 import type { SeedResult } from "./run-seed.ts";
 import type { ShardSpec } from "./shard.ts";
 
@@ -13,7 +13,7 @@ const FAILURES_REPORTED_MAX = 5;
 const ERRORS_REPORTED_MAX = 10;
 
 /** The fields of a failing seed's result that are reported. */
-export type Failure = Pick<SeedResult, "seed" | "nodeCount" | "simulatedUs" | "traceHash"> & {
+export type SeedFailure = Pick<SeedResult, "seed" | "nodeCount" | "simulatedUs" | "traceHash"> & {
   readonly violation: Pick<
     NonNullable<SeedResult["violation"]>,
     "invariant" | "explanation"
@@ -21,7 +21,7 @@ export type Failure = Pick<SeedResult, "seed" | "nodeCount" | "simulatedUs" | "t
 };
 
 /** Totals across all seeds that have finished. */
-export type Summary = ReturnType<typeof emptySummary>;
+export type CampaignSummary = ReturnType<typeof emptySummary>;
 
 export function emptySummary() {
   return {
@@ -44,11 +44,11 @@ export function emptySummary() {
     /** The hit count of each coverage point. Points that were never reached are absent. */
     probes: {} as Record<string, number>,
     /** The seeds that exceeded a budget. They count in `seeds` and `failed`, and nowhere else. */
-    overBudget: [] as OverBudget[],
+    overBudget: [] as OverBudgetSeed[],
   };
 }
 
-export function addToSummary(summary: Summary, result: SeedResult | OverBudget): void {
+export function addToSummary(summary: CampaignSummary, result: SeedResult | OverBudgetSeed): void {
   summary.seeds += 1;
   if ("budget" in result) {
     summary.failed += 1;
@@ -77,7 +77,7 @@ export function addCounts(
   for (const [name, count] of counts) totals[name] = (totals[name] ?? 0) + count;
 }
 
-function probesNeverReached({ probes }: Summary): readonly string[] {
+function probesNeverReached({ probes }: CampaignSummary): readonly string[] {
   return PROBES.filter((probe) => probes[probe] === undefined);
 }
 
@@ -85,7 +85,7 @@ function probesNeverReached({ probes }: Summary): readonly string[] {
  * Lists the coverage points with their hit counts. For a single seed, which misses most points, the
  * missed ones are not listed.
  */
-function formatProbes(summary: Summary): readonly string[] {
+function formatProbes(summary: CampaignSummary): readonly string[] {
   const { probes, seeds } = summary;
   const missed = probesNeverReached(summary);
   const reached = PROBES.filter((probe) => probes[probe] !== undefined);
@@ -101,8 +101,8 @@ function formatProbes(summary: Summary): readonly string[] {
 
 /** Formats a one-line progress report with an estimate of the remaining time. */
 export function formatProgress(
-  { seedCount, minutes, isOpenEnded }: Options,
-  { seeds, failed, simulatedSeconds }: Summary,
+  { seedCount, minutes, isOpenEnded }: SimulateCommandOptions,
+  { seeds, failed, simulatedSeconds }: CampaignSummary,
   elapsedMs: number,
 ): string {
   const rate = (simulatedSeconds / elapsedMs) * 1000;
@@ -119,8 +119,8 @@ export function formatProgress(
 
 /** Formats a seed that exceeded a budget. Returns null beyond the limit on reported failures. */
 export function formatOverBudget(
-  options: Options,
-  result: OverBudget,
+  options: SimulateCommandOptions,
+  result: OverBudgetSeed,
   reportedCount: number,
 ): string | null {
   if (reportedCount > FAILURES_REPORTED_MAX) return null;
@@ -134,8 +134,8 @@ export function formatOverBudget(
  * Formats a failure. Returns null if the seed passed or the limit on reported failures is exceeded.
  */
 export function formatFailure(
-  options: Options,
-  result: Failure,
+  options: SimulateCommandOptions,
+  result: SeedFailure,
   reportedCount: number,
 ): string | null {
   const { violation, seed, simulatedUs } = result;
@@ -149,12 +149,15 @@ export function formatFailure(
 }
 
 /** Returns the command that reproduces the failure on any host. */
-export function replayCommand(options: Options, { seed, nodeCount }: Failure | OverBudget): string {
+export function replayCommand(
+  options: SimulateCommandOptions,
+  { seed, nodeCount }: SeedFailure | OverBudgetSeed,
+): string {
   const watchdog = options.watchdog === null ? "" : ` --watchdog ${options.watchdog}`;
   return `${commandOf(options)} --seed ${seed} --nodes ${nodeCount} --seconds ${options.seconds}${watchdog} --explain`;
 }
 
-function commandOf({ commandName, stateMachine, upgradeFrom }: Options): string {
+function commandOf({ commandName, stateMachine, upgradeFrom }: SimulateCommandOptions): string {
   if (stateMachine === null) return commandName;
   const upgrade = upgradeFrom === null ? "" : ` --upgrade-from ${shellQuote(upgradeFrom)}`;
   return `${commandName} --state-machine ${shellQuote(stateMachine)}${upgrade}`;
@@ -162,17 +165,17 @@ function commandOf({ commandName, stateMachine, upgradeFrom }: Options): string 
 
 /** Returns a warning if a user's state machine passed without being exercised, and otherwise null. */
 export function formatCoverageWarning(
-  { stateMachine, upgradeFrom }: Options,
-  { failed, faults }: Summary,
+  { stateMachine, upgradeFrom }: SimulateCommandOptions,
+  { failed, faults }: CampaignSummary,
 ): string | null {
   if (stateMachine === null || failed > 0) return null;
-  if (faults[COMMAND_COUNTS.accepted] === undefined) {
+  if (faults[COMMAND_COUNTER_NAMES.accepted] === undefined) {
     return "warning: the state machine accepted no command; check that generateCommand returns commands on which apply does not throw";
   }
-  if (upgradeFrom !== null && faults[COMMAND_COUNTS.upgraded] === undefined) {
+  if (upgradeFrom !== null && faults[COMMAND_COUNTER_NAMES.upgraded] === undefined) {
     return "warning: no run completed the upgrade, so the migration was not checked; raise --seconds";
   }
-  if (faults[COMMAND_COUNTS.restored] !== undefined) return null;
+  if (faults[COMMAND_COUNTER_NAMES.restored] !== undefined) return null;
   return "warning: no node restored a snapshot, so snapshots were not checked; run more seeds";
 }
 
@@ -180,7 +183,10 @@ export function formatCoverageWarning(
  * Returns a link that opens the web UI at the time of the violation, or null for a user's state
  * machine, which the browser does not have.
  */
-export function failureUrl(options: Options, { seed, nodeCount }: Failure): string | null {
+export function failureUrl(
+  options: SimulateCommandOptions,
+  { seed, nodeCount }: SeedFailure,
+): string | null {
   if (options.stateMachine !== null) return null;
   const address = new URL(options.webUrl);
   address.search = `life=${seed}&nodes=${nodeCount}&seconds=${options.seconds}`;
@@ -188,9 +194,9 @@ export function failureUrl(options: Options, { seed, nodeCount }: Failure): stri
 }
 
 export function formatSummary(
-  options: Options,
-  summary: Summary,
-  failures: readonly Failure[],
+  options: SimulateCommandOptions,
+  summary: CampaignSummary,
+  failures: readonly SeedFailure[],
   traceHash: string,
 ): string {
   const { firstSeed, seedCount } = options;
@@ -230,8 +236,8 @@ export function formatSummary(
 }
 
 /** Formats the counters of a user's state machine. Raft's counters appear only in `--json`. */
-function formatMachineCounts({ faults }: Summary): readonly string[] {
-  const { accepted, rejected, restored, upgraded, error } = COMMAND_COUNTS;
+function formatMachineCounts({ faults }: CampaignSummary): readonly string[] {
+  const { accepted, rejected, restored, upgraded, error } = COMMAND_COUNTER_NAMES;
   const errors = Object.entries(faults)
     .filter(([name]) => name.startsWith(error))
     .toSorted(([, left], [, right]) => right - left);
@@ -262,7 +268,7 @@ function listSeeds(failures: readonly { readonly seed: number }[]): string {
 
 /** Lists the missing or incomplete shards, with the command that reruns the first of them. */
 export function formatMissingShards(
-  options: Options,
+  options: SimulateCommandOptions,
   run: ShardSpec,
   missing: readonly number[],
 ): string {
@@ -301,9 +307,9 @@ export function formatShrinkResult(shrunk: ShrinkSummary, hasTrace: boolean): st
 }
 
 export function toJsonReport(
-  options: Options,
-  summary: Summary,
-  failures: readonly Failure[],
+  options: SimulateCommandOptions,
+  summary: CampaignSummary,
+  failures: readonly SeedFailure[],
   { shrunk, story }: Inspection,
 ): unknown {
   return {

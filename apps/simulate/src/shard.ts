@@ -16,7 +16,7 @@ export interface ShardSpec {
 }
 
 /** Returns the contiguous seed range of a shard. Earlier shards get one extra seed if needed. */
-export function seedsOf({ firstSeed, seedCount, part, partCount }: ShardSpec) {
+export function seedRangeOfShard({ firstSeed, seedCount, part, partCount }: ShardSpec) {
   const size = Math.floor(seedCount / partCount);
   const larger = seedCount % partCount;
   return {

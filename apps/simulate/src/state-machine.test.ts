@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { StateMachine } from "@raftarium/node";
 import { defineStateMachine, type SeededRandom } from "@raftarium/node/machine";
-import { COMMAND_COUNTS, simulate, type SimulationResult } from "@raftarium/simulator";
+import { COMMAND_COUNTER_NAMES, simulate, type SimulationResult } from "@raftarium/simulator";
 import { adaptModule } from "./state-machine.ts";
 import { installVirtualHost } from "./virtual-host.ts";
 
@@ -108,7 +108,7 @@ describe("a correct state machine", () => {
     const results = [1, 2, 3].map((seed) => runSeed(exports, seed));
     expect(results.map(({ violation }) => violation)).toEqual(results.map(() => null));
     expect(results.flatMap(({ faults }) => faults.map(([kind]) => kind))).toEqual(
-      expect.arrayContaining([COMMAND_COUNTS.accepted, COMMAND_COUNTS.restored]),
+      expect.arrayContaining([COMMAND_COUNTER_NAMES.accepted, COMMAND_COUNTER_NAMES.restored]),
     );
   });
 });
@@ -154,7 +154,7 @@ describe("a planted bug", () => {
     );
     expect(intended.violation).toBeNull();
     expect(intended.faults.map(([kind]) => kind)).toContain(
-      `${COMMAND_COUNTS.error}TypeError: got N`,
+      `${COMMAND_COUNTER_NAMES.error}TypeError: got N`,
     );
   });
 
@@ -250,7 +250,7 @@ describe("a rolling upgrade", () => {
   test("a rolling upgrade to a release that raises its state machine version passes", () => {
     const { violation, faults } = upgradeTo(next);
     expect(violation).toBeNull();
-    expect(faults).toContainEqual([COMMAND_COUNTS.upgraded, 1]);
+    expect(faults).toContainEqual([COMMAND_COUNTER_NAMES.upgraded, 1]);
   });
 
   test.each([

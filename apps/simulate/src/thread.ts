@@ -3,7 +3,7 @@ import { on } from "node:events";
 import { parentPort, workerData } from "node:worker_threads";
 import { enableCodeCache } from "@raftarium/system";
 import type { SeedSettings } from "./run-seed.ts";
-import type { Reply, Task } from "./runner.ts";
+import type { WorkerReply, WorkerTask } from "./runner.ts";
 
 enableCodeCache();
 const { createSeedRunner } = await import("./run-seed.ts");
@@ -11,9 +11,9 @@ const { createSeedRunner } = await import("./run-seed.ts");
 const work = workerData as SeedSettings;
 const runSeed = createSeedRunner(work);
 // oxlint-disable-next-line unicorn/require-post-message-target-origin -- no browser's window
-const reply = (message: Reply): void => parentPort!.postMessage(message);
+const reply = (message: WorkerReply): void => parentPort!.postMessage(message);
 
-for await (const [task] of on(parentPort!, "message") as AsyncIterable<[Task]>) {
+for await (const [task] of on(parentPort!, "message") as AsyncIterable<[WorkerTask]>) {
   if (task.kind === "exit") break;
   if (task.kind === "run") reply({ kind: "result", result: await runSeed(task.seed) });
   else if (task.kind === "check") {

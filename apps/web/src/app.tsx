@@ -2,7 +2,7 @@
 import { BottomPanels } from "./panels/bottom.tsx";
 import { useBriefFirstScreen } from "./panels/first-screen.ts";
 import { SidePanels } from "./panels/side.tsx";
-import { TapePanel } from "./panels/tape/tape.tsx";
+import { TimelineBar } from "./panels/tape/tape.tsx";
 import { ErrorBoundary } from "./ui/error-boundary.tsx";
 import { IS_IN_IFRAME } from "./state/framed.ts";
 import { lazyComponent } from "./ui/lazy-component.tsx";
@@ -11,13 +11,13 @@ import { StatusBar } from "./shell/status-bar.tsx";
 import { Toolbar } from "./shell/toolbar.tsx";
 import { TopBar } from "./shell/top-bar.tsx";
 import { useSelector, useTimeline } from "./state/hooks.ts";
-import { ui } from "./state/ui.ts";
+import { uiStore } from "./state/ui.ts";
 import { Stage } from "./stage/stage.tsx";
 
 const Help = lazyComponent(() => import("./shell/help.tsx"));
 
 export function App() {
-  const helpOpen = useSelector(ui, (state) => state.helpOpen);
+  const helpOpen = useSelector(uiStore, (state) => state.helpOpen);
   const recorded = useTimeline((state) => state.connection.state === "recorded");
   const isBrief = useBriefFirstScreen();
   return (
@@ -47,7 +47,7 @@ export function App() {
       </section>
       <section className="tape-area" aria-label="History">
         <ErrorBoundary>
-          <TapePanel />
+          <TimelineBar />
         </ErrorBoundary>
       </section>
       <ErrorBoundary>

@@ -1,8 +1,8 @@
 /** Parses the log entries that a program prints: `[2, "x=1"]`, or any struct that has a term. */
 import { isJsonObject } from "./events.ts";
-import { byNormalizedName, integerOf, textOf } from "./fields.ts";
+import { byNormalizedName, integerOf, canonicalCommandText } from "./fields.ts";
 import type { PrintedEntry } from "./printed-log.ts";
-import type { Vocabulary } from "./vocabulary.ts";
+import type { ProgramVocabulary } from "./vocabulary.ts";
 
 const COMMANDS = ["command", "cmd", "data", "op", "value"];
 /** Fields that hold an entry's position or its commit and apply status, rather than its content. */
@@ -11,12 +11,12 @@ const METADATA = /^(?:term|(?:log)?(?:index|idx)|(?:is)?(?:committed|applied))$/
 const DESCRIPTION_MAX = 200;
 
 function describeCommand(value: unknown): string {
-  const text = textOf(value);
+  const text = canonicalCommandText(value);
   return text.length <= DESCRIPTION_MAX ? text : `${text.slice(0, DESCRIPTION_MAX)}…`;
 }
 
 /** Parses an entry. Its term is 0 if none was printed, as in the placeholder at index 0. */
-export function parseEntry(value: unknown, vocabulary: Vocabulary): PrintedEntry {
+export function parseEntry(value: unknown, vocabulary: ProgramVocabulary): PrintedEntry {
   if (Array.isArray(value)) {
     const [term, ...rest] = value as readonly unknown[];
     const command = rest.length > 1 ? rest : rest[0];

@@ -3,9 +3,9 @@ import type { NodeView, ObservationBody } from "@raftarium/observer";
 import { EMPTY_NODE } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { JsonObject } from "./events.ts";
-import { recordLines } from "./explain/source-lines.ts";
+import { recordSourceLines } from "./explain/source-lines.ts";
 import { integerOf, nodeNameOf } from "./fields.ts";
-import { IndexConventions, type PrintedChange } from "./index-conventions.ts";
+import { IndexConventions, type PrintedLogChange } from "./index-conventions.ts";
 import { Membership, isAddress, peerList } from "./membership.ts";
 import type { NodeNames } from "./node-names.ts";
 import { newNodeState, type NodeState } from "./node-state.ts";
@@ -13,16 +13,16 @@ import { isSameEntry, type LogChange, type PrintedLog } from "./printed-log.ts";
 import { parseMessage } from "./rpc/messages.ts";
 import type { PrintedMessage } from "./rpc/printed-message.ts";
 import { RpcTracker, type Delivery } from "./rpc/rpc-tracker.ts";
-import type { Compaction, Step } from "./step.ts";
+import type { Compaction, NodeStep } from "./step.ts";
 import { SKIP_REASONS, type SkipReason } from "./skips.ts";
 import { parseState, type PrintedState } from "./state-event.ts";
-import type { Vocabulary } from "./vocabulary.ts";
+import type { ProgramVocabulary } from "./vocabulary.ts";
 
 export interface TranslatorOutput {
   /** Receives the observations of each node, in order. */
   readonly emit: (node: NodeState, body: ObservationBody) => void;
   /** Receives each state change and message, after its observations. */
-  readonly step: (step: Step) => void;
+  readonly step: (step: NodeStep) => void;
 }
 
 /** Placeholder for process details, which programs do not print. */
@@ -40,7 +40,7 @@ export class EventTranslator {
   /** The current incarnation of each node. */
   readonly nodes = new Map<NodeId, NodeState>();
   readonly #names: NodeNames;
-  readonly #vocabulary: Vocabulary;
+  readonly #vocabulary: ProgramVocabulary;
   readonly #emit: TranslatorOutput["emit"];
   readonly #step: TranslatorOutput["step"];
   readonly #rpcs = new RpcTracker(this.conventions);
@@ -49,7 +49,7 @@ export class EventTranslator {
   #hasRoles = false;
   #nowUs = 0;
 
-  constructor(names: NodeNames, vocabulary: Vocabulary, output: TranslatorOutput) {
+  constructor(names: NodeNames, vocabulary: ProgramVocabulary, output: TranslatorOutput) {
     this.#names = names;
     this.#vocabulary = vocabulary;
     this.#emit = output.emit;
@@ -212,7 +212,7 @@ export class EventTranslator {
     node.isTermKnown ||= state.term !== undefined;
     const votedFor = this.#voteOf(node, state, term);
     const next = { role: role === "stopped" ? "follower" : role, term, votedFor } as const;
-    recordLines(node, event);
+    recordSourceLines(node, event);
     if (node.isKnown) this.#changeState(node, next, state);
     else this.#firstState(node, next, state);
     node.inbox.settle(node.log);
@@ -288,7 +288,7 @@ export class EventTranslator {
   }
 
   /** Advances the log's first index if the `state` event shows a compaction or a gap. */
-  #compact(node: NodeState, { first, from }: PrintedChange): Compaction | null {
+  #compact(node: NodeState, { first, from }: PrintedLogChange): Compaction | null {
     const { log } = node;
     // If output is missing, treat the entries that were never printed as compacted.
     const isGap = from !== null && from > Math.max(log.lastIndex + 1, first ?? 0);
@@ -325,7 +325,7 @@ export class EventTranslator {
     );
   }
 
-  #changeLog(node: NodeState, change: PrintedChange, compaction: Compaction | null): LogChange {
+  #changeLog(node: NodeState, change: PrintedLogChange, compaction: Compaction | null): LogChange {
     const { log } = node;
     log.isKnown ||= change.from !== null;
     const difference = change.from === null ? NO_CHANGE : log.replace(change.from, change.entries);

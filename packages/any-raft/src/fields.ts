@@ -43,7 +43,7 @@ export function nodeNameOf(value: unknown): string | null {
  * Formats a command as text that is equal on all nodes: keys are sorted, and the memory addresses
  * in Python's default representation are removed.
  */
-export function textOf(value: unknown): string {
+export function canonicalCommandText(value: unknown): string {
   const text = typeof value === "string" ? value : toSortedJson(value, 0);
   return text.includes(" at 0x") ? text.replaceAll(/ at 0x[0-9a-f]+>/gi, ">") : text;
 }

@@ -5,7 +5,7 @@
 import type { LogIndex } from "@raftarium/raft";
 import type { PrintedEntry } from "./printed-log.ts";
 
-export interface PrintedChange {
+export interface PrintedLogChange {
   /** Index of the first entry in the log, or null if unknown. */
   readonly first: LogIndex | null;
   /** Index from which `entries` replaces the log, or null if the log is unchanged. */
@@ -41,7 +41,7 @@ export class IndexConventions {
     first: number | null,
     from: number | null,
     entries: readonly PrintedEntry[] | null,
-  ): PrintedChange {
+  ): PrintedLogChange {
     if (!this.#isLogSettled) this.#detectLog(first, from ?? first ?? 1, entries?.[0]);
     const begin = first === null ? 0 : first + this.#logShift;
     const realFirst = Math.max(1, begin + Number(this.#hasPlaceholder));

@@ -42,7 +42,7 @@ const NAMES_MAX = 10_000;
 /** Number of lines buffered from each source to estimate clock skew before merging starts. */
 const SKEW_SAMPLE_LINES = 5000;
 
-export class Merger {
+export class LineMerger {
   readonly #onLine: (merged: MergedLine) => void;
   readonly #sources: readonly Source[];
   /** Number of messages in flight, by link key. */

@@ -6,7 +6,10 @@ const SEARCHED_LENGTH_MAX = 100;
 const NODE_MENTION =
   /[[(<{]\s*(?:[a-z]+[ :=#]*)?([\w.-]{1,20})\s*[\])>}]|\b(?:node|server|peer|raft|replica|s|n)[ :=#_-]*(\d+|[a-z]\d*)\b/gi;
 
-export function nodeNamedIn(text: string, idOf: (name: string) => NodeId | null): NodeId | null {
+export function nodeMentionedInLine(
+  text: string,
+  idOf: (name: string) => NodeId | null,
+): NodeId | null {
   for (const [, bracketed, labeled] of text.slice(0, SEARCHED_LENGTH_MAX).matchAll(NODE_MENTION)) {
     const nodeId = idOf(bracketed ?? labeled ?? "");
     if (nodeId !== null) return nodeId;

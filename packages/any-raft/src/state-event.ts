@@ -3,9 +3,9 @@ import type { Role, Term } from "@raftarium/raft";
 import { parseEntry } from "./entries.ts";
 import type { JsonObject } from "./events.ts";
 import { integerOf, nodeNameOf } from "./fields.ts";
-import type { IndexConventions, PrintedChange } from "./index-conventions.ts";
+import type { IndexConventions, PrintedLogChange } from "./index-conventions.ts";
 import { SKIP_REASONS, type SkipReason } from "./skips.ts";
-import type { Vocabulary } from "./vocabulary.ts";
+import type { ProgramVocabulary } from "./vocabulary.ts";
 
 /** The content of a `state` event. Undefined means that the value was not printed. */
 export interface PrintedState {
@@ -15,7 +15,7 @@ export interface PrintedState {
   readonly vote: string | null | undefined;
   /** The commit index in the program's own numbering. */
   readonly commit: number | undefined;
-  readonly log: PrintedChange;
+  readonly log: PrintedLogChange;
 }
 
 function parseVote(value: unknown): string | null | undefined {
@@ -27,7 +27,7 @@ function parseVote(value: unknown): string | null | undefined {
 
 export function parseState(
   event: JsonObject,
-  vocabulary: Vocabulary,
+  vocabulary: ProgramVocabulary,
   conventions: IndexConventions,
 ): PrintedState | SkipReason {
   const role = "role" in event ? vocabulary.role(event["role"]) : undefined;

@@ -50,4 +50,4 @@ export interface ReceiveStep extends Delivery {
   readonly peer: NodeState;
 }
 
-export type Step = StartStep | StateChangeStep | SendStep | ReceiveStep;
+export type NodeStep = StartStep | StateChangeStep | SendStep | ReceiveStep;

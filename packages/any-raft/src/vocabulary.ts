@@ -125,7 +125,7 @@ export function formatMappings(mappings: NameMappings): string {
     .join();
 }
 
-export class Vocabulary {
+export class ProgramVocabulary {
   readonly #mappings = new Map<string, string>();
 
   /** Adds mappings. Returns false if one of them is invalid. */

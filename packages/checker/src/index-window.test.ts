@@ -1,6 +1,6 @@
 /** Tests the bounded map from log index to item. */
 import { expect, test } from "vitest";
-import { WINDOW_SIZE, IndexWindow } from "./index-window.ts";
+import { RETAINED_INDEXES_MIN, IndexWindow } from "./index-window.ts";
 
 test("the index window returns stored items, and undefined for gaps", () => {
   const window = new IndexWindow<string>();
@@ -14,9 +14,9 @@ test("the index window returns stored items, and undefined for gaps", () => {
 test("the index window evicts old indexes and ignores later writes to them", () => {
   const window = new IndexWindow<number>();
   for (let index = 1; index <= 1_000_000; index += 1) window.set(index, index);
-  expect(window.size).toBeLessThan(WINDOW_SIZE * 1.1);
+  expect(window.size).toBeLessThan(RETAINED_INDEXES_MIN * 1.1);
   expect(window.get(1_000_000)).toBe(1_000_000);
-  expect(window.get(1_000_001 - WINDOW_SIZE)).toBe(1_000_001 - WINDOW_SIZE);
+  expect(window.get(1_000_001 - RETAINED_INDEXES_MIN)).toBe(1_000_001 - RETAINED_INDEXES_MIN);
   expect(window.get(1)).toBeUndefined();
   window.set(1, 7);
   expect(window.get(1)).toBeUndefined();

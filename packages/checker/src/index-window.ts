@@ -1,7 +1,7 @@
 /** A bounded map from log index to item. */
 
 /** Minimum number of recent indexes that are retained. */
-export const WINDOW_SIZE = 200_000;
+export const RETAINED_INDEXES_MIN = 200_000;
 const EVICTION_BATCH = 8192;
 
 /** Stores items by log index, and evicts those far behind the newest one to bound memory. */
@@ -22,11 +22,11 @@ export class IndexWindow<Item> {
     if (index < this.#firstIndex) return;
     // After a large jump in the index, evict all items instead of allocating array elements for the
     // gap.
-    const isFar = index - this.#firstIndex > this.size + WINDOW_SIZE;
+    const isFar = index - this.#firstIndex > this.size + RETAINED_INDEXES_MIN;
     if (isFar) this.#evict(this.size, index - EVICTION_BATCH);
     while (this.size < index - this.#firstIndex) this.#items.push(undefined);
     this.#items[index - this.#firstIndex] = item;
-    const excess = this.size - WINDOW_SIZE;
+    const excess = this.size - RETAINED_INDEXES_MIN;
     if (excess >= EVICTION_BATCH) this.#evict(excess, this.#firstIndex + excess);
   }
 

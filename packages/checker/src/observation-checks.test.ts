@@ -8,7 +8,7 @@ import {
   entry,
   killed,
   nodeView as view,
-  observer,
+  createObservationStamper,
   role as became,
 } from "@raftarium/observer/testing";
 import { createObservationChecker } from "./observation-checks.ts";
@@ -34,7 +34,7 @@ type Line = readonly [nodeId: number, body: ObservationBody, incarnation?: numbe
 /** Returns the names of the invariants that a stream violates. */
 function violated(lines: readonly Line[]): readonly string[] {
   const checker = createObservationChecker();
-  const emit = observer();
+  const emit = createObservationStamper();
   const found = lines
     .flatMap(([nodeId, body, incarnation]) => checker.observe(emit(nodeId, body, incarnation)))
     .map(({ invariant }) => invariant);
@@ -220,7 +220,7 @@ test.each<[title: string, ...lines: Line[]]>([
 
 test("the explanation of a violation names the nodes and the term", () => {
   const checker = createObservationChecker();
-  const emit = observer();
+  const emit = createObservationStamper();
   checker.observe(emit(1, view(1, { role: "leader", term: 4 })));
   checker.observe(emit(2, view(2)));
   expect(checker.observe(emit(2, role("leader", 4, 2)))).toMatchObject([

@@ -1,7 +1,7 @@
 /** Tests which state a node must keep across a restart, and which it may lose. */
 import { expect, test } from "vitest";
 import type { MessageSummary, NodeView, ObservationBody } from "@raftarium/observer";
-import { entry, message, nodeView, observer } from "@raftarium/observer/testing";
+import { entry, message, nodeView, createObservationStamper } from "@raftarium/observer/testing";
 import { createObservationChecker } from "./observation-checks.ts";
 
 const LOG = [1, 2, 2].map((term, at) => entry(at + 1, term));
@@ -16,7 +16,7 @@ const sent = (of: Partial<MessageSummary>): ObservationBody => ({
 /** Returns the kinds of violation when a node emits `first` and then restarts with `second`. */
 function lostState(first: readonly ObservationBody[], second: ObservationBody, restarts = true) {
   const checker = createObservationChecker({ restarts });
-  const emit = observer();
+  const emit = createObservationStamper();
   for (const body of first) checker.observe(emit(1, body));
   checker.observe(emit(1, second, 2));
   return checker.violations.map(({ facts }) => facts?.kind);

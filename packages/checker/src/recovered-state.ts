@@ -9,7 +9,7 @@ import { lastIndexOf, termAt } from "./log-mirror.ts";
 import type { NodeFacts } from "./node-facts.ts";
 
 /** Describes durable state that is missing after the restart. */
-export function lostState(facts: NodeFacts, start: StartFact): string | null {
+export function describeLostState(facts: NodeFacts, start: StartFact): string | null {
   const { durableTerm, durableVotedFor, durableIndex } = facts;
   const hasLostVote = durableVotedFor !== null && start.votedFor !== durableVotedFor;
   if (start.term < durableTerm || (start.term === durableTerm && hasLostVote)) {
@@ -33,7 +33,7 @@ export function lostState(facts: NodeFacts, start: StartFact): string | null {
 }
 
 /** Describes recovered entries that no node ever wrote, or that the node had durably discarded. */
-export function inventedState(
+export function describeInventedState(
   facts: NodeFacts,
   start: StartFact,
   registry: EntryRegistry,

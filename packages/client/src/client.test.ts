@@ -5,7 +5,7 @@ import { KV, Maintenance, PutResponseSchema } from "@raftarium/protocol/etcd";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { createRaftClient } from "./client.ts";
 import type { Endpoint } from "./calls.ts";
-import { NO_RESPONSE } from "./outcome.ts";
+import { NO_RESPONSE_MESSAGE } from "./outcome.ts";
 import { withoutTimeout, useSteppingClock } from "./testing/time.ts";
 
 const KEY = new Uint8Array([1]);
@@ -251,7 +251,7 @@ describe("a leader that responds only to the fourth attempt", () => {
       if (timeoutsMs.length === 3) return;
       timeoutsMs.push(timeoutMs);
       clock.mockReturnValue(performance.now() + Math.min(timeoutMs, 10_000));
-      throw new ConnectError(NO_RESPONSE, Code.Unavailable);
+      throw new ConnectError(NO_RESPONSE_MESSAGE, Code.Unavailable);
     };
     return { endpoints: [{ name: "leader", transport, ready }], timeoutsMs };
   }

@@ -2,7 +2,7 @@
 import { once } from "node:events";
 import { createServer as createHttp2Server, type ServerHttp2Session } from "node:http2";
 import { createServer, type Socket } from "node:net";
-import { listen, servePuts } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback, servePuts } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { connectNodes, type ConnectOptions } from "./connect.ts";
 
@@ -21,7 +21,10 @@ async function pausedNode(): Promise<{ address: string; received: () => Buffer }
     server.close();
     for (const socket of sockets) socket.destroy();
   });
-  return { address: `127.0.0.1:${await listen(server)}`, received: () => Buffer.concat(chunks) };
+  return {
+    address: `127.0.0.1:${await listenOnLoopback(server)}`,
+    received: () => Buffer.concat(chunks),
+  };
 }
 
 function clientOf(addresses: readonly string[], options: ConnectOptions = {}) {
@@ -68,7 +71,7 @@ test("a request right after a ping timeout does not cause an unhandled error", a
     server.close();
     for (const session of sessions) session.destroy();
   });
-  const client = clientOf([`127.0.0.1:${await listen(server)}`]);
+  const client = clientOf([`127.0.0.1:${await listenOnLoopback(server)}`]);
   const first = client.put({ key });
   await once(server, "stream");
 

@@ -6,7 +6,7 @@ const IO_ERROR: DiskError = { code: "EIO", message: "EIO: i/o error (injected)" 
 const NO_SPACE_ERROR: DiskError = { code: "ENOSPC", message: "ENOSPC: no space left (injected)" };
 
 /** Runs `task` after `delayMs` milliseconds of cluster time. */
-export type Delay = (delayMs: number, task: () => void) => void;
+export type DelayScheduler = (delayMs: number, task: () => void) => void;
 
 /**
  * Injects faults into the calls to a Disk, for nodes that run in the playground. A fault applies to
@@ -16,10 +16,13 @@ export type Delay = (delayMs: number, task: () => void) => void;
  */
 export class FaultyDisk implements Disk {
   readonly #disk: Disk;
-  readonly #delay: Delay;
+  readonly #delay: DelayScheduler;
   #fault: DiskFault = NO_DISK_FAULT;
 
-  constructor(disk: Disk, delay: Delay = (delayMs, task) => void setTimeout(task, delayMs)) {
+  constructor(
+    disk: Disk,
+    delay: DelayScheduler = (delayMs, task) => void setTimeout(task, delayMs),
+  ) {
     this.#disk = disk;
     this.#delay = delay;
   }
@@ -83,9 +86,9 @@ class FaultyFile implements DiskFile {
   /** The number of bytes of the file that are known to be allocated. */
   end = 0;
   readonly #disk: FaultyDisk;
-  readonly #delay: Delay;
+  readonly #delay: DelayScheduler;
 
-  constructor(file: DiskFile, disk: FaultyDisk, delay: Delay) {
+  constructor(file: DiskFile, disk: FaultyDisk, delay: DelayScheduler) {
     this.file = file;
     this.#disk = disk;
     this.#delay = delay;

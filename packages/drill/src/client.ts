@@ -4,7 +4,7 @@
  */
 import {
   dropOldest,
-  faultIdsOf,
+  faultTargetIdsOf,
   type ClientEvent,
   type ClientEventClass,
   type ClientFault,
@@ -24,13 +24,13 @@ import {
   type WaitPolicy,
   type ClientSituation,
 } from "./concern.ts";
-import { fixFor, languageOf, type Language } from "./fixes.ts";
-import { isQueueKey } from "./keys.ts";
-import { LeaseTracker, renewalIntervalUs, type Registration } from "./leases.ts";
+import { suggestedFixFor, languageOf, type Language } from "./fixes.ts";
+import { isLockQueueKey } from "./keys.ts";
+import { LeaseTracker, renewalIntervalUs, type KeyRegistration } from "./leases.ts";
 import { LoopDetector } from "./loops.ts";
 import { SpinDetector } from "./process.ts";
 import { REGULAR_PAUSE_US_MAX, TrafficTracker } from "./traffic.ts";
-import { WatchTracker, type Change, type NodeRef } from "./watches.ts";
+import { WatchTracker, type CommittedChange, type NodeIncarnation } from "./watches.ts";
 import { WriteTracker } from "./writes.ts";
 
 const AGENTS_MAX = 8;
@@ -70,7 +70,7 @@ export class ClientModel {
   /** The client ids under which an injected fault applies to this client. */
   readonly #faultIds: Set<string>;
   readonly #roles = new Map<string, Role>();
-  readonly #history: () => readonly Change[];
+  readonly #history: () => readonly CommittedChange[];
   /** Defects that are reported immediately, without a recovery period, keyed by concern id. */
   readonly #incidents = new Map<string, Defect>();
   /** For each watch in a lock's wait queue, the key of the predecessor that it watches. */
@@ -80,7 +80,12 @@ export class ClientModel {
   #outage: { readonly from: Moment; readonly to: Moment };
 
   /** @param history returns the recent changes of all clients. */
-  constructor(id: string, cluster: ClusterState, history: () => readonly Change[], now: Moment) {
+  constructor(
+    id: string,
+    cluster: ClusterState,
+    history: () => readonly CommittedChange[],
+    now: Moment,
+  ) {
     this.id = id;
     this.#cluster = cluster;
     this.#history = () => history().filter(({ clientId }) => clientId !== id);
@@ -120,7 +125,7 @@ export class ClientModel {
   }
 
   /** @param isNodeUp false if the event was reported by a process that has since exited. */
-  observe(node: NodeRef, event: ClientEvent, now: Moment, isNodeUp: boolean): void {
+  observe(node: NodeIncarnation, event: ClientEvent, now: Moment, isNodeUp: boolean): void {
     const { watches, leases, traffic } = this;
     const isCall = !["disconnected", "watch-ended", "calls", "omitted"].includes(event.kind);
     if (isCall && isNodeUp) traffic.heard(node.nodeId, now);
@@ -134,7 +139,7 @@ export class ClientModel {
     switch (event.kind) {
       case "connected":
         this.identity = event.client;
-        for (const id of faultIdsOf(event.client)) {
+        for (const id of faultTargetIdsOf(event.client)) {
           this.#faultIds.delete(id);
           this.#faultIds.add(id);
         }
@@ -207,7 +212,7 @@ export class ClientModel {
     this.#disturbedAtUs = Math.max(this.#disturbedAtUs, atUs);
   }
 
-  nodeExited(node: NodeRef, now: Moment): void {
+  nodeExited(node: NodeIncarnation, now: Moment): void {
     this.disturb(now);
     if (this.traffic.connectedNodeIds().includes(node.nodeId)) this.leases.nodeExited(now);
     this.traffic.nodeExited(node.nodeId, now, this.needsCluster(now.atUs));
@@ -231,7 +236,7 @@ export class ClientModel {
    *
    * @param holderOf returns the key with which some client holds a lock.
    */
-  advance(holderOf: (lock: KeySpan) => Registration | undefined): void {
+  advance(holderOf: (lock: KeySpan) => KeyRegistration | undefined): void {
     for (const lock of this.leases.locks()) this.#followRole(lock, holderOf(lock));
     const { now, isHealthy, isServing } = this.#cluster;
     const isImpaired = this.fault !== undefined || this.isSuspended;
@@ -303,13 +308,13 @@ export class ClientModel {
   }
 
   findingOf({ kind, summary, evidence, waitedUs, atUs }: Defect): ClientFinding {
-    const [severity, fix] = [SEVERITIES[kind], fixFor(kind, [...this.agents])];
+    const [severity, fix] = [SEVERITIES[kind], suggestedFixFor(kind, [...this.agents])];
     const times = { waitedUs: Math.round(waitedUs), atUs: Math.round(atUs) };
     return { kind, severity, clientId: this.id, summary, evidence, fix, ...times };
   }
 
   /** A holder and a standby do different work, so a change of role starts a new steady state. */
-  #followRole(lock: KeySpan, holder: Registration | undefined): void {
+  #followRole(lock: KeySpan, holder: KeyRegistration | undefined): void {
     if (holder === undefined) return;
     const [before, isHolder] = [this.#roles.get(lock.key), holder === this.leases.holding(lock)];
     if (before?.isHolder === isHolder) return;
@@ -341,7 +346,7 @@ export class ClientModel {
   }
 
   #observeWatch(
-    node: NodeRef,
+    node: NodeIncarnation,
     event: Extract<ClientEvent, { kind: `watch-${string}` }>,
     now: Moment,
   ): void {
@@ -353,7 +358,7 @@ export class ClientModel {
     if (event.kind === "watch-created") {
       this.watches.created(node, event, now, this.#history);
       this.#ignoreOwnKeys();
-      if (!isQueueKey(event.range)) return;
+      if (!isLockQueueKey(event.range)) return;
       this.leases.watchesKey(event.range.key);
       this.#queueWatches.set(key, event.range.key);
       dropOldest(this.#queueWatches, QUEUE_WATCHES_MAX);

@@ -4,7 +4,7 @@
 
 export const SECOND_US = 1_000_000;
 /** The default time that a client has to recover. Some libraries check their state every 30 s. */
-export const RECOVERY_US = 35 * SECOND_US;
+export const RECOVERY_TIMEOUT_US = 35 * SECOND_US;
 
 /** For this long after a failure has ended, a client's actions may still be a reaction to it. */
 export const REACTION_WINDOW_US = 3 * SECOND_US;
@@ -12,7 +12,7 @@ export const REACTION_WINDOW_US = 3 * SECOND_US;
  * Keys and watches that a client creates this soon after its first call are assumed to be
  * permanent.
  */
-export const STARTUP_US = 15 * SECOND_US;
+export const STARTUP_PERIOD_US = 15 * SECOND_US;
 
 /**
  * The severity of each kind of finding. A finding is only a warning if it depends on the program's
@@ -98,13 +98,19 @@ export interface ClientSituation extends WaitPolicy {
 const KNOWN_RECOVERY_US = 10 * SECOND_US;
 
 /** Returns how long to wait for the concern with this id. */
-export function timeoutFor(id: string, { recoveryUs, known, backoffUs }: ClientSituation): number {
+export function recoveryTimeoutFor(
+  id: string,
+  { recoveryUs, known, backoffUs }: ClientSituation,
+): number {
   const shortUs = Math.min(recoveryUs, KNOWN_RECOVERY_US);
   return Math.max(known.has(id) ? shortUs : recoveryUs, shortUs + backoffUs);
 }
 
 /** Returns for how long the client has been able to react to something that happened at `since`. */
-export function waitedSince(since: Moment, { now, availableSinceUs }: ClientSituation): number {
+export function availableUsSince(
+  since: Moment,
+  { now, availableSinceUs }: ClientSituation,
+): number {
   return Math.max(0, now.clockUs - Math.max(since.clockUs, availableSinceUs));
 }
 
@@ -117,12 +123,12 @@ export function missingObservations(what: string): InconclusiveReason {
 }
 
 /** Formats a duration, such as "0.6 s" or "35 s". */
-export function secondsText(us: number): string {
+export function formatUsAsSeconds(us: number): string {
   const seconds = us / SECOND_US;
   return `${seconds < 10 ? Math.round(seconds * 10) / 10 : Math.round(seconds)} s`;
 }
 
 /** Formats a count with its noun, such as "1 change" or "3 changes". */
-export function countText(count: number, noun: string): string {
+export function formatCountWithNoun(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }

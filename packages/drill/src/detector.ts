@@ -12,20 +12,20 @@ import {
 import { ClientModel } from "./client.ts";
 import { ClusterState } from "./cluster-state.ts";
 import type { Moment } from "./concern.ts";
-import type { Registration } from "./leases.ts";
-import type { Change } from "./watches.ts";
+import type { KeyRegistration } from "./leases.ts";
+import type { CommittedChange } from "./watches.ts";
 
 const CLIENTS_MAX = 64;
 const HISTORY_MAX = 1024;
 
-export class Detector {
+export class ClientDefectDetector {
   readonly cluster = new ClusterState();
   /** The ids of the clients whose models are kept however many other clients appear. */
   readonly pinnedIds = new Set<string>();
   /** The clients, least recently active first. */
   readonly #clients = new Map<string, ClientModel>();
   /** The recent changes, by revision and key. */
-  readonly #history = new Map<string, Change>();
+  readonly #history = new Map<string, CommittedChange>();
   /** For each node, the latest incarnation that has exited and the moment of its exit. */
   readonly #exits = new Map<number, { readonly incarnation: number; readonly at: Moment }>();
   #settings: readonly ClientSettings[] = [];
@@ -50,7 +50,7 @@ export class Detector {
     const contenders = this.clients().filter(({ leases }) => leases.locks().length > 0);
     // A contender looks like a holder until it watches its predecessor, so take the earliest key as
     // the holder.
-    const holderOf = (lock: KeySpan): Registration | undefined =>
+    const holderOf = (lock: KeySpan): KeyRegistration | undefined =>
       contenders
         .flatMap(({ leases }) => leases.holding(lock) ?? [])
         .toSorted((a, b) => a.putAtUs - b.putAtUs)[0];
@@ -130,7 +130,7 @@ export class Detector {
     }
   }
 
-  #changed(change: Change): void {
+  #changed(change: CommittedChange): void {
     const id = `${change.revision} ${change.key}`;
     if (this.#history.has(id)) return;
     this.#history.set(id, change);

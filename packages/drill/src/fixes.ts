@@ -147,7 +147,7 @@ const FIXES: Readonly<Record<FindingKind, Fix>> = {
 };
 
 /** Returns the usual fix for a client with these user agents. */
-export function fixFor(kind: FindingKind, agents: readonly string[]): string {
+export function suggestedFixFor(kind: FindingKind, agents: readonly string[]): string {
   const fix = FIXES[kind];
   const language = usesLibrary(agents) ? languageOf(agents, "") : null;
   return `${fix.general} ${language === null ? fix.protocol : `${language}: ${fix[language]}`}`;

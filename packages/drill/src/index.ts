@@ -1,16 +1,23 @@
 /**
  * Finds defects in how client programs handle failures.
  *
- * Pass every observation to a `Detector`, and call its `advance` several times a second. It keeps a
+ * Pass every observation to a `ClientDefectDetector`, and call its `advance` several times a second. It keeps a
  * `ClientModel` for each client, whose `concerns` list what the client has yet to do, such as
  * resuming a watch. A concern that is due and has no doubt is a finding.
  */
 
-export { Detector } from "./detector.ts";
+export { ClientDefectDetector } from "./detector.ts";
 export type { ClientModel } from "./client.ts";
-export { RECOVERY_US, SECOND_US, SEVERITIES, isDue, secondsText } from "./concern.ts";
+export { RECOVERY_TIMEOUT_US, SECOND_US, SEVERITIES, isDue, formatUsAsSeconds } from "./concern.ts";
 export type { Concern, Defect, InconclusiveReason, FindingKind, WaitPolicy } from "./concern.ts";
-export { contains, isQueueKey, keyBytes, keyText, overlaps, rangeText } from "./keys.ts";
+export {
+  rangeContainsKey,
+  isLockQueueKey,
+  keyBytes,
+  keyText,
+  rangesOverlap,
+  rangeText,
+} from "./keys.ts";
 export { renewalIntervalUs, type Lease } from "./leases.ts";
 export { createLiveFindings } from "./live.ts";
 export { busyLoopPauseUsMax } from "./loops.ts";

@@ -16,18 +16,18 @@ export function prefixRange(prefix: string): KeySpan {
   return { key: prefix, rangeEnd: nameOf(prefixEnd(keyBytes(prefix))) };
 }
 
-export function contains({ key: start, rangeEnd }: KeySpan, key: string): boolean {
+export function rangeContainsKey({ key: start, rangeEnd }: KeySpan, key: string): boolean {
   if (rangeEnd === "") return key === start;
   return key >= start && (rangeEnd === UNBOUNDED || key < rangeEnd);
 }
 
-export function overlaps(a: KeySpan, b: KeySpan): boolean {
-  return contains(a, b.key) || contains(b, a.key);
+export function rangesOverlap(a: KeySpan, b: KeySpan): boolean {
+  return rangeContainsKey(a, b.key) || rangeContainsKey(b, a.key);
 }
 
 /** Returns true if every key of `inner` is in `outer`. */
-export function encloses(outer: KeySpan, inner: KeySpan): boolean {
-  if (!contains(outer, inner.key)) return false;
+export function rangeEncloses(outer: KeySpan, inner: KeySpan): boolean {
+  if (!rangeContainsKey(outer, inner.key)) return false;
   if (inner.rangeEnd === "" || outer.rangeEnd === UNBOUNDED) return true;
   return inner.rangeEnd !== UNBOUNDED && inner.rangeEnd <= outer.rangeEnd;
 }
@@ -50,17 +50,17 @@ export function rangeText({ key, rangeEnd }: KeySpan): string {
 }
 
 /** Replaces the parts of a key that look generated, such as a lease id, a UUID or a counter. */
-export function patternOf(key: string): string {
+export function keyPatternOf(key: string): string {
   return key.replaceAll(/[\w-]+/gu, (word) => (/\d/u.test(word) ? "#" : word));
 }
 
 /** Returns the pattern of the key's parent, which is the same for `a/1/x` and `a/2/y`. */
-export function parentPatternOf(key: string): string {
+export function parentKeyPatternOf(key: string): string {
   const end = key.lastIndexOf("/");
-  return patternOf(end > 0 ? key.slice(0, end + 1) : key);
+  return keyPatternOf(end > 0 ? key.slice(0, end + 1) : key);
 }
 
 /** Returns true for a key of the form `<name>/<lease id>`, with which clients queue for a lock. */
-export function isQueueKey({ key, rangeEnd }: KeySpan): boolean {
+export function isLockQueueKey({ key, rangeEnd }: KeySpan): boolean {
   return rangeEnd === "" && /\/-?[\da-f]{10,16}$/u.test(key);
 }

@@ -2,16 +2,16 @@
 import { describe, expect, test } from "vitest";
 import { singleKey } from "./keys.ts";
 import { exitDefect } from "./process.ts";
-import { Script, put } from "./testing/script.ts";
+import { ScriptedCluster, put } from "./testing/script.ts";
 
 const [OLD, NEW, RIVAL] = ["694d7a1b2c3d4e01", "694d7a1b2c3d4e02", "694d7a1b2c3d4e00"];
 
 /** Returns a client that has put a key and has renewed its lease twice. */
 function registered(
   key = "services/orders/1",
-  options: Parameters<Script["register"]>[2] = {},
-): Script {
-  const script = new Script();
+  options: Parameters<ScriptedCluster["register"]>[2] = {},
+): ScriptedCluster {
+  const script = new ScriptedCluster();
   const { ttlSeconds = 10 } = options;
   script.register(key, OLD, options);
   script.renew(OLD, ttlSeconds);
@@ -87,7 +87,7 @@ describe("a registration", () => {
   });
 
   test("a key is not reported if its lease was never renewed, or the client abandoned or revoked it", () => {
-    const never = new Script();
+    const never = new ScriptedCluster();
     never.register("cache/a", OLD);
     never.revoke(OLD);
     const abandoned = registered();
@@ -125,7 +125,7 @@ describe("a registration", () => {
   });
 
   test("the first quick renewals of a lease are not mistaken for its usual renewal interval", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     script.register("services/orders/1", OLD, { ttlSeconds: 600 });
     script.renew(OLD, 600);
     script.renew(OLD, 600);
@@ -164,7 +164,7 @@ describe("a registration", () => {
 describe("a lock", () => {
   const KEY = `locks/report/${OLD}`;
 
-  function holder(): Script {
+  function holder(): ScriptedCluster {
     const script = registered(KEY, { isLock: true });
     script.write([put("report")]);
     return script;
@@ -191,7 +191,7 @@ describe("a lock", () => {
   });
 
   test("a lost lock remains a concern even if the client released it once during startup", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     script.register(`locks/report/${RIVAL}`, RIVAL, { isLock: true });
     script.event({ kind: "lease-revoked", leaseId: RIVAL });
     script.register(KEY, OLD, { isLock: true });
@@ -262,7 +262,7 @@ describe("a lock", () => {
   });
 
   test("a write after a lock is lost is not reported if the client has written that key without the lock before", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     script.write([put("report")]);
     script.register(KEY, OLD, { isLock: true });
     script.renew(OLD);

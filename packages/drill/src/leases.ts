@@ -11,20 +11,27 @@ import {
 } from "@raftarium/observer";
 import {
   REACTION_WINDOW_US,
-  RECOVERY_US,
+  RECOVERY_TIMEOUT_US,
   SECOND_US,
-  STARTUP_US,
-  countText,
+  STARTUP_PERIOD_US,
+  formatCountWithNoun,
   missingObservations,
-  timeoutFor,
-  secondsText,
-  waitedSince,
+  recoveryTimeoutFor,
+  formatUsAsSeconds,
+  availableUsSince,
   type Concern,
   type InconclusiveReason,
   type Moment,
   type ClientSituation,
 } from "./concern.ts";
-import { contains, keyText, overlaps, parentPatternOf, prefixRange, singleKey } from "./keys.ts";
+import {
+  rangeContainsKey,
+  keyText,
+  rangesOverlap,
+  parentKeyPatternOf,
+  prefixRange,
+  singleKey,
+} from "./keys.ts";
 
 /** How a lease ended. A failed renewal does not tell why. */
 type LeaseEnd = "expired" | "was revoked" | "was revoked by the program" | "ended";
@@ -50,7 +57,7 @@ export interface Lease {
 }
 
 /** A key that the client attached to a lease: a service's registration, or a lock's key. */
-export interface Registration {
+export interface KeyRegistration {
   readonly key: string;
   readonly valueDigest: string;
   readonly lease: Lease;
@@ -106,7 +113,10 @@ export function renewalIntervalUs({ intervalUs, ttlUs }: Lease): number {
 }
 
 /** Returns true if the lease is so close to its expiry that its client may consider it lost. */
-export function isOverdue({ renewalCount, renewedAtUs, ttlUs }: Lease, atUs: number): boolean {
+export function isRenewalOverdue(
+  { renewalCount, renewedAtUs, ttlUs }: Lease,
+  atUs: number,
+): boolean {
   return renewalCount > 0 && atUs - renewedAtUs > (ttlUs * 2) / 3;
 }
 
@@ -119,11 +129,11 @@ function lockOf({ key, leaseId }: KeyChange): KeySpan | null {
 }
 
 /** Returns true if `next` replaces `old`. The keys may differ, for example by a new lease id. */
-function replaces(next: Registration, old: Registration): boolean {
+function replaces(next: KeyRegistration, old: KeyRegistration): boolean {
   if (next.lease === old.lease) return false;
   // Two keys that are put in quick succession are siblings, such as a service's two ports.
   if (old.lost === null && next.putAtUs - old.putAtUs < SIBLING_US) return false;
-  if (parentPatternOf(next.key) === parentPatternOf(old.key)) return true;
+  if (parentKeyPatternOf(next.key) === parentKeyPatternOf(old.key)) return true;
   return old.lock === null && next.lock === null && next.valueDigest === old.valueDigest;
 }
 
@@ -134,11 +144,11 @@ export class LeaseTracker {
   lostAtUs = -Infinity;
   /**
    * The time at which the client last renewed or revoked a lease that was overdue (see
-   * `isOverdue`).
+   * `isRenewalOverdue`).
    */
   overdueAtUs = -Infinity;
   readonly #leases = new Map<string, Lease>();
-  readonly #registrations = new Map<string, Registration>();
+  readonly #registrations = new Map<string, KeyRegistration>();
   /** The patterns of the keys that the client has deliberately deleted or let expire. */
   readonly #temporary = new Set<string>();
   /** The ranges in which a key of another writer could block the client or be mistaken for it. */
@@ -174,7 +184,7 @@ export class LeaseTracker {
   }
 
   /** Returns the client's leased keys, including lost ones that it has not restored. */
-  registrations(): readonly Registration[] {
+  registrations(): readonly KeyRegistration[] {
     return [...this.#registrations.values()];
   }
 
@@ -184,10 +194,13 @@ export class LeaseTracker {
   }
 
   /** Returns the key with which the client holds a lock, if it does. */
-  holding(lock: KeySpan): Registration | undefined {
+  holding(lock: KeySpan): KeyRegistration | undefined {
     return this.registrations().find(
       (each) =>
-        each.lost === null && !each.isWaiting && each.lock !== null && overlaps(each.lock, lock),
+        each.lost === null &&
+        !each.isWaiting &&
+        each.lock !== null &&
+        rangesOverlap(each.lock, lock),
     );
   }
 
@@ -232,7 +245,7 @@ export class LeaseTracker {
     if (isRoutine && this.#disturbedAtUs() + REACTION_WINDOW_US < lease.renewedAtUs) {
       lease.intervalUs = Math.max(lease.intervalUs, now.atUs - lease.renewedAtUs);
     }
-    if (isOverdue(lease, now.atUs)) this.overdueAtUs = now.atUs;
+    if (isRenewalOverdue(lease, now.atUs)) this.overdueAtUs = now.atUs;
     lease.renewalCount += 1;
     lease.renewedAtUs = now.atUs;
   }
@@ -240,7 +253,7 @@ export class LeaseTracker {
   /** Records that the client itself revoked a lease. */
   revoked(leaseId: string, now: Moment): void {
     const known = this.#leases.get(leaseId);
-    if (known !== undefined && isOverdue(known, now.atUs)) this.overdueAtUs = now.atUs;
+    if (known !== undefined && isRenewalOverdue(known, now.atUs)) this.overdueAtUs = now.atUs;
     for (const registration of this.registrations()) {
       if (registration.lease.leaseId !== leaseId) continue;
       // Undo a recorded loss: the leader's list without the lease may have been reported before
@@ -291,11 +304,12 @@ export class LeaseTracker {
   }
 
   wrote({ method, changes, compared, succeeded }: ClientEventOf<"write">, now: Moment): void {
-    const isCompared = (key: string): boolean => compared.some((range) => contains(range, key));
+    const isCompared = (key: string): boolean =>
+      compared.some((range) => rangeContainsKey(range, key));
     for (const change of changes) {
       if (change.deletes) {
         for (const each of this.registrations())
-          if (contains(change, each.key)) this.#release(each, now);
+          if (rangeContainsKey(change, each.key)) this.#release(each, now);
       } else this.#put(change, isCompared(change.key), lockOf(change), now);
     }
     if (method === "delete" && changes.length === 0) this.#releaseLost();
@@ -322,7 +336,7 @@ export class LeaseTracker {
   /** Records that another client wrote or deleted a key, which is then no longer this client's. */
   takenOver(range: KeySpan, now: Moment): void {
     for (const registration of this.registrations()) {
-      if (!contains(range, registration.key)) continue;
+      if (!rangeContainsKey(range, registration.key)) continue;
       registration.lost ??= now;
       registration.isOptional = true;
     }
@@ -357,7 +371,7 @@ export class LeaseTracker {
   watchesKey(watched: string): void {
     for (const registration of this.#registrations.values()) {
       const { key, lock } = registration;
-      if (lock !== null && key !== watched && contains(lock, watched))
+      if (lock !== null && key !== watched && rangeContainsKey(lock, watched))
         registration.isWaiting = true;
     }
   }
@@ -366,7 +380,7 @@ export class LeaseTracker {
   notifiedOf(watched: string): void {
     for (const registration of this.#registrations.values()) {
       const { lock, lease } = registration;
-      if (lock !== null && contains(lock, watched) && lease.end === null) {
+      if (lock !== null && rangeContainsKey(lock, watched) && lease.end === null) {
         registration.isWaiting = false;
       }
     }
@@ -418,7 +432,7 @@ export class LeaseTracker {
       if (lost !== null || restoredAtUs === null || ttlUs > CONFIRMED_TTL_US_MAX || !isExpected)
         continue;
       if (atUs < restoredAtUs + ttlUs + EXPIRY_LAG_US) return `${keyText(key)} to last for its TTL`;
-      if (lease.renewalCount === 0 || isOverdue(lease, atUs))
+      if (lease.renewalCount === 0 || isRenewalOverdue(lease, atUs))
         return "the program to renew its lease";
     }
     const isUnrenewed = this.maintained().some(({ renewedAtUs, ttlUs }) => {
@@ -446,7 +460,8 @@ export class LeaseTracker {
       registration.isOptional ||= isQueued;
       // A lock that another client has taken is kept for a while, to check the writes that follow.
       const isOver =
-        registration.isOptional && (lock === null || situation.now.atUs - lost.atUs > RECOVERY_US);
+        registration.isOptional &&
+        (lock === null || situation.now.atUs - lost.atUs > RECOVERY_TIMEOUT_US);
       // Drop a waiter's key too, because a waiter learns of the loss only when the lock is
       // released.
       if (isAbandoned || isWaiting || isOver) this.#registrations.delete(key);
@@ -457,16 +472,16 @@ export class LeaseTracker {
     return session === null ? concerns : [...concerns, session];
   }
 
-  #keyConcern(lost: Registration, end: Moment, situation: ClientSituation): Concern {
+  #keyConcern(lost: KeyRegistration, end: Moment, situation: ClientSituation): Concern {
     const { key, lease, lock, putAtUs, restoredAtUs } = lost;
-    const id = `registration-lost ${parentPatternOf(key)}`;
-    const waitedUs = waitedSince(end, situation);
-    const [name, waited] = [keyText(key), secondsText(waitedUs)];
+    const id = `registration-lost ${parentKeyPatternOf(key)}`;
+    const waitedUs = availableUsSince(end, situation);
+    const [name, waited] = [keyText(key), formatUsAsSeconds(waitedUs)];
     const hasNewLease = this.leases().some(({ grantedAtUs }) => grantedAtUs > lease.renewedAtUs);
     const verb = lock === null ? "registered" : "acquired";
     let doubt: InconclusiveReason | null = null;
     if (this.#gapAtUs >= putAtUs) doubt = missingObservations("writes and leases");
-    else if (this.#temporary.has(parentPatternOf(key))) {
+    else if (this.#temporary.has(parentKeyPatternOf(key))) {
       doubt = { about: "intent", reason: `the program also removes keys like ${name} by itself` };
     } else if (lost.isReleased && !this.#isPermanent(lost)) {
       // A leader that steps down should campaign again, but a job that has ended need not.
@@ -494,7 +509,7 @@ export class LeaseTracker {
         ...(restoredAtUs === null || end.atUs - restoredAtUs > 2 * lease.ttlUs
           ? []
           : [
-              `The program had restored the key after a failure, but kept it for only ${secondsText(end.atUs - restoredAtUs)}.`,
+              `The program had restored the key after a failure, but kept it for only ${formatUsAsSeconds(end.atUs - restoredAtUs)}.`,
             ]),
         ...leaseEvidence(lease, `${name} was attached to`),
         isFlapping
@@ -518,7 +533,7 @@ export class LeaseTracker {
     if (session === null || end === null) return null;
     const { lease, rejectedSeconds, rejectedAtUs } = session;
     const id = "registration-lost session";
-    const waitedUs = waitedSince(end, situation);
+    const waitedUs = availableUsSince(end, situation);
     const isStillUsed =
       rejectedSeconds >= REJECTED_SECONDS_MIN && situation.now.atUs - rejectedAtUs < waitedUs / 2;
     const unneeded: InconclusiveReason = {
@@ -529,7 +544,7 @@ export class LeaseTracker {
       id,
       kind: "registration-lost",
       awaited: "the program to request a new lease",
-      summary: `the program kept using a lost lease for ${secondsText(waitedUs)}`,
+      summary: `the program kept using a lost lease for ${formatUsAsSeconds(waitedUs)}`,
       evidence: [
         ...leaseEvidence(lease, "The program used"),
         `Its calls were rejected with NOT_FOUND in ${rejectedSeconds} separate seconds, and it requested no new lease.`,
@@ -570,7 +585,8 @@ export class LeaseTracker {
     this.#registrations.set(key, { ...next, ...(old && this.#inheritanceOf(old, now)) });
     if (lock === null) this.#reserved.set(key, singleKey(key));
     else this.#addLock(lock);
-    if (now.atUs - this.#startedAtUs < STARTUP_US) this.#startupPatterns.add(parentPatternOf(key));
+    if (now.atUs - this.#startedAtUs < STARTUP_PERIOD_US)
+      this.#startupPatterns.add(parentKeyPatternOf(key));
     for (const each of [this.#registrations, this.#reserved, this.#startupPatterns]) {
       dropOldest(each, REGISTRATIONS_MAX);
     }
@@ -580,8 +596,8 @@ export class LeaseTracker {
    * Returns the restoration time and relapse count that a new key inherits from the key it
    * replaces.
    */
-  #inheritanceOf(old: Registration, now: Moment): Partial<Registration> {
-    if (old.isOptional || this.#temporary.has(parentPatternOf(old.key))) return {};
+  #inheritanceOf(old: KeyRegistration, now: Moment): Partial<KeyRegistration> {
+    if (old.isOptional || this.#temporary.has(parentKeyPatternOf(old.key))) return {};
     const isRestored = old.lost !== null || (old.lease.renewalCount > 0 && !this.#isSteady(old));
     if (!isRestored) return old.lease.renewalCount === 0 ? { restoredAtUs: old.restoredAtUs } : {};
     return {
@@ -590,7 +606,7 @@ export class LeaseTracker {
     };
   }
 
-  #hasRelapsed({ lease: { end, renewalCount, grantedAtUs } }: Registration): boolean {
+  #hasRelapsed({ lease: { end, renewalCount, grantedAtUs } }: KeyRegistration): boolean {
     return end?.how === "expired" && renewalCount === 0 && this.#disturbedAtUs() < grantedAtUs;
   }
 
@@ -600,14 +616,14 @@ export class LeaseTracker {
   }
 
   /** Forgets a key that another one replaces. Its lease may still expire, which harms nothing. */
-  #retire({ key, lease, lost }: Registration, now: Moment): void {
+  #retire({ key, lease, lost }: KeyRegistration, now: Moment): void {
     this.#registrations.delete(key);
     if (lost !== null) this.restoredAtUs = now.atUs;
     lease.isUsed = this.registrations().some((each) => each.lease === lease);
   }
 
   /** Returns true if the lease was renewed since the last failure, and a restored key has outlived its TTL. */
-  #isSteady({ lease: { renewedAtUs, ttlUs }, restoredAtUs }: Registration): boolean {
+  #isSteady({ lease: { renewedAtUs, ttlUs }, restoredAtUs }: KeyRegistration): boolean {
     return renewedAtUs > Math.max(this.#disturbedAtUs(), (restoredAtUs ?? -Infinity) + ttlUs);
   }
 
@@ -615,14 +631,14 @@ export class LeaseTracker {
    * Records that the client removed a key. The removal counts as deliberate only if `#isSteady`
    * holds.
    */
-  #release(registration: Registration, now: Moment): void {
+  #release(registration: KeyRegistration, now: Moment): void {
     const { key, lease, lock, lost, restoredAtUs } = registration;
     const isCalm = now.atUs - this.#disturbedAtUs() >= REACTION_WINDOW_US;
     if (lost === null && isCalm && this.#isSteady(registration)) this.#markTemporary(key);
     const wasMaintained =
       (lease.renewalCount > 0 || restoredAtUs !== null) &&
       (lock !== null || this.#isPermanent(registration)) &&
-      !this.#temporary.has(parentPatternOf(key));
+      !this.#temporary.has(parentKeyPatternOf(key));
     if (lost === null && !wasMaintained) this.#registrations.delete(key);
     registration.lost ??= now;
     registration.isReleased = true;
@@ -636,12 +652,12 @@ export class LeaseTracker {
   }
 
   #markTemporary(key: string): void {
-    this.#temporary.add(parentPatternOf(key));
+    this.#temporary.add(parentKeyPatternOf(key));
     dropOldest(this.#temporary, REGISTRATIONS_MAX);
   }
 
-  #isPermanent({ key, lock }: Registration): boolean {
-    return lock === null && this.#startupPatterns.has(parentPatternOf(key));
+  #isPermanent({ key, lock }: KeyRegistration): boolean {
+    return lock === null && this.#startupPatterns.has(parentKeyPatternOf(key));
   }
 
   #hasUnusedLeaseSince(atUs: number): boolean {
@@ -668,13 +684,16 @@ export class LeaseTracker {
 function leaseTimeoutUs(id: string, lease: Lease, situation: ClientSituation): number {
   const noticeUs = Math.max(0, renewalIntervalUs(lease) - USUAL_INTERVAL_US);
   const ttlUs = Math.min(lease.ttlUs, TTL_WAITED_US_MAX) + USUAL_INTERVAL_US;
-  return Math.max(timeoutFor(id, situation) + noticeUs, situation.known.has(id) ? 0 : ttlUs);
+  return Math.max(
+    recoveryTimeoutFor(id, situation) + noticeUs,
+    situation.known.has(id) ? 0 : ttlUs,
+  );
 }
 
 function leaseEvidence(lease: Lease, subject: string): string[] {
   const { leaseId, ttlUs, renewalCount, end, isReportedLost } = lease;
   return [
-    `${subject} lease ${leaseId} (TTL ${secondsText(ttlUs)}), which was renewed ${countText(renewalCount, "time")}.`,
+    `${subject} lease ${leaseId} (TTL ${formatUsAsSeconds(ttlUs)}), which was renewed ${formatCountWithNoun(renewalCount, "time")}.`,
     end === null
       ? "The program deleted the key during a failure or soon after it."
       : `The lease ${end.how}${isReportedLost ? ", and a renewal told the program so" : ""}.`,

@@ -1,12 +1,12 @@
 /** Tests the findings for programs that people start themselves, and the choice of a fix. */
 import { expect, test } from "vitest";
-import { fixFor, languageOf } from "./fixes.ts";
+import { suggestedFixFor, languageOf } from "./fixes.ts";
 import { createLiveFindings } from "./live.ts";
-import { Script } from "./testing/script.ts";
+import { ScriptedCluster } from "./testing/script.ts";
 
 /** Returns a client that has lost its registration, and the function that takes its findings. */
 function unregistered({ pid = 7, isRunning = true } = {}) {
-  const script = new Script({ pid });
+  const script = new ScriptedCluster({ pid });
   const take = createLiveFindings(script.detector, () => isRunning);
   const lose = (leaseId: string): void => {
     script.register("services/a", leaseId);
@@ -58,7 +58,7 @@ test("neither a fast cluster nor a stall of the host shortens the recovery timeo
 });
 
 test("the number of clients is bounded, and short-lived ones do not displace a watcher", () => {
-  const script = new Script();
+  const script = new ScriptedCluster();
   script.watch();
   for (let pid = 100; pid < 300; pid += 1) script.write([], {}, `pid-${pid}`);
   expect(script.detector.clients()).toHaveLength(64);
@@ -80,5 +80,5 @@ test.each([
   ["tonic/0.12", "service", null, "Set `start_revision` in the request"],
 ])("the user agent '%s' and the command '%s' select the fix", (agent, command, language, text) => {
   expect(languageOf([agent], command)).toBe(language);
-  expect(fixFor("events-skipped", [agent])).toContain(text);
+  expect(suggestedFixFor("events-skipped", [agent])).toContain(text);
 });

@@ -1,10 +1,10 @@
 /** Reports findings about the client programs that users connect to a running playground. */
 import { dropOldest, type ClientFinding } from "@raftarium/observer";
 import type { ClientModel } from "./client.ts";
-import { RECOVERY_US, isDue, type Concern, type WaitPolicy } from "./concern.ts";
-import type { Detector } from "./detector.ts";
+import { RECOVERY_TIMEOUT_US, isDue, type Concern, type WaitPolicy } from "./concern.ts";
+import type { ClientDefectDetector } from "./detector.ts";
 
-const WAIT_POLICY: WaitPolicy = { recoveryUs: RECOVERY_US, known: new Set() };
+const WAIT_POLICY: WaitPolicy = { recoveryUs: RECOVERY_TIMEOUT_US, known: new Set() };
 const REPORTED_MAX = 256;
 
 /**
@@ -14,7 +14,7 @@ const REPORTED_MAX = 256;
  * @param isRunning returns true if the process with this id is running and is not suspended.
  */
 export function createLiveFindings(
-  detector: Detector,
+  detector: ClientDefectDetector,
   isRunning: (pid: number) => boolean,
 ): () => readonly ClientFinding[] {
   const reported = new Set<string>();

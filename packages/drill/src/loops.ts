@@ -3,7 +3,13 @@
  * main evidence is the pause between a response and the next attempt at the same request.
  */
 import type { ClientEventOf, RejectedCalls, RepeatedCalls } from "@raftarium/observer";
-import { RECOVERY_US, SECOND_US, secondsText, type Defect, type Moment } from "./concern.ts";
+import {
+  RECOVERY_TIMEOUT_US,
+  SECOND_US,
+  formatUsAsSeconds,
+  type Defect,
+  type Moment,
+} from "./concern.ts";
 
 const WINDOW_US = 4 * SECOND_US;
 const SAMPLES_MAX = 64;
@@ -144,7 +150,11 @@ export class LoopDetector {
     if (repeats === null) return null;
     const { method, code, perSecond, pauseUs, fromUs, isIdle } = repeats;
     const isRejected = code !== "";
-    if (!isRejected && !this.isLooping(now) && fromUs - context.disturbedAtUs > RECOVERY_US) {
+    if (
+      !isRejected &&
+      !this.isLooping(now) &&
+      fromUs - context.disturbedAtUs > RECOVERY_TIMEOUT_US
+    ) {
       this.#healthyPerSecond = Math.max(this.#healthyPerSecond, perSecond);
     }
     if (context.usesGrpcGo && code === "UNAVAILABLE" && !NOT_RETRIED_BY_GO.has(method)) return null;
@@ -176,7 +186,7 @@ export class LoopDetector {
       kind: "busy-loop",
       summary: `the program ${isRejected ? "retried" : "repeated"} ${method} without a pause, at ${Math.round(perSecond)} calls per second`,
       evidence: [
-        `For ${secondsText(waitedUs)}, the program sent the same request again about ${(pauseUs / 1000).toFixed(1)} ms after each response.`,
+        `For ${formatUsAsSeconds(waitedUs)}, the program sent the same request again about ${(pauseUs / 1000).toFixed(1)} ms after each response.`,
         isRejected
           ? `The calls failed with ${code}.`
           : "The calls succeeded, but the program had not called at such a rate before the failure.",
@@ -221,7 +231,7 @@ export class LoopDetector {
       kind: "busy-loop",
       summary: `the program retried ${method} without backoff, at ${rateOf(total)} calls per second`,
       evidence: [
-        `The nodes rejected ${total} of the program's calls in ${secondsText(waitedUs)}.`,
+        `The nodes rejected ${total} of the program's calls in ${formatUsAsSeconds(waitedUs)}.`,
         `Most of them were ${method} calls that failed with ${code}.`,
       ],
       atUs: first.atUs,

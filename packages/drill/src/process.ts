@@ -1,8 +1,8 @@
 /** Checks a client's exit and CPU time, which only the program that started it can observe. */
-import { secondsText, type Defect } from "./concern.ts";
-import { isOverdue, type LeaseTracker } from "./leases.ts";
+import { formatUsAsSeconds, type Defect } from "./concern.ts";
+import { isRenewalOverdue, type LeaseTracker } from "./leases.ts";
 
-export interface Exit {
+export interface ClientExit {
   /** How the process ended, such as "exit code 1". */
   readonly cause: string;
   readonly atUs: number;
@@ -14,8 +14,11 @@ export interface Exit {
  * Returns the defect that an exit shows, or null if the client had lost a lease. Exiting is then a
  * valid reaction, since a supervisor can start the program again.
  */
-export function exitDefect(leases: LeaseTracker, { cause, atUs, faultAtUs }: Exit): Defect | null {
-  if (leases.leases().some((lease) => isOverdue(lease, atUs))) return null;
+export function exitDefect(
+  leases: LeaseTracker,
+  { cause, atUs, faultAtUs }: ClientExit,
+): Defect | null {
+  if (leases.leases().some((lease) => isRenewalOverdue(lease, atUs))) return null;
   if (leases.lostAtUs > leases.restoredAtUs) return null;
   if (Math.max(leases.lostAtUs, leases.overdueAtUs) >= faultAtUs) return null;
   const waitedUs = Math.max(0, atUs - faultAtUs);
@@ -23,7 +26,7 @@ export function exitDefect(leases: LeaseTracker, { cause, atUs, faultAtUs }: Exi
     kind: "exited",
     summary: `the program exited (${cause}) although it had lost no lease`,
     evidence: [
-      `The process ended (${cause}) ${secondsText(waitedUs)} after the failure began.`,
+      `The process ended (${cause}) ${formatUsAsSeconds(waitedUs)} after the failure began.`,
       "None of its leases had ended or was about to expire.",
     ],
     atUs,
@@ -79,10 +82,10 @@ export class SpinDetector {
     const [used, waitedUs] = [percent(share(first, sample)), sample.atUs - first.atUs];
     return {
       kind: "busy-loop",
-      summary: `the program used ${used} of a CPU core for ${secondsText(waitedUs)} without progress`,
+      summary: `the program used ${used} of a CPU core for ${formatUsAsSeconds(waitedUs)} without progress`,
       evidence: [
         `The process had used ${percent(this.#idleShare)} of a core before.`,
-        `It used ${used} for ${secondsText(waitedUs)}, while it could not use the cluster or had not recovered.`,
+        `It used ${used} for ${formatUsAsSeconds(waitedUs)}, while it could not use the cluster or had not recovered.`,
       ],
       atUs: first.atUs,
       waitedUs,

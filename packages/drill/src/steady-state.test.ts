@@ -1,26 +1,26 @@
 /** Tests that a client must return to its steady state after a failure, and stay there. */
 import { describe, expect, test } from "vitest";
 import { singleKey } from "./keys.ts";
-import { CONFIG, Script, put } from "./testing/script.ts";
+import { CONFIG_RANGE, ScriptedCluster, put } from "./testing/script.ts";
 
 const [OLD, NEW, RIVAL] = ["694d7a1b2c3d4e01", "694d7a1b2c3d4e02", "694d7a1b2c3d4e00"];
 const KEY = "services/orders/1";
 
-function renewFor(script: Script, leaseId: string, seconds: number): void {
+function renewFor(script: ScriptedCluster, leaseId: string, seconds: number): void {
   for (let second = 0; second < seconds; second += 2) {
     script.wait(2);
     script.renew(leaseId);
   }
 }
 
-function registered(key = KEY, isLock = false): Script {
-  const script = new Script();
+function registered(key = KEY, isLock = false): ScriptedCluster {
+  const script = new ScriptedCluster();
   script.register(key, OLD, { isLock });
   renewFor(script, OLD, 4);
   return script;
 }
 
-function fail(script: Script, seconds = 4): void {
+function fail(script: ScriptedCluster, seconds = 4): void {
   script.setFault("refuse");
   script.wait(seconds);
   script.setFault();
@@ -30,19 +30,22 @@ describe("a registered key", () => {
   test.each([
     [
       "revokes its lease",
-      (script: Script) => script.event({ kind: "lease-revoked", leaseId: OLD }),
+      (script: ScriptedCluster) => script.event({ kind: "lease-revoked", leaseId: OLD }),
     ],
-    ["deletes it", (script: Script) => script.write([{ ...put(KEY), deletes: true }])],
-  ])("a key must be put again if the client %s before recovering from a failure, but not afterward", (_title, end) => {
-    for (const hasRecovered of [false, true]) {
-      const script = registered();
-      fail(script);
-      if (hasRecovered) renewFor(script, OLD, 4);
-      else script.wait(4);
-      end(script);
-      expect(script.kindsAfter(40)).toEqual(hasRecovered ? [] : ["registration-lost"]);
-    }
-  });
+    ["deletes it", (script: ScriptedCluster) => script.write([{ ...put(KEY), deletes: true }])],
+  ])(
+    "a key must be put again if the client %s before recovering from a failure, but not afterward",
+    (_title, end) => {
+      for (const hasRecovered of [false, true]) {
+        const script = registered();
+        fail(script);
+        if (hasRecovered) renewFor(script, OLD, 4);
+        else script.wait(4);
+        end(script);
+        expect(script.kindsAfter(40)).toEqual(hasRecovered ? [] : ["registration-lost"]);
+      }
+    },
+  );
 
   test("a key that a healthy client revokes is not reported, even if the leader's lease list shows that first", () => {
     const script = registered();
@@ -51,7 +54,7 @@ describe("a registered key", () => {
     expect(script.concerns()).toEqual([]);
   });
 
-  function restored(): Script {
+  function restored(): ScriptedCluster {
     const script = registered();
     script.revoke(OLD);
     script.register(KEY, NEW);
@@ -67,13 +70,16 @@ describe("a registered key", () => {
     expect(script.model.unconfirmed(sinceUs)).toBeNull();
   });
 
-  test.each([0, 2])("a restored key is reported as lost if its new lease is renewed for only %i s", (seconds) => {
-    const script = restored();
-    renewFor(script, NEW, seconds);
-    script.wait(10);
-    script.expire(NEW);
-    expect(script.kindsAfter(36)).toEqual(["registration-lost"]);
-  });
+  test.each([0, 2])(
+    "a restored key is reported as lost if its new lease is renewed for only %i s",
+    (seconds) => {
+      const script = restored();
+      renewFor(script, NEW, seconds);
+      script.wait(10);
+      script.expire(NEW);
+      expect(script.kindsAfter(36)).toEqual(["registration-lost"]);
+    },
+  );
 
   test("a restored key is reported as lost if the client's late cleanup deletes it", () => {
     const script = restored();
@@ -99,7 +105,7 @@ describe("a registered key", () => {
 describe("a watched range", () => {
   test("a watch that the client cancels because of a failure is reported unless it is reopened", () => {
     for (const wasSatisfied of [false, true]) {
-      const script = new Script();
+      const script = new ScriptedCluster();
       const watch = script.watch();
       fail(script);
       if (wasSatisfied) watch.send(script.probe());
@@ -117,16 +123,16 @@ describe("a watched range", () => {
   ])(
     "a partial read delivers only the changes to the keys that it returned: %s",
     (_title, returned, count) => {
-      const script = new Script();
+      const script = new ScriptedCluster();
       script.watch().end("closed", "reset");
-      const read = { range: CONFIG, revision: script.probe("config/b"), serializable: false };
+      const read = { range: CONFIG_RANGE, revision: script.probe("config/b"), serializable: false };
       script.event({ kind: "read", ...read, partial: true, ...(returned && { returned }) });
       expect(script.concerns()).toHaveLength(count);
     },
   );
 
   test("a watch on a frozen node is reported as stuck only after the full 35 s", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     script.watch();
     script.freeze(2);
     script.probe();
@@ -136,7 +142,7 @@ describe("a watched range", () => {
 });
 
 describe("a client that has lost its lock", () => {
-  function takeAsRival(script: Script, key: string): void {
+  function takeAsRival(script: ScriptedCluster, key: string): void {
     script.event({ kind: "lease-granted", leaseId: RIVAL, ttlSeconds: 10 }, "pid-8");
     script.write([put(key, RIVAL)], { compared: [singleKey(key)] }, "pid-8");
   }
@@ -172,7 +178,7 @@ describe("a client that has lost its lock", () => {
 });
 
 describe("a client that only reads", () => {
-  function poll(script: Script, seconds: number): Script {
+  function poll(script: ScriptedCluster, seconds: number): ScriptedCluster {
     for (let second = 0; second < seconds; second += 1) {
       script.wait(1);
       script.read();
@@ -185,20 +191,20 @@ describe("a client that only reads", () => {
     [1, ["calls-not-resumed"]],
     [5, []],
   ])("a polling client that stops %i s after a failure has the findings %j", (seconds, kinds) => {
-    const script = poll(new Script(), 10);
+    const script = poll(new ScriptedCluster(), 10);
     fail(script);
     expect(poll(script, seconds).kindsAfter(40)).toEqual(kinds);
   });
 
   test("a client that reads only during a short startup may stop without a finding", () => {
-    const script = poll(new Script(), 5);
+    const script = poll(new ScriptedCluster(), 5);
     fail(script);
     expect(script.kindsAfter(40)).toEqual([]);
   });
 
   test("a polling client is reported as stuck unless it leaves a frozen node", () => {
     for (const moves of [false, true]) {
-      const script = poll(new Script(), 10);
+      const script = poll(new ScriptedCluster(), 10);
       script.freeze(2);
       script.nodeId = 3;
       poll(script, moves ? 1 : 0);
@@ -208,17 +214,21 @@ describe("a client that only reads", () => {
 });
 
 describe("a request that is repeated", () => {
-  function kindsAfter(seconds: number, script: Script, ...repeats: Parameters<Script["repeats"]>) {
+  function kindsAfter(
+    seconds: number,
+    script: ScriptedCluster,
+    ...repeats: Parameters<ScriptedCluster["repeats"]>
+  ) {
     for (let second = 0; second < seconds; second += 1) script.repeats(...repeats);
     return script.kindsAfter(0);
   }
 
   test("a request repeated without a pause is a busy loop, even at the low rate of a slow host", () => {
-    expect(kindsAfter(4, new Script(), 30, 2)).toEqual(["busy-loop"]);
+    expect(kindsAfter(4, new ScriptedCluster(), 30, 2)).toEqual(["busy-loop"]);
   });
 
   test("a request repeated at each node in turn is a busy loop", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     for (let count = 0; count < 9; count += 1) {
       script.nodeId = 1 + (count % 2);
       script.repeats(30, 12);
@@ -227,16 +237,16 @@ describe("a request that is repeated", () => {
   });
 
   test("a request repeated after a backoff, in bursts, or by etcd's Go client is not a busy loop", () => {
-    expect(kindsAfter(8, new Script(), 40, 25)).toEqual([]);
-    expect(kindsAfter(8, new Script(), 60, 1, { idleUs: 900_000 })).toEqual([]);
-    expect(kindsAfter(8, new Script(), 160, 1, { method: "Range" })).toEqual([]);
+    expect(kindsAfter(8, new ScriptedCluster(), 40, 25)).toEqual([]);
+    expect(kindsAfter(8, new ScriptedCluster(), 60, 1, { idleUs: 900_000 })).toEqual([]);
+    expect(kindsAfter(8, new ScriptedCluster(), 160, 1, { method: "Range" })).toEqual([]);
   });
 
   test("a request repeated after a pause that a slow host could explain is recorded but not reported", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     expect(kindsAfter(5, script, 60, 12)).toEqual([]);
     expect(script.model.loops.shortestPauseUs).toBe(12_000);
-    const starved = new Script();
+    const starved = new ScriptedCluster();
     expect(kindsAfter(5, starved, 6, 150, { idleUs: 900_000 })).toEqual([]);
     expect(starved.model.loops.shortestPauseUs).toBe(150_000);
   });
@@ -244,7 +254,7 @@ describe("a request that is repeated", () => {
   test("a successful request repeated for 10 s is a busy loop, unless the client did so before the failure", () => {
     const success = { method: "Range", code: "" };
     for (const wasUsual of [false, true]) {
-      const script = new Script();
+      const script = new ScriptedCluster();
       if (wasUsual) kindsAfter(3, script, 100, 1, success);
       fail(script);
       expect(kindsAfter(8, script, 100, 1, success)).toEqual([]);

@@ -3,12 +3,12 @@ import { describe, expect, test } from "vitest";
 import { SECOND_US } from "./concern.ts";
 import { singleKey } from "./keys.ts";
 import { SpinDetector } from "./process.ts";
-import { Script } from "./testing/script.ts";
+import { ScriptedCluster } from "./testing/script.ts";
 
 describe("a busy loop", () => {
   function kindsFor(
     counts: readonly number[],
-    script = new Script(),
+    script = new ScriptedCluster(),
     method = "Range",
   ): readonly string[] {
     for (const count of counts) script.calls(count, "UNAVAILABLE", method);
@@ -25,20 +25,20 @@ describe("a busy loop", () => {
   });
 
   test("rejected watch requests are a busy loop at a lower rate, unless the client has several watches", () => {
-    expect(kindsFor([120, 120, 120], new Script(), "Watch")).toEqual(["busy-loop"]);
-    const script = new Script();
+    expect(kindsFor([120, 120, 120], new ScriptedCluster(), "Watch")).toEqual(["busy-loop"]);
+    const script = new ScriptedCluster();
     for (let count = 0; count < 12; count += 1) script.watch();
     expect(kindsFor([120, 120, 120, 120], script, "Watch")).toEqual([]);
   });
 
   test("a client with many watches that each back off is not in a busy loop", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     for (let count = 0; count < 100; count += 1) script.watch(singleKey(`key/${count}`));
     expect(kindsFor([500, 500, 500, 500], script)).toEqual([]);
   });
 
   test("a client that calls just as often without a failure is not in a busy loop", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     for (let second = 0; second < 5; second += 1) script.calls(1000, null);
     expect(kindsFor([1000, 1000, 1000, 1000, 1000], script)).toEqual([]);
   });
@@ -58,7 +58,7 @@ describe("a busy loop", () => {
   });
 
   test("a process that is idle only while suspended is not reported as a busy loop", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     let cpuUs = 0;
     for (let second = 0; second < 30; second += 1) {
       script.model.isSuspended = second >= 5 && second < 15;
@@ -71,8 +71,8 @@ describe("a busy loop", () => {
 
 describe("a client whose node is down", () => {
   /** Returns a client that reads every `seconds` at node 2, after that node has crashed. */
-  function poller(seconds: number): Script {
-    const script = new Script();
+  function poller(seconds: number): ScriptedCluster {
+    const script = new ScriptedCluster();
     for (let count = 0; count < 4; count += 1) {
       script.wait(seconds);
       script.read();
@@ -81,7 +81,11 @@ describe("a client whose node is down", () => {
     return script;
   }
 
-  function kindsOnReturn(script: Script, downSeconds: number, nodeId: number): readonly string[] {
+  function kindsOnReturn(
+    script: ScriptedCluster,
+    downSeconds: number,
+    nodeId: number,
+  ): readonly string[] {
     expect(script.kindsAfter(downSeconds)).toEqual([]);
     script.restart(2);
     script.nodeId = nodeId;

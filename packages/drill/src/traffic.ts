@@ -5,9 +5,9 @@
 import { dropOldest } from "@raftarium/observer";
 import {
   SECOND_US,
-  timeoutFor,
-  waitedSince,
-  secondsText,
+  recoveryTimeoutFor,
+  availableUsSince,
+  formatUsAsSeconds,
   type Concern,
   type Defect,
   type Moment,
@@ -126,7 +126,7 @@ export class TrafficTracker {
     const stranding = this.#stranding;
     this.#stranding = null;
     if (stranding === null || stranding.silentUs === null || stranding.nodeId !== nodeId) return;
-    const silent = secondsText(stranding.silentUs);
+    const silent = formatUsAsSeconds(stranding.silentUs);
     this.#report("", {
       kind: "no-failover",
       summary: `the program used no other node for ${silent} while node ${nodeId} was down`,
@@ -177,21 +177,21 @@ export class TrafficTracker {
       this.endPolling();
       return [];
     }
-    const [id, waitedUs] = ["calls-not-resumed", waitedSince(last, situation)];
+    const [id, waitedUs] = ["calls-not-resumed", availableUsSince(last, situation)];
     return [
       {
         id,
         kind: "calls-not-resumed",
         awaited: "the program's next request",
-        summary: `the program's regular calls stopped and did not resume within ${secondsText(waitedUs)}`,
+        summary: `the program's regular calls stopped and did not resume within ${formatUsAsSeconds(waitedUs)}`,
         evidence: [
-          `Before the failure, the program had called at least every ${secondsText(Math.max(this.usualPauseUs, SECOND_US / 10))}.`,
-          `For ${secondsText(waitedUs)} while the cluster was available, it kept running and made no successful call.`,
+          `Before the failure, the program had called at least every ${formatUsAsSeconds(Math.max(this.usualPauseUs, SECOND_US / 10))}.`,
+          `For ${formatUsAsSeconds(waitedUs)} while the cluster was available, it kept running and made no successful call.`,
           ...rejections,
         ],
         atUs: last.atUs,
         waitedUs,
-        timeoutUs: timeoutFor(id, situation) + this.usualPauseUs,
+        timeoutUs: recoveryTimeoutFor(id, situation) + this.usualPauseUs,
         doubt: null,
         dismiss: () => this.endPolling(),
       },
@@ -203,7 +203,7 @@ export class TrafficTracker {
     const nodeId = this.lastNodeId;
     if (!isFrozen(nodeId) || this.#stuckAtUs === this.heardAtUs) return [];
     const waitedUs = isolatedUs(nodeId);
-    const waited = secondsText(waitedUs);
+    const waited = formatUsAsSeconds(waitedUs);
     return [
       {
         id: "frozen",
@@ -250,7 +250,7 @@ export class TrafficTracker {
         evidence: [],
         atUs: since.atUs,
         waitedUs: downUs ?? situation.now.clockUs - situation.availableSinceUs,
-        timeoutUs: downUs === null ? timeoutFor(id, situation) : Infinity,
+        timeoutUs: downUs === null ? recoveryTimeoutFor(id, situation) : Infinity,
         doubt: { about: "intent", reason },
         dismiss: () => void (this.#stranding = null),
       },

@@ -1,11 +1,11 @@
 /** Tests the rule that every change in a watched range must reach the client. */
 import { describe, expect, test } from "vitest";
 import { prefixRange, singleKey } from "./keys.ts";
-import { CONFIG, Script, put } from "./testing/script.ts";
+import { CONFIG_RANGE, ScriptedCluster, put } from "./testing/script.ts";
 
 /** Returns a client whose watch was reset, and the revision of a change that it then missed. */
-function disconnected(): { script: Script; missed: number } {
-  const script = new Script();
+function disconnected(): { script: ScriptedCluster; missed: number } {
+  const script = new ScriptedCluster();
   script.read();
   script.watch().end("closed", "reset");
   return { script, missed: script.probe() };
@@ -25,7 +25,7 @@ describe("a watch that is not resumed", () => {
   });
 
   test("a watch that a node's crash ended is reported once it misses another client's write", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     script.watch();
     script.crash(2);
     script.restart(2);
@@ -51,7 +51,7 @@ describe("a watch that is not resumed", () => {
 
   test("an ended watch is not reported if the client polls, but a stale or unrelated read does not count", () => {
     const { script, missed } = disconnected();
-    script.read(CONFIG, missed - 1);
+    script.read(CONFIG_RANGE, missed - 1);
     script.read(prefixRange("other/"));
     expect(script.concerns()).toHaveLength(1);
     script.read(prefixRange("c"));
@@ -63,14 +63,14 @@ describe("a watch that is not resumed", () => {
     ["closed its stream", "closed", "stream"],
     ["closed its connection without any failure", "closed", "connection"],
   ] as const)("an ended watch is not reported if the client %s", (_title, cause, reason) => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     script.watch().end(cause, reason);
     script.probe();
     expect(script.concerns()).toEqual([]);
   });
 
   test("an ended watch is not reported if the client closed its connection long after another node went down", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     const watch = script.watch();
     script.crash(3);
     script.wait(5);
@@ -80,7 +80,7 @@ describe("a watch that is not resumed", () => {
   });
 
   test("an ended watch is inconclusive if the client has deliberately ended a similar watch before", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     script.watch(singleKey("jobs/1")).end("client");
     script.wait(5);
     script.watch(singleKey("jobs/2")).end("closed", "reset");
@@ -90,9 +90,9 @@ describe("a watch that is not resumed", () => {
   });
 
   test("an ended watch is not reported for a lock's waiter, a filtered change or the client's own write", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     script.watch(singleKey("lock/694d7a1b2c3d4e5f")).end("closed", "reset");
-    script.watch(CONFIG, { noPut: true }).end("closed", "reset");
+    script.watch(CONFIG_RANGE, { noPut: true }).end("closed", "reset");
     script.watch(prefixRange("own/")).end("closed", "reset");
     script.probe("lock/694d7a1b2c3d4e5f", true);
     script.probe("config/a");
@@ -103,19 +103,22 @@ describe("a watch that is not resumed", () => {
   });
 
   test("an ended watch on the client's own leased key is not reported", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     script.register("services/17", "11");
     script.watch(singleKey("services/17")).end("closed", "reset");
     script.probe("services/17");
     expect(script.concerns()).toEqual([]);
   });
 
-  test.each(["watch", "read"] as const)("an ended watch is inconclusive if %s events were omitted", (eventClass) => {
-    const { script } = disconnected();
-    script.event({ kind: "omitted", eventClass, count: 1 });
-    expect(script.kindsAfter(40)).toEqual([]);
-    expect(script.concerns()[0]?.doubt?.about).toBe("facts");
-  });
+  test.each(["watch", "read"] as const)(
+    "an ended watch is inconclusive if %s events were omitted",
+    (eventClass) => {
+      const { script } = disconnected();
+      script.event({ kind: "omitted", eventClass, count: 1 });
+      expect(script.kindsAfter(40)).toEqual([]);
+      expect(script.concerns()[0]?.doubt?.about).toBe("facts");
+    },
+  );
 
   test("an ended watch is not reported after a gap in a node's observations", () => {
     const { script } = disconnected();
@@ -148,7 +151,7 @@ describe("skipped events", () => {
 
   test("a change before the first watch counts as skipped only if the client had read the range earlier", () => {
     for (const reads of [true, false]) {
-      const script = new Script();
+      const script = new ScriptedCluster();
       if (reads) script.read();
       script.probe();
       script.watch();
@@ -157,7 +160,7 @@ describe("skipped events", () => {
   });
 
   test("an event that is observed before its write does not count as skipped", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     const watch = script.watch();
     watch.send(script.revision + 1);
     watch.end("closed", "reset");
@@ -166,17 +169,17 @@ describe("skipped events", () => {
   });
 
   test("no events are skipped if the client resumes from a progress notification", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     const watch = script.watch();
     script.revision += 50;
     watch.send(script.revision, 0);
     watch.end("closed", "reset");
-    script.watch(CONFIG, { startRevision: script.probe() }).send();
+    script.watch(CONFIG_RANGE, { startRevision: script.probe() }).send();
     expect(script.concerns()).toEqual([]);
   });
 
   test("an event that a node may have sent just before it crashed does not count as skipped", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     script.watch();
     script.probe();
     script.crash(2);
@@ -188,10 +191,10 @@ describe("skipped events", () => {
 });
 
 describe("a compaction", () => {
-  function compacted(): Script {
+  function compacted(): ScriptedCluster {
     const { script, missed } = disconnected();
     script.probe("config/b");
-    script.watch(CONFIG, { startRevision: missed }).end("compacted");
+    script.watch(CONFIG_RANGE, { startRevision: missed }).end("compacted");
     return script;
   }
 
@@ -201,7 +204,7 @@ describe("a compaction", () => {
 
   test("a client that watches from a later revision without rereading is reported for ignoring a compaction", () => {
     const script = compacted();
-    script.watch(CONFIG, { startRevision: script.revision }).send();
+    script.watch(CONFIG_RANGE, { startRevision: script.revision }).send();
     expect(script.kindsAfter(35)).toEqual(["compaction-ignored"]);
     expect(script.findings()[0]?.summary).toMatch(/^1 change under config\/\* never reached/u);
   });
@@ -210,12 +213,12 @@ describe("a compaction", () => {
     const script = compacted();
     const startRevision = script.revision + 1;
     for (let round = 0; round < 7; round += 1) {
-      const watch = script.watch(CONFIG, { startRevision });
+      const watch = script.watch(CONFIG_RANGE, { startRevision });
       script.wait(4.5);
       watch.end("closed", "connection");
       expect(script.kindsAfter(0.5)).toEqual([]);
     }
-    script.watch(CONFIG, { startRevision });
+    script.watch(CONFIG_RANGE, { startRevision });
     expect(script.kindsAfter(0)).toEqual(["compaction-ignored"]);
   });
 
@@ -227,11 +230,11 @@ describe("a compaction", () => {
   });
 
   test("a new watch whose start revision was compacted gets the full 35 s to reread the range", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     const startRevision = script.probe();
     script.probe();
     script.wait(60);
-    script.watch(CONFIG, { startRevision }).end("compacted");
+    script.watch(CONFIG_RANGE, { startRevision }).end("compacted");
     expect(script.kindsAfter(34)).toEqual([]);
     expect(script.kindsAfter(1)).toEqual(["compaction-ignored"]);
   });
@@ -247,7 +250,7 @@ describe("a compaction", () => {
 
 describe("a watch on an isolated node", () => {
   test("a watch on an isolated node is reported as stale once a change is 15 s late", () => {
-    const script = new Script();
+    const script = new ScriptedCluster();
     script.watch();
     script.isolate(2);
     expect(script.kindsAfter(30)).toEqual([]);
@@ -257,21 +260,21 @@ describe("a watch on an isolated node", () => {
   });
 
   test("a watch on an isolated node is not stale if the client moves it, even after several attempts", () => {
-    const script = new Script();
-    const watch = script.watch(CONFIG, { requireLeader: true });
+    const script = new ScriptedCluster();
+    const watch = script.watch(CONFIG_RANGE, { requireLeader: true });
     script.isolate(2);
     const startRevision = script.probe();
     expect(script.kindsAfter(16)).toEqual([]);
     watch.end("server", "no leader");
     expect(script.kindsAfter(3)).toEqual([]);
     script.nodeId = 3;
-    script.watch(CONFIG, { startRevision }).send();
+    script.watch(CONFIG_RANGE, { startRevision }).send();
     expect(script.kindsAfter(60)).toEqual([]);
   });
 });
 
 test("a change that a healthy node does not send is never blamed on the client", () => {
-  const script = new Script();
+  const script = new ScriptedCluster();
   script.watch();
   script.probe();
   expect(script.kindsAfter(40)).toEqual([]);

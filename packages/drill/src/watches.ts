@@ -5,22 +5,30 @@
 import { dropOldest, type ClientEventOf, type KeySpan, type WatchRef } from "@raftarium/observer";
 import {
   SECOND_US,
-  STARTUP_US,
-  countText,
+  STARTUP_PERIOD_US,
+  formatCountWithNoun,
   missingObservations,
-  timeoutFor,
-  secondsText,
-  waitedSince,
+  recoveryTimeoutFor,
+  formatUsAsSeconds,
+  availableUsSince,
   type Concern,
   type Defect,
   type InconclusiveReason,
   type Moment,
   type ClientSituation,
 } from "./concern.ts";
-import { contains, encloses, isQueueKey, keyText, patternOf, rangeId, rangeText } from "./keys.ts";
+import {
+  rangeContainsKey,
+  rangeEncloses,
+  isLockQueueKey,
+  keyText,
+  keyPatternOf,
+  rangeId,
+  rangeText,
+} from "./keys.ts";
 
 /** A committed change of one key. */
-export interface Change extends Moment {
+export interface CommittedChange extends Moment {
   readonly key: string;
   readonly revision: number;
   readonly deletes: boolean;
@@ -32,7 +40,7 @@ export interface Change extends Moment {
 }
 
 /** One incarnation of a node's process. */
-export interface NodeRef {
+export interface NodeIncarnation {
   readonly nodeId: number;
   readonly incarnation: number;
 }
@@ -43,7 +51,7 @@ export interface WatchedRange {
   readonly noDelete: boolean;
 }
 
-interface Watch extends WatchedRange, NodeRef {
+interface Watch extends WatchedRange, NodeIncarnation {
   readonly created: Moment;
   readonly startRevision: number;
   /** The first revision that the watch reports. */
@@ -65,7 +73,7 @@ interface Subscription extends WatchedRange {
   /** The first revision that the client must learn about. */
   fromRevision: number;
   /** The oldest changes that have not reached the client. */
-  missed: Change[];
+  missed: CommittedChange[];
   /**
    * The last response that said that the watch's revision was compacted. Cleared when the client
    * reads the range.
@@ -107,11 +115,17 @@ const STALE_US = 15 * SECOND_US;
  */
 const STALE_AFTER_END_US = 20 * SECOND_US;
 
-function reports({ range, noPut, noDelete }: WatchedRange, { key, deletes }: Change): boolean {
-  return contains(range, key) && !(deletes ? noDelete : noPut);
+function reports(
+  { range, noPut, noDelete }: WatchedRange,
+  { key, deletes }: CommittedChange,
+): boolean {
+  return rangeContainsKey(range, key) && !(deletes ? noDelete : noPut);
 }
 
-function watchKey({ nodeId, incarnation }: NodeRef, { streamId, watchId }: WatchRef): string {
+function watchKey(
+  { nodeId, incarnation }: NodeIncarnation,
+  { streamId, watchId }: WatchRef,
+): string {
   return `${nodeId} ${incarnation} ${streamId} ${watchId}`;
 }
 
@@ -169,21 +183,21 @@ export class WatchTracker {
   /** Returns the last complete read that included the range, if there was one. */
   lastReadOf(range: KeySpan): (Moment & { readonly revision: number }) | undefined {
     return [...this.#reads.values()].findLast(
-      (read) => !read.partial && encloses(read.range, range),
+      (read) => !read.partial && rangeEncloses(read.range, range),
     );
   }
 
   /** @param history the recent changes by other clients, which may be reported before the watch. */
   created(
-    node: NodeRef,
+    node: NodeIncarnation,
     event: ClientEventOf<"watch-created">,
     now: Moment,
-    history: () => readonly Change[],
+    history: () => readonly CommittedChange[],
   ): void {
     const { range, noPut, noDelete, startRevision, headerRevision, requireLeader } = event;
     // Ignore watches in a lock's wait queue. A waiter needs only one event, and may have acquired
     // the lock in another way.
-    if (isQueueKey(range)) return;
+    if (isLockQueueKey(range)) return;
     const fromRevision = startRevision > 0 ? startRevision : headerRevision + 1;
     const watched = { range, noPut, noDelete };
     const revisions = { startRevision, fromRevision, sentRevision: 0, sentAtUs: -Infinity };
@@ -221,7 +235,7 @@ export class WatchTracker {
     }
   }
 
-  sent(node: NodeRef, event: ClientEventOf<"watch-sent">, now: Moment): void {
+  sent(node: NodeIncarnation, event: ClientEventOf<"watch-sent">, now: Moment): void {
     const watch = this.#watches.get(watchKey(node, event));
     if (watch === undefined) return;
     watch.sentRevision = Math.max(watch.sentRevision, event.revision);
@@ -231,7 +245,7 @@ export class WatchTracker {
 
   /** @param isDisturbed true if a failure may be the reason why the client closed its connection. */
   ended(
-    node: NodeRef,
+    node: NodeIncarnation,
     event: ClientEventOf<"watch-ended">,
     now: Moment,
     isDisturbed: boolean,
@@ -264,7 +278,7 @@ export class WatchTracker {
       if (closed === null || now.clockUs - closed.clockUs < REOPEN_US) continue;
       if (this.#isCleanup(subscription)) subscription.closed = null;
       else this.#subscriptions.delete(id);
-      if (!closed.isDisturbed) this.#temporary.add(patternOf(range.key));
+      if (!closed.isDisturbed) this.#temporary.add(keyPatternOf(range.key));
       dropOldest(this.#temporary, SUBSCRIPTIONS_MAX);
     }
   }
@@ -298,8 +312,8 @@ export class WatchTracker {
   #isCleanup({ range, since, watch, closed }: Subscription): boolean {
     return (
       closed?.isDisturbed === true &&
-      since.atUs - this.#startedAtUs < STARTUP_US &&
-      !this.#temporary.has(patternOf(range.key)) &&
+      since.atUs - this.#startedAtUs < STARTUP_PERIOD_US &&
+      !this.#temporary.has(keyPatternOf(range.key)) &&
       // A watch that is closed right after an event was only waiting for that event.
       closed.atUs - watch.sentAtUs > SECOND_US
     );
@@ -316,12 +330,12 @@ export class WatchTracker {
     }
     for (const subscription of this.#subscriptions.values()) {
       const isCurrent = revision >= (subscription.compaction?.revision ?? Infinity);
-      if (isCurrent && encloses(range, subscription.range)) subscription.compaction = null;
+      if (isCurrent && rangeEncloses(range, subscription.range)) subscription.compaction = null;
     }
     this.#deliver(now, (change) => wasRead(read, change));
   }
 
-  changed(change: Change): void {
+  changed(change: CommittedChange): void {
     for (const subscription of this.#subscriptions.values()) this.#expect(subscription, change);
   }
 
@@ -333,7 +347,7 @@ export class WatchTracker {
   }
 
   /** Ends the watches on a node that exited, which may not have reported its last responses. */
-  nodeExited(node: NodeRef, now: Moment): void {
+  nodeExited(node: NodeIncarnation, now: Moment): void {
     for (const watch of this.#watches.values()) {
       if (watch.nodeId !== node.nodeId || watch.incarnation > node.incarnation) continue;
       watch.end ??= `node ${node.nodeId} went down`;
@@ -382,10 +396,10 @@ export class WatchTracker {
       };
     }
     const since = oldest.clockUs > subscription.since.clockUs ? oldest : subscription.since;
-    const defect = missedDefect(subscription, waitedSince(since, situation));
-    const id = `${defect.kind} ${patternOf(range.key)}`;
+    const defect = missedDefect(subscription, availableUsSince(since, situation));
+    const id = `${defect.kind} ${keyPatternOf(range.key)}`;
     const doubt = this.#missingObservations(subscription) ?? this.#doubtAbout(subscription, defect);
-    return { ...common, ...defect, id, timeoutUs: timeoutFor(id, situation), doubt };
+    return { ...common, ...defect, id, timeoutUs: recoveryTimeoutFor(id, situation), doubt };
   }
 
   #missingObservations({ watch, missed }: Subscription): InconclusiveReason | null {
@@ -402,12 +416,12 @@ export class WatchTracker {
       const reason = `node ${watch.nodeId} did not send a change to the open watch on ${name}`;
       return { about: "facts", reason };
     }
-    if (kind !== "watch-not-resumed" || !this.#temporary.has(patternOf(range.key))) return null;
+    if (kind !== "watch-not-resumed" || !this.#temporary.has(keyPatternOf(range.key))) return null;
     const reason = `the program did not watch ${name} again, but it also ends that watch by itself`;
     return { about: "intent", reason };
   }
 
-  #expect(subscription: Subscription, change: Change): void {
+  #expect(subscription: Subscription, change: CommittedChange): void {
     if (change.revision < subscription.fromRevision || !reports(subscription, change)) return;
     if (subscription.closed !== null || subscription.missed.includes(change)) return;
     if (this.#isNearCrash(change)) return;
@@ -418,7 +432,7 @@ export class WatchTracker {
     subscription.missed = missed.slice(0, MISSED_MAX);
   }
 
-  #deliver(now: Moment, hasArrived: (change: Change) => boolean): void {
+  #deliver(now: Moment, hasArrived: (change: CommittedChange) => boolean): void {
     for (const subscription of this.#subscriptions.values()) {
       const first = subscription.missed.find(hasArrived);
       if (first === undefined) continue;
@@ -428,7 +442,7 @@ export class WatchTracker {
   }
 
   /** Returns true if a node that crashed may have delivered the change without reporting it. */
-  #isNearCrash({ atUs, clientId }: Change): boolean {
+  #isNearCrash({ atUs, clientId }: CommittedChange): boolean {
     const afterUs = clientId === null ? 0 : REPORT_LAG_US;
     return this.#crashesAtUs.some((us) => atUs >= us - REPORT_LAG_US && atUs <= us + afterUs);
   }
@@ -469,26 +483,26 @@ export class WatchTracker {
  * Returns true for a probe write, or a change that is over a second old. Other clients' newer
  * changes may simply be in flight.
  */
-function isNoticeable({ clientId, atUs }: Change, now: Moment): boolean {
+function isNoticeable({ clientId, atUs }: CommittedChange, now: Moment): boolean {
   return clientId === null || now.atUs - atUs > SECOND_US;
 }
 
-function wasSent(watch: Watch, change: Change): boolean {
+function wasSent(watch: Watch, change: CommittedChange): boolean {
   const { revision } = change;
   return revision >= watch.fromRevision && revision <= watch.sentRevision && reports(watch, change);
 }
 
-function wasRead({ range, revision }: Read, change: Change): boolean {
-  return change.revision <= revision && contains(range, change.key);
+function wasRead({ range, revision }: Read, change: CommittedChange): boolean {
+  return change.revision <= revision && rangeContainsKey(range, change.key);
 }
 
-function changeText({ key, revision, deletes }: Change): string {
+function changeText({ key, revision, deletes }: CommittedChange): string {
   return `${keyText(key)} was ${deletes ? "deleted" : "written"} at revision ${revision}`;
 }
 
 function staleDefect({ range, watch, missed }: Subscription, waitedUs: number): Defect {
   const { nodeId, requireLeader, end } = watch;
-  const waited = secondsText(waitedUs);
+  const waited = formatUsAsSeconds(waitedUs);
   return {
     kind: "stale-on-isolated-node",
     summary: `the watch on ${rangeText(range)} was stale for ${waited} on isolated node ${nodeId}`,
@@ -508,7 +522,7 @@ function frozenDefect(
   { range, watch: { nodeId }, missed }: Subscription,
   waitedUs: number,
 ): Defect {
-  const waited = secondsText(waitedUs);
+  const waited = formatUsAsSeconds(waitedUs);
   return {
     kind: "stuck-on-frozen-node",
     summary: `the watch on ${rangeText(range)} stayed on frozen node ${nodeId} for ${waited}`,
@@ -523,8 +537,8 @@ function frozenDefect(
 
 function missedDefect(subscription: Subscription, waitedUs: number): Defect {
   const { range, watch, missed, compaction } = subscription;
-  const [name, waited, oldest] = [rangeText(range), secondsText(waitedUs), missed[0]!];
-  const changes = `${missed.length === MISSED_MAX ? "at least " : ""}${countText(missed.length, "change")}`;
+  const [name, waited, oldest] = [rangeText(range), formatUsAsSeconds(waitedUs), missed[0]!];
+  const changes = `${missed.length === MISSED_MAX ? "at least " : ""}${formatCountWithNoun(missed.length, "change")}`;
   const changed = `${changeText(oldest)}.`;
   const start =
     watch.startRevision === 0

@@ -1,13 +1,13 @@
 /** Tests the finding about a write that is sent again after its response was lost. */
 import { expect, test } from "vitest";
-import { Script, put } from "./testing/script.ts";
+import { ScriptedCluster, put } from "./testing/script.ts";
 
 const JOB = [put("jobs/a")];
 const LOST = { digest: "same", response: "lost" } as const;
 const REPEAT = { digest: "same" };
 
 test("a transaction that is applied twice is reported, with the client's next write as evidence", () => {
-  const script = new Script();
+  const script = new ScriptedCluster();
   script.write(JOB, LOST);
   script.write(JOB, REPEAT);
   script.write([put("done")]);
@@ -21,7 +21,7 @@ test("a transaction that is applied twice is reported, with the client's next wr
 });
 
 test("a retried transaction that fails because its first attempt committed is reported", () => {
-  const script = new Script();
+  const script = new ScriptedCluster();
   script.write(JOB, LOST);
   script.write([], { ...REPEAT, succeeded: false });
   expect(script.kindsAfter(2)).toEqual(["write-repeated"]);
@@ -32,14 +32,14 @@ test.each([
   ["a write in a session", JOB, { inSession: true }],
   ["a registration", [put("services/a", "1f")], {}],
 ] as const)("%s may be repeated", (_title, changes, options) => {
-  const script = new Script();
+  const script = new ScriptedCluster();
   script.write(changes, { ...LOST, ...options });
   script.write(changes, { ...REPEAT, ...options });
   expect(script.kindsAfter(2)).toEqual([]);
 });
 
 test("a request that the client sends routinely, or a different request, is not reported as repeated", () => {
-  const script = new Script();
+  const script = new ScriptedCluster();
   script.write(JOB, REPEAT);
   script.write(JOB, LOST);
   script.write(JOB, REPEAT);

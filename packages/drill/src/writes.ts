@@ -1,8 +1,8 @@
 /** Checks a client's writes for two hazards: a write without its lock, and a repeated write. */
 import { dropOldest, type ClientEventOf } from "@raftarium/observer";
-import { SECOND_US, secondsText, type Defect, type Moment } from "./concern.ts";
-import { contains, keyText, overlaps, parentPatternOf, rangeText } from "./keys.ts";
-import type { Registration } from "./leases.ts";
+import { SECOND_US, formatUsAsSeconds, type Defect, type Moment } from "./concern.ts";
+import { rangeContainsKey, keyText, rangesOverlap, parentKeyPatternOf, rangeText } from "./keys.ts";
+import type { KeyRegistration } from "./leases.ts";
 
 type Write = ClientEventOf<"write">;
 
@@ -41,13 +41,15 @@ export class WriteTracker {
   }
 
   /** @param registrations the client's leased keys before this write. */
-  wrote(write: Write, registrations: readonly Registration[], now: Moment): void {
+  wrote(write: Write, registrations: readonly KeyRegistration[], now: Moment): void {
     this.writeCount += 1;
     // Writes to leased keys register the client or acquire a lock, and are safe to repeat.
     const isData =
       write.changes.length > 0 &&
       write.changes.every((change) => {
-        return change.leaseId === "" && !registrations.some(({ key }) => contains(change, key));
+        return (
+          change.leaseId === "" && !registrations.some(({ key }) => rangeContainsKey(change, key))
+        );
       });
     if (this.#repeat !== null && write.changes.length > 0) {
       this.#reportRepeat(`Its next write was ${writeText(write)} at revision ${write.revision}.`);
@@ -73,7 +75,7 @@ export class WriteTracker {
 
   advance(now: Moment): void {
     if (this.#repeat === null || now.clockUs - this.#repeat.at.clockUs < FOLLOW_UP_US) return;
-    this.#reportRepeat(`It wrote nothing else in the next ${secondsText(FOLLOW_UP_US)}.`);
+    this.#reportRepeat(`It wrote nothing else in the next ${formatUsAsSeconds(FOLLOW_UP_US)}.`);
   }
 
   /** True while a repeated write waits for the rest of its evidence. */
@@ -96,7 +98,7 @@ export class WriteTracker {
         : `a transaction (${what}) was sent again and reported as failed, although it had committed`,
       evidence: [
         `The transaction committed at revision ${lost.write.revision}, and its response was lost.`,
-        `The program sent the same request ${secondsText(waitedUs)} later.`,
+        `The program sent the same request ${formatUsAsSeconds(waitedUs)} later.`,
         isAppliedTwice
           ? `The repeat committed at revision ${write.revision}.`
           : "The repeat changed nothing, because the first attempt had already taken effect.",
@@ -113,13 +115,13 @@ export class WriteTracker {
     this.#report("", { ...defect, evidence: [...defect.evidence, followUp] });
   }
 
-  #checkLock(write: Write, registrations: readonly Registration[], now: Moment): void {
+  #checkLock(write: Write, registrations: readonly KeyRegistration[], now: Moment): void {
     const locks = registrations.filter(({ lock, isWaiting, isReleased }) => {
       return lock !== null && !isWaiting && !isReleased;
     });
     // A delete is usually the cleanup of a leader that steps down.
     for (const { key } of write.changes.filter(({ deletes }) => !deletes)) {
-      const pattern = parentPatternOf(key);
+      const pattern = parentKeyPatternOf(key);
       const guards = this.#guards.get(pattern);
       const guarding = locks.filter(({ lock }) => guards?.has(lock!.key) ?? true);
       const held = guards === undefined ? guarding.filter(({ lost }) => lost === null) : guarding;
@@ -128,12 +130,14 @@ export class WriteTracker {
       const lost = held[0];
       if (lost === undefined || held.some((each) => each.lost === null)) continue;
       // A comparison of the written key is a compare-and-swap, which is safe without the lock.
-      const isFenced = write.compared.some((it) => overlaps(it, lost.lock!) || contains(it, key));
+      const isFenced = write.compared.some(
+        (it) => rangesOverlap(it, lost.lock!) || rangeContainsKey(it, key),
+      );
       if (!isFenced && this.#gapAtUs < lost.putAtUs) this.#reportUnlocked(key, write, lost, now);
     }
   }
 
-  #reportUnlocked(key: string, write: Write, lost: Registration, now: Moment): void {
+  #reportUnlocked(key: string, write: Write, lost: KeyRegistration, now: Moment): void {
     const { end } = lost.lease;
     const name = keyText(lost.lock!.key.replace(/\/$/u, ""));
     const waitedUs = Math.max(0, now.atUs - lost.lost!.atUs);
@@ -145,7 +149,7 @@ export class WriteTracker {
         end === null
           ? `Another client replaced ${keyText(lost.key)}.`
           : `The lease of ${keyText(lost.key)} ${end.how}, so another client could take the lock.`,
-        `The program wrote ${keyText(key)} at revision ${write.revision}, ${secondsText(waitedUs)} later, without comparing the lock's key.`,
+        `The program wrote ${keyText(key)} at revision ${write.revision}, ${formatUsAsSeconds(waitedUs)} later, without comparing the lock's key.`,
       ],
       atUs: now.atUs,
       waitedUs,

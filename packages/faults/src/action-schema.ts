@@ -4,7 +4,7 @@
  */
 import type { DiskFault, LinkView, RaftTiming } from "@raftarium/observer";
 import * as z from "zod/mini";
-import { CLIENT_FAULTS, type ClientFaultAction } from "./client-faults.ts";
+import { CLIENT_FAULT_DESCRIPTIONS, type ClientFaultAction } from "./client-faults.ts";
 import { MESSAGE_KINDS } from "./link.ts";
 import { NODE_ACTIONS, type NodeActionKind } from "./node-actions.ts";
 
@@ -100,7 +100,7 @@ const step = z.discriminatedUnion("what", [
   z.object({ what: z.literal("fire-timer"), nodeId: id }),
 ]);
 
-export const action = z.discriminatedUnion("kind", [
+export const actionSchema = z.discriminatedUnion("kind", [
   z.object({
     kind: z.enum(Object.keys(NODE_ACTIONS) as NodeActionKind[]),
     nodeId: id,
@@ -123,7 +123,7 @@ export const action = z.discriminatedUnion("kind", [
   z.object({
     kind: z.literal("client-fault"),
     clientId: z.string(),
-    fault: z.enum(Object.keys(CLIENT_FAULTS) as ClientFaultAction[]),
+    fault: z.enum(Object.keys(CLIENT_FAULT_DESCRIPTIONS) as ClientFaultAction[]),
   }),
   /** Names a client. An empty name removes its name. */
   z.object({ kind: z.literal("name-client"), clientId: z.string(), name: z.string() }),
@@ -135,4 +135,4 @@ export const action = z.discriminatedUnion("kind", [
 ]);
 
 /** A list of timed actions. `atUs` is the cluster time since the start of the run. */
-export const actions = z.array(z.object({ atUs: count, action }));
+export const timedActionsSchema = z.array(z.object({ atUs: count, action: actionSchema }));

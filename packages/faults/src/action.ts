@@ -5,7 +5,7 @@
  */
 import type { DiskFault } from "@raftarium/observer";
 import type * as z from "zod/mini";
-import type { action } from "./action-schema.ts";
+import type { actionSchema } from "./action-schema.ts";
 
 export type { DiskFault, RaftTiming } from "@raftarium/observer";
 
@@ -13,7 +13,7 @@ type DeepReadonly<Value> = Value extends object
   ? { readonly [Name in keyof Value]: DeepReadonly<Value[Name]> }
   : Value;
 
-export type ClusterAction = DeepReadonly<z.infer<typeof action>>;
+export type ClusterAction = DeepReadonly<z.infer<typeof actionSchema>>;
 export type ActionKind = ClusterAction["kind"];
 export type ActionOf<Kind extends ActionKind> = ClusterAction & { readonly kind: Kind };
 
@@ -25,7 +25,7 @@ export type RpcAction = ActionOf<Exclude<ActionKind, "request">>;
 
 export type ClientRequest = ActionOf<"request">["request"];
 export type LongLivedClient = ActionOf<"client">["client"];
-export type Step = ActionOf<"step">["step"];
+export type ManualStep = ActionOf<"step">["step"];
 export type ClockFault = ActionOf<"clock">["clock"];
 export type ProcessFaultKind = "crash" | "restart" | "pause" | "resume" | "stop" | "wipe";
 
@@ -45,4 +45,4 @@ export const NO_DISK_FAULT: DiskFault = { delayMs: 0, fail: false, full: false }
 export const NO_CLOCK_FAULT: ClockFault = { rate: 1 };
 
 /** The reason why a put with a `fence` fails if its lock has been released. */
-export const STALE_TOKEN = "the store rejected the stale fencing token";
+export const STALE_FENCING_TOKEN_REASON = "the store rejected the stale fencing token";

@@ -10,13 +10,13 @@ import type {
   ClientRequest,
   ClusterAction,
   LongLivedClient,
-  Step,
+  ManualStep,
 } from "./action.ts";
-import { CLIENT_FAULTS } from "./client-faults.ts";
+import { CLIENT_FAULT_DESCRIPTIONS } from "./client-faults.ts";
 import { throwFaultError } from "./fault-error.ts";
 import {
   isFaulty,
-  validateAmount,
+  validateNumberInRange,
   validateLink,
   validateNodeId,
   validatePartition,
@@ -101,7 +101,7 @@ const ACTIONS = {
     check({ nodeId, disk }, nodeIds) {
       const what = `set the disk of node ${nodeId}`;
       validateNodeId(what, nodeId, nodeIds);
-      validateAmount(what, "delay_ms", disk.delayMs, Number.MAX_VALUE);
+      validateNumberInRange(what, "delay_ms", disk.delayMs, Number.MAX_VALUE);
     },
   },
   clock: {
@@ -158,7 +158,8 @@ const ACTIONS = {
   },
   "client-fault": {
     call: "setClientFault",
-    describe: ({ clientId, fault }) => CLIENT_FAULTS[fault].replace("%", () => clientId),
+    describe: ({ clientId, fault }) =>
+      CLIENT_FAULT_DESCRIPTIONS[fault].replace("%", () => clientId),
     check: ({ clientId }) => validateClientId("set a client's fault", clientId),
   },
   "name-client": {
@@ -237,7 +238,7 @@ function validateRequest(request: ClientRequest, nodeIds: readonly NodeId[]): vo
   const what = `${operation} ${key}`;
   if (key === "") throwFaultError(operation, "a key", "none");
   if (nodeId !== null) validateNodeId(what, nodeId, nodeIds);
-  validateAmount(what, "timeout_ms", timeoutMs, Number.MAX_VALUE);
+  validateNumberInRange(what, "timeout_ms", timeoutMs, Number.MAX_VALUE);
   if (!REQUEST_ID.test(requestId)) {
     throwFaultError(what, "request_id of 1 to 100 letters, digits, dots and dashes", requestId);
   }
@@ -260,7 +261,7 @@ function validateClientId(what: string, clientId: string): void {
   throwFaultError(what, expected, `${clientId.length} characters`);
 }
 
-function validateStep(step: Step, nodeIds: readonly NodeId[]): void {
+function validateStep(step: ManualStep, nodeIds: readonly NodeId[]): void {
   if (step.what === "next") return;
   if (step.what === "fire-timer") {
     validateNodeId(`fire the timer of node ${step.nodeId}`, step.nodeId, nodeIds);

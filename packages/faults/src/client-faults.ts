@@ -5,7 +5,7 @@ import type { ClientFault } from "@raftarium/observer";
 export type ClientFaultAction = ClientFault | "reset" | "restore";
 
 /** The description of each fault, in which `%` stands for the client. */
-export const CLIENT_FAULTS: Readonly<Record<ClientFaultAction, string>> = {
+export const CLIENT_FAULT_DESCRIPTIONS: Readonly<Record<ClientFaultAction, string>> = {
   cut: "cut off %",
   refuse: "refuse the connections of %",
   reset: "reset the connections of %",

@@ -25,7 +25,7 @@ export interface KeyPage {
 }
 
 /** The maximum number of keys per page. */
-export const KEYS_MAX = 100;
+export const KEYS_PER_PAGE_MAX = 100;
 
 /** Converts a page request to the `key` and `rangeEnd` of an etcd Range request. */
 export function keyRangeOf({ prefix, after }: KeyPageRequest) {

@@ -50,10 +50,10 @@ export function validateLink(link: LinkView, nodeIds: Iterable<NodeId>): void {
   validateNodeId(operation, link.target, ids);
   if (link.source === link.target)
     throwFaultError(operation, "two different nodes", `${link.source} twice`);
-  validateAmount(operation, "delay_ms", link.delayMs, Number.MAX_VALUE);
-  validateAmount(operation, "jitter_ms", link.jitterMs, Number.MAX_VALUE);
-  validateAmount(operation, "drop_rate", link.dropRate, 1);
-  validateAmount(operation, "duplicate_rate", link.duplicateRate, 1);
+  validateNumberInRange(operation, "delay_ms", link.delayMs, Number.MAX_VALUE);
+  validateNumberInRange(operation, "jitter_ms", link.jitterMs, Number.MAX_VALUE);
+  validateNumberInRange(operation, "drop_rate", link.dropRate, 1);
+  validateNumberInRange(operation, "duplicate_rate", link.duplicateRate, 1);
   for (const kind of link.messageKinds) {
     if (!MESSAGE_KINDS.includes(kind)) {
       throwFaultError(operation, `message_kinds out of ${MESSAGE_KINDS.join(", ")}`, kind);
@@ -83,7 +83,12 @@ export function validateNodeId(operation: string, nodeId: NodeId, nodeIds: Itera
   throwFaultError(operation, `a node out of ${ids.join(", ") || "(there is none)"}`, nodeId);
 }
 
-export function validateAmount(operation: string, name: string, value: number, max: number): void {
+export function validateNumberInRange(
+  operation: string,
+  name: string,
+  value: number,
+  max: number,
+): void {
   if (Number.isFinite(value) && value >= 0 && value <= max) return;
   const range = max === Number.MAX_VALUE ? "of 0 or more" : `from 0 to ${max}`;
   throwFaultError(operation, `${name} to be a number ${range}`, value);

@@ -1,7 +1,7 @@
 /** Validates lists of actions from external sources, such as URLs and files. */
 import type * as z from "zod/mini";
 import type { TimedAction } from "./action.ts";
-import { actions } from "./action-schema.ts";
+import { timedActionsSchema } from "./action-schema.ts";
 import { throwFaultError } from "./fault-error.ts";
 
 type Json = Readonly<Record<PropertyKey, unknown>>;
@@ -32,7 +32,7 @@ function oneOf(values: readonly unknown[]): string {
  * out-of-order action.
  */
 export function readActions(input: unknown): readonly TimedAction[] {
-  const result = actions.safeParse(input);
+  const result = timedActionsSchema.safeParse(input);
   if (!result.success) {
     const [issue] = result.error.issues;
     const path = issue?.path ?? [];

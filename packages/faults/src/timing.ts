@@ -1,7 +1,7 @@
 /** Defaults and validation for the Raft timing settings that users can change. */
 import type { RaftTiming } from "@raftarium/observer";
 import { throwFaultError } from "./fault-error.ts";
-import { validateAmount } from "./link.ts";
+import { validateNumberInRange } from "./link.ts";
 
 export const DEFAULT_TIMING: RaftTiming = {
   heartbeatMs: 50,
@@ -15,9 +15,9 @@ export const TIMING_MS_MAX = 60_000;
 export function validateTiming(timing: RaftTiming): void {
   const operation = "set Raft's times";
   const { heartbeatMs, electionTimeoutMinMs, electionTimeoutMaxMs } = timing;
-  validateAmount(operation, "heartbeat_ms", heartbeatMs, TIMING_MS_MAX);
-  validateAmount(operation, "election_timeout_min_ms", electionTimeoutMinMs, TIMING_MS_MAX);
-  validateAmount(operation, "election_timeout_max_ms", electionTimeoutMaxMs, TIMING_MS_MAX);
+  validateNumberInRange(operation, "heartbeat_ms", heartbeatMs, TIMING_MS_MAX);
+  validateNumberInRange(operation, "election_timeout_min_ms", electionTimeoutMinMs, TIMING_MS_MAX);
+  validateNumberInRange(operation, "election_timeout_max_ms", electionTimeoutMaxMs, TIMING_MS_MAX);
   if (heartbeatMs <= 0) throwFaultError(operation, "heartbeat_ms above 0", heartbeatMs);
   if (electionTimeoutMinMs <= heartbeatMs) {
     throwFaultError(

@@ -11,7 +11,7 @@ import {
   serveBidiFastPath,
   type BidiStreamCall,
 } from "./index.ts";
-import { bind } from "./testing/servers.ts";
+import { bindGrpcServer } from "./testing/servers.ts";
 
 const MESSAGE_BYTES_MAX = 10_000;
 
@@ -32,7 +32,7 @@ async function openCall(headers: IncomingHttpHeaders = {}) {
   const options = { decoder: new RequestDecoder(), budget, messageBytesMax: MESSAGE_BYTES_MAX };
   serveBidiFastPath(server, Watch, { watch }, options);
   onTestFinished(() => server.forceShutdown());
-  const session = connect(`http://${await bind(server)}`);
+  const session = connect(`http://${await bindGrpcServer(server)}`);
   onTestFinished(() => session.destroy());
   const stream = session.request({
     ":method": "POST",

@@ -10,18 +10,22 @@ import { status as Status, type Server } from "@grpc/grpc-js";
 import { Chunks } from "@raftarium/protocol/chunks";
 import { CloseListeners, handlerOf } from "./call.ts";
 import type { BidiStreamCall, Caller, ClientCertificate, ServiceHandlers } from "./call.ts";
-import { connectionOf } from "./connection.ts";
+import { connectionIdentityOf } from "./connection.ts";
 import { parseDeadline } from "./deadline.ts";
 import { UndecodableRequest, type RequestDecoder } from "./decoding/decoder.ts";
-import { runGuarded, streamedRequestOf } from "./guard.ts";
+import { runWithErrorHandling, streamedRequestOf } from "./guard.ts";
 import {
-  PREFIX_BYTES,
-  beginMessages,
-  endMessages,
+  MESSAGE_PREFIX_BYTES,
+  sendResponseHeaders,
+  endWithTrailers,
   refuseStream,
   interceptStreams,
 } from "./http2-streams.ts";
-import { BUDGETED_BYTES_MIN, type RequestBudget, type Reservation } from "./request-budget.ts";
+import {
+  BUDGETED_BYTES_MIN,
+  type RequestBudget,
+  type BudgetReservation,
+} from "./request-budget.ts";
 import { toMethodDefinition } from "./service.ts";
 import { StatusError } from "./status-error.ts";
 
@@ -64,7 +68,7 @@ export function serveBidiFastPath<S extends DescService>(
     interceptStreams(server, (stream, headers) => {
       if (headers[":path"] !== path) return false;
       const call = new BidiCall(method, stream, headers);
-      runGuarded(handle, call, (error) => call.end(error ?? undefined));
+      runWithErrorHandling(handle, call, (error) => call.end(error ?? undefined));
       return true;
     });
   }
@@ -87,7 +91,7 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
   #received: Buffer[] = [];
   #receivedBytes = 0;
   /** The share of the node's budget that a large, incomplete request holds or waits for. */
-  #reservation: Reservation | null = null;
+  #reservation: BudgetReservation | null = null;
   #onRequest: ((request: unknown) => void) | null = null;
   #onRequestsEnd: (() => void) | null = null;
   #isPaused = false;
@@ -98,7 +102,7 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
     this.#method = method;
     this.#stream = stream;
     this.#headers = headers;
-    ({ peer: this.peer, certificate: this.certificate } = connectionOf(stream.session));
+    ({ peer: this.peer, certificate: this.certificate } = connectionIdentityOf(stream.session));
     this.deadlineMs = parseDeadline(headers);
     stream.on("data", (bytes: Buffer) => {
       if (this.#hasEnded) return;
@@ -180,7 +184,7 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
 
   /** Returns the next message without its prefix, or null if it is incomplete or invalid. */
   #takeMessage(): Buffer | null {
-    const prefix = this.#peek(PREFIX_BYTES);
+    const prefix = this.#peek(MESSAGE_PREFIX_BYTES);
     if (prefix === null) return null;
     const length = prefix.readUInt32BE(1);
     const { messageBytesMax } = this.#method;
@@ -194,7 +198,7 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
       this.end(new StatusError(Status.INTERNAL, text));
       return null;
     }
-    const end = PREFIX_BYTES + length;
+    const end = MESSAGE_PREFIX_BYTES + length;
     const bytes = this.#peek(end);
     if (bytes === null) {
       if (length >= BUDGETED_BYTES_MIN && this.#reservation === null) this.#reserve(end);
@@ -204,7 +208,7 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
     if (bytes.length === end) this.#received.shift();
     else this.#received[0] = bytes.subarray(end);
     this.#receivedBytes -= end;
-    return bytes.subarray(PREFIX_BYTES, end);
+    return bytes.subarray(MESSAGE_PREFIX_BYTES, end);
   }
 
   #reserve(bytes: number): void {
@@ -240,7 +244,7 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
       process.nextTick(onSent);
       return false;
     }
-    if (!stream.headersSent) beginMessages(stream);
+    if (!stream.headersSent) sendResponseHeaders(stream);
     const chunks =
       response instanceof Chunks ? response : new Chunks([this.#method.write(response as never)]);
     const buffers = frame(chunks);
@@ -261,8 +265,8 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
     this.#release();
     const stream = this.#stream.resume();
     if (!stream.headersSent && error !== undefined) return refuseStream(stream, error);
-    if (!stream.headersSent) beginMessages(stream);
-    endMessages(stream, error ?? null);
+    if (!stream.headersSent) sendResponseHeaders(stream);
+    endWithTrailers(stream, error ?? null);
   }
 
   abort(): void {
@@ -273,7 +277,7 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
 
 /** Returns the buffers of a length-prefixed message. Large chunks are not copied. */
 function frame({ list, length }: Chunks): Uint8Array[] {
-  const prefix = Buffer.allocUnsafe(PREFIX_BYTES);
+  const prefix = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES);
   prefix[0] = 0;
   prefix.writeUInt32BE(length, 1);
   const buffers: Uint8Array[] = [];

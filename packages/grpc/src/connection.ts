@@ -4,9 +4,9 @@ import type { Socket } from "node:net";
 import type { PeerCertificate, TLSSocket } from "node:tls";
 import type { Caller, ClientCertificate } from "./call.ts";
 
-export type Connection = Pick<Caller, "peer" | "certificate">;
+export type ConnectionIdentity = Pick<Caller, "peer" | "certificate">;
 
-const CLOSED: Connection = { peer: "unknown", certificate: undefined };
+const CLOSED: ConnectionIdentity = { peer: "unknown", certificate: undefined };
 
 /**
  * The flow-control window that the streams of a connection share. Each stream keeps the default of
@@ -18,22 +18,22 @@ const CONNECTION_WINDOW_BYTES = 1024 * 1024;
  * Caches each session's address and certificate, because parsing a certificate takes longer than
  * serving a request.
  */
-const connections = new WeakMap<Http2Session, Connection>();
+const connections = new WeakMap<Http2Session, ConnectionIdentity>();
 
 /** The client address of each HTTP/2 session that runs on a stream that relays a socket. */
-export const relayedPeers = new WeakMap<Http2Session, string>();
+export const relayedClientAddresses = new WeakMap<Http2Session, string>();
 
 /**
  * Returns the cached client address and certificate of an HTTP/2 session. The first call also
  * widens the session's flow-control window, for which the grpc-js server has no option.
  * @param session undefined if the connection has closed
  */
-export function connectionOf(session: Http2Session | undefined): Connection {
+export function connectionIdentityOf(session: Http2Session | undefined): ConnectionIdentity {
   if (session === undefined) return CLOSED;
   let connection = connections.get(session);
   if (connection === undefined) {
     if (session.destroyed) return CLOSED;
-    const peer = relayedPeers.get(session);
+    const peer = relayedClientAddresses.get(session);
     connection = peer === undefined ? describe(session.socket) : { peer, certificate: undefined };
     connections.set(session, connection);
     session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
@@ -41,7 +41,7 @@ export function connectionOf(session: Http2Session | undefined): Connection {
   return connection;
 }
 
-function describe(socket: Socket | TLSSocket): Connection {
+function describe(socket: Socket | TLSSocket): ConnectionIdentity {
   const { remoteAddress = "unknown", remotePort = 0 } = socket;
   const peer = `${remoteAddress}:${remotePort}`;
   const tls = socket as TLSSocket;

@@ -11,7 +11,7 @@ import type {
 } from "./call.ts";
 import { toClientCertificate } from "./connection.ts";
 import type { RequestDecoder } from "./decoding/decoder.ts";
-import { PEER_HEADER, SERVER_NAME_HEADER } from "./http2-streams.ts";
+import { RELAYED_PEER_HEADER, SERVER_NAME_HEADER } from "./http2-streams.ts";
 import { addService, type ServiceImplementation } from "./service.ts";
 import type { StatusError } from "./status-error.ts";
 
@@ -56,7 +56,7 @@ class GrpcJsCall implements Omit<BidiStreamCall<unknown, unknown>, "request">, C
   }
 
   get peer(): string {
-    return this.header(PEER_HEADER) ?? this.#call.getPeer();
+    return this.header(RELAYED_PEER_HEADER) ?? this.#call.getPeer();
   }
 
   header(name: string): string | undefined {

@@ -3,7 +3,7 @@ import { create, toBinary, toJson } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Auth, Cluster, KV, Lease, Maintenance, Watch } from "@raftarium/protocol/etcd";
-import { messageOf } from "@raftarium/protocol/testing/wire";
+import { messageArbitraryOf } from "@raftarium/protocol/testing/wire";
 import { httpPathsOf } from "./json-calls.ts";
 import { writeJson } from "./json-writer.ts";
 
@@ -25,7 +25,7 @@ test.each([...outputs])(
   "writeJson produces the same JSON as protobuf-es for %s",
   (_name, output) => {
     fc.assert(
-      fc.property(messageOf(output), (fields) => {
+      fc.property(messageArbitraryOf(output), (fields) => {
         const message = create(output, fields as never);
         const text = [...writeJson(output, toBinary(output, message))].join("");
         expect(JSON.parse(text)).toEqual(toJson(output, message, { useProtoFieldName: true }));

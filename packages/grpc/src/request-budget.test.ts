@@ -5,10 +5,10 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { Client, credentials, status } from "@grpc/grpc-js";
 import { KV, PutRequestSchema } from "@raftarium/protocol/etcd";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { CHECK_INTERVAL_MS, RequestBudget, type Reservation } from "./request-budget.ts";
+import { CHECK_INTERVAL_MS, RequestBudget, type BudgetReservation } from "./request-budget.ts";
 import { callUnary } from "./service.ts";
 import { StatusError } from "./status-error.ts";
-import { servePuts, type Put } from "./testing/servers.ts";
+import { servePuts, type PutHandler } from "./testing/servers.ts";
 
 /** Creates a budget of 100 bytes. A request's connection is the first letter of its name. */
 function createBudget() {
@@ -16,7 +16,7 @@ function createBudget() {
   onTestFinished(() => void vi.useRealTimers());
   const budget = new RequestBudget(100);
   const events: string[] = [];
-  const reservations = new Map<string, Reservation>();
+  const reservations = new Map<string, BudgetReservation>();
   return {
     /** Returns the requests that were admitted or rejected since the last call. */
     events: () => events.splice(0),
@@ -111,7 +111,7 @@ test("complete requests that never end are aborted once they hold eight times th
  * Starts a server whose budget is full of overdue requests. The returned `check` advances the time
  * by a number of check intervals.
  */
-async function serveOverloaded(put: Put) {
+async function serveOverloaded(put: PutHandler) {
   vi.useFakeTimers({ toFake: ["setTimeout"] });
   onTestFinished(() => void vi.useRealTimers());
   const { address, budget } = await servePuts(put, {}, { messageBytesMax: 10_000 });
@@ -119,7 +119,7 @@ async function serveOverloaded(put: Put) {
     budget.reserve(peer, bytes, { receivedBytes: 0, resume() {}, reject() {}, abort() {} });
   const check = (count: number) => void vi.advanceTimersByTime(count * CHECK_INTERVAL_MS);
   reserve("stalled", 8000);
-  const waiting = reserve("other", 1000) as Reservation;
+  const waiting = reserve("other", 1000) as BudgetReservation;
   check(2);
   budget.release(waiting);
   return { address, check, reserve };

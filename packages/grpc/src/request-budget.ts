@@ -41,7 +41,7 @@ export interface BudgetedRequest {
   abort(): void;
 }
 
-export interface Reservation {
+export interface BudgetReservation {
   readonly request: BudgetedRequest;
   readonly account: Account;
   readonly bytes: number;
@@ -57,7 +57,7 @@ interface Account {
   /** The size of the admitted and the overdue requests. */
   bytes: number;
   waitingBytes: number;
-  readonly waiting: Set<Reservation>;
+  readonly waiting: Set<BudgetReservation>;
 }
 
 export class RequestBudget {
@@ -65,7 +65,7 @@ export class RequestBudget {
   readonly #accounts = new Map<string, Account>();
   /** The accounts that have waiting requests, from least to most recently served. */
   readonly #queue = new Set<Account>();
-  readonly #admitted = new Set<Reservation>();
+  readonly #admitted = new Set<BudgetReservation>();
   #admittedBytes = 0;
   #overdueBytes = 0;
   #waitingBytes = 0;
@@ -80,14 +80,14 @@ export class RequestBudget {
    * Reserves `bytes` for a request. If the reservation's state is "waiting", the caller stops
    * reading until `resume` is called. Returns an error if too many requests wait already.
    */
-  reserve(peer: string, bytes: number, request: BudgetedRequest): Reservation | StatusError {
+  reserve(peer: string, bytes: number, request: BudgetedRequest): BudgetReservation | StatusError {
     const account = this.#accounts.get(peer) ?? {
       peer,
       bytes: 0,
       waitingBytes: 0,
-      waiting: new Set<Reservation>(),
+      waiting: new Set<BudgetReservation>(),
     };
-    const reservation: Reservation = {
+    const reservation: BudgetReservation = {
       request,
       account,
       bytes,
@@ -111,7 +111,7 @@ export class RequestBudget {
   }
 
   /** Ends a reservation in any state. Repeated calls have no effect. */
-  release(reservation: Reservation): void {
+  release(reservation: BudgetReservation): void {
     const { account, bytes, state } = reservation;
     if (state === "released") return;
     reservation.state = "released";
@@ -124,16 +124,16 @@ export class RequestBudget {
   }
 
   // A request that exceeds a limit by itself is admitted alone, because it could never run otherwise.
-  #fitsConnection({ account, bytes }: Reservation): boolean {
+  #fitsConnection({ account, bytes }: BudgetReservation): boolean {
     return account.bytes === 0 || account.bytes + bytes <= this.#bytesMax / 2;
   }
 
-  #fitsNode({ bytes }: Reservation): boolean {
+  #fitsNode({ bytes }: BudgetReservation): boolean {
     return this.#admittedBytes === 0 || this.#admittedBytes + bytes <= this.#bytesMax;
   }
 
   /** Returns the first waiting request that its connection's limit does not hold back. */
-  #nextInQueue(): Reservation | null {
+  #nextInQueue(): BudgetReservation | null {
     for (const account of this.#queue) {
       const [first] = account.waiting;
       if (first !== undefined && this.#fitsConnection(first)) return first;
@@ -141,7 +141,7 @@ export class RequestBudget {
     return null;
   }
 
-  #admit(reservation: Reservation): void {
+  #admit(reservation: BudgetReservation): void {
     reservation.state = "admitted";
     reservation.account.bytes += reservation.bytes;
     this.#admittedBytes += reservation.bytes;
@@ -160,14 +160,14 @@ export class RequestBudget {
     }
   }
 
-  #dequeue(reservation: Reservation): void {
+  #dequeue(reservation: BudgetReservation): void {
     const { account } = reservation;
     account.waiting.delete(reservation);
     this.#countWaiting(reservation, -1);
     if (account.waiting.size === 0) this.#queue.delete(account);
   }
 
-  #countWaiting({ account, bytes }: Reservation, sign: 1 | -1): void {
+  #countWaiting({ account, bytes }: BudgetReservation, sign: 1 | -1): void {
     const buffered = sign * Math.min(bytes, WAITING_BYTES_MAX);
     account.waitingBytes += buffered;
     this.#waitingBytes += buffered;
@@ -185,7 +185,7 @@ export class RequestBudget {
     }, CHECK_INTERVAL_MS).unref();
   }
 
-  #check(reservation: Reservation): void {
+  #check(reservation: BudgetReservation): void {
     const { request, bytes, checkedBytes, state } = reservation;
     if (state !== "admitted") return;
     const isComplete = request.receivedBytes >= bytes;

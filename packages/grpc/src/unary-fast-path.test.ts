@@ -6,7 +6,7 @@ import { Client, Metadata, credentials, status } from "@grpc/grpc-js";
 import type { ServerOptions, ServiceError } from "@grpc/grpc-js";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { KV } from "@raftarium/protocol/etcd";
-import { listen, servePuts, type Put } from "./testing/servers.ts";
+import { listenOnLoopback, servePuts, type PutHandler } from "./testing/servers.ts";
 import { StatusError, callUnary } from "./index.ts";
 
 const key = new TextEncoder().encode("fruit");
@@ -14,7 +14,7 @@ const key = new TextEncoder().encode("fruit");
  * Starts a server that handles Put with `put`. The returned `dial` creates a client with the given
  * options.
  */
-async function serve(put: Put, options: ServerOptions = {}) {
+async function serve(put: PutHandler, options: ServerOptions = {}) {
   const { address } = await servePuts(put, options);
   const dial = (options = {}): Client => {
     const client = new Client(address, credentials.createInsecure(), options);
@@ -88,7 +88,7 @@ test("a call does not close until the client has read its response", async () =>
         .on("error", () => undefined);
   });
   let resume = (): unknown => undefined;
-  const port = await listen(proxy);
+  const port = await listenOnLoopback(proxy);
   const settings = { initialWindowSize: 2 ** 31 - 1 };
   const session = connect(`http://127.0.0.1:${port}`, { settings });
   onTestFinished(() => {

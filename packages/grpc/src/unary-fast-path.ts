@@ -11,12 +11,12 @@ import { LOG_INDEX_HEADER } from "@raftarium/protocol/headers";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { Chunks } from "@raftarium/protocol/chunks";
 import type { Call, Caller, ClientCertificate } from "./call.ts";
-import { connectionOf, type Connection } from "./connection.ts";
+import { connectionIdentityOf, type ConnectionIdentity } from "./connection.ts";
 import { parseDeadline } from "./deadline.ts";
 import { DECOMPRESSORS, type Decompressor } from "./decoding/compression.ts";
-import { rejection } from "./decoding/limits.ts";
+import { undecodedRequestError } from "./decoding/limits.ts";
 import {
-  PREFIX_BYTES,
+  MESSAGE_PREFIX_BYTES,
   sendChunkedResponse,
   sendResponse,
   refuseStream,
@@ -27,7 +27,7 @@ import {
   BUDGETED_BYTES_MIN,
   type BudgetedRequest,
   type RequestBudget,
-  type Reservation,
+  type BudgetReservation,
 } from "./request-budget.ts";
 import type { UnaryMethod } from "./service.ts";
 import { StatusError } from "./status-error.ts";
@@ -88,9 +88,9 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
   responded = false;
   readonly #method: UnaryMethod;
   readonly #headers: IncomingHttpHeaders;
-  readonly #connection: Connection;
+  readonly #connection: ConnectionIdentity;
   readonly #limits: Limits;
-  #reservation: Reservation | null = null;
+  #reservation: BudgetReservation | null = null;
   /** Decompresses and serves a compressed request. It is set while that request waits for the budget. */
   #serveCompressed: (() => void) | null = null;
   /** The first bytes received, including the length prefix. Usually this is the whole message. */
@@ -120,21 +120,21 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
     this.#method = method;
     this.stream = stream;
     this.#headers = headers;
-    this.#connection = connectionOf(stream.session);
+    this.#connection = connectionIdentityOf(stream.session);
   }
 
   receive(bytes: Buffer): void {
     const { messageBytesMax } = this.#limits;
     this.receivedBytes += bytes.length;
-    const hadPrefix = this.#head.length >= PREFIX_BYTES;
+    const hadPrefix = this.#head.length >= MESSAGE_PREFIX_BYTES;
     if (hadPrefix) (this.#rest ??= []).push(bytes);
     else this.#head = this.#head.length === 0 ? bytes : Buffer.concat([this.#head, bytes]);
-    if (this.#head.length < PREFIX_BYTES) return;
+    if (this.#head.length < MESSAGE_PREFIX_BYTES) return;
     const length = this.#head.readUInt32BE(1);
     if (length > messageBytesMax) {
       const text = `Received message larger than max (${length} vs. ${messageBytesMax})`;
       this.#discardAndReject(new StatusError(Status.RESOURCE_EXHAUSTED, text));
-    } else if (this.receivedBytes > PREFIX_BYTES + length) {
+    } else if (this.receivedBytes > MESSAGE_PREFIX_BYTES + length) {
       this.#discardAndReject(this.#framingError());
     } else if (!hadPrefix && length >= BUDGETED_BYTES_MIN) this.#reserve(length);
   }
@@ -143,7 +143,7 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
     if (this.cancelled) return;
     const { budget } = this.#limits;
     if (this.#reservation !== null) budget.release(this.#reservation);
-    const reservation = budget.reserve(this.peer, PREFIX_BYTES + length, this);
+    const reservation = budget.reserve(this.peer, MESSAGE_PREFIX_BYTES + length, this);
     if (reservation instanceof StatusError) return this.#discardAndReject(reservation);
     this.#reservation = reservation;
     this.stream.once("close", () => budget.release(reservation));
@@ -180,15 +180,15 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
     const decompressor =
       bytes[0] === 1 ? DECOMPRESSORS.get(this.#headers["grpc-encoding"]) : undefined;
     if (
-      bytes.length < PREFIX_BYTES ||
+      bytes.length < MESSAGE_PREFIX_BYTES ||
       (bytes[0] !== 0 && decompressor === undefined) ||
-      bytes.length !== PREFIX_BYTES + bytes.readUInt32BE(1)
+      bytes.length !== MESSAGE_PREFIX_BYTES + bytes.readUInt32BE(1)
     ) {
       this.#reject(this.#framingError());
       return;
     }
-    if (decompressor === undefined) this.#serve(bytes.subarray(PREFIX_BYTES));
-    else this.#admitCompressed(bytes.subarray(PREFIX_BYTES), decompressor);
+    if (decompressor === undefined) this.#serve(bytes.subarray(MESSAGE_PREFIX_BYTES));
+    else this.#admitCompressed(bytes.subarray(MESSAGE_PREFIX_BYTES), decompressor);
   }
 
   /** Reserves the decompressed size of a request, and decompresses it once the budget allows. */
@@ -202,11 +202,11 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
       } catch (error) {
         return this.#reject(
           (error as NodeJS.ErrnoException).code === "ERR_BUFFER_TOO_LARGE"
-            ? rejection(
+            ? undecodedRequestError(
                 `Received message that decompresses to a size larger than ${maxOutputLength}`,
                 Status.RESOURCE_EXHAUSTED,
               )
-            : rejection(
+            : undecodedRequestError(
                 `cannot decompress the request: ${(error as Error).message}`,
                 Status.INTERNAL,
               ),
@@ -279,10 +279,10 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
   }
 
   #respondUnchunked(message: Uint8Array): void {
-    const framed = Buffer.allocUnsafe(PREFIX_BYTES + message.length);
+    const framed = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES + message.length);
     framed[0] = 0;
     framed.writeUInt32BE(message.length, 1);
-    framed.set(message, PREFIX_BYTES);
+    framed.set(message, MESSAGE_PREFIX_BYTES);
     if (this.#hasCloseListener) {
       this.#flushListeners = [];
       sendResponse(this.stream, framed, () => this.#onFlushed(), this.#trailers);

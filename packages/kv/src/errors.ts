@@ -94,7 +94,7 @@ export const ADVICE_BY_ERROR: Readonly<Partial<Record<string, string>>> = {
 };
 
 /** Returns the error for bytes that the encoder cannot have produced. */
-export function malformed(subject: string, bytes: Uint8Array): KvFailure {
+export function malformedEncodingError(subject: string, bytes: Uint8Array): KvFailure {
   const start = Array.from(bytes.subarray(0, 8), (byte) => byte.toString(16).padStart(2, "0"));
   return failure(
     "invalid-argument",

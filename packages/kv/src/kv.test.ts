@@ -13,7 +13,7 @@ import { validate } from "./validate.ts";
 
 import {
   NO_END,
-  ALL,
+  WHOLE_STORE_RANGE,
   put,
   del,
   range,
@@ -144,13 +144,15 @@ describe("range", () => {
 
   test("a range counts all its keys despite limit and filters, and sets more if the limit truncates it", () => {
     const kv = filled();
-    const limited = responseOf(kv.range({ kind: "range", ...ALL, limit: 3 }));
+    const limited = responseOf(kv.range({ kind: "range", ...WHOLE_STORE_RANGE, limit: 3 }));
     expect([limited.kvs.length, limited.count, limited.more]).toEqual([3, 4, true]);
-    const fitting = responseOf(kv.range({ kind: "range", ...ALL, limit: 4 }));
+    const fitting = responseOf(kv.range({ kind: "range", ...WHOLE_STORE_RANGE, limit: 4 }));
     expect([fitting.kvs.length, fitting.count, fitting.more]).toEqual([4, 4, false]);
-    const counted = responseOf(kv.range({ kind: "range", ...ALL, countOnly: true }));
+    const counted = responseOf(kv.range({ kind: "range", ...WHOLE_STORE_RANGE, countOnly: true }));
     expect([counted.kvs.length, counted.count, counted.more]).toEqual([0, 4, false]);
-    const filtered = responseOf(kv.range({ kind: "range", ...ALL, minModRevision: 6 }));
+    const filtered = responseOf(
+      kv.range({ kind: "range", ...WHOLE_STORE_RANGE, minModRevision: 6 }),
+    );
     expect([filtered.kvs.length, filtered.count]).toEqual([1, 4]);
   });
 
@@ -237,7 +239,7 @@ describe("txn", () => {
     apply(kv, put("a", "1"));
     apply(kv, put("b", "2"));
     const over = (operand: number): Compare => ({
-      ...ALL,
+      ...WHOLE_STORE_RANGE,
       target: "mod",
       result: "less",
       operand,

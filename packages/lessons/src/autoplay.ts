@@ -1,16 +1,16 @@
 /** Implements 'Do it for me', which performs the tasks that the user has not done yet. */
 import type { ClusterView } from "@raftarium/observer";
-import { isStepComplete, nextTaskOf, type Progress } from "./progress.ts";
-import { act, type Move } from "./task.ts";
+import { isStepComplete, nextTaskOf, type LessonProgress } from "./progress.ts";
+import { act, type LessonMove } from "./task.ts";
 
 /**
  * One thing that 'Do it for me' does: a move on the cluster, a restart of the current lesson step,
  * or an advance to the next step.
  */
-export type AutoplayMove = Move | { readonly kind: "restart" } | { readonly kind: "next" };
+export type AutoplayMove = LessonMove | { readonly kind: "restart" } | { readonly kind: "next" };
 
 /** Returns the current cluster view, and the lesson's progress updated with that view. */
-type Current = () => { readonly progress: Progress; readonly view: ClusterView };
+type Current = () => { readonly progress: LessonProgress; readonly view: ClusterView };
 
 const RESTARTS_MAX = 3;
 /** The number of `idle` moves after which an action is considered to have had no effect. */
@@ -20,7 +20,7 @@ const IDLE_MOVES_MAX = 300;
  * Yields moves until the current step is complete. It removes obstacles first, and restarts the
  * step if it cannot. Throws if the step still does not complete.
  */
-export function* doItForMe(current: Current): Generator<AutoplayMove, void> {
+export function* autoplayStep(current: Current): Generator<AutoplayMove, void> {
   const { at } = current().progress;
   let restarts = 0;
   while (current().progress.results.length <= at) {
@@ -37,7 +37,7 @@ export function* doItForMe(current: Current): Generator<AutoplayMove, void> {
 }
 
 /** Applies a fix, performs a task or lets time pass. Returns false if the step needs a restart. */
-function* advance(current: Current): Generator<Move, boolean> {
+function* advance(current: Current): Generator<LessonMove, boolean> {
   const { progress, view } = current();
   const { obstacle } = progress.attempt;
   if (obstacle?.wayOut === "restart") return false;
@@ -57,7 +57,7 @@ function* advance(current: Current): Generator<Move, boolean> {
   });
 }
 
-function* idleWhile(isPending: () => boolean): Generator<Move, boolean> {
+function* idleWhile(isPending: () => boolean): Generator<LessonMove, boolean> {
   for (let count = 0; count < IDLE_MOVES_MAX && isPending(); count += 1) yield { kind: "idle" };
   return !isPending();
 }

@@ -1,6 +1,6 @@
 /** Tests the predictions that the user makes before a lesson step. */
 import { expect, test } from "vitest";
-import { choiceOf, choose, openPredictionOf } from "./choices.ts";
+import { predictionChoiceOf, choosePrediction, openPredictionOf } from "./choices.ts";
 import { quorumLesson } from "./lessons/quorum.ts";
 import { plainText } from "./template.ts";
 import { Student } from "./testing/student.ts";
@@ -17,18 +17,23 @@ test("a prediction is open until the user chooses, skips it or acts on the clust
   const student = atPrediction();
   student.wait(5);
   expect(openPredictionOf(student.progress)?.options).toHaveLength(3);
-  expect(openPredictionOf(choose(student.progress, 0))).toBeNull();
-  expect(openPredictionOf(choose(student.progress, null))).toBeNull();
+  expect(openPredictionOf(choosePrediction(student.progress, 0))).toBeNull();
+  expect(openPredictionOf(choosePrediction(student.progress, null))).toBeNull();
   student.act({ kind: "crash", nodeId: 1 });
   expect(openPredictionOf(student.progress)).toBeNull();
 });
 
 test("a prediction is judged only after the step, and a wrong one gets its own explanation", () => {
   const student = atPrediction();
-  expect(choiceOf(choose(student.progress, 1))).toMatchObject({ isRight: null, misconception: [] });
+  expect(predictionChoiceOf(choosePrediction(student.progress, 1))).toMatchObject({
+    isRight: null,
+    misconception: [],
+  });
   student.doItForMe();
-  const choices = [0, 1, 2].map((option) => choiceOf(choose(student.progress, option))!);
+  const choices = [0, 1, 2].map((option) =>
+    predictionChoiceOf(choosePrediction(student.progress, option))!,
+  );
   expect(choices.map(({ isRight }) => isRight)).toEqual([false, false, true]);
   expect(plainText(choices[1]!.misconception)).toContain("including those that are down");
-  expect(choiceOf(choose(student.progress, null))).toBeNull();
+  expect(predictionChoiceOf(choosePrediction(student.progress, null))).toBeNull();
 });

@@ -1,20 +1,20 @@
 /** Tracks the user's predictions, and fills in their texts. */
-import { isStepComplete, stepOf, type Progress } from "./progress.ts";
+import { isStepComplete, currentStepOf, type LessonProgress } from "./progress.ts";
 import { fillTemplate, type LessonSpan } from "./template.ts";
 
 type Text = readonly LessonSpan[];
 
 /** Records the option that the user predicts for the current step. Null skips the prediction. */
-export function choose(progress: Progress, option: number | null): Progress {
+export function choosePrediction(progress: LessonProgress, option: number | null): LessonProgress {
   return { ...progress, choices: { ...progress.choices, [progress.at]: option } };
 }
 
 /** Returns the prediction to ask for now, or null. Acting on the cluster skips a prediction too. */
 export function openPredictionOf(
-  progress: Progress,
+  progress: LessonProgress,
 ): { readonly question: Text; readonly options: readonly Text[] } | null {
   const { at, attempt, choices, names, start } = progress;
-  const { prediction, tasks } = stepOf(progress);
+  const { prediction, tasks } = currentStepOf(progress);
   const hasActed =
     attempt.obstacle !== null ||
     tasks.some(({ isOptional }, index) => isOptional !== true && attempt.tasks[index] != null);
@@ -26,7 +26,7 @@ export function openPredictionOf(
   };
 }
 
-export interface Choice {
+export interface PredictionChoice {
   readonly text: Text;
   /** Whether the prediction was right, or null until the completed step has shown the answer. */
   readonly isRight: boolean | null;
@@ -35,9 +35,9 @@ export interface Choice {
 }
 
 /** Returns the user's prediction for the current step, or null if there is none. */
-export function choiceOf(progress: Progress): Choice | null {
+export function predictionChoiceOf(progress: LessonProgress): PredictionChoice | null {
   const { at, choices, results } = progress;
-  const option = stepOf(progress).prediction?.options[choices[at] ?? -1];
+  const option = currentStepOf(progress).prediction?.options[choices[at] ?? -1];
   if (option === undefined) return null;
   const result = results[at];
   const { names, view } = result ?? { names: progress.names, view: progress.start };

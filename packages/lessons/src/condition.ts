@@ -3,7 +3,7 @@
  * names to the nodes, entries and requests that it matched, for use in later texts and steps.
  */
 import type { ClusterView } from "@raftarium/observer";
-import type { Names, LessonContext } from "./names.ts";
+import type { NameBindings, LessonContext } from "./names.ts";
 
 /** The data on which a lesson step's condition is evaluated. */
 export interface ConditionContext extends LessonContext {
@@ -12,7 +12,7 @@ export interface ConditionContext extends LessonContext {
 }
 
 /** Returns the names that the condition binds if it holds, or null if it does not hold. */
-export type Condition = (context: ConditionContext) => Names | null;
+export type Condition = (context: ConditionContext) => NameBindings | null;
 
 /** Creates a condition that binds no names from a predicate. */
 export function holds(predicate: (context: ConditionContext) => boolean): Condition {
@@ -23,7 +23,10 @@ export function holds(predicate: (context: ConditionContext) => boolean): Condit
  * Builds a condition's result. Returns null if there is no match; otherwise binds the match to the
  * name `as`, if given.
  */
-export function bindName(match: Names[string] | undefined, as: string | undefined): Names | null {
+export function bindName(
+  match: NameBindings[string] | undefined,
+  as: string | undefined,
+): NameBindings | null {
   if (match === undefined) return null;
   return as === undefined ? {} : { [as]: match };
 }
@@ -36,7 +39,7 @@ export function isBound(name: string): Condition {
 /** Holds if all conditions hold. Later conditions can use the names that earlier ones bind. */
 export function all(...conditions: readonly Condition[]): Condition {
   return (context) => {
-    let names: Names = {};
+    let names: NameBindings = {};
     for (const condition of conditions) {
       const more = condition({ ...context, names: { ...context.names, ...names } });
       if (more === null) return null;

@@ -11,48 +11,52 @@ import type { Sketch } from "./sketch.ts";
 import type { Task } from "./task.ts";
 
 /** One of several possible results of a step. The first whose `when` condition holds is shown. */
-export interface Outcome {
+export interface StepOutcome {
   readonly when: Condition;
   readonly text: string;
 }
 
-export function when(condition: Condition, text: string): Outcome {
+export function when(condition: Condition, text: string): StepOutcome {
   return { when: condition, text };
 }
 
 /** The last outcome of a list, which is shown if no other applies. */
-export function otherwise(text: string): Outcome {
+export function otherwise(text: string): StepOutcome {
   return when(() => ({}), text);
 }
 
 /** A button that removes an obstacle. */
-export interface Fix {
+export interface ObstacleFix {
   readonly label: string;
   readonly actions: readonly ClusterAction[];
 }
 
 /** A condition that must hold throughout a step. */
-export interface Requirement {
+export interface StepRequirement {
   readonly condition: Condition;
   /** Explains what went wrong if the condition does not hold. */
   readonly text: string;
   /** If omitted, the only way out is to restart the step. */
-  readonly fix?: Fix;
+  readonly fix?: ObstacleFix;
 }
 
-export function need(condition: Condition, text: string, fix?: Fix): Requirement {
+export function stepRequirement(
+  condition: Condition,
+  text: string,
+  fix?: ObstacleFix,
+): StepRequirement {
   return { condition, text, ...(fix && { fix }) };
 }
 
 /** Requires that the named node remains the leader. */
-export function stillLeads(node: string): Requirement {
-  return need(
+export function stillLeads(node: string): StepRequirement {
+  return stepRequirement(
     leader({ node }),
     `This step needs node {${node}} as the leader, and it no longer is.`,
   );
 }
 
-export interface Step {
+export interface LessonStep {
   /** A short heading for the step. */
   readonly title: string;
   /** The explanation. Texts may contain `code`, **terms** and {name} placeholders. */
@@ -69,7 +73,7 @@ export interface Step {
   /** The checklist. The step completes when these tasks are done and `until` holds. */
   readonly tasks: readonly Task[];
   readonly until?: Condition;
-  readonly requires?: readonly Requirement[];
+  readonly requires?: readonly StepRequirement[];
   /**
    * A condition that may hold briefly before the step completes. The names that it binds can still
    * be used in the result.
@@ -81,11 +85,11 @@ export interface Step {
    */
   readonly freezes?: true;
   /** The text that is shown when the step is complete, filled in with values from this run. */
-  readonly result: string | readonly Outcome[];
+  readonly result: string | readonly StepOutcome[];
 }
 
 /** The final step of a lesson: a question that the user answers by experimenting on the cluster. */
-export interface Question extends Step {
+export interface LessonQuestion extends LessonStep {
   /**
    * The step after which the question branches off: 1 for the first step, or 0 for the start of the
    * lesson. If omitted, the question continues from the current state.
@@ -127,8 +131,8 @@ export interface Lesson {
   readonly logs?: StartingLogs;
   /** Actions that run before the lesson starts, once the cluster has a leader. */
   readonly setUp?: readonly SetupAction[];
-  readonly steps: readonly Step[];
-  readonly question: Question;
+  readonly steps: readonly LessonStep[];
+  readonly question: LessonQuestion;
   /** The reason why the lesson cannot run on real processes. Omitted if it can. */
   readonly onlySimulated?: string;
 }

@@ -1,7 +1,7 @@
 /** Tests that every lesson runs to completion in the simulator with several seeds. */
 import { describe, expect, test } from "vitest";
 import { leader } from "./conditions/nodes.ts";
-import { succeeded } from "./conditions/requests.ts";
+import { requestSucceeded } from "./conditions/requests.ts";
 import type { Lesson } from "./lesson.ts";
 import { LESSONS } from "./lessons/index.ts";
 import { stepsOf } from "./progress.ts";
@@ -92,7 +92,7 @@ const VALID_LESSON: Lesson = {
   question: {
     title: "two",
     text: "Write.",
-    until: succeeded("write"),
+    until: requestSucceeded("write"),
     result: "Written.",
     tasks: [put("a", "1", { as: "write" })],
   },

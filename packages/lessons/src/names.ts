@@ -4,7 +4,7 @@
  */
 import { leaderOf, nodeById, type ClusterNode, type ClusterView } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import type { Delivery } from "./sketch.ts";
+import type { SketchDelivery } from "./sketch.ts";
 
 /**
  * Refers to a node. A string is a name that was bound at the start of the lesson (`leader`, `a`,
@@ -13,21 +13,21 @@ import type { Delivery } from "./sketch.ts";
  */
 export type NodeRef = string | { readonly but: readonly NodeRef[] };
 
-export type Binding =
+export type NameBinding =
   | { readonly kind: "node"; readonly nodeId: NodeId }
   | { readonly kind: "entry"; readonly index: LogIndex; readonly term: Term }
   | { readonly kind: "request"; readonly requestId: string }
   /** A fencing token: the key with which a client holds a lock, and the revision that created it. */
   | { readonly kind: "token"; readonly key: string; readonly revision: number };
 
-export type Names = Readonly<Record<string, Binding>>;
+export type NameBindings = Readonly<Record<string, NameBinding>>;
 
 /** A cluster view, together with the lesson's names (such as `leader`) and what they refer to. */
 export interface LessonContext {
   readonly view: ClusterView;
-  readonly names: Names;
+  readonly names: NameBindings;
   /** The writes that the user has delivered in the step's two-replica model (`sketch.ts`). */
-  readonly deliveries?: readonly Delivery[];
+  readonly deliveries?: readonly SketchDelivery[];
 }
 
 /**
@@ -35,9 +35,9 @@ export interface LessonContext {
  * ring. One straight line can therefore separate consecutive names from the rest. If there is no
  * leader yet, the first node is named `leader`.
  */
-export function initialNames(view: ClusterView): Names {
+export function initialNames(view: ClusterView): NameBindings {
   const leaderId = (leaderOf(view) ?? view.nodes[0])?.nodeId;
-  const names: Record<string, Binding> = {};
+  const names: Record<string, NameBinding> = {};
   if (leaderId !== undefined) names["leader"] = { kind: "node", nodeId: leaderId };
   const others = [
     ...view.nodes.filter(({ nodeId }) => nodeId > (leaderId ?? 0)),
@@ -49,26 +49,26 @@ export function initialNames(view: ClusterView): Names {
   return names;
 }
 
-function listNames(names: Names): string {
+function listNames(names: NameBindings): string {
   return Object.keys(names).join(", ") || "(none)";
 }
 
-export function bindingOf<Kind extends Binding["kind"]>(
+export function bindingOf<Kind extends NameBinding["kind"]>(
   name: string,
   kind: Kind,
-  names: Names,
-): Extract<Binding, { kind: Kind }> {
+  names: NameBindings,
+): Extract<NameBinding, { kind: Kind }> {
   const binding = names[name];
-  if (binding?.kind === kind) return binding as Extract<Binding, { kind: Kind }>;
+  if (binding?.kind === kind) return binding as Extract<NameBinding, { kind: Kind }>;
   const found =
     binding === undefined ? `none of that name; there are ${listNames(names)}` : binding.kind;
   throw new Error(`cannot find '${name}': expected the name of a ${kind}, got ${found}`);
 }
 
 /** Resolves a node reference to an id. Throws if the reference uses an unbound name. */
-export function idOf(ref: NodeRef, context: LessonContext): NodeId {
+export function resolveNodeId(ref: NodeRef, context: LessonContext): NodeId {
   if (typeof ref === "string") return bindingOf(ref, "node", context.names).nodeId;
-  const excludedIds = ref.but.map((other) => idOf(other, context));
+  const excludedIds = ref.but.map((other) => resolveNodeId(other, context));
   const found = context.view.nodes.find(
     ({ nodeId, health }) => health === "running" && !excludedIds.includes(nodeId),
   );
@@ -77,6 +77,6 @@ export function idOf(ref: NodeRef, context: LessonContext): NodeId {
   return found?.nodeId ?? 0;
 }
 
-export function nodeOf(ref: NodeRef, context: LessonContext): ClusterNode | undefined {
-  return nodeById(context.view, idOf(ref, context));
+export function resolveNode(ref: NodeRef, context: LessonContext): ClusterNode | undefined {
+  return nodeById(context.view, resolveNodeId(ref, context));
 }

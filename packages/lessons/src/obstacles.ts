@@ -15,8 +15,8 @@ import {
   type LinkView,
 } from "@raftarium/observer";
 import { requestsOfStep } from "./conditions/requests.ts";
-import type { Fix, Step } from "./lesson.ts";
-import type { Mismatch, Task, TaskContext } from "./task.ts";
+import type { ObstacleFix, LessonStep } from "./lesson.ts";
+import type { RequestMismatch, Task, TaskContext } from "./task.ts";
 import { opensSession } from "./tasks/requests.ts";
 
 export interface Obstacle {
@@ -26,12 +26,12 @@ export interface Obstacle {
    * The way out: a fix, restarting the step, or null if the user only needs to follow the
    * explanation.
    */
-  readonly wayOut: Fix | "restart" | null;
+  readonly wayOut: ObstacleFix | "restart" | null;
 }
 
 /** Returns the actions that the step's tasks would perform at its start. */
 function plannedActionsOf(
-  { tasks }: Step,
+  { tasks }: LessonStep,
   { start, names }: TaskContext,
 ): readonly ClusterAction[] {
   return tasks
@@ -75,9 +75,9 @@ function healthOf({ health }: ClusterNode): Health {
 }
 
 /** Returns the button that moves a node toward the wanted health. */
-function healthFix(node: ClusterNode, wanted: Health): Fix {
+function healthFix(node: ClusterNode, wanted: Health): ObstacleFix {
   const { nodeId } = node;
-  const fix = (label: string, kind: "crash" | "restart" | "pause" | "resume"): Fix => ({
+  const fix = (label: string, kind: "crash" | "restart" | "pause" | "resume"): ObstacleFix => ({
     label: `${label} node ${nodeId}`,
     actions: [{ kind, nodeId }],
   });
@@ -160,8 +160,8 @@ function endpointObstacle(open: readonly Task[], context: TaskContext): Obstacle
  * Returns an obstacle that prevents the step from completing, or null if there is none.
  * @param open the tasks that are not done.
  */
-export function blockerOf(
-  step: Step,
+export function findBlockingObstacle(
+  step: LessonStep,
   open: readonly Task[],
   context: TaskContext,
 ): Obstacle | null {
@@ -180,10 +180,10 @@ export function blockerOf(
 
 /** Explains why the user's latest request did not complete any of the step's tasks. */
 export function requestMistakeOf(
-  { tasks }: Step,
+  { tasks }: LessonStep,
   open: readonly Task[],
   context: TaskContext,
-): Mismatch | null {
+): RequestMismatch | null {
   const latest = requestsOfStep(context).at(-1);
   if (latest === undefined) return null;
   if (opensSession(latest)) {
@@ -206,9 +206,9 @@ export function requestMistakeOf(
  * Returns an obstacle if the user made a write that no task asks for. `mistake` says what was wrong
  * with the write.
  */
-export function strayWriteOf(
+export function strayWriteObstacle(
   done: readonly Task[],
-  mistake: Mismatch | null,
+  mistake: RequestMismatch | null,
   context: TaskContext,
 ): Obstacle | null {
   const expectedCount = done

@@ -1,6 +1,6 @@
 /** Defines the multiple-choice question that a step asks before the cluster shows the answer. */
 
-export interface Option {
+export interface PredictionOption {
   readonly text: string;
   /** Explains the misconception behind a wrong option. It is null for the right option. */
   readonly misconception: string | null;
@@ -8,21 +8,21 @@ export interface Option {
 
 export interface Prediction {
   readonly question: string;
-  readonly options: readonly Option[];
+  readonly options: readonly PredictionOption[];
 }
 
 /**
  * Creates a prediction. Exactly one option must be right, and it must be right in every run that
  * completes the step.
  */
-export function predict(question: string, ...options: readonly Option[]): Prediction {
+export function predict(question: string, ...options: readonly PredictionOption[]): Prediction {
   return { question, options };
 }
 
-export function right(text: string): Option {
+export function rightOption(text: string): PredictionOption {
   return { text, misconception: null };
 }
 
-export function wrong(text: string, misconception: string): Option {
+export function wrongOption(text: string, misconception: string): PredictionOption {
   return { text, misconception };
 }

@@ -10,7 +10,7 @@ import {
   nextStep,
   isStepComplete,
   updateProgress,
-  stepOf,
+  currentStepOf,
   restartStep,
 } from "./progress.ts";
 import { plainText } from "./template.ts";
@@ -58,8 +58,8 @@ test("a lesson advances only after the step is complete, and going back undoes n
   expect(isStepComplete(done)).toBe(true);
   expect(plainText(done.results[0]!.pieces)).toBe("frozen, and no leader");
   const question = nextStep(done);
-  expect(stepOf(question).title).toBe("why");
-  expect(stepOf(previousStep(question)).title).toBe("first");
+  expect(currentStepOf(question).title).toBe("why");
+  expect(currentStepOf(previousStep(question)).title).toBe("first");
   expect(nextStep(previousStep(question))).toEqual(question);
 });
 

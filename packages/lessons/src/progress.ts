@@ -5,17 +5,17 @@
 import type { ClusterView } from "@raftarium/observer";
 import type { ConditionContext } from "./condition.ts";
 import { requestsOfStep } from "./conditions/requests.ts";
-import type { Lesson, Step } from "./lesson.ts";
-import type { Names } from "./names.ts";
+import type { Lesson, LessonStep } from "./lesson.ts";
+import type { NameBindings } from "./names.ts";
 import {
-  blockerOf,
+  findBlockingObstacle,
   requestMistakeOf,
-  strayWriteOf,
+  strayWriteObstacle,
   timeoutObstacle,
   type Obstacle,
 } from "./obstacles.ts";
-import { receivedBy, type Delivery } from "./sketch.ts";
-import type { Control, Task, TaskContext } from "./task.ts";
+import { writesReceivedBy, type SketchDelivery } from "./sketch.ts";
+import type { UiControl, Task, TaskContext } from "./task.ts";
 import { fillTemplate, type LessonSpan } from "./template.ts";
 
 /** The record of a completed step. */
@@ -26,9 +26,9 @@ export interface StepResult {
   readonly pieces: readonly LessonSpan[];
   readonly view: ClusterView;
   /** The names that were bound when the step completed. */
-  readonly names: Names;
+  readonly names: NameBindings;
   /** The deliveries of writes that completed the step's two-replica model (`sketch.ts`). */
-  readonly deliveries?: readonly Delivery[];
+  readonly deliveries?: readonly SketchDelivery[];
 }
 
 /** The start of a period in which the user only had to wait, at a constant speed. */
@@ -41,9 +41,9 @@ interface Waiting {
 }
 
 /** The state of the first incomplete step. */
-export interface Attempt {
+export interface StepAttempt {
   /** For each task, the names that it bound, or null if it is not done. */
-  readonly tasks: readonly (Names | null)[];
+  readonly tasks: readonly (NameBindings | null)[];
   readonly earlyRequestIds: readonly string[];
   /**
    * The id of the last request before the step was shown. That request is not reported as a
@@ -51,31 +51,31 @@ export interface Attempt {
    */
   readonly priorRequestId?: string;
   /** The names that the step's `meanwhile` condition has bound. */
-  readonly transientNames: Names;
-  readonly deliveries: readonly Delivery[];
+  readonly transientNames: NameBindings;
+  readonly deliveries: readonly SketchDelivery[];
   readonly obstacle: Obstacle | null;
   /** The control that the next task needs. */
-  readonly control: Control | null;
+  readonly control: UiControl | null;
   readonly waiting: Waiting | null;
 }
 
-export interface Progress {
+export interface LessonProgress {
   readonly lesson: Lesson;
   /** The zero-based index of the current step. The question follows the last step. */
   readonly at: number;
-  readonly names: Names;
+  readonly names: NameBindings;
   /** The view at the start of the lesson. */
   readonly begun: ClusterView;
   /** The view at the start of the first incomplete step. */
   readonly start: ClusterView;
   /** The results of the completed steps, in order. */
   readonly results: readonly StepResult[];
-  readonly attempt: Attempt;
+  readonly attempt: StepAttempt;
   /** By step, the index of the option that the user predicted, or null if the user skipped it. */
   readonly choices: Readonly<Record<number, number | null>>;
 }
 
-export const NEW_ATTEMPT: Attempt = {
+export const NEW_STEP_ATTEMPT: StepAttempt = {
   tasks: [],
   earlyRequestIds: [],
   transientNames: {},
@@ -94,7 +94,11 @@ const WAIT_CLUSTER_US_MAX = 4_000_000;
 const WAIT_WALL_US_MAX = 15_000_000;
 const WAIT_MESSAGES_MAX = 500;
 
-export function beginLesson(lesson: Lesson, view: ClusterView, names: Names): Progress {
+export function beginLesson(
+  lesson: Lesson,
+  view: ClusterView,
+  names: NameBindings,
+): LessonProgress {
   return {
     lesson,
     at: 0,
@@ -102,42 +106,42 @@ export function beginLesson(lesson: Lesson, view: ClusterView, names: Names): Pr
     begun: view,
     start: view,
     results: [],
-    attempt: NEW_ATTEMPT,
+    attempt: NEW_STEP_ATTEMPT,
     choices: {},
   };
 }
 
-export function stepsOf({ steps, question }: Lesson): readonly Step[] {
+export function stepsOf({ steps, question }: Lesson): readonly LessonStep[] {
   return [...steps, question];
 }
 
-export function stepOf({ lesson, at }: Progress): Step {
+export function currentStepOf({ lesson, at }: LessonProgress): LessonStep {
   return stepsOf(lesson)[at]!;
 }
 
 /** Returns true if the current step is complete. */
-export function isStepComplete({ at, results }: Progress): boolean {
+export function isStepComplete({ at, results }: LessonProgress): boolean {
   return at < results.length;
 }
 
 /** Returns the index of the first task that is not done, or -1 if all are done. */
-function nextTaskIndex({ tasks }: Step, done: Attempt["tasks"]): number {
+function nextTaskIndex({ tasks }: LessonStep, done: StepAttempt["tasks"]): number {
   return tasks.findIndex((_, index) => (done[index] ?? null) === null);
 }
 
 /** Returns the task that the user should perform next, if there is one. */
-export function nextTaskOf(progress: Progress): Task | undefined {
-  const step = stepOf(progress);
+export function nextTaskOf(progress: LessonProgress): Task | undefined {
+  const step = currentStepOf(progress);
   if (isStepComplete(progress)) return undefined;
   return step.tasks[nextTaskIndex(step, progress.attempt.tasks)];
 }
 
 /** Evaluates the step's tasks. The returned context has the names that they bind. */
 function checkTasks(
-  { names, start, attempt }: Progress,
-  step: Step,
+  { names, start, attempt }: LessonProgress,
+  step: LessonStep,
   view: ClusterView,
-): { readonly done: Attempt["tasks"]; readonly context: TaskContext } {
+): { readonly done: StepAttempt["tasks"]; readonly context: TaskContext } {
   const { earlyRequestIds, deliveries } = attempt;
   let context: TaskContext = { view, start, names, earlyRequestIds, deliveries };
   let isReady = true;
@@ -171,17 +175,19 @@ function isOverdue({ speed, timeUs, messageCount }: Waiting, view: ClusterView):
   return waitedUs > WAIT_WALL_US_MAX && waitedUs * speed > WAIT_CLUSTER_US_MAX;
 }
 
-export function updateProgress(progress: Progress, view: ClusterView): Progress {
+export function updateProgress(progress: LessonProgress, view: ClusterView): LessonProgress {
   if (isStepComplete(progress)) return progress;
-  const step = stepOf(progress);
+  const step = currentStepOf(progress);
   const { done, context } = checkTasks(progress, step, view);
   const transientNames = { ...step.meanwhile?.(context), ...progress.attempt.transientNames };
   const open = step.tasks.filter((_, index) => done[index] === null);
   const mistake = requestMistakeOf(step, open, context);
   const closed = step.tasks.filter((task) => !open.includes(task));
   const blocker =
-    blockerOf(step, open, context) ??
-    (progress.lesson.needsExactWrites === true ? strayWriteOf(closed, mistake, context) : null);
+    findBlockingObstacle(step, open, context) ??
+    (progress.lesson.needsExactWrites === true
+      ? strayWriteObstacle(closed, mistake, context)
+      : null);
   const isReady = blocker === null && open.every(({ isOptional }) => isOptional === true);
   const found = isReady ? (step.until === undefined ? {} : step.until(context)) : null;
   if (found !== null) {
@@ -216,21 +222,21 @@ export function updateProgress(progress: Progress, view: ClusterView): Progress 
   return isSame ? progress : { ...progress, attempt };
 }
 
-function completeStep(progress: Progress, context: ConditionContext): Progress {
+function completeStep(progress: LessonProgress, context: ConditionContext): LessonProgress {
   const { view } = context;
-  const { text, names } = outcomeOf(stepOf(progress), context);
+  const { text, names } = outcomeOf(currentStepOf(progress), context);
   const pieces = fillTemplate(text, names, view);
   const { deliveries } = progress.attempt;
-  const result = { text: textOf(progress), pieces, view, names, deliveries };
+  const result = { text: stepTextOf(progress), pieces, view, names, deliveries };
   const results = [...progress.results, result];
-  return { ...progress, names, start: view, results, attempt: NEW_ATTEMPT };
+  return { ...progress, names, start: view, results, attempt: NEW_STEP_ATTEMPT };
 }
 
 /** Returns the result text of a completed step, and all names that are bound at that point. */
 function outcomeOf(
-  { result, title }: Step,
+  { result, title }: LessonStep,
   context: ConditionContext,
-): { text: string; names: Names } {
+): { text: string; names: NameBindings } {
   if (typeof result === "string") return { text: result, names: context.names };
   for (const { when, text } of result) {
     const found = when(context);
@@ -242,33 +248,36 @@ function outcomeOf(
 }
 
 /** Delivers a write in the current step's sketch. Does nothing if the replica already has it. */
-export function deliver(progress: Progress, delivery: Delivery): Progress {
+export function deliverInSketch(
+  progress: LessonProgress,
+  delivery: SketchDelivery,
+): LessonProgress {
   const { attempt } = progress;
-  const isKnown = receivedBy(delivery.replica, attempt.deliveries).includes(delivery.value);
+  const isKnown = writesReceivedBy(delivery.replica, attempt.deliveries).includes(delivery.value);
   if (isKnown || isStepComplete(progress)) return progress;
   return { ...progress, attempt: { ...attempt, deliveries: [...attempt.deliveries, delivery] } };
 }
 
 /** Moves to the next step. Does nothing if the current step is incomplete or is the last one. */
-export function nextStep(progress: Progress): Progress {
+export function nextStep(progress: LessonProgress): LessonProgress {
   const isLast = progress.at >= progress.lesson.steps.length;
   return isLast || !isStepComplete(progress) ? progress : { ...progress, at: progress.at + 1 };
 }
 
 /** Shows the previous step again, without undoing anything in the cluster. */
-export function previousStep(progress: Progress): Progress {
+export function previousStep(progress: LessonProgress): LessonProgress {
   return progress.at === 0 ? progress : { ...progress, at: progress.at - 1 };
 }
 
 /** Returns true if the current step is a question that needs a rewind before it can begin. */
-export function needsRewind(progress: Progress): boolean {
+export function needsRewind(progress: LessonProgress): boolean {
   const { at, lesson } = progress;
   const isQuestion = at === lesson.steps.length && !isStepComplete(progress);
   return isQuestion && lesson.question.from !== undefined;
 }
 
 /** Returns the number of steps that lead to the cluster state in which the current step starts. */
-export function stepsBefore({ lesson, at }: Progress): number {
+export function stepsBefore({ lesson, at }: LessonProgress): number {
   return at === lesson.steps.length ? (lesson.question.from ?? at) : at;
 }
 
@@ -276,28 +285,30 @@ export function stepsBefore({ lesson, at }: Progress): number {
  * Returns the progress at the start of the current step. The caller must rewind the cluster to its
  * `start`. If the step was already impossible then, returns to the start of an earlier step.
  */
-export function restartStep(progress: Progress): Progress {
+export function restartStep(progress: LessonProgress): LessonProgress {
   const { lesson, at, begun, results } = progress;
   const count = stepsBefore(progress);
   const view = results[count - 1]?.view ?? begun;
   // A step with `freezes` stops time just after its final view, so that view is not yet marked as
   // frozen.
   const start = lesson.steps[count - 1]?.freezes === true ? { ...view, frozen: true } : view;
-  const restarted: Progress = {
+  const restarted: LessonProgress = {
     ...progress,
     start,
     names: results[at - 1]?.names ?? progress.names,
     results: results.slice(0, at),
-    attempt: NEW_ATTEMPT,
+    attempt: NEW_STEP_ATTEMPT,
   };
   const isImpossible = updateProgress(restarted, start).attempt.obstacle?.wayOut === "restart";
   return isImpossible && count > 0 ? restartStep({ ...restarted, at: count - 1 }) : restarted;
 }
 
 /** Returns the explanation of the current step, filled in with the values from its start. */
-export function textOf(progress: Progress): readonly LessonSpan[] {
+export function stepTextOf(progress: LessonProgress): readonly LessonSpan[] {
   const { results, at } = progress;
-  return results[at]?.text ?? fillTemplate(stepOf(progress).text, progress.names, progress.start);
+  return (
+    results[at]?.text ?? fillTemplate(currentStepOf(progress).text, progress.names, progress.start)
+  );
 }
 
 export interface ChecklistItem {
@@ -307,9 +318,9 @@ export interface ChecklistItem {
   readonly button: string | undefined;
 }
 
-export function checklistOf(progress: Progress): readonly ChecklistItem[] {
+export function checklistOf(progress: LessonProgress): readonly ChecklistItem[] {
   const { names, start, attempt } = progress;
-  return stepOf(progress).tasks.map(({ text, button }, index) => ({
+  return currentStepOf(progress).tasks.map(({ text, button }, index) => ({
     button,
     text: fillTemplate(text, names, start),
     isDone: isStepComplete(progress) || (attempt.tasks[index] ?? null) !== null,
@@ -318,7 +329,7 @@ export function checklistOf(progress: Progress): readonly ChecklistItem[] {
 
 /** Returns the obstacle that blocks the current step, or null if there is none. */
 export function obstacleOf(
-  progress: Progress,
+  progress: LessonProgress,
 ): { readonly text: readonly LessonSpan[]; readonly wayOut: Obstacle["wayOut"] } | null {
   const { obstacle } = progress.attempt;
   if (obstacle === null || isStepComplete(progress)) return null;

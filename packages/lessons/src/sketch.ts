@@ -16,20 +16,20 @@ export type SketchReplica = (typeof SKETCH_REPLICAS)[number];
 /** Replicas apply the writes either in the order of their arrival or in the order of their numbers. */
 export type Sketch = "arrival" | "numbered";
 
-export interface Delivery {
+export interface SketchDelivery {
   readonly replica: SketchReplica;
   readonly value: SketchValue;
 }
 
-export function receivedBy(
+export function writesReceivedBy(
   replica: SketchReplica,
-  deliveries: readonly Delivery[],
+  deliveries: readonly SketchDelivery[],
 ): readonly SketchValue[] {
   return deliveries.filter((each) => each.replica === replica).map(({ value }) => value);
 }
 
 /** Returns the writes that a replica has applied, in order. A numbered write waits for earlier ones. */
-export function appliedOf(
+export function appliedWritesOf(
   sketch: Sketch,
   received: readonly SketchValue[],
 ): readonly SketchValue[] {
@@ -38,16 +38,18 @@ export function appliedOf(
   return gap < 0 ? SKETCH_VALUES : SKETCH_VALUES.slice(0, gap);
 }
 
-function firstValuesOf(deliveries: readonly Delivery[]): readonly (SketchValue | undefined)[] {
-  return SKETCH_REPLICAS.map((replica) => receivedBy(replica, deliveries)[0]);
+function firstValuesOf(
+  deliveries: readonly SketchDelivery[],
+): readonly (SketchValue | undefined)[] {
+  return SKETCH_REPLICAS.map((replica) => writesReceivedBy(replica, deliveries)[0]);
 }
 
-function isComplete(deliveries: readonly Delivery[]): boolean {
+function isComplete(deliveries: readonly SketchDelivery[]): boolean {
   return deliveries.length === SKETCH_REPLICAS.length * SKETCH_VALUES.length;
 }
 
 /** Holds if both replicas have received both writes, in the same order. */
-export const deliveredAlike: Condition = holds(({ deliveries = [] }) => {
+export const deliveredInSameOrder: Condition = holds(({ deliveries = [] }) => {
   const [a, b] = firstValuesOf(deliveries);
   return isComplete(deliveries) && a === b;
 });
@@ -61,7 +63,7 @@ export const deliverInOppositeOrders: Task = {
     const isRedFirstAtA = a === undefined ? b !== "red" : a === "red";
     return SKETCH_REPLICAS.flatMap((replica) =>
       ((replica === "A") === isRedFirstAtA ? SKETCH_VALUES : SKETCH_VALUES.toReversed())
-        .filter((value) => !receivedBy(replica, deliveries).includes(value))
+        .filter((value) => !writesReceivedBy(replica, deliveries).includes(value))
         .map((value) => ({ kind: "deliver", delivery: { replica, value } }) as const),
     );
   },

@@ -6,10 +6,10 @@ import type { ClientRequest, ClusterAction } from "@raftarium/faults";
 import type { NodeId } from "@raftarium/raft";
 import type { Condition, ConditionContext } from "./condition.ts";
 import type { LessonContext } from "./names.ts";
-import type { Delivery } from "./sketch.ts";
+import type { SketchDelivery } from "./sketch.ts";
 
 /** An operation on the cluster that a lesson performs on the user's behalf. */
-export type Move =
+export type LessonMove =
   | { readonly kind: "act"; readonly action: ClusterAction }
   | { readonly kind: "freeze" | "thaw" }
   | { readonly kind: "speed"; readonly speed: number }
@@ -18,10 +18,10 @@ export type Move =
   /** Waits briefly for the effect of an earlier move, without stepping. */
   | { readonly kind: "idle" }
   /** Delivers a write in the step's sketch, which does not affect the cluster. */
-  | { readonly kind: "deliver"; readonly delivery: Delivery };
+  | { readonly kind: "deliver"; readonly delivery: SketchDelivery };
 
 /** The control of the web UI with which the user performs a task. Names are the UI's labels. */
-export type Control =
+export type UiControl =
   | { readonly kind: "menu"; readonly nodeId: NodeId; readonly item: string }
   | {
       readonly kind: "button";
@@ -31,10 +31,10 @@ export type Control =
   | { readonly kind: "lesson"; readonly name: string }
   /** A dropdown in the 'Faults and settings' panel. */
   | { readonly kind: "setting"; readonly name: string; readonly value: number }
-  | { readonly kind: "request"; readonly request: FormRequest };
+  | { readonly kind: "request"; readonly request: ClientFormValues };
 
 /** The contents of the client form. */
-export type FormRequest = Omit<ClientRequest, "requestId" | "timeoutMs">;
+export type ClientFormValues = Omit<ClientRequest, "requestId" | "timeoutMs">;
 
 export interface TaskContext extends ConditionContext {
   /** The ids of the requests that finished too early: before the preceding tasks were done. */
@@ -47,9 +47,9 @@ export interface Task {
   /** Holds if the task is done. The names that it binds are available to the rest of the step. */
   readonly isDone: (context: TaskContext) => ReturnType<Condition>;
   /** Returns the moves that perform the task. Omitted if the user only waits or steps. */
-  readonly moves?: (context: LessonContext) => readonly Move[];
+  readonly moves?: (context: LessonContext) => readonly LessonMove[];
   /** Returns the control to highlight, or null if there is nothing to press. */
-  readonly control: (context: LessonContext) => Control | null;
+  readonly control: (context: LessonContext) => UiControl | null;
   /** The label of a button in the checklist that performs a task for which the UI has no control. */
   readonly button?: string;
   /** If true, the step can complete without the task, as when the user steps instead of unfreezing. */
@@ -69,15 +69,15 @@ export interface RequestCheck {
   /** Returns the ids of the finished requests that match, or none if their order is irrelevant. */
   readonly finishedIds: (context: ConditionContext) => readonly string[];
   /** Explains why a request does not count. Returns null if it counts. */
-  readonly mismatchOf: (requestId: string, context: TaskContext) => Mismatch | null;
+  readonly mismatchOf: (requestId: string, context: TaskContext) => RequestMismatch | null;
 }
 
 /** Says what was wrong with a request, and how to correct it. */
-export interface Mismatch {
+export interface RequestMismatch {
   readonly reason: string;
   readonly advice: string;
 }
 
-export function act(action: ClusterAction): Move {
+export function act(action: ClusterAction): LessonMove {
   return { kind: "act", action };
 }

@@ -1,7 +1,7 @@
 /** Fills in the {name} placeholders of lesson texts with values from the current run. */
 import { nodesStoringEntry, formatList, nodeById, type ClusterView } from "@raftarium/observer";
 import { plainTerm, type TextSpan } from "@raftarium/narration";
-import type { Names, Binding } from "./names.ts";
+import type { NameBindings, NameBinding } from "./names.ts";
 
 /** A span of lesson text. `strong` is true for a technical term where the lessons introduce it. */
 export interface LessonSpan extends TextSpan {
@@ -13,7 +13,7 @@ const TOKEN = /`(?<code>[^`]*)`|\*\*(?<strong>[^*]*)\*\*|\{(?<name>[^}]*)\}/gu;
 const LITERAL_LENGTH_MAX = 30;
 
 /** Quotes the user's input for use in a text, so that it is not parsed as a placeholder. */
-export function literal(input: string): string {
+export function quoteUserInput(input: string): string {
   if (input === "") return "(empty)";
   const shown =
     input.length > LITERAL_LENGTH_MAX ? `${input.slice(0, LITERAL_LENGTH_MAX)}…` : input;
@@ -25,7 +25,11 @@ export function literal(input: string): string {
  * Fills in a text's placeholders and splits it into spans. Throws if a placeholder uses an unknown
  * name or property.
  */
-export function fillTemplate(text: string, names: Names, view: ClusterView): readonly LessonSpan[] {
+export function fillTemplate(
+  text: string,
+  names: NameBindings,
+  view: ClusterView,
+): readonly LessonSpan[] {
   const spans: LessonSpan[] = [];
   const push = (part: string | TextSpan, code = false): void => {
     const span = typeof part === "string" ? { text: part, term: null } : part;
@@ -49,7 +53,7 @@ export function plainText(spans: readonly LessonSpan[]): string {
   return spans.map((part) => part.text).join("");
 }
 
-function valueOf(path: string, names: Names, view: ClusterView): string | TextSpan {
+function valueOf(path: string, names: NameBindings, view: ClusterView): string | TextSpan {
   const voters = view.nodes.length;
   if (path === "nodes") return String(voters);
   if (path === "term") return plainTerm(Math.max(0, ...view.nodes.map(({ term }) => term)));
@@ -65,7 +69,7 @@ function valueOf(path: string, names: Names, view: ClusterView): string | TextSp
 }
 
 function propertiesOf(
-  binding: Binding,
+  binding: NameBinding,
   view: ClusterView,
 ): Readonly<Record<string, string | TextSpan>> {
   switch (binding.kind) {

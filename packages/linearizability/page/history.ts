@@ -1,19 +1,19 @@
 /**
  * Loads the history that is embedded in the HTML report, and indexes its bars by client and lane.
  */
-import type { Bar, ReportData } from "../src/report/report-data.ts";
+import type { OperationBar, ReportData } from "../src/report/report-data.ts";
 
-export const byId = (id: string): HTMLElement => document.getElementById(id)!;
+export const elementById = (id: string): HTMLElement => document.getElementById(id)!;
 
-const data = JSON.parse(byId("data").textContent) as ReportData;
+const data = JSON.parse(elementById("data").textContent) as ReportData;
 export const { bars, clients, faults, keys } = data;
 
 /** All bars, sorted by call time. */
 export const barsByCall = bars.toSorted((left, right) => left.from - right.from);
 /** The bars of each client, sorted by call time. */
-export const barsByClient = clients.map((): Bar[] => []);
+export const barsByClient = clients.map((): OperationBar[] => []);
 for (const bar of barsByCall) barsByClient[bar.c]!.push(bar);
-export const inWindow = barsByCall.filter(({ window }) => window);
+export const counterexampleBars = barsByCall.filter(({ window }) => window);
 export const impossibleBar = bars.find((bar) => bar.impossible);
 
 /**
@@ -21,12 +21,12 @@ export const impossibleBar = bars.find((bar) => bar.impossible);
  * client.
  */
 export const clientOfLane = data.lanes.flatMap((count, c) => Array<number>(count).fill(c));
-export const firstLanes = clients.map((_, c) => clientOfLane.indexOf(c));
-export const laneOf = ({ c, lane = 0 }: Bar): number => firstLanes[c]! + lane;
+export const firstLaneByClient = clients.map((_, c) => clientOfLane.indexOf(c));
+export const laneOf = ({ c, lane = 0 }: OperationBar): number => firstLaneByClient[c]! + lane;
 
-export const start = bars.length === 0 ? 0 : barsByCall[0]!.from;
-const last = bars.reduce((latest, { from, to }) => Math.max(latest, to ?? from), start);
-export const end = last === start ? start + 1 : last;
+export const historyStartTime = bars.length === 0 ? 0 : barsByCall[0]!.from;
+const last = bars.reduce((latest, { from, to }) => Math.max(latest, to ?? from), historyStartTime);
+export const historyEndTime = last === historyStartTime ? historyStartTime + 1 : last;
 
 /** Formats a duration in nanoseconds, such as "1.25 ms". */
 export function formatDuration(time: number): string {
@@ -39,13 +39,17 @@ export function formatDuration(time: number): string {
 }
 
 /** Returns a one-line description of an operation. */
-export function describeBar(bar: Bar): string {
+export function describeBar(bar: OperationBar): string {
   const { from, to, outcome, line, at } = bar;
-  const parts = [`client ${clients[bar.c]}`, bar.text, `called at ${formatDuration(from - start)}`];
+  const parts = [
+    `client ${clients[bar.c]}`,
+    bar.text,
+    `called at ${formatDuration(from - historyStartTime)}`,
+  ];
   const returned =
     to === null
       ? ""
-      : `returned at ${formatDuration(to - start)} (after ${formatDuration(to - from)})`;
+      : `returned at ${formatDuration(to - historyStartTime)} (after ${formatDuration(to - from)})`;
   parts.push(returned || "no response");
   if (outcome === "unknown") parts.push("outcome unknown");
   if (outcome === "fail") parts.push("failed: no effect");
@@ -53,7 +57,9 @@ export function describeBar(bar: Bar): string {
   if (bar.impossible) parts.push("cannot be linearized");
   else if (bar.window) parts.push("in the window");
   if (at !== undefined) {
-    parts.push(`takes effect at ${formatDuration(at - start)} in the order that was found`);
+    parts.push(
+      `takes effect at ${formatDuration(at - historyStartTime)} in the order that was found`,
+    );
   }
   return parts.join(" · ");
 }

@@ -1,32 +1,32 @@
 /** Script of the HTML history report: zooming, scrolling and selection of an operation. */
-import type { Bar } from "../src/report/report-data.ts";
+import type { OperationBar } from "../src/report/report-data.ts";
 import {
   bars,
-  byId,
+  elementById,
   clientOfLane,
   clients,
-  end,
+  historyEndTime,
   impossibleBar,
   barsByCall,
-  inWindow,
+  counterexampleBars,
   keys,
   laneOf,
   barsByClient,
-  start,
+  historyStartTime,
   formatDuration,
   describeBar,
 } from "./history.ts";
-import { COLORS, GUTTER_WIDTH, ROW_HEIGHT, TOP_MARGIN, paint } from "./paint.ts";
+import { COLORS, GUTTER_WIDTH, ROW_HEIGHT, TOP_MARGIN, paintTimeline } from "./paint.ts";
 
-const stage = byId("stage");
-const canvas = byId("canvas") as HTMLCanvasElement;
-const spacer = byId("room");
+const stage = elementById("stage");
+const canvas = elementById("canvas") as HTMLCanvasElement;
+const spacer = elementById("room");
 /** Limit on the scrollable width, since browsers cannot lay out much wider elements. */
 const WIDTH_MAX = 8e6;
-const span = (end - start) * 1.04;
+const span = (historyEndTime - historyStartTime) * 1.04;
 const hidden = new Set<number>();
 let scale = 1;
-let selected: Bar | undefined;
+let selected: OperationBar | undefined;
 let isRedrawScheduled = false;
 
 function redraw(): void {
@@ -35,7 +35,7 @@ function redraw(): void {
   requestAnimationFrame(() => {
     isRedrawScheduled = false;
     const { clientWidth: width, clientHeight: height, scrollLeft: left, scrollTop: top } = stage;
-    paint(canvas, { width, height, left, top, scale, selected, hidden });
+    paintTimeline(canvas, { width, height, left, top, scale, selected, hidden });
   });
 }
 
@@ -52,24 +52,24 @@ function setScale(wanted: number, pivotTime: number, pivotX: number): void {
   const tall = TOP_MARGIN + clientOfLane.length * ROW_HEIGHT + 16;
   spacer.style.height = `${tall}px`;
   stage.style.height = `min(62vh, ${tall + 30}px)`;
-  stage.scrollLeft = (pivotTime - start) * scale - pivotX;
+  stage.scrollLeft = (pivotTime - historyStartTime) * scale - pivotX;
   redraw();
 }
 
 function zoom(factor: number, x = plotWidth() / 2): void {
-  setScale(scale * factor, start + (stage.scrollLeft + x) / scale, x);
+  setScale(scale * factor, historyStartTime + (stage.scrollLeft + x) / scale, x);
 }
 
 function fitAll(): void {
-  setScale(0, start, 0);
+  setScale(0, historyStartTime, 0);
 }
 
-function select(bar: Bar, scrollIntoView = true): void {
+function select(bar: OperationBar, scrollIntoView = true): void {
   selected = bar;
-  byId("told").textContent = describeBar(bar);
+  elementById("told").textContent = describeBar(bar);
   if (scrollIntoView) {
-    const from = (bar.from - start) * scale;
-    const to = ((bar.to ?? bar.from) - start) * scale;
+    const from = (bar.from - historyStartTime) * scale;
+    const to = ((bar.to ?? bar.from) - historyStartTime) * scale;
     if (from < stage.scrollLeft || to > stage.scrollLeft + plotWidth()) {
       stage.scrollLeft = from - plotWidth() / 3;
     }
@@ -81,9 +81,9 @@ function select(bar: Bar, scrollIntoView = true): void {
 }
 
 function showWindow(): void {
-  const [first] = inWindow;
+  const [first] = counterexampleBars;
   if (first === undefined) return;
-  const to = Math.max(...inWindow.map((bar) => bar.to ?? bar.from));
+  const to = Math.max(...counterexampleBars.map((bar) => bar.to ?? bar.from));
   setScale((plotWidth() * 0.8) / Math.max(to - first.from, 1), first.from, plotWidth() * 0.1);
   select(impossibleBar ?? first);
 }
@@ -91,7 +91,7 @@ function showWindow(): void {
 /**
  * Returns the operation bar `by` positions away from the selected one, in the same client's row.
  */
-function nextInClient(by: number): Bar | undefined {
+function nextInClient(by: number): OperationBar | undefined {
   if (selected === undefined) return barsByCall[0];
   const row = barsByClient[selected.c]!;
   return row[row.indexOf(selected) + by];
@@ -101,11 +101,11 @@ function nextInClient(by: number): Bar | undefined {
  * Returns the operation bar whose call time is closest to the selected bar's, in the client row
  * `by` rows away.
  */
-function nearestInClient(by: number): Bar | undefined {
+function nearestInClient(by: number): OperationBar | undefined {
   if (selected === undefined) return barsByCall[0];
   const { c, from } = selected;
-  const distance = (bar: Bar): number => Math.abs(bar.from - from);
-  let best: Bar | undefined;
+  const distance = (bar: OperationBar): number => Math.abs(bar.from - from);
+  let best: OperationBar | undefined;
   for (const bar of barsByClient[c + by] ?? []) {
     if (best === undefined || distance(bar) < distance(best)) best = bar;
   }
@@ -113,7 +113,7 @@ function nearestInClient(by: number): Bar | undefined {
 }
 
 /** Keyboard actions. Each returns the bar to select, or nothing if it only zooms. */
-const KEYS: Readonly<Record<string, () => Bar | undefined | void>> = {
+const KEYS: Readonly<Record<string, () => OperationBar | undefined | void>> = {
   ArrowRight: () => nextInClient(1),
   ArrowLeft: () => nextInClient(-1),
   ArrowDown: () => nearestInClient(1),
@@ -121,7 +121,10 @@ const KEYS: Readonly<Record<string, () => Bar | undefined | void>> = {
   Home: () => barsByCall[0],
   End: () => barsByCall.at(-1),
   w: () =>
-    inWindow[(selected === undefined ? 0 : inWindow.indexOf(selected) + 1) % inWindow.length],
+    counterexampleBars[
+      (selected === undefined ? 0 : counterexampleBars.indexOf(selected) + 1) %
+        counterexampleBars.length
+    ],
   "+": () => zoom(1.5),
   "=": () => zoom(1.5),
   "-": () => zoom(1 / 1.5),
@@ -137,10 +140,11 @@ stage.addEventListener("keydown", (event) => {
   if (next) select(next);
 });
 
-function barAt(event: MouseEvent): Bar | undefined {
+function barAt(event: MouseEvent): OperationBar | undefined {
   const box = stage.getBoundingClientRect();
   const lane = Math.floor((event.clientY - box.top - TOP_MARGIN + stage.scrollTop) / ROW_HEIGHT);
-  const time = start + (event.clientX - box.left - GUTTER_WIDTH + stage.scrollLeft) / scale;
+  const time =
+    historyStartTime + (event.clientX - box.left - GUTTER_WIDTH + stage.scrollLeft) / scale;
   const slack = 3 / scale;
   return barsByClient[clientOfLane[lane] ?? -1]?.findLast(
     (bar) =>
@@ -172,19 +176,21 @@ stage.addEventListener(
   { passive: false },
 );
 stage.addEventListener("scroll", redraw);
-new ResizeObserver(() => setScale(scale, start + stage.scrollLeft / scale, 0)).observe(stage);
+new ResizeObserver(() => setScale(scale, historyStartTime + stage.scrollLeft / scale, 0)).observe(
+  stage,
+);
 matchMedia("(prefers-color-scheme: light)").addEventListener("change", redraw);
 
-byId("in").addEventListener("click", () => zoom(1.5));
-byId("out").addEventListener("click", () => zoom(1 / 1.5));
-byId("fit").addEventListener("click", fitAll);
-byId("jump").hidden = impossibleBar === undefined;
-byId("jump").addEventListener("click", () => {
+elementById("in").addEventListener("click", () => zoom(1.5));
+elementById("out").addEventListener("click", () => zoom(1 / 1.5));
+elementById("fit").addEventListener("click", fitAll);
+elementById("jump").hidden = impossibleBar === undefined;
+elementById("jump").addEventListener("click", () => {
   showWindow();
   stage.focus();
 });
 for (const cell of document.querySelectorAll<HTMLElement>("[data-time]")) {
-  cell.textContent = formatDuration(Number(cell.dataset["time"]) - start);
+  cell.textContent = formatDuration(Number(cell.dataset["time"]) - historyStartTime);
 }
 for (const button of document.querySelectorAll<HTMLElement>("[data-bar]")) {
   button.setAttribute("aria-label", `Show the operation of line ${button.textContent}`);
@@ -206,11 +212,11 @@ for (const [at, key] of keys.slice(0, 60).entries()) {
     button.setAttribute("aria-pressed", String(isShown));
     redraw();
   });
-  byId("keys").append(button);
+  elementById("keys").append(button);
 }
 
-byId("all").addEventListener("toggle", () => {
-  if (byId("table").firstChild !== null) return;
+elementById("all").addEventListener("toggle", () => {
+  if (elementById("table").firstChild !== null) return;
   const table = document.createElement("table");
   const add = (tag: "th" | "td", ...cells: readonly string[]): void => {
     const row = table.insertRow();
@@ -218,10 +224,10 @@ byId("all").addEventListener("toggle", () => {
   };
   add("th", "client", "call", "return", "outcome", "operation");
   for (const { c, from, to, outcome, text } of barsByCall) {
-    const returned = to === null ? "" : formatDuration(to - start);
-    add("td", String(clients[c]), formatDuration(from - start), returned, outcome, text);
+    const returned = to === null ? "" : formatDuration(to - historyStartTime);
+    add("td", String(clients[c]), formatDuration(from - historyStartTime), returned, outcome, text);
   }
-  byId("table").append(table);
+  elementById("table").append(table);
 });
 
 fitAll();

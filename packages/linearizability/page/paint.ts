@@ -2,18 +2,18 @@
  * Draws the operation bars. The canvas covers only the viewport, so that scrolling stays fast with
  * tens of thousands of operations.
  */
-import type { Bar } from "../src/report/report-data.ts";
+import type { OperationBar } from "../src/report/report-data.ts";
 import {
   clientOfLane,
   clients,
-  end,
+  historyEndTime,
   faults,
-  firstLanes,
+  firstLaneByClient,
   impossibleBar,
-  inWindow,
+  counterexampleBars,
   laneOf,
   barsByClient,
-  start,
+  historyStartTime,
   formatDuration,
 } from "./history.ts";
 
@@ -27,14 +27,14 @@ const TEXT = "11px Inter, system-ui, sans-serif";
 const CODE = "11px 'JetBrains Mono', ui-monospace, monospace";
 
 /** The viewport and the display state. */
-export interface View {
+export interface TimelineViewport {
   readonly width: number;
   readonly height: number;
   readonly left: number;
   readonly top: number;
   /** Pixels per nanosecond. */
   readonly scale: number;
-  readonly selected: Bar | undefined;
+  readonly selected: OperationBar | undefined;
   /** Indexes of the keys that are hidden. */
   readonly hidden: ReadonlySet<number>;
 }
@@ -48,7 +48,7 @@ function readTheme() {
   return { ground, line, text, muted: of("muted"), broken: of("broken"), keys };
 }
 
-export function paint(canvas: HTMLCanvasElement, view: View): void {
+export function paintTimeline(canvas: HTMLCanvasElement, view: TimelineViewport): void {
   const ratio = devicePixelRatio || 1;
   const [width, height] = [Math.round(view.width * ratio), Math.round(view.height * ratio)];
   if (canvas.width !== width || canvas.height !== height) {
@@ -63,10 +63,10 @@ export function paint(canvas: HTMLCanvasElement, view: View): void {
 
 class Painter {
   readonly #context: CanvasRenderingContext2D;
-  readonly #view: View;
+  readonly #view: TimelineViewport;
   readonly #theme = readTheme();
 
-  constructor(context: CanvasRenderingContext2D, view: View) {
+  constructor(context: CanvasRenderingContext2D, view: TimelineViewport) {
     this.#context = context;
     this.#view = view;
   }
@@ -84,7 +84,7 @@ class Painter {
     };
     const [first, last] = [Math.max(0, clientAt(top)), clientAt(top + height)];
     for (let c = first; c <= last; c += 1) {
-      const next = firstLanes[c + 1] ?? clientOfLane.length;
+      const next = firstLaneByClient[c + 1] ?? clientOfLane.length;
       this.#fill(line, 0, TOP_MARGIN + next * ROW_HEIGHT - top - 1, width, 0.5);
       for (const bar of barsByClient[c]!) if (bar !== impossibleBar) this.#paintBar(bar);
     }
@@ -93,7 +93,7 @@ class Painter {
     if (impossibleBar !== undefined) this.#paintBar(impossibleBar);
     this.#fill(ground, 0, 0, width, TOP_MARGIN - 12);
     for (const time of this.#gridTimes()) {
-      this.#write(formatDuration(time - start), this.#x(time) + 3, 18, muted, CODE);
+      this.#write(formatDuration(time - historyStartTime), this.#x(time) + 3, 18, muted, CODE);
     }
     this.#fill(ground, 0, 0, GUTTER_WIDTH - 4, height);
     this.#context.textAlign = "right";
@@ -101,7 +101,7 @@ class Painter {
       this.#write(
         String(clients[c]),
         GUTTER_WIDTH - 12,
-        TOP_MARGIN + firstLanes[c]! * ROW_HEIGHT - top + 16,
+        TOP_MARGIN + firstLaneByClient[c]! * ROW_HEIGHT - top + 16,
         muted,
       );
     }
@@ -111,7 +111,7 @@ class Painter {
   }
 
   #x(time: number): number {
-    return GUTTER_WIDTH + (time - start) * this.#view.scale - this.#view.left;
+    return GUTTER_WIDTH + (time - historyStartTime) * this.#view.scale - this.#view.left;
   }
 
   /** Returns the times of the grid lines in the viewport. */
@@ -121,8 +121,12 @@ class Painter {
     const power = 10 ** Math.floor(Math.log10(rough));
     const step = [1, 2, 5, 10].map((n) => n * power).find((each) => each >= rough)!;
     const times: number[] = [];
-    for (let n = Math.floor(left / scale / step); this.#x(start + n * step) <= width; n += 1) {
-      times.push(start + n * step);
+    for (
+      let n = Math.floor(left / scale / step);
+      this.#x(historyStartTime + n * step) <= width;
+      n += 1
+    ) {
+      times.push(historyStartTime + n * step);
     }
     return times;
   }
@@ -166,18 +170,21 @@ class Painter {
     });
   }
 
-  #paintBar(bar: Bar): void {
+  #paintBar(bar: OperationBar): void {
     const { width, top, hidden } = this.#view;
     const x = this.#x(bar.from);
     if (hidden.has(bar.k) || x > width) return;
     const isUnknown = bar.outcome === "unknown";
-    const stop = Math.max(this.#x(bar.to ?? end), isUnknown && bar.to === null ? x + 30 : 0);
+    const stop = Math.max(
+      this.#x(bar.to ?? historyEndTime),
+      isUnknown && bar.to === null ? x + 30 : 0,
+    );
     if (stop < GUTTER_WIDTH - 4) return;
     const y = TOP_MARGIN + laneOf(bar) * ROW_HEIGHT - top + (ROW_HEIGHT - BAR) / 2;
     const length = Math.max(3, stop - x);
     const color = this.#theme.keys[bar.k % COLORS]!;
     const isHollow = bar.op === "get" || bar.refused === true;
-    const isPale = inWindow.length > 0 && !bar.window;
+    const isPale = counterexampleBars.length > 0 && !bar.window;
     this.#context.globalAlpha = isPale ? 0.35 : 1;
     if (bar.outcome === "fail") this.#fill(this.#theme.muted, x, y + BAR / 2, length, 1);
     else if (isUnknown) this.#paintUnknown(x, y, Math.min(length, width + 60 - x), color);
@@ -216,7 +223,7 @@ class Painter {
     context.setLineDash([]);
   }
 
-  #paintOnBar(bar: Bar, x: number, stop: number, y: number, ink: string): void {
+  #paintOnBar(bar: OperationBar, x: number, stop: number, y: number, ink: string): void {
     const context = this.#context;
     const { text, broken } = this.#theme;
     const isSelected = bar === this.#view.selected;

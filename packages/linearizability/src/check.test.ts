@@ -3,7 +3,13 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { Action, Operation, Outcome, Value } from "./history.ts";
 import { isLinearizableByBruteForce } from "./testing/brute-force.ts";
-import { anyAction, get, ok, open, put } from "./testing/operations.ts";
+import {
+  arbitraryAction,
+  get,
+  okOperation,
+  unansweredOperation,
+  put,
+} from "./testing/operations.ts";
 import { checkLinearizable } from "./check.ts";
 
 const del = (key = "x"): Action => ({ kind: "delete", key });
@@ -18,63 +24,75 @@ const cas = (expected: Value, value: string, swapped: boolean | null, key = "x")
 describe("linearizable histories", () => {
   test("an empty history and a read of an absent key are linearizable", () => {
     expect(checkLinearizable([]).verdict).toBe("ok");
-    expect(checkLinearizable([ok(1, 0, 1, get(null))]).verdict).toBe("ok");
+    expect(checkLinearizable([okOperation(1, 0, 1, get(null))]).verdict).toBe("ok");
   });
 
   test("a read concurrent with a write may see either value", () => {
     for (const seen of [null, "1"]) {
-      const history = [ok(1, 0, 10, put("1")), ok(2, 5, 6, get(seen))];
+      const history = [okOperation(1, 0, 10, put("1")), okOperation(2, 5, 6, get(seen))];
       expect(checkLinearizable(history).verdict).toBe("ok");
     }
   });
 
   test("an operation that returns when another is called is concurrent with it", () => {
-    const history = [ok(1, 0, 10, put("1")), ok(2, 10, 20, get(null))];
+    const history = [okOperation(1, 0, 10, put("1")), okOperation(2, 10, 20, get(null))];
     expect(checkLinearizable(history).verdict).toBe("ok");
   });
 
   test("a write without a response may take effect much later, or never", () => {
-    const late = [open(1, 0, put("1")), ok(2, 10, 11, get(null)), ok(2, 100, 101, get("1"))];
+    const late = [
+      unansweredOperation(1, 0, put("1")),
+      okOperation(2, 10, 11, get(null)),
+      okOperation(2, 100, 101, get("1")),
+    ];
     expect(checkLinearizable(late).verdict).toBe("ok");
-    const never = [open(1, 0, put("1")), ok(2, 10, 11, get(null)), ok(2, 100, 101, get(null))];
+    const never = [
+      unansweredOperation(1, 0, put("1")),
+      okOperation(2, 10, 11, get(null)),
+      okOperation(2, 100, 101, get(null)),
+    ];
     expect(checkLinearizable(never).verdict).toBe("ok");
   });
 
   test("a cas of unknown outcome can explain the failed compare of a later cas", () => {
     const history = [
-      ok(1, 0, 1, put("1")),
-      open(2, 2, cas("1", "2", null)),
-      ok(3, 10, 11, cas("1", "3", false)),
-      ok(3, 12, 13, get("2")),
+      okOperation(1, 0, 1, put("1")),
+      unansweredOperation(2, 2, cas("1", "2", null)),
+      okOperation(3, 10, 11, cas("1", "3", false)),
+      okOperation(3, 12, 13, get("2")),
     ];
     expect(checkLinearizable(history).verdict).toBe("ok");
   });
 
   test("a failed compare can be explained by an unobserved write, but not by a later one", () => {
-    const refused = [ok(1, 0, 1, put("1")), ok(2, 10, 12, cas("1", "2", false))];
-    const later = [ok(3, 15, 16, put("3")), ok(4, 11, 20, get("3"))];
+    const refused = [okOperation(1, 0, 1, put("1")), okOperation(2, 10, 12, cas("1", "2", false))];
+    const later = [okOperation(3, 15, 16, put("3")), okOperation(4, 11, 20, get("3"))];
     expect(checkLinearizable([...refused, ...later]).verdict).toBe("illegal");
-    expect(checkLinearizable([open(5, 5, put("4")), ...refused, ...later]).verdict).toBe("ok");
+    expect(
+      checkLinearizable([unansweredOperation(5, 5, put("4")), ...refused, ...later]).verdict,
+    ).toBe("ok");
   });
 
   test("a transaction's compare may fail because of either of its keys", () => {
     const compare = ["x", "y"].map((key) => ({ key, value: "1" }));
     const history = [
-      ...["x", "y"].map((key, at) => ok(at, 0, 1, put("1", key))),
-      ...["x", "y"].map((key, at) => open(at + 2, 2, put("2", key))),
-      ok(4, 10, 11, { kind: "txn", compare, writes: [], reads: [], succeeded: false }),
+      ...["x", "y"].map((key, at) => okOperation(at, 0, 1, put("1", key))),
+      ...["x", "y"].map((key, at) => unansweredOperation(at + 2, 2, put("2", key))),
+      okOperation(4, 10, 11, { kind: "txn", compare, writes: [], reads: [], succeeded: false }),
     ];
     for (const key of ["x", "y"]) {
-      expect(checkLinearizable([...history, ok(5, 12, 13, get("1", key))]).verdict).toBe("ok");
+      expect(checkLinearizable([...history, okOperation(5, 12, 13, get("1", key))]).verdict).toBe(
+        "ok",
+      );
     }
-    const both = ["x", "y"].map((key, at) => ok(at + 5, 12, 13, get("1", key)));
+    const both = ["x", "y"].map((key, at) => okOperation(at + 5, 12, 13, get("1", key)));
     expect(checkLinearizable([...history, ...both]).verdict).toBe("illegal");
   });
 
   test("a failed write has no effect", () => {
-    const failed: Operation = { ...ok(1, 0, 1, put("1")), outcome: "fail" };
-    expect(checkLinearizable([failed, ok(2, 2, 3, get(null))]).verdict).toBe("ok");
-    expect(checkLinearizable([failed, ok(2, 2, 3, get("1"))]).verdict).toBe("illegal");
+    const failed: Operation = { ...okOperation(1, 0, 1, put("1")), outcome: "fail" };
+    expect(checkLinearizable([failed, okOperation(2, 2, 3, get(null))]).verdict).toBe("ok");
+    expect(checkLinearizable([failed, okOperation(2, 2, 3, get("1"))]).verdict).toBe("illegal");
   });
 });
 
@@ -82,29 +100,33 @@ describe("non-linearizable histories", () => {
   const illegal: readonly [string, readonly Operation[], RegExp, number][] = [
     [
       "a read of a value that was never written",
-      [ok(1, 0, 1, put("1")), ok(2, 2, 3, get("2"))],
+      [okOperation(1, 0, 1, put("1")), okOperation(2, 2, 3, get("2"))],
       /x = "2" was read, but no client wrote it: client 2 read x = "2" \(from 2 to 3\)/,
       1,
     ],
     [
       "a read of a value that is written only later",
-      [ok(2, 0, 1, get("1")), ok(1, 2, 3, put("1"))],
+      [okOperation(2, 0, 1, get("1")), okOperation(1, 2, 3, put("1"))],
       /was read before its write was called/,
       2,
     ],
     [
       "a stale read",
-      [ok(1, 0, 1, put("1")), ok(1, 2, 3, put("2")), ok(2, 4, 5, get("1"))],
+      [
+        okOperation(1, 0, 1, put("1")),
+        okOperation(1, 2, 3, put("2")),
+        okOperation(2, 4, 5, get("1")),
+      ],
       /x = "1" was read after it had been overwritten/,
       3,
     ],
     [
       "a stale read of a value from a cas, which depends on an earlier write",
       [
-        ok(1, 0, 1, put("1")),
-        ok(2, 2, 3, cas("1", "2", true)),
-        ok(1, 4, 5, put("3")),
-        ok(3, 6, 7, get("2")),
+        okOperation(1, 0, 1, put("1")),
+        okOperation(2, 2, 3, cas("1", "2", true)),
+        okOperation(1, 4, 5, put("3")),
+        okOperation(3, 6, 7, get("2")),
       ],
       /x = "2" was read after it had been overwritten/,
       4,
@@ -112,30 +134,34 @@ describe("non-linearizable histories", () => {
     [
       "two readers that disagree about the order",
       [
-        ok(1, 0, 10, put("1")),
-        ok(2, 0, 10, put("2")),
-        ok(3, 11, 12, get("1")),
-        ok(4, 13, 14, get("2")),
-        ok(3, 15, 16, get("1")),
+        okOperation(1, 0, 10, put("1")),
+        okOperation(2, 0, 10, put("2")),
+        okOperation(3, 11, 12, get("1")),
+        okOperation(4, 13, 14, get("2")),
+        okOperation(3, 15, 16, get("1")),
       ],
       /these operations are not linearizable/,
       4,
     ],
     [
       "a lost write of a key that is never deleted",
-      [ok(1, 0, 1, put("1")), ok(2, 2, 3, get(null))],
+      [okOperation(1, 0, 1, put("1")), okOperation(2, 2, 3, get(null))],
       /x was read as absent after it had been written: client 1 put/,
       2,
     ],
     [
       "a lost delete",
-      [ok(1, 0, 1, put("1")), ok(1, 2, 3, del()), ok(2, 4, 5, get("1"))],
+      [okOperation(1, 0, 1, put("1")), okOperation(1, 2, 3, del()), okOperation(2, 4, 5, get("1"))],
       /x = "1" was read after it had been overwritten|these operations are not linearizable/,
       3,
     ],
     [
       "two successful cas operations from one value",
-      [ok(1, 0, 1, put("1")), ok(2, 2, 9, cas("1", "2", true)), ok(3, 2, 9, cas("1", "3", true))],
+      [
+        okOperation(1, 0, 1, put("1")),
+        okOperation(2, 2, 9, cas("1", "2", true)),
+        okOperation(3, 2, 9, cas("1", "3", true)),
+      ],
       /these operations are not linearizable/,
       3,
     ],
@@ -144,8 +170,8 @@ describe("non-linearizable histories", () => {
     "%s is illegal and has a minimal window",
     (_title, history, explanation, windowSize) => {
       const noise = [1, 2, 3].flatMap((at) => [
-        ok(9, at * 10, at * 10 + 1, put(`n${at}`, "y")),
-        ok(9, at * 10 + 2, at * 10 + 3, get(`n${at}`, "y")),
+        okOperation(9, at * 10, at * 10 + 1, put(`n${at}`, "y")),
+        okOperation(9, at * 10 + 2, at * 10 + 3, get(`n${at}`, "y")),
       ]);
       const result = checkLinearizable([...noise, ...history]);
       expect(result.verdict).toBe("illegal");
@@ -159,15 +185,17 @@ describe("non-linearizable histories", () => {
     const ones = ["x", "y"].map((key) => ({ key, value: "1" }));
     const both = { ...txn, writes: ones };
     const read = { ...txn, reads: [ones[0]!, { key: "y", value: null }] };
-    expect(checkLinearizable([ok(1, 0, 10, both), ok(2, 0, 10, read)]).verdict).toBe("illegal");
+    expect(
+      checkLinearizable([okOperation(1, 0, 10, both), okOperation(2, 0, 10, read)]).verdict,
+    ).toBe("illegal");
   });
 
   test("long values are shortened in explanations but keep their distinguishing suffix", () => {
     const [one, other] = [`${"v".repeat(100_000)}1`, `${"v".repeat(100_000)}2`];
     const { sentence } = checkLinearizable([
-      ok(1, 0, 1, put(one)),
-      ok(1, 2, 3, put(other)),
-      ok(2, 4, 5, get(one)),
+      okOperation(1, 0, 1, put(one)),
+      okOperation(1, 2, 3, put(other)),
+      okOperation(2, 4, 5, get(one)),
     ]);
     expect(sentence).toMatch(/^x = "v{32}…v{7}1" was read after/);
   });
@@ -175,7 +203,10 @@ describe("non-linearizable histories", () => {
   test("a search that exhausts its budget returns the verdict unknown, never ok", () => {
     const history: Operation[] = [];
     for (let at = 0; at < 20; at += 1) {
-      history.push(ok(at, at, 100, put(`${at}`)), ok(100 + at, 0, 100, get(`${at}`)));
+      history.push(
+        okOperation(at, at, 100, put(`${at}`)),
+        okOperation(100 + at, 0, 100, get(`${at}`)),
+      );
     }
     expect(checkLinearizable(history).verdict).toBe("ok");
     const result = checkLinearizable(history, { budget: 5 });
@@ -190,7 +221,7 @@ const anyOutcome = fc.constantFrom<Outcome>("ok", "ok", "ok", "ok", "unknown", "
 const anyHistory: fc.Arbitrary<readonly Operation[]> = fc
   .array(
     fc.record({
-      action: anyAction(fc.constantFrom("x", "y"), fc.constantFrom("1", "2", "3", "4")),
+      action: arbitraryAction(fc.constantFrom("x", "y"), fc.constantFrom("1", "2", "3", "4")),
       outcome: anyOutcome,
       call: fc.integer({ min: 0, max: 12 }),
       length: fc.integer({ min: 0, max: 8 }),

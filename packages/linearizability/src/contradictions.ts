@@ -3,29 +3,29 @@
  * proof. Values that were written more than once, and deletions, are left to the search.
  */
 import { formatValue } from "./describe.ts";
-import { ABSENT, UNOBSERVED_VALUE } from "./steps.ts";
-import type { KeyValueCell, Group, Step } from "./steps.ts";
+import { ABSENT_VALUE, UNOBSERVED_VALUE } from "./steps.ts";
+import type { KeyValueCell, KeyGroup, NormalizedOperation } from "./steps.ts";
 
 export interface Contradiction {
   /** The explanation, without the list of operations. */
   readonly sentence: string;
-  readonly steps: readonly Step[];
+  readonly steps: readonly NormalizedOperation[];
   /** The operation whose result is impossible. */
-  readonly impossible: Step;
+  readonly impossible: NormalizedOperation;
 }
 
 interface WriteRecord {
-  readonly step: Step;
+  readonly step: NormalizedOperation;
   /**
    * The time by which the write had certainly taken effect: the earliest return of the write or of
    * an operation that observed its value.
    */
   effectiveBy: number;
-  witness: Step;
+  witness: NormalizedOperation;
 }
 
 interface Reader {
-  readonly step: Step;
+  readonly step: NormalizedOperation;
   readonly cell: KeyValueCell;
 }
 
@@ -33,9 +33,9 @@ interface Reader {
  * Maps each written key-value pair to its write. If no operation observed the written value, the
  * writing operation is the map key instead.
  */
-type Writers = ReadonlyMap<KeyValueCell | Step, WriteRecord | "many">;
+type Writers = ReadonlyMap<KeyValueCell | NormalizedOperation, WriteRecord | "many">;
 
-export function findDirectContradiction(group: Group): Contradiction | null {
+export function findDirectContradiction(group: KeyGroup): Contradiction | null {
   for (const slot of group.keys.keys()) {
     const contradiction = checkSlot(group, slot);
     if (contradiction !== null) return contradiction;
@@ -43,12 +43,12 @@ export function findDirectContradiction(group: Group): Contradiction | null {
   return null;
 }
 
-function checkSlot({ keys, steps }: Group, slot: number): Contradiction | null {
+function checkSlot({ keys, steps }: KeyGroup, slot: number): Contradiction | null {
   const key = keys[slot]!;
   const writers = writersOf(steps, slot);
   const readers = steps.flatMap((step) =>
     step.requires
-      .filter((cell) => cell.slot === slot && cell.value !== ABSENT)
+      .filter((cell) => cell.slot === slot && cell.value !== ABSENT_VALUE)
       .map((cell) => ({ step, cell })),
   );
   for (const { step, cell } of readers) {
@@ -68,12 +68,12 @@ function checkSlot({ keys, steps }: Group, slot: number): Contradiction | null {
   return findStaleRead(key, writers, readers) ?? findLostWrite(key, slot, steps);
 }
 
-function writersOf(steps: readonly Step[], slot: number): Writers {
-  const writers = new Map<KeyValueCell | Step, WriteRecord | "many">();
+function writersOf(steps: readonly NormalizedOperation[], slot: number): Writers {
+  const writers = new Map<KeyValueCell | NormalizedOperation, WriteRecord | "many">();
   for (const step of steps) {
     if (step.succeeds === false) continue;
     for (const cell of step.writes) {
-      if (cell.slot !== slot || cell.value === ABSENT) continue;
+      if (cell.slot !== slot || cell.value === ABSENT_VALUE) continue;
       const effectiveBy = step.succeeds === true ? step.return : Number.POSITIVE_INFINITY;
       const name = cell.value === UNOBSERVED_VALUE ? step : cell;
       writers.set(name, writers.has(name) ? "many" : { step, effectiveBy, witness: step });
@@ -83,10 +83,14 @@ function writersOf(steps: readonly Step[], slot: number): Writers {
 }
 
 /** Finds a lost write: a key that is never deleted is read as absent after it was written. */
-function findLostWrite(key: string, slot: number, steps: readonly Step[]): Contradiction | null {
+function findLostWrite(
+  key: string,
+  slot: number,
+  steps: readonly NormalizedOperation[],
+): Contradiction | null {
   const isHere = (cell: KeyValueCell): boolean => cell.slot === slot;
   const writers = steps.filter(({ succeeds, writes }) => succeeds !== false && writes.some(isHere));
-  if (writers.some(({ writes }) => writes.find(isHere)!.value === ABSENT)) return null;
+  if (writers.some(({ writes }) => writes.find(isHere)!.value === ABSENT_VALUE)) return null;
   const [first] = writers
     .filter(({ optional, requires }) => !optional && !requires.some(isHere))
     .toSorted((left, right) => left.return - right.return);
@@ -94,7 +98,7 @@ function findLostWrite(key: string, slot: number, steps: readonly Step[]): Contr
     ({ call, requires }) =>
       first !== undefined &&
       call > first.return &&
-      requires.some((cell) => isHere(cell) && cell.value === ABSENT),
+      requires.some((cell) => isHere(cell) && cell.value === ABSENT_VALUE),
   );
   if (first === undefined || lost === undefined) return null;
   return contradiction(`${key} was read as absent after it had been written`, lost, first);
@@ -138,8 +142,8 @@ function findStaleRead(
 
 function contradiction(
   sentence: string,
-  impossible: Step,
-  ...others: readonly Step[]
+  impossible: NormalizedOperation,
+  ...others: readonly NormalizedOperation[]
 ): Contradiction {
   return { sentence, steps: [...new Set([...others, impossible])], impossible };
 }

@@ -3,7 +3,7 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { HistoryError, formatHistory, parseHistory } from "./history-file.ts";
 import type { FaultBand } from "./history.ts";
-import { anyAction, ok } from "./testing/operations.ts";
+import { arbitraryAction, okOperation } from "./testing/operations.ts";
 
 const put = '{"client":1,"op":"put","key":"x","value":"1","call":10,"return":20,"outcome":"ok"}';
 
@@ -20,10 +20,10 @@ describe("valid history files", () => {
       ].join("\n"),
     );
     expect(history).toEqual([
-      ok(1, 10, 20, { kind: "put", key: "x", value: "1" }),
-      ok(2, 11, 21, { kind: "get", key: "x", value: null }),
-      { ...ok(3, 12, 22, { kind: "delete", key: "x" }), outcome: "fail" },
-      ok(4, 13, 13, { kind: "cas", key: "x", expected: null, value: "2", swapped: false }),
+      okOperation(1, 10, 20, { kind: "put", key: "x", value: "1" }),
+      okOperation(2, 11, 21, { kind: "get", key: "x", value: null }),
+      { ...okOperation(3, 12, 22, { kind: "delete", key: "x" }), outcome: "fail" },
+      okOperation(4, 13, 13, { kind: "cas", key: "x", expected: null, value: "2", swapped: false }),
     ]);
     expect(lines).toEqual([1, 2, 4, 5]);
     expect(timesNote).toBe("");
@@ -217,12 +217,12 @@ test("overlapping operations of one client are accepted", () => {
 const text = fc.string({ unit: "binary", maxLength: 5 });
 test("parseHistory restores the operations and faults that formatHistory wrote", () => {
   const operations = fc.array(
-    fc.record({ action: anyAction(text, text), call: fc.nat(), length: fc.nat() }),
+    fc.record({ action: arbitraryAction(text, text), call: fc.nat(), length: fc.nat() }),
   );
   fc.assert(
     fc.property(operations, (samples) => {
       const history = samples.map(({ action, call, length }, client) =>
-        ok(client, call, call + length, action),
+        okOperation(client, call, call + length, action),
       );
       const faults = samples.map(({ call, length }, at): FaultBand => {
         return { label: `${at}`, from: call, to: at % 3 === 0 ? null : call + length };

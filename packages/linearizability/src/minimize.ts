@@ -1,10 +1,10 @@
 /** Shrinks a non-linearizable group of operations to a small counterexample. */
-import { search } from "./search/search.ts";
+import { searchLinearization } from "./search/search.ts";
 import type { SearchLimits, Verdict } from "./search/verdict.ts";
-import type { KeyValueCell, Group, Step } from "./steps.ts";
+import type { KeyValueCell, KeyGroup, NormalizedOperation } from "./steps.ts";
 
-export interface Minimized {
-  readonly group: Group;
+export interface MinimizedCounterexample {
+  readonly group: KeyGroup;
   /**
    * True if the group is known to be minimal: without any one of its removable operations, it would
    * be linearizable.
@@ -20,11 +20,16 @@ export interface Minimized {
  * @param limits apply to each subset that is tried. On timeout, the best result so far is returned.
  * @param lastCall operations called after this time are unlikely to be involved.
  */
-export function minimize(group: Group, limits: SearchLimits, lastCall: number): Minimized {
+export function minimizeCounterexample(
+  group: KeyGroup,
+  limits: SearchLimits,
+  lastCall: number,
+): MinimizedCounterexample {
   const { keys } = group;
-  const verdictOn = (rest: readonly Step[]): Verdict =>
-    search({ keys, steps: rest }, limits).verdict;
-  const isIllegal = (rest: readonly Step[]): boolean => verdictOn(rest) === "illegal";
+  const verdictOn = (rest: readonly NormalizedOperation[]): Verdict =>
+    searchLinearization({ keys, steps: rest }, limits).verdict;
+  const isIllegal = (rest: readonly NormalizedOperation[]): boolean =>
+    verdictOn(rest) === "illegal";
   const informative = group.steps.filter(isInformative);
   let steps =
     informative.length < group.steps.length && isIllegal(informative) ? informative : group.steps;
@@ -55,12 +60,16 @@ export function minimize(group: Group, limits: SearchLimits, lastCall: number): 
 }
 
 /** Returns false for an operation that reveals nothing except that its compares failed. */
-function isInformative({ succeeds, requires }: Step): boolean {
+function isInformative({ succeeds, requires }: NormalizedOperation): boolean {
   return succeeds !== false || requires.length > 0;
 }
 
 /** Removes the steps from `start` up to `end`, except those that the remaining steps depend on. */
-function withoutUnneeded(steps: readonly Step[], start: number, end: number): readonly Step[] {
+function withoutUnneeded(
+  steps: readonly NormalizedOperation[],
+  start: number,
+  end: number,
+): readonly NormalizedOperation[] {
   const kept = new Set(steps);
   for (let at = start; at < end && at < steps.length; at += 1) kept.delete(steps[at]!);
   return withDependencies(steps, kept);
@@ -70,7 +79,10 @@ function withoutUnneeded(steps: readonly Step[], start: number, end: number): re
  * Returns the operations in `some`, plus every operation that wrote a value they depend on,
  * transitively.
  */
-export function withDependencies(steps: readonly Step[], some: Iterable<Step>): readonly Step[] {
+export function withDependencies(
+  steps: readonly NormalizedOperation[],
+  some: Iterable<NormalizedOperation>,
+): readonly NormalizedOperation[] {
   const kept = new Set(some);
   // Iterate to a fixed point, because a write that is added back may itself depend on other writes.
   for (let changed = true; changed;) {
@@ -91,7 +103,9 @@ export function withDependencies(steps: readonly Step[], some: Iterable<Step>): 
  * Returns the cells (key-value pairs) whose writers these steps depend on. A key's slot number in
  * the result stands for all values of that key.
  */
-function dependenciesOf(steps: ReadonlySet<Step>): ReadonlySet<KeyValueCell | number> {
+function dependenciesOf(
+  steps: ReadonlySet<NormalizedOperation>,
+): ReadonlySet<KeyValueCell | number> {
   const needs = new Set<KeyValueCell | number>();
   for (const { requires, succeeds, compare } of steps) {
     for (const cell of requires) needs.add(cell);

@@ -1,6 +1,11 @@
 /** Describes the faults of clients, their effects, and the findings about clients. */
 import { clientById, clientLabel, type ClientFault, type ClusterView } from "@raftarium/observer";
-import { event, type DescribedEvent, type Describers, type FeedEvent } from "./feed-event.ts";
+import {
+  feedEvent,
+  type ObservationInContext,
+  type ObservationDescribers,
+  type FeedEvent,
+} from "./feed-event.ts";
 import { richText, strong, type TextSpan } from "./spans.ts";
 
 const FAULT_TEXTS: Readonly<Record<ClientFault, string>> = {
@@ -17,7 +22,9 @@ function subject(view: ClusterView, clientId: string): TextSpan {
   return strong(client === undefined ? clientId : clientLabel(client));
 }
 
-function describeSettings(described: DescribedEvent<"client-settings-changed">): FeedEvent | null {
+function describeSettings(
+  described: ObservationInContext<"client-settings-changed">,
+): FeedEvent | null {
   const { body, view } = described;
   const ids = [
     ...(view.clients ?? []).map(({ id }) => id),
@@ -37,38 +44,42 @@ function describeSettings(described: DescribedEvent<"client-settings-changed">):
     return isRenamed ? [richText`${client} was named ${strong(name)}`] : [];
   });
   if (sentences.length === 0) return null;
-  return event(
+  return feedEvent(
     null,
     sentences.reduce((before, after) => richText`${before}. ${after}`),
   );
 }
 
-function describeEvent({ nodeId, body, view }: DescribedEvent<"client-event">): FeedEvent | null {
+function describeEvent({
+  nodeId,
+  body,
+  view,
+}: ObservationInContext<"client-event">): FeedEvent | null {
   const { event: happened, clientId } = body;
   if (happened.kind === "write" && happened.response === "lost") {
     const client = subject(view, clientId);
-    return event(
+    return feedEvent(
       null,
       richText`A write of ${client} committed at revision ${happened.revision}, but its response was lost`,
     );
   }
   if (happened.kind === "watch-held") {
     const words = richText`holds back a watch request of ${subject(view, clientId)}`;
-    return event(nodeId, words, { isBarrier: false, underLoad: null });
+    return feedEvent(nodeId, words, { isBarrier: false, underLoad: null });
   }
   if (happened.kind === "watch-ended" && happened.cause === "compacted") {
     const reason = `the history before revision ${happened.compactRevision} was compacted`;
     const words = richText`cancelled a watch of ${subject(view, clientId)}: ${reason}`;
-    return event(nodeId, words, { isBarrier: false });
+    return feedEvent(nodeId, words, { isBarrier: false });
   }
   return null;
 }
 
-export const clientDescribers: Describers = {
+export const clientDescribers: ObservationDescribers = {
   "client-settings-changed": describeSettings,
   "client-event": describeEvent,
   "client-reset": ({ body, view }) =>
-    event(null, richText`The connections of ${subject(view, body.clientId)} were reset`),
+    feedEvent(null, richText`The connections of ${subject(view, body.clientId)} were reset`),
   "client-finding"({ body: { finding }, view }) {
     const { kind, clientId, atUs, severity, summary } = finding;
     // A finding is reported again whenever the state is resent.
@@ -77,6 +88,6 @@ export const clientDescribers: Describers = {
     );
     if (isKnown === true) return null;
     const label = severity === "failure" ? "Failure" : "Warning";
-    return event(null, richText`${label} in ${subject(view, clientId)}: ${summary}`);
+    return feedEvent(null, richText`${label} in ${subject(view, clientId)}: ${summary}`);
   },
 };

@@ -1,10 +1,10 @@
 /** Describes observations about processes, disks, clocks, links and cluster time. */
 import { isKnownViolation, linksByKey, formatList, type BodyOf } from "@raftarium/observer";
 import { describeLinkChanges } from "./describe-links.ts";
-import { event, sharedEvent, type FeedEvent } from "./feed-event.ts";
-import type { Describers, DescribedEvent } from "./feed-event.ts";
+import { feedEvent, sharedEvent, type FeedEvent } from "./feed-event.ts";
+import type { ObservationDescribers, ObservationInContext } from "./feed-event.ts";
 import { richText, strong } from "./spans.ts";
-import { EXCLUSION_TEXTS, speedText } from "./format.ts";
+import { EXCLUDED_NODE_DESCRIPTIONS, speedText } from "./format.ts";
 import { invariantName } from "./invariant-names.ts";
 
 function formatExit({ health, cause, lastWords }: BodyOf<"health-changed">): string {
@@ -26,7 +26,7 @@ function describeHealth({
   nodeId,
   body,
   node,
-}: DescribedEvent<"health-changed">): FeedEvent | null {
+}: ObservationInContext<"health-changed">): FeedEvent | null {
   const { health, pid } = body;
   if (node === undefined || node.healthAtUs === 0) {
     if (health === "starting") return sharedState(nodeId, "starting");
@@ -36,30 +36,31 @@ function describeHealth({
   } else if (node.health === health && node.pid === pid) return null;
   switch (health) {
     case "starting":
-      return event(nodeId, richText`was restarted${pid === 0 ? "" : `, as process ${pid}`}`);
+      return feedEvent(nodeId, richText`was restarted${pid === 0 ? "" : `, as process ${pid}`}`);
     case "running":
       return node?.health === "paused"
-        ? event(nodeId, richText`${strong("was resumed")} (SIGCONT)`)
+        ? feedEvent(nodeId, richText`${strong("was resumed")} (SIGCONT)`)
         : node?.health === "silent"
-          ? event(nodeId, richText`${strong("responds again")}`)
+          ? feedEvent(nodeId, richText`${strong("responds again")}`)
           : sharedState(nodeId, "up");
     case "paused":
-      return event(nodeId, richText`${strong("was paused")} (SIGSTOP)`);
+      return feedEvent(nodeId, richText`${strong("was paused")} (SIGSTOP)`);
     case "silent":
-      return event(nodeId, richText`${strong("does not respond")}: ${body.cause}`);
+      return feedEvent(nodeId, richText`${strong("does not respond")}: ${body.cause}`);
     case "stopped":
     case "crashed":
       if (node?.clockErrorUs !== undefined && health === "crashed") {
-        return event(nodeId, richText`${strong("has exited")}: ${body.cause}`);
+        return feedEvent(nodeId, richText`${strong("has exited")}: ${body.cause}`);
       }
-      return event(nodeId, [strong(formatExit(body))]);
+      return feedEvent(nodeId, [strong(formatExit(body))]);
   }
 }
 
-export const clusterDescribers: Describers = {
+export const clusterDescribers: ObservationDescribers = {
   "health-changed": describeHealth,
-  "node-removed": ({ nodeId }) => event(nodeId, [strong("was removed")]),
-  excluded: ({ nodeId, body }) => event(nodeId, [strong(EXCLUSION_TEXTS[body.exclusion])]),
+  "node-removed": ({ nodeId }) => feedEvent(nodeId, [strong("was removed")]),
+  excluded: ({ nodeId, body }) =>
+    feedEvent(nodeId, [strong(EXCLUDED_NODE_DESCRIPTIONS[body.exclusion])]),
   "disk-changed"({ nodeId, body: { disk }, node }) {
     const { delayMs, fail, full } = disk;
     const before = node?.disk ?? { delayMs: 0, fail: false, full: false };
@@ -71,26 +72,26 @@ export const clusterDescribers: Describers = {
     ];
     const words =
       faults.length === 0 ? "has a healthy disk" : `has a disk that ${formatList(faults)}`;
-    return event(nodeId, richText`${words}`);
+    return feedEvent(nodeId, richText`${words}`);
   },
   "clock-changed"({ nodeId, body: { rate }, node }) {
     if (rate === (node?.clockRate ?? 1)) return null;
-    if (rate === 1) return event(nodeId, richText`has a clock that runs at normal speed`);
+    if (rate === 1) return feedEvent(nodeId, richText`has a clock that runs at normal speed`);
     const times = Number((rate > 1 ? rate : 1 / rate).toFixed(2));
     const wrong = rate > 1 ? "fast" : "slow";
-    return event(nodeId, richText`has a clock that runs ${times} times too ${wrong}`);
+    return feedEvent(nodeId, richText`has a clock that runs ${times} times too ${wrong}`);
   },
   "replacement-changed"({ body: { lostId, successorId, problem } }) {
     if (successorId !== null) {
       const successor = strong(`Node ${successorId}`);
       const did = `replaced node ${lostId}, and is catching up`;
-      return event(null, richText`${successor} ${did}`);
+      return feedEvent(null, richText`${successor} ${did}`);
     }
     const rest =
       problem === ""
         ? " is being replaced by a new member, at the same address"
         : ` can't be replaced yet: ${problem}`;
-    return event(null, richText`${strong(`Node ${lostId}`)}${rest}`);
+    return feedEvent(null, richText`${strong(`Node ${lostId}`)}${rest}`);
   },
   "links-changed"({ body: { links }, view }) {
     const ids = view.nodes.map((node) => node.nodeId);
@@ -99,17 +100,17 @@ export const clusterDescribers: Describers = {
     // feed line.
     return changes === null
       ? null
-      : event(null, [strong(changes.text)], { key: `links ${changes.key}` });
+      : feedEvent(null, [strong(changes.text)], { key: `links ${changes.key}` });
   },
   "speed-changed"({ body: { speed, frozen, defaultSpeed }, view }) {
     if (view.version <= 1) return null;
     if (frozen !== view.frozen) {
-      return event(null, [strong(frozen ? "Time was frozen" : "Time was unfrozen")]);
+      return feedEvent(null, [strong(frozen ? "Time was frozen" : "Time was unfrozen")]);
     }
     if (speed === view.speed) return null;
     const isAutomatic = defaultSpeed !== undefined && defaultSpeed !== speed;
     const cause = isAutomatic ? ", because a program took a lease" : "";
-    return event(null, richText`The speed is now ${strong(speedText(speed))}${cause}`);
+    return feedEvent(null, richText`The speed is now ${strong(speedText(speed))}${cause}`);
   },
   "timing-changed"({ body: { timing } }) {
     const { heartbeatMs, electionTimeoutMinMs, electionTimeoutMaxMs } = timing;
@@ -118,7 +119,7 @@ export const clusterDescribers: Describers = {
     const times = `a heartbeat every ${heartbeatMs} ms, an election after ${silence}`;
     const asks = preVote ? "" : ", without PreVote";
     const one = entriesPerAppendMax === 1 ? ", one entry per AppendEntries" : "";
-    return event(null, richText`${strong("Raft's timeouts are now ")}${times}${asks}${one}`);
+    return feedEvent(null, richText`${strong("Raft's timeouts are now ")}${times}${asks}${one}`);
   },
   /**
    * Describes a load change only if the target request rate changed. The achieved rate is reported
@@ -127,16 +128,19 @@ export const clusterDescribers: Describers = {
   "load-changed"({ body: { load }, view }) {
     const { requestsPerSecond } = load;
     if (requestsPerSecond === (view.load?.requestsPerSecond ?? 0)) return null;
-    if (requestsPerSecond === 0) return event(null, [strong("The load ended")]);
-    return event(null, richText`Clients write ${strong(`${requestsPerSecond} times a second`)}`);
+    if (requestsPerSecond === 0) return feedEvent(null, [strong("The load ended")]);
+    return feedEvent(
+      null,
+      richText`Clients write ${strong(`${requestsPerSecond} times a second`)}`,
+    );
   },
   "invariant-violated"({ body: { invariant, explanation }, timeUs, view }) {
     if (isKnownViolation(view, explanation, timeUs)) return null;
     const words = richText`${strong(`Invariant violated: ${invariantName(invariant)}. `)}${explanation}`;
-    return event(null, words, { tone: "broken" });
+    return feedEvent(null, words, { tone: "broken" });
   },
   gap() {
     const words = richText`Some of what happened here is missing from this list`;
-    return event(null, words, { tone: "quiet", isBarrier: false });
+    return feedEvent(null, words, { tone: "quiet", isBarrier: false });
   },
 };

@@ -5,7 +5,13 @@ import {
   type MessageSummary,
   type ObservationBody,
 } from "@raftarium/observer";
-import { appended, committed, entry, observer, role } from "@raftarium/observer/testing";
+import {
+  appended,
+  committed,
+  entry,
+  createObservationStamper,
+  role,
+} from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { describeObservation, messageText, spansToText } from "./index.ts";
 
@@ -54,7 +60,7 @@ test.each<[Partial<MessageSummary>, string]>([
 
 /** Describes an observation from node 1 of an otherwise unknown cluster. */
 const textOf = (body: ObservationBody): string | undefined => {
-  const event = describeObservation(observer()(1, body), EMPTY_VIEW);
+  const event = describeObservation(createObservationStamper()(1, body), EMPTY_VIEW);
   return event === null ? undefined : spansToText(event.words({ many: false, count: event.count }));
 };
 

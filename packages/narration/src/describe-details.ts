@@ -1,10 +1,10 @@
 /** Describes low-level steps that appear only in traces. The feed reports their results instead. */
 import { formatList } from "@raftarium/observer";
-import { traceOnlyEvent, type Describers } from "./feed-event.ts";
+import { traceOnlyEvent, type ObservationDescribers } from "./feed-event.ts";
 import { formatEntryCount } from "./format.ts";
 import { richText, strongTerm } from "./spans.ts";
 
-export const detailDescribers: Describers = {
+export const detailDescribers: ObservationDescribers = {
   "votes-changed"({ nodeId, body: { term, preVote, granted, rejected } }) {
     const votes = preVote ? "pre-votes" : "votes";
     const grants = granted.length === 0 ? "none granted" : `granted by ${formatList(granted)}`;

@@ -12,10 +12,10 @@ import type { LogIndex, NodeId } from "@raftarium/raft";
 import {
   countedEvent,
   traceOnlyEvent,
-  event,
+  feedEvent,
   formatIndexRange,
   sharedEvent,
-  type Describers,
+  type ObservationDescribers,
 } from "./feed-event.ts";
 import { isLeaseMaintenance } from "./programs.ts";
 import { richText, strong, strongTerm, type TextSpan } from "./spans.ts";
@@ -76,7 +76,7 @@ function isOnlyRenewing({ requests }: ClusterView): boolean {
   return pending.length > 0 && pending.every(isLeaseMaintenance);
 }
 
-export const logDescribers: Describers = {
+export const logDescribers: ObservationDescribers = {
   "durable-advanced"({ nodeId, body: { durableIndex }, node, view }) {
     // A node never stores the entries that an installed snapshot covers.
     const from = Math.max((node?.durableIndex ?? 0) + 1, node?.firstIndex ?? 1);
@@ -119,7 +119,7 @@ export const logDescribers: Describers = {
     // Under load, one line covers many commits, each with a quorum of its own.
     const underLoad = countedEvent(nodeId, `committed by ${nodeId}`, words, { count });
     const where = copies === null ? "" : `: on ${copies} disks`;
-    return event(nodeId, richText`${words(count)}${where}`, { underLoad });
+    return feedEvent(nodeId, richText`${words(count)}${where}`, { underLoad });
   },
   "log-truncated"({ nodeId, body: { fromIndex }, node, view }) {
     const last = Math.max(fromIndex, node?.lastIndex ?? fromIndex);
@@ -127,7 +127,7 @@ export const logDescribers: Describers = {
     const leaderId = node?.leaderId ?? null;
     const cause = leaderId === null ? "" : `: node ${leaderId}'s log differs there`;
     const subject = strong(`truncated ${formatIndexRange(fromIndex, last)}`);
-    return event(nodeId, richText`${subject}${suffix}, never committed${cause}`);
+    return feedEvent(nodeId, richText`${subject}${suffix}, never committed${cause}`);
   },
   "log-compacted": ({ nodeId, body }) =>
     sharedEvent(nodeId, richText`compacted the log through index ${body.throughIndex}`),
@@ -142,7 +142,7 @@ export const logDescribers: Describers = {
     if (!done && earlier?.snapshotIndex === snapshotIndex) return null;
     const verb = done ? "finished" : "started";
     const words = richText`${verb} InstallSnapshot to node ${peerId}, through index ${snapshotIndex}`;
-    return event(nodeId, words, { isBarrier: false });
+    return feedEvent(nodeId, words, { isBarrier: false });
   },
   "read-confirmed"({ nodeId, body: { readCount, acknowledgedBy }, view }) {
     if (isOnlyRenewing(view)) return null;
@@ -167,13 +167,13 @@ export const logDescribers: Describers = {
       phase === "started"
         ? "started a leadership transfer to"
         : "aborted the leadership transfer to";
-    return event(nodeId, richText`${verb} node ${targetId ?? "?"}`);
+    return feedEvent(nodeId, richText`${verb} node ${targetId ?? "?"}`);
   },
   "configuration-changed"({ nodeId, body: { configuration, committed }, node, view }) {
     if (node !== undefined && isMembershipCommitted(node, configuration)) return null;
     const members = `configuration: ${formatMembers(configuration)}`;
     if (leaderOf(view)?.nodeId === nodeId) {
-      return event(nodeId, richText`${committed ? "committed" : "proposed"} ${members}`);
+      return feedEvent(nodeId, richText`${committed ? "committed" : "proposed"} ${members}`);
     }
     const verb = committed ? "learned of the committed" : "uses";
     return traceOnlyEvent(nodeId, richText`${verb} ${members}`);

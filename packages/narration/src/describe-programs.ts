@@ -7,9 +7,14 @@ import {
   type LockContender,
   type LockView,
 } from "@raftarium/observer";
-import { event, type Describers, type DescribedEvent, type FeedEvent } from "./feed-event.ts";
+import {
+  feedEvent,
+  type ObservationDescribers,
+  type ObservationInContext,
+  type FeedEvent,
+} from "./feed-event.ts";
 import { richText, strong, type TextSpan } from "./spans.ts";
-import { isLockKey, contenderName, programNameIn, shortLeaseId } from "./programs.ts";
+import { isLockKey, contenderName, displayedProgramName, shortLeaseId } from "./programs.ts";
 
 function formatContender(contender: LockContender): TextSpan {
   const { name, language, isNamed } = contenderName(contender);
@@ -62,38 +67,38 @@ function locksByName(leases: readonly LeaseView[]): ReadonlyMap<string, LockView
   return new Map(locksOf(leases).map((lock) => [lock.name, lock]));
 }
 
-function describeLeases({ body, view }: DescribedEvent<"leases-changed">): FeedEvent | null {
+function describeLeases({ body, view }: ObservationInContext<"leases-changed">): FeedEvent | null {
   const [before, now] = [locksByName(view.leases?.leases ?? []), locksByName(body.leases)];
   const changes = [...new Set([...before.keys(), ...now.keys()])]
     .map((name) => describeLockChange(before.get(name), now.get(name), body.expired))
     .filter((words) => words.length > 0);
   if (changes.length === 0) return null;
   const words = changes.reduce((before, after) => richText`${before}. ${after}`);
-  return event(null, words, { isBarrier: false });
+  return feedEvent(null, words, { isBarrier: false });
 }
 
-function describeWatchers(described: DescribedEvent<"watchers-changed">): FeedEvent | null {
+function describeWatchers(described: ObservationInContext<"watchers-changed">): FeedEvent | null {
   const { nodeId, body, node, view } = described;
   const known = new Set(node?.watching?.watchers.map(({ client }) => client.address));
   const added = body.watchers.find(({ client }) => !known.has(client.address));
   const [range] = added?.ranges.filter((each) => !isLockKey(each, view)) ?? [];
   if (added === undefined || range === undefined) return null;
-  const clientName = strong(programNameIn(view, added.client).name);
-  return event(null, richText`${clientName} watches ${strong(range)}, at node ${nodeId}`, {
+  const clientName = strong(displayedProgramName(view, added.client).name);
+  return feedEvent(null, richText`${clientName} watches ${strong(range)}, at node ${nodeId}`, {
     isBarrier: false,
   });
 }
 
-export const programDescribers: Describers = {
+export const programDescribers: ObservationDescribers = {
   "leases-changed": describeLeases,
   "watchers-changed": describeWatchers,
   "watcher-notified"({ body: { client, count, description }, view }) {
     if (isLockKey(description.split("=")[0] ?? "", view)) return null;
-    const { name } = programNameIn(view, client);
+    const { name } = displayedProgramName(view, client);
     const more = count > 1 ? ` and ${count - 1} more` : "";
     const words = blocksResponses(clientById(view, client.id ?? "")?.fault)
       ? richText`${description}${more} was held back from ${name}`
       : richText`${name} received ${description}${more}`;
-    return event(null, words, { tone: "quiet", isBarrier: false, underLoad: null });
+    return feedEvent(null, words, { tone: "quiet", isBarrier: false, underLoad: null });
   },
 };

@@ -1,10 +1,10 @@
 /** Describes client requests and their responses. */
 import { sanitizeForDisplay } from "@raftarium/bytes";
 import { staleReadOf, type RequestView } from "@raftarium/observer";
-import { countedEvent, event, formatDuration } from "./feed-event.ts";
-import type { FeedEvent, Describers, DescribedEvent } from "./feed-event.ts";
+import { countedEvent, feedEvent, formatDuration } from "./feed-event.ts";
+import type { FeedEvent, ObservationDescribers, ObservationInContext } from "./feed-event.ts";
 import { richText, strong, type TextSpan } from "./spans.ts";
-import { isLeaseMaintenance, programNameIn } from "./programs.ts";
+import { isLeaseMaintenance, displayedProgramName } from "./programs.ts";
 import { stripEtcdPrefix } from "./format.ts";
 
 type RequestSummary = Pick<RequestView, "description" | "intent">;
@@ -70,7 +70,7 @@ function describeResponse({
   nodeId,
   body,
   view,
-}: DescribedEvent<"request-finished">): FeedEvent | null {
+}: ObservationInContext<"request-finished">): FeedEvent | null {
   const { requestId, outcome, detail, durationUs } = body;
   const request = view.requests.get(requestId);
   if (outcome === "ok" && request !== undefined && isDescribedWithLease(request)) return null;
@@ -85,7 +85,7 @@ function describeResponse({
   };
   if (outcome === "failed") {
     const underLoad = many("rejected");
-    return event(nodeId, richText`rejected ${requestSpan}${cause}`, {
+    return feedEvent(nodeId, richText`rejected ${requestSpan}${cause}`, {
       isBarrier: false,
       underLoad,
     });
@@ -93,18 +93,18 @@ function describeResponse({
   if (outcome === "unknown") {
     const words = richText`does not know whether ${requestSpan} took effect${cause}`;
     const underLoad = many("does not know the outcome of");
-    return event(nodeId, words, { isBarrier: false, underLoad });
+    return feedEvent(nodeId, words, { isBarrier: false, underLoad });
   }
   const after = `after ${formatDuration(durationUs)}`;
   const stale = request === undefined ? null : staleReadOf(request, nodeId, view.nodes);
   if (stale === null) {
     const more = { tone: "quiet", isBarrier: false, underLoad: null } as const;
     const key = `answer ${requestId}`;
-    return event(nodeId, richText`responded to its client ${after}`, { key, ...more });
+    return feedEvent(nodeId, richText`responded to its client ${after}`, { key, ...more });
   }
   const read = strong(stale.read ?? "that there is no such key");
   const now = `${stale.committed ?? "its deletion"} is committed`;
-  return event(nodeId, richText`answered ${requestSpan} ${after}: ${read}, stale: ${now}`, {
+  return feedEvent(nodeId, richText`answered ${requestSpan} ${after}: ${read}, stale: ${now}`, {
     isBarrier: false,
   });
 }
@@ -117,7 +117,7 @@ function isDescribedWithLease(request: Pick<RequestView, "intent" | "client">): 
   return request.client !== undefined && isLeaseMaintenance(request);
 }
 
-export const requestDescribers: Describers = {
+export const requestDescribers: ObservationDescribers = {
   "request-started"({ nodeId, body, view }) {
     if (isDescribedWithLease(body)) return null;
     const requestSpan = formatRequestSuffix(body);
@@ -126,15 +126,15 @@ export const requestDescribers: Describers = {
     if (earlier !== undefined && earlier.description === body.description) {
       const cause = formatRetryReason(earlier);
       const words = richText`The same client asked node ${nodeId} again${requestSpan}: ${cause}`;
-      return event(null, words, { key, isBarrier: false });
+      return feedEvent(null, words, { key, isBarrier: false });
     }
     const last = strong(requestText(body));
     const clientName =
-      body.client === undefined ? "A client" : programNameIn(view, body.client).name;
+      body.client === undefined ? "A client" : displayedProgramName(view, body.client).name;
     const one = richText`${clientName} asked node ${nodeId}${requestSpan}`;
     const some = (count: number) =>
       count === 1 ? one : richText`Clients made ${count} requests, the last: ${last}`;
-    return event(null, one, {
+    return feedEvent(null, one, {
       key,
       isBarrier: false,
       underLoad: countedEvent(null, "requests", some),
@@ -150,7 +150,7 @@ export const requestDescribers: Describers = {
     const key = `request ${requestId}`;
     const words = richText`forwarded ${strong(requestText(request))} to node ${leaderId}`;
     const more = richText`; node ${nodeId} forwarded it to node ${leaderId}`;
-    return event(nodeId, words, { key, isBarrier: false, more, underLoad: null });
+    return feedEvent(nodeId, words, { key, isBarrier: false, more, underLoad: null });
   },
   /**
    * Describes a proposal only if it is a retry. A request is proposed again if another leader
@@ -163,7 +163,7 @@ export const requestDescribers: Describers = {
     const cause =
       ` again, at index ${index}: the same request's entry at index ${request.index} was ` +
       "truncated, and its client still waits. So it may yet take effect, even after later writes";
-    return event(nodeId, richText`proposed ${strong(requestText(request))}${cause}`);
+    return feedEvent(nodeId, richText`proposed ${strong(requestText(request))}${cause}`);
   },
   "request-finished": describeResponse,
 };

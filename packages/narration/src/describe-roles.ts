@@ -1,11 +1,11 @@
 /** Describes role changes: campaigns, votes, election results and their reasons. */
 import { isCampaigning, reasonText, votersText } from "@raftarium/observer";
 import type { RoleReason, Term } from "@raftarium/raft";
-import { traceOnlyEvent, event, formatDuration, sharedEvent } from "./feed-event.ts";
-import type { FeedEvent, DescribedEvent } from "./feed-event.ts";
+import { traceOnlyEvent, feedEvent, formatDuration, sharedEvent } from "./feed-event.ts";
+import type { FeedEvent, ObservationInContext } from "./feed-event.ts";
 import { richText, strong, strongTerm } from "./spans.ts";
 
-type Change = DescribedEvent<"role-changed">;
+type Change = ObservationInContext<"role-changed">;
 
 export function describeRole(change: Change): FeedEvent | null {
   switch (change.body.role) {
@@ -70,17 +70,18 @@ function describeVictory(change: Change): FeedEvent {
   const { nodeId, body } = change;
   const { term, why } = body;
   if (why?.kind !== "won") {
-    return event(nodeId, richText`leads ${strongTerm(term)}${formatReasonSuffix(change)}`);
+    return feedEvent(nodeId, richText`leads ${strongTerm(term)}${formatReasonSuffix(change)}`);
   }
   const votes = why.votes.length === 1 ? "the vote" : "the votes";
   const voters = votersText(why.votes, nodeId);
-  return event(nodeId, richText`won ${strongTerm(term)} with ${votes} of ${voters}`);
+  return feedEvent(nodeId, richText`won ${strongTerm(term)} with ${votes} of ${voters}`);
 }
 
 function describeCampaign(change: Change): FeedEvent {
   const { nodeId, body, node } = change;
   const { role, term, why } = body;
-  const step = (words: Parameters<typeof event>[1]) => event(nodeId, words, { isBarrier: false });
+  const step = (words: Parameters<typeof feedEvent>[1]) =>
+    feedEvent(nodeId, words, { isBarrier: false });
   if (role === "candidate") {
     return step(richText`sent RequestVote for ${strongTerm(term)}${formatReasonSuffix(change)}`);
   }
@@ -98,7 +99,7 @@ function describeFollower(change: Change): FeedEvent | null {
   const { term, leaderId, votedFor } = body;
   switch (node?.role) {
     case "leader":
-      return event(nodeId, richText`${strong("stepped down")}${formatReasonSuffix(change)}`);
+      return feedEvent(nodeId, richText`${strong("stepped down")}${formatReasonSuffix(change)}`);
     case "candidate":
       return describeDefeat(change, "lost the election of ", term);
     case "pre-candidate":
@@ -136,10 +137,10 @@ function describeMinorChange(change: Change): FeedEvent {
 function describeDefeat(change: Change, lost: string, term: Term): FeedEvent {
   const { nodeId, body } = change;
   if (body.why?.kind === "refused") {
-    return event(nodeId, richText`${lost}${strongTerm(term)}: a majority rejected it`, {
+    return feedEvent(nodeId, richText`${lost}${strongTerm(term)}: a majority rejected it`, {
       isBarrier: false,
     });
   }
   const words = richText`${strong("abandoned its election")}${formatReasonSuffix(change)}`;
-  return event(nodeId, words, { isBarrier: false });
+  return feedEvent(nodeId, words, { isBarrier: false });
 }

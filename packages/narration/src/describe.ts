@@ -17,9 +17,9 @@ import { messageDescribers } from "./describe-messages.ts";
 import { programDescribers } from "./describe-programs.ts";
 import { requestDescribers } from "./describe-requests.ts";
 import { describeRole } from "./describe-roles.ts";
-import type { FeedEvent, Describers, DescribedEvent } from "./feed-event.ts";
+import type { FeedEvent, ObservationDescribers, ObservationInContext } from "./feed-event.ts";
 
-const FEED_DESCRIBERS: Describers = {
+const FEED_DESCRIBERS: ObservationDescribers = {
   "role-changed": describeRole,
   ...logDescribers,
   ...requestDescribers,
@@ -27,7 +27,7 @@ const FEED_DESCRIBERS: Describers = {
   ...clientDescribers,
   ...clusterDescribers,
 };
-const ALL_DESCRIBERS: Describers = {
+const ALL_DESCRIBERS: ObservationDescribers = {
   ...FEED_DESCRIBERS,
   ...detailDescribers,
   ...messageDescribers,
@@ -55,7 +55,7 @@ export function describeObservation(
   const { nodeId, timeUs, body } = observation;
   if (isUnseenSend(observation)) return null;
   const describe = ALL_DESCRIBERS[body.kind] as
-    | ((event: DescribedEvent<ObservationKind>) => FeedEvent | null)
+    | ((event: ObservationInContext<ObservationKind>) => FeedEvent | null)
     | undefined;
   return describe?.({ nodeId, timeUs, body, node: nodeById(before, nodeId), view: before }) ?? null;
 }

@@ -1,7 +1,7 @@
 /** Tests the descriptions of pending messages. */
 import { BLANK_SUMMARY, newFlight, type MessageSummary } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { dueText } from "./due-text.ts";
+import { formatPendingEvent } from "./due-text.ts";
 
 const vote = { kind: "vote", reply: true } as const;
 const append = { kind: "append", prevLogIndex: 6 } as const;
@@ -13,12 +13,12 @@ const CASES: readonly (readonly [Partial<MessageSummary>, string])[] = [
   [{ kind: "heartbeat" }, "Heartbeat 2 → 3"],
 ];
 
-test.each(CASES)("dueText describes the pending message %o", (message, text) => {
+test.each(CASES)("formatPendingEvent describes the pending message %o", (message, text) => {
   const flight = newFlight({
     id: { source: 2, incarnation: 1, sequence: 1 },
     target: 3,
     message: { ...BLANK_SUMMARY, ...message },
     sentAtUs: 0,
   });
-  expect(dueText({ kind: "message", flight, leftUs: 0 })).toBe(text);
+  expect(formatPendingEvent({ kind: "message", flight, leftUs: 0 })).toBe(text);
 });

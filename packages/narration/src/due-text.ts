@@ -6,7 +6,7 @@ import { messageName } from "./describe-messages.ts";
  * Formats a pending event, such as "RequestVote reply 4 → 3 (granted)" or "Node 5's election
  * timeout".
  */
-export function dueText(due: PendingEvent): string {
+export function formatPendingEvent(due: PendingEvent): string {
   if (due.kind === "timer") {
     const { nodeId, role } = due.node;
     return `Node ${nodeId}'s ${role === "leader" ? "next heartbeat" : "election timeout"}`;

@@ -16,9 +16,9 @@ import {
   health,
   killed,
   links,
-  observer,
+  createObservationStamper,
 } from "@raftarium/observer/testing";
-import { became, createFeedFixture, writing } from "./testing/feed.ts";
+import { becameRole, createFeedFixture, writeRequestStarted } from "./testing/feed.ts";
 
 const write = (index: number, term: number) => appended(entry(index, term));
 const proposed = (requestId: string, index: number, term: number): ObservationBody => ({
@@ -96,9 +96,9 @@ test("a feed line about entries of several terms names only the term of the last
 
 test("the feed explains why a request is proposed again after its entry was overwritten", () => {
   const { emit, texts } = createFeedFixture({ role: "leader", leaderId: 1 });
-  emit(1, writing("a", "x", "1"));
+  emit(1, writeRequestStarted("a", "x", "1"));
   emit(1, proposed("a", 7, 1));
-  emit(1, became("follower", 2, { kind: "heard-leader", leaderId: 3 }, { leaderId: 3 }));
+  emit(1, becameRole("follower", 2, { kind: "heard-leader", leaderId: 3 }, { leaderId: 3 }));
   emit(1, { kind: "request-forwarded", requestId: "a", leaderId: 3 });
   emit(3, proposed("a", 9, 2));
   expect(texts()).toEqual([
@@ -112,10 +112,10 @@ test("the feed explains why a request is proposed again after its entry was over
 test("the feed attributes a retried request to the same client", () => {
   const { emit, texts } = createFeedFixture();
   const detail = "etcdserver: request timed out";
-  emit(1, writing("a", "x", "1"));
+  emit(1, writeRequestStarted("a", "x", "1"));
   emit(1, { kind: "request-finished", requestId: "a", outcome: "unknown", detail, durationUs: 1 });
   emit(0, links(cut(1, 2)));
-  emit(3, writing("a", "x", "1"));
+  emit(3, writeRequestStarted("a", "x", "1"));
   expect(texts()[0]).toBe(
     "The same client asked node 3 again to put x = 1: node 1 does not know whether it took " +
       "effect (request timed out)",
@@ -177,7 +177,7 @@ test("a message whose send was not observed adds no feed line and does not count
 
 test("replicas of an entry are counted among the voters of the configuration at its index", () => {
   const folding = createFold();
-  const emit = observer();
+  const emit = createObservationStamper();
   const apply = (nodeId: number, body: ObservationBody) => folding.apply(emit(nodeId, body));
   const change = (index: number, voters: number[], more: Parameters<typeof configured>[1] = {}) =>
     apply(1, configured(voters, more, index));
@@ -187,7 +187,7 @@ test("replicas of an entry are counted among the voters of the configuration at 
     apply(nodeId, appended(...entries(1, 4)));
     apply(nodeId, durable(4));
   }
-  apply(1, became("leader", 1, { kind: "won", votes: [1, 2] }, { leaderId: 1 }));
+  apply(1, becameRole("leader", 1, { kind: "won", votes: [1, 2] }, { leaderId: 1 }));
   change(1, [1, 2, 3], { learners: [4] });
   expect(copies(1)).toBe("3 of 3");
   apply(1, committed(1));

@@ -49,7 +49,7 @@ export interface FeedEvent {
  * An observation, together with the state of its node and the cluster view just before the
  * observation.
  */
-export interface DescribedEvent<Kind extends ObservationKind> {
+export interface ObservationInContext<Kind extends ObservationKind> {
   readonly nodeId: NodeId;
   readonly timeUs: number;
   readonly body: BodyOf<Kind>;
@@ -61,8 +61,10 @@ export interface DescribedEvent<Kind extends ObservationKind> {
  * A describing function for each observation kind. A function returns null if there is nothing to
  * report.
  */
-export type Describers = {
-  readonly [Kind in ObservationKind]?: (observation: DescribedEvent<Kind>) => FeedEvent | null;
+export type ObservationDescribers = {
+  readonly [Kind in ObservationKind]?: (
+    observation: ObservationInContext<Kind>,
+  ) => FeedEvent | null;
 };
 
 /** Formats a duration, such as "5.2 s" or "40 ms". */
@@ -80,7 +82,7 @@ export function formatIndexRange(from: number, to: number): string {
  * Creates a feed event about one node, or about the cluster if `nodeId` is null. If the same node
  * repeats the event, the repetitions share one feed line.
  */
-export function event(
+export function feedEvent(
   nodeId: NodeId | null,
   words: readonly TextSpan[],
   more: Partial<FeedEvent> = {},
@@ -96,7 +98,7 @@ export function sharedEvent(
   one: readonly TextSpan[],
   more: Partial<FeedEvent> = {},
 ): FeedEvent {
-  return event(nodeId, one, { key: spansToText(one), isBarrier: false, ...more });
+  return feedEvent(nodeId, one, { key: spansToText(one), isBarrier: false, ...more });
 }
 
 /**
@@ -110,11 +112,11 @@ export function countedEvent(
   more: Partial<FeedEvent> = {},
 ): FeedEvent {
   const render = ({ count }: SentenceContext) => words(count);
-  return event(nodeId, [], { key, isBarrier: false, count: 1, ...more, words: render });
+  return feedEvent(nodeId, [], { key, isBarrier: false, count: 1, ...more, words: render });
 }
 
 /** Creates a low-level event that appears only in traces. */
 export function traceOnlyEvent(nodeId: NodeId, words: readonly TextSpan[]): FeedEvent {
   // Trace-only events are never merged, so they need no key.
-  return event(nodeId, words, { key: "", tone: "detail", isBarrier: false });
+  return feedEvent(nodeId, words, { key: "", tone: "detail", isBarrier: false });
 }

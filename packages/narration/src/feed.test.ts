@@ -4,13 +4,19 @@ import type { RoleReason } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
 import { createFeed } from "./index.ts";
 import { appended, committed, durable, entry, health, killed } from "@raftarium/observer/testing";
-import { became, createFeedFixture, started, textOf, writing } from "./testing/feed.ts";
+import {
+  becameRole,
+  createFeedFixture,
+  clientRequestStarted,
+  textOf,
+  writeRequestStarted,
+} from "./testing/feed.ts";
 
 describe("elections", () => {
   test("the feed reports an election timeout in seconds instead of ticks", () => {
     const { emit, texts } = createFeedFixture();
-    emit(5, became("pre-candidate", 1, { kind: "heard-no-leader", ticks: 41 }));
-    emit(5, became("candidate", 2, { kind: "would-win" }, { votedFor: 5 }));
+    emit(5, becameRole("pre-candidate", 1, { kind: "heard-no-leader", ticks: 41 }));
+    emit(5, becameRole("candidate", 2, { kind: "would-win" }, { votedFor: 5 }));
     expect(texts()).toEqual([
       "Node 5 sent RequestVote for term 2: a quorum granted its PreVote",
       "Node 5 timed out after 8.2 s; started PreVote for term 2",
@@ -20,10 +26,11 @@ describe("elections", () => {
   test("repeated pre-votes are counted per node, even when two nodes alternate", () => {
     const { emit, texts } = createFeedFixture();
     for (const nodeId of [4, 5]) {
-      emit(nodeId, became("pre-candidate", 1, { kind: "heard-no-leader", ticks: 30 }));
+      emit(nodeId, becameRole("pre-candidate", 1, { kind: "heard-no-leader", ticks: 30 }));
     }
     for (let time = 0; time < 3; time += 1) {
-      for (const nodeId of [4, 5]) emit(nodeId, became("pre-candidate", 1, { kind: "undecided" }));
+      for (const nodeId of [4, 5])
+        emit(nodeId, becameRole("pre-candidate", 1, { kind: "undecided" }));
     }
     expect(texts().slice(0, 2)).toEqual([
       "Node 5 got no quorum in time; retrying PreVote for term 2 x 3",
@@ -34,15 +41,15 @@ describe("elections", () => {
 
   test("votes from several nodes share a line, and the winner's line lists its voters", () => {
     const { emit, texts, lines } = createFeedFixture();
-    emit(3, became("candidate", 4, { kind: "would-win" }, { votedFor: 3 }));
-    emit(2, became("follower", 4, { kind: "heard-term", from: 3 }));
+    emit(3, becameRole("candidate", 4, { kind: "would-win" }, { votedFor: 3 }));
+    emit(2, becameRole("follower", 4, { kind: "heard-term", from: 3 }));
     for (const nodeId of [2, 1]) {
-      emit(nodeId, became("follower", 4, { kind: "voted", candidateId: 3 }, { votedFor: 3 }));
+      emit(nodeId, becameRole("follower", 4, { kind: "voted", candidateId: 3 }, { votedFor: 3 }));
     }
-    emit(3, became("leader", 4, { kind: "won", votes: [3, 2, 1] }, { leaderId: 3 }));
+    emit(3, becameRole("leader", 4, { kind: "won", votes: [3, 2, 1] }, { leaderId: 3 }));
     for (const nodeId of [1, 2]) {
       const known = { leaderId: 3, votedFor: 3 };
-      emit(nodeId, became("follower", 4, { kind: "heard-leader", leaderId: 3 }, known));
+      emit(nodeId, becameRole("follower", 4, { kind: "heard-leader", leaderId: 3 }, known));
     }
     expect(texts()).toEqual([
       "Nodes 1 and 2 accepted node 3 as the leader of term 4",
@@ -56,7 +63,10 @@ describe("elections", () => {
   test("a node that accepts a leader after restarting gets a new feed line instead of joining the other nodes' earlier one", () => {
     const { emit, texts, lines } = createFeedFixture();
     const accept = (nodeId: number) =>
-      emit(nodeId, became("follower", 4, { kind: "heard-leader", leaderId: 3 }, { leaderId: 3 }));
+      emit(
+        nodeId,
+        becameRole("follower", 4, { kind: "heard-leader", leaderId: 3 }, { leaderId: 3 }),
+      );
     emit(1, killed);
     accept(2);
     accept(4);
@@ -76,12 +86,12 @@ describe("elections", () => {
   test("the feed distinguishes a lost election, a lost pre-vote and an abandoned election", () => {
     const { emit, texts } = createFeedFixture();
     const again: RoleReason = { kind: "told-to-campaign" };
-    emit(3, became("candidate", 2, again, { votedFor: 3 }));
-    emit(3, became("follower", 2, { kind: "refused" }, { votedFor: 3 }));
-    emit(4, became("pre-candidate", 2, again));
-    emit(4, became("follower", 2, { kind: "refused" }));
-    emit(5, became("pre-candidate", 2, again));
-    emit(5, became("follower", 2, { kind: "heard-leader", leaderId: 1 }, { leaderId: 1 }));
+    emit(3, becameRole("candidate", 2, again, { votedFor: 3 }));
+    emit(3, becameRole("follower", 2, { kind: "refused" }, { votedFor: 3 }));
+    emit(4, becameRole("pre-candidate", 2, again));
+    emit(4, becameRole("follower", 2, { kind: "refused" }));
+    emit(5, becameRole("pre-candidate", 2, again));
+    emit(5, becameRole("follower", 2, { kind: "heard-leader", leaderId: 1 }, { leaderId: 1 }));
     expect(texts()).toEqual([
       "Node 5 abandoned its election: node 1 leads term 2",
       "Node 5 was told to campaign; started PreVote for term 3",
@@ -94,8 +104,8 @@ describe("elections", () => {
 
   test("the feed says whether a leader stepped down for a higher term or for lack of a quorum", () => {
     const { emit, texts } = createFeedFixture({ role: "leader", leaderId: 1 });
-    emit(1, became("follower", 3, { kind: "heard-term", from: 2 }));
-    emit(2, became("follower", 1, { kind: "heard-no-majority", ticks: 60 }));
+    emit(1, becameRole("follower", 3, { kind: "heard-term", from: 2 }));
+    emit(2, becameRole("follower", 1, { kind: "heard-no-majority", ticks: 60 }));
     expect(texts()).toEqual([
       "Node 2 stepped down: it heard from no quorum for 12.0 s",
       "Node 1 stepped down: it discovered term 3 from node 2",
@@ -104,12 +114,12 @@ describe("elections", () => {
 
   test("the feed uses the plain-text reason of old recordings that have no structured reason", () => {
     const { emit, texts } = createFeedFixture();
-    emit(3, became("pre-candidate", 1, "heard no leader for 41 ticks"));
-    emit(3, became("candidate", 2, "a majority would vote for it", { votedFor: 3 }));
-    emit(1, became("follower", 2, "voted for 3", { votedFor: 3 }));
-    emit(3, became("leader", 2, "won with the votes of 1 and itself", { leaderId: 3 }));
-    emit(1, became("follower", 2, "3 leads term 2", { leaderId: 3, votedFor: 3 }));
-    emit(3, became("follower", 3, "heard of term 3 from 2"));
+    emit(3, becameRole("pre-candidate", 1, "heard no leader for 41 ticks"));
+    emit(3, becameRole("candidate", 2, "a majority would vote for it", { votedFor: 3 }));
+    emit(1, becameRole("follower", 2, "voted for 3", { votedFor: 3 }));
+    emit(3, becameRole("leader", 2, "won with the votes of 1 and itself", { leaderId: 3 }));
+    emit(1, becameRole("follower", 2, "3 leads term 2", { leaderId: 3, votedFor: 3 }));
+    emit(3, becameRole("follower", 3, "heard of term 3 from 2"));
     expect(texts()).toEqual([
       "Node 3 stepped down: heard of term 3 from 2",
       "Node 1 accepted node 3 as the leader of term 2",
@@ -124,7 +134,7 @@ describe("elections", () => {
     const { emit, texts } = createFeedFixture();
     emit(5, { kind: "transfer-changed", targetId: 3, phase: "started" });
     emit(5, { kind: "transfer-changed", targetId: 3, phase: "sent" });
-    emit(3, became("candidate", 2, { kind: "leader-handed-over" }));
+    emit(3, becameRole("candidate", 2, { kind: "leader-handed-over" }));
     emit(5, { kind: "transfer-changed", targetId: 3, phase: "aborted" });
     expect(texts()).toEqual([
       "Node 5 aborted the leadership transfer to node 3",
@@ -141,8 +151,8 @@ describe("writes", () => {
       lastIndex: 14,
       commitIndex: 14,
     });
-    emit(3, became("leader", 1, "", { leaderId: 3 }));
-    emit(2, writing("a", "fruit", "pear"));
+    emit(3, becameRole("leader", 1, "", { leaderId: 3 }));
+    emit(2, writeRequestStarted("a", "fruit", "pear"));
     emit(2, { kind: "request-forwarded", requestId: "a", leaderId: 3 });
     for (const nodeId of [3, 1, 4]) {
       emit(nodeId, appended(entry(15, 1, "fruit=pear")));
@@ -175,7 +185,7 @@ describe("writes", () => {
 
   test("an entry of another term at the same index is not counted as a replica", () => {
     const { emit, texts } = createFeedFixture();
-    emit(3, became("leader", 2, "", { leaderId: 3 }));
+    emit(3, becameRole("leader", 2, "", { leaderId: 3 }));
     for (const [nodeId, term] of [
       [3, 2],
       [1, 2],
@@ -191,7 +201,7 @@ describe("writes", () => {
 
   test("a commit is counted from the leader's quorum, whatever the followers have reported", () => {
     const { emit, texts } = createFeedFixture();
-    emit(3, became("leader", 2, "", { leaderId: 3 }));
+    emit(3, becameRole("leader", 2, "", { leaderId: 3 }));
     emit(3, appended(entry(1, 2)));
     const quorum = { acknowledgedBy: [1, 2, 3], voters: [1, 2, 3, 4, 5], votersOutgoing: [2, 3] };
     emit(3, { ...committed(1), quorum });
@@ -200,10 +210,10 @@ describe("writes", () => {
 
   test("the feed describes gets and deletes, and uses the state machine's text for other requests", () => {
     const { emit, texts } = createFeedFixture();
-    emit(1, started("a", "get fruit", false));
-    emit(1, writing("b", "fruit"));
-    emit(1, started("c", "txn if a=1: b=2"));
-    emit(1, started("d", "frobnicate"));
+    emit(1, clientRequestStarted("a", "get fruit", false));
+    emit(1, writeRequestStarted("b", "fruit"));
+    emit(1, clientRequestStarted("c", "txn if a=1: b=2"));
+    emit(1, clientRequestStarted("d", "frobnicate"));
     expect(texts()).toEqual([
       "A client asked node 1: frobnicate",
       "A client asked node 1: txn if a=1: b=2",
@@ -216,9 +226,9 @@ describe("writes", () => {
     const { emit, texts } = createFeedFixture();
     const finished = (requestId: string, outcome: "failed" | "unknown", detail: string) =>
       emit(1, { kind: "request-finished", requestId, outcome, detail, durationUs: 1 });
-    emit(1, writing("a", "a", "1"));
+    emit(1, writeRequestStarted("a", "a", "1"));
     finished("a", "failed", "etcdserver: no leader");
-    emit(1, writing("b", "b", "2"));
+    emit(1, writeRequestStarted("b", "b", "2"));
     finished("b", "unknown", "etcdserver: request timed out");
     expect(texts().filter((text) => text.startsWith("Node"))).toEqual([
       "Node 1 does not know whether put b = 2 took effect: request timed out",
@@ -239,7 +249,7 @@ describe("writes", () => {
   test("under load, the event feed summarizes requests and commits instead of listing each one", () => {
     const { emit, texts, feed } = createFeedFixture({ role: "leader", leaderId: 1 });
     for (let at = 1; at <= 300; at += 1) {
-      emit(1, writing(`r${at}`, "k", `${at}`), 1, 1000);
+      emit(1, writeRequestStarted(`r${at}`, "k", `${at}`), 1, 1000);
       emit(1, appended(entry(at, 1)), 1, 1000);
       emit(1, durable(at), 1, 1000);
       emit(1, committed(at), 1, 1000);

@@ -16,11 +16,11 @@ const SIGNALS: Record<string, string> = {
   SIGTERM: "terminated (15)",
   SIGINT: "interrupted (2)",
   SIGABRT: "aborted (6)",
-  SIGSEGV: "broke down (11)",
+  SIGSEGV: "segmentation fault (11)",
 };
 
 /** The description of an excluded node, for each reason. */
-export const EXCLUSION_TEXTS: Record<Exclusion, string> = {
+export const EXCLUDED_NODE_DESCRIPTIONS: Record<Exclusion, string> = {
   forgotten: "is excluded: its data directory was lost",
   elsewhere: "is excluded: it founded a cluster of its own",
   removed: "is excluded: it was removed while it was away",
@@ -36,7 +36,7 @@ export function formatUnexpectedAddress(expectedAt: string): string {
 export function formatExclusion(node: ClusterNode): string | null {
   const { exclusion, expectedAt } = node;
   if (!hasProcess(node)) return null;
-  if (exclusion !== undefined) return EXCLUSION_TEXTS[exclusion];
+  if (exclusion !== undefined) return EXCLUDED_NODE_DESCRIPTIONS[exclusion];
   return expectedAt === undefined ? null : formatUnexpectedAddress(expectedAt);
 }
 

@@ -6,7 +6,7 @@ export { commandText, requestText } from "./describe-requests.ts";
 export { plainTerm, richText, strong, spansToText, type TextSpan } from "./spans.ts";
 export { messageText } from "./describe-messages.ts";
 export { invariantName } from "./invariant-names.ts";
-export { dueText } from "./due-text.ts";
+export { formatPendingEvent } from "./due-text.ts";
 export { formatDiagnosisNote, formatDiagnosis, type DiagnosisNote } from "./format-diagnosis.ts";
 export {
   isFromWebUi,
@@ -17,7 +17,7 @@ export {
   programKey,
   programName,
   programsOf,
-  type Program,
+  type ClientProgram,
   type ProgramName,
 } from "./programs.ts";
 export { headlineOf, clusterSummaryOf } from "./cluster-summary.ts";

@@ -3,7 +3,7 @@
  * described.
  */
 import { createFold, type ObservationBody } from "@raftarium/observer";
-import { observer } from "@raftarium/observer/testing";
+import { createObservationStamper } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { describeObservation } from "./describe.ts";
 import { spansToText } from "./spans.ts";
@@ -23,7 +23,7 @@ function lease(leaseId: string, key: string, revision: number, client = GO) {
  */
 function describeAll(bodies: readonly ObservationBody[]) {
   const folding = createFold();
-  const emit = observer();
+  const emit = createObservationStamper();
   const lines = bodies.flatMap((body) => {
     const observation = emit(1, body);
     const event = describeObservation(observation, folding.snapshot());

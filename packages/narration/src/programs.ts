@@ -99,12 +99,12 @@ function longLivedClientOf({ id }: ClientView, view: ClusterView): ClientState |
 }
 
 /** Names the client of a request or a watch as the client list in the cluster drawing does. */
-export function programNameIn(view: ClusterView, client: ClientView): ProgramName {
+export function displayedProgramName(view: ClusterView, client: ClientView): ProgramName {
   const known = longLivedClientOf(client, view);
   return known === undefined ? programName(client) : clientName(known);
 }
 
-export interface Program extends ProgramName {
+export interface ClientProgram extends ProgramName {
   readonly key: string;
   /** The id of the program's most recently seen client, or null if the nodes report no ids. */
   readonly clientId: string | null;
@@ -174,10 +174,10 @@ export function programKey(client: ClientView, watches: boolean, view: ClusterVi
  * Returns the programs that have sent requests or have watches, in the order in which they were
  * first seen.
  */
-export function programsOf(view: ClusterView): readonly Program[] {
+export function programsOf(view: ClusterView): readonly ClientProgram[] {
   const drafts = new Map<string, Draft>();
   const draftOf = (client: ClientView, nodeId: number, watches: boolean): Draft => {
-    const named = programNameIn(view, client);
+    const named = displayedProgramName(view, client);
     const key = programKey(client, watches, view);
     let draft = drafts.get(key);
     if (draft === undefined) {

@@ -49,7 +49,7 @@ export class WriteBacklog {
  * Returns the other voter with the longest log, or null if there is none or this node is not the
  * leader.
  */
-export function successorOf({ progress, configuration }: RaftStatus): NodeId | null {
+export function mostCaughtUpVoter({ progress, configuration }: RaftStatus): NodeId | null {
   const voters = progress.filter(({ nodeId }) => configuration.voters.includes(nodeId));
   return voters.toSorted((a, b) => b.matchIndex - a.matchIndex)[0]?.nodeId ?? null;
 }

@@ -1,10 +1,10 @@
 /** Tests splitting an observation stream into chunks. */
 import { expect, test } from "vitest";
 import { createChunker, createFold, type Chunk } from "./index.ts";
-import { committed, observer } from "./testing/index.ts";
+import { committed, createObservationStamper } from "./testing/index.ts";
 
 test("folding a chunk yields the next chunk's keyframe, even if timestamps are out of order", () => {
-  const emit = observer();
+  const emit = createObservationStamper();
   const chunks: Chunk[] = [];
   const chunker = createChunker({ chunkSize: 10, onChunk: (chunk) => chunks.push(chunk) });
   for (let index = 1; index <= 95; index += 1) {

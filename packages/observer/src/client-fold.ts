@@ -8,7 +8,7 @@ import type {
   WatchRef,
 } from "./client-observation.ts";
 import type { Mutable } from "./node-fold.ts";
-import type { Observation, Stamp } from "./observation.ts";
+import type { Observation, ObservationStamp } from "./observation.ts";
 import { hasProcess, type ClusterView } from "./view.ts";
 
 const CLIENTS_MAX = 64;
@@ -83,7 +83,7 @@ export function foldClients(view: ClientsDraft, observation: Observation): void 
 function changeOf(
   { connections, watches, leaseIds, okCount, rejected }: ClientState,
   event: ClientEvent,
-  { nodeId }: Stamp,
+  { nodeId }: ObservationStamp,
 ): Partial<ClientState> {
   const is = (watch: ClientWatch, { streamId, watchId }: WatchRef): boolean =>
     watch.nodeId === nodeId && watch.streamId === streamId && watch.watchId === watchId;

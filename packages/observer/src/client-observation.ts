@@ -23,7 +23,7 @@ export interface ClientIdentity {
 }
 
 /** Returns the ids whose faults apply to a client, in the order of their precedence. */
-export function faultIdsOf({
+export function faultTargetIdsOf({
   id,
   programPid,
 }: Pick<ClientIdentity, "id" | "programPid">): string[] {

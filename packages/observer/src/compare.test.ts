@@ -2,7 +2,7 @@
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { differencesBetween } from "./compare.ts";
-import type { Difference } from "./compare.ts";
+import type { ViewDifference } from "./compare.ts";
 import { EMPTY_VIEW } from "./fold.ts";
 import { newNode } from "./node-fold.ts";
 import type { ClusterNode, ClusterView } from "./view.ts";
@@ -36,8 +36,8 @@ const view = fc.array(node, { minLength: 1, maxLength: 4 }).map((nodes): Cluster
   nodes: nodes.map((each, at): ClusterNode => ({ ...newNode(at + 1), ...each })),
 }));
 
-function swapped(difference: Difference): Difference {
-  return { ...difference, here: difference.there, there: difference.here } as Difference;
+function swapped(difference: ViewDifference): ViewDifference {
+  return { ...difference, here: difference.there, there: difference.here } as ViewDifference;
 }
 
 /**
@@ -47,7 +47,7 @@ function swapped(difference: Difference): Difference {
 function expectLogDifferences(
   here: ClusterView,
   there: ClusterView,
-  found: readonly Difference[],
+  found: readonly ViewDifference[],
 ): void {
   for (const [at, { entries, nodeId }] of here.nodes.entries()) {
     const others = there.nodes[at]?.entries;

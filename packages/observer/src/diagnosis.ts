@@ -88,7 +88,7 @@ export type Diagnosis =
  * The severity of a diagnosis: progress is blocked (`blocked`), the cause is already visible in the
  * node's state (`visible`), or the wait is part of normal operation (`normal`).
  */
-export type Severity = "blocked" | "visible" | "normal";
+export type DiagnosisSeverity = "blocked" | "visible" | "normal";
 
 const OBVIOUS_KINDS: ReadonlySet<Diagnosis["kind"]> = new Set<Diagnosis["kind"]>([
   "not-running",
@@ -107,7 +107,7 @@ const NORMAL_KINDS: ReadonlySet<Diagnosis["kind"]> = new Set<Diagnosis["kind"]>(
   "at-node",
 ]);
 
-export function severityOf({ kind }: Diagnosis): Severity {
+export function severityOf({ kind }: Diagnosis): DiagnosisSeverity {
   if (OBVIOUS_KINDS.has(kind)) return "visible";
   return NORMAL_KINDS.has(kind) ? "normal" : "blocked";
 }

@@ -1,7 +1,7 @@
 /** Tests the list of pending events and the stop conditions of a run. */
 import { describe, expect, test } from "vitest";
 import { pendingEventsOf, type PendingEvent } from "./due.ts";
-import { isRunConditionMet } from "./compare.ts";
+import { isStopConditionMet } from "./compare.ts";
 import type { MessageSummary } from "./observation.ts";
 import * as fixtures from "./testing/index.ts";
 
@@ -73,26 +73,26 @@ describe("pendingEventsOf", () => {
 
 describe("run conditions", () => {
   test("the leader stop condition is met only by a different leader or a different term", () => {
-    expect(isRunConditionMet("leader", frozen(), frozen())).toBe(false);
-    expect(isRunConditionMet("leader", frozen(), frozen(leads(2, 3)))).toBe(true);
-    expect(isRunConditionMet("leader", frozen(), frozen(leads(1, 4)))).toBe(true);
+    expect(isStopConditionMet("leader", frozen(), frozen())).toBe(false);
+    expect(isStopConditionMet("leader", frozen(), frozen(leads(2, 3)))).toBe(true);
+    expect(isStopConditionMet("leader", frozen(), frozen(leads(1, 4)))).toBe(true);
   });
 
   test("the commit stop condition is met by a new commit, and the log stop condition by an appended or replaced entry", () => {
     const appended = [2, fixtures.appended(fixtures.entry(1, 1))] as const;
     const start = frozen(appended);
-    expect(isRunConditionMet("log", frozen(), start)).toBe(true);
-    expect(isRunConditionMet("log", start, start)).toBe(false);
+    expect(isStopConditionMet("log", frozen(), start)).toBe(true);
+    expect(isStopConditionMet("log", start, start)).toBe(false);
     const replaced = [2, fixtures.appended(fixtures.entry(1, 2))] as const;
-    expect(isRunConditionMet("log", start, frozen(appended, replaced))).toBe(true);
-    expect(isRunConditionMet("commit", frozen(), start)).toBe(false);
+    expect(isStopConditionMet("log", start, frozen(appended, replaced))).toBe(true);
+    expect(isStopConditionMet("commit", frozen(), start)).toBe(false);
     const committed = frozen([2, fixtures.committed(1)]);
-    expect(isRunConditionMet("commit", frozen(), committed)).toBe(true);
+    expect(isStopConditionMet("commit", frozen(), committed)).toBe(true);
   });
 
   test("the violation stop condition is met when an invariant is violated", () => {
     const violation = { kind: "invariant-violated", invariant: "i", explanation: "e" } as const;
-    expect(isRunConditionMet("violation", frozen(), frozen([0, violation]))).toBe(true);
-    expect(isRunConditionMet("violation", frozen(), frozen())).toBe(false);
+    expect(isStopConditionMet("violation", frozen(), frozen([0, violation]))).toBe(true);
+    expect(isStopConditionMet("violation", frozen(), frozen())).toBe(false);
   });
 });

@@ -54,7 +54,7 @@ function nextSecond(us: number): number {
   return (Math.floor(us / 1_000_000) + 1) * 1_000_000;
 }
 
-export class Flights {
+export class MessageFlightTracker {
   #flights: Map<string, MessageFlight>;
   #shared = true;
   /**

@@ -22,7 +22,7 @@ import {
   link,
   links,
   nodeView,
-  observer,
+  createObservationStamper,
   role,
   viewOf,
 } from "./testing/index.ts";
@@ -31,7 +31,7 @@ const row = (key: string, value: string | null) => ({ key, value });
 
 describe("folding a node's observations", () => {
   test("a node that lost its data directory stays excluded until it restarts", () => {
-    const emit = observer();
+    const emit = createObservationStamper();
     const exclusionOf = (...observations: Observation[]) =>
       nodeById(viewOf(observations), 2)?.exclusion;
     const excluded = emit(2, { kind: "excluded", exclusion: "forgotten" });
@@ -43,7 +43,7 @@ describe("folding a node's observations", () => {
   });
 
   test("a node's log in the view reflects appends, truncation and compaction", () => {
-    const emit = observer();
+    const emit = createObservationStamper();
     const node = nodeById(
       viewOf([
         emit(1, appended(...entries(1, 9, 1))),
@@ -65,7 +65,7 @@ describe("folding a node's observations", () => {
   });
 
   test("an append that overwrites entries lowers the durable index", () => {
-    const emit = observer();
+    const emit = createObservationStamper();
     const node = nodeById(
       viewOf([
         emit(1, appended(...entries(1, 5, 1))),
@@ -79,14 +79,14 @@ describe("folding a node's observations", () => {
   });
 
   test("the view keeps only a node's newest 200 entries", () => {
-    const emit = observer();
+    const emit = createObservationStamper();
     const node = nodeById(viewOf([emit(1, appended(...entries(1, 500, 1)))]), 1);
     expect(node?.entries.length).toBe(200);
     expect(node?.entries.at(-1)?.index).toBe(500);
   });
 
   test("the view keeps a node's key-value rows sorted and removes deleted keys", () => {
-    const emit = observer();
+    const emit = createObservationStamper();
     const node = nodeById(
       viewOf([
         emit(1, { kind: "applied", appliedIndex: 2, rows: [row("b", "1"), row("a", "2")] }),
@@ -100,7 +100,7 @@ describe("folding a node's observations", () => {
   });
 
   test("the view keeps a leader's granted votes until its term ends", () => {
-    const emit = observer();
+    const emit = createObservationStamper();
     const votes = { kind: "votes-changed", preVote: false, rejected: [] } as const;
     const folding = createFold();
     const votersAfter = (body: ObservationBody) => {
@@ -114,7 +114,7 @@ describe("folding a node's observations", () => {
   });
 
   test("a crashed node keeps its last known state and restarts as a follower", () => {
-    const emit = observer();
+    const emit = createObservationStamper();
     const folding = createFold();
     folding.apply(emit(1, health("running")));
     folding.apply(emit(1, role("leader", 3, { leaderId: 1 })));
@@ -144,7 +144,7 @@ describe("folding a node's observations", () => {
   });
 
   test("a full node view replaces earlier state, and skipped or dropped observations count as lost", () => {
-    const emit = observer();
+    const emit = createObservationStamper();
     const folding = createFold();
     folding.apply(emit(2, nodeView(2)));
     emit(2, committed(1));
@@ -159,7 +159,7 @@ describe("folding a node's observations", () => {
 });
 
 test("the view tracks link faults, speed and client requests", () => {
-  const emit = observer();
+  const emit = createObservationStamper();
   const view = viewOf([
     emit(0, links(link(1, 2, { cut: true }))),
     emit(0, { kind: "speed-changed", speed: 0.05, frozen: true }),
@@ -186,7 +186,7 @@ test("the view tracks link faults, speed and client requests", () => {
 });
 
 test("a node's disk and clock faults persist across a restart", () => {
-  const emit = observer();
+  const emit = createObservationStamper();
   const disk = { delayMs: 20, fail: false, full: true };
   const view = viewOf([
     emit(1, nodeView(1)),
@@ -199,7 +199,7 @@ test("a node's disk and clock faults persist across a restart", () => {
 });
 
 test("a learner has no election timer in the view, because it cannot campaign", () => {
-  const emit = observer();
+  const emit = createObservationStamper();
   const folding = createFold();
   const timer = { atUs: 1, elapsedTicks: 0, timeoutTicks: 40, tickUs: 10_000 };
   const shown = () => nodeById(folding.snapshot(), 1)?.timer;
@@ -216,7 +216,7 @@ test("a learner has no election timer in the view, because it cannot campaign", 
 });
 
 test("the view drops a leader's replication progress for a member once the member's removal is committed", () => {
-  const emit = observer();
+  const emit = createObservationStamper();
   const folding = createFold();
   for (const peerId of [2, 3]) {
     const progress = { peerId, matchIndex: 1, nextIndex: 2, inflightCount: 0 };
@@ -232,7 +232,7 @@ test("the view drops a leader's replication progress for a member once the membe
 });
 
 test("a view snapshot is immutable and shares unchanged parts with later snapshots", () => {
-  const emit = observer();
+  const emit = createObservationStamper();
   const folding = createFold();
   folding.apply(emit(1, committed(1)));
   folding.apply(emit(2, committed(1)));
@@ -250,7 +250,7 @@ test("a view snapshot is immutable and shares unchanged parts with later snapsho
 
 describe("omitted entries", () => {
   test("an entries-omitted observation extends the log, and the view lists the entries reported after it", () => {
-    const emit = observer();
+    const emit = createObservationStamper();
     const observations = [
       emit(1, appended(...entries(1, 10, 1))),
       emit(1, {
@@ -272,7 +272,7 @@ describe("omitted entries", () => {
   });
 
   test("an entries-omitted observation that overwrites part of the log lowers the durable index", () => {
-    const emit = observer();
+    const emit = createObservationStamper();
     const view = viewOf([
       emit(1, appended(...entries(1, 10, 1))),
       emit(1, durable(10)),
@@ -283,7 +283,7 @@ describe("omitted entries", () => {
 });
 
 test("omitted requests are counted and are not treated as lost observations", () => {
-  const emit = observer();
+  const emit = createObservationStamper();
   const view = viewOf([
     emit(1, committed(1)),
     emit(1, { kind: "requests-omitted", count: 30 }),

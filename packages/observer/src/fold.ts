@@ -11,9 +11,9 @@ import type { Observation, ObservationKind } from "./observation.ts";
 import { beginIncarnation, foldNode, newNode, type Mutable, type NodeDraft } from "./node-fold.ts";
 import { foldClients } from "./client-fold.ts";
 import { foldOutages } from "./clients/outages.ts";
-import { Flights } from "./flights.ts";
+import { MessageFlightTracker } from "./flights.ts";
 import { leasesFrom } from "./locks.ts";
-import { Requests } from "./requests.ts";
+import { RequestViewTracker } from "./requests.ts";
 import {
   VIOLATIONS_IN_VIEW_MAX,
   hasProcess,
@@ -68,17 +68,17 @@ export class Fold {
    * can therefore be modified in place.
    */
   readonly #owned = new Set<NodeId>();
-  readonly #flights: Flights;
+  readonly #flights: MessageFlightTracker;
   #nodes: ClusterView["nodes"] | null;
-  readonly #requests: Requests;
+  readonly #requests: RequestViewTracker;
   #latest: ClusterView | null;
   readonly #isPaused = (nodeId: NodeId): boolean => this.#drafts.get(nodeId)?.health === "paused";
 
   constructor(start: ClusterView) {
     this.#view = { ...start };
     this.#drafts = new Map(start.nodes.map((node) => [node.nodeId, node]));
-    this.#flights = new Flights(start);
-    this.#requests = new Requests(start.requests);
+    this.#flights = new MessageFlightTracker(start);
+    this.#requests = new RequestViewTracker(start.requests);
     this.#nodes = start.nodes;
     this.#latest = start;
   }

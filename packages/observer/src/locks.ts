@@ -3,7 +3,7 @@
  * each contender creates the key `<name>/<lease id>`, and the oldest key holds the lock. Any other
  * leased key is treated as a lock without a wait queue.
  */
-import type { BodyOf, LeasedKey, LeaseView, Stamp } from "./observation.ts";
+import type { BodyOf, LeasedKey, LeaseView, ObservationStamp } from "./observation.ts";
 import { nodeById, type ClusterView, type LeasesView } from "./view.ts";
 
 export interface LockContender {
@@ -45,7 +45,7 @@ export function locksOf(leases: readonly LeaseView[]): readonly LockView[] {
  * because a new leader does not know the owners yet.
  */
 export function leasesFrom(
-  { nodeId, timeUs }: Stamp,
+  { nodeId, timeUs }: ObservationStamp,
   { leases, otherCount }: BodyOf<"leases-changed">,
   before: LeasesView | undefined,
 ): LeasesView {

@@ -206,10 +206,10 @@ export interface RequestView extends Omit<BodyOf<"request-started">, "kind"> {
    */
   readonly settled?: "done" | "overruled";
   /** The client's earlier attempts at the same request, oldest first. */
-  readonly earlier?: readonly Attempt[];
+  readonly earlier?: readonly RequestAttemptView[];
 }
 
-export type Attempt = Pick<RequestView, "nodeId" | "forwardedTo" | "outcome" | "detail">;
+export type RequestAttemptView = Pick<RequestView, "nodeId" | "forwardedTo" | "outcome" | "detail">;
 
 export type ViolationView = Omit<BodyOf<"invariant-violated">, "kind"> & { readonly atUs: number };
 

@@ -12,7 +12,7 @@ import { readPutRequest, readRangeRequest } from "./kv/kv-codec.ts";
 import { decodeAppendFrame } from "./peer/append-codec.ts";
 import { decodeForwardedFrame } from "./peer/forwarded-codec.ts";
 import { frameFromWire } from "./peer/frame.ts";
-import { messageOf } from "./testing/wire.ts";
+import { messageArbitraryOf } from "./testing/wire.ts";
 
 const RUNS = Number(process.env["FUZZ_RUNS"] ?? 1000);
 /** Only a campaign uses a random seed, so that the ordinary test run is reproducible. */
@@ -115,7 +115,7 @@ function framesOf(
     (outer, name) => outer.field[name]!.message!,
     FrameSchema,
   );
-  return messageOf(desc).map((value) => ({ content: { case: kind, value: wrap(value) } }));
+  return messageArbitraryOf(desc).map((value) => ({ content: { case: kind, value: wrap(value) } }));
 }
 const appendsOf = (type: string) =>
   framesOf("envelope", (value) => ({ source: 1n, target: 2n, message: { case: type, value } }), [

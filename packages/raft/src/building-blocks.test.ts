@@ -3,7 +3,14 @@
  * codec and option validation.
  */
 import { describe, expect, test } from "vitest";
-import { command, logOf, nothingRecovered, optionsFor, recovered, voters } from "../test/driver.ts";
+import {
+  command,
+  logOf,
+  emptyRecoveredState,
+  optionsFor,
+  recovered,
+  voters,
+} from "../test/driver.ts";
 import { Log } from "./log.ts";
 import { Progress } from "./progress.ts";
 import { validateOptions } from "./options.ts";
@@ -224,7 +231,7 @@ describe("options", () => {
     [
       {
         recovered: {
-          ...nothingRecovered,
+          ...emptyRecoveredState,
           hardState: { term: NaN, votedFor: null, commitIndex: 0 },
         },
       },

@@ -1,5 +1,5 @@
 /** Binary encoding of the cluster configuration, as stored in log entries and snapshot headers. */
-import { ascending, isValidConfiguration } from "./quorum.ts";
+import { sortedNodeIds, isValidConfiguration } from "./quorum.ts";
 import type { Configuration, DirectoryId, Identities, NodeId } from "./types.ts";
 
 const formatVersion = 1;
@@ -38,9 +38,9 @@ function numbersOf(configuration: Configuration): number[] {
   const { voters, votersOutgoing, learners, addresses, identities } = configuration;
   const numbers = identities === undefined ? [formatVersion] : numbersOfIdentities(identities);
   for (const list of [voters, votersOutgoing, learners]) {
-    numbers.push(list.length, ...ascending(list));
+    numbers.push(list.length, ...sortedNodeIds(list));
   }
-  const ids = ascending(Object.keys(addresses).map(Number));
+  const ids = sortedNodeIds(Object.keys(addresses).map(Number));
   numbers.push(ids.length);
   for (const nodeId of ids) {
     const address = addresses[nodeId]!;
@@ -51,7 +51,7 @@ function numbersOf(configuration: Configuration): number[] {
 }
 
 function numbersOfIdentities({ clusterId, directories }: Identities): number[] {
-  const ids = ascending(Object.keys(directories).map(Number));
+  const ids = sortedNodeIds(Object.keys(directories).map(Number));
   const pairs = ids.flatMap((nodeId) => [nodeId, directories[nodeId]!]);
   return [formatVersionWithIdentities, clusterId, ids.length, ...pairs];
 }

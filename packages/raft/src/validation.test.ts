@@ -3,7 +3,14 @@
  * its invariants.
  */
 import { describe, expect, test } from "vitest";
-import { command, logOf, nothingRecovered, optionsFor, recovered, voters } from "../test/driver.ts";
+import {
+  command,
+  logOf,
+  emptyRecoveredState,
+  optionsFor,
+  recovered,
+  voters,
+} from "../test/driver.ts";
 import { createRaft } from "./index.ts";
 import type { Entry, RaftOptions, SnapshotMetadata } from "./index.ts";
 import {
@@ -26,7 +33,7 @@ const snapshotAt = (index: number, term: number): SnapshotMetadata => ({
 });
 
 describe("option bounds", () => {
-  const hardState = nothingRecovered.hardState;
+  const hardState = emptyRecoveredState.hardState;
   const invalidOptions: [Partial<RaftOptions>, string][] = [
     [{ incarnation: 0 }, "incarnation: expected a whole number from 1 up, got 0"],
     [{ electionTicksMax: 9 }, "electionTicksMax: expected a whole number from 10 up, got 9"],
@@ -43,11 +50,11 @@ describe("option bounds", () => {
       "initialConfiguration: .*, got voters 1, 2; learners 2, 3",
     ],
     [
-      { recovered: { ...nothingRecovered, hardState: { ...hardState, commitIndex: -1 } } },
+      { recovered: { ...emptyRecoveredState, hardState: { ...hardState, commitIndex: -1 } } },
       "recovered.hardState.commitIndex: expected a whole number from 0 up, got -1",
     ],
     [
-      { recovered: { ...nothingRecovered, hardState: { ...hardState, votedFor: 0 } } },
+      { recovered: { ...emptyRecoveredState, hardState: { ...hardState, votedFor: 0 } } },
       "recovered.hardState.votedFor: expected a whole number from 1 up, got 0",
     ],
   ];

@@ -20,7 +20,7 @@ import { createRandom } from "./random.ts";
 
 export type EffectOf<Kind extends Effect["kind"]> = Extract<Effect, { kind: Kind }>;
 
-export const nothingRecovered: RecoveredState = {
+export const emptyRecoveredState: RecoveredState = {
   hardState: { term: 0, votedFor: null, commitIndex: 0 },
   snapshot: null,
   entries: [],
@@ -61,7 +61,7 @@ export function optionsFor(id: NodeId, overrides: Partial<RaftOptions> = {}): Ra
     id,
     incarnation: 1,
     initialConfiguration: voters(1, 2, 3),
-    recovered: nothingRecovered,
+    recovered: emptyRecoveredState,
     random: createRandom(id),
     electionTicksMin: 10,
     electionTicksMax: 19,

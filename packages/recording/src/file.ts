@@ -21,9 +21,14 @@ import {
   decompressText,
   type GzipMembers,
 } from "./gzip.ts";
-import { observationsOf } from "./lines.ts";
+import { parseObservationLines } from "./lines.ts";
 import { parseRecordedJson } from "./recorded-json.ts";
-import { RETRY_HINT, RECORDING_VERSION, RecordingError, checkVersion } from "./recording-error.ts";
+import {
+  RETRY_HINT,
+  RECORDING_VERSION,
+  RecordingError,
+  checkRecordingVersion,
+} from "./recording-error.ts";
 
 export { RecordingError };
 
@@ -116,9 +121,9 @@ export async function openRecording(
   bytes: Uint8Array<ArrayBuffer>,
   decompressCount: (chunkCount: number) => number = () => 1,
 ): Promise<SavedRecording> {
-  if (!isGzip(bytes)) return fromLines(observationsOf(bytes));
+  if (!isGzip(bytes)) return fromLines(parseObservationLines(bytes));
   const found = splitGzipMembers(bytes);
-  if (found === null) return fromLines(observationsOf(await decompressPlainGzip(bytes)));
+  if (found === null) return fromLines(parseObservationLines(await decompressPlainGzip(bytes)));
   const { begunUs, chunks } = await chunksOf(found);
   const compressed = chunks.slice(0, Math.max(0, chunks.length - decompressCount(chunks.length)));
   const opened = await Promise.all(chunks.slice(compressed.length).map(decompressChunk));
@@ -150,7 +155,7 @@ async function chunksOf({ members, rest }: GzipMembers): Promise<{
 }> {
   const { version, begunUs } = (await jsonOf(members[0])) as Partial<Header>;
   if (version === undefined) throw new RecordingError(`its first line is damaged; ${RETRY_HINT}`);
-  checkVersion(version);
+  checkRecordingVersion(version);
   const { chunks: summaries } = (await jsonOf(members.at(-1))) as Partial<Index>;
   if (summaries === undefined || rest.length > 0) {
     throw new RecordingError(

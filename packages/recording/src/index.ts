@@ -5,4 +5,4 @@
 export { compressChunk, type ChunkSummary, type CompressedChunk } from "./chunk.ts";
 export type { Playback } from "./playback.ts";
 export { createRecording, type Recording } from "./recording.ts";
-export { createOpener, type StoredChunk } from "./stored-chunk.ts";
+export { createChunkLoader, type StoredChunk } from "./stored-chunk.ts";

@@ -6,7 +6,7 @@ import { linesOf } from "@raftarium/bytes";
 import type { Observation } from "@raftarium/observer";
 import { EncodingError, FILE_TOO_LARGE_MESSAGE, textOfFile } from "@raftarium/protocol/file-text";
 import { parseRecordedJson } from "./recorded-json.ts";
-import { RETRY_HINT, RecordingError, checkVersion } from "./recording-error.ts";
+import { RETRY_HINT, RecordingError, checkRecordingVersion } from "./recording-error.ts";
 
 const EXPECTED = "expected a recording of Raftarium (.jsonl.gz or .jsonl), got";
 
@@ -62,7 +62,7 @@ function describeUnknownFile(text: string): string {
  * Parses the observations of a plain-text recording.
  * @throws RecordingError if the text is not a valid recording.
  */
-export function observationsOf(bytes: Uint8Array): readonly Observation[] {
+export function parseObservationLines(bytes: Uint8Array): readonly Observation[] {
   const text = textOf(bytes);
   if (!/\S/.test(text)) throw new RecordingError(`${EXPECTED} an empty file`);
   const observations: Observation[] = [];
@@ -74,7 +74,7 @@ export function observationsOf(bytes: Uint8Array): readonly Observation[] {
     if (line.trim() === "") continue;
     const value = parseLine(line);
     if (value !== null && isObservation(value)) observations.push(value as unknown as Observation);
-    else if (value !== null && isMetadataLine(value)) checkVersion(value["version"]);
+    else if (value !== null && isMetadataLine(value)) checkRecordingVersion(value["version"]);
     else if (observations.length === 0)
       throw new RecordingError(`${EXPECTED} ${describeUnknownFile(text)}`);
     else if (end > text.length) {

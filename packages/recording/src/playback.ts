@@ -3,7 +3,7 @@
  * between.
  */
 import { createFold, type Chunk, type ClusterView, type Fold } from "@raftarium/observer";
-import type { OpenChunk, StoredChunk } from "./stored-chunk.ts";
+import type { ChunkLoader, StoredChunk } from "./stored-chunk.ts";
 
 export interface Playback {
   /**
@@ -37,7 +37,7 @@ function advanceTo({ folding, chunk, next }: Position, timeUs: number): Position
  * Creates a playback.
  * @param chunks returns all chunks of the run in order. The list may grow between calls.
  */
-export function createPlayback(chunks: () => readonly StoredChunk[], open: OpenChunk): Playback {
+export function createPlayback(chunks: () => readonly StoredChunk[], open: ChunkLoader): Playback {
   let position: Position | null = null;
 
   const after = ({ keyframe }: Chunk): StoredChunk | undefined =>

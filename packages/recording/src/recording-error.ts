@@ -18,7 +18,7 @@ export const RETRY_HINT = "copy or download it again";
 export const RECORDING_VERSION = 1;
 
 /** Throws RecordingError if the format version is newer than this release supports. */
-export function checkVersion(version: unknown): void {
+export function checkRecordingVersion(version: unknown): void {
   if (typeof version !== "number" || version <= RECORDING_VERSION) return;
   throw new RecordingError(
     `expected format ${RECORDING_VERSION}, got format ${version}, which a newer Raftarium wrote; ` +

@@ -16,7 +16,12 @@ import {
   type ChunkSummary,
   type CompressedChunk,
 } from "./chunk.ts";
-import { createOpener, fromChunk, fromCompressed, type StoredChunk } from "./stored-chunk.ts";
+import {
+  createChunkLoader,
+  storedFromChunk,
+  storedFromCompressed,
+  type StoredChunk,
+} from "./stored-chunk.ts";
 import { createPlayback, type Playback } from "./playback.ts";
 import { downsampleOnce } from "./downsample.ts";
 
@@ -62,16 +67,16 @@ export function createRecording(options: RecordingOptions = {}): Recording {
   const chunker = createChunker({ ...options, onChunk: take });
   const { current } = chunker;
   /** All chunks except the current one, oldest first. */
-  let stored: StoredChunk[] = before.map(fromCompressed);
+  let stored: StoredChunk[] = before.map(storedFromCompressed);
   let summaries: readonly ChunkSummary[] | null = null;
   /** The queue of compression jobs. They are not urgent, so they run one at a time. */
   let compressionQueue: Promise<void> = Promise.resolve();
 
-  const all = (): readonly StoredChunk[] => [...stored, fromChunk(current())];
+  const all = (): readonly StoredChunk[] => [...stored, storedFromChunk(current())];
   const firstOpen = (): number => Math.max(0, stored.length - openMax);
 
   function take(chunk: Chunk): void {
-    const one = fromChunk(chunk);
+    const one = storedFromChunk(chunk);
     stored.push(one);
     // If compression fails, the chunk stays uncompressed.
     compressionQueue = compressionQueue.then(() => compressNext(one, chunk)).catch(() => {});
@@ -95,7 +100,7 @@ export function createRecording(options: RecordingOptions = {}): Recording {
       const { merged, first, second } = downsampled;
       stored = stored
         .filter(({ packed }) => packed !== second)
-        .map((one) => (one.packed === first ? fromCompressed(merged) : one));
+        .map((one) => (one.packed === first ? storedFromCompressed(merged) : one));
       summaries = null;
     }
   }
@@ -111,7 +116,7 @@ export function createRecording(options: RecordingOptions = {}): Recording {
       summaries ??= stored.flatMap(({ packed }) => packed?.summary ?? []);
       return summaries;
     },
-    playback: () => createPlayback(all, createOpener()),
+    playback: () => createPlayback(all, createChunkLoader()),
     between(fromUs, toUs) {
       const known = all();
       const first = known.findLastIndex((one) => one.fromUs <= fromUs);
@@ -119,7 +124,7 @@ export function createRecording(options: RecordingOptions = {}): Recording {
       return known.slice(Math.max(0, first), after === -1 ? known.length : after + 1);
     },
     async packed(untilCount = Infinity) {
-      const known = [...stored, fromChunk(truncateChunk(current(), untilCount))];
+      const known = [...stored, storedFromChunk(truncateChunk(current(), untilCount))];
       const packed: CompressedChunk[] = [];
       for (const one of known.filter(({ fromCount }) => fromCount < untilCount)) {
         packed.push(await compressUntil(one, untilCount));

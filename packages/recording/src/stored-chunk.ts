@@ -15,11 +15,11 @@ export interface StoredChunk {
   packed: CompressedChunk | null;
 }
 
-export function fromChunk(chunk: Chunk): StoredChunk {
+export function storedFromChunk(chunk: Chunk): StoredChunk {
   return { fromCount: chunk.keyframe.version, fromUs: startTimeOf(chunk), chunk, packed: null };
 }
 
-export function fromCompressed(packed: CompressedChunk): StoredChunk {
+export function storedFromCompressed(packed: CompressedChunk): StoredChunk {
   const { fromCount, fromUs } = packed.summary;
   return { fromCount, fromUs, chunk: null, packed };
 }
@@ -31,9 +31,9 @@ const CACHED_CHUNKS_MAX = 6;
  * Returns the uncompressed chunk, or null if it is still being decompressed and the caller should
  * retry.
  */
-export type OpenChunk = (stored: StoredChunk) => Chunk | null;
+export type ChunkLoader = (stored: StoredChunk) => Chunk | null;
 
-export function createOpener(): OpenChunk {
+export function createChunkLoader(): ChunkLoader {
   const opened = new Map<StoredChunk, Chunk | null>();
   return (stored) => {
     const { chunk, packed } = stored;

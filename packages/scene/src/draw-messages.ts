@@ -22,7 +22,7 @@ const SCALE_MIN = 0.72;
  */
 const AGE_STEP_US = 50_000;
 
-export function drawShape(
+export function drawMessageShape(
   pen: Pen,
   shape: MessageShape,
   color: string,
@@ -58,7 +58,7 @@ export function drawMessage(pen: Pen, mark: MessageMark, layout: Layout, palette
   const tail = { stroke: color, strokeWidth: 1.5, round: true, opacity: opacity * 0.45 };
   pen.line("tail", mark.tail, mark, tail);
   const scale = Math.max(layout.scale, SCALE_MIN);
-  drawShape(pen, mark.shape, color, palette.ground, { x, y, angle, scale }, opacity);
+  drawMessageShape(pen, mark.shape, color, palette.ground, { x, y, angle, scale }, opacity);
   if (mark.sign !== "") {
     // Put the message's sign to the left of the direction of travel, away from the messages that
     // travel the other way.
@@ -92,7 +92,7 @@ export function drawReducedMotionMessage(
   const middle = at(0.5);
   const angle = Math.atan2(along.y, along.x);
   const scale = Math.max(layout.scale, SCALE_MIN);
-  drawShape(pen, mark.shape, color, palette.ground, { ...middle, angle, scale });
+  drawMessageShape(pen, mark.shape, color, palette.ground, { ...middle, angle, scale });
   // The label is empty for a message that is younger than AGE_STEP_US.
   const ageText = formatLatency(
     Math.floor((timeUs - mark.flight.sentAtUs) / AGE_STEP_US) * AGE_STEP_US,
@@ -105,7 +105,7 @@ export function drawReducedMotionMessage(
  * Highlights the link of the message that the user points at, and the message itself if it is
  * visible.
  */
-export function drawMarkedMessage(
+export function drawHighlightedMessage(
   pen: Pen,
   { source, target, key }: MessageFlight,
   { stage, motion }: Pick<Scene, "stage" | "motion">,

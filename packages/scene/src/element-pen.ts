@@ -6,9 +6,9 @@ import { path as createPath } from "d3-path";
 import { FONT_FAMILIES, type Style, type Pen, type Placement } from "./pen.ts";
 
 /** SVG attributes with React's names, such as strokeWidth for stroke-width. */
-export type Attributes = Readonly<Record<string, string | number | undefined>>;
+export type SvgAttributes = Readonly<Record<string, string | number | undefined>>;
 
-export type AddElement = (name: string, attributes: Attributes, text?: string) => void;
+export type SvgElementSink = (name: string, attributes: SvgAttributes, text?: string) => void;
 
 function styleAttributes({ fill, fillOpacity, stroke, strokeWidth, dash, round, opacity }: Style) {
   return {
@@ -32,7 +32,7 @@ function transformOf({ x, y, angle = 0, scale = 1 }: Placement): string {
   return `translate(${roundCoordinate(x)} ${roundCoordinate(y)})${turn}${scale === 1 ? "" : ` scale(${roundCoordinate(scale)})`}`;
 }
 
-export function createElementPen(add: AddElement): Pen {
+export function createElementPen(add: SvgElementSink): Pen {
   return {
     line(className, from, to, style) {
       const ends = { x1: from.x, y1: from.y, x2: to.x, y2: to.y };

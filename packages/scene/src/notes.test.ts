@@ -1,7 +1,7 @@
 /** Tests the placement of notes and wall labels in the cluster drawing. */
 import { clusterOf, cut, links } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
-import { labelBox, nodeBox, overlap, textBox } from "./boxes.ts";
+import { labelBox, nodeBox, overlapArea, textBox } from "./boxes.ts";
 import { placeNotes } from "./notes.ts";
 import { stageOf } from "./stage.ts";
 
@@ -39,7 +39,9 @@ function expectNoOverlap(groups: readonly (readonly number[])[], noted: typeof g
     labelBox(layout, at),
   ]);
   for (const text of texts) {
-    const covered = [...texts, ...nodes].filter((box) => box !== text && overlap(text, box) > 0);
+    const covered = [...texts, ...nodes].filter(
+      (box) => box !== text && overlapArea(text, box) > 0,
+    );
     expect(covered, JSON.stringify(groups)).toEqual([]);
   }
   return notes.length;

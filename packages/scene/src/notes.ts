@@ -3,10 +3,10 @@ import { formatNodes } from "@raftarium/narration";
 import {
   CHARACTER_WIDTH,
   dotBox,
-  isInside,
+  isInsideDrawing,
   labelBox,
   nodeBox,
-  overlap,
+  overlapArea,
   textBox,
   type Box,
 } from "./boxes.ts";
@@ -91,11 +91,11 @@ function findBox(
         const box = { x: label.x + dx, y: label.y + dy, halfWidth, halfHeight };
         const inRing = Math.hypot((box.x - center.x) / ringX, (box.y - center.y) / ringY) < 1;
         const cost = Math.hypot(dx, dy) + (inRing ? INSIDE_RING_COST : 0);
-        if (cost >= least || !isInside(layout, box)) continue;
+        if (cost >= least || !isInsideDrawing(layout, box)) continue;
         // A note that is closer to another node would seem to be about that node.
         const away = distance(box, position);
         if (others.some((other) => distance(box, other) < away)) continue;
-        if (taken.every((other) => overlap(box, other) === 0)) [least, best] = [cost, box];
+        if (taken.every((other) => overlapArea(box, other) === 0)) [least, best] = [cost, box];
       }
     }
   }

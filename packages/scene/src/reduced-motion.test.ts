@@ -3,14 +3,14 @@
  * message's age.
  */
 import { createFold } from "@raftarium/observer";
-import { health, message, observer } from "@raftarium/observer/testing";
+import { health, message, createObservationStamper } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { drawMotion } from "./draw.ts";
 import { createElementPen } from "./element-pen.ts";
 import { DARK, sceneOf } from "./index.ts";
 
 const folding = createFold();
-const emit = observer();
+const emit = createObservationStamper();
 
 /** Returns the labels that are drawn on links at the given time. */
 function labelsAt(timeUs: number): readonly string[] {

@@ -1,5 +1,13 @@
 /** Positions the label of a partition's dotted wall near one of its ends, where it covers nothing. */
-import { dotBox, isInside, labelBox, nodeBox, overlap, textBox, type Box } from "./boxes.ts";
+import {
+  dotBox,
+  isInsideDrawing,
+  labelBox,
+  nodeBox,
+  overlapArea,
+  textBox,
+  type Box,
+} from "./boxes.ts";
 import { vectorBetween } from "./geometry.ts";
 import type { Layout, Point, WallMark } from "./types.ts";
 
@@ -43,7 +51,7 @@ export function placeWallLabels(layout: Layout, walls: readonly WallMark[]): rea
     ...walls.flatMap(({ dots }) => dots.map(dotBox)),
   ];
   const isFree = (box: Box) =>
-    isInside(layout, box) && taken.every((other) => overlap(box, other) === 0);
+    isInsideDrawing(layout, box) && taken.every((other) => overlapArea(box, other) === 0);
   return walls.map((wall) => {
     if (wall.label === null) return wall;
     const label = candidatesFor(wall.label, wall.dots).find((each) => isFree(textBox(each)));

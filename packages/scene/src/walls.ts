@@ -4,7 +4,7 @@
  * lanes.
  */
 import { isCut, linkKey, partitionGroups, type ClusterView } from "@raftarium/observer";
-import { dotBox, isInside, labelBox, overlap } from "./boxes.ts";
+import { dotBox, isInsideDrawing, labelBox, overlapArea } from "./boxes.ts";
 import { translate, vectorBetween, interpolate } from "./geometry.ts";
 import { fractionEnteringCircle, fractionCrossingLine, laneOf, pointAt } from "./lanes.ts";
 import type { Lane, Layout, NodeId, Point, Stage, WallMark } from "./types.ts";
@@ -23,7 +23,7 @@ function visibleDots(layout: Layout, dots: readonly Point[]): readonly Point[] {
   const labels = [...layout.positions.values()].map((position) => labelBox(layout, position));
   return dots.filter((dot) => {
     const box = dotBox(dot);
-    return isInside(layout, box) && labels.every((label) => overlap(box, label) === 0);
+    return isInsideDrawing(layout, box) && labels.every((label) => overlapArea(box, label) === 0);
   });
 }
 

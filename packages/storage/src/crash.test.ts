@@ -11,14 +11,14 @@ import { describe, expect, test } from "vitest";
 
 import type { OpenedStorage } from "./storage.ts";
 import {
-  beginScript,
+  beginWriteHistory,
   checkRecovery,
   checkRecoveryIsDurable,
   compact,
   persist,
   snapshot,
 } from "./testing/reference-model.ts";
-import type { Script, Step } from "./testing/reference-model.ts";
+import type { WriteHistory, StorageStep } from "./testing/reference-model.ts";
 import { SeededRng, StorageFixture, entries, entry, hardStateOf } from "./testing/rig.ts";
 
 /**
@@ -43,14 +43,21 @@ function* crashOutcomes(choices: number, randomCount: number, seed: number) {
 
 interface Plan {
   readonly name: string;
-  readonly steps: readonly Step[];
+  readonly steps: readonly StorageStep[];
   /** The number of steps of the plan that are issued before any disk operation completes. */
   readonly inFlight: number;
 }
 
 /** Runs the plan and calls `onCrashPoint` after every disk operation. */
-function runPlan(plan: Plan, onCrashPoint: (rig: StorageFixture, script: Script) => void): void {
-  const script = beginScript({ hardState: hardStateOf(0, null), snapshot: null, entries: [] });
+function runPlan(
+  plan: Plan,
+  onCrashPoint: (rig: StorageFixture, script: WriteHistory) => void,
+): void {
+  const script = beginWriteHistory({
+    hardState: hardStateOf(0, null),
+    snapshot: null,
+    entries: [],
+  });
   const rig = new StorageFixture();
   const opened: OpenedStorage[] = [];
   rig.startOpen((_, storage) => opened.push(storage!));

@@ -47,7 +47,7 @@ export function corruptLog(file: string, offset: number, reason: string): Storag
 }
 
 /** Returns the error for a corrupt `durable` file, which records how far the WAL is durable. */
-export function corruptDurable(): StorageError {
+export function corruptDurableFile(): StorageError {
   const message =
     `cannot open the log: ${DURABLE_FILE} is damaged, so it is not possible to check whether the ` +
     `log was truncated; ${REPLACE_MEMBER_ADVICE}`;

@@ -2,9 +2,9 @@
 
 export const RESERVE_FILE = "reserve";
 export const DURABLE_FILE = "durable";
-export const DURABLE_TEMPORARY = "durable.tmp";
-export const LOCAL_SNAPSHOT_TEMPORARY = "snapshot-local.tmp";
-export const RECEIVED_SNAPSHOT_TEMPORARY = "snapshot-received.tmp";
+export const DURABLE_TEMPORARY_FILE = "durable.tmp";
+export const LOCAL_SNAPSHOT_TEMPORARY_FILE = "snapshot-local.tmp";
+export const RECEIVED_SNAPSHOT_TEMPORARY_FILE = "snapshot-received.tmp";
 
 export function segmentName(sequence: number): string {
   return `log-${String(sequence).padStart(10, "0")}`;

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import {
   DURABLE_FILE,
-  LOCAL_SNAPSHOT_TEMPORARY,
+  LOCAL_SNAPSHOT_TEMPORARY_FILE,
   RESERVE_FILE,
   snapshotName,
 } from "./file-names.ts";
@@ -78,12 +78,12 @@ describe("foreign and unknown files", () => {
 
   test("opening removes storage's temporary files and keeps unknown files", () => {
     const rig = withThreeEntries();
-    rig.disk.place(LOCAL_SNAPSHOT_TEMPORARY, bytesOf(10, 1));
+    rig.disk.place(LOCAL_SNAPSHOT_TEMPORARY_FILE, bytesOf(10, 1));
     rig.disk.place("notes.txt", bytesOf(10, 1));
     const reopened = new StorageFixture(rig);
     reopened.open();
     const names = reopened.disk.files().map((file) => file.path);
     expect(names).toContain("notes.txt");
-    expect(names).not.toContain(LOCAL_SNAPSHOT_TEMPORARY);
+    expect(names).not.toContain(LOCAL_SNAPSHOT_TEMPORARY_FILE);
   });
 });

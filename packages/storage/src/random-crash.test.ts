@@ -7,13 +7,13 @@ import { expect, test } from "vitest";
 
 import { SeededRng, StorageFixture, entry, hardStateOf } from "./testing/rig.ts";
 import {
-  beginScript,
+  beginWriteHistory,
   checkRecovery,
   compact,
   persist,
   snapshot,
 } from "./testing/reference-model.ts";
-import type { Script, Step } from "./testing/reference-model.ts";
+import type { WriteHistory, StorageStep } from "./testing/reference-model.ts";
 
 const REGRESSION_SEEDS: readonly number[] = [];
 const SEEDS = 150;
@@ -30,7 +30,7 @@ interface Position {
   floor: number;
 }
 
-function positionOf(script: Script): Position {
+function positionOf(script: WriteHistory): Position {
   const { hardState, log } = script.states.at(-1)!;
   const floor = Math.max(0, ...script.requestedSnapshots.keys());
   const lastTerm = Math.max(log.at(-1)?.term ?? 0, script.requestedSnapshots.get(floor) ?? 0);
@@ -38,7 +38,7 @@ function positionOf(script: Script): Position {
   return { term: Math.max(hardState.term, lastTerm, 1), last, floor };
 }
 
-function append(rng: SeededRng, from: number, term: number): Step {
+function append(rng: SeededRng, from: number, term: number): StorageStep {
   const count = rng.integer(1, 4);
   const list = Array.from({ length: count }, (_, at) => {
     const size = rng.integer(0, 30) === 0 ? 6000 : rng.integer(0, 900);
@@ -48,7 +48,7 @@ function append(rng: SeededRng, from: number, term: number): Step {
   return persist(hardState, list);
 }
 
-function randomStep(rng: SeededRng, script: Script): Step {
+function randomStep(rng: SeededRng, script: WriteHistory): StorageStep {
   const { term, last, floor } = positionOf(script);
   const choice = rng.integer(0, 15);
   if (choice < 7) return append(rng, last + 1, term);
@@ -79,7 +79,7 @@ function runSeed(seed: number): number {
   let storage = rig.open();
   let interrupted = 0;
   for (let incarnation = 1; incarnation <= INCARNATIONS; incarnation += 1) {
-    const script = beginScript(storage.recovered);
+    const script = beginWriteHistory(storage.recovered);
     const steps = rng.integer(1, STEPS_MAX);
     const failsAt = rng.integer(0, 3) === 0 ? rng.integer(0, steps) : steps;
     for (let step = 0; step < steps; step += 1) {

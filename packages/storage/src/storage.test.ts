@@ -1,6 +1,6 @@
 /** Tests persistence, group commit, compaction and closing. */
 import { describe, expect, test } from "vitest";
-import { DURABLE_FILE, DURABLE_TEMPORARY, RESERVE_FILE, segmentName } from "./file-names.ts";
+import { DURABLE_FILE, DURABLE_TEMPORARY_FILE, RESERVE_FILE, segmentName } from "./file-names.ts";
 import { StorageFixture, bytesOf, entries, entry, hardStateOf, metadata } from "./testing/rig.ts";
 
 /** Compares byte arrays natively, because `toEqual` takes seconds on large ones. */
@@ -161,7 +161,7 @@ describe("group commit", () => {
       rig.tick();
     }
     // The trace shows the path under which the file was opened, which is its temporary name.
-    const written = rig.trace.slice(before).filter(({ path }) => path === DURABLE_TEMPORARY);
+    const written = rig.trace.slice(before).filter(({ path }) => path === DURABLE_TEMPORARY_FILE);
     expect(written.map(({ kind }) => kind)).toEqual(["write", "write"]);
   });
 

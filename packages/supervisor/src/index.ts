@@ -11,7 +11,7 @@
  * standard input closes, and a watchdog process kills any node that is paused or stuck.
  */
 export { SupervisorError, type SupervisorErrorCode } from "./errors.ts";
-export { freePorts, freePortsInARow, listen, portProblem, requireFreePort } from "./ports.ts";
+export { freePorts, consecutiveFreePorts, listen, portProblem, requireFreePort } from "./ports.ts";
 export {
   createSupervisor,
   unknownNode,

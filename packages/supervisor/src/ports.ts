@@ -29,7 +29,7 @@ let nextOffset = randomInt(1, BLOCK_PORTS);
  * Returns the first of `count` consecutive ports that are free on 127.0.0.1. Successive calls cycle
  * through this process's block.
  */
-export async function freePortsInARow(count: number): Promise<number> {
+export async function consecutiveFreePorts(count: number): Promise<number> {
   const block = await (claimedBlock ??= claimBlock());
   const triesMax = count < BLOCK_PORTS ? BLOCK_PORTS : 0;
   for (let tries = 0; tries < triesMax; tries += 1) {
@@ -47,7 +47,7 @@ export async function freePortsInARow(count: number): Promise<number> {
 
 /** Returns `count` distinct ports that are free on 127.0.0.1. */
 export async function freePorts(count: number): Promise<number[]> {
-  return portsFrom(await freePortsInARow(count), count);
+  return portsFrom(await consecutiveFreePorts(count), count);
 }
 
 function portsFrom(first: number, count: number): number[] {

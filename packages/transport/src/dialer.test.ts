@@ -8,9 +8,15 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { SERVER_OPTIONS } from "./index.ts";
 import { encodeHello, readFrame } from "./exchange.ts";
 import { append, envelope, heartbeat, snapshotChunk, voteResponse } from "@raftarium/node/testing";
-import { bind } from "@raftarium/grpc/testing/servers";
+import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { startPeer } from "./testing/peers.ts";
-import { exchange, frameOf, openAndSendHello, hello, send } from "./testing/raw-client.ts";
+import {
+  RAW_EXCHANGE_METHOD,
+  frameOf,
+  openAndSendHello,
+  hello,
+  send,
+} from "./testing/raw-client.ts";
 
 type ServerCall = ServerDuplexStream<Buffer, Buffer>;
 
@@ -20,9 +26,9 @@ type ServerCall = ServerDuplexStream<Buffer, Buffer>;
  */
 async function startFake(exchangeHandler: (call: ServerCall) => void): Promise<string> {
   const server = new Server(SERVER_OPTIONS);
-  server.addService({ exchange }, { exchange: exchangeHandler });
+  server.addService({ exchange: RAW_EXCHANGE_METHOD }, { exchange: exchangeHandler });
   onTestFinished(() => server.forceShutdown());
-  return bind(server);
+  return bindGrpcServer(server);
 }
 
 const helloOf2 = (overrides: Partial<Hello> = {}): Buffer =>

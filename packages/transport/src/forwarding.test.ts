@@ -1,7 +1,7 @@
 /** Tests the forwarding of client requests between transports over real sockets. */
 import type { ForwardedResponse, ForwardedRequest } from "@raftarium/protocol";
 import { expect, test, vi } from "vitest";
-import type { Responder, RequestToForward, TransportOptions } from "./index.ts";
+import type { ForwardedResponseSender, RequestToForward, TransportOptions } from "./index.ts";
 import { startPeer } from "./testing/peers.ts";
 import type { Peer } from "./testing/peers.ts";
 import { openAndSendHello } from "./testing/raw-client.ts";
@@ -33,7 +33,7 @@ async function startFollowerAndLeader(options: Partial<TransportOptions>): Promi
 }
 
 test("forwarded requests arrive in order, and each response reaches its own callback", async () => {
-  const arrived: [ForwardedRequest, Responder][] = [];
+  const arrived: [ForwardedRequest, ForwardedResponseSender][] = [];
   const sent: string[] = [];
   const [follower] = await startFollowerAndLeader({
     onRequest: (source, ...forwarded) => {
@@ -88,7 +88,7 @@ test("forwarding is declined for an older peer, an unknown peer or an oversized 
 });
 
 test("a forwarded request has an unknown outcome if its stream breaks", async () => {
-  const arrived: [ForwardedRequest, Responder][] = [];
+  const arrived: [ForwardedRequest, ForwardedResponseSender][] = [];
   const [follower, leader] = await startFollowerAndLeader({
     onRequest: (_source, ...forwarded) => arrived.push(forwarded),
   });

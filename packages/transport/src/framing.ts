@@ -2,9 +2,9 @@
  * Reads and writes length-prefixed gRPC messages on an HTTP/2 stream, for both client and server.
  */
 import type { Http2Stream } from "node:http2";
-import { PREFIX_BYTES } from "@raftarium/grpc";
+import { MESSAGE_PREFIX_BYTES } from "@raftarium/grpc";
 import { FRAME_BYTES_MAX } from "./exchange.ts";
-import { lengthOf, type Sink } from "./outbound-backpressure.ts";
+import { messageByteLength, type FrameSink } from "./outbound-backpressure.ts";
 
 /**
  * Messages up to this size are copied into one buffer together with their length prefix, because
@@ -12,7 +12,7 @@ import { lengthOf, type Sink } from "./outbound-backpressure.ts";
  */
 const COPIED_BYTES_MAX = 16 * 1024;
 
-export class MessageWriter implements Sink {
+export class MessageWriter implements FrameSink {
   readonly #stream: Http2Stream;
   #corked = false;
 
@@ -34,13 +34,13 @@ export class MessageWriter implements Sink {
         stream.uncork();
       });
     }
-    const length = lengthOf(message);
+    const length = messageByteLength(message);
     const isCopied = message instanceof Uint8Array && length <= COPIED_BYTES_MAX;
-    const first = Buffer.allocUnsafe(PREFIX_BYTES + (isCopied ? length : 0));
+    const first = Buffer.allocUnsafe(MESSAGE_PREFIX_BYTES + (isCopied ? length : 0));
     first[0] = 0;
     first.writeUInt32BE(length, 1);
     let last: Uint8Array = first;
-    if (isCopied) first.set(message, PREFIX_BYTES);
+    if (isCopied) first.set(message, MESSAGE_PREFIX_BYTES);
     else {
       for (const buffer of message instanceof Uint8Array ? [message] : message) {
         stream.write(last);
@@ -66,7 +66,7 @@ export class MessageReader {
   #parts: Buffer[] = [];
   #partBytes = 0;
   /** The number of buffered bytes required before parsing can continue. */
-  #neededBytes = PREFIX_BYTES;
+  #neededBytes = MESSAGE_PREFIX_BYTES;
 
   /**
    * Passes each complete message to `onMessage`, and stops if that returns false.
@@ -84,19 +84,19 @@ export class MessageReader {
       this.#partBytes = 0;
     }
     let at = 0;
-    this.#neededBytes = PREFIX_BYTES;
-    while (bytes.length - at >= PREFIX_BYTES) {
+    this.#neededBytes = MESSAGE_PREFIX_BYTES;
+    while (bytes.length - at >= MESSAGE_PREFIX_BYTES) {
       const length = bytes.readUInt32BE(at + 1);
       if (bytes[at] !== 0 || length > FRAME_BYTES_MAX) {
         const found = bytes[at] === 0 ? `${length} bytes` : "a compressed one";
         return `expected a plain message of at most ${FRAME_BYTES_MAX} bytes, got ${found}`;
       }
-      const end = at + PREFIX_BYTES + length;
+      const end = at + MESSAGE_PREFIX_BYTES + length;
       if (bytes.length < end) {
-        this.#neededBytes = PREFIX_BYTES + length;
+        this.#neededBytes = MESSAGE_PREFIX_BYTES + length;
         break;
       }
-      if (!onMessage(bytes.subarray(at + PREFIX_BYTES, end))) return null;
+      if (!onMessage(bytes.subarray(at + MESSAGE_PREFIX_BYTES, end))) return null;
       at = end;
     }
     if (at < bytes.length) {

@@ -2,12 +2,12 @@
 import type { Envelope, Message } from "@raftarium/node";
 import { beforeEach, expect, test } from "vitest";
 import { readFrame } from "./exchange.ts";
-import type { Sink } from "./outbound-backpressure.ts";
+import type { FrameSink } from "./outbound-backpressure.ts";
 import { OutboundStream } from "./outbound-backpressure.ts";
 import { append, envelope, heartbeat, snapshotChunk, vote } from "@raftarium/node/testing";
 
 /** A sink that lets the test control when it is full and when each write completes. */
-class FakeSink implements Sink {
+class FakeSink implements FrameSink {
   readonly written: number[] = [];
   readonly callbacks: (() => void)[] = [];
   full = false;

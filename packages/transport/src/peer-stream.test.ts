@@ -2,7 +2,7 @@
 import { createServer } from "node:http2";
 import type { Http2Server, ServerHttp2Stream } from "node:http2";
 import { status } from "@grpc/grpc-js";
-import { listen } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { FRAME_BYTES_MAX } from "./exchange.ts";
 import { PeerStream } from "./peer-stream.ts";
@@ -30,7 +30,7 @@ async function startServer(handleStream: (stream: ServerHttp2Stream) => void): P
     for (const session of sessions) session.destroy();
     server.close();
   });
-  return { address: `127.0.0.1:${await listen(server)}`, received, server };
+  return { address: `127.0.0.1:${await listenOnLoopback(server)}`, received, server };
 }
 
 function open(address: string): {

@@ -4,7 +4,7 @@
  */
 import { expect, test, vi } from "vitest";
 import { EXCHANGE_PATH, encodeHello } from "./exchange.ts";
-import { helloTo } from "./handshake.ts";
+import { createHello } from "./handshake.ts";
 import { PeerStream } from "./peer-stream.ts";
 import { envelope, snapshotChunk, vote, voteResponse } from "@raftarium/node/testing";
 import { startTcpProxy } from "./testing/tcp-proxy.ts";
@@ -111,7 +111,7 @@ test("a connection reset at any point causes no uncaught error", async () => {
       onMessage: () => (responses += 1),
       onEnd: (_code, details) => ends.push(details),
     });
-    stream.write(encodeHello(helloTo(2, identity)));
+    stream.write(encodeHello(createHello(2, identity)));
     for (let turns = 0; turns < round % 20; turns += 1) {
       stream.write(frameOf(envelope(snapshotChunk(0, 2000))));
       two.transport.send(envelope(voteResponse(), { source: 2, target: 1 }));

@@ -15,7 +15,7 @@ import {
   vote,
   voteResponse,
 } from "@raftarium/node/testing";
-import { listen } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { startPeer } from "./testing/peers.ts";
 import type { Peer } from "./testing/peers.ts";
 import { dialRaw, frameOf, openAndSendHello, hello, send } from "./testing/raw-client.ts";
@@ -23,7 +23,7 @@ import { dialRaw, frameOf, openAndSendHello, hello, send } from "./testing/raw-c
 /** Returns a port on which nothing is listening. */
 async function freePort(): Promise<number> {
   const server = createServer();
-  const port = await listen(server);
+  const port = await listenOnLoopback(server);
   await new Promise<void>((resolve) => void server.close(() => resolve()));
   return port;
 }

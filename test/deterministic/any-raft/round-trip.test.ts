@@ -6,9 +6,9 @@ import { verdictOf } from "@raftarium/any-raft";
 import { createFold, type ClusterView } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { MUTANTS } from "../../../tools/mutants/mutants.ts";
-import { SECONDS, detect, falseAlarms } from "../../../tools/see/campaign.ts";
+import { SECONDS_PER_SEED, detectMutant, falseAlarms } from "../../../tools/see/campaign.ts";
 import { readBack } from "../../../tools/see/read-back.ts";
-import { VARIATIONS } from "../../../tools/see/variations.ts";
+import { OUTPUT_VARIATIONS } from "../../../tools/see/variations.ts";
 
 /**
  * Extracts the part of each node's state that the any-raft event format can express. Entries that a
@@ -33,7 +33,7 @@ describe("correct implementation", () => {
       const folds = { original: createFold(), read: createFold() };
       const { runs } = readBack({
         seed,
-        seconds: SECONDS,
+        seconds: SECONDS_PER_SEED,
         onOriginal: (observation) => folds.original.apply(observation),
         onRead: (observation) => folds.read.apply(observation),
       });
@@ -51,14 +51,14 @@ describe("correct implementation", () => {
   test.each([2, 6, 88])(
     "seed %i causes no alarm in any other correct way of printing it",
     (seed) => {
-      expect(falseAlarms(seed, Object.keys(VARIATIONS))).toEqual([]);
+      expect(falseAlarms(seed, Object.keys(OUTPUT_VARIATIONS))).toEqual([]);
     },
   );
 });
 
 describe("mutated implementation", () => {
   test("a seed counts as failed once it exceeds its budget of simulator events", () => {
-    const { runs, simulation } = readBack({ seed: 1, seconds: SECONDS, eventsMax: 500 });
+    const { runs, simulation } = readBack({ seed: 1, seconds: SECONDS_PER_SEED, eventsMax: 500 });
     expect(simulation).toMatchObject({ eventCount: 500, violation: { invariant: "progress" } });
     expect(runs).toMatchObject([{ outcome: "failed" }]);
   });
@@ -72,6 +72,6 @@ describe("mutated implementation", () => {
   ])("the mutant '%s' is reported as a violation", async (bug) => {
     const mutant = MUTANTS.find((other) => other.bug === bug);
     if (mutant === undefined) throw new Error(`expected a mutant '${bug}', found none`);
-    expect(await detect(mutant, 200)).toMatchObject({ result: "found" });
+    expect(await detectMutant(mutant, 200)).toMatchObject({ result: "found" });
   });
 });

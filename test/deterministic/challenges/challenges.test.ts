@@ -8,11 +8,11 @@ import {
   GOALS,
   type Goal,
   type GoalKind,
-  type RunUntil,
+  type RunWithEndTime,
 } from "../../../packages/lessons/src/challenges/index.ts";
 import { ObservedRun } from "../../../packages/lessons/src/challenges/observed-run.ts";
 import { createReferee } from "../../../packages/lessons/src/challenges/referee.ts";
-import { Script } from "../../../packages/lessons/src/challenges/script.ts";
+import { ChallengeScript } from "../../../packages/lessons/src/challenges/script.ts";
 import { RuleTracer } from "../../../packages/lessons/src/rules/index.ts";
 import { loadVariant } from "../../../tools/mutants/load.ts";
 
@@ -39,18 +39,21 @@ const SAVED_BY: Readonly<Record<RemovableRule, RegExp>> = {
   deduplicate: /^Node 2 does not execute entry 8 \(fruit = pear\): .* a retry of entry 5\.$/,
 };
 
-const later = (end: RunUntil, us: number): RunUntil => ({ ...end, atUs: end.atUs + us });
+const later = (end: RunWithEndTime, us: number): RunWithEndTime => ({
+  ...end,
+  atUs: end.atUs + us,
+});
 
-function violatedRulesOf(end: RunUntil): readonly string[] {
+function violatedRulesOf(end: RunWithEndTime): readonly string[] {
   const tracer = new RuleTracer();
   new ObservedRun(end.run, variants, tracer).replay(end);
   return tracer.decisions.flatMap(({ effect, rules }) => (effect === "violated" ? [rules[0]] : []));
 }
 
 /** Runs a script from the start of a challenge, like a learner who tries another solution. */
-function play(start: RunUntil, act: (script: Script) => void): RunUntil {
+function play(start: RunWithEndTime, act: (script: ChallengeScript) => void): RunWithEndTime {
   const observed = new ObservedRun(start.run, variants).replay(start);
-  act(new Script(observed));
+  act(new ChallengeScript(observed));
   return observed.moment;
 }
 
@@ -100,7 +103,7 @@ test("a simulation session that plays the moves of a solution reproduces its run
 test("undo reverts one wait, reconnect or action at a time, but never the challenge's setup", () => {
   const start = referee.start("trusting-follower");
   const undone: string[] = [];
-  let end: RunUntil | null = referee.solution("trusting-follower");
+  let end: RunWithEndTime | null = referee.solution("trusting-follower");
   for (; end !== null; end = referee.withoutLastMove(start, end)) {
     undone.push(
       referee
@@ -146,7 +149,7 @@ describe("goals of exercises on correct Raft", () => {
     run: { seed: 42, nodeCount: 3, logs, basicElections: true, actions: [] },
     atUs: 10_000,
   };
-  const reachedBy = (act: (script: Script) => void): readonly string[] => {
+  const reachedBy = (act: (script: ChallengeScript) => void): readonly string[] => {
     const end = play(start, act);
     const goals = (Object.keys(GOALS) as GoalKind[]).map((kind): Goal =>
       kind === "elect" ? { kind, nodeId: 3 } : { kind },

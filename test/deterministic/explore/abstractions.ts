@@ -7,7 +7,7 @@
 import type { RaftOptions } from "@raftarium/raft";
 
 /** A duration in ticks that no search reaches. */
-export const NEVER = 1_000_000;
+export const UNREACHABLE_TICKS = 1_000_000;
 
 /** Marks objects that are never modified, so that it does not matter which fields share them. */
 export const IMMUTABLE = Symbol("immutable");
@@ -18,24 +18,24 @@ export interface CoreFields {
   readonly persistedTicket: number;
 }
 
-export interface Context {
+export interface AbstractionContext {
   readonly core: CoreFields;
   readonly permutation: readonly number[];
   readonly hasReads: boolean;
 }
 
 /** Returns the value to encode instead of a field's real value, or undefined to omit the field. */
-type Abstraction = (value: number, context: Context) => number | undefined;
-export type Rule = Abstraction | Rules;
+type Abstraction = (value: number, context: AbstractionContext) => number | undefined;
+export type AbstractionRule = Abstraction | AbstractionRules;
 
 /** The rules for the fields of an object, or of each item of a collection. */
-export interface Rules {
+export interface AbstractionRules {
   readonly [IMMUTABLE]?: true;
-  readonly [field: string]: Rule;
+  readonly [field: string]: AbstractionRule;
 }
 
 const omitted: Abstraction = () => undefined;
-const immutable: Rules = { [IMMUTABLE]: true };
+const immutable: AbstractionRules = { [IMMUTABLE]: true };
 
 /** Encodes a write's ticket as the number of writes that must complete until it is durable. */
 const ticket: Abstraction = (value, { core }) => Math.max(0, value - core.persistedTicket);
@@ -49,7 +49,7 @@ const deadline: Abstraction = (value, { core }) => Math.max(0, value - core.now)
 function age(timeoutsOf: (min: number, max: number) => readonly number[]): Abstraction {
   return (value, { core: { now, options } }) => {
     const timeouts = timeoutsOf(options.electionTicksMin, options.electionTicksMax);
-    const reachable = timeouts.filter((ticks) => ticks < NEVER);
+    const reachable = timeouts.filter((ticks) => ticks < UNREACHABLE_TICKS);
     return reachable.length === 0 ? undefined : Math.min(now - value, Math.max(...reachable));
   };
 }
@@ -57,11 +57,11 @@ function age(timeoutsOf: (min: number, max: number) => readonly number[]): Abstr
 const ageUpToMin = age((min) => [min]);
 const ageUpToMax = age((_, max) => [max]);
 const ageUpToEither = age((min, max) => [min, max]);
-const exactAge = age((min) => (min < NEVER ? [NEVER - 1] : []));
+const exactAge = age((min) => (min < UNREACHABLE_TICKS ? [UNREACHABLE_TICKS - 1] : []));
 
 function withClock(rule: Abstraction): Abstraction {
   return (value, context) =>
-    context.core.options.electionTicksMin < NEVER ? rule(value, context) : undefined;
+    context.core.options.electionTicksMin < UNREACHABLE_TICKS ? rule(value, context) : undefined;
 }
 
 function withReads(rule: Abstraction): Abstraction {
@@ -69,14 +69,14 @@ function withReads(rule: Abstraction): Abstraction {
 }
 
 const unchanged: Abstraction = (value) => value;
-const pendingRead: Rules = { sinceTick: age((_, max) => [2 * max]) };
+const pendingRead: AbstractionRules = { sinceTick: age((_, max) => [2 * max]) };
 
 /** The reason for a rejected vote is only reported to observers. */
-const message: Rules = { refusal: omitted };
+const message: AbstractionRules = { refusal: omitted };
 
-export const MESSAGE_RULES: Rules = { message };
+export const MESSAGE_ABSTRACTION_RULES: AbstractionRules = { message };
 
-export const CORE_RULES: Rules = {
+export const CORE_ABSTRACTION_RULES: AbstractionRules = {
   id: (value, { permutation }) => permutation[value],
   // The options are constant, except for the state at startup, which only the constructor reads.
   options: omitted,
@@ -134,7 +134,7 @@ export const CORE_RULES: Rules = {
   },
 };
 
-export const NODE_RULES: Rules = {
-  core: CORE_RULES,
+export const NODE_ABSTRACTION_RULES: AbstractionRules = {
+  core: CORE_ABSTRACTION_RULES,
   storage: { ...immutable, pending: { ticket } },
 };

@@ -1,7 +1,7 @@
 /** The bounds that limit the state space of the model checker. */
 
 /** Upper limits on the events in any one execution, counted from the initial state. */
-export interface Bounds {
+export interface SearchBounds {
   /** The highest term in which an election may start. */
   readonly terms: number;
   /** The maximum number of client commands. */
@@ -65,7 +65,7 @@ export type CountedEvent = (typeof COUNTED_EVENTS)[number];
 export const COUNTER_MAX = 31;
 
 /** Bounds that allow no events other than elections. */
-export const ELECTIONS_ONLY: Bounds = {
+export const ELECTIONS_ONLY: SearchBounds = {
   terms: 1,
   requests: 0,
   reads: 0,
@@ -84,7 +84,7 @@ export const ELECTIONS_ONLY: Bounds = {
 /**
  * Formats bounds, for example as `2 terms, 1 request, any drops, 4 messages in flight, slow disks`.
  */
-export function describeBounds(bounds: Bounds): string {
+export function describeBounds(bounds: SearchBounds): string {
   const parts = [count(bounds.terms, "terms")];
   for (const name of COUNTED_EVENTS) if (bounds[name] > 0) parts.push(count(bounds[name], name));
   parts.push(`${count(bounds.inFlight, "messages")} in flight`);

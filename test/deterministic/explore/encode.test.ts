@@ -1,27 +1,27 @@
 /** Tests that the state encoding cannot lose a part of a core's state by accident. */
 import { createRaft } from "@raftarium/raft";
 import { expect, test } from "vitest";
-import { CORE_RULES, NODE_RULES } from "./abstractions.ts";
+import { CORE_ABSTRACTION_RULES, NODE_ABSTRACTION_RULES } from "./abstractions.ts";
 import { ELECTIONS_ONLY } from "./bounds.ts";
 import { EMPTY_DISK, storageOf } from "./disk.ts";
 import { encodeNode } from "./encode.ts";
 import { explore } from "./explore.ts";
-import { optionsOf } from "./node-states.ts";
-import { IDENTITY } from "./symmetry.ts";
+import { raftOptionsOf } from "./node-states.ts";
+import { IDENTITY_PERMUTATION } from "./symmetry.ts";
 
 type Core = Record<string, unknown> & { votes: Map<number, boolean>; log: object };
 
 /** Returns the encoding of a leader's core after `change` has modified it. */
 function encodeLeader(change: (core: Core) => unknown): string {
   const settings = { preVote: false, entriesPerAppendMax: 1, inflightAppendsMax: 1 };
-  const raft = createRaft(optionsOf(1, EMPTY_DISK, settings));
+  const raft = createRaft(raftOptionsOf(1, EMPTY_DISK, settings));
   raft.step({ kind: "campaign" });
   raft.step({ kind: "persisted", ticket: 1 });
   const vote = { type: "request-vote-response", preVote: false, voteGranted: true } as const;
   raft.step({ kind: "message", from: 2, message: { ...vote, term: 1 } });
   expect(raft.status().role).toBe("leader");
   change(raft.inside() as Core);
-  const options = { permutation: IDENTITY, hasReads: false };
+  const options = { permutation: IDENTITY_PERMUTATION, hasReads: false };
   return encodeNode(raft.inside(), storageOf(EMPTY_DISK), options);
 }
 
@@ -67,7 +67,10 @@ test("findAmbiguity detects an abstraction rule that omits a field on which beha
   const bounds = { ...ELECTIONS_ONLY, requests: 1, heartbeats: 1, drops: 1, inFlight: 2 };
   const options = { statesMax: 5000 };
   expect(explore(createRaft, bounds, options).findAmbiguity()).toBeNull();
-  const rules = { ...NODE_RULES, core: { ...CORE_RULES, peers: () => undefined } };
+  const rules = {
+    ...NODE_ABSTRACTION_RULES,
+    core: { ...CORE_ABSTRACTION_RULES, peers: () => undefined },
+  };
   expect(explore(createRaft, bounds, { ...options, rules }).findAmbiguity()).toContain(
     "have the same encoding",
   );

@@ -5,29 +5,34 @@
  * state that it cannot read.
  */
 import type { Message } from "@raftarium/raft";
-import { IMMUTABLE, MESSAGE_RULES, NODE_RULES } from "./abstractions.ts";
-import type { Context, CoreFields, Rule, Rules } from "./abstractions.ts";
+import { IMMUTABLE, MESSAGE_ABSTRACTION_RULES, NODE_ABSTRACTION_RULES } from "./abstractions.ts";
+import type {
+  AbstractionContext,
+  CoreFields,
+  AbstractionRule,
+  AbstractionRules,
+} from "./abstractions.ts";
 import type { NodeStorage } from "./disk.ts";
 
 /** The fields that hold a node id. Maps and sets have node ids as keys. */
 const NODE_FIELDS = new Set(["votedFor", "leaderId", "to", "from", "targetId", "nodeId"]);
 /** The lists of node ids. Their order has no effect. */
 const UNORDERED_NODE_LISTS = new Set(["voters", "votersOutgoing", "learners"]);
-const NO_RULES: Rules = {};
+const NO_RULES: AbstractionRules = {};
 
 export interface EncodeOptions {
   /** The permutation to apply to node ids. */
   readonly permutation: readonly number[];
   /** False if no read can occur. */
   readonly hasReads: boolean;
-  /** Replaces `NODE_RULES`. */
-  readonly rules?: Rules | undefined;
+  /** Replaces `NODE_ABSTRACTION_RULES`. */
+  readonly rules?: AbstractionRules | undefined;
 }
 
 export function encodeNode(
   core: object,
   storage: NodeStorage,
-  { permutation, hasReads, rules = NODE_RULES }: EncodeOptions,
+  { permutation, hasReads, rules = NODE_ABSTRACTION_RULES }: EncodeOptions,
 ): string {
   const context = { core: core as CoreFields, permutation, hasReads };
   return new Encoder(permutation, context).encode("node", { core, storage }, rules, false);
@@ -39,21 +44,26 @@ export function encodeMessage(
   message: Message,
   permutation: readonly number[],
 ): string {
-  return new Encoder(permutation, null).encode("", { from, to, message }, MESSAGE_RULES, true);
+  return new Encoder(permutation, null).encode(
+    "",
+    { from, to, message },
+    MESSAGE_ABSTRACTION_RULES,
+    true,
+  );
 }
 
 class Encoder {
   readonly #permutation: readonly number[];
-  readonly #context: Context | null;
+  readonly #context: AbstractionContext | null;
   /** The mutable objects seen so far, numbered in the order of their first visit. */
   readonly #visited = new Map<object, number>();
 
-  constructor(permutation: readonly number[], context: Context | null) {
+  constructor(permutation: readonly number[], context: AbstractionContext | null) {
     this.#permutation = permutation;
     this.#context = context;
   }
 
-  encode(name: string, value: unknown, rules: Rules, isImmutable: boolean): string {
+  encode(name: string, value: unknown, rules: AbstractionRules, isImmutable: boolean): string {
     if (typeof value === "function" || typeof value === "symbol")
       throw unreadable(name, typeof value);
     if (typeof value === "string") return JSON.stringify(value);
@@ -91,12 +101,12 @@ class Encoder {
     return this.#fields(name, value, rules, isImmutable);
   }
 
-  #fields(name: string, object: object, rules: Rules, isImmutable: boolean): string {
+  #fields(name: string, object: object, rules: AbstractionRules, isImmutable: boolean): string {
     requireReadable(name, object);
     let text = "(";
     for (const key of Reflect.ownKeys(object)) {
       const field = String(key);
-      const rule: Rule = Object.hasOwn(rules, field) ? rules[field]! : NO_RULES;
+      const rule: AbstractionRule = Object.hasOwn(rules, field) ? rules[field]! : NO_RULES;
       let value = (object as Record<PropertyKey, unknown>)[key];
       if (typeof rule === "function") {
         value = rule(value as never, this.#context!);

@@ -1,19 +1,24 @@
 /** Enumerates the events that are enabled in a state, within the bounds. */
 import type { ClusterEvent } from "./steps.ts";
-import type { Bounds, CountedEvent } from "./bounds.ts";
+import type { SearchBounds, CountedEvent } from "./bounds.ts";
 import { counterOf } from "./layout.ts";
-import type { Layout } from "./layout.ts";
+import type { StateLayout } from "./layout.ts";
 import type { NodeStates } from "./node-states.ts";
-import type { Step } from "./steps.ts";
-import type { Histories } from "./history.ts";
+import type { NodeStep } from "./steps.ts";
+import type { HistoryTable } from "./history.ts";
 
 export class EventGenerator {
   readonly #nodes: NodeStates;
-  readonly #histories: Histories;
-  readonly #layout: Layout;
-  readonly #bounds: Bounds;
+  readonly #histories: HistoryTable;
+  readonly #layout: StateLayout;
+  readonly #bounds: SearchBounds;
 
-  constructor(nodes: NodeStates, histories: Histories, layout: Layout, bounds: Bounds) {
+  constructor(
+    nodes: NodeStates,
+    histories: HistoryTable,
+    layout: StateLayout,
+    bounds: SearchBounds,
+  ) {
     this.#nodes = nodes;
     this.#histories = histories;
     this.#layout = layout;
@@ -33,7 +38,7 @@ export class EventGenerator {
       // Skip duplicates: identical messages are adjacent and lead to the same states.
       if (position > 0 && state[this.#layout.messages + position - 1] === message) continue;
       const to = this.#nodes.messages[message]!.to - 1;
-      const step: Step = { kind: "deliver", message };
+      const step: NodeStep = { kind: "deliver", message };
       events.push({ kind: "step", position: to, step, keep: false });
       if (this.#isBelowBound(state, "duplicates")) {
         events.push({ kind: "step", position: to, step, keep: true });
@@ -43,10 +48,10 @@ export class EventGenerator {
     return events;
   }
 
-  #ownSteps(state: Int32Array, position: number): Step[] {
+  #ownSteps(state: Int32Array, position: number): NodeStep[] {
     const { role, term, leaderId, pendingCount, commitIndex, snapshotIndex } =
       this.#nodes.states[state[position]!]!;
-    const steps: Step[] = [];
+    const steps: NodeStep[] = [];
     if (pendingCount > 0) steps.push({ kind: "persisted" });
     else if (commitIndex > snapshotIndex && this.#isBelowBound(state, "snapshots")) {
       steps.push({ kind: "snapshot" });

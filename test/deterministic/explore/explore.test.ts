@@ -6,13 +6,27 @@ import { describe, expect, test } from "vitest";
 import type { Patch } from "../../../tools/mutants/mutant.ts";
 import { MUTANTS } from "../../../tools/mutants/mutants.ts";
 import { ELECTIONS_ONLY } from "./bounds.ts";
-import type { Bounds } from "./bounds.ts";
+import type { SearchBounds } from "./bounds.ts";
 import { explore } from "./explore.ts";
 import { findViolation } from "./find-violation.ts";
 import { readOptions } from "./options.ts";
 import { loadInspectableCore } from "./inspectable-core.ts";
-import { ELECTIONS, EVERYTHING, JOINT, LEASES, MEMBERS, REMOVALS, TRUNCATION } from "./presets.ts";
-import { CHECK_QUORUM, FIVE, PRE_VOTE, READS, SNAPSHOTS } from "./presets.ts";
+import {
+  ELECTIONS_PRESET,
+  EVERYTHING_PRESET,
+  JOINT_PRESET,
+  LEASES_PRESET,
+  MEMBERS_PRESET,
+  REMOVALS_PRESET,
+  TRUNCATION_PRESET,
+} from "./presets.ts";
+import {
+  CHECK_QUORUM_PRESET,
+  FIVE_VOTERS_PRESET,
+  PRE_VOTE_PRESET,
+  READS_PRESET,
+  SNAPSHOTS_PRESET,
+} from "./presets.ts";
 import type { Preset } from "./presets.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
@@ -24,12 +38,12 @@ const create = await loadInspectableCore();
  * The smallest search bounds that reach the scenario in Figure 8 of the Raft paper, which needs
  * seven dropped messages.
  */
-const FIGURE_8: Bounds = { ...ELECTIONS.bounds, drops: 7 };
+const FIGURE_8: SearchBounds = { ...ELECTIONS_PRESET.bounds, drops: 7 };
 
 describe("model checking of the correct core", () => {
   test.each([
     ["enough elections for Figure 8", FIGURE_8, 450_000],
-    ["all kinds of fault", { ...EVERYTHING.bounds, requests: 1, drops: 1 }, 90_000],
+    ["all kinds of fault", { ...EVERYTHING_PRESET.bounds, requests: 1, drops: 1 }, 90_000],
   ] as const)(
     "an exhaustive search with %s finds no violation",
     { timeout: TIMEOUT_MS },
@@ -48,7 +62,13 @@ describe("model checking of the correct core", () => {
     "the model checker finds no violation in the first 100,000 states with reads enabled",
     { timeout: TIMEOUT_MS },
     () => {
-      const bounds: Bounds = { ...ELECTIONS_ONLY, terms: 2, requests: 1, reads: 1, heartbeats: 1 };
+      const bounds: SearchBounds = {
+        ...ELECTIONS_ONLY,
+        terms: 2,
+        requests: 1,
+        reads: 1,
+        heartbeats: 1,
+      };
       expect(explore(create, bounds, { statesMax: 100_000 }).trace).toEqual([]);
     },
   );
@@ -100,37 +120,44 @@ describe("model checking of a core with an injected bug", () => {
  * Reduced search bounds, with which each search takes a second or two. `pnpm explore` uses the full
  * bounds of each preset.
  */
-const SMALLER: readonly (readonly [preset: Preset, bounds: Partial<Bounds>, states: number])[] = [
-  [MEMBERS, { changes: 1, drops: 1 }, 30_000],
-  [REMOVALS, { terms: 2 }, 8_000],
-  [TRUNCATION, { drops: 2 }, 12_000],
-  [JOINT, {}, 4_000],
-  [LEASES, { transfers: 0, crashes: 0, drops: ALL, ticks: 9 }, 30_000],
-  [LEASES, { transfers: 0, ticks: 4 }, 40_000],
-  [PRE_VOTE, { terms: 1, crashes: 1 }, 30_000],
-  [FIVE, { inFlight: 4 }, 40_000],
-  [SNAPSHOTS, { duplicates: 0, drops: 1 }, 8_000],
-  [CHECK_QUORUM, { requests: 0, crashes: 0 }, 4_000],
+const SMALLER: readonly (readonly [
+  preset: Preset,
+  bounds: Partial<SearchBounds>,
+  states: number,
+])[] = [
+  [MEMBERS_PRESET, { changes: 1, drops: 1 }, 30_000],
+  [REMOVALS_PRESET, { terms: 2 }, 8_000],
+  [TRUNCATION_PRESET, { drops: 2 }, 12_000],
+  [JOINT_PRESET, {}, 4_000],
+  [LEASES_PRESET, { transfers: 0, crashes: 0, drops: ALL, ticks: 9 }, 30_000],
+  [LEASES_PRESET, { transfers: 0, ticks: 4 }, 40_000],
+  [PRE_VOTE_PRESET, { terms: 1, crashes: 1 }, 30_000],
+  [FIVE_VOTERS_PRESET, { inFlight: 4 }, 40_000],
+  [SNAPSHOTS_PRESET, { duplicates: 0, drops: 1 }, 8_000],
+  [CHECK_QUORUM_PRESET, { requests: 0, crashes: 0 }, 4_000],
 ];
 
 const KILLED_FROM_A_START: readonly (readonly [bug: string, preset: Preset, invariant: string])[] =
   [
-    ["before this term has a committed entry", REMOVALS, "leader completeness"],
-    ["accepted while another is in progress", MEMBERS, "state-machine safety"],
-    ["by a majority of all its voters together", JOINT, "leader completeness"],
-    ["stays active after its entry was truncated", TRUNCATION, "state-machine safety"],
-    ["sees a later term is free to vote", LEASES, "linearizability"],
-    ["forced to campaign counts its own vote", LEASES, "linearizability"],
-    ["lease reads after starting a leadership transfer", LEASES, "linearizability"],
-    ["has just restarted votes", LEASES, "linearizability"],
+    ["before this term has a committed entry", REMOVALS_PRESET, "leader completeness"],
+    ["accepted while another is in progress", MEMBERS_PRESET, "state-machine safety"],
+    ["by a majority of all its voters together", JOINT_PRESET, "leader completeness"],
+    ["stays active after its entry was truncated", TRUNCATION_PRESET, "state-machine safety"],
+    ["sees a later term is free to vote", LEASES_PRESET, "linearizability"],
+    ["forced to campaign counts its own vote", LEASES_PRESET, "linearizability"],
+    ["lease reads after starting a leadership transfer", LEASES_PRESET, "linearizability"],
+    ["has just restarted votes", LEASES_PRESET, "linearizability"],
     [
       "a duplicated vote is counted twice",
-      { ...FIVE, bounds: { ...FIVE.bounds, duplicates: 1, inFlight: 4 } },
+      {
+        ...FIVE_VOTERS_PRESET,
+        bounds: { ...FIVE_VOTERS_PRESET.bounds, duplicates: 1, inFlight: 4 },
+      },
       "election safety",
     ],
-    ["snapshot older than the commit index", SNAPSHOTS, "no crash of its own"],
-    ["resumes one index too late after a snapshot", SNAPSHOTS, "persist before promise"],
-    ["given the term of the entry before its last", SNAPSHOTS, "state-machine safety"],
+    ["snapshot older than the commit index", SNAPSHOTS_PRESET, "no crash of its own"],
+    ["resumes one index too late after a snapshot", SNAPSHOTS_PRESET, "persist before promise"],
+    ["given the term of the entry before its last", SNAPSHOTS_PRESET, "state-machine safety"],
   ];
 
 describe("model checking of the other presets", () => {
@@ -174,8 +201,8 @@ describe("model checking of the other presets", () => {
       const from = "core.now - reads.leaseTick < options.electionTicksMin - 1";
       const to = "core.now - reads.leaseTick < options.electionTicksMin";
       const broken = await loadInspectableCore([{ file: "reads.ts", from, to }]);
-      const { start } = LEASES;
-      const bounds = { ...LEASES.bounds, transfers: 0, crashes: 0, drops: ALL, ticks: 9 };
+      const { start } = LEASES_PRESET;
+      const bounds = { ...LEASES_PRESET.bounds, transfers: 0, crashes: 0, drops: ALL, ticks: 9 };
       const { found } = explore(broken, bounds, { statesMax: 400_000, start, outcomesOnly: true });
       expect(found?.violation.invariant).toBe("linearizability");
     },
@@ -183,7 +210,7 @@ describe("model checking of the other presets", () => {
 });
 
 describe("model checking of PreVote, five voters, snapshots and CheckQuorum", () => {
-  test.each<[string, Patch, Preset, Partial<Bounds>]>([
+  test.each<[string, Patch, Preset, Partial<SearchBounds>]>([
     [
       "a late pre-vote counts as a vote",
       {
@@ -193,7 +220,7 @@ describe("model checking of PreVote, five voters, snapshots and CheckQuorum", ()
           '  if (core.role === "candidate" && term === core.term) return recordVote(core, from, voteGranted);\n' +
           '  if (core.role !== (preVote ? "pre-candidate" : "candidate")) return;',
       },
-      PRE_VOTE,
+      PRE_VOTE_PRESET,
       { terms: 1 },
     ],
     [
@@ -203,7 +230,7 @@ describe("model checking of PreVote, five voters, snapshots and CheckQuorum", ()
         from: "ticks: silentTicks });",
         to: "ticks: silentTicks });\n  core.votedFor = null;",
       },
-      CHECK_QUORUM,
+      CHECK_QUORUM_PRESET,
       {},
     ],
   ])("the model checker finds that %s", async (_bug, patch, { bounds, start }, smaller) => {
@@ -219,14 +246,18 @@ describe("model checking of PreVote, five voters, snapshots and CheckQuorum", ()
 
 describe("the internal invariants fail at the step at which a bug happens", () => {
   test.each([
-    ["late votes and pre-votes share a map", PRE_VOTE, /one object in both votes and lateVotes/],
+    [
+      "late votes and pre-votes share a map",
+      PRE_VOTE_PRESET,
+      /one object in both votes and lateVotes/,
+    ],
     [
       "a pre-vote that arrives during the election",
-      PRE_VOTE,
+      PRE_VOTE_PRESET,
       /leads term 1 with the durable votes of 1,/,
     ],
-    ["a reply sets matchIndex", ELECTIONS, /has matchIndex \d for node \d, but that member/],
-    ["reads without confirming its leadership", READS, /have responded to a later request/],
+    ["a reply sets matchIndex", ELECTIONS_PRESET, /has matchIndex \d for node \d, but that member/],
+    ["reads without confirming its leadership", READS_PRESET, /have responded to a later request/],
   ])("if %s", async (bug, { bounds, start }, explanation) => {
     const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
     const broken = await loadInspectableCore(mutant.patches);
@@ -236,7 +267,7 @@ describe("the internal invariants fail at the step at which a bug happens", () =
 });
 
 describe("the search algorithm", () => {
-  const small: readonly Bounds[] = [
+  const small: readonly SearchBounds[] = [
     { ...ELECTIONS_ONLY, terms: 2, drops: 1, duplicates: 1, inFlight: 2 },
     { ...ELECTIONS_ONLY, terms: 1, requests: 1, crashes: 1, inFlight: 2, slowDisks: true },
     { ...ELECTIONS_ONLY, terms: 1, reads: 1, heartbeats: 1, inFlight: 3 },
@@ -253,10 +284,10 @@ describe("the search algorithm", () => {
   });
 
   test("symmetry reduction with five voters skips only equivalent states", () => {
-    const bounds = { ...FIVE.bounds, drops: 1, inFlight: 4 };
-    const options = { statesMax: ALL, start: FIVE.start };
+    const bounds = { ...FIVE_VOTERS_PRESET.bounds, drops: 1, inFlight: 4 };
+    const options = { statesMax: ALL, start: FIVE_VOTERS_PRESET.start };
     const folded = explore(create, bounds, options);
-    expect(FIVE.start.permutations).toHaveLength(12);
+    expect(FIVE_VOTERS_PRESET.start.permutations).toHaveLength(12);
     expect(folded.namedStates).toBe(
       explore(create, bounds, { ...options, symmetry: false }).states,
     );
@@ -271,7 +302,7 @@ describe("the search algorithm", () => {
 
   test("raising a bound increases the number of states", () => {
     const [bounds] = small;
-    const count = (more: Partial<Bounds>): number =>
+    const count = (more: Partial<SearchBounds>): number =>
       explore(create, { ...bounds!, ...more }, { statesMax: 200_000 }).states;
     const states = count({});
     expect(count({ drops: 2 })).toBeGreaterThan(states);
@@ -297,7 +328,7 @@ describe("options", () => {
 
   test("flags that set search bounds override the bounds of the preset that --world selects", () => {
     const { presets } = readOptions(["--world", "leases", "--ticks", "9"]);
-    expect(presets).toEqual([{ ...LEASES, bounds: { ...LEASES.bounds, ticks: 9 } }]);
+    expect(presets).toEqual([{ ...LEASES_PRESET, bounds: { ...LEASES_PRESET.bounds, ticks: 9 } }]);
   });
 
   test.each([

@@ -1,7 +1,7 @@
 /** Runs one bounded model checking search with the standard core settings. */
 import type { createRaft } from "@raftarium/raft";
-import type { Rules } from "./abstractions.ts";
-import type { Bounds } from "./bounds.ts";
+import type { AbstractionRules } from "./abstractions.ts";
+import type { SearchBounds } from "./bounds.ts";
 import { NodeStates } from "./node-states.ts";
 import { THREE_NEW_NODES } from "./initial-states.ts";
 import type { InitialState } from "./initial-states.ts";
@@ -15,7 +15,7 @@ export interface ExploreOptions extends Omit<SearchOptions, "bounds"> {
   /** Ignores the internal invariants, so that a trace continues until the bug does harm. */
   readonly outcomesOnly?: boolean;
   /** Replaces the rules of abstractions.ts. */
-  readonly rules?: Rules;
+  readonly rules?: AbstractionRules;
   /** The initial state. Defaults to three new nodes. */
   readonly start?: InitialState;
 }
@@ -30,7 +30,7 @@ export interface ExploreResult extends SearchResult {
 /** Explores the states within `bounds`. */
 export function explore(
   create: typeof createRaft,
-  bounds: Bounds,
+  bounds: SearchBounds,
   {
     preVote = false,
     start = THREE_NEW_NODES,

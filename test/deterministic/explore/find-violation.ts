@@ -1,20 +1,20 @@
 /** Runs a series of small searches that together find most bugs in a core within seconds. */
 import type { createRaft } from "@raftarium/raft";
 import { ELECTIONS_ONLY } from "./bounds.ts";
-import type { Bounds } from "./bounds.ts";
+import type { SearchBounds } from "./bounds.ts";
 import { explore } from "./explore.ts";
 import type { ExploreResult } from "./explore.ts";
 import { THREE_NEW_NODES } from "./initial-states.ts";
 import {
-  CHECK_QUORUM,
-  FIVE,
-  JOINT,
-  LEASES,
-  MEMBERS,
-  PRE_VOTE,
-  REMOVALS,
-  SNAPSHOTS,
-  TRUNCATION,
+  CHECK_QUORUM_PRESET,
+  FIVE_VOTERS_PRESET,
+  JOINT_PRESET,
+  LEASES_PRESET,
+  MEMBERS_PRESET,
+  PRE_VOTE_PRESET,
+  REMOVALS_PRESET,
+  SNAPSHOTS_PRESET,
+  TRUNCATION_PRESET,
 } from "./presets.ts";
 import type { Preset } from "./presets.ts";
 
@@ -27,7 +27,7 @@ const TWO_READS = {
 };
 const TWO_READS_STATES_MAX = 3_000_000;
 
-const SYMMETRIC_BOUNDS: readonly Bounds[] = [
+const SYMMETRIC_BOUNDS: readonly SearchBounds[] = [
   { ...ELECTIONS_ONLY, terms: 3, requests: 2, drops: ANY, duplicates: 1, inFlight: 3 },
   { ...ELECTIONS_ONLY, terms: 2, reads: 2, drops: ANY, duplicates: 1, heartbeats: 1, inFlight: 2 },
   {
@@ -45,16 +45,16 @@ const SYMMETRIC_BOUNDS: readonly Bounds[] = [
 
 const SEARCHES: readonly Pick<Preset, "bounds" | "start">[] = [
   ...SYMMETRIC_BOUNDS.map((bounds) => ({ bounds, start: THREE_NEW_NODES })),
-  JOINT,
-  TRUNCATION,
-  REMOVALS,
-  MEMBERS,
-  LEASES,
+  JOINT_PRESET,
+  TRUNCATION_PRESET,
+  REMOVALS_PRESET,
+  MEMBERS_PRESET,
+  LEASES_PRESET,
   TWO_READS,
-  SNAPSHOTS,
-  CHECK_QUORUM,
-  PRE_VOTE,
-  FIVE,
+  SNAPSHOTS_PRESET,
+  CHECK_QUORUM_PRESET,
+  PRE_VOTE_PRESET,
+  FIVE_VOTERS_PRESET,
 ];
 
 /**

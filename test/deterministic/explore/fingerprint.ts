@@ -13,11 +13,11 @@ export function fingerprintOf(text: string): readonly [number, number] {
     low = Math.imul(low ^ code, 0x5bd1e995);
     low ^= low >>> 15;
   }
-  return [mixed(high ^ (low << 7)), mixed(low ^ Math.imul(high, 0x85ebca6b))];
+  return [murmurFinalize(high ^ (low << 7)), murmurFinalize(low ^ Math.imul(high, 0x85ebca6b))];
 }
 
 /** Murmur's finalizer, which makes every output bit depend on every input bit. */
-export function mixed(word: number): number {
+export function murmurFinalize(word: number): number {
   let value = word | 0;
   value = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
   value = Math.imul(value ^ (value >>> 13), 0xc2b2ae35);

@@ -5,7 +5,7 @@
  */
 import type { Violation } from "@raftarium/checker";
 import type { NodeState } from "./steps.ts";
-import { Fingerprints, IDENTITY } from "./symmetry.ts";
+import { Fingerprints, IDENTITY_PERMUTATION } from "./symmetry.ts";
 
 export interface History {
   /** The leader of each term, indexed by term, or 0 if the term has had no leader. */
@@ -24,7 +24,7 @@ export interface HistoryUpdate {
 
 const FIRST: History = { leaders: [], committed: [] };
 
-export class Histories {
+export class HistoryTable {
   readonly all: History[] = [];
   readonly fingerprints: Fingerprints;
   readonly #numbers = new Map<string, number>();
@@ -134,7 +134,7 @@ export class Histories {
     const textOf = ({ leaders, committed }: History, permutation: readonly number[]): string =>
       `${leaders.map((nodeId) => permutation[nodeId]).join()} ` +
       committed.map(({ entry, term }) => `${entry}@${term}`).join();
-    const text = textOf(history, IDENTITY);
+    const text = textOf(history, IDENTITY_PERMUTATION);
     const known = this.#numbers.get(text);
     if (known !== undefined) return known;
     const number = this.all.length;

@@ -3,9 +3,9 @@
  * first.
  */
 import type { Configuration, ConfigurationChange } from "@raftarium/raft";
-import { NEVER } from "./abstractions.ts";
+import { UNREACHABLE_TICKS } from "./abstractions.ts";
 import type { SetupStep } from "./steps.ts";
-import { IDENTITY, permutationsOf } from "./symmetry.ts";
+import { IDENTITY_PERMUTATION, permutationsOf } from "./symmetry.ts";
 
 export interface InitialState {
   /** The node ids, consecutive from 1. */
@@ -55,7 +55,7 @@ export const FIVE_VOTERS: InitialState = {
 };
 
 /** An initial state in which node 3 needs the leader's snapshot, which has two chunks. */
-export const COMPACTED: InitialState = {
+export const FOLLOWER_NEEDS_SNAPSHOT: InitialState = {
   ...THREE_WITH_PRE_VOTE,
   setupSteps: [
     { nodeId: 1, step: { kind: "time-out" }, among: [1, 2] },
@@ -64,7 +64,7 @@ export const COMPACTED: InitialState = {
     { nodeId: 1, step: { kind: "snapshot" }, among: [] },
   ],
   candidates: [2],
-  permutations: [IDENTITY],
+  permutations: [IDENTITY_PERMUTATION],
 };
 
 /** An initial state in which node 1 leads with a server's defaults: PreVote and CheckQuorum. */
@@ -73,7 +73,7 @@ export const DEFAULT_LEADER: InitialState = {
   clock: { electionTicksMin: 2, electionTicksMax: 2, leaseReads: false },
   setupSteps: [{ nodeId: 1, step: { kind: "time-out" }, among: [1, 2, 3] }],
   candidates: [2],
-  permutations: [IDENTITY],
+  permutations: [IDENTITY_PERMUTATION],
 };
 
 const ALL = [1, 2, 3, 4];
@@ -93,14 +93,14 @@ export const THREE_AND_A_LEARNER: InitialState = {
   ],
   setupSteps: [{ nodeId: 1, step: { kind: "time-out" }, among: ALL }],
   candidates: [1, 2, 3],
-  permutations: [IDENTITY],
+  permutations: [IDENTITY_PERMUTATION],
 };
 
 /**
  * An initial state with four voters, in which the first leader has appended the removal of node 4
  * but has not replicated it.
  */
-export const HALF_REMOVED: InitialState = {
+export const REMOVAL_UNREPLICATED: InitialState = {
   ...THREE_AND_A_LEARNER,
   configuration: configurationOf(ALL),
   changes: [{ kind: "remove", nodeId: 1 }],
@@ -112,13 +112,13 @@ export const HALF_REMOVED: InitialState = {
 };
 
 /**
- * The state that follows `HALF_REMOVED` when node 2 becomes the leader and its no-op entry
+ * The state that follows `REMOVAL_UNREPLICATED` when node 2 becomes the leader and its no-op entry
  * overwrites the removal entry.
  */
 export const REMOVAL_REPLACED: InitialState = {
-  ...HALF_REMOVED,
+  ...REMOVAL_UNREPLICATED,
   setupSteps: [
-    ...HALF_REMOVED.setupSteps,
+    ...REMOVAL_UNREPLICATED.setupSteps,
     { nodeId: 2, step: { kind: "time-out" }, among: [2, 3, 4] },
     { nodeId: 2, step: { kind: "heartbeat" }, among: ALL },
   ],
@@ -135,7 +135,7 @@ const TWO_FOR_TWO: ConfigurationChange = {
  * An initial state in which joint consensus is replacing two of three voters, and only the new
  * voters have received the change.
  */
-export const TWO_REPLACED: InitialState = {
+export const REPLACING_TWO_VOTERS: InitialState = {
   ...THREE_AND_A_LEARNER,
   nodeIds: [...ALL, 5],
   configuration: configurationOf([1, 2, 3], [4, 5]),
@@ -154,9 +154,9 @@ const TICKS: readonly SetupStep[] = [1, 2, 3].map((nodeId) => {
 });
 
 /** An initial state in which node 1 is the leader and holds a leader lease granted by node 2. */
-export const LEASED: InitialState = {
+export const LEADER_WITH_LEASE: InitialState = {
   ...THREE_NEW_NODES,
-  clock: { electionTicksMin: LEASE_TICKS, electionTicksMax: NEVER, leaseReads: true },
+  clock: { electionTicksMin: LEASE_TICKS, electionTicksMax: UNREACHABLE_TICKS, leaseReads: true },
   setupSteps: [
     // A node grants no votes during the first lease duration after its start.
     ...Array.from({ length: LEASE_TICKS }, () => TICKS).flat(),
@@ -164,7 +164,7 @@ export const LEASED: InitialState = {
     ...TICKS,
   ],
   candidates: [2],
-  permutations: [IDENTITY],
+  permutations: [IDENTITY_PERMUTATION],
 };
 
 function configurationOf(

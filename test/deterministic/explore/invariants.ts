@@ -5,14 +5,14 @@
 import type { Violation } from "@raftarium/checker";
 import type { NodeStates } from "./node-states.ts";
 import type { NodeState } from "./steps.ts";
-import type { Histories } from "./history.ts";
+import type { HistoryTable } from "./history.ts";
 
 export class Invariants {
   readonly #nodes: NodeStates;
-  readonly #histories: Histories;
+  readonly #histories: HistoryTable;
   readonly #matching = new Map<number, Violation | null>();
 
-  constructor(nodes: NodeStates, histories: Histories) {
+  constructor(nodes: NodeStates, histories: HistoryTable) {
     this.#nodes = nodes;
     this.#histories = histories;
   }

@@ -9,14 +9,14 @@ import type { CountedEvent } from "./bounds.ts";
  * The offsets of the parts of a state. The node states start at offset 0, and the messages come
  * last.
  */
-export interface Layout {
+export interface StateLayout {
   readonly history: number;
   readonly counters: number;
   readonly messageCount: number;
   readonly messages: number;
 }
 
-export function layoutOf(nodeCount: number): Layout {
+export function stateLayoutOf(nodeCount: number): StateLayout {
   const history = nodeCount;
   return { history, counters: history + 1, messageCount: history + 3, messages: history + 4 };
 }
@@ -32,14 +32,18 @@ const COUNTER_POSITIONS = Object.fromEntries(
 ) as Readonly<Record<CountedEvent, { readonly offset: number; readonly shift: number }>>;
 
 /** Returns how often an event has occurred in the execution that led to `state`. */
-export function counterOf({ counters }: Layout, state: Int32Array, name: CountedEvent): number {
+export function counterOf(
+  { counters }: StateLayout,
+  state: Int32Array,
+  name: CountedEvent,
+): number {
   const { offset, shift } = COUNTER_POSITIONS[name];
   return (state[counters + offset]! >> shift) & COUNTER_MAX;
 }
 
 /** Increments the counter of an event in `state`. */
 export function incrementCounter(
-  { counters }: Layout,
+  { counters }: StateLayout,
   state: Int32Array,
   name: CountedEvent,
 ): void {

@@ -4,12 +4,12 @@
  * inputs. Each pair of state and input is computed only once, and the cluster search only combines
  * the ids of the interned states.
  */
-import type { NodeState, Step } from "./steps.ts";
+import type { NodeState, NodeStep } from "./steps.ts";
 import type { Violation } from "@raftarium/checker";
 import type { ConfigurationChange, createRaft, Input, Message } from "@raftarium/raft";
 import type { Raft, RaftOptions } from "@raftarium/raft";
-import { NEVER } from "./abstractions.ts";
-import type { Rules } from "./abstractions.ts";
+import { UNREACHABLE_TICKS } from "./abstractions.ts";
+import type { AbstractionRules } from "./abstractions.ts";
 import { CheckedCore } from "./checked-core.ts";
 import { EMPTY_DISK, SNAPSHOT_CHUNK_BYTES, completeWrites, entryText } from "./disk.ts";
 import {
@@ -30,7 +30,7 @@ import {
 } from "./local-invariants.ts";
 import { THREE_NEW_NODES } from "./initial-states.ts";
 import type { InitialState } from "./initial-states.ts";
-import { Fingerprints, IDENTITY } from "./symmetry.ts";
+import { Fingerprints, IDENTITY_PERMUTATION } from "./symmetry.ts";
 
 export interface Transition {
   readonly to: number;
@@ -59,7 +59,7 @@ export interface NodeOptions extends CoreSettings {
   readonly start: InitialState;
   readonly outcomesOnly?: boolean;
   /** Replaces the rules of abstractions.ts. */
-  readonly rules?: Rules | undefined;
+  readonly rules?: AbstractionRules | undefined;
 }
 
 /**
@@ -96,7 +96,7 @@ export class NodeStates {
   /** For each state, the most recent alternative origin that produced the same encoding. */
   readonly #twins = new Map<number, Origin>();
   /** Each pair of a state and a step whose transition was computed. */
-  readonly #computed: (readonly [number: number, step: Step])[] = [];
+  readonly #computed: (readonly [number: number, step: NodeStep])[] = [];
   readonly #stateNumbers = new Map<string, number>();
   readonly #messageNumbers = new Map<string, number>();
   readonly #logNumbers = new Map<string, number>();
@@ -116,7 +116,7 @@ export class NodeStates {
     return this.#start(nodeId, EMPTY_DISK);
   }
 
-  transition(number: number, step: Step): Transition {
+  transition(number: number, step: NodeStep): Transition {
     const key = number * 4_194_304 + this.#codeOf(step);
     let transition = this.#transitions.get(key);
     if (transition === undefined) {
@@ -147,7 +147,7 @@ export class NodeStates {
     return null;
   }
 
-  #computeTransition(number: number, from: Origin, step: Step): Transition {
+  #computeTransition(number: number, from: Origin, step: NodeStep): Transition {
     const before = this.states[number]!;
     const { nodeId } = before;
     const { storage } = from;
@@ -237,7 +237,7 @@ export class NodeStates {
     this.#feed(core, { kind: "snapshot-saved", index }, outcome);
   }
 
-  #inputOf(step: Exclude<Step, { kind: "crash" | "persisted" | "snapshot" }>): Input {
+  #inputOf(step: Exclude<NodeStep, { kind: "crash" | "persisted" | "snapshot" }>): Input {
     switch (step.kind) {
       case "deliver": {
         const { from, message } = this.messages[step.message]!;
@@ -271,7 +271,7 @@ export class NodeStates {
   }
 
   #create(nodeId: number, disk: Disk): Raft {
-    return this.#createRaft(optionsOf(nodeId, disk, this.#options, this.start));
+    return this.#createRaft(raftOptionsOf(nodeId, disk, this.#options, this.start));
   }
 
   #intern(nodeId: number, raft: Raft, origin: Origin): number {
@@ -280,7 +280,7 @@ export class NodeStates {
     const { hasReads, rules } = this.#options;
     const textOf = (permutation: readonly number[]): string =>
       encodeNode(core, storage, { permutation, hasReads, rules });
-    const text = textOf(IDENTITY);
+    const text = textOf(IDENTITY_PERMUTATION);
     const known = this.#stateNumbers.get(text);
     if (known !== undefined) {
       this.#twins.set(known, origin);
@@ -312,7 +312,7 @@ export class NodeStates {
   }
 
   #message(from: number, to: number, message: Message): number {
-    const text = encodeMessage(from, to, message, IDENTITY);
+    const text = encodeMessage(from, to, message, IDENTITY_PERMUTATION);
     const known = this.#messageNumbers.get(text);
     if (known !== undefined) return known;
     const number = this.messages.length;
@@ -322,7 +322,7 @@ export class NodeStates {
     return number;
   }
 
-  #codeOf(step: Step): number {
+  #codeOf(step: NodeStep): number {
     switch (step.kind) {
       case "time-out":
         return 0;
@@ -381,7 +381,7 @@ function uncaughtError(nodeId: number, error: unknown): Violation {
 }
 
 /** Returns the options for a node that starts from `disk`. */
-export function optionsOf(
+export function raftOptionsOf(
   nodeId: number,
   disk: Disk,
   settings: CoreSettings,
@@ -394,9 +394,9 @@ export function optionsOf(
     recovered: { ...disk, snapshot: disk.snapshot?.metadata ?? null },
     // Election timeouts never fire by themselves: the search chooses which node times out, and
     // when.
-    random: { integer: () => NEVER },
-    electionTicksMin: clock?.electionTicksMin ?? NEVER,
-    electionTicksMax: clock?.electionTicksMax ?? NEVER,
+    random: { integer: () => UNREACHABLE_TICKS },
+    electionTicksMin: clock?.electionTicksMin ?? UNREACHABLE_TICKS,
+    electionTicksMax: clock?.electionTicksMax ?? UNREACHABLE_TICKS,
     heartbeatTicks: 1,
     preVote: settings.preVote,
     checkQuorum: clock !== null,

@@ -3,11 +3,11 @@ import { parseArgs } from "node:util";
 import { MUTANTS } from "../../../tools/mutants/mutants.ts";
 import type { Mutant } from "../../../tools/mutants/mutant.ts";
 import { COUNTER_MAX, COUNTED_EVENTS, ELECTIONS_ONLY } from "./bounds.ts";
-import type { Bounds, CountedEvent } from "./bounds.ts";
+import type { SearchBounds, CountedEvent } from "./bounds.ts";
 import { THREE_NEW_NODES } from "./initial-states.ts";
 import { PRESETS } from "./presets.ts";
 import type { Preset } from "./presets.ts";
-import { wholeNumber } from "../../support/command.ts";
+import { parseIntegerOption } from "../../support/command.ts";
 
 export const USAGE = `usage: pnpm explore [options]
 
@@ -94,7 +94,7 @@ export function readOptions(args: readonly string[]): Options {
     list,
     json,
     presets: presetsOf(values),
-    statesMax: wholeNumber("--states", values.states, 1, 1_000_000_000),
+    statesMax: parseIntegerOption("--states", values.states, 1, 1_000_000_000),
     mutant: values.mutant === undefined ? null : mutantOf(values.mutant),
     outcomesOnly: values.outcomes,
     preVote: values["pre-vote"],
@@ -143,10 +143,10 @@ function presetsOf(values: Values): readonly Preset[] {
 const UNBOUNDABLE: readonly CountedEvent[] = ["drops", "duplicates", "heartbeats"];
 
 /** Returns a copy of the bounds in `rest`, overridden by any bounds given on the command line. */
-function customBounds(values: Values, rest: Bounds): Bounds {
+function customBounds(values: Values, rest: SearchBounds): SearchBounds {
   const number = (name: string, otherwise: number, min: number, max: number): number => {
     const text = values[name] as string | undefined;
-    return text === undefined ? otherwise : wholeNumber(`--${name}`, text, min, max);
+    return text === undefined ? otherwise : parseIntegerOption(`--${name}`, text, min, max);
   };
   const counts = COUNTED_EVENTS.map((name) => {
     const isAny = UNBOUNDABLE.includes(name) && values[name] === "any";

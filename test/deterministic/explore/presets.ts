@@ -3,18 +3,18 @@
  * exhaustively.
  */
 import { describeBounds, ELECTIONS_ONLY } from "./bounds.ts";
-import type { Bounds } from "./bounds.ts";
+import type { SearchBounds } from "./bounds.ts";
 import {
-  COMPACTED,
+  FOLLOWER_NEEDS_SNAPSHOT,
   DEFAULT_LEADER,
   FIVE_VOTERS,
-  HALF_REMOVED,
-  LEASED,
+  REMOVAL_UNREPLICATED,
+  LEADER_WITH_LEASE,
   REMOVAL_REPLACED,
   THREE_NEW_NODES,
   THREE_AND_A_LEARNER,
   THREE_WITH_PRE_VOTE,
-  TWO_REPLACED,
+  REPLACING_TWO_VOTERS,
 } from "./initial-states.ts";
 import type { InitialState } from "./initial-states.ts";
 
@@ -22,7 +22,7 @@ export interface Preset {
   readonly name: string;
   /** A description of the faults and races that the preset covers. */
   readonly description: string;
-  readonly bounds: Bounds;
+  readonly bounds: SearchBounds;
   readonly start: InitialState;
 }
 
@@ -37,7 +37,7 @@ export function describePreset({ bounds, start }: Preset): string {
 
 const ANY = Number.POSITIVE_INFINITY;
 
-export const EVERYTHING: Preset = {
+export const EVERYTHING_PRESET: Preset = {
   name: "everything",
   description: "commands, crashes that lose writes, dropped and duplicated messages, slow disks",
   bounds: {
@@ -54,51 +54,51 @@ export const EVERYTHING: Preset = {
   start: THREE_NEW_NODES,
 };
 
-export const ELECTIONS: Preset = {
+export const ELECTIONS_PRESET: Preset = {
   name: "elections",
   description: "successive leaders that leave uncommitted entries behind (Figure 8)",
   bounds: { ...ELECTIONS_ONLY, terms: 4, drops: ANY, inFlight: 2 },
   start: THREE_NEW_NODES,
 };
 
-export const READS: Preset = {
+export const READS_PRESET: Preset = {
   name: "reads",
   description: "a read and a command during leader changes",
   bounds: { ...ELECTIONS_ONLY, terms: 2, requests: 1, reads: 1, drops: ANY, inFlight: 2 },
   start: THREE_NEW_NODES,
 };
 
-export const MEMBERS: Preset = {
+export const MEMBERS_PRESET: Preset = {
   name: "members",
   description: "membership changes among three voters and a learner during a leader change",
   bounds: { ...ELECTIONS_ONLY, terms: 2, changes: 2, drops: 2, inFlight: 3 },
   start: THREE_AND_A_LEARNER,
 };
 
-export const REMOVALS: Preset = {
+export const REMOVALS_PRESET: Preset = {
   name: "removals",
   description:
     "two leaders each remove one of four voters, and the first removal is not replicated",
   bounds: { ...ELECTIONS_ONLY, terms: 3, changes: 1, drops: ANY, inFlight: 3 },
-  start: HALF_REMOVED,
+  start: REMOVAL_UNREPLICATED,
 };
 
-export const TRUNCATION: Preset = {
+export const TRUNCATION_PRESET: Preset = {
   name: "truncation",
   description: "like removals, after the second leader has overwritten the first removal",
-  bounds: REMOVALS.bounds,
+  bounds: REMOVALS_PRESET.bounds,
   start: REMOVAL_REPLACED,
 };
 
-export const JOINT: Preset = {
+export const JOINT_PRESET: Preset = {
   name: "joint",
   description:
     "two of three voters are replaced by joint consensus while the old voters elect a leader",
   bounds: { ...ELECTIONS_ONLY, terms: 2, drops: ANY, inFlight: 4 },
-  start: TWO_REPLACED,
+  start: REPLACING_TWO_VOTERS,
 };
 
-export const LEASES: Preset = {
+export const LEASES_PRESET: Preset = {
   name: "leases",
   description:
     "a lease read while the voter that granted the lease restarts, campaigns or takes over",
@@ -112,24 +112,24 @@ export const LEASES: Preset = {
     ticks: 6,
     inFlight: 2,
   },
-  start: LEASED,
+  start: LEADER_WITH_LEASE,
 };
 
-export const PRE_VOTE: Preset = {
+export const PRE_VOTE_PRESET: Preset = {
   name: "pre-vote",
   description: "pre-votes that arrive during a later election",
   bounds: { ...ELECTIONS_ONLY, terms: 2, drops: ANY, inFlight: 3 },
   start: THREE_WITH_PRE_VOTE,
 };
 
-export const FIVE: Preset = {
+export const FIVE_VOTERS_PRESET: Preset = {
   name: "five",
   description: "two candidates compete for the votes of five voters",
   bounds: { ...ELECTIONS_ONLY, terms: 1, drops: ANY, inFlight: 5 },
   start: FIVE_VOTERS,
 };
 
-export const SNAPSHOTS: Preset = {
+export const SNAPSHOTS_PRESET: Preset = {
   name: "snapshots",
   description: "a follower receives a snapshot while nodes crash, compact and elect a new leader",
   bounds: {
@@ -143,10 +143,10 @@ export const SNAPSHOTS: Preset = {
     inFlight: 2,
     slowDisks: true,
   },
-  start: COMPACTED,
+  start: FOLLOWER_NEEDS_SNAPSHOT,
 };
 
-export const CHECK_QUORUM: Preset = {
+export const CHECK_QUORUM_PRESET: Preset = {
   name: "check-quorum",
   description:
     "a leader that hears no quorum steps down, while followers ignore or elect a candidate",
@@ -163,16 +163,16 @@ export const CHECK_QUORUM: Preset = {
 };
 
 export const PRESETS: readonly Preset[] = [
-  EVERYTHING,
-  ELECTIONS,
-  READS,
-  MEMBERS,
-  REMOVALS,
-  TRUNCATION,
-  JOINT,
-  LEASES,
-  PRE_VOTE,
-  FIVE,
-  SNAPSHOTS,
-  CHECK_QUORUM,
+  EVERYTHING_PRESET,
+  ELECTIONS_PRESET,
+  READS_PRESET,
+  MEMBERS_PRESET,
+  REMOVALS_PRESET,
+  TRUNCATION_PRESET,
+  JOINT_PRESET,
+  LEASES_PRESET,
+  PRE_VOTE_PRESET,
+  FIVE_VOTERS_PRESET,
+  SNAPSHOTS_PRESET,
+  CHECK_QUORUM_PRESET,
 ];

@@ -4,29 +4,29 @@
  * the history, the event counters, and the messages in flight.
  */
 import type { Violation } from "@raftarium/checker";
-import type { Bounds, CountedEvent } from "./bounds.ts";
-import { FingerprintSet, mixed } from "./fingerprint.ts";
+import type { SearchBounds, CountedEvent } from "./bounds.ts";
+import { FingerprintSet, murmurFinalize } from "./fingerprint.ts";
 import { EventGenerator } from "./events.ts";
 import type { ClusterEvent } from "./steps.ts";
 import { Invariants } from "./invariants.ts";
-import { incrementCounter, layoutOf } from "./layout.ts";
-import type { Layout } from "./layout.ts";
+import { incrementCounter, stateLayoutOf } from "./layout.ts";
+import type { StateLayout } from "./layout.ts";
 import type { NodeStates } from "./node-states.ts";
 import { runSetup } from "./setup.ts";
-import { Histories } from "./history.ts";
+import { HistoryTable } from "./history.ts";
 
 export interface SearchOptions {
-  readonly bounds: Bounds;
+  readonly bounds: SearchBounds;
   readonly statesMax: number;
   /** Called periodically with the progress of the search. */
-  readonly report?: (progress: Progress) => void;
+  readonly report?: (progress: SearchProgress) => void;
   /**
    * Set to false to disable symmetry reduction, which merges states that differ only in node ids.
    */
   readonly symmetry?: boolean;
 }
 
-export interface Progress {
+export interface SearchProgress {
   /** The number of distinct states after symmetry reduction. */
   readonly states: number;
   /**
@@ -40,7 +40,7 @@ export interface Progress {
   readonly waiting: number;
 }
 
-export interface SearchResult extends Progress {
+export interface SearchResult extends SearchProgress {
   /** True if every state within the bounds was explored. */
   readonly isExhausted: boolean;
   /** The number of transitions taken, including those that led to known states. */
@@ -63,12 +63,12 @@ const REPORT_EVERY = 20_000;
 
 export class Search {
   readonly #nodes: NodeStates;
-  readonly #histories: Histories;
-  readonly #layout: Layout;
+  readonly #histories: HistoryTable;
+  readonly #layout: StateLayout;
   readonly #events: EventGenerator;
   readonly #invariants: Invariants;
   readonly #options: SearchOptions;
-  readonly #bounds: Bounds;
+  readonly #bounds: SearchBounds;
   readonly #seen = new FingerprintSet();
   /** The number of integers in each state. */
   readonly #width: number;
@@ -101,9 +101,9 @@ export class Search {
     this.#permutationCount = options.symmetry === false ? 1 : permutations.length;
     this.#currentSums = sumsFor(permutations);
     this.#nextSums = sumsFor(permutations);
-    this.#histories = new Histories(permutations);
+    this.#histories = new HistoryTable(permutations);
     this.#invariants = new Invariants(nodes, this.#histories);
-    this.#layout = layoutOf(nodeIds.length);
+    this.#layout = stateLayoutOf(nodeIds.length);
     this.#events = new EventGenerator(nodes, this.#histories, this.#layout, this.#bounds);
     this.#width = this.#layout.messages + options.bounds.inFlight;
     this.#states = new Int32Array(this.#width * 1024);
@@ -147,7 +147,7 @@ export class Search {
     this.#store(-1);
   }
 
-  #progress(at: number): Progress {
+  #progress(at: number): SearchProgress {
     const states = this.#seen.size;
     const namedStates = this.#namedStates;
     return { states, namedStates, depth: this.#depth, waiting: states - at };
@@ -316,10 +316,10 @@ export class Search {
   #computeFingerprint(): void {
     const [highs, lows] = this.#nextSums;
     const { counters: position } = this.#layout;
-    const counters = this.#next[position]! ^ mixed(this.#next[position + 1]!);
+    const counters = this.#next[position]! ^ murmurFinalize(this.#next[position + 1]!);
     for (let at = 0; at < this.#permutationCount; at += 1) {
-      const high = mixed(highs[at]! ^ Math.imul(counters, 0x9e3779b1));
-      const low = mixed(lows[at]! + Math.imul(counters, 0x85ebca77));
+      const high = murmurFinalize(highs[at]! ^ Math.imul(counters, 0x9e3779b1));
+      const low = murmurFinalize(lows[at]! + Math.imul(counters, 0x85ebca77));
       if (at > 0 && (high > this.#high || (high === this.#high && low >= this.#low))) continue;
       this.#high = high;
       this.#low = low;

@@ -1,7 +1,7 @@
 /** Runs the scripted setup steps that bring a cluster into the initial state of a search. */
 import type { Violation } from "@raftarium/checker";
 import type { NodeStates } from "./node-states.ts";
-import type { Step } from "./steps.ts";
+import type { NodeStep } from "./steps.ts";
 import type { ClusterEvent } from "./steps.ts";
 
 export interface SetupResult {
@@ -21,7 +21,7 @@ export function runSetup(nodes: NodeStates): SetupResult {
   const events: ClusterEvent[] = [];
   const inFlight: number[] = [];
   let violation: Violation | null = null;
-  const take = (position: number, step: Step): void => {
+  const take = (position: number, step: NodeStep): void => {
     const transition = nodes.transition(states[position]!, step);
     events.push({ kind: "step", position, step, keep: false });
     states[position] = transition.to;

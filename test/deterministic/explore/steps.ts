@@ -26,7 +26,7 @@ export interface NodeState {
 }
 
 /** An input to a single node. */
-export type Step =
+export type NodeStep =
   | { readonly kind: "deliver"; readonly message: number }
   | { readonly kind: "time-out" }
   /**
@@ -61,7 +61,7 @@ export type ClusterEvent =
   | {
       readonly kind: "step";
       readonly position: number;
-      readonly step: Step;
+      readonly step: NodeStep;
       readonly keep: boolean;
     }
   | { readonly kind: "drop"; readonly message: number };
@@ -72,7 +72,7 @@ export type ClusterEvent =
  */
 export interface SetupStep {
   readonly nodeId: number;
-  readonly step: Step;
+  readonly step: NodeStep;
   /**
    * Messages between these nodes are delivered in the order sent. All other messages are dropped.
    */

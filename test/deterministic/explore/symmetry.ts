@@ -5,14 +5,14 @@
 import { fingerprintOf } from "./fingerprint.ts";
 
 /** The identity permutation. */
-export const IDENTITY: readonly number[] = [0, 1, 2, 3, 4, 5];
+export const IDENTITY_PERMUTATION: readonly number[] = [0, 1, 2, 3, 4, 5];
 
 /**
  * Returns the permutations that exchange node ids only within each group, starting with the identity.
  * Each maps `id` to `permutation[id]`.
  */
 export function permutationsOf(...groups: (readonly number[])[]): (readonly number[])[] {
-  let permutations = [IDENTITY];
+  let permutations = [IDENTITY_PERMUTATION];
   for (const group of groups) {
     for (const [at, id] of group.entries()) {
       permutations = permutations.flatMap((before) =>

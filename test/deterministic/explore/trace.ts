@@ -2,7 +2,7 @@
 import type { ConfigurationChange, Message } from "@raftarium/raft";
 import { invariantName } from "@raftarium/narration";
 import type { NodeStates, SentMessage, Transition } from "./node-states.ts";
-import type { NodeState, Step } from "./steps.ts";
+import type { NodeState, NodeStep } from "./steps.ts";
 import type { ClusterEvent } from "./steps.ts";
 import type { Counterexample } from "./search.ts";
 import { entryText } from "./disk.ts";
@@ -120,7 +120,7 @@ function detailsOf(message: Message): string {
 
 function resultsOf(
   nodes: NodeStates,
-  step: Step,
+  step: NodeStep,
   before: NodeState,
   after: NodeState,
   { sent, servedReads }: Transition,

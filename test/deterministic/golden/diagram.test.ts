@@ -3,7 +3,7 @@
  */
 import { EMPTY_VIEW } from "@raftarium/observer";
 import { DARK, LIGHT, svgOf, type Palette } from "@raftarium/scene";
-import { MESSAGE_FAMILIES, createSegment, diagramOf, drawDiagram } from "@raftarium/scene/time";
+import { MESSAGE_FAMILIES, createSegmentBuilder, diagramOf, drawDiagram } from "@raftarium/scene/time";
 import { expect, test } from "vitest";
 import type { Scene } from "../../support/fixtures/scene.ts";
 import { crashedAndPaused, partition, splitVote } from "../../support/fixtures/scenarios.ts";
@@ -11,7 +11,7 @@ import { crashedAndPaused, partition, splitVote } from "../../support/fixtures/s
 const SIZE = { width: 960, height: 240 };
 
 function picture({ observations }: Scene, seconds: number, palette: Palette): string {
-  const segment = createSegment(EMPTY_VIEW);
+  const segment = createSegmentBuilder(EMPTY_VIEW);
   for (const observation of observations) segment.take(observation);
   const nowUs = segment.toUs;
   const diagram = diagramOf({

@@ -10,7 +10,7 @@
  * `README.md` lists the commands. The runner generates the output below each `----` line.
  */
 
-export interface Block {
+export interface ScenarioBlock {
   /** The lines of the comment above the command, verbatim. */
   readonly comment: readonly string[];
   /** The command and its arguments. Empty for a comment at the end of the file. */
@@ -24,8 +24,8 @@ const SEPARATOR = "----";
  *
  * @throws Error that names the first invalid line.
  */
-export function parseScenario(text: string): readonly Block[] {
-  const blocks: Block[] = [];
+export function parseScenario(text: string): readonly ScenarioBlock[] {
+  const blocks: ScenarioBlock[] = [];
   let comment: string[] = [];
   let inOutput = false;
   let hasCommand = false;
@@ -50,7 +50,10 @@ export function parseScenario(text: string): readonly Block[] {
   return blocks;
 }
 
-export function renderBlock({ comment, command }: Block, output: readonly string[]): string {
+export function renderBlock(
+  { comment, command }: ScenarioBlock,
+  output: readonly string[],
+): string {
   const lines = comment.length === 0 ? [] : [...comment, ...(command.length === 0 ? [] : [""])];
   if (command.length > 0) lines.push(command.join(" "), SEPARATOR, ...output);
   return `${lines.join("\n")}\n`;

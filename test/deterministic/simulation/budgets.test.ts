@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import type { Bug } from "../../../tools/mutants/mutant.ts";
-import { overlayOf, simulateWith } from "../../../tools/mutants/ordinary.ts";
+import { overlayOf, simulateWithOverlay } from "../../../tools/mutants/ordinary.ts";
 
 const MUTANTS_MAIN = join(import.meta.dirname, "../../../tools/mutants/main.ts");
 const SIMULATE_MAIN = join(import.meta.dirname, "../../../apps/simulate/src/main.ts");
@@ -25,7 +25,7 @@ function onStart(bug: string, code: string): Bug {
   return { bug, packageName: "node", patches: [{ file: "raft-node.ts", from, to: code + from }] };
 }
 
-const run = (bug: Bug, args: string) => simulateWith(overlayOf(bug), args.split(" "));
+const run = (bug: Bug, args: string) => simulateWithOverlay(overlayOf(bug), args.split(" "));
 
 test("the watchdog stops each seed that is stuck in an infinite loop, and the campaign continues", () => {
   const args = "--seeds 2 --jobs 1 --watchdog 1 --explain";
@@ -54,7 +54,7 @@ test("a seed that schedules tasks without end exceeds its budget of events", () 
 
 test("--minutes ends a campaign without --seeds, and reports the range that ran", () => {
   const args = "--seed 7 --minutes 0.00001 --jobs 2 --seconds 1 --json";
-  const { status, stdout } = simulateWith(new Map(), args.split(" "));
+  const { status, stdout } = simulateWithOverlay(new Map(), args.split(" "));
   expect(JSON.parse(stdout)).toMatchObject({ seeds: 2, run: { firstSeed: 7, seedCount: 2 } });
   expect(status).toBe(0);
 }, 120_000);
@@ -89,7 +89,7 @@ test("the watchdog stops a user's module that loops while it is loaded", () => {
 
 test("the results are printed even if the recording cannot be saved", () => {
   const args = ["--seed", "1", "--seconds", "1", "--json", "--recording", createDirectory()];
-  const { status, stdout, stderr } = simulateWith(new Map(), args);
+  const { status, stdout, stderr } = simulateWithOverlay(new Map(), args);
   expect(JSON.parse(stdout)).toMatchObject({ seeds: 1, failed: 0 });
   expect(stderr).toContain("cannot save --recording");
   expect(status).toBe(64);

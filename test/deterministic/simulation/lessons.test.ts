@@ -5,7 +5,12 @@
 import { leaderOf, nodeById } from "@raftarium/observer";
 import type { RemovableRule } from "@raftarium/simulator/variants";
 import { expect, test } from "vitest";
-import { doItForMe, LESSONS, stepOf, stepsOf } from "../../../packages/lessons/src/index.ts";
+import {
+  autoplayStep,
+  LESSONS,
+  currentStepOf,
+  stepsOf,
+} from "../../../packages/lessons/src/index.ts";
 import { Student } from "../../../packages/lessons/src/testing/index.ts";
 import { loadVariant } from "../../../tools/mutants/load.ts";
 
@@ -127,11 +132,11 @@ const CLAIMS: readonly Claim[] = [
  * Runs the lesson through the claim's step, and reports whether the failure occurred in that step.
  */
 function take(student: Student, { step, hasHappened }: Claim) {
-  while (stepOf(student.progress).title !== step) {
+  while (currentStepOf(student.progress).title !== step) {
     student.doItForMe();
     student.next();
   }
-  for (const move of doItForMe(() => student)) {
+  for (const move of autoplayStep(() => student)) {
     if (move.kind === "restart") break;
     student.perform(move);
     if (hasHappened(student)) return "harm";

@@ -5,7 +5,7 @@ import { findAxeViolations } from "./accessibility.ts";
 import {
   ACTION_TIMEOUT_MS,
   collectConsoleErrors,
-  launch,
+  launchBrowser,
   limitFrameRate,
 } from "./recorded-page.ts";
 import { buildSite, type Site } from "./static-site.ts";
@@ -17,7 +17,7 @@ let consoleErrors: readonly string[];
 
 beforeAll(async () => {
   site = await buildSite();
-  browser = await launch();
+  browser = await launchBrowser();
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
   await limitFrameRate(context);
   await context.grantPermissions(["clipboard-read", "clipboard-write"]);

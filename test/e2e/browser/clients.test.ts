@@ -3,7 +3,7 @@ import type { Browser } from "playwright-core";
 import { beforeAll, expect, test } from "vitest";
 import { programs } from "../../support/fixtures/scenarios.ts";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
-import { buildPage, launch, openBuiltPage, openRecording } from "./recorded-page.ts";
+import { buildPage, launchBrowser, openBuiltPage, openRecording } from "./recorded-page.ts";
 import type { BuiltPage } from "./recorded-page.ts";
 
 const DESKTOP = { viewport: { width: 1440, height: 900 } };
@@ -12,7 +12,7 @@ let browser: Browser;
 let built: BuiltPage;
 beforeAll(async () => {
   built = buildPage();
-  browser = await launch();
+  browser = await launchBrowser();
   return async () => {
     await browser.close();
     built[Symbol.dispose]();

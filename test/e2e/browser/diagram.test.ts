@@ -2,11 +2,11 @@
 import { expect, test } from "vitest";
 import { crashedAndPaused } from "../../support/fixtures/scenarios.ts";
 import { findAxeViolations } from "./accessibility.ts";
-import { buildPage, launch, openRecording } from "./recorded-page.ts";
+import { buildPage, launchBrowser, openRecording } from "./recorded-page.ts";
 
 test("the space-time diagram navigates between events and messages by keyboard and mouse", async () => {
   using built = buildPage();
-  const browser = await launch();
+  const browser = await launchBrowser();
   try {
     const { observations } = crashedAndPaused();
     const viewport = { width: 1440, height: 900 };

@@ -2,7 +2,7 @@
 import type { Locator, Page } from "playwright-core";
 import { beforeAll, expect, test } from "vitest";
 import { boxesOf, contains, findOverlaps, overlaps } from "./bounding-boxes.ts";
-import { buildPage, launch, openBuiltPage, waitForAnimations } from "./recorded-page.ts";
+import { buildPage, launchBrowser, openBuiltPage, waitForAnimations } from "./recorded-page.ts";
 
 const SMALLEST = { width: 1280, height: 720 };
 const DESKTOPS = [{ width: 1920, height: 1080 }, { width: 1440, height: 900 }, SMALLEST];
@@ -18,7 +18,7 @@ let page: Page;
 let visit: (query: string) => Promise<void>;
 beforeAll(async () => {
   const built = buildPage();
-  const browser = await launch();
+  const browser = await launchBrowser();
   const opened = await openBuiltPage(browser, built, {
     viewport: SMALLEST,
     reducedMotion: "reduce",

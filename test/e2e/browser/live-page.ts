@@ -5,7 +5,7 @@
 import type { Locator, Page } from "playwright-core";
 import { beforeAll, expect } from "vitest";
 import { startPlayground, type Playground } from "../processes/playground.ts";
-import { launch, openPage } from "./recorded-page.ts";
+import { launchBrowser, openPage } from "./recorded-page.ts";
 
 export let playground: Playground;
 export let page: Page;
@@ -19,7 +19,7 @@ export function useLivePage(
   viewport = { width: 1440, height: 900 },
 ): void {
   beforeAll(async () => {
-    const [started, browser] = await Promise.all([startPlayground(args), launch()]);
+    const [started, browser] = await Promise.all([startPlayground(args), launchBrowser()]);
     playground = started;
     const opened = await openPage(browser, playground.url, viewport);
     page = opened.page;
@@ -37,21 +37,21 @@ export function useLivePage(
  * Locates the button of a node. Both `id` and `rest` are regular expression fragments that match
  * its label.
  */
-export const node = (id: string | number, rest = ""): Locator =>
+export const nodeButton = (id: string | number, rest = ""): Locator =>
   page.getByRole("button", { name: new RegExp(`^Node ${id}, .*${rest}`) });
 
 /** Waits until the web UI shows exactly one running leader, and returns its id. */
 export async function displayedLeaderId(): Promise<string> {
-  const leader = node("\\d+", "leader, term \\d+, running");
+  const leader = nodeButton("\\d+", "leader, term \\d+, running");
   await expect.poll(() => leader.count()).toBe(1);
   return /\d+/.exec((await leader.getAttribute("aria-label")) ?? "")?.[0] ?? "";
 }
 
 /** Opens a node's menu and clicks `item`. */
 export async function clickNodeMenuItem(id: string, item: string): Promise<void> {
-  await node(id).click();
+  await nodeButton(id).click();
   await page.getByRole("menuitem", { name: item, exact: true }).click();
 }
 
-export const form = (): Locator => page.getByRole("form", { name: "Client" });
-export const result = (): Locator => page.getByRole("region", { name: "Result" });
+export const clientForm = (): Locator => page.getByRole("form", { name: "Client" });
+export const clientResult = (): Locator => page.getByRole("region", { name: "Result" });

@@ -7,12 +7,12 @@ import { expect, test } from "vitest";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
 import {
   clickNodeMenuItem,
-  form,
+  clientForm,
   displayedLeaderId,
-  node,
+  nodeButton,
   page,
   playground,
-  result,
+  clientResult,
   useLivePage,
 } from "./live-page.ts";
 
@@ -21,19 +21,19 @@ useLivePage(["--speed", "0.5"], { width: 1280, height: 720 });
 const LEADER = /^Node \d+, leader, term \d+, running$/;
 
 async function put(key: string, value: string): Promise<void> {
-  await form().getByLabel("Key", { exact: true }).fill(key);
-  await form().getByLabel("Value", { exact: true }).fill(value);
-  await form().getByRole("button", { name: "Put" }).click();
-  await result().getByText("revision").waitFor();
+  await clientForm().getByLabel("Key", { exact: true }).fill(key);
+  await clientForm().getByLabel("Value", { exact: true }).fill(value);
+  await clientForm().getByRole("button", { name: "Put" }).click();
+  await clientResult().getByText("revision").waitFor();
 }
 
 /** Sends one get request and returns the displayed result or error. */
 async function get(key: string): Promise<string> {
-  await form().getByLabel("Key", { exact: true }).fill(key);
-  await form().getByRole("button", { name: "Get" }).click();
-  await result().getByText(`get ${key}`).waitFor();
-  await result().getByRole("button", { name: "Stop waiting" }).waitFor({ state: "detached" });
-  return (await result().textContent()) ?? "";
+  await clientForm().getByLabel("Key", { exact: true }).fill(key);
+  await clientForm().getByRole("button", { name: "Get" }).click();
+  await clientResult().getByText(`get ${key}`).waitFor();
+  await clientResult().getByRole("button", { name: "Stop waiting" }).waitFor({ state: "detached" });
+  return (await clientResult().textContent()) ?? "";
 }
 
 test("the web UI shows five nodes and one leader, with no accessibility violations in either theme", async () => {
@@ -46,14 +46,14 @@ test("a write survives a crash of the leader that accepted it", async () => {
   const first = await displayedLeaderId();
   await put("fruit", "pear");
   await clickNodeMenuItem(first, "Crash");
-  await node(first, "crashed").waitFor();
+  await nodeButton(first, "crashed").waitFor();
   await expect.poll(displayedLeaderId).not.toBe(first);
   await expect.poll(() => get("fruit")).toContain("pear");
   const crashed = (await playground.nodes()).find((node) => node.id === first);
   expect(crashed?.health).toBe("HEALTH_CRASHED");
 
   await clickNodeMenuItem(first, "Restart");
-  await node(first, "follower, term \\d+, running").waitFor();
+  await nodeButton(first, "follower, term \\d+, running").waitFor();
   const applied = async () => (await playground.nodes()).map(({ appliedIndex }) => appliedIndex);
   await expect.poll(async () => new Set(await applied()).size).toBe(1);
 });
@@ -63,12 +63,12 @@ test("with the hammer tool, one click crashes a node and a second click restarts
   const victim = leader === "1" ? "2" : "1";
   await page.getByRole("button", { name: "More", exact: true }).click();
   await page.getByRole("menuitem", { name: "Click to crash" }).click();
-  await node(victim).click();
-  await node(victim, "crashed").waitFor();
-  await node(victim).click();
-  await node(victim, "running").waitFor();
+  await nodeButton(victim).click();
+  await nodeButton(victim, "crashed").waitFor();
+  await nodeButton(victim).click();
+  await nodeButton(victim, "running").waitFor();
   await page.keyboard.press("Escape");
-  await node(victim).click();
+  await nodeButton(victim).click();
   await page.getByRole("menu").waitFor();
   await page.keyboard.press("Escape");
 });
@@ -77,10 +77,10 @@ test("an isolated leader is replaced and rejoins as a follower when the partitio
   const oldLeader = await displayedLeaderId();
   await clickNodeMenuItem(oldLeader, "Isolate");
   await page.locator(".wall-label", { hasText: "cut off" }).waitFor();
-  await node(`[^${oldLeader}]`, "leader, .*running").waitFor();
+  await nodeButton(`[^${oldLeader}]`, "leader, .*running").waitFor();
   await page.getByRole("button", { name: "Heal all" }).click();
   await page.locator(".wall").first().waitFor({ state: "detached" });
-  await node(oldLeader, "follower, term \\d+, running").waitFor();
+  await nodeButton(oldLeader, "follower, term \\d+, running").waitFor();
   await put("fruit", "plum");
 });
 
@@ -88,13 +88,13 @@ test("a node is shown as paused after Pause and as running after Resume", async 
   const leader = await displayedLeaderId();
   const victim = leader === "1" ? "2" : "1";
   await clickNodeMenuItem(victim, "Pause");
-  await node(victim, "paused").waitFor();
+  await nodeButton(victim, "paused").waitFor();
   await clickNodeMenuItem(victim, "Resume");
-  await node(victim, "running").waitFor();
+  await nodeButton(victim, "running").waitFor();
 });
 
 test("the leader's own menu disables 'Transfer leadership here' and gives the reason", async () => {
-  await node(await displayedLeaderId()).click();
+  await nodeButton(await displayedLeaderId()).click();
   const item = page.getByRole("menuitem", { name: "Transfer leadership here" });
   expect(await item.getAttribute("aria-disabled")).toBe("true");
   expect(await item.getAttribute("aria-description")).toBe("it leads");
@@ -127,7 +127,7 @@ test("seven tabs of one browser all show the new leader after a failover", async
     await tab.close();
   }
   await clickNodeMenuItem(oldLeader, "Restart");
-  await node(oldLeader, "follower, term \\d+, running").waitFor();
+  await nodeButton(oldLeader, "follower, term \\d+, running").waitFor();
 });
 
 test("a lesson runs to completion on real processes", async () => {

@@ -1,12 +1,12 @@
 /** Tests the manual that `pnpm build:static` adds to the static site. */
 import { expect, onTestFinished, test } from "vitest";
-import { ACTION_TIMEOUT_MS, collectConsoleErrors, launch } from "./recorded-page.ts";
+import { ACTION_TIMEOUT_MS, collectConsoleErrors, launchBrowser } from "./recorded-page.ts";
 import { buildSite } from "./static-site.ts";
 
 test("the help links to the manual, which has navigation, search and a link back under any base path", async () => {
   const site = await buildSite({ manual: true });
   onTestFinished(() => site.close());
-  const browser = await launch();
+  const browser = await launchBrowser();
   onTestFinished(() => browser.close());
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
   page.setDefaultTimeout(ACTION_TIMEOUT_MS);

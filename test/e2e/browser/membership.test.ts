@@ -3,7 +3,13 @@
  * changes with concurrent writes.
  */
 import { expect, test } from "vitest";
-import { clickNodeMenuItem, displayedLeaderId, node, page, useLivePage } from "./live-page.ts";
+import {
+  clickNodeMenuItem,
+  displayedLeaderId,
+  nodeButton,
+  page,
+  useLivePage,
+} from "./live-page.ts";
 
 useLivePage(["--nodes", "1", "--speed", "1"]);
 
@@ -15,15 +21,15 @@ async function displayedNodeIds(): Promise<string[]> {
 }
 
 test("a one-node cluster grows to four nodes and elects a new leader when its leader is removed", async () => {
-  await node("1", "leader").waitFor();
+  await nodeButton("1", "leader").waitFor();
   for (const id of ["2", "3", "4"]) {
     await page.getByRole("button", { name: "Add node" }).click();
-    await node(id, "follower, term \\d+, running").waitFor();
+    await nodeButton(id, "follower, term \\d+, running").waitFor();
   }
   expect(await displayedNodeIds()).toEqual(["1", "2", "3", "4"]);
   const first = await displayedLeaderId();
   await clickNodeMenuItem(first, "Remove from the cluster");
-  await node(first).waitFor({ state: "detached" });
+  await nodeButton(first).waitFor({ state: "detached" });
   await displayedLeaderId();
   expect(await displayedNodeIds()).toEqual(["1", "2", "3", "4"].filter((id) => id !== first));
 });
@@ -33,8 +39,8 @@ test("a node whose disk is wiped rejoins with a new id", async () => {
   const leader = await displayedLeaderId();
   const victim = before.find((id) => id !== leader) ?? "";
   await clickNodeMenuItem(victim, "Wipe its disk");
-  await node(victim).waitFor({ state: "detached" });
-  await node("5", "follower, term \\d+, running").waitFor();
+  await nodeButton(victim).waitFor({ state: "detached" });
+  await nodeButton("5", "follower, term \\d+, running").waitFor();
   expect(await displayedNodeIds()).toEqual([...before.filter((id) => id !== victim), "5"]);
 });
 
@@ -43,9 +49,9 @@ test("the menu disables removal of the last voter and gives the reason", async (
     const leader = await displayedLeaderId();
     const victim = (await displayedNodeIds()).find((id) => id !== leader) ?? "";
     await clickNodeMenuItem(victim, "Remove from the cluster");
-    await node(victim).waitFor({ state: "detached" });
+    await nodeButton(victim).waitFor({ state: "detached" });
   }
-  await node(await displayedLeaderId()).click();
+  await nodeButton(await displayedLeaderId()).click();
   const item = page.getByRole("menuitem", { name: "Remove from the cluster" });
   await expect.poll(() => item.getAttribute("aria-disabled")).toBe("true");
   expect(await item.getAttribute("aria-description")).toBe("no other node votes");

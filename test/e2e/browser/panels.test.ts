@@ -6,14 +6,14 @@ import { busy, evening } from "../../support/fixtures/scenarios.ts";
 import type { Scene } from "../../support/fixtures/scene.ts";
 import {
   clickNodeMenuItem,
-  form,
-  node,
+  clientForm,
+  nodeButton,
   page,
   playground,
-  result,
+  clientResult,
   useLivePage,
 } from "./live-page.ts";
-import { buildPage, launch, openRecording, type BuiltPage } from "./recorded-page.ts";
+import { buildPage, launchBrowser, openRecording, type BuiltPage } from "./recorded-page.ts";
 
 describe("panels on a real cluster", () => {
   useLivePage(["--speed", "0.5"]);
@@ -25,14 +25,14 @@ describe("panels on a real cluster", () => {
     key: string,
     value = "",
   ): Promise<void> {
-    await form().getByRole("textbox", { name: "Key" }).fill(key);
-    await form().getByRole("textbox", { name: "Value" }).fill(value);
-    await form().getByRole("button", { name: button, exact: true }).click();
+    await clientForm().getByRole("textbox", { name: "Key" }).fill(key);
+    await clientForm().getByRole("textbox", { name: "Value" }).fill(value);
+    await clientForm().getByRole("button", { name: button, exact: true }).click();
   }
   const chooseNode = (id: string) =>
-    form().getByRole("combobox", { name: "Endpoint" }).selectOption(id);
+    clientForm().getByRole("combobox", { name: "Endpoint" }).selectOption(id);
   const expectResult = (pattern: RegExp) =>
-    expect.poll(() => result().textContent()).toMatch(pattern);
+    expect.poll(() => clientResult().textContent()).toMatch(pattern);
 
   test("the client panel shows the results of a put, a get and a delete", async () => {
     await sendRequest("Put", "fruit", "pear");
@@ -43,15 +43,15 @@ describe("panels on a real cluster", () => {
     await expectResult(/^delete fruit ?deleted ?revision \d+/);
     await sendRequest("Get", "fruit");
     await expectResult(/^get fruit ?no such key/);
-    await form().getByText("Earlier (3)").waitFor();
+    await clientForm().getByText("Earlier (3)").waitFor();
   });
 
   test("pressing Enter sends a put, and the panels show that the follower forwarded it", async () => {
     const leader = await playground.leader();
     const follower = leader.id === "1" ? "2" : "1";
     await chooseNode(follower);
-    await form().getByRole("textbox", { name: "Key" }).fill("fig");
-    await form().getByRole("textbox", { name: "Value" }).fill("1");
+    await clientForm().getByRole("textbox", { name: "Key" }).fill("fig");
+    await clientForm().getByRole("textbox", { name: "Value" }).fill("1");
     await page.keyboard.press("Enter");
     await expectResult(
       new RegExp(`^put fig = 1 ?revision .*node ${follower} → leader ${leader.id}`),
@@ -70,10 +70,10 @@ describe("panels on a real cluster", () => {
     await expectResult(/^To get, name a key\.$/);
     const focused = await page.evaluate("document.activeElement.getAttribute('name')");
     expect(focused).toBe("key");
-    await form().getByRole("textbox", { name: "Key" }).fill("big");
+    await clientForm().getByRole("textbox", { name: "Key" }).fill("big");
     // Set the value directly, because typing two million characters is slow.
     await page.evaluate("document.querySelector('[name=value]').value = 'v'.repeat(2 * 1024 ** 2)");
-    await form().getByRole("button", { name: "Put", exact: true }).click();
+    await clientForm().getByRole("button", { name: "Put", exact: true }).click();
     await expectResult(/1\.5 MiB together; these have 2\.0 MiB/);
   });
 
@@ -90,7 +90,7 @@ describe("panels on a real cluster", () => {
   });
 
   test("the 'Connect your program' panel uses the nodes' addresses in its endpoints and sample code", async () => {
-    const opener = form().getByRole("button", { name: "Connect your program" });
+    const opener = clientForm().getByRole("button", { name: "Connect your program" });
     await opener.click();
     const panel = page.getByRole("region", { name: "Connect your program" });
     const addresses = (await playground.nodes()).map(({ address }) => address);
@@ -162,10 +162,10 @@ describe("panels on a real cluster", () => {
 
   test("axe finds no accessibility violations with the store, followers and request history open", async () => {
     await page.getByRole("tab", { name: "Store" }).click();
-    await form()
+    await clientForm()
       .getByText(/^Earlier/)
       .click();
-    await node((await playground.leader()).id).click();
+    await nodeButton((await playground.leader()).id).click();
     await page.keyboard.press("Escape");
     await page.getByText("Details", { exact: true }).click();
     expect(await findAxeViolationsInThemes(page)).toEqual([]);
@@ -177,7 +177,7 @@ describe("panels on recordings", () => {
   let built: BuiltPage;
   beforeAll(async () => {
     built = buildPage();
-    browser = await launch();
+    browser = await launchBrowser();
     return async () => {
       await browser.close();
       built[Symbol.dispose]();

@@ -8,7 +8,7 @@ import type { AddressInfo } from "node:net";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startPlayground, type Playground } from "../processes/playground.ts";
-import { launch, openPage } from "./recorded-page.ts";
+import { launchBrowser, openPage } from "./recorded-page.ts";
 
 /**
  * The path of a mock webmail page. The test loads it under another host name, so the browser treats
@@ -51,7 +51,7 @@ beforeAll(async () => {
   const exposeArgs = ["--listen", "0.0.0.0", "--allow-origin", `http://127.0.0.1:${port}`];
   [playground, browser] = await Promise.all([
     startPlayground(["--nodes", "1", "--speed", "1", ...exposeArgs]),
-    launch(),
+    launchBrowser(),
   ]);
   token = new URL(playground.url).search;
 });

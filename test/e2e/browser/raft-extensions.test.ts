@@ -5,8 +5,15 @@ import { bytesOf } from "@raftarium/kv";
 import { expect, onTestFinished, test } from "vitest";
 import { join } from "node:path";
 import type { Locator } from "playwright-core";
-import { run } from "../processes/spawn.ts";
-import { clickNodeMenuItem, node, page, playground, result, useLivePage } from "./live-page.ts";
+import { startChildProcess } from "../processes/spawn.ts";
+import {
+  clickNodeMenuItem,
+  nodeButton,
+  page,
+  playground,
+  clientResult,
+  useLivePage,
+} from "./live-page.ts";
 
 const CLI_PATH = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
 
@@ -17,7 +24,7 @@ const statusLine = (): Locator => page.locator(".sentence");
 /** Runs the raft-client command against the nodes' client ports. */
 async function runCli(...args: string[]) {
   const endpoints = (await playground.nodes()).map(({ address }) => address).join(",");
-  const cli = run(process.execPath, [CLI_PATH, "--endpoints", endpoints, ...args]);
+  const cli = startChildProcess(process.execPath, [CLI_PATH, "--endpoints", endpoints, ...args]);
   cli.child.stdin?.end();
   return { exitCode: await cli.ended, output: cli.output() };
 }
@@ -27,9 +34,9 @@ test("stopping the leader transfers leadership, and the web UI reports a gracefu
   await clickNodeMenuItem(leader.id, "Stop");
   const next = await playground.leader([leader.id]);
   await page.getByText("shut down cleanly").first().waitFor();
-  await node(next.id, "leader").waitFor();
+  await nodeButton(next.id, "leader").waitFor();
   await clickNodeMenuItem(leader.id, "Restart");
-  await node(leader.id, "follower, term \\d+, running").waitFor();
+  await nodeButton(leader.id, "follower, term \\d+, running").waitFor();
 });
 
 test("an exactly-once write is retried across a leader crash and applied only once", async () => {
@@ -40,16 +47,18 @@ test("an exactly-once write is retried across a leader crash and applied only on
   await page.getByLabel("Retry").selectOption("exactly once");
   await page.getByLabel("Key", { exact: true }).fill("once");
   await page.getByRole("button", { name: "Put", exact: true }).click();
-  await expect.poll(() => result().innerText()).toMatch(/revision \d+, .*session \d+, [\d.]+ m?s/);
+  await expect
+    .poll(() => clientResult().innerText())
+    .toMatch(/revision \d+, .*session \d+, [\d.]+ m?s/);
   // Make the write's first attempt fail: pause the followers, then crash the leader before resuming
   // them.
   const others = (await playground.nodes()).filter(({ id }) => id !== leader.id);
   for (const { id } of others) await playground.call("PauseNode", { nodeId: id });
   await page.getByRole("button", { name: "Put", exact: true }).click();
-  await expect.poll(() => result().innerText()).toMatch(/waiting/);
+  await expect.poll(() => clientResult().innerText()).toMatch(/waiting/);
   await playground.call("CrashNode", { nodeId: leader.id });
   for (const { id } of others) await playground.call("ResumeNode", { nodeId: id });
-  await expect.poll(() => result().innerText()).toMatch(/session \d+, sent \d+ times/);
+  await expect.poll(() => clientResult().innerText()).toMatch(/session \d+, sent \d+ times/);
   await playground.call("RestartNode", { nodeId: leader.id });
   await playground.leader();
   const { output } = await runCli("--output", "json", "get", "once");
@@ -58,7 +67,7 @@ test("an exactly-once write is retried across a leader crash and applied only on
 
 test("the followers table shows replicate for a healthy follower and probe for a crashed one", async () => {
   const leader = await playground.leader();
-  await node(leader.id).click();
+  await nodeButton(leader.id).click();
   await page.keyboard.press("Escape");
   // The "Details" section stays open for the following tests.
   await page.getByText("Details", { exact: true }).click();
@@ -120,9 +129,9 @@ test("the node menu demotes a voter through joint consensus and promotes it agai
     .poll(() => statusLine().innerText())
     .toMatch(/Joint consensus: a majority of 1, 2, 3 and one of \d, \d\./);
   await playground.call("SetSpeed", { speed: 1 });
-  await node(other, "learner, term \\d+, running").waitFor();
+  await nodeButton(other, "learner, term \\d+, running").waitFor();
   await clickNodeMenuItem(other, "Promote to voter");
-  await node(other, "follower, term \\d+, running").waitFor();
+  await nodeButton(other, "follower, term \\d+, running").waitFor();
   await expect
     .poll(() => page.locator(".facts .wide").innerText())
     .toBe("configuration voters 1, 2, 3");

@@ -1,6 +1,13 @@
 /** Tests the web UI with a program that takes a lease, on a playground at its default speed. */
 import { expect, test } from "vitest";
-import { displayedLeaderId, form, node, page, playground, useLivePage } from "./live-page.ts";
+import {
+  displayedLeaderId,
+  clientForm,
+  nodeButton,
+  page,
+  playground,
+  useLivePage,
+} from "./live-page.ts";
 
 useLivePage(["--nodes", "3"]);
 
@@ -41,13 +48,13 @@ test("a failover can be replayed in slow motion, and Heal all restarts the crash
   await page.locator(".past-mark").waitFor();
   // The replay returns to the present by itself.
   await page.locator(".past-mark").waitFor({ state: "detached" });
-  await node(leaderId, "crashed").waitFor();
+  await nodeButton(leaderId, "crashed").waitFor();
   await button("Heal all").click();
-  await node(leaderId, "running").waitFor();
+  await nodeButton(leaderId, "running").waitFor();
 });
 
 test("the client form keeps its input while the faults panel is open", async () => {
-  const key = form().getByLabel("Key", { exact: true });
+  const key = clientForm().getByLabel("Key", { exact: true });
   await key.fill("kept");
   const faults = page.getByRole("button", { name: /^Faults and settings/ });
   await faults.click();

@@ -4,7 +4,7 @@
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startPlayground, type Playground } from "../processes/playground.ts";
-import { ACTION_TIMEOUT_MS, launch, limitFrameRate } from "./recorded-page.ts";
+import { ACTION_TIMEOUT_MS, launchBrowser, limitFrameRate } from "./recorded-page.ts";
 
 const ARGUMENTS = ["--nodes", "3", "--speed", "1"];
 
@@ -14,7 +14,7 @@ let page: Page;
 const errors: string[] = [];
 
 beforeAll(async () => {
-  [playground, browser] = await Promise.all([startPlayground(ARGUMENTS), launch()]);
+  [playground, browser] = await Promise.all([startPlayground(ARGUMENTS), launchBrowser()]);
   const context = await browser.newContext({ viewport: { width: 1280, height: 720 } });
   await limitFrameRate(context);
   page = await context.newPage();

@@ -40,7 +40,7 @@ const CHROMIUM_ARGS = [
   "--disable-sync",
 ];
 
-export async function launch(): Promise<Browser> {
+export async function launchBrowser(): Promise<Browser> {
   const executablePath = findBrowser() ?? (await installBrowser());
   if (executablePath === null) {
     throw new Error("expected a Chromium, found none: install one, or set CHROMIUM to its path");

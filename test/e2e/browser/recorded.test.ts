@@ -24,7 +24,7 @@ import {
 import type { Scene } from "../../support/fixtures/scene.ts";
 import {
   buildPage,
-  launch,
+  launchBrowser,
   openRecording,
   waitForAnimations,
   type BuiltPage,
@@ -41,7 +41,7 @@ let browser: Browser;
 let built: BuiltPage;
 beforeAll(async () => {
   built = buildPage();
-  browser = await launch();
+  browser = await launchBrowser();
 });
 afterAll(async () => {
   await browser.close();

@@ -19,7 +19,7 @@ import {
   splitVote,
 } from "../../support/fixtures/scenarios.ts";
 import type { Scene } from "../../support/fixtures/scene.ts";
-import { buildPage, launch, openRecording, waitForAnimations } from "./recorded-page.ts";
+import { buildPage, launchBrowser, openRecording, waitForAnimations } from "./recorded-page.ts";
 
 const SIZES = [
   { name: "1280x720", width: 1280, height: 720 },
@@ -74,7 +74,7 @@ const sizes = SIZES.filter((size) => !process.env["SIZE"] || size.name === proce
 const themes = THEMES.filter((theme) => !process.env["THEME"] || theme === process.env["THEME"]);
 
 using built = buildPage();
-const browser = await launch();
+const browser = await launchBrowser();
 try {
   for (const [name, screenshot] of Object.entries(SCREENSHOTS)) {
     if (selectedNames.length > 0 && !selectedNames.includes(name)) continue;

@@ -9,7 +9,7 @@ import { momentOf } from "@raftarium/simulator/cluster";
 import { build } from "esbuild";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { launch } from "./recorded-page.ts";
+import { launchBrowser } from "./recorded-page.ts";
 
 const CONFIGS = [
   { seed: 1, nodeCount: 3, seconds: 10 },
@@ -43,7 +43,7 @@ beforeAll(async () => {
       minify: true,
       write: false,
     }),
-    launch(),
+    launchBrowser(),
   ]);
   bundle = built.outputFiles[0]!.text;
   browser = launched;

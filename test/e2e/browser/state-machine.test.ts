@@ -3,7 +3,7 @@ import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { form, page, result, useLivePage } from "./live-page.ts";
+import { clientForm, page, clientResult, useLivePage } from "./live-page.ts";
 
 const file = join(mkdtempSync(join(tmpdir(), "stock-")), "stock.ts");
 writeFileSync(
@@ -24,22 +24,22 @@ writeFileSync(
 useLivePage(["--nodes", "1", "--speed", "1", "--state-machine", file]);
 
 async function send(field: string, button: string, text: string): Promise<void> {
-  await form().getByRole("textbox", { name: field }).fill(text);
-  await form().getByRole("button", { name: button, exact: true }).click();
+  await clientForm().getByRole("textbox", { name: field }).fill(text);
+  await clientForm().getByRole("button", { name: button, exact: true }).click();
 }
 
 test("the client form proposes and queries JSON, and the log and the table show the outcome", async () => {
   await send("Command", "Propose", "{item: bolt}");
-  await expect.poll(() => result().innerText()).toContain("The command is not valid JSON");
+  await expect.poll(() => clientResult().innerText()).toContain("The command is not valid JSON");
   await send("Command", "Propose", '{"item": "bolt", "count": 41}');
-  await expect.poll(() => result().locator(".gain").allInnerTexts()).toEqual(["1"]);
+  await expect.poll(() => clientResult().locator(".gain").allInnerTexts()).toEqual(["1"]);
   await send("Command", "Propose", '{"item": "bolt", "count": -1}');
-  await expect.poll(() => result().innerText()).toContain("RangeError: negative count");
+  await expect.poll(() => clientResult().innerText()).toContain("RangeError: negative count");
   await send("Query", "Query", '"bolt"');
-  await expect.poll(() => result().locator(".gain").allInnerTexts()).toEqual(["41"]);
+  await expect.poll(() => clientResult().locator(".gain").allInnerTexts()).toEqual(["41"]);
 
   await page.getByRole("gridcell", { name: /count: 41/ }).waitFor();
   await page.getByRole("tab", { name: "Store" }).click();
   await page.getByRole("row", { name: /stock\.bolt 41/ }).waitFor();
-  expect(await form().getByRole("button", { name: "Put" }).count()).toBe(0);
+  expect(await clientForm().getByRole("button", { name: "Put" }).count()).toBe(0);
 });

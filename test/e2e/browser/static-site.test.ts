@@ -14,7 +14,7 @@ import { BASE_PATH, buildSite, type Site } from "./static-site.ts";
 import {
   ACTION_TIMEOUT_MS,
   collectConsoleErrors,
-  launch,
+  launchBrowser,
   limitFrameRate,
 } from "./recorded-page.ts";
 
@@ -25,7 +25,7 @@ let url: string;
 beforeAll(async () => {
   site = await buildSite();
   ({ directory, url } = site);
-  browser = await launch();
+  browser = await launchBrowser();
 });
 afterAll(async () => {
   await browser?.close();

@@ -2,12 +2,12 @@
 import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { pendingEventsOf } from "@raftarium/observer";
-import { dueText } from "@raftarium/narration";
+import { formatPendingEvent } from "@raftarium/narration";
 import type { Locator, Route } from "playwright-core";
 import { expect, test } from "vitest";
 import { eventually } from "../processes/spawn.ts";
 import { findAxeViolations } from "./accessibility.ts";
-import { node, page, playground, result, useLivePage } from "./live-page.ts";
+import { nodeButton, page, playground, clientResult, useLivePage } from "./live-page.ts";
 
 /** The step limit. An election takes about ten steps. */
 const STEPS_MAX = 50;
@@ -23,7 +23,7 @@ const pendingPanel = (): Locator => page.getByRole("region", { name: "Pending ev
  */
 async function pendingEvents(): Promise<readonly string[]> {
   return await eventually("the web UI to show the pending events", async () => {
-    const waiting = pendingEventsOf(await playground.view()).map(dueText);
+    const waiting = pendingEventsOf(await playground.view()).map(formatPendingEvent);
     const shown = await pendingPanel().locator("li > button").allInnerTexts();
     return isDeepStrictEqual(shown, waiting) ? shown : undefined;
   });
@@ -58,7 +58,7 @@ test("dropping the winning vote while stepping through an election lets another 
   await button("Freeze").click();
   await pendingPanel().waitFor();
   await playground.call("CrashNode", { nodeId: oldLeader.id });
-  await node(oldLeader.id, "crashed").waitFor();
+  await nodeButton(oldLeader.id, "crashed").waitFor();
 
   const vote = await stepUpTo(/^RequestVote reply \d → \d \(granted\)$/);
   const [voter = "", candidate = ""] = vote.match(/\d/g) ?? [];
@@ -74,7 +74,7 @@ test("dropping the winning vote while stepping through an election lets another 
   // Once the voter has started to campaign, the remaining events can run in their scheduled order.
   await pendingPanel().getByText(`PreVote ${voter} → ${candidate}`).waitFor();
   await page.getByLabel("Run until").selectOption("leader");
-  await node(voter, "leader, .*running").waitFor();
+  await nodeButton(voter, "leader, .*running").waitFor();
 });
 
 test("the 'What if' button continues in a simulated copy of the cluster and leaves the real nodes unchanged", async () => {
@@ -109,7 +109,7 @@ test("neither requests nor election timers time out while time is frozen", async
   // Stay frozen for twice the longest election timeout.
   await expect.poll(() => performance.now() - frozenMs).toBeGreaterThan(2400);
   await button("Unfreeze").click();
-  await result().getByText("revision").waitFor();
+  await clientResult().getByText("revision").waitFor();
   expect(await button(leader ?? "").count()).toBe(1);
 });
 
@@ -146,10 +146,10 @@ test("two nodes that campaign simultaneously after a leader crash become candida
     .toBe(true);
   const oldLeader = await playground.leader();
   const others = (await playground.nodes()).map(({ id }) => id).filter((id) => id !== oldLeader.id);
-  for (const id of others) await node(id, "follower, .*running").waitFor();
+  for (const id of others) await nodeButton(id, "follower, .*running").waitFor();
   await playground.call("Freeze");
   await playground.call("CrashNode", { nodeId: oldLeader.id });
-  await node(oldLeader.id, "crashed").waitFor();
+  await nodeButton(oldLeader.id, "crashed").waitFor();
   for (const id of others) await playground.call("Campaign", { nodeId: id });
   const term = Number(oldLeader.term) + 1;
   for (const id of others)

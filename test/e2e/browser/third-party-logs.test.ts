@@ -9,7 +9,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
 import { buildSite, type Site } from "./static-site.ts";
-import { launch, openPage } from "./recorded-page.ts";
+import { launchBrowser, openPage } from "./recorded-page.ts";
 
 const EXAMPLE = join(import.meta.dirname, "../../../examples/your-own-raft/typescript/run.ts");
 const DESKTOP = { width: 1440, height: 900 };
@@ -18,7 +18,7 @@ let site: Site;
 let browser: Browser;
 beforeAll(async () => {
   site = await buildSite();
-  browser = await launch();
+  browser = await launchBrowser();
 });
 afterAll(async () => {
   await browser.close();

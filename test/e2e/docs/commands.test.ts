@@ -7,8 +7,8 @@ import { spawnSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import { testUnless } from "../../support/requirements.ts";
 import { missingNamespace } from "../network/namespace.ts";
-import { eventually, type Running } from "../processes/spawn.ts";
-import { blocks, commandsOf, shellBlocks, type Block } from "./markdown.ts";
+import { eventually, type RunningProcess } from "../processes/spawn.ts";
+import { codeBlocks, commandsOf, shellBlocks, type CodeBlock } from "./markdown.ts";
 import { Terminals } from "./terminal.ts";
 
 const missing = missingNamespace();
@@ -25,7 +25,7 @@ const SERVING = /is ready at|http:\/\//;
 const withFewerSeeds = (command: string): string => command.replace(/--seeds \d+/, "--seeds 2");
 
 /** Returns a skip reason that names the first program of a block that is not installed, if any. */
-function missingProgram(block: Block): string | undefined {
+function missingProgram(block: CodeBlock): string | undefined {
   const absent = commandsOf(block)
     .map((command) => command.split(" ")[0] ?? "")
     .find(
@@ -37,7 +37,11 @@ function missingProgram(block: Block): string | undefined {
 }
 
 /** Starts a command and waits until its output matches `ready`. */
-async function start(terminals: Terminals, command: string, ready: RegExp): Promise<Running> {
+async function start(
+  terminals: Terminals,
+  command: string,
+  ready: RegExp,
+): Promise<RunningProcess> {
   const running = terminals.start(command);
   const ended = running.ended.then((exit) => {
     throw new Error(`${command}: exit ${exit}\n${running.output()}`);
@@ -49,7 +53,7 @@ async function start(terminals: Terminals, command: string, ready: RegExp): Prom
   return running;
 }
 
-async function runBlock(terminals: Terminals, block: Block): Promise<void> {
+async function runBlock(terminals: Terminals, block: CodeBlock): Promise<void> {
   const { annotations } = block;
   const lines = commandsOf(block);
   // Each command has its own shell, so it repeats the block's `cd`.
@@ -78,7 +82,7 @@ describe.each([...setups])("commands in the docs, with the background setup '%s'
   beforeAll(async () => {
     if (missing !== undefined) return;
     terminals = await Terminals.open();
-    for (const { annotations, text } of blocks) {
+    for (const { annotations, text } of codeBlocks) {
       const file = annotations.get("file");
       if (file !== undefined) terminals.save(file, text);
     }
@@ -93,7 +97,7 @@ describe.each([...setups])("commands in the docs, with the background setup '%s'
   });
   afterAll(() => terminals?.close());
 
-  function testBlock(block: Block): void {
+  function testBlock(block: CodeBlock): void {
     if (block.annotations.has("skip")) return;
     const title = `${block.location} ${commandsOf(block)[0]}`;
     testUnless(missing ?? missingProgram(block))(title, () => runBlock(terminals, block));

@@ -17,7 +17,7 @@ import { join } from "node:path";
 
 export const root = join(import.meta.dirname, "../../..");
 
-export interface Block {
+export interface CodeBlock {
   /** The file and line of the block, such as `docs/guides/membership.md:47`. */
   readonly location: string;
   readonly language: string;
@@ -28,7 +28,7 @@ export interface Block {
 const FENCED = /^```(\w+)(.*)\n([\s\S]*?)^```$/gm;
 const ANNOTATION = /([a-z]+)(?:=("[^"]*"|\S+))?/g;
 
-function blocksOf(file: string, markdown: string): Block[] {
+function blocksOf(file: string, markdown: string): CodeBlock[] {
   return [...markdown.matchAll(FENCED)].map(
     ({ index, 1: language = "", 2: infoString = "", 3: text = "" }) => ({
       location: `${file}:${markdown.slice(0, index).split("\n").length}`,
@@ -45,7 +45,7 @@ function blocksOf(file: string, markdown: string): Block[] {
 }
 
 /** Returns the commands of a block, one per line. A trailing backslash continues a line. */
-export function commandsOf(block: Block): string[] {
+export function commandsOf(block: CodeBlock): string[] {
   return block.text
     .replaceAll(/\\\n\s*/g, "")
     .split("\n")
@@ -60,5 +60,5 @@ export const documents = ["README.md", ...files.trim().split("\n")].map((file) =
   file,
   text: readFileSync(join(root, file), "utf8"),
 }));
-export const blocks = documents.flatMap(({ file, text }) => blocksOf(file, text));
-export const shellBlocks = blocks.filter(({ language }) => language === "sh");
+export const codeBlocks = documents.flatMap(({ file, text }) => blocksOf(file, text));
+export const shellBlocks = codeBlocks.filter(({ language }) => language === "sh");

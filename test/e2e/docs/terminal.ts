@@ -15,14 +15,14 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { openNamespace, type Namespace } from "../network/namespace.ts";
-import { end, run, type Running } from "../processes/spawn.ts";
+import { stopChildProcess, startChildProcess, type RunningProcess } from "../processes/spawn.ts";
 
 const root = join(import.meta.dirname, "../../..");
 
 export class Terminals {
   readonly #folder: string;
   readonly #namespace: Namespace;
-  readonly #open = new Set<Running>();
+  readonly #open = new Set<RunningProcess>();
 
   private constructor(folder: string, namespace: Namespace) {
     this.#folder = folder;
@@ -57,10 +57,10 @@ export class Terminals {
   }
 
   /** Starts a command and leaves it running. */
-  start(command: string): Running {
+  start(command: string): RunningProcess {
     const path = `PATH=${join(this.#folder, ".bin")}:${process.env["PATH"]}`;
     const [program, ...args] = this.#namespace.inside("env", [path, "bash", "-c", command]);
-    const running = run(program, args, this.#folder);
+    const running = startChildProcess(program, args, this.#folder);
     this.#open.add(running);
     void running.ended.then(() => this.#open.delete(running));
     return running;
@@ -76,7 +76,7 @@ export class Terminals {
   }
 
   /** Sends SIGINT to all processes of a command, as Ctrl-C does, and returns how it exited. */
-  interrupt({ pid, ended }: Running): Promise<number | string> {
+  interrupt({ pid, ended }: RunningProcess): Promise<number | string> {
     process.kill(-pid, "SIGINT");
     return ended;
   }
@@ -89,7 +89,7 @@ export class Terminals {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#open].map((running) => end(running)));
+    await Promise.all([...this.#open].map((running) => stopChildProcess(running)));
     await this.#namespace.close();
   }
 }

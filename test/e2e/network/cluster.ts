@@ -3,7 +3,7 @@ import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startCluster, type TestCluster } from "../processes/cluster.ts";
-import { end, eventually, run } from "../processes/spawn.ts";
+import { stopChildProcess, eventually, startChildProcess } from "../processes/spawn.ts";
 import { openNetwork, type Network } from "./network.ts";
 
 /** A `TestCluster` in which node N runs on host N of a network with fault injection. */
@@ -34,7 +34,7 @@ export async function startNetworkCluster(count: number): Promise<NetworkCluster
       join(import.meta.dirname, "relays.ts"),
       ...relays,
     ]);
-    const relayProcess = run(first, rest);
+    const relayProcess = startChildProcess(first, rest);
     await eventually("the relays to the nodes", () => {
       if (relayProcess.child.exitCode !== null) throw new Error(relayProcess.output());
       return relayProcess.output().includes("ready");
@@ -58,7 +58,7 @@ export async function startNetworkCluster(count: number): Promise<NetworkCluster
         // A paused process would not handle the termination signal.
         for (const { process } of cluster.members) process?.child.kill("SIGCONT");
         await cluster.close();
-        await end(relayProcess);
+        await stopChildProcess(relayProcess);
         await network.close();
       },
     };

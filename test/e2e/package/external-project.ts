@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
-import { run, type Running } from "../processes/spawn.ts";
+import { startChildProcess, type RunningProcess } from "../processes/spawn.ts";
 
 export const root = join(import.meta.dirname, "../../..");
 
@@ -70,8 +70,8 @@ export class ExternalProject {
     return runToCompletion(program, args, { cwd: this.directory, env: this.#env });
   }
 
-  start(program: string, ...args: readonly string[]): Running {
-    return run(program, args, this.directory, this.#env);
+  start(program: string, ...args: readonly string[]): RunningProcess {
+    return startChildProcess(program, args, this.directory, this.#env);
   }
 
   remove(): void {

@@ -4,7 +4,7 @@ import { Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { expect, onTestFinished } from "vitest";
 import { base64Of, playgroundOf } from "../processes/playground.ts";
-import { eventually, run } from "../processes/spawn.ts";
+import { eventually, startChildProcess } from "../processes/spawn.ts";
 import { etcdTest, startServerPair } from "./server-pair.ts";
 
 const ATTACH_MAIN_PATH = join(import.meta.dirname, "../../../apps/playground/src/attach-main.ts");
@@ -16,7 +16,7 @@ etcdTest(
     onTestFinished(() => both.close());
     const address = both.theirs.getChannel().getTarget().replace(/^dns:/, "");
     const playground = await playgroundOf(
-      run(process.execPath, [ATTACH_MAIN_PATH, address, "--port", "0"]),
+      startChildProcess(process.execPath, [ATTACH_MAIN_PATH, address, "--port", "0"]),
     );
     onTestFinished(() => playground.close());
 

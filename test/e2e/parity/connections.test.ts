@@ -9,7 +9,7 @@ import { watch } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
 import { Watch, type WatchRequest } from "@raftarium/protocol/etcd";
 import { addService } from "@raftarium/grpc";
-import { bind, listen } from "@raftarium/grpc/testing/servers";
+import { bindGrpcServer, listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { SERVER_OPTIONS } from "@raftarium/transport";
 import { expect, onTestFinished, test, vi } from "vitest";
 
@@ -33,7 +33,7 @@ async function serve(newest: number): Promise<string> {
     },
   });
   onTestFinished(() => server.forceShutdown());
-  return bind(server);
+  return bindGrpcServer(server);
 }
 
 /**
@@ -53,7 +53,7 @@ async function startProxy(address: string) {
     for (const socket of sockets) socket.destroy();
   });
   return {
-    address: `127.0.0.1:${await listen(server)}`,
+    address: `127.0.0.1:${await listenOnLoopback(server)}`,
     blackhole: () => sockets.forEach((socket) => socket.unpipe().pause()),
   };
 }

@@ -11,7 +11,7 @@ import { expect } from "vitest";
 import { commandArbitrary, rangeArbitrary } from "../../../packages/kv/src/testing/arbitrary.ts";
 import { KV, Lease, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
-import { eventually, run } from "../processes/spawn.ts";
+import { eventually, startChildProcess } from "../processes/spawn.ts";
 import { callNormalized, sendKvRequest, crashesEtcd, type Protocol } from "./requests.ts";
 import { sharedServers, etcdTest, useServerPair } from "./server-pair.ts";
 
@@ -158,7 +158,7 @@ etcdTest(
     const addressOf = (client: Client) => client.getChannel().getTarget().replace(/^dns:/, "");
     const startImport = (from: Client, to: Client, ...more: string[]) => {
       const args = ["--endpoints", addressOf(to), "import", "--from", addressOf(from)];
-      return run(process.execPath, [program, ...args, "--replace", ...more]);
+      return startChildProcess(process.execPath, [program, ...args, "--replace", ...more]);
     };
     const put = (client: Client, key: string, lease = 0n) =>
       callUnary(client, KV.method.put, { key: bytesOf(key), value: bytesOf(key), lease });

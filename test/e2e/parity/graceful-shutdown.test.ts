@@ -3,14 +3,14 @@
  * flight.
  */
 import { connectNodes } from "@raftarium/client/connect";
-import { servePuts, type Put } from "@raftarium/grpc/testing/servers";
+import { servePuts, type PutHandler } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 
 const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
 test("every write is applied exactly once when a server shuts down gracefully with requests in flight", async () => {
   const applied: number[] = [];
-  const put: Put = (call, respond) => {
+  const put: PutHandler = (call, respond) => {
     applied.push(Number(new TextDecoder().decode(call.request.key)));
     // Delay the response so that several requests are pending when the server shuts down.
     setTimeout(() => respond(null, {}), 2);

@@ -16,7 +16,7 @@ import {
   callServerStream,
   callUnary,
   createHealth,
-  unary,
+  grpcJsUnaryHandler,
 } from "@raftarium/grpc";
 import type { HealthService } from "@raftarium/grpc";
 import type { HealthCheckResponse } from "@raftarium/protocol/health";
@@ -27,7 +27,7 @@ import {
 import { KV } from "@raftarium/protocol/etcd";
 import { PlaygroundService } from "@raftarium/protocol/playground";
 import { ServerReflection } from "@raftarium/protocol/reflection";
-import { bind } from "@raftarium/grpc/testing/servers";
+import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { afterEach, beforeEach, expect, test } from "vitest";
 
 let server: Server;
@@ -40,7 +40,7 @@ beforeEach(async () => {
   health.setServing("", true);
   addHandlers(server, Health, health.implementation);
   addReflection(server, [KV, PlaygroundService, Health, ServerReflection]);
-  address = await bind(server);
+  address = await bindGrpcServer(server);
 });
 
 afterEach(async () => {
@@ -99,7 +99,7 @@ test("a grpc-js client that watches health receives status changes", async () =>
 
 test("a handler's StatusError keeps its status code, and any other error becomes INTERNAL", async () => {
   let thrown: unknown = null;
-  const fail = unary((): never => {
+  const fail = grpcJsUnaryHandler((): never => {
     throw thrown;
   });
   const others = { put: fail, deleteRange: fail, txn: fail, compact: fail };

@@ -9,7 +9,7 @@ import { beforeAll } from "vitest";
 import { missingCommand, testUnless } from "../../support/requirements.ts";
 import { startCluster } from "../processes/cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { end, eventually, run } from "../processes/spawn.ts";
+import { stopChildProcess, eventually, startChildProcess } from "../processes/spawn.ts";
 
 const missingEtcd = missingCommand("etcd", "--version");
 
@@ -49,7 +49,7 @@ export async function startServerPair(): Promise<ServerPair> {
     "initial-advertise-peer-urls": peer,
     "initial-cluster": `default=${peer}`,
   };
-  const etcdProcess = run(
+  const etcdProcess = startChildProcess(
     "etcd",
     Object.entries(options).map(([name, value]) => `--${name}=${value}`),
   );
@@ -67,7 +67,7 @@ export async function startServerPair(): Promise<ServerPair> {
     async close() {
       theirs.close();
       await cluster.close();
-      await end(etcdProcess);
+      await stopChildProcess(etcdProcess);
     },
   };
 }

@@ -11,7 +11,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { playgroundOf, type Playground } from "./playground.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { end, eventually, run, type Running } from "./spawn.ts";
+import { stopChildProcess, eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
 
 const apps = join(import.meta.dirname, "../../../apps");
 const attach = join(apps, "playground/src/attach-main.ts");
@@ -21,7 +21,7 @@ const directory = mkdtempSync(join(tmpdir(), "raftarium-attach-"));
 const logs = new Map<number, () => string>();
 let cluster: TestCluster;
 let webUi: Playground;
-let agentRunning: Running | undefined;
+let agentRunning: RunningProcess | undefined;
 /** The certificate that the nodes and the agent share. */
 let certificate: CertificateKeyPair;
 let tls: object;
@@ -41,11 +41,11 @@ beforeAll(async () => {
   const tlsFlags = ["--cacert", authority.file, "--cert", certFile, "--key", keyFile];
   const tokens = ["--token-file", tokenFile, "--agent-token-file", tokenFile];
   const args = [attach, cluster.member(2).address, "--port", "0", ...tlsFlags, ...tokens];
-  webUi = await playgroundOf(run(process.execPath, args));
+  webUi = await playgroundOf(startChildProcess(process.execPath, args));
 }, 240_000);
 
 afterAll(async () => {
-  if (agentRunning !== undefined) await end(agentRunning);
+  if (agentRunning !== undefined) await stopChildProcess(agentRunning);
   await webUi?.close();
   await cluster?.close();
 });
@@ -94,7 +94,7 @@ test("an attached web UI discovers all nodes from one address and reports the sa
   await webUi.call("Heal");
 
   await cluster.kill(first.id);
-  await end(other.process!);
+  await stopChildProcess(other.process!);
   other.process = null;
   await eventually("one node is reported as crashed and the other as stopped", async () => {
     const healths = [await healthOf(first.id), await healthOf(other.id)];
@@ -139,7 +139,7 @@ test("an attached web UI with the token discovers a new member and crashes, rest
   const { certFile, keyFile } = certificate;
   const listen = ["--listen", `127.0.0.1:${agentPort}`, "--token-file", tokenFile];
   const args = [agent, file, ...listen, "--cert", certFile, "--key", keyFile];
-  agentRunning = run(process.execPath, args);
+  agentRunning = startChildProcess(process.execPath, args);
   const request = { peerURLs: [`https://${address}`], isLearner: true };
   await callUnary(cluster.member(1).client, Cluster.method.memberAdd, request);
 
@@ -168,7 +168,7 @@ test("with --user the web UI observes and writes while auth is enabled, and logs
 
   const env = { ...process.env, ETCDCTL_PASSWORD: root.password };
   const args = [attach, address, "--port", "0", "--user", "root"];
-  const asRoot = await playgroundOf(run(process.execPath, args, undefined, env));
+  const asRoot = await playgroundOf(startChildProcess(process.execPath, args, undefined, env));
   onTestFinished(() => asRoot.close());
   await asRoot.leader();
   await asRoot.put("fruit", "pear");

@@ -10,7 +10,7 @@ import { missingCommand, testUnless } from "../../support/requirements.ts";
 import { freeSpace, startCappedCluster } from "../../../tools/stress/capped-cluster.ts";
 import { generateCases } from "../../../tools/stress/cases.ts";
 import { REWRITTEN_KEY, rewriteUntilRejected } from "../../../tools/stress/quota-scenario.ts";
-import { fill, runCases, type CaseResult } from "../../../tools/stress/run.ts";
+import { storeInitialData, runCases, type CaseResult } from "../../../tools/stress/run.ts";
 import { startCluster, type Member } from "./cluster.ts";
 import { eventually } from "./spawn.ts";
 
@@ -29,7 +29,7 @@ prlimitTest(
   async () => {
     const cluster = await startCappedCluster(1, 1024, {});
     onTestFinished(() => cluster.close());
-    await fill(cluster, 10_000, 1);
+    await storeInitialData(cluster, 10_000, 1);
     const isQuick = (name: string): boolean => QUICK_CASES.some((pattern) => pattern.test(name));
     const cases = generateCases(1, { bytesMax: 8 * MIB, callsMax: 4 }, isQuick);
     const results: CaseResult[] = [];

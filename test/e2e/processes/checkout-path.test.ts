@@ -9,7 +9,7 @@ import { expect } from "vitest";
 import { NO_HOME_ENV } from "./no-home.ts";
 import { mountTest } from "./mounts.ts";
 import { playgroundOf, type Playground } from "./playground.ts";
-import { run } from "./spawn.ts";
+import { startChildProcess } from "./spawn.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const parent = mkdtempSync(join(tmpdir(), "raftarium-folders-"));
@@ -33,7 +33,7 @@ async function start(name: string, ...flags: string[]): Promise<Playground> {
   const main = ["apps/playground/src/main.ts", "--port", "0", "--nodes", "1", ...flags];
   const command = ["env", `NODE_OPTIONS=${NO_HOME_ENV.NODE_OPTIONS}`, process.execPath, ...main];
   const inside = ["--mount", "sh", "-c", SCRIPT, "sh", root, folder, ...command];
-  return playgroundOf(run("unshare", inside));
+  return playgroundOf(startChildProcess("unshare", inside));
 }
 
 mountTest(

@@ -12,7 +12,7 @@ import { COMMONJS_BANNER } from "../../../apps/playground/src/local/bundle.ts";
 import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
 import { nodeProgram, startCluster, type TestCluster } from "./cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { end, eventually, run, type Running } from "./spawn.ts";
+import { stopChildProcess, eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
 
 const program = join(tmpdir(), "raft-client.mjs");
 const missingEtcdctl = missingCommand("etcdctl", "version");
@@ -39,7 +39,7 @@ interface ProcessResult {
   readonly output: string;
 }
 
-async function finish(running: Running): Promise<ProcessResult> {
+async function finish(running: RunningProcess): Promise<ProcessResult> {
   running.child.stdin?.end();
   const exitCode = await running.ended;
   return { exitCode, output: running.output() };
@@ -48,7 +48,9 @@ async function finish(running: Running): Promise<ProcessResult> {
 const endpoints = (): string => cluster.addresses.join(",");
 
 function raftClient(...argv: string[]): Promise<ProcessResult> {
-  return finish(run(process.execPath, [program, "--endpoints", endpoints(), ...argv]));
+  return finish(
+    startChildProcess(process.execPath, [program, "--endpoints", endpoints(), ...argv]),
+  );
 }
 
 describe("raft-client", () => {
@@ -59,12 +61,20 @@ describe("raft-client", () => {
     });
     for (const { address } of cluster.members) {
       const argv = [program, "--endpoints", address, "--action", "get", "--key", "K"];
-      expect(await finish(run(process.execPath, argv))).toEqual({ exitCode: 0, output: "V\n" });
+      expect(await finish(startChildProcess(process.execPath, argv))).toEqual({
+        exitCode: 0,
+        output: "V\n",
+      });
     }
   });
 
   test("raft-client txn exits after the third section of its input, although stdin stays open", async () => {
-    const running = run(process.execPath, [program, "--endpoints", endpoints(), "txn"]);
+    const running = startChildProcess(process.execPath, [
+      program,
+      "--endpoints",
+      endpoints(),
+      "txn",
+    ]);
     running.child.stdin?.write('value(typed) == 1\n\nget typed\n\nput typed 5"\n\n');
     expect(await running.ended).toBe(0);
     expect(running.output()).toBe("FAILURE\nOK\n");
@@ -79,7 +89,7 @@ describe("raft-client", () => {
 
   test("raft-client elect prints JSON, and a second candidate gives up after --timeout", async () => {
     const argv = ["--output", "json", "elect", "chair"];
-    const leader = run(process.execPath, [
+    const leader = startChildProcess(process.execPath, [
       program,
       "--endpoints",
       endpoints(),
@@ -143,11 +153,13 @@ describe("raft-client", () => {
     await raftClient("put", "joined", "yes");
     const added = await raftClient("member", "add", address, "--id", "4", "--learner");
     expect(added.output).toMatch(/^4 +http:\S+ +learner$/m);
-    const joining = run(process.execPath, [await nodeProgram(), "--config", config]);
+    const joining = startChildProcess(process.execPath, [await nodeProgram(), "--config", config]);
     try {
       const localReadArgs = ["--endpoints", address, "get", "--serializable", "joined"];
       await eventually("the learner has replicated the earlier write", async () => {
-        const { output } = await finish(run(process.execPath, [program, ...localReadArgs]));
+        const { output } = await finish(
+          startChildProcess(process.execPath, [program, ...localReadArgs]),
+        );
         return output === "yes\n";
       });
       const promoted = await eventually("the learner is promoted", async () => {
@@ -160,7 +172,7 @@ describe("raft-client", () => {
       const removed = await raftClient("member", "remove", "4");
       expect([removed.exitCode, removed.output]).toEqual([0, expect.not.stringMatching(/^4 /m)]);
     } finally {
-      await end(joining);
+      await stopChildProcess(joining);
     }
     expect((await raftClient("put", "joined", "no longer")).exitCode).toBe(0);
   });
@@ -232,7 +244,7 @@ describe("etcdctl", () => {
   beforeEach((context) => skipIfMissing(context, missingEtcdctl));
 
   async function etcdctl(argv: string[], input?: string): Promise<string> {
-    const running = run("etcdctl", ["--endpoints", endpoints(), ...argv]);
+    const running = startChildProcess("etcdctl", ["--endpoints", endpoints(), ...argv]);
     if (input !== undefined) running.child.stdin?.write(input);
     const { exitCode, output } = await finish(running);
     expect([exitCode, output]).toEqual([0, output]);

@@ -11,7 +11,7 @@ import { Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { bundleNode } from "../../../apps/playground/src/local/bundle.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { end, eventually, run, type Running } from "./spawn.ts";
+import { stopChildProcess, eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
 
 export interface Member {
   readonly id: number;
@@ -19,7 +19,7 @@ export interface Member {
   readonly config: string;
   readonly client: Client;
   /** The node's process, or null if the node is not running. */
-  process: Running | null;
+  process: RunningProcess | null;
 }
 
 export interface TestCluster {
@@ -124,7 +124,7 @@ export async function startCluster(
       const member = cluster.member(id);
       const args = [...NODE_FLAGS, program, "--config", member.config];
       const [first, ...rest] = (hosts[id - 1] as NodeHost).inside(process.execPath, args);
-      member.process = run(first, rest);
+      member.process = startChildProcess(first, rest);
     },
     async kill(id) {
       const member = cluster.member(id);
@@ -155,7 +155,7 @@ export async function startCluster(
       await Promise.all(
         members.map(async (member) => {
           member.client.close();
-          if (member.process !== null) await end(member.process);
+          if (member.process !== null) await stopChildProcess(member.process);
         }),
       );
     },

@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
 import * as content from "../../support/fixtures/format-1/content.ts";
 import { nodeProgram } from "./cluster.ts";
-import { end, eventually, run } from "./spawn.ts";
+import { stopChildProcess, eventually, startChildProcess } from "./spawn.ts";
 
 const { bytes } = content;
 
@@ -47,8 +47,8 @@ test("three nodes start from format 1 data directories and keep their keys, comp
     const config = join(directory, `node${id}.yaml`);
     const settings = { ...content.SETTINGS, id, listen: address, dataDir, peers };
     writeFileSync(config, stringify(settings));
-    const running = run(process.execPath, [program, "--config", config]);
-    onTestFinished(() => end(running));
+    const running = startChildProcess(process.execPath, [program, "--config", config]);
+    onTestFinished(() => stopChildProcess(running));
   }
 
   for (const address of content.ADDRESSES) {

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { describe, expect, test, type TestContext } from "vitest";
 import type { Observation } from "@raftarium/observer";
-import { end, eventually, run, type Running } from "./spawn.ts";
+import { stopChildProcess, eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
 
 const root = join(import.meta.dirname, "../../..");
 /** The user's directory, from which pnpm is called. */
@@ -15,11 +15,20 @@ const directory = mkdtempSync(join(tmpdir(), "raftarium-drill-"));
 /**
  * Starts `pnpm drill` as pnpm would. `options` is split at spaces, and `command` is appended to it.
  */
-function drill({ onTestFinished }: TestContext, options: string, ...command: string[]): Running {
+function drill(
+  { onTestFinished }: TestContext,
+  options: string,
+  ...command: string[]
+): RunningProcess {
   const main = join(root, "apps/drill/src/main.ts");
   const env = { ...process.env, INIT_CWD: directory, npm_lifecycle_event: "drill" };
-  const running = run(process.execPath, [main, ...options.split(" "), ...command], root, env);
-  onTestFinished(() => end(running));
+  const running = startChildProcess(
+    process.execPath,
+    [main, ...options.split(" "), ...command],
+    root,
+    env,
+  );
+  onTestFinished(() => stopChildProcess(running));
   return running;
 }
 

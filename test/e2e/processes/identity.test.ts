@@ -11,7 +11,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
 import { nodeProgram, startCluster, type TestCluster } from "./cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { end, eventually, run } from "./spawn.ts";
+import { stopChildProcess, eventually, startChildProcess } from "./spawn.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const shortDeadline = (): { deadline: number } => ({ deadline: Date.now() + 2000 });
@@ -121,8 +121,8 @@ test("a node that bootstrapped its own cluster rejects writes after it is added 
   const config = join(directory, "node4.yaml");
   const settings = { cluster: "test", id: 4, listen: address, peers: [{ id: 4, address }] };
   writeFileSync(config, stringify({ ...settings, dataDir: join(directory, "node-4") }));
-  const fourthNode = run(process.execPath, [await nodeProgram(), "--config", config]);
-  onTestFinished(() => end(fourthNode));
+  const fourthNode = startChildProcess(process.execPath, [await nodeProgram(), "--config", config]);
+  onTestFinished(() => stopChildProcess(fourthNode));
   const client = new Client(address, credentials.createInsecure());
   onTestFinished(() => client.close());
   await putWithRetry(client, "alone");

@@ -3,9 +3,9 @@
  * checker reports it.
  */
 import { expect, test } from "vitest";
-import { SHOWN_NAMES, shownBug } from "../../../tools/mutants/shown.ts";
+import { DEMO_BUG_NAMES, findDemoBug } from "../../../tools/mutants/shown.ts";
 import { startPlayground } from "./playground.ts";
-import { end, eventually, run } from "./spawn.ts";
+import { stopChildProcess, eventually, startChildProcess } from "./spawn.ts";
 import { join } from "node:path";
 
 test("with --bug votes-blindly the playground reports a leader completeness violation", async () => {
@@ -59,14 +59,14 @@ test("with --bug votes-blindly the playground reports a leader completeness viol
 });
 
 test("every bug that --bug offers has a patch", () => {
-  expect(SHOWN_NAMES.filter((name) => shownBug(name) === null)).toEqual([]);
-  expect(shownBug("toString")).toBeNull();
+  expect(DEMO_BUG_NAMES.filter((name) => findDemoBug(name) === null)).toEqual([]);
+  expect(findDemoBug("toString")).toBeNull();
 });
 
 test("--bug with an unknown name lists the available bugs", async () => {
   const main = join(import.meta.dirname, "../../../apps/playground/src/main.ts");
-  const running = run(process.execPath, [main, "--port", "0", "--bug", "nonsense"]);
+  const running = startChildProcess(process.execPath, [main, "--port", "0", "--bug", "nonsense"]);
   await running.ended;
-  await end(running);
+  await stopChildProcess(running);
   expect(running.output()).toMatch(/expected --bug votes-blindly \| .*, got nonsense/u);
 });

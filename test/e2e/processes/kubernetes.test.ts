@@ -9,13 +9,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectNodes } from "@raftarium/client/connect";
 import { createAuthority } from "@raftarium/grpc/testing";
-import { listen } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { stringify } from "yaml";
 import { expect, onTestFinished } from "vitest";
 import { nodeProgram } from "./cluster.ts";
 import { mountTest } from "./mounts.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { eventually, run, type Running } from "./spawn.ts";
+import { eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
 
 const SERVICE_ACCOUNT_PATH = "/run/secrets/kubernetes.io/serviceaccount";
 
@@ -44,7 +44,7 @@ async function openStatefulSet() {
   const set = { spec: { replicas: 3 } };
   const files = { cert: readFileSync(certFile), key: readFileSync(keyFile) };
   const server = createServer(files, (_, response) => void response.end(JSON.stringify(set)));
-  const apiPort = await listen(server);
+  const apiPort = await listenOnLoopback(server);
   const [port = 0] = await freePorts(1);
 
   const hostOf = (ordinal: number): string => `127.0.0.${ordinal + 1}`;
@@ -53,7 +53,7 @@ async function openStatefulSet() {
   const peers = [0, 1, 2].map((ordinal) => {
     return { id: ordinal + 1, address: `pod-${ordinal}.pod:${port}` };
   });
-  const pods = new Map<number, Running>();
+  const pods = new Map<number, RunningProcess>();
   const { client, close } = connectNodes([0, 1, 2, 3].map((each) => `${hostOf(each)}:${port}`));
 
   const start = (ordinal: number): void => {
@@ -72,7 +72,7 @@ async function openStatefulSet() {
       KUBERNETES_SERVICE_HOST: "127.0.0.1",
       KUBERNETES_SERVICE_PORT: String(apiPort),
     };
-    const running = run("unshare", args, directory, env);
+    const running = startChildProcess("unshare", args, directory, env);
     pods.set(ordinal, running);
     // Restart a container that exits with an error, as Kubernetes does.
     void running.ended.then(
@@ -183,7 +183,10 @@ mountTest("a container exits on SIGTERM while its node is waiting to join", asyn
   );
   const node = [await nodeProgram(), "--kubernetes", "--config", config];
   const unshareArgs = ["--pid", "--fork", "--kill-child", process.execPath, ...node];
-  const running = run("unshare", unshareArgs, directory, { ...process.env, HOSTNAME: "pod-3" });
+  const running = startChildProcess("unshare", unshareArgs, directory, {
+    ...process.env,
+    HOSTNAME: "pod-3",
+  });
   onTestFinished(() => void running.child.kill("SIGKILL"));
   await eventually("the node is waiting to join", () => /waiting to join/.exec(running.output()));
   const first = execFileSync("pgrep", ["-P", String(running.pid)], { encoding: "utf8" });

@@ -9,7 +9,7 @@ import type { Action, FaultBand, Operation, Outcome, Value } from "@raftarium/li
 import { createRandom } from "@raftarium/node";
 import type { Random } from "@raftarium/raft";
 import { expect } from "vitest";
-import { REPORTS } from "../../support/reports.ts";
+import { REPORTS_DIRECTORY } from "../../support/reports.ts";
 import { ACTIONS, actionOf, recordSeenValue } from "./actions.ts";
 import {
   RpcError,
@@ -257,7 +257,7 @@ export async function expectLinearizable({
   name,
   operations,
   faults,
-  directory = join(import.meta.dirname, "../../..", REPORTS),
+  directory = join(import.meta.dirname, "../../..", REPORTS_DIRECTORY),
 }: RecordedHistory): Promise<void> {
   const history = operations.toSorted((left, right) => left.call - right.call);
   const startMs = performance.now();

@@ -9,17 +9,17 @@ import { expect, onTestFinished } from "vitest";
 import { stringify } from "yaml";
 import { nodeProgram } from "./cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { eventually, run, type Running } from "./spawn.ts";
-import { Writers, type Store } from "./writers.ts";
+import { eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
+import { Writers, type WriterStore } from "./writers.ts";
 
-export type Peers = Readonly<Record<number, string>>;
+export type PeerAddresses = Readonly<Record<number, string>>;
 
 export interface NodeConfigFile {
   readonly id: number;
   readonly address: string;
   /** The name of the data directory, and of the configuration file. */
   readonly name: string;
-  readonly peers: Peers;
+  readonly peers: PeerAddresses;
   readonly join?: boolean;
 }
 
@@ -44,11 +44,11 @@ async function post<Result>(address: string, path: string, body: object): Promis
   return (await response.json()) as Result;
 }
 
-export class OperatedCluster implements Store {
+export class OperatedCluster implements WriterStore {
   readonly folder = mkdtempSync(join(tmpdir(), "raftarium-procedures-"));
   readonly #running = new Map<
     string,
-    { readonly file: NodeConfigFile; readonly process: Running }
+    { readonly file: NodeConfigFile; readonly process: RunningProcess }
   >();
   #requestCount = 0;
 
@@ -57,9 +57,13 @@ export class OperatedCluster implements Store {
   }
 
   /** Bootstraps a cluster of `node-1` to `node-3`, and writes until every node has a snapshot. */
-  static async found(): Promise<{ cluster: OperatedCluster; peers: Peers; writers: Writers }> {
+  static async found(): Promise<{
+    cluster: OperatedCluster;
+    peers: PeerAddresses;
+    writers: Writers;
+  }> {
     const cluster = new OperatedCluster();
-    const peers = await newPeers(1, 2, 3);
+    const peers = await unusedPeerAddresses(1, 2, 3);
     for (const id of [1, 2, 3]) {
       await cluster.start({ id, address: peers[id]!, name: `node-${id}`, peers });
     }
@@ -91,8 +95,12 @@ export class OperatedCluster implements Store {
     return path;
   }
 
-  async start(file: NodeConfigFile): Promise<Running> {
-    const started = run(process.execPath, [await nodeProgram(), "--config", this.configure(file)]);
+  async start(file: NodeConfigFile): Promise<RunningProcess> {
+    const started = startChildProcess(process.execPath, [
+      await nodeProgram(),
+      "--config",
+      this.configure(file),
+    ]);
     this.#running.set(file.name, { file, process: started });
     return started;
   }
@@ -110,7 +118,7 @@ export class OperatedCluster implements Store {
 
   /** Runs the `raftarium` command, and rejects with its output unless it succeeds. */
   async raftarium(...args: string[]): Promise<string> {
-    const command = run(process.execPath, [RAFTARIUM, ...args], this.folder);
+    const command = startChildProcess(process.execPath, [RAFTARIUM, ...args], this.folder);
     if ((await command.ended) !== 0) throw new Error(command.output());
     return command.output();
   }
@@ -123,7 +131,7 @@ export class OperatedCluster implements Store {
   }
 
   /** Adds a learner with an empty data directory, starts it and promotes it. */
-  async addVoter(id: number, address: string, contact: Peers): Promise<void> {
+  async addVoter(id: number, address: string, contact: PeerAddresses): Promise<void> {
     const request = { peerURLs: [`http://${address}`], isLearner: true };
     await this.change("add", request, (members) => id in members);
     await this.start({ id, address, name: `node-${id}`, peers: contact, join: true });
@@ -134,7 +142,11 @@ export class OperatedCluster implements Store {
    * Repeats a membership request until the member list reflects it, because its outcome may be
    * unknown.
    */
-  async change(method: string, body: object, isDone: (members: Peers) => boolean): Promise<void> {
+  async change(
+    method: string,
+    body: object,
+    isDone: (members: PeerAddresses) => boolean,
+  ): Promise<void> {
     let failure: unknown;
     await eventually(`member ${method} ${JSON.stringify(body)}`, async () => {
       await post(this.#nextAddress(), `cluster/member/${method}`, body).catch(
@@ -146,7 +158,7 @@ export class OperatedCluster implements Store {
   }
 
   /** Returns the address of each member. A learner's is prefixed with `learner`. */
-  async members(): Promise<Peers> {
+  async members(): Promise<PeerAddresses> {
     type List = { members: { ID: string; peerURLs: string[]; isLearner?: boolean }[] };
     const { members } = await post<List>(this.#nextAddress(), "cluster/member/list", {
       linearizable: true,
@@ -159,7 +171,7 @@ export class OperatedCluster implements Store {
   }
 
   /** Waits until the members are as expected, and each of them commits a write and has all data. */
-  async expectServing(expected: Peers): Promise<void> {
+  async expectServing(expected: PeerAddresses): Promise<void> {
     await expect.poll(() => this.members().catch(String)).toEqual(expected);
     for (const address of Object.values(expected)) {
       await eventually(`a put through ${address}`, () =>
@@ -194,7 +206,7 @@ export class OperatedCluster implements Store {
 }
 
 /** Returns an unused address for each id. */
-export async function newPeers(...ids: number[]): Promise<Peers> {
+export async function unusedPeerAddresses(...ids: number[]): Promise<PeerAddresses> {
   const ports = await freePorts(ids.length);
   return Object.fromEntries(ids.map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
 }

@@ -6,8 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { playgroundOf, startPlayground, type Playground } from "./playground.ts";
-import { freePortsInARow } from "@raftarium/supervisor";
-import { eventually, run } from "./spawn.ts";
+import { consecutiveFreePorts } from "@raftarium/supervisor";
+import { eventually, startChildProcess } from "./spawn.ts";
 
 const main = join(import.meta.dirname, "../../../apps/playground/src/main.ts");
 
@@ -68,7 +68,7 @@ test("after SIGTERM to npx, which does not forward signals, the nodes exit and t
     'require("node:child_process").spawn("sh", ["-c", process.argv[2]], { stdio: "inherit" });',
   );
   const command = `'${process.execPath}' '${main}' --port 0 --nodes 1; :`;
-  const playground = await playgroundOf(run(process.execPath, [npx, command]));
+  const playground = await playgroundOf(startChildProcess(process.execPath, [npx, command]));
   onTestFinished(() => playground.close());
   const nodes = await pids(playground);
   playground.running.child.kill("SIGTERM");
@@ -97,20 +97,26 @@ test("a playground with --data-dir keeps its data across a SIGKILL and a restart
   expect(again.map(({ address }) => address)).toEqual(nodes.map(({ address }) => address));
   await after.close();
 
-  const other = run(process.execPath, [main, "--port=0", "--nodes=5", "--data-dir", directory]);
+  const other = startChildProcess(process.execPath, [
+    main,
+    "--port=0",
+    "--nodes=5",
+    "--data-dir",
+    directory,
+  ]);
   expect(await other.ended).toBe(1);
   expect(other.output()).toContain("expected --nodes 3, which it was created with, got 5");
 });
 
 test("the playground reports a web UI or node port that is in use, and suggests a fix", async () => {
-  const taken = (await freePortsInARow(2)) + 1;
+  const taken = (await consecutiveFreePorts(2)) + 1;
   const server = createServer().listen(taken, "127.0.0.1");
   await once(server, "listening");
   for (const [wanted, purpose] of [
     [taken, "the web UI"],
     [taken - 1, "node 1"],
   ] as const) {
-    const playground = run(process.execPath, [main, `--port=${wanted}`]);
+    const playground = startChildProcess(process.execPath, [main, `--port=${wanted}`]);
     expect(await playground.ended).toBe(1);
     expect(playground.output()).toBe(
       `cannot listen on 127.0.0.1:${taken} for ${purpose}: expected a free port, but another ` +
@@ -124,7 +130,7 @@ test("the playground reports a web UI or node port that is in use, and suggests 
 });
 
 test("the playground reports an invalid flag value and exits with code 64", async () => {
-  const playground = run(process.execPath, [main, "--nodes", "12"]);
+  const playground = startChildProcess(process.execPath, [main, "--nodes", "12"]);
   expect(await playground.ended).toBe(64);
   expect(playground.output()).toContain("Expected a whole number from 1 to 9, got '12'.");
 });

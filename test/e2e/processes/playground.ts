@@ -3,8 +3,8 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import type { ClusterView, Observation } from "@raftarium/observer";
 import { viewOf } from "@raftarium/observer/testing";
-import { freePortsInARow } from "@raftarium/supervisor";
-import { end, eventually, run, type Running } from "./spawn.ts";
+import { consecutiveFreePorts } from "@raftarium/supervisor";
+import { stopChildProcess, eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
 
 export interface NodeStatus {
   readonly id: string;
@@ -37,7 +37,7 @@ export interface RequestOptions {
 
 export interface Playground extends KeyValueClient {
   readonly url: string;
-  readonly running: Running;
+  readonly running: RunningProcess;
   /**
    * Calls one PlaygroundService RPC with a Connect JSON body. Throws `RpcError` on an error
    * response.
@@ -91,10 +91,10 @@ const PORT_COUNT = 20;
  * line.
  */
 export async function startPlayground(args: readonly string[] = []): Promise<Playground> {
-  const port = String(await freePortsInARow(PORT_COUNT));
+  const port = String(await consecutiveFreePorts(PORT_COUNT));
   const main = join(root, "apps/playground/src/main.ts");
   // Give the playground its own session, like a terminal, so that tests do not starve its nodes.
-  const running = run(
+  const running = startChildProcess(
     process.execPath,
     [main, "--port", port, ...args],
     undefined,
@@ -117,7 +117,7 @@ export async function startPlayground(args: readonly string[] = []): Promise<Pla
  * Waits for the ready line of a playground process that the caller started, and returns a client
  * for it.
  */
-export async function playgroundOf(running: Running): Promise<Playground> {
+export async function playgroundOf(running: RunningProcess): Promise<Playground> {
   let url: string;
   try {
     const ready = () => READY.exec(running.output())?.[1];
@@ -129,7 +129,7 @@ export async function playgroundOf(running: Running): Promise<Playground> {
       ended,
     ]);
   } catch (error) {
-    await end(running);
+    await stopChildProcess(running);
     throw new Error(`${String(error)}\n${running.output()}`, { cause: error });
   }
   return playgroundAt(url, running);
@@ -139,7 +139,7 @@ export async function playgroundOf(running: Running): Promise<Playground> {
 export const base64Of = (text: string): string => Buffer.from(text, "utf8").toString("base64");
 export const textOf = (base64: string): string => Buffer.from(base64, "base64").toString("utf8");
 
-function playgroundAt(url: string, running: Running): Playground {
+function playgroundAt(url: string, running: RunningProcess): Playground {
   async function post<Result>(
     path: string,
     body: object,
@@ -206,7 +206,7 @@ function playgroundAt(url: string, running: Running): Playground {
         .filter((body) => body.kind === "invariant-violated")
         .map(({ invariant, explanation }) => `${invariant}: ${explanation}`);
     },
-    close: () => end(running),
+    close: () => stopChildProcess(running),
   };
   return playground;
 }

@@ -5,13 +5,13 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { newPeers, OperatedCluster } from "./operated-cluster.ts";
-import type { Peers } from "./operated-cluster.ts";
+import { unusedPeerAddresses, OperatedCluster } from "./operated-cluster.ts";
+import type { PeerAddresses } from "./operated-cluster.ts";
 import { eventually } from "./spawn.ts";
 
 test("members are added, replaced and removed without losing a write", async () => {
   const { cluster, peers, writers } = await OperatedCluster.found();
-  const added = await newPeers(4, 5);
+  const added = await unusedPeerAddresses(4, 5);
   await cluster.addVoter(4, added[4]!, { 1: peers[1]! });
 
   // Add node 5 as a voter without a learner phase, and then make it the leader.
@@ -45,19 +45,19 @@ test("members are added, replaced and removed without losing a write", async () 
 
 test("nodes change their addresses in each documented way, and a stale copy that boots at an old address stays excluded", async () => {
   const { cluster, peers: founded, writers } = await OperatedCluster.found();
-  const moved = await newPeers(2, 3);
+  const moved = await unusedPeerAddresses(2, 3);
 
   // Move one node, and update only its own configuration file.
   await cluster.stop("node-2");
   cluster.copyDirectory("node-2", "moved-2");
-  let peers: Peers = { ...founded, 2: moved[2]! };
+  let peers: PeerAddresses = { ...founded, 2: moved[2]! };
   await cluster.start({ id: 2, address: moved[2]!, name: "moved-2", peers });
   await cluster.expectServing(peers);
 
   // Edit node 1's file but keep node 2's old address in it. Then boot node 2's old copy at that
   // address.
   await cluster.stop("node-1");
-  const edited = { ...founded, ...(await newPeers(9)) };
+  const edited = { ...founded, ...(await unusedPeerAddresses(9)) };
   await cluster.start({ id: 1, address: founded[1]!, name: "node-1", peers: edited });
   const oldMachine = await cluster.start({
     id: 2,
@@ -86,7 +86,7 @@ test("nodes change their addresses in each documented way, and a stale copy that
 
   // Move all nodes at once, with every member's new address in all files.
   await cluster.stop("node-1", "moved-2", "node-3");
-  peers = await newPeers(1, 2, 3);
+  peers = await unusedPeerAddresses(1, 2, 3);
   for (const [at, name] of ["node-1", "moved-2", "node-3"].entries()) {
     await cluster.start({ id: at + 1, address: peers[at + 1]!, name, peers });
   }
@@ -135,7 +135,7 @@ test("a node recovered from quorum loss grows into a cluster of three, whose bac
   await writers.expectNothingLost();
   await cluster.stop("node-4", "node-5");
 
-  const restored = await newPeers(1, 2, 3);
+  const restored = await unusedPeerAddresses(1, 2, 3);
   const files = [1, 2, 3].map((id) => ({
     id,
     address: restored[id]!,

@@ -8,7 +8,7 @@ import { callUnary } from "@raftarium/grpc";
 import { beforeAll, describe, expect, test } from "vitest";
 import { nodeProgram, startCluster, type Member, type TestCluster } from "./cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { eventually, run } from "./spawn.ts";
+import { eventually, startChildProcess } from "./spawn.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
@@ -21,7 +21,7 @@ beforeAll(async () => {
 
 /** Runs raft-node until it exits, and returns its exit code and output. */
 async function runUntilExit(args: readonly string[]): Promise<{ code: unknown; output: string }> {
-  const running = run(process.execPath, [await nodeProgram(), ...args]);
+  const running = startChildProcess(process.execPath, [await nodeProgram(), ...args]);
   const code = await running.ended;
   return { code, output: running.output() };
 }
@@ -159,7 +159,12 @@ describe("a manually started cluster", () => {
       output: expect.stringContaining("--data-dir: set dataDir") as string,
     });
     const env = { ...process.env, ETCD_CLIENT_CERT_AUTH: "true" };
-    const checking = run(process.execPath, [await nodeProgram(), ...args], undefined, env);
+    const checking = startChildProcess(
+      process.execPath,
+      [await nodeProgram(), ...args],
+      undefined,
+      env,
+    );
     expect(await checking.ended).toBe(0);
     expect(checking.output()).toMatch(/ETCD_CLIENT_CERT_AUTH is ignored.*tls\.clientCertAuth/);
   });

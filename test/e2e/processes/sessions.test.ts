@@ -7,7 +7,7 @@ import { connectNodes } from "@raftarium/client/connect";
 import { KV } from "@raftarium/protocol/etcd";
 import { beforeAll, expect, test } from "vitest";
 import { startCluster, type TestCluster } from "./cluster.ts";
-import { run } from "./spawn.ts";
+import { startChildProcess } from "./spawn.ts";
 
 const WRITERS = 8;
 /** The number of leader faults. The test alternates between killing and pausing the leader. */
@@ -115,7 +115,14 @@ test("a session deduplicates a write after log compaction and a restart of all n
 test("raft-client put --once applies the write exactly once", async () => {
   const program = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
   const endpoints = ["--endpoints", cluster.addresses.join(",")];
-  const running = run(process.execPath, [program, ...endpoints, "put", "--once", "c/1", "x"]);
+  const running = startChildProcess(process.execPath, [
+    program,
+    ...endpoints,
+    "put",
+    "--once",
+    "c/1",
+    "x",
+  ]);
   running.child.stdin?.end();
   expect([await running.ended, running.output()]).toEqual([0, "OK\n"]);
   expect(await versions("c")).toEqual([1]);

@@ -11,7 +11,7 @@ import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { beforeAll, expect, test } from "vitest";
 import { startCluster, type Member } from "./cluster.ts";
-import { end, eventually, run, type Running } from "./spawn.ts";
+import { stopChildProcess, eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
 
 const MIB = 1024 * 1024;
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -36,9 +36,9 @@ async function putHundredTimes(): Promise<void> {
   }
 }
 
-function startSlowClient(count: number): Running {
+function startSlowClient(count: number): RunningProcess {
   const program = join(import.meta.dirname, "slow-client.ts");
-  return run(process.execPath, [program, member.address, "large", String(count)]);
+  return startChildProcess(process.execPath, [program, member.address, "large", String(count)]);
 }
 
 test("a client that reads none of 1,000 large responses uses bounded memory and does not block other clients", async () => {
@@ -49,7 +49,7 @@ test("a client that reads none of 1,000 large responses uses bounded memory and 
   expect(slow.output()).not.toContain("17 begun");
   expect(memoryMib() - memoryBefore).toBeLessThan(250);
   // Disconnect the slow client while its requests are still queued.
-  await end(slow);
+  await stopChildProcess(slow);
   await putHundredTimes();
   expect(member.process?.child.exitCode).toBeNull();
 });

@@ -36,7 +36,7 @@ export async function eventually<T>(
   }
 }
 
-export interface Running {
+export interface RunningProcess {
   readonly child: ChildProcess;
   readonly pid: number;
   /** Returns everything that the process has written to stdout and stderr so far. */
@@ -49,16 +49,16 @@ export interface Running {
 }
 
 /** Every process that `run` has started. support/failure-logs.ts saves their output. */
-export const startedProcesses: Running[] = [];
+export const startedProcesses: RunningProcess[] = [];
 
 /** Starts a child process and captures its output. The child's stdin stays open until it exits. */
-export function run(
+export function startChildProcess(
   program: string,
   args: readonly string[],
   cwd?: string,
   env: NodeJS.ProcessEnv = process.env,
   detached = false,
-): Running {
+): RunningProcess {
   const child = spawn(program, args, { cwd, env, detached, stdio: ["pipe", "pipe", "pipe"] });
   const chunks: string[] = [];
   for (const stream of [child.stdout, child.stderr]) {
@@ -75,7 +75,7 @@ export function run(
 }
 
 /** Stops a process with SIGTERM, and sends SIGKILL if it has not exited after `graceMs`. */
-export async function end(running: Running, graceMs = 5000): Promise<void> {
+export async function stopChildProcess(running: RunningProcess, graceMs = 5000): Promise<void> {
   running.child.kill("SIGTERM");
   const timer = setTimeout(() => running.child.kill("SIGKILL"), graceMs);
   await running.ended;

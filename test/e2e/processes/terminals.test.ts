@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { eventually, run, type Running } from "./spawn.ts";
+import { eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const START = "npx --yes pnpm@12 start --port 0 --nodes 1";
@@ -40,8 +40,8 @@ process.stdout.write = (text) => {
 };`;
 
 /** Opens a pseudo-terminal with an interactive shell and types `command` into it. */
-function runInTerminal(command: string): Running {
-  const terminal = run("script", ["-qfc", "bash --norc -i", "/dev/null"], root);
+function runInTerminal(command: string): RunningProcess {
+  const terminal = startChildProcess("script", ["-qfc", "bash --norc -i", "/dev/null"], root);
   terminal.child.stdin?.write(`${command}\n`);
   return terminal;
 }
@@ -52,7 +52,7 @@ interface RunningPlayground {
   readonly pid: number;
 }
 
-async function waitUntilReady(terminal: Running): Promise<RunningPlayground> {
+async function waitUntilReady(terminal: RunningProcess): Promise<RunningPlayground> {
   const [, url = ""] = await eventually(
     "the ready line",
     () => /Raftarium is ready at (http:\S+)/.exec(terminal.output()),
@@ -117,7 +117,7 @@ describe("a node", () => {
 
   test("a node shuts down gracefully on SIGHUP unless --keep-running is set, even if it cannot write to stderr", async () => {
     const directory = mkdtempSync(join(tmpdir(), "raftarium-terminals-"));
-    const start = (name: string, flags: string): Running => {
+    const start = (name: string, flags: string): RunningProcess => {
       const config = join(directory, `${name}.yaml`);
       const peers = '[{ id: 1, address: "127.0.0.1:0" }]';
       writeFileSync(
@@ -127,7 +127,10 @@ describe("a node", () => {
       // Every write to /dev/full fails, as on a full disk.
       const node = `'${process.execPath}' apps/node/src/main.ts --config ${config} ${flags}`;
       const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(SIGHUP_PRELOAD)}`;
-      return run("sh", ["-c", `exec ${node} 2>/dev/full`], root, { ...process.env, NODE_OPTIONS });
+      return startChildProcess("sh", ["-c", `exec ${node} 2>/dev/full`], root, {
+        ...process.env,
+        NODE_OPTIONS,
+      });
     };
     const [node, kept] = [start("a", ""), start("b", "--keep-running")];
     expect(await node.ended).toBe(0);

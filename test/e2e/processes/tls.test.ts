@@ -20,7 +20,7 @@ import { parse, stringify } from "yaml";
 import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import { playgroundOf } from "./playground.ts";
-import { end, eventually, run } from "./spawn.ts";
+import { stopChildProcess, eventually, startChildProcess } from "./spawn.ts";
 
 let authority: TestAuthority;
 let cluster: TestCluster;
@@ -41,7 +41,7 @@ beforeAll(async () => {
 /** Restarts a node with extra configuration, and waits until it knows a leader. */
 async function restart(id: number, extraSettings: object): Promise<void> {
   const member = cluster.member(id);
-  await end(member.process!);
+  await stopChildProcess(member.process!);
   const config = parse(readFileSync(member.config, "utf8")) as object;
   writeFileSync(member.config, stringify({ ...config, ...extraSettings }));
   cluster.start(id);
@@ -102,7 +102,9 @@ test("the web UI attaches to nodes that require TLS", async () => {
   const program = join(import.meta.dirname, "../../../apps/playground/src/attach-main.ts");
   const files = ["--cacert", ann.trustedCaFile, "--cert", ann.certFile, "--key", ann.keyFile];
   const [one = ""] = cluster.addresses;
-  const webUi = await playgroundOf(run(process.execPath, [program, one, "--port", "0", ...files]));
+  const webUi = await playgroundOf(
+    startChildProcess(process.execPath, [program, one, "--port", "0", ...files]),
+  );
   expect((await webUi.nodes()).map(({ id }) => id).toSorted()).toEqual(["1", "2", "3"]);
   await webUi.close();
 });

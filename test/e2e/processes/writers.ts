@@ -3,7 +3,7 @@ import { expect } from "vitest";
 import { eventually } from "./spawn.ts";
 
 /** The key-value API that the writers use, such as a playground's. */
-export interface Store {
+export interface WriterStore {
   put(key: string, value: string): Promise<void>;
   get(key: string): Promise<string | null>;
 }
@@ -16,11 +16,11 @@ const READER_COUNT = 8;
 
 export class Writers {
   readonly acknowledged = new Map<string, string>();
-  readonly #store: Store;
+  readonly #store: WriterStore;
   readonly #stopping = new AbortController();
   readonly #loops: Promise<void>[];
 
-  constructor(store: Store, prefix: string, count: number) {
+  constructor(store: WriterStore, prefix: string, count: number) {
     this.#store = store;
     this.#loops = Array.from({ length: count }, (_, index) => this.#write(`${prefix}-${index}`));
   }

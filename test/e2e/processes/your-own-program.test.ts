@@ -9,12 +9,12 @@ import { build } from "esbuild";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { missingCommand, testUnless } from "../../support/requirements.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
-import { end, eventually, run, type Running } from "./spawn.ts";
+import { stopChildProcess, eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const example = join(root, "examples/your-own-program");
 const directory = mkdtempSync(join(tmpdir(), "raftarium-programs-"));
-const running: Running[] = [];
+const running: RunningProcess[] = [];
 let cluster: TestCluster;
 
 beforeAll(async () => {
@@ -22,7 +22,7 @@ beforeAll(async () => {
   await cluster.leader();
 });
 afterAll(async () => {
-  await Promise.all(running.map((program) => end(program)));
+  await Promise.all(running.map((program) => stopChildProcess(program)));
   await cluster?.close();
 });
 
@@ -40,13 +40,16 @@ function copyExample(name: string): string {
   return file;
 }
 
-function start(program: string, ...args: readonly string[]): Running {
-  const started = run(program, args, directory, { ...process.env, PYTHONUNBUFFERED: "1" });
+function start(program: string, ...args: readonly string[]): RunningProcess {
+  const started = startChildProcess(program, args, directory, {
+    ...process.env,
+    PYTHONUNBUFFERED: "1",
+  });
   running.push(started);
   return started;
 }
 
-function waitForOutput(program: Running, pattern: string | RegExp): Promise<string> {
+function waitForOutput(program: RunningProcess, pattern: string | RegExp): Promise<string> {
   return eventually(`the program prints ${pattern}`, () => {
     const found = program.output().match(pattern)?.[0];
     if (found === undefined) throw new Error(program.output());

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
-import { end, eventually, run } from "../processes/spawn.ts";
+import { stopChildProcess, eventually, startChildProcess } from "../processes/spawn.ts";
 
 const program = join(import.meta.dirname, "../../../apps/playground/src/see/main.ts");
 const directory = mkdtempSync(join(tmpdir(), "raftarium-see-"));
@@ -76,8 +76,8 @@ test("the `see` command rejects a missing input file and an unknown --helper lan
 test("see serves the input file to the web UI and keeps running until SIGINT", async () => {
   const file = join(directory, "run.log");
   writeFileSync(file, BAD);
-  const running = run(process.execPath, [program, file]);
-  onTestFinished(() => end(running));
+  const running = startChildProcess(process.execPath, [program, file]);
+  onTestFinished(() => stopChildProcess(running));
   const [, address = ""] = await eventually("an address", () =>
     /^ +(http\S+&run=1&at=\S+)$/m.exec(running.output()),
   );
@@ -90,8 +90,8 @@ test("see serves the input file to the web UI and keeps running until SIGINT", a
 });
 
 test("see streams stdin to the web UI as it arrives and closes the stream at the end of input", async () => {
-  const running = run(process.execPath, [program]);
-  onTestFinished(() => end(running));
+  const running = startChildProcess(process.execPath, [program]);
+  onTestFinished(() => stopChildProcess(running));
   running.child.stdin?.write(GOOD);
   const [, origin = ""] = await eventually("an address", () =>
     /(http:\/\/localhost:\d+)\//.exec(running.output()),

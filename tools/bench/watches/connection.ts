@@ -1,6 +1,6 @@
 /** Opens many watches on raw HTTP/2 connections, which cost the benchmark's own process little. */
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from "node:http2";
-import { PREFIX_BYTES, toMethodDefinition } from "@raftarium/grpc";
+import { MESSAGE_PREFIX_BYTES, toMethodDefinition } from "@raftarium/grpc";
 import { Watch } from "@raftarium/protocol/etcd";
 import { eventually } from "../../../test/e2e/processes/spawn.ts";
 
@@ -23,7 +23,7 @@ export function encodeCreations(ranges: readonly WatchedRange[]): Buffer {
   return Buffer.concat(
     ranges.flatMap((value) => {
       const message = requestSerialize({ requestUnion: { case: "createRequest", value } });
-      const prefix = Buffer.alloc(PREFIX_BYTES);
+      const prefix = Buffer.alloc(MESSAGE_PREFIX_BYTES);
       prefix.writeUInt32BE(message.length, 1);
       return [prefix, message];
     }),
@@ -67,7 +67,7 @@ export class WatchConnection {
       }
       this.#prefix.push(bytes[at]!);
       at += 1;
-      if (this.#prefix.length < PREFIX_BYTES) continue;
+      if (this.#prefix.length < MESSAGE_PREFIX_BYTES) continue;
       this.#remainingBytes = Buffer.from(this.#prefix).readUInt32BE(1);
       this.#prefix = [];
     }

@@ -6,7 +6,7 @@ import type { Command } from "commander";
 import { saveRecording } from "../save-recording.ts";
 import type { RunCommand } from "../context.ts";
 import { parseChoice } from "../text.ts";
-import { unknownCommand } from "./help.ts";
+import { reportUnknownCommand } from "./help.ts";
 
 const ACTIONS = ["add", "get", "delete"] as const;
 
@@ -37,7 +37,7 @@ export function addActionOption(program: Command, run: RunCommand): void {
     .allowExcessArguments()
     .action(async () => {
       const [unknown] = program.args;
-      if (unknown !== undefined) unknownCommand(program, unknown);
+      if (unknown !== undefined) reportUnknownCommand(program, unknown);
       const { action, key, value, recording } = program.opts<ActionOptions>();
       if (recording !== undefined) {
         return run((context) => saveRecording(context, recording));

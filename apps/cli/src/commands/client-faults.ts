@@ -3,11 +3,11 @@ import { sanitizeForDisplay } from "@raftarium/bytes";
 import type { ClientFaultAction } from "@raftarium/faults";
 import type { ClientState } from "@raftarium/observer";
 import { clientStateFromWire } from "@raftarium/protocol";
-import { callOf } from "@raftarium/protocol/actions";
+import { rpcCallOfAction } from "@raftarium/protocol/actions";
 import { PlaygroundService } from "@raftarium/protocol/playground";
 import type { Command } from "commander";
 import type { RunCommand } from "../context.ts";
-import { parseChoice, table } from "../text.ts";
+import { parseChoice, formatTableLines } from "../text.ts";
 
 const FAULT_HELP: Readonly<Record<ClientFaultAction, string>> = {
   cut: "let no bytes pass on old or new connections, as in a network partition",
@@ -45,7 +45,7 @@ export function addClientFaultCommands(program: Command, run: RunCommand): void 
     .argument("<fault>", FAULTS.join(", "), parseChoice(FAULTS))
     .addHelpText("after", `\nFaults:\n${faultLines.join("\n")}`)
     .action((clientId: string, fault: ClientFaultAction) => {
-      const { method, request } = callOf({ kind: "client-fault", clientId, fault });
+      const { method, request } = rpcCallOfAction({ kind: "client-fault", clientId, fault });
       const done = `client ${clientId}: ${fault === "restore" ? "restored" : fault}`;
       return run(({ callPlayground }) => callPlayground(method, request, () => done));
     });
@@ -55,7 +55,7 @@ export function addClientFaultCommands(program: Command, run: RunCommand): void 
     .argument("<client>", CLIENT_HELP)
     .argument("[name]", "new name")
     .action((clientId: string, name: string | undefined = "") => {
-      const { method, request } = callOf({ kind: "name-client", clientId, name });
+      const { method, request } = rpcCallOfAction({ kind: "name-client", clientId, name });
       const done = `client ${clientId} ${name === "" ? "has no name" : `is named ${name}`}`;
       return run(({ callPlayground }) => callPlayground(method, request, () => done));
     });
@@ -79,5 +79,5 @@ function clientsText(clients: readonly ClientState[]): string {
       client.fault ?? "-",
     ];
   });
-  return table(header, rows).join("\n");
+  return formatTableLines(header, rows).join("\n");
 }

@@ -1,14 +1,14 @@
 /** Defines the `status`, `move-leader` and `member` commands. */
 import { setTimeout } from "node:timers/promises";
-import { explain } from "@raftarium/client";
+import { formatCallFailure } from "@raftarium/client";
 import type { Outcome, RaftClient, StatusOfEndpoint } from "@raftarium/client";
 import type { Member } from "@raftarium/protocol/etcd";
 import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
 import type { Command } from "commander";
 import { DEFAULT_ENDPOINTS } from "../endpoints.ts";
-import { EXIT, type ExitCode } from "../exit-code.ts";
-import type { RunCommand, Context } from "../context.ts";
-import { parseIds, parseInteger, formatSize, table } from "../text.ts";
+import { EXIT_CODE, type ExitCode } from "../exit-code.ts";
+import type { RunCommand, CommandContext } from "../context.ts";
+import { parseNodeIds, parseInteger, formatSize, formatTableLines } from "../text.ts";
 
 const WATCH_INTERVAL_MS = 1000;
 /** The default timeout of `status` is short, because one paused node delays the whole table. */
@@ -73,7 +73,7 @@ function addMemberCommands(member: Command, run: RunCommand): void {
   member
     .command("voters")
     .description("Set the voting members in one joint consensus change; all others become learners")
-    .argument("<nodes>", "comma-separated member IDs, such as 1,2,3", parseIds)
+    .argument("<nodes>", "comma-separated member IDs, such as 1,2,3", parseNodeIds)
     .action((ids: readonly number[]) =>
       members(async (client) => {
         const changed = await client.setVoters({ nodeIds: ids.map(BigInt) });
@@ -106,7 +106,7 @@ interface Members {
 }
 
 const membersText = ({ members }: Members): string =>
-  table(
+  formatTableLines(
     ["NODE", "NAME", "ADDRESS", "KIND"],
     members.map(({ ID, name, peerURLs, isLearner }) => {
       return [ID, name, peerURLs.join(" "), isLearner ? "learner" : "voter"];
@@ -119,9 +119,9 @@ const membersJson = ({ members }: Members): object => ({
   }),
 });
 
-/** Prints the status of each endpoint. Returns `EXIT.failed` if no endpoint responds. */
+/** Prints the status of each endpoint. Returns `EXIT_CODE.failed` if no endpoint responds. */
 function status(
-  { io, options, withClient, json, line }: Context,
+  { io, options, withClient, json, line }: CommandContext,
   watch: boolean,
 ): Promise<ExitCode> {
   const timeoutMs = options.waitMsMax ?? STATUS_TIMEOUT_MS;
@@ -133,15 +133,15 @@ function status(
         ? await withoutUnusedPorts(client, allStatuses)
         : allStatuses;
       // Print nothing more if Ctrl-C interrupted the requests.
-      if (watch && io.signal.aborted) return EXIT.ok;
+      if (watch && io.signal.aborted) return EXIT_CODE.ok;
       if (watch && io.terminal && options.output === "text") io.write(CLEAR_SCREEN);
       if (options.output === "json") json(statuses.map(statusJson));
       else line([...statusTable(statuses), ...nodeErrors(statuses)].join("\n"));
       const anyResponded = statuses.some(({ outcome }) => outcome.outcome === "ok");
-      if (!watch) return anyResponded ? EXIT.ok : EXIT.failed;
+      if (!watch) return anyResponded ? EXIT_CODE.ok : EXIT_CODE.failed;
       // Ignore the timer's rejection on abort, because the next line checks the signal.
       await setTimeout(WATCH_INTERVAL_MS, null, { signal: io.signal }).catch(() => null);
-      if (io.signal.aborted) return EXIT.ok;
+      if (io.signal.aborted) return EXIT_CODE.ok;
     }
   });
 }
@@ -168,7 +168,7 @@ async function withoutUnusedPorts(
 }
 
 function statusJson({ endpoint, outcome }: StatusOfEndpoint): object {
-  if (outcome.outcome !== "ok") return { endpoint, error: explain(outcome) };
+  if (outcome.outcome !== "ok") return { endpoint, error: formatCallFailure(outcome) };
   const { header, leader, ...node } = outcome.value;
   return {
     endpoint,
@@ -188,7 +188,7 @@ function statusJson({ endpoint, outcome }: StatusOfEndpoint): object {
 function statusTable(statuses: readonly StatusOfEndpoint[]): readonly string[] {
   const header = ["ENDPOINT", "NODE", "ROLE", "TERM", "COMMITTED", "APPLIED", "REVISION", "DISK"];
   const rows = statuses.map(({ endpoint, outcome }) => {
-    if (outcome.outcome !== "ok") return [endpoint, "-", explain(outcome)];
+    if (outcome.outcome !== "ok") return [endpoint, "-", formatCallFailure(outcome)];
     const { header: about, leader, isLearner, ...node } = outcome.value;
     const { memberId = 0n, revision = 0n } = about ?? {};
     const nonLeaderRole = isLearner ? "learner" : leader === 0n ? "no leader" : "follower";
@@ -197,7 +197,7 @@ function statusTable(statuses: readonly StatusOfEndpoint[]): readonly string[] {
     const disk = formatSize(Number(dbSize));
     return [endpoint, memberId, role, raftTerm, raftIndex, raftAppliedIndex, revision, disk];
   });
-  return table(header, rows);
+  return formatTableLines(header, rows);
 }
 
 /**

@@ -3,7 +3,7 @@
  * option names, so pressing Tab starts no process.
  */
 import { Argument, type Command } from "commander";
-import type { Io } from "../io.ts";
+import type { CliIo } from "../io.ts";
 
 const SHELLS = { bash: bashScript, zsh: zshScript, fish: fishScript } as const;
 
@@ -12,7 +12,7 @@ To enable completion, run one of these commands, or add it to your shell's start
   source <(raft-client completion bash)        (or zsh)
   raft-client completion fish | source`;
 
-export function addCompletionCommand(program: Command, io: Io): void {
+export function addCompletionCommand(program: Command, io: CliIo): void {
   program
     .command("completion")
     .description("Generate a shell completion script")

@@ -2,12 +2,12 @@
 import { credentialsOf, readEnvironmentVariable } from "@raftarium/client/credentials";
 import { InvalidArgumentError, Option, type Command } from "commander";
 import { DEFAULT_ENDPOINTS, DEFAULT_PLAYGROUND, parseEndpoints, parseUrl } from "../endpoints.ts";
-import type { Io } from "../io.ts";
+import type { CliIo } from "../io.ts";
 import type { GlobalOptions } from "../context.ts";
-import { parseChoice, parseTimeout, type Timeout } from "../text.ts";
+import { parseChoice, parseTimeout, type TimeoutOption } from "../text.ts";
 
 /** The default timeout is long enough for an election in a slowed-down playground. */
-const DEFAULT_TIMEOUT: Timeout = { callMs: 30_000, checkMs: 30_000 };
+const DEFAULT_TIMEOUT: TimeoutOption = { callMs: 30_000, checkMs: 30_000 };
 
 /**
  * Returns the two environment variables for an option, in order of precedence. A command-line flag
@@ -83,16 +83,16 @@ export function addGlobalOptions(program: Command): void {
  * Returns the global options to list in a subcommand's help. Top-level flags such as `--action` and
  * `--version` are excluded.
  */
-export function sharedOptions({ parent }: Command): Option[] {
+export function globalOptionsForHelp({ parent }: Command): Option[] {
   if (parent === null) return [];
   const own = parent.options.filter((option) => SHARED_OPTIONS.includes(option.attributeName()));
-  return [...own, ...sharedOptions(parent)];
+  return [...own, ...globalOptionsForHelp(parent)];
 }
 
 /** Resolves the global options from flags and the environment. Warns if `--timeout` has no unit. */
 export function globalOptionsOf(
   program: Command,
-  io: Pick<Io, "env" | "printError">,
+  io: Pick<CliIo, "env" | "printError">,
 ): GlobalOptions {
   const options = program.opts<
     Omit<GlobalOptions, "user" | "waitMsMax"> & { user?: string; password?: string }

@@ -7,28 +7,30 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Server } from "@grpc/grpc-js";
 import { addService } from "@raftarium/grpc";
-import { bind } from "@raftarium/grpc/testing/servers";
+import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { Maintenance } from "@raftarium/protocol/etcd";
 import { Command } from "commander";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { EXIT } from "../exit-code.ts";
+import { EXIT_CODE } from "../exit-code.ts";
 import { processIo } from "../io.ts";
-import { run } from "../testing/run.ts";
-import { unimplemented } from "../testing/serve.ts";
+import { runCli } from "../testing/run.ts";
+import { unimplementedHandlers } from "../testing/serve.ts";
 import { addGlobalOptions, globalOptionsOf } from "./global.ts";
 
 describe("help and global options", () => {
   test("--version prints the version, and a command's help lists the global options", async () => {
-    expect((await run(["--version"])).output).toMatch(/^raftarium \d+\.\d+\.\d+\n$/);
-    const help = await run(["help", "get"]);
-    expect(help).toMatchObject({ exitCode: EXIT.ok, stderr: "" });
+    expect((await runCli(["--version"])).output).toMatch(/^raftarium \d+\.\d+\.\d+\n$/);
+    const help = await runCli(["help", "get"]);
+    expect(help).toMatchObject({ exitCode: EXIT_CODE.ok, stderr: "" });
     expect(help.output).toMatch(/^Usage: raft-client get[^]*Global Options:[^]*--endpoints/);
     expect(help.output).not.toContain("--action");
-    expect((await run(["help", "member", "add"])).output).toMatch(/^Usage: raft-client member add/);
+    expect((await runCli(["help", "member", "add"])).output).toMatch(
+      /^Usage: raft-client member add/,
+    );
   });
 
   test("the help lists every command under a topic", async () => {
-    const { output } = await run(["--help"]);
+    const { output } = await runCli(["--help"]);
     expect(output).toMatch(/^Key-value commands:\n {2}put /m);
     expect(output).toMatch(/^Playground network:\n {2}link /m);
     expect(output).not.toMatch(/^Commands:/m);
@@ -51,9 +53,9 @@ describe("help and global options", () => {
     const file = join(mkdtempSync(join(tmpdir(), "cli-")), "file");
     const args = typed.replace("ADDRESS", address).replace("FILE", file).split(" ");
     const flags = ["--endpoints", address, "--timeout", "50ms", "--output", "json"];
-    const { exitCode, output } = await run([...args, ...flags]);
+    const { exitCode, output } = await runCli([...args, ...flags]);
     expect(JSON.parse(output)).toMatchObject({ outcome: "failed" });
-    expect(exitCode).toBe(EXIT.failed);
+    expect(exitCode).toBe(EXIT_CODE.failed);
   });
 
   test("status waits for 2 s by default, and for longer with --timeout", async () => {
@@ -61,15 +63,15 @@ describe("help and global options", () => {
     const server = new Server();
     onTestFinished(() => server.forceShutdown());
     addService(server, Maintenance, {
-      ...unimplemented(Maintenance),
+      ...unimplementedHandlers(Maintenance),
       status(call, done) {
         timeoutsMs.push(Number(call.getDeadline()) - Date.now());
         done(null, {});
       },
     });
-    const status = ["--endpoints", await bind(server), "status"];
-    await run([...status, "--timeout", "10m"]);
-    await run(status);
+    const status = ["--endpoints", await bindGrpcServer(server), "status"];
+    await runCli([...status, "--timeout", "10m"]);
+    await runCli(status);
     expect(timeoutsMs[0]).toBeGreaterThan(300_000);
     expect(timeoutsMs[1] ?? 0).toBeLessThanOrEqual(2000);
   });
@@ -80,7 +82,7 @@ describe("help and global options", () => {
     onTestFinished(() => clock.mockRestore());
     const get = ["--endpoints", "127.0.0.1:1", "--output", "json", "get", "a"];
     const attemptsOf = async (argv: readonly string[]): Promise<number> =>
-      (JSON.parse((await run(argv)).output) as { attempts: number }).attempts;
+      (JSON.parse((await runCli(argv)).output) as { attempts: number }).attempts;
     expect(await attemptsOf(get)).toBeLessThanOrEqual(4);
     expect(await attemptsOf([...get, "--timeout", "30s"])).toBeGreaterThan(4);
   });
@@ -97,23 +99,23 @@ describe("help and global options", () => {
     ["--cert a.crt get fruit", "expected a certificate and its key"],
     ["--cacert /nowhere/ca.crt get fruit", "expected a readable file"],
   ])("the command line '%s' exits with 64 and prints: %s", async (typed, hint) => {
-    const { exitCode, stderr } = await run(typed.split(" "));
-    expect(exitCode).toBe(EXIT.usage);
+    const { exitCode, stderr } = await runCli(typed.split(" "));
+    expect(exitCode).toBe(EXIT_CODE.usage);
     expect(stderr).toContain(hint);
   });
 
   test("a --timeout without a unit prints a warning that it means milliseconds for calls but seconds for check-history", async () => {
     const get = ["--endpoints", "127.0.0.1:1", "get", "a", "--timeout"];
-    expect((await run([...get, "50"])).stderr).toContain(
+    expect((await runCli([...get, "50"])).stderr).toContain(
       "warning: --timeout 50 is 50 ms for a call, but 50 s for check-history; write 50ms or 50s\n",
     );
-    expect((await run([...get, "50ms"])).stderr).not.toContain("warning");
+    expect((await runCli([...get, "50ms"])).stderr).not.toContain("warning");
   });
 
   test("--endpoints overrides RAFTARIUM_ENDPOINTS, which overrides ETCDCTL_ENDPOINTS", async () => {
     const env = { RAFTARIUM_ENDPOINTS: "127.0.0.1:2", ETCDCTL_ENDPOINTS: "http://127.0.0.1:3" };
-    const endpointUsed = async (environment: Parameters<typeof run>[1], ...argv: string[]) => {
-      const { output } = await run(
+    const endpointUsed = async (environment: Parameters<typeof runCli>[1], ...argv: string[]) => {
+      const { output } = await runCli(
         [...argv, "--timeout", "50ms", "--output", "json", "get", "a"],
         environment,
       );
@@ -122,8 +124,8 @@ describe("help and global options", () => {
     expect(await endpointUsed({ env }, "--endpoints", "127.0.0.1:1")).toBe("127.0.0.1:1");
     expect(await endpointUsed({ env })).toBe("127.0.0.1:2");
     expect(await endpointUsed({ env: { ...env, RAFTARIUM_ENDPOINTS: "" } })).toBe("127.0.0.1:3");
-    expect(await run(["get", "a"], { env: { ETCDCTL_ENDPOINTS: "nowhere" } })).toMatchObject({
-      exitCode: EXIT.usage,
+    expect(await runCli(["get", "a"], { env: { ETCDCTL_ENDPOINTS: "nowhere" } })).toMatchObject({
+      exitCode: EXIT_CODE.usage,
       stderr: expect.stringContaining("error: ETCDCTL_ENDPOINTS: expected host:port") as string,
     });
   });
@@ -153,7 +155,7 @@ describe("help and global options", () => {
         return "value";
       },
     };
-    await run(["put", "fruit"], environment);
+    await runCli(["put", "fruit"], environment);
     expect(accesses).toEqual(["input", "signal"]);
     const before = process.listenerCount("SIGINT");
     const io = processIo();
@@ -164,7 +166,7 @@ describe("help and global options", () => {
   });
 
   test("the bash completion script completes commands and options, and falls back to files", async () => {
-    const { output: script } = await run(["completion", "bash"]);
+    const { output: script } = await runCli(["completion", "bash"]);
     const typed = (...words: string[]): string =>
       `COMP_WORDS=(raft-client ${words.join(" ")}); COMP_CWORD=${words.length}; _raft_client; ` +
       'echo "${COMPREPLY[*]}"';
@@ -178,7 +180,7 @@ describe("help and global options", () => {
   test.each(["zsh", "fish"])(
     "the %s completion script includes the descriptions of commands",
     async (shell) => {
-      const { output } = await run(["completion", shell]);
+      const { output } = await runCli(["completion", shell]);
       expect(output).toContain("raft-client");
       expect(output).toMatch(/promote.*Promote a learner to a voting member/);
     },

@@ -5,7 +5,7 @@ import { closestMatch } from "leven";
 /** Commands of etcdctl that have no equivalent in `raft-client`. */
 const ETCDCTL_ONLY_COMMANDS: readonly string[] = ["auth", "user", "role"];
 
-export function unknownCommand(program: Command, name: string): never {
+export function reportUnknownCommand(program: Command, name: string): never {
   const commands = program.createHelp().visibleCommands(program);
   const names = commands.map((command) => command.name());
   // Allow an edit distance of at least 2, which is the cost of two transposed letters.
@@ -33,7 +33,8 @@ export function addHelpCommand(program: Command): void {
       let command = program;
       for (const name of names) {
         command =
-          command.commands.find((each) => each.name() === name) ?? unknownCommand(command, name);
+          command.commands.find((each) => each.name() === name) ??
+          reportUnknownCommand(command, name);
       }
       command.help();
     });

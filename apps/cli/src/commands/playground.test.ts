@@ -4,10 +4,10 @@ import { connectNodeAdapter } from "@connectrpc/connect-node";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { ClientFault } from "@raftarium/protocol/observer";
 import { ClientFaultAction, PlaygroundService } from "@raftarium/protocol/playground";
-import { listen } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { EXIT } from "../exit-code.ts";
-import { run } from "../testing/run.ts";
+import { EXIT_CODE } from "../exit-code.ts";
+import { runCli } from "../testing/run.ts";
 
 describe("playground commands", () => {
   /** Starts a fake playground that records its requests in `calls`. */
@@ -76,12 +76,12 @@ describe("playground commands", () => {
       },
     });
     const server = createServer(handler);
-    const url = `http://127.0.0.1:${await listen(server)}`;
+    const url = `http://127.0.0.1:${await listenOnLoopback(server)}`;
     onTestFinished(() => {
       server.closeAllConnections();
       server.close();
     });
-    const client = (...argv: string[]) => run(["--playground", url, ...argv]);
+    const client = (...argv: string[]) => runCli(["--playground", url, ...argv]);
     return { client, calls };
   }
 
@@ -109,7 +109,7 @@ describe("playground commands", () => {
     await client("disk", "1", "--delay", "200ms", "--full");
     await client("disk", "1", "--fail");
     await client("clock", "1", "1.5");
-    expect((await client("clock", "1", "0")).exitCode).toBe(EXIT.usage);
+    expect((await client("clock", "1", "0")).exitCode).toBe(EXIT_CODE.usage);
     expect(calls).toEqual([
       ["remove", 3n],
       ["disk", 1n, 0, false, false],
@@ -124,7 +124,7 @@ describe("playground commands", () => {
     await client("name-client", "pid-812", "orders");
     await client("client-fault", "orders", "hold-watches");
     await client("name-client", "orders");
-    expect((await client("client-fault", "orders", "melt")).exitCode).toBe(EXIT.usage);
+    expect((await client("client-fault", "orders", "melt")).exitCode).toBe(EXIT_CODE.usage);
     expect(calls).toEqual([
       ["name-client", "pid-812", "orders"],
       ["client-fault", "orders", ClientFaultAction.HOLD_WATCHES],
@@ -148,7 +148,7 @@ describe("playground commands", () => {
   test("a request that the playground rejects prints the reason and exits with 1", async () => {
     const { client } = await playground();
     const result = await client("crash", "9");
-    expect(result.exitCode).toBe(EXIT.failed);
+    expect(result.exitCode).toBe(EXIT_CODE.failed);
     expect(result.stderr).toContain("cannot crash node 9: no such node");
   });
 });

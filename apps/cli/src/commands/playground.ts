@@ -11,14 +11,21 @@ import {
   type MessageKind,
   type NodeActionKind,
 } from "@raftarium/faults";
-import { callOf, type ActionCall } from "@raftarium/protocol/actions";
+import { rpcCallOfAction, type ActionCall } from "@raftarium/protocol/actions";
 import { Health, Role } from "@raftarium/protocol/observer";
 import { PlaygroundService, type GetClusterResponse } from "@raftarium/protocol/playground";
 import type { Command } from "commander";
-import { EXIT, type ExitCode } from "../exit-code.ts";
-import type { RunCommand, Context } from "../context.ts";
+import { EXIT_CODE, type ExitCode } from "../exit-code.ts";
+import type { RunCommand, CommandContext } from "../context.ts";
 import { addClientFaultCommands } from "./client-faults.ts";
-import { parseChoice, parseDuration, parseIds, parseNumber, parseInteger, table } from "../text.ts";
+import {
+  parseChoice,
+  parseDuration,
+  parseNodeIds,
+  parseNumber,
+  parseInteger,
+  formatTableLines,
+} from "../text.ts";
 
 const { method } = PlaygroundService;
 
@@ -59,7 +66,10 @@ export function addPlaygroundCommands(program: Command, run: RunCommand): void {
     if (described === undefined) continue;
     const [name, help, done] = described;
     nodeCommand(name, help).action((nodeId: number) =>
-      sendAction(callOf({ kind: kind as NodeActionKind, nodeId }), `node ${nodeId} ${done}`),
+      sendAction(
+        rpcCallOfAction({ kind: kind as NodeActionKind, nodeId }),
+        `node ${nodeId} ${done}`,
+      ),
     );
   }
   command("add", "add a node, which becomes a voter once it has caught up").action(() =>
@@ -87,13 +97,16 @@ export function addPlaygroundCommands(program: Command, run: RunCommand): void {
     .action((nodeId: number, { delay: delayMs = 0, fail = false, full = false }: DiskOptions) => {
       const isHealthy = delayMs === 0 && !fail && !full;
       const action = { kind: "disk", nodeId, disk: { delayMs, fail, full } } as const;
-      return sendAction(callOf(action), `disk of node ${nodeId} ${isHealthy ? "sound" : "set"}`);
+      return sendAction(
+        rpcCallOfAction(action),
+        `disk of node ${nodeId} ${isHealthy ? "sound" : "set"}`,
+      );
     });
   nodeCommand("clock", "set the clock rate of a node (1 is normal, 1.2 is 20% fast)")
     .argument("<rate>", "clock rate, from 0.01 to 100", parseNumber(0.01, 100))
     .action((nodeId: number, rate: number) =>
       sendAction(
-        callOf({ kind: "clock", nodeId, clock: { rate } }),
+        rpcCallOfAction({ kind: "clock", nodeId, clock: { rate } }),
         `clock of node ${nodeId} runs at ${rate}`,
       ),
     );
@@ -164,7 +177,7 @@ function addLinkCommands(
     .action((source: number, target: number, options: LinkOptions) =>
       run(async (context) => {
         const exitCode = await setLink(context, source, target, options);
-        if (options.both !== true || exitCode !== EXIT.ok) return exitCode;
+        if (options.both !== true || exitCode !== EXIT_CODE.ok) return exitCode;
         return setLink(context, target, source, options);
       }),
     );
@@ -176,10 +189,10 @@ function addLinkCommands(
     )
     .action((groups: Groups) => {
       const done = `partitioned: ${groups.map((ids) => ids.join(",")).join(" | ")}`;
-      return sendAction(callOf({ kind: "partition", groups }), done);
+      return sendAction(rpcCallOfAction({ kind: "partition", groups }), done);
     });
   command("heal", "heal all links, and end the faults of all clients").action(() =>
-    sendAction(callOf({ kind: "heal" }), "all links healed"),
+    sendAction(rpcCallOfAction({ kind: "heal" }), "all links healed"),
   );
 }
 
@@ -187,7 +200,7 @@ const idJson = ({ nodeId }: { readonly nodeId: bigint }): object => ({ nodeId: N
 
 /** Sets the faults of one link. With no options set, this heals the link. */
 function setLink(
-  { callPlayground }: Context,
+  { callPlayground }: CommandContext,
   source: number,
   target: number,
   options: LinkOptions,
@@ -195,7 +208,7 @@ function setLink(
   const { cut = false, delay = 0, jitter = 0, drop = 0, duplicate = 0, kinds = [] } = options;
   const fault = { cut, delayMs: delay, jitterMs: jitter, dropRate: drop, duplicateRate: duplicate };
   const link = { source, target, ...fault, messageKinds: kinds };
-  const { method: called, request } = callOf({ kind: "link", link });
+  const { method: called, request } = rpcCallOfAction({ kind: "link", link });
   const done = `link ${source} to ${target} ${isFaulty(link) ? "set" : "healed"}`;
   return callPlayground(called, request, () => done);
 }
@@ -211,7 +224,10 @@ const parseKind = parseChoice(MESSAGE_KINDS);
 
 type Groups = readonly (readonly number[])[];
 
-const collectGroups = (text: string, before: Groups = []): Groups => [...before, parseIds(text)];
+const collectGroups = (text: string, before: Groups = []): Groups => [
+  ...before,
+  parseNodeIds(text),
+];
 
 const clusterJson = ({ speed, frozen, nodes }: GetClusterResponse): object => ({
   speed,
@@ -246,5 +262,8 @@ function clusterText({ nodes, speed, frozen, links }: GetClusterResponse): strin
   ]);
   const cuts = links.filter(({ cut }) => cut).map(({ source, target }) => `${source} to ${target}`);
   const cut = cuts.length === 0 ? "" : `\ncut: ${cuts.join(", ")}`;
-  return [...table(header, rows), `speed ${speed}${frozen ? ", frozen" : ""}${cut}`].join("\n");
+  return [
+    ...formatTableLines(header, rows),
+    `speed ${speed}${frozen ? ", frozen" : ""}${cut}`,
+  ].join("\n");
 }

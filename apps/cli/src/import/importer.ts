@@ -8,7 +8,7 @@ import type { KeyValue } from "@raftarium/protocol/mvcc";
 import { setTimeout } from "node:timers/promises";
 import { ImportError } from "./retry.ts";
 import { LeaseMirror } from "./leases.ts";
-import { ALL_KEYS, type Operation, type Page, type RemoteStore } from "./remote-store.ts";
+import { ALL_KEYS, type TxnOperation, type RangePage, type RemoteStore } from "./remote-store.ts";
 
 /** The maximum number of operations per transaction. etcd's default limit is 128. */
 const OPERATIONS_MAX = 100;
@@ -108,12 +108,12 @@ export class Importer {
   }
 
   /** Returns the operations that make the target match the source in the key range of one page. */
-  async #differences({ kvs, next }: Page, from: Uint8Array): Promise<Operation[]> {
+  async #differences({ kvs, next }: RangePage, from: Uint8Array): Promise<TxnOperation[]> {
     const targetKvs = new Map<string, KeyValue>();
     for await (const page of this.#target.pages(0n, next ?? ALL_KEYS.rangeEnd, from)) {
       for (const kv of page.kvs) targetKvs.set(mapKeyOf(kv.key), kv);
     }
-    const operations: Operation[] = [];
+    const operations: TxnOperation[] = [];
     for (const kv of kvs) {
       const name = mapKeyOf(kv.key);
       const found = targetKvs.get(name);
@@ -161,16 +161,16 @@ export class Importer {
   }
 
   /** Converts changes to operations, keeping only the last change of each key. */
-  async #operationsOf(changes: readonly Change[]): Promise<Operation[]> {
+  async #operationsOf(changes: readonly Change[]): Promise<TxnOperation[]> {
     const last = new Map(changes.map((change) => [mapKeyOf(change.key), change]));
-    const operations: Operation[] = [];
+    const operations: TxnOperation[] = [];
     for (const { key, kv } of last.values()) {
       operations.push(kv === null ? deletionOf(key) : await this.#putOf(kv));
     }
     return operations;
   }
 
-  async #putOf({ key, value, lease }: KeyValue): Promise<Operation> {
+  async #putOf({ key, value, lease }: KeyValue): Promise<TxnOperation> {
     const hasLease = lease !== 0n && (await this.#leases.copy(lease));
     return {
       request: { case: "requestPut", value: { key, value, lease: hasLease ? lease : 0n } },
@@ -180,7 +180,7 @@ export class Importer {
   /**
    * Writes the operations to the target. The write is atomic only if they fit in one transaction.
    */
-  async #write(operations: readonly Operation[]): Promise<void> {
+  async #write(operations: readonly TxnOperation[]): Promise<void> {
     const batches = batchesOf(operations);
     const writeNext = async (): Promise<void> => {
       for (let batch = batches.pop(); batch !== undefined; batch = batches.pop()) {
@@ -196,8 +196,8 @@ export class Importer {
   }
 }
 
-function batchesOf(operations: readonly Operation[]): Operation[][] {
-  const batches: Operation[][] = [];
+function batchesOf(operations: readonly TxnOperation[]): TxnOperation[][] {
+  const batches: TxnOperation[][] = [];
   let bytes = 0;
   for (const operation of operations) {
     const size = sizeOf(operation);
@@ -259,11 +259,11 @@ class ChangeBuffer {
   }
 }
 
-function deletionOf(key: Uint8Array): Operation {
+function deletionOf(key: Uint8Array): TxnOperation {
   return { request: { case: "requestDeleteRange", value: { key } } };
 }
 
-function sizeOf({ request }: Operation): number {
+function sizeOf({ request }: TxnOperation): number {
   if (request?.case !== "requestPut") return 0;
   const { key, value } = request.value;
   return (key?.length ?? 0) + (value?.length ?? 0);

@@ -7,9 +7,9 @@ import type { RaftClient } from "@raftarium/client";
 import { KV, Lease, type RangeResponse } from "@raftarium/protocol/etcd";
 import type { RequestOpSchema } from "@raftarium/protocol/etcd";
 import type { KeyValue } from "@raftarium/protocol/mvcc";
-import { retry } from "./retry.ts";
+import { retryImportRequest } from "./retry.ts";
 
-export type Operation = MessageInitShape<typeof RequestOpSchema>;
+export type TxnOperation = MessageInitShape<typeof RequestOpSchema>;
 
 /** A zero byte as both the key and the range end selects all keys. */
 const ZERO: Uint8Array = new Uint8Array(1);
@@ -21,7 +21,7 @@ const PAGE_BYTES = 1024 * 1024;
 const PAGE_KEYS_MAX = 5000;
 const RENEW_TIMEOUT_MS = 5000;
 
-export interface Page {
+export interface RangePage {
   readonly kvs: readonly KeyValue[];
   /** The key at which the next page starts, or null if this is the last page. */
   readonly next: Uint8Array | null;
@@ -60,7 +60,7 @@ export class RemoteStore {
   }
 
   /** Yields the keys of a range at `revision`, in sorted pages. */
-  async *pages(revision: bigint, rangeEnd = ZERO, from = ZERO): AsyncGenerator<Page> {
+  async *pages(revision: bigint, rangeEnd = ZERO, from = ZERO): AsyncGenerator<RangePage> {
     let limit = 100;
     for (let key: Uint8Array | null = from; key !== null;) {
       const { kvs, more }: RangeResponse = await this.#range({
@@ -82,23 +82,23 @@ export class RemoteStore {
    * Applies the operations in one transaction. They must be idempotent, because the request is
    * retried.
    */
-  async write(success: readonly Operation[]): Promise<void> {
+  async write(success: readonly TxnOperation[]): Promise<void> {
     this.wasWritten = true;
     const txn = { success: [...success] };
-    await this.#retry(() => this.client.call(KV.method.txn, txn, "repeatable"));
+    await this.#retryImportRequest(() => this.client.call(KV.method.txn, txn, "repeatable"));
   }
 
   /** Returns the granted TTL of a lease in seconds, or null if the lease has expired. */
   async ttlOf(ID: bigint): Promise<bigint | null> {
     const { leaseTimeToLive } = Lease.method;
-    const { TTL, grantedTTL } = await this.#retry(() =>
+    const { TTL, grantedTTL } = await this.#retryImportRequest(() =>
       this.client.call(leaseTimeToLive, { ID }, "read"),
     );
     return TTL < 0n ? null : grantedTTL;
   }
 
   async leases(): Promise<bigint[]> {
-    const { leases } = await this.#retry(() =>
+    const { leases } = await this.#retryImportRequest(() =>
       this.client.call(Lease.method.leaseLeases, {}, "read"),
     );
     return leases.map(({ ID }) => ID);
@@ -111,7 +111,7 @@ export class RemoteStore {
   async grant(ID: bigint, TTL: bigint): Promise<void> {
     this.wasWritten = true;
     const { leaseGrant } = Lease.method;
-    await this.#retry<unknown>(async () => {
+    await this.#retryImportRequest<unknown>(async () => {
       const granted = await this.client.call(leaseGrant, { ID, TTL }, "repeatable");
       const alreadyExists = granted.outcome !== "ok" && granted.code === "failed precondition";
       return alreadyExists ? { ...granted, outcome: "ok", value: null } : granted;
@@ -144,11 +144,13 @@ export class RemoteStore {
   }
 
   #range(request: MessageInitShape<typeof KV.method.range.input>): Promise<RangeResponse> {
-    return this.#retry(() => this.client.range(request));
+    return this.#retryImportRequest(() => this.client.range(request));
   }
 
-  #retry<Value>(send: Parameters<typeof retry<Value>>[1]): Promise<Value> {
-    return retry(this.name, send, this.#log, this.#waitMsMax);
+  #retryImportRequest<Value>(
+    send: Parameters<typeof retryImportRequest<Value>>[1],
+  ): Promise<Value> {
+    return retryImportRequest(this.name, send, this.#log, this.#waitMsMax);
   }
 }
 

@@ -2,7 +2,7 @@
  * Retries the requests of an import, because either cluster may be restarted during
  * it.
  */
-import { explain, type Failure, type Outcome } from "@raftarium/client";
+import { formatCallFailure, type Failure, type Outcome } from "@raftarium/client";
 import { setTimeout } from "node:timers/promises";
 
 const RETRY_DELAY_MS = 500;
@@ -21,7 +21,7 @@ export class ImportError extends Error {
   readonly code: string;
 
   constructor(storeName: string, failure: Failure) {
-    super(`${storeName}: ${explain(failure)}`);
+    super(`${storeName}: ${formatCallFailure(failure)}`);
     this.code = failure.code;
   }
 }
@@ -33,7 +33,7 @@ export class ImportError extends Error {
  * @param waitMsMax the time after which to give up, or null to retry indefinitely
  * @throws ImportError if the failure is not retryable, or if the time is up
  */
-export async function retry<Value>(
+export async function retryImportRequest<Value>(
   storeName: string,
   send: () => Promise<Outcome<Value>>,
   log: (text: string) => void,
@@ -48,7 +48,7 @@ export async function retry<Value>(
     }
     const isTimeUp = performance.now() + RETRY_DELAY_MS >= deadlineMs;
     if (isTimeUp || !RETRYABLE_CODES.has(result.code)) throw new ImportError(storeName, result);
-    if (!hasLogged) log(`waiting for ${storeName}: ${explain(result)}`);
+    if (!hasLogged) log(`waiting for ${storeName}: ${formatCallFailure(result)}`);
     await setTimeout(RETRY_DELAY_MS);
   }
 }

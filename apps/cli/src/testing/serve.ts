@@ -5,17 +5,19 @@ import { Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
 import { MembershipService } from "@raftarium/protocol/machine";
 import { StatusError, addService, type ServiceImplementation } from "@raftarium/grpc";
 import { Metadata } from "@grpc/grpc-js";
-import { bind } from "@raftarium/grpc/testing/servers";
+import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { onTestFinished } from "vitest";
-import { run, type RunResult, type TestEnvironment } from "./run.ts";
+import { runCli, type CliRunResult, type TestEnvironment } from "./run.ts";
 
-export type Kv = ServiceImplementation<typeof KV>;
+export type KvServiceHandlers = ServiceImplementation<typeof KV>;
 
 function rejectUnimplemented(_call: unknown, done: (error: Error) => void): void {
   done(new StatusError(Status.UNIMPLEMENTED, "not in this test"));
 }
 
-export function unimplemented<S extends DescService>({ methods }: S): ServiceImplementation<S> {
+export function unimplementedHandlers<S extends DescService>({
+  methods,
+}: S): ServiceImplementation<S> {
   const all = methods.map(({ localName }) => [localName, rejectUnimplemented]);
   return Object.fromEntries(all) as ServiceImplementation<S>;
 }
@@ -24,16 +26,18 @@ export function unimplemented<S extends DescService>({ methods }: S): ServiceImp
  * Runs `raft-client` against a fake node. Methods that the test did not supply return
  * UNIMPLEMENTED.
  */
-export interface Client {
-  (argv: readonly string[], environment?: TestEnvironment): Promise<RunResult>;
+export interface FakeNodeCli {
+  (argv: readonly string[], environment?: TestEnvironment): Promise<CliRunResult>;
   readonly endpoint: string;
 }
 
-export async function clientOf(methods: Partial<Kv> = {}): Promise<Client> {
+export async function startFakeNodeCli(
+  methods: Partial<KvServiceHandlers> = {},
+): Promise<FakeNodeCli> {
   const server = new Server();
-  addService(server, KV, { ...unimplemented(KV), ...methods });
+  addService(server, KV, { ...unimplementedHandlers(KV), ...methods });
   addService(server, Cluster, {
-    ...unimplemented(Cluster),
+    ...unimplementedHandlers(Cluster),
     memberList: (_call, done) =>
       done(null, { members: [{ ID: 1n, name: "node-1", peerURLs: ["http://h:1"] }] }),
     memberAdd: (call, done) => {
@@ -44,14 +48,14 @@ export async function clientOf(methods: Partial<Kv> = {}): Promise<Client> {
     },
   });
   addService(server, MembershipService, {
-    ...unimplemented(MembershipService),
+    ...unimplementedHandlers(MembershipService),
     setVoters: (call, done) =>
       call.request.nodeIds.join() === "1,2"
         ? done(null, {})
         : done(statusError(Status.NOT_FOUND, "etcdserver: member not found", "failed")),
   });
   addService(server, Maintenance, {
-    ...unimplemented(Maintenance),
+    ...unimplementedHandlers(Maintenance),
     status: (_call, done) =>
       done(null, {
         header: { memberId: 1n, revision: 9n },
@@ -68,9 +72,9 @@ export async function clientOf(methods: Partial<Kv> = {}): Promise<Client> {
           ),
   });
   onTestFinished(() => server.forceShutdown());
-  const endpoint = await bind(server);
+  const endpoint = await bindGrpcServer(server);
   const client = (argv: readonly string[], environment?: TestEnvironment) =>
-    run(["--endpoints", endpoint, ...argv], environment);
+    runCli(["--endpoints", endpoint, ...argv], environment);
   return Object.assign(client, { endpoint });
 }
 
@@ -80,4 +84,4 @@ export function statusError(code: Status, text: string, outcome: string): Status
   return new StatusError(code, text, metadata);
 }
 
-export const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
+export const utf8Bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

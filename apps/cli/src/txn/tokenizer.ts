@@ -9,13 +9,13 @@ export class TxnSyntaxError extends Error {
   override readonly name = "TxnSyntaxError";
 }
 
-export interface Token {
+export interface TxnToken {
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly isQuoted: boolean;
 }
 
-export function tokenize(line: string): readonly Token[] {
-  const tokens: Token[] = [];
+export function tokenize(line: string): readonly TxnToken[] {
+  const tokens: TxnToken[] = [];
   for (let rest = line.trim(); rest !== "";) {
     const quoted = readQuoted(rest);
     const [plain = ""] = rest.split(/\s/, 1);

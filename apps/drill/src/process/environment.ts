@@ -3,7 +3,7 @@ import { accessSync, constants, statSync } from "node:fs";
 import { delimiter, resolve } from "node:path";
 import { OPERATOR_VARIABLE } from "@raftarium/protocol/headers";
 import { UsageError } from "@raftarium/system/command-line";
-import type { User } from "../scenarios/scenario.ts";
+import type { UserCredentials } from "../scenarios/scenario.ts";
 
 const EXECUTABLE = "an executable";
 const MISSING = "no such file";
@@ -14,7 +14,7 @@ export interface ClusterAccess {
   readonly endpoints: readonly string[];
   /** The files of the CA, and of a client's certificate and key. Omitted without `--tls`. */
   readonly tls?: Readonly<Record<"cacert" | "cert" | "key", string>> | undefined;
-  readonly user?: User | undefined;
+  readonly user?: UserCredentials | undefined;
   /** The 1-based number of the program instance. */
   readonly instance?: number;
 }

@@ -1,7 +1,7 @@
 /** Runs the shell commands of `--setup`, `--ready` and `--load`. */
 import { setTimeout } from "node:timers/promises";
 import { nowUs } from "@raftarium/app-playground/base/clock";
-import type { Launcher } from "./launcher.ts";
+import type { CommandLauncher } from "./launcher.ts";
 import { OutputLog } from "./output-log.ts";
 
 const SETUP_SECONDS_MAX = 120;
@@ -10,7 +10,7 @@ const LONG_RUN_MS = 10_000;
 const EXCERPT_LINES = 10;
 
 export interface HookContext {
-  readonly launcher: Launcher;
+  readonly launcher: CommandLauncher;
   readonly env: NodeJS.ProcessEnv;
   readonly signal: AbortSignal;
 }
@@ -22,7 +22,7 @@ export interface DrillProblem {
 }
 
 /** Returns the last lines that a command has printed since `fromUs`. */
-export function lastLines(output: OutputLog, fromUs = 0): readonly string[] {
+export function lastOutputLines(output: OutputLog, fromUs = 0): readonly string[] {
   const lines = output.between(fromUs).slice(-EXCERPT_LINES);
   return lines.map(({ text }) => text);
 }
@@ -43,7 +43,7 @@ export async function runSetup(
     exit === null
       ? `The --setup command did not finish within ${SETUP_SECONDS_MAX} s. Use --load for a command that keeps running.`
       : `The --setup command failed (${exit.cause}).`;
-  return { message, output: lastLines(output) };
+  return { message, output: lastOutputLines(output) };
 }
 
 /** Runs the readiness command until it succeeds or `context.signal` aborts. Returns null on success. */
@@ -67,19 +67,22 @@ export async function awaitReady(
     if (exit?.code === 0) return null;
     if (performance.now() >= deadlineMs) {
       const message = `The --ready command did not succeed within ${seconds} s (${exit?.cause ?? "it was still running"}). Raise --connect-timeout if the program starts slowly.`;
-      return { message, output: lastLines(output) };
+      return { message, output: lastOutputLines(output) };
     }
     await setTimeout(RETRY_PAUSE_MS, null, { signal });
   }
 }
 
-export interface Load {
+export interface LoadCommand {
   /** Returns a problem if every run of the command has failed, so that there was no load. */
   problem(): DrillProblem | null;
 }
 
 /** Runs the load command repeatedly until `signal` aborts. Failures are normal during a fault. */
-export function startLoad(command: string, { launcher, env, signal }: HookContext): Load {
+export function startLoadCommand(
+  command: string,
+  { launcher, env, signal }: HookContext,
+): LoadCommand {
   let failure: DrillProblem | null = null;
   let hasWorked = false;
 
@@ -95,7 +98,7 @@ export function startLoad(command: string, { launcher, env, signal }: HookContex
       signal.throwIfAborted();
       hasWorked ||= code === 0;
       const message = `The --load command failed every time (${cause}).`;
-      failure = { message, output: lastLines(output) };
+      failure = { message, output: lastOutputLines(output) };
       await setTimeout(RETRY_PAUSE_MS, null, { signal });
     }
   }

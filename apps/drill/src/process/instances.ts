@@ -1,9 +1,9 @@
 /** The instances of the program under test, which start and stop together. */
-import type { Program } from "../scenarios/scenario.ts";
-import { send } from "./process-tree.ts";
+import type { ProgramController } from "../scenarios/scenario.ts";
+import { trySendSignal } from "./process-tree.ts";
 import type { ProgramProcess } from "./program.ts";
 
-export class ProgramInstances implements Program {
+export class ProgramInstances implements ProgramController {
   readonly #all: readonly ProgramProcess[];
 
   constructor(all: readonly ProgramProcess[]) {
@@ -23,7 +23,7 @@ export class ProgramInstances implements Program {
   }
 
   isRunning(pid: number): boolean {
-    return send(pid, 0);
+    return trySendSignal(pid, 0);
   }
 
   async restart(): Promise<void> {
@@ -41,7 +41,7 @@ export class ProgramInstances implements Program {
 
   pause(pids?: readonly number[]): void {
     if (pids === undefined) for (const each of this.#all) each.pause();
-    else for (const pid of pids) send(pid, "SIGSTOP");
+    else for (const pid of pids) trySendSignal(pid, "SIGSTOP");
   }
 
   resume(): void {

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { startWatchdog } from "@raftarium/supervisor";
 import { sleep } from "@raftarium/app-playground/base/clock";
 import type { OutputSink } from "./output-log.ts";
-import { MARKER_VARIABLE, ProcessTree, ownStartTicks } from "./process-tree.ts";
+import { TREE_MARKER_VARIABLE, ProcessTree, ownStartTicks } from "./process-tree.ts";
 
 /** How long a command may take to exit after SIGTERM, before it gets SIGKILL. */
 const GRACE_MS = 3_000;
@@ -14,7 +14,7 @@ const GRACE_MS = 3_000;
 const KILL_MS_MAX = 1_000;
 const POLL_MS = 50;
 
-export interface Exit {
+export interface JobExit {
   /** The exit code, or null if a signal ended the process. */
   readonly code: number | null;
   /** A description such as "exit code 1" or "SIGSEGV". */
@@ -22,27 +22,27 @@ export interface Exit {
 }
 
 /** One run of a command. */
-export interface Job {
+export interface CommandJob {
   readonly pid: number;
   readonly tree: ProcessTree;
   /** Resolves when the first process exits. Its descendants may still be running. */
-  readonly exited: Promise<Exit>;
+  readonly exited: Promise<JobExit>;
   /** Ends all processes with SIGTERM and then SIGKILL, and waits for their output. */
   stop(): Promise<void>;
 }
 
-export interface Launcher {
+export interface CommandLauncher {
   /** Starts a command. Rejects with the system's error if it cannot be executed. */
-  start(argv: readonly string[], env: NodeJS.ProcessEnv, output: OutputSink): Promise<Job>;
+  start(argv: readonly string[], env: NodeJS.ProcessEnv, output: OutputSink): Promise<CommandJob>;
   /** Stops all jobs. Later calls to `start` reject. */
   close(): Promise<void>;
 }
 
-export function createLauncher(): Launcher {
+export function createCommandLauncher(): CommandLauncher {
   const drillId = randomUUID();
   const program = fileURLToPath(import.meta.resolve("./watchdog-main.ts"));
   const watchdog = startWatchdog([program, drillId, String(ownStartTicks())]);
-  const jobs = new Set<Job>();
+  const jobs = new Set<CommandJob>();
   let isClosed = false;
 
   return {
@@ -52,7 +52,7 @@ export function createLauncher(): Launcher {
       const child = spawn(command, args, {
         // Start the command in its own session and process group, which Ctrl-C does not reach.
         detached: true,
-        env: { ...env, [MARKER_VARIABLE]: marker },
+        env: { ...env, [TREE_MARKER_VARIABLE]: marker },
         // Standard input stays open, because some programs exit when it is closed.
         stdio: ["pipe", "pipe", "pipe"],
       });
@@ -78,7 +78,7 @@ export function createLauncher(): Launcher {
         jobs.delete(job);
       };
       let stopped: Promise<void> | undefined;
-      const job: Job = {
+      const job: CommandJob = {
         pid,
         tree,
         exited: new Promise((resolve) => {

@@ -8,7 +8,7 @@
 import { readFileSync, readdirSync } from "node:fs";
 
 /** The environment variable that marks the processes of a tree. */
-export const MARKER_VARIABLE = "RAFTARIUM_DRILL_ID";
+export const TREE_MARKER_VARIABLE = "RAFTARIUM_DRILL_ID";
 
 /** The unit of CPU times in /proc, which is the same on every Linux host. */
 const MS_PER_TICK = 10;
@@ -38,18 +38,21 @@ export class ProcessTree {
 
   /**
    * @param rootPids processes that were started in a session of their own.
-   * @param marker the start of the value of `MARKER_VARIABLE` in their environment.
+   * @param marker the start of the value of `TREE_MARKER_VARIABLE` in their environment.
    * @param startTicksMin excludes older processes, whose environment is then never read.
    */
   constructor(rootPids: readonly number[], marker: string, startTicksMin = ownStartTicks()) {
     this.#rootPids = rootPids;
-    this.#marker = `${MARKER_VARIABLE}=${marker}`;
+    this.#marker = `${TREE_MARKER_VARIABLE}=${marker}`;
     this.#startTicksMin = startTicksMin;
   }
 
   /** Returns the pids of the running processes. Without /proc, returns only the root pids. */
   pids(): readonly number[] {
-    return this.#members()?.map(({ pid }) => pid) ?? this.#rootPids.filter((pid) => send(-pid, 0));
+    return (
+      this.#members()?.map(({ pid }) => pid) ??
+      this.#rootPids.filter((pid) => trySendSignal(-pid, 0))
+    );
   }
 
   /** Returns the CPU time that the processes have used, or null without /proc. */
@@ -60,7 +63,7 @@ export class ProcessTree {
   /** Sends a signal to each process once. Returns false if there is none. */
   signal(name: NodeJS.Signals): boolean {
     const targets = this.#members()?.map(({ pid }) => pid) ?? this.#rootPids.map((pid) => -pid);
-    return targets.filter((target) => send(target, name)).length > 0;
+    return targets.filter((target) => trySendSignal(target, name)).length > 0;
   }
 
   /** Sends SIGKILL or SIGSTOP to all processes, including those that are forked meanwhile. */
@@ -70,9 +73,9 @@ export class ProcessTree {
       // List the processes first, because children cannot be found through a killed parent.
       const pids = this.pids().filter((pid) => !signaled.has(pid));
       if (pids.length === 0) return;
-      for (const pid of this.#rootPids) send(-pid, name);
+      for (const pid of this.#rootPids) trySendSignal(-pid, name);
       for (const pid of pids) {
-        send(pid, name);
+        trySendSignal(pid, name);
         signaled.add(pid);
       }
     }
@@ -137,7 +140,7 @@ function readProcFile(pid: number, name: string): string | null {
 }
 
 /** Signals a process, or a process group if `target` is negative. Returns false on failure. */
-export function send(target: number, signal: NodeJS.Signals | 0): boolean {
+export function trySendSignal(target: number, signal: NodeJS.Signals | 0): boolean {
   try {
     return process.kill(target, signal);
   } catch {

@@ -6,14 +6,14 @@ import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { OPERATOR_VARIABLE } from "@raftarium/protocol/headers";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import { environmentFor, expandPlaceholders, requireExecutable } from "./environment.ts";
-import { awaitReady, runSetup, startLoad } from "./hooks.ts";
-import { createLauncher } from "./launcher.ts";
+import { awaitReady, runSetup, startLoadCommand } from "./hooks.ts";
+import { createCommandLauncher } from "./launcher.ts";
 import { OutputLog } from "./output-log.ts";
 import { ProcessTree } from "./process-tree.ts";
 import { ProgramProcess } from "./program.ts";
 
 function createContext() {
-  const launcher = createLauncher();
+  const launcher = createCommandLauncher();
   const controller = new AbortController();
   onTestFinished(() => {
     controller.abort();
@@ -142,7 +142,7 @@ test("a failed setup command is reported with its output", async () => {
 
 test("a --load command is repeated, and is reported as a problem until it has succeeded once", async () => {
   const flag = `"\${TMPDIR:-/tmp}/drill-load-${process.pid}"`;
-  const load = startLoad(`rm ${flag} || { touch ${flag}; exit 7; }`, createContext());
+  const load = startLoadCommand(`rm ${flag} || { touch ${flag}; exit 7; }`, createContext());
   await expect.poll(() => load.problem()?.message).toContain("failed every time (exit code 7)");
   await expect.poll(() => load.problem()).toBeNull();
 });

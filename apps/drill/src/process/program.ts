@@ -3,22 +3,22 @@ import { processClientId } from "@raftarium/observer";
 import { UsageError } from "@raftarium/system/command-line";
 import { sleep } from "@raftarium/app-playground/base/clock";
 import { requireExecutable } from "./environment.ts";
-import type { Job, Launcher } from "./launcher.ts";
+import type { CommandJob, CommandLauncher } from "./launcher.ts";
 import type { OutputSink } from "./output-log.ts";
 
 /** The polling interval for a daemon's exit. Only a direct child process reports its own exit. */
 const DAEMON_POLL_MS = 250;
 
 export class ProgramProcess {
-  readonly #start: () => Promise<Job>;
+  readonly #start: () => Promise<CommandJob>;
   readonly #command: string;
   readonly #onRestart: () => void;
-  #job: Job | null = null;
+  #job: CommandJob | null = null;
   #exit: string | null = null;
   #isStarting = false;
 
   constructor(
-    launcher: Launcher,
+    launcher: CommandLauncher,
     argv: readonly string[],
     env: NodeJS.ProcessEnv,
     output: OutputSink,
@@ -86,7 +86,7 @@ export class ProgramProcess {
     return this.#exit === null ? (this.#job?.tree.pids() ?? []) : [];
   }
 
-  async #monitor(job: Job): Promise<void> {
+  async #monitor(job: CommandJob): Promise<void> {
     const { code, cause } = await job.exited;
     // A command that succeeds during startup and leaves processes behind has started a daemon.
     const isDaemon = code === 0 && this.#isStarting && job.tree.pids().length > 0;

@@ -1,5 +1,5 @@
 /** Formats a drill's report as JUnit XML, with one test case for each run of a scenario. */
-import { isFailing, verdictOf, type Report, type Row } from "./report.ts";
+import { isFailing, verdictOf, type DrillReport, type ScenarioRow } from "./report.ts";
 import { PLAIN_TEXT_STYLE, formatFinding, formatProblem } from "./text.ts";
 
 /** Matches markup characters, and the characters that XML 1.0 forbids even as references. */
@@ -35,7 +35,7 @@ interface TestCase {
   readonly text: string;
 }
 
-function caseOf(row: Row, { repeat, strict }: Report): TestCase {
+function caseOf(row: ScenarioRow, { repeat, strict }: DrillReport): TestCase {
   const base = {
     name: repeat === 1 ? row.name : `${row.name} #${row.run}`,
     durationMs: row.durationMs,
@@ -57,7 +57,7 @@ function caseOf(row: Row, { repeat, strict }: Report): TestCase {
   return { ...base, outcome: base.text === "" ? null : "system-out" };
 }
 
-export function formatJunit(report: Report): string {
+export function formatJunit(report: DrillReport): string {
   const cases = report.rows.map((row) => caseOf(row, report));
   const addError = (message: string, text: string) =>
     cases.push({ name: "drill", durationMs: 0, outcome: "error", attributes: { message }, text });

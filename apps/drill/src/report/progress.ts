@@ -3,17 +3,23 @@
  * its last line. A log gets a line for each step, and the table at the end.
  */
 import type { UsageProfile, Scenario } from "../scenarios/index.ts";
-import type { Row } from "./report.ts";
-import { Table, displayText, formatProfile, formatResult, type TextStyle } from "./text.ts";
+import type { ScenarioRow } from "./report.ts";
+import {
+  ScenarioTable,
+  escapeForDisplay,
+  formatProfile,
+  formatResult,
+  type TextStyle,
+} from "./text.ts";
 
-export interface Progress {
+export interface ProgressDisplay {
   /** Prints a permanent line, which later status updates do not overwrite. */
   note(text: string): void;
   /** Reports what the drill is doing now. */
   status(text: string): void;
   profile(profile: UsageProfile): void;
   scenarioStarted(scenario: Scenario, run: number): void;
-  scenarioEnded(row: Row): void;
+  scenarioEnded(row: ScenarioRow): void;
   /** Completes the table. */
   end(): void;
 }
@@ -30,17 +36,17 @@ const COLUMNS_MAX = 120;
 const REDRAW_MS = 500;
 const CLEAR_LINE = "\r\u001b[2K";
 
-export function styleOf(screen: TerminalStream): TextStyle {
+export function textStyleOf(screen: TerminalStream): TextStyle {
   const hasColors = screen.isTTY === true && screen.hasColors?.() === true;
   // A terminal that was never given a size reports 0 columns.
   return { hasColors, columns: Math.min(screen.columns || COLUMNS_MAX, COLUMNS_MAX) };
 }
 
-export function createProgress(
+export function createProgressDisplay(
   screen: TerminalStream,
   scenarios: readonly Scenario[],
   repeat: number,
-): Progress {
+): ProgressDisplay {
   const isLive = screen.isTTY === true && process.env["TERM"] !== "dumb";
   return (isLive ? createLiveProgress : createLogProgress)(screen, scenarios, repeat);
 }
@@ -49,9 +55,9 @@ function createLiveProgress(
   screen: TerminalStream,
   scenarios: readonly Scenario[],
   repeat: number,
-): Progress {
-  const style = styleOf(screen);
-  const table = new Table(
+): ProgressDisplay {
+  const style = textStyleOf(screen);
+  const table = new ScenarioTable(
     scenarios.map(({ title }) => title),
     repeat,
     style,
@@ -66,7 +72,7 @@ function createLiveProgress(
     if (hasEnded) return;
     const line =
       running === null
-        ? `  ${displayText(status)}`.slice(0, style.columns - 1)
+        ? `  ${escapeForDisplay(status)}`.slice(0, style.columns - 1)
         : table.running(running.title, running.run, performance.now() - running.sinceMs, status);
     screen.write(CLEAR_LINE + line);
   }
@@ -81,7 +87,7 @@ function createLiveProgress(
   const timer = setInterval(draw, REDRAW_MS).unref();
 
   return {
-    note: (text) => print(displayText(text)),
+    note: (text) => print(escapeForDisplay(text)),
     status(text) {
       status = text;
       draw();
@@ -111,19 +117,19 @@ function createLogProgress(
   screen: TerminalStream,
   scenarios: readonly Scenario[],
   repeat: number,
-): Progress {
-  const style = styleOf(screen);
+): ProgressDisplay {
+  const style = textStyleOf(screen);
   const print = (text: string): void => void screen.write(`${text}\n`);
-  const rows: Row[] = [];
+  const rows: ScenarioRow[] = [];
   const prefixOf = (name: string) => `[${rows.length + 1}/${scenarios.length * repeat}] ${name}: `;
   let prefix = "";
   const loggedSteps = new Set<string>();
 
   return {
-    note: (text) => print(displayText(text)),
+    note: (text) => print(escapeForDisplay(text)),
     status(text) {
       // Log each step of a scenario only once, without the elapsed seconds.
-      const step = prefix + displayText(text.replace(/ \(\d+ s\)$/, ""));
+      const step = prefix + escapeForDisplay(text.replace(/ \(\d+ s\)$/, ""));
       if (!loggedSteps.has(step)) print(step);
       loggedSteps.add(step);
     },
@@ -140,7 +146,7 @@ function createLogProgress(
     },
     end() {
       if (rows.length === 0) return;
-      const table = new Table(
+      const table = new ScenarioTable(
         rows.map(({ title }) => title),
         repeat,
         style,

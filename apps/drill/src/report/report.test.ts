@@ -1,8 +1,14 @@
 /** Tests the verdict of a drill, and its report as text, JSON and JUnit XML. */
 import { expect, test } from "vitest";
 import { formatJunit } from "./junit.ts";
-import { createProgress } from "./progress.ts";
-import { formatJson, verdictOf, type Report, type ReportedFinding, type Row } from "./report.ts";
+import { createProgressDisplay } from "./progress.ts";
+import {
+  formatJson,
+  verdictOf,
+  type DrillReport,
+  type ReportedFinding,
+  type ScenarioRow,
+} from "./report.ts";
 import { PLAIN_TEXT_STYLE, formatConclusion } from "./text.ts";
 
 const FINDING: ReportedFinding = {
@@ -21,7 +27,7 @@ const FINDING: ReportedFinding = {
   output: [{ atSeconds: 12.5, stream: "stderr", text: "<b>\u001b[2J\0&" }],
 };
 
-function rowOf(status: Row["status"], run = 1): Row {
+function rowOf(status: ScenarioRow["status"], run = 1): ScenarioRow {
   const severity = status === "warn" ? "warning" : "failure";
   return {
     name: "cut-off",
@@ -35,7 +41,10 @@ function rowOf(status: Row["status"], run = 1): Row {
   };
 }
 
-function reportOf(statuses: readonly Row["status"][], changes: Partial<Report> = {}): Report {
+function reportOf(
+  statuses: readonly ScenarioRow["status"][],
+  changes: Partial<DrillReport> = {},
+): DrillReport {
   return {
     command: ["./orders"],
     strict: false,
@@ -127,7 +136,7 @@ test.each([true, false])("the table is complete on a screen with isTTY %s", (isT
   let written = "";
   const scenario = { name: "cut-off", title: "cut off", description: "" };
   const screen = { isTTY, columns: 80, write: (text: string) => (written += text) };
-  const progress = createProgress(screen, [scenario], 3);
+  const progress = createProgressDisplay(screen, [scenario], 3);
   for (const row of reportOf(["ok", "fail", "not-exercised"]).rows) {
     progress.scenarioStarted(scenario, row.run);
     progress.status("waiting for a/1");

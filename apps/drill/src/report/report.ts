@@ -1,6 +1,6 @@
 /** The result of a drill. Its JSON form is public: see docs/reference/drill.md. */
 import type { DrillProblem } from "../process/hooks.ts";
-import type { Finding, UsageProfile, ScenarioResult } from "../scenarios/index.ts";
+import type { DrillFinding, UsageProfile, ScenarioResult } from "../scenarios/index.ts";
 
 export interface ReportedLine {
   /** The time since the start of the recording. */
@@ -9,7 +9,7 @@ export interface ReportedLine {
   readonly text: string;
 }
 
-export interface ReportedFinding extends Omit<Finding, "atUs"> {
+export interface ReportedFinding extends Omit<DrillFinding, "atUs"> {
   /** True if `--allow` accepts the finding, so that it does not fail the drill. */
   readonly allowed: boolean;
   readonly scenario: string;
@@ -24,7 +24,7 @@ export interface ReportedFinding extends Omit<Finding, "atUs"> {
 }
 
 /** One run of one scenario. */
-export interface Row extends Pick<
+export interface ScenarioRow extends Pick<
   ScenarioResult,
   "status" | "reason" | "title" | "outageMs" | "durationMs"
 > {
@@ -33,7 +33,7 @@ export interface Row extends Pick<
   readonly findings: readonly ReportedFinding[];
 }
 
-export interface Report {
+export interface DrillReport {
   /** The command as the user gave it, with its placeholders. */
   readonly command: readonly string[];
   readonly strict: boolean;
@@ -41,7 +41,7 @@ export interface Report {
   readonly startedAt: string;
   readonly durationMs: number;
   /**
-   * The host's mean load average per CPU core. Above `BUSY_LOAD`, a busy loop in the program is
+   * The host's mean load average per CPU core. Above `BUSY_HOST_LOAD`, a busy loop in the program is
    * harder to detect.
    */
   readonly load: number;
@@ -49,12 +49,12 @@ export interface Report {
   readonly profile: UsageProfile | null;
   /** Failures outside the scenarios, each of which makes the drill inconclusive. */
   readonly problems: readonly DrillProblem[];
-  readonly rows: readonly Row[];
+  readonly rows: readonly ScenarioRow[];
   /** The absolute path of the recording, or null if none was saved. */
   readonly recording: string | null;
 }
 
-export const BUSY_LOAD = 1;
+export const BUSY_HOST_LOAD = 1;
 
 export type Verdict = "passed" | "failed" | "inconclusive";
 
@@ -68,7 +68,7 @@ export function isFailing({ severity, allowed }: ReportedFinding, strict: boolea
   return !allowed && (severity === "failure" || strict);
 }
 
-export function findingsOf({ rows }: Pick<Report, "rows">): readonly ReportedFinding[] {
+export function findingsOf({ rows }: Pick<DrillReport, "rows">): readonly ReportedFinding[] {
   return rows.flatMap(({ findings }) => findings);
 }
 
@@ -76,7 +76,7 @@ export function findingsOf({ rows }: Pick<Report, "rows">): readonly ReportedFin
  * Returns the verdict. Without a failing finding, a drill passes if it exercised at least one
  * scenario, no scenario was inconclusive, and no problem occurred outside the scenarios.
  */
-export function verdictOf(report: Report): Verdict {
+export function verdictOf(report: DrillReport): Verdict {
   if (findingsOf(report).some((finding) => isFailing(finding, report.strict))) return "failed";
   const exercised = report.rows.filter(({ status }) => status !== "not-exercised");
   const isComplete = exercised.every(({ status }) => status !== "inconclusive");
@@ -85,7 +85,7 @@ export function verdictOf(report: Report): Verdict {
     : "inconclusive";
 }
 
-export function formatJson(report: Report): string {
+export function formatJson(report: DrillReport): string {
   const { rows, ...rest } = report;
   const json = {
     version: 1,

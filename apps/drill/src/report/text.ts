@@ -4,12 +4,12 @@ import { sanitizeOutput } from "@raftarium/system";
 import type { DrillProblem } from "../process/hooks.ts";
 import type { UsageProfile, Scenario } from "../scenarios/index.ts";
 import {
-  BUSY_LOAD,
+  BUSY_HOST_LOAD,
   findingsOf,
   verdictOf,
-  type Report,
+  type DrillReport,
   type ReportedFinding,
-  type Row,
+  type ScenarioRow,
 } from "./report.ts";
 
 export interface TextStyle {
@@ -33,7 +33,7 @@ function paint(style: TextStyle, format: Format, text: string): string {
 }
 
 /** Neutralizes control characters, since keys and output come from the program. */
-export function displayText(text: string): string {
+export function escapeForDisplay(text: string): string {
   return sanitizeOutput(text, { isTTY: true }).replaceAll("\n", " ");
 }
 
@@ -49,7 +49,7 @@ function countOf(count: number, noun: string): string {
 function wrap(text: string, indent: number, { columns }: TextStyle): string {
   const width = Math.max(WRAPPED_WIDTH_MIN, columns - indent);
   const lines: string[] = [];
-  for (const word of displayText(text).split(" ")) {
+  for (const word of escapeForDisplay(text).split(" ")) {
     const last = lines.at(-1);
     if (last === undefined || last.length + word.length >= width) lines.push(word);
     else lines[lines.length - 1] = `${last} ${word}`;
@@ -86,7 +86,7 @@ export function formatProfile(profile: UsageProfile, style: TextStyle): string {
 }
 
 /** Formats the table one row at a time, so that rows can be printed as the scenarios end. */
-export class Table {
+export class ScenarioTable {
   readonly #titleWidth: number;
   readonly #repeat: number;
   readonly #style: TextStyle;
@@ -104,14 +104,14 @@ export class Table {
 
   /** Formats the row of a running scenario, as one line that fits the terminal. */
   running(title: string, run: number, elapsedMs: number, progress: string): string {
-    const status = `${Math.floor(elapsedMs / 1000)} s  ${displayText(progress)}`;
+    const status = `${Math.floor(elapsedMs / 1000)} s  ${escapeForDisplay(progress)}`;
     const line = `${this.#cells(this.#label(title, run), "")}${status}`;
     return paint(this.#style, "dim", line.slice(0, this.#style.columns - 1));
   }
 
-  row(row: Row): string {
+  row(row: ScenarioRow): string {
     const outage = row.outageMs === null ? "-" : formatSeconds(row.outageMs);
-    const cells = this.#cells(this.#label(displayText(row.title), row.run), outage);
+    const cells = this.#cells(this.#label(escapeForDisplay(row.title), row.run), outage);
     return cells + formatResult(row, cells.length, this.#style);
   }
 
@@ -134,7 +134,7 @@ function severityLabel({ severity, allowed }: ReportedFinding, style: TextStyle)
 const allowedNote = ({ allowed }: ReportedFinding): string => (allowed ? "(allowed) " : "");
 
 /** Formats the result of a scenario, which begins at column `indent`. */
-export function formatResult(row: Row, indent: number, style: TextStyle): string {
+export function formatResult(row: ScenarioRow, indent: number, style: TextStyle): string {
   if (row.findings.length > 0) {
     return row.findings
       .map(
@@ -164,7 +164,7 @@ export function formatFinding(finding: ReportedFinding, style: TextStyle, seen =
       .map((text) => wrap(text, indent, style));
   const output = finding.output.map(
     ({ atSeconds, text }) =>
-      `${paint(style, "dim", `${atSeconds.toFixed(1)} s`)}  ${displayText(text)}`,
+      `${paint(style, "dim", `${atSeconds.toFixed(1)} s`)}  ${escapeForDisplay(text)}`,
   );
   const heading = wrap(`${allowedNote(finding)}${finding.kind}: ${finding.summary}`, 6, style);
   return [
@@ -182,7 +182,7 @@ export function formatFinding(finding: ReportedFinding, style: TextStyle, seen =
  * Formats all findings. If several runs of a scenario have the same kind of finding, only the first
  * of those runs is shown.
  */
-function formatFindings(report: Report, style: TextStyle): readonly string[] {
+function formatFindings(report: DrillReport, style: TextStyle): readonly string[] {
   const all = findingsOf(report);
   return all.flatMap((finding) => {
     const alike = all.filter(
@@ -199,15 +199,15 @@ function formatFindings(report: Report, style: TextStyle): readonly string[] {
 
 export function formatProblem({ message, output }: DrillProblem, style: TextStyle): string {
   if (output.length === 0) return wrap(message, 0, style);
-  const lines = output.map((line) => `  ${displayText(line)}`);
+  const lines = output.map((line) => `  ${escapeForDisplay(line)}`);
   return [wrap(`${message} Its last output was:`, 0, style), ...lines].join("\n");
 }
 
-function formatVerdict(report: Report, style: TextStyle): string {
+function formatVerdict(report: DrillReport, style: TextStyle): string {
   const findings = findingsOf(report).filter(({ allowed }) => !allowed);
   const allowedCount = findingsOf(report).length - findings.length;
   const failureCount = findings.filter(({ severity }) => severity === "failure").length;
-  const rowCount = (status: Row["status"]) =>
+  const rowCount = (status: ScenarioRow["status"]) =>
     report.rows.filter((row) => row.status === status).length;
   const counts = [
     countOf(failureCount, "failure"),
@@ -235,14 +235,14 @@ function formatVerdict(report: Report, style: TextStyle): string {
  * @param openCommand the command that serves the recording, or null if there is none.
  */
 export function formatConclusion(
-  report: Report,
+  report: DrillReport,
   openCommand: string | null,
   style: TextStyle,
 ): string {
   const findings = findingsOf(report);
   const scenarios = [...new Set(findings.map(({ scenario }) => scenario))].join(",");
   const hints = [
-    ...(report.load > BUSY_LOAD && report.rows.length > 0
+    ...(report.load > BUSY_HOST_LOAD && report.rows.length > 0
       ? [
           `The machine was busy (a load average of ${report.load} for each core), which can hide a busy loop.`,
         ]
@@ -255,6 +255,6 @@ export function formatConclusion(
   return [
     ...formatFindings(report, style),
     ...report.problems.map((problem) => formatProblem(problem, style)),
-    [formatVerdict(report, style), ...hints.map(displayText)].join("\n"),
+    [formatVerdict(report, style), ...hints.map(escapeForDisplay)].join("\n"),
   ].join("\n\n");
 }

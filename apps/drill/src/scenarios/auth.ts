@@ -1,19 +1,19 @@
 /** Enables auth for `--user`, and defines the scenario in which the program's tokens expire. */
 import { randomUUID } from "node:crypto";
 import { createClient } from "@connectrpc/connect";
-import type { Cluster } from "@raftarium/app-playground/cluster/cluster";
+import type { ClusterController } from "@raftarium/app-playground/cluster/cluster";
 import { Auth } from "@raftarium/protocol/etcd";
 import { requireActivity } from "./cluster-failures.ts";
-import { NotExercised, type Script } from "./run.ts";
-import type { User } from "./scenario.ts";
+import { NotExercisedError, type ScenarioScript } from "./run.ts";
+import type { UserCredentials } from "./scenario.ts";
 
 const ROOT = "root";
 const CALL_OPTIONS = { timeoutMs: 30_000 };
 
-const authOf = (cluster: Cluster) => createClient(Auth, cluster.route(null).transport);
+const authOf = (cluster: ClusterController) => createClient(Auth, cluster.route(null).transport);
 
 /** Creates the user with full access, and enables auth. */
-export async function enableAuth(cluster: Cluster, user: User): Promise<void> {
+export async function enableAuth(cluster: ClusterController, user: UserCredentials): Promise<void> {
   const auth = authOf(cluster);
   const users = user.name === ROOT ? [user] : [user, { name: ROOT, password: randomUUID() }];
   await auth.roleAdd({ name: ROOT }, CALL_OPTIONS);
@@ -24,13 +24,13 @@ export async function enableAuth(cluster: Cluster, user: User): Promise<void> {
   await auth.authEnable({}, CALL_OPTIONS);
 }
 
-export const TOKEN_EXPIRED: Script = {
+export const TOKEN_EXPIRED_SCENARIO: ScenarioScript = {
   name: "token-expired",
   title: "its auth token expires",
   description: "Invalidates the program's auth tokens, and resets its connections. Needs --user.",
   async play(run) {
     const { user } = run.settings;
-    if (user === undefined) throw new NotExercised("auth is not enabled; use --user");
+    if (user === undefined) throw new NotExercisedError("auth is not enabled; use --user");
     await requireActivity(run);
     run.beginFault();
     // Setting the same password again makes the nodes reject older tokens as they reject expired ones.

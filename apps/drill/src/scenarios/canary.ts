@@ -6,7 +6,7 @@ import { createClient } from "@connectrpc/connect";
 import { SECOND_US } from "@raftarium/drill";
 import { KV } from "@raftarium/protocol/etcd";
 import { nowUs } from "@raftarium/app-playground/base/clock";
-import type { Cluster } from "@raftarium/app-playground/cluster/cluster";
+import type { ClusterController } from "@raftarium/app-playground/cluster/cluster";
 
 const INTERVAL_US = SECOND_US;
 /** A read that takes this long would exceed the deadline of many clients. */
@@ -14,12 +14,12 @@ const SLOW_US = SECOND_US;
 const CALL_OPTIONS = { timeoutMs: 10_000 };
 
 export class StallCanary {
-  readonly #cluster: Pick<Cluster, "processes" | "route">;
+  readonly #cluster: Pick<ClusterController, "processes" | "route">;
   #sentUs = -Infinity;
   #isPending = false;
   #wasSlow = false;
 
-  constructor(cluster: Pick<Cluster, "processes" | "route">) {
+  constructor(cluster: Pick<ClusterController, "processes" | "route">) {
     this.#cluster = cluster;
   }
 

@@ -1,7 +1,7 @@
 /** The scenarios in which nodes or the links between them fail. */
-import { SECOND_US, secondsText } from "@raftarium/drill";
+import { SECOND_US, formatUsAsSeconds } from "@raftarium/drill";
 import { nowUs } from "@raftarium/app-playground/base/clock";
-import { NotExercised, type Run, type Script } from "./run.ts";
+import { NotExercisedError, type ScenarioRun, type ScenarioScript } from "./run.ts";
 
 /**
  * The duration of a quorum loss. Nodes end the streams that require a leader after about 5 s, and
@@ -14,26 +14,26 @@ const ISOLATION_US_MAX = 25 * SECOND_US;
 /** How long to wait for a program that may be replacing its lease or reopening its watch. */
 const RESUME_US = 3 * SECOND_US;
 
-export async function requireActivity(run: Run): Promise<void> {
+export async function requireActivity(run: ScenarioRun): Promise<void> {
   const isActive = (): boolean => run.models.some((model) => model.needsCluster(nowUs()));
   if (await run.until("waiting for the program's next request", isActive, RESUME_US)) return;
-  throw new NotExercised("the program has no watch, and makes no regular calls; try --load");
+  throw new NotExercisedError("the program has no watch, and makes no regular calls; try --load");
 }
 
-export async function requireWatch(run: Run): Promise<void> {
+export async function requireWatch(run: ScenarioRun): Promise<void> {
   const isWatching = (): boolean => run.subscriptions().length > 0;
   const limitUs = run.models.some(({ watches }) => watches.hasSubscribed) ? RESUME_US : 0;
   if (await run.until("waiting for a watch", isWatching, limitUs)) return;
-  throw new NotExercised("the program has no watch");
+  throw new NotExercisedError("the program has no watch");
 }
 
-function requireNodes(run: Run, count: number): void {
+function requireNodes(run: ScenarioRun, count: number): void {
   if (run.nodeIds().length >= count) return;
-  throw new NotExercised(`the scenario needs at least ${count} nodes`);
+  throw new NotExercisedError(`the scenario needs at least ${count} nodes`);
 }
 
 /** Returns the nodes that the program depends on, starting with those that serve its watches. */
-function usedNodeIds(run: Run): readonly number[] {
+function usedNodeIds(run: ScenarioRun): readonly number[] {
   const watching = run.subscriptions().map(({ nodeId }) => nodeId);
   const others = run.models.flatMap(({ traffic }) => [
     traffic.lastNodeId,
@@ -43,7 +43,7 @@ function usedNodeIds(run: Run): readonly number[] {
   return [...all].filter((nodeId) => nodeId !== 0);
 }
 
-export const LEADER_CRASH: Script = {
+export const LEADER_CRASH_SCENARIO: ScenarioScript = {
   name: "leader-crash",
   title: "the leader crashes",
   description: "Kills the leader, and restarts it after the election.",
@@ -60,7 +60,7 @@ export const LEADER_CRASH: Script = {
   },
 };
 
-export const NODE_DOWN: Script = {
+export const NODE_DOWN_SCENARIO: ScenarioScript = {
   name: "node-down",
   title: "its node stays down",
   description: "Keeps each node that the program uses down until the program has moved to another.",
@@ -86,7 +86,7 @@ export const NODE_DOWN: Script = {
   },
 };
 
-export const ISOLATED_NODE: Script = {
+export const ISOLATED_NODE_SCENARIO: ScenarioScript = {
   name: "isolated-node",
   title: "its node is isolated",
   description: "Cuts the node that serves a watch off from the others, and changes a watched key.",
@@ -104,7 +104,7 @@ export const ISOLATED_NODE: Script = {
   },
 };
 
-export const FROZEN_NODE: Script = {
+export const FROZEN_NODE_SCENARIO: ScenarioScript = {
   name: "frozen-node",
   title: "its node freezes",
   description:
@@ -124,7 +124,7 @@ export const FROZEN_NODE: Script = {
 };
 
 /** Cuts all links between the nodes for a time, and waits for the program to recover. */
-export async function loseQuorum(run: Run, durationUs: number): Promise<void> {
+export async function loseQuorum(run: ScenarioRun, durationUs: number): Promise<void> {
   requireNodes(run, 2);
   await requireActivity(run);
   run.beginFault();
@@ -136,14 +136,14 @@ export async function loseQuorum(run: Run, durationUs: number): Promise<void> {
   await run.recover();
 }
 
-export const NO_QUORUM: Script = {
+export const NO_QUORUM_SCENARIO: ScenarioScript = {
   name: "no-quorum",
-  title: `no quorum for ${secondsText(NO_QUORUM_US)}`,
+  title: `no quorum for ${formatUsAsSeconds(NO_QUORUM_US)}`,
   description: "Cuts all links between the nodes, so that calls are rejected or time out.",
   play: (run) => loseQuorum(run, NO_QUORUM_US),
 };
 
-export const CLUSTER_RESTART: Script = {
+export const CLUSTER_RESTART_SCENARIO: ScenarioScript = {
   name: "cluster-restart",
   title: "the cluster restarts",
   description: "Kills all nodes and starts them again.",

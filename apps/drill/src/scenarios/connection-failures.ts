@@ -1,9 +1,9 @@
 /** The scenarios in which the program's connections fail while the cluster keeps working. */
-import { SECOND_US, secondsText } from "@raftarium/drill";
+import { SECOND_US, formatUsAsSeconds } from "@raftarium/drill";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import { requireActivity, requireWatch } from "./cluster-failures.ts";
-import { NotExercised, type Script } from "./run.ts";
-import { sumOf } from "./subject.ts";
+import { NotExercisedError, type ScenarioScript } from "./run.ts";
+import { sumOverModels } from "./subject.ts";
 
 /**
  * The duration of a disconnect. It is long enough for three gRPC reconnection attempts to fail, and
@@ -21,9 +21,9 @@ const RECENT_US = 60 * SECOND_US;
 const RETRY_US = 4 * SECOND_US;
 const WATCH_REQUEST_US_MAX = 20 * SECOND_US;
 
-export const DISCONNECT: Script = {
+export const DISCONNECT_SCENARIO: ScenarioScript = {
   name: "disconnect",
-  title: `disconnected for ${secondsText(DISCONNECT_US)}`,
+  title: `disconnected for ${formatUsAsSeconds(DISCONNECT_US)}`,
   description: "Resets the program's connections, refuses new ones, and changes a watched key.",
   async play(run) {
     await requireActivity(run);
@@ -36,14 +36,15 @@ export const DISCONNECT: Script = {
   },
 };
 
-export const COMPACTION: Script = {
+export const COMPACTION_SCENARIO: ScenarioScript = {
   name: "compaction",
   title: "compaction while away",
   description: "Withholds changes from the program, compacts them, and resets its connections.",
   async play(run) {
     await requireWatch(run);
-    const compactions = (): number => sumOf(run.models, ({ watches }) => watches.compactionCount);
-    const reads = (): number => sumOf(run.models, ({ traffic }) => traffic.readCount);
+    const compactions = (): number =>
+      sumOverModels(run.models, ({ watches }) => watches.compactionCount);
+    const reads = (): number => sumOverModels(run.models, ({ traffic }) => traffic.readCount);
     const count = compactions();
     run.beginFault();
     await run.setFault("hold-responses");
@@ -57,13 +58,15 @@ export const COMPACTION: Script = {
     await run.recover();
     if (compactions() > count) return;
     if (reads() === readCount) {
-      throw new NotExercised("the program's watch resumed or ended without a compaction error");
+      throw new NotExercisedError(
+        "the program's watch resumed or ended without a compaction error",
+      );
     }
     run.remark = "the program read the keys again, so it received no compaction error";
   },
 };
 
-export const WRITE_BEFORE_WATCH: Script = {
+export const WRITE_BEFORE_WATCH_SCENARIO: ScenarioScript = {
   name: "write-before-watch",
   title: "a write precedes its watch",
   description: "Restarts the program, and changes a key between its first read and its watch.",
@@ -73,7 +76,8 @@ export const WRITE_BEFORE_WATCH: Script = {
     const ranges = former.flatMap(({ watches }) =>
       watches.subscriptions().filter(({ range }) => watches.lastReadOf(range) !== undefined),
     );
-    if (ranges.length === 0) throw new NotExercised("the program does not read what it watches");
+    if (ranges.length === 0)
+      throw new NotExercisedError("the program does not read what it watches");
     await run.restartProgram("hold-watches");
     const isHeld = (): boolean => run.models.some(({ watches }) => watches.heldCount > 0);
     const wasHeld = await run.until("waiting for a watch request", isHeld, WATCH_REQUEST_US_MAX);
@@ -84,12 +88,12 @@ export const WRITE_BEFORE_WATCH: Script = {
     await run.awaitSteady();
     await run.recover();
     run.clearOutage();
-    if (!wasHeld) throw new NotExercised("the restarted program's watch request was not held");
-    if (probeCount === 0) throw new NotExercised("the drill wrote no watched key");
+    if (!wasHeld) throw new NotExercisedError("the restarted program's watch request was not held");
+    if (probeCount === 0) throw new NotExercisedError("the drill wrote no watched key");
   },
 };
 
-export const LOST_RESPONSE: Script = {
+export const LOST_RESPONSE_SCENARIO: ScenarioScript = {
   name: "lost-response",
   title: "the response to a write is lost",
   description: "Lets a transaction commit, discards its response, and resets the connection.",
@@ -102,7 +106,7 @@ export const LOST_RESPONSE: Script = {
     const limitUs = isExpected ? TRANSACTION_US_MAX : FIRST_TRANSACTION_US_MAX;
     await run.setFault("lose-txn-response");
     if (!(await run.until("waiting for a transaction", () => lostAtUs() >= startedUs, limitUs))) {
-      throw new NotExercised("the program sent no transaction");
+      throw new NotExercisedError("the program sent no transaction");
     }
     run.beginFault(lostAtUs());
     await run.setFault("restore");

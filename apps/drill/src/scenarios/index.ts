@@ -1,23 +1,28 @@
 /** The drill's scenarios, and the object that runs them. */
 import { nowUs } from "@raftarium/app-playground/base/clock";
-import { TOKEN_EXPIRED } from "./auth.ts";
+import { TOKEN_EXPIRED_SCENARIO } from "./auth.ts";
 import {
-  CLUSTER_RESTART,
-  FROZEN_NODE,
-  ISOLATED_NODE,
-  LEADER_CRASH,
-  NODE_DOWN,
-  NO_QUORUM,
+  CLUSTER_RESTART_SCENARIO,
+  FROZEN_NODE_SCENARIO,
+  ISOLATED_NODE_SCENARIO,
+  LEADER_CRASH_SCENARIO,
+  NODE_DOWN_SCENARIO,
+  NO_QUORUM_SCENARIO,
 } from "./cluster-failures.ts";
 import {
-  COMPACTION,
-  DISCONNECT,
-  LOST_RESPONSE,
-  WRITE_BEFORE_WATCH,
+  COMPACTION_SCENARIO,
+  DISCONNECT_SCENARIO,
+  LOST_RESPONSE_SCENARIO,
+  WRITE_BEFORE_WATCH_SCENARIO,
 } from "./connection-failures.ts";
-import { CUT_OFF, LEASE_REVOKED, LONG_OUTAGE, PAUSE } from "./lease-failures.ts";
-import { Prober } from "./probes.ts";
-import { Run, type DrillState, type Script } from "./run.ts";
+import {
+  CUT_OFF_SCENARIO,
+  LEASE_REVOKED_SCENARIO,
+  LONG_OUTAGE_SCENARIO,
+  PAUSE_SCENARIO,
+} from "./lease-failures.ts";
+import { ProbeWriter } from "./probes.ts";
+import { ScenarioRun, type DrillState, type ScenarioScript } from "./run.ts";
 import type { Drill, DrillContext, Scenario } from "./scenario.ts";
 import { waitUntilSteady } from "./startup.ts";
 import { ProgramUnderTest } from "./subject.ts";
@@ -25,22 +30,22 @@ import { ProgramUnderTest } from "./subject.ts";
 export { enableAuth } from "./auth.ts";
 export type * from "./scenario.ts";
 
-const SCRIPTS: readonly Script[] = [
-  LEADER_CRASH,
-  NODE_DOWN,
-  ISOLATED_NODE,
-  FROZEN_NODE,
-  NO_QUORUM,
-  CLUSTER_RESTART,
-  DISCONNECT,
-  COMPACTION,
-  LOST_RESPONSE,
-  TOKEN_EXPIRED,
-  LEASE_REVOKED,
-  CUT_OFF,
-  PAUSE,
-  WRITE_BEFORE_WATCH,
-  LONG_OUTAGE,
+const SCRIPTS: readonly ScenarioScript[] = [
+  LEADER_CRASH_SCENARIO,
+  NODE_DOWN_SCENARIO,
+  ISOLATED_NODE_SCENARIO,
+  FROZEN_NODE_SCENARIO,
+  NO_QUORUM_SCENARIO,
+  CLUSTER_RESTART_SCENARIO,
+  DISCONNECT_SCENARIO,
+  COMPACTION_SCENARIO,
+  LOST_RESPONSE_SCENARIO,
+  TOKEN_EXPIRED_SCENARIO,
+  LEASE_REVOKED_SCENARIO,
+  CUT_OFF_SCENARIO,
+  PAUSE_SCENARIO,
+  WRITE_BEFORE_WATCH_SCENARIO,
+  LONG_OUTAGE_SCENARIO,
 ];
 
 /** All scenarios, in the order of a default run. */
@@ -50,14 +55,17 @@ export function createDrill(context: DrillContext): Drill {
   const { playground } = context;
   playground.stopLiveFindings();
   const subject = new ProgramUnderTest(context);
-  const prober = new Prober(() => playground.cluster.route(null).transport, context.probeValue);
+  const prober = new ProbeWriter(
+    () => playground.cluster.route(null).transport,
+    context.probeValue,
+  );
   const state: DrillState = { ...context, subject, prober, known: new Set(), hasGivenUp: false };
   return {
     waitUntilSteady: (connectTimeoutMs) => waitUntilSteady(context, subject, connectTimeoutMs),
     async run({ name }) {
       const script = SCRIPTS.find((each) => each.name === name);
       if (script === undefined) throw new Error(`expected the name of a scenario, got ${name}`);
-      if (subject.models().length > 0) return new Run(state, script.title).execute(script);
+      if (subject.models().length > 0) return new ScenarioRun(state, script.title).execute(script);
       return {
         status: "inconclusive",
         reason: "the program has made no call",

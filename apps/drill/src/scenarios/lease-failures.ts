@@ -1,8 +1,8 @@
 /** The scenarios in which the program loses its leases. */
-import { SECOND_US, renewalIntervalUs, secondsText, type Lease } from "@raftarium/drill";
+import { SECOND_US, renewalIntervalUs, formatUsAsSeconds, type Lease } from "@raftarium/drill";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import { loseQuorum, requireActivity } from "./cluster-failures.ts";
-import { NotExercised, type Run, type Script } from "./run.ts";
+import { NotExercisedError, type ScenarioRun, type ScenarioScript } from "./run.ts";
 
 /** The drill lets a lease with at most this TTL expire, and revokes a longer one. */
 const EXPIRED_TTL_US_MAX = 20 * SECOND_US;
@@ -20,11 +20,12 @@ const FIRST_RENEWAL_US_MAX = 30 * SECOND_US;
 /** The long outage exceeds the TTL by this much, enough to use up five retries with backoff. */
 const LONG_PAST_TTL_US = 35 * SECOND_US;
 
-const registrationsOf = (run: Run) => run.models.flatMap(({ leases }) => leases.registrations());
-const maintainedOf = (run: Run) => run.models.flatMap(({ leases }) => leases.maintained());
+const registrationsOf = (run: ScenarioRun) =>
+  run.models.flatMap(({ leases }) => leases.registrations());
+const maintainedOf = (run: ScenarioRun) => run.models.flatMap(({ leases }) => leases.maintained());
 
 /** Returns the leases whose loss the program can be expected to notice and repair. */
-function testableLeases(run: Run): readonly Lease[] {
+function testableLeases(run: ScenarioRun): readonly Lease[] {
   const intervalUsMax = Math.max(INTERVAL_US_MAX, run.recoveryUs);
   return (run.active() ?? run.models)
     .flatMap(({ leases }) => leases.maintained())
@@ -36,7 +37,7 @@ function testableLeases(run: Run): readonly Lease[] {
 }
 
 /** Returns the testable leases, after waiting for a first renewal. Throws if there are none. */
-async function requireLeases(run: Run): Promise<readonly Lease[]> {
+async function requireLeases(run: ScenarioRun): Promise<readonly Lease[]> {
   const mayBeRenewed = ({ isUsed, renewalCount, grantedAtUs, ttlUs }: Lease): boolean =>
     isUsed && renewalCount === 0 && nowUs() - grantedAtUs < Math.min(ttlUs, FIRST_RENEWAL_US_MAX);
   const isKnown = (): boolean =>
@@ -48,20 +49,20 @@ async function requireLeases(run: Run): Promise<readonly Lease[]> {
   const [maintained] = maintainedOf(run);
   if (maintained === undefined) {
     const hasKeys = registrationsOf(run).length > 0;
-    throw new NotExercised(
+    throw new NotExercisedError(
       hasKeys ? "the program has not renewed its lease" : "the program has no leased key",
     );
   }
   const intervalUs = renewalIntervalUs(maintained);
-  throw new NotExercised(
+  throw new NotExercisedError(
     intervalUs > INTERVAL_US_MAX
-      ? `the program renews its lease only every ${secondsText(intervalUs)}; raise --wait to that`
+      ? `the program renews its lease only every ${formatUsAsSeconds(intervalUs)}; raise --wait to that`
       : "the program only waits for a lock",
   );
 }
 
 /** Returns the testable leases with which the program holds a lock. */
-function lockLeases(run: Run): readonly Lease[] {
+function lockLeases(run: ScenarioRun): readonly Lease[] {
   const held = registrationsOf(run).filter(({ lock, isWaiting }) => lock !== null && !isWaiting);
   return testableLeases(run).filter((lease) => held.some((each) => each.lease === lease));
 }
@@ -72,11 +73,11 @@ function expiredTtlUs(leases: readonly Lease[]): number {
   return ttls.length === 0 ? DEFAULT_TTL_US : Math.max(...ttls);
 }
 
-async function revokeRemaining(run: Run, leases: readonly Lease[]): Promise<void> {
+async function revokeRemaining(run: ScenarioRun, leases: readonly Lease[]): Promise<void> {
   for (const { leaseId, end } of leases) if (end === null) await run.revoke(leaseId);
 }
 
-export const LEASE_REVOKED: Script = {
+export const LEASE_REVOKED_SCENARIO: ScenarioScript = {
   name: "lease-revoked",
   title: "its lease is revoked",
   description: "Revokes the leases that the program renews, which deletes their keys.",
@@ -94,7 +95,7 @@ export const LEASE_REVOKED: Script = {
   },
 };
 
-export const CUT_OFF: Script = {
+export const CUT_OFF_SCENARIO: ScenarioScript = {
   name: "cut-off",
   title: "cut off past its lease",
   description:
@@ -105,7 +106,7 @@ export const CUT_OFF: Script = {
     if (testableLeases(run).length === 0) await requireActivity(run);
     const leases = testableLeases(run);
     const durationUs = expiredTtlUs(leases) + PAST_TTL_US;
-    run.title = `cut off for ${secondsText(durationUs)}`;
+    run.title = `cut off for ${formatUsAsSeconds(durationUs)}`;
     run.beginFault();
     await run.setFault("cut", run.active());
     await run.probe();
@@ -116,18 +117,18 @@ export const CUT_OFF: Script = {
   },
 };
 
-export const PAUSE: Script = {
+export const PAUSE_SCENARIO: ScenarioScript = {
   name: "pause",
   title: "paused while it holds a lock",
   description: "Suspends the program until it has lost its lock, and then lets it continue.",
   async play(run) {
     if (run.models.every(({ leases }) => leases.locks().length === 0))
-      throw new NotExercised("the program takes no lock");
+      throw new NotExercisedError("the program takes no lock");
     await requireLeases(run);
     const isHeld = (): boolean => lockLeases(run).length > 0;
     await run.until("waiting for the program to hold a lock", isHeld, DEFAULT_TTL_US);
     const holding = lockLeases(run);
-    if (holding.length === 0) throw new NotExercised("the program did not hold a lock");
+    if (holding.length === 0) throw new NotExercisedError("the program did not hold a lock");
     run.beginFault();
     run.pauseProgram(run.active());
     const hasEnded = (): boolean => holding.every(({ end }) => end !== null);
@@ -138,20 +139,20 @@ export const PAUSE: Script = {
   },
 };
 
-export const LONG_OUTAGE: Script = {
+export const LONG_OUTAGE_SCENARIO: ScenarioScript = {
   name: "long-outage",
   title: "a long outage",
   description: "Leaves the cluster without a quorum for long enough to exhaust limited retries.",
   async play(run) {
     const { outageMs, hasGivenUp } = run.settings;
     if (hasGivenUp && outageMs === undefined) {
-      throw new NotExercised("the program has already given up after the loss of a lease");
+      throw new NotExercisedError("the program has already given up after the loss of a lease");
     }
     const durationUs =
       outageMs === undefined
         ? expiredTtlUs(testableLeases(run)) + LONG_PAST_TTL_US
         : outageMs * 1000;
-    run.title = `no quorum for ${secondsText(durationUs)}`;
+    run.title = `no quorum for ${formatUsAsSeconds(durationUs)}`;
     await loseQuorum(run, durationUs);
   },
 };

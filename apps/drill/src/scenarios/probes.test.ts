@@ -1,6 +1,6 @@
 /** Tests which key a probe write chooses. */
 import { expect, test } from "vitest";
-import { chooseKey, type ExistingKey } from "./probes.ts";
+import { chooseProbeKey, type ExistingKey } from "./probes.ts";
 
 const RANGE = { key: "app/", rangeEnd: "app0" };
 const NONE = { locks: [], reserved: [] };
@@ -11,8 +11,8 @@ function existing(key: string, modRevision: number, isLeased = false): ExistingK
 
 test("a probe rewrites the least recently written key without a lease", () => {
   const keys = [existing("app/a", 1, true), existing("app/b", 9), existing("app/c", 5)];
-  expect(chooseKey(RANGE, keys, NONE)).toEqual({ key: "app/c", exists: true });
-  expect(chooseKey(RANGE, keys.slice(0, 1), NONE)).toEqual({ key: "app/a", exists: true });
+  expect(chooseProbeKey(RANGE, keys, NONE)).toEqual({ key: "app/c", exists: true });
+  expect(chooseProbeKey(RANGE, keys.slice(0, 1), NONE)).toEqual({ key: "app/a", exists: true });
 });
 
 test.each([
@@ -21,12 +21,12 @@ test.each([
   [{ key: "\0", rangeEnd: "\0" }, "raftarium-drill-probe"],
   [{ key: "a", rangeEnd: "ab" }, "a"],
 ])("a probe creates a key inside the empty range %j", (range, key) => {
-  expect(chooseKey(range, [], NONE)).toEqual({ key, exists: false });
+  expect(chooseProbeKey(range, [], NONE)).toEqual({ key, exists: false });
 });
 
 test("a probe write neither rewrites a lock key nor creates a key in a range where the program had a leased key", () => {
   const lock = { key: "app/leader", rangeEnd: "" };
   const avoided = { locks: [lock], reserved: [lock] };
-  expect(chooseKey(RANGE, [existing("app/leader", 1, true)], avoided)).toBeNull();
-  expect(chooseKey(RANGE, [], avoided)).toBeNull();
+  expect(chooseProbeKey(RANGE, [existing("app/leader", 1, true)], avoided)).toBeNull();
+  expect(chooseProbeKey(RANGE, [], avoided)).toBeNull();
 });

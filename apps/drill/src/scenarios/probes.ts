@@ -4,11 +4,17 @@
  * only in an empty range.
  */
 import { createClient, type Client, type Transport } from "@connectrpc/connect";
-import { contains, isQueueKey, keyBytes, overlaps, type WatchedRange } from "@raftarium/drill";
+import {
+  rangeContainsKey,
+  isLockQueueKey,
+  keyBytes,
+  rangesOverlap,
+  type WatchedRange,
+} from "@raftarium/drill";
 import type { KeySpan } from "@raftarium/observer";
 import { KV } from "@raftarium/protocol/etcd";
 
-export interface Probe {
+export interface ProbeWrite {
   readonly key: string;
   readonly revision: number;
   readonly deletes: boolean;
@@ -42,14 +48,14 @@ const CALL_OPTIONS = { timeoutMs: 10_000 };
  *
  * @param existing the first keys of the range.
  */
-export function chooseKey(
+export function chooseProbeKey(
   range: KeySpan,
   existing: readonly ExistingKey[],
   { locks, reserved }: ProtectedKeys,
 ): { readonly key: string; readonly exists: boolean } | null {
-  const isLock = (key: string): boolean => locks.some((lock) => contains(lock, key));
+  const isLock = (key: string): boolean => locks.some((lock) => rangeContainsKey(lock, key));
   const isContender = ({ key, isLeased }: ExistingKey): boolean =>
-    isLeased && isQueueKey({ key, rangeEnd: "" });
+    isLeased && isLockQueueKey({ key, rangeEnd: "" });
   // Prefer keys without a lease, because leased keys belong to running processes. Then prefer the
   // least recently written key: it is the least likely to be in a compare-and-swap, and this order
   // makes successive probes use different keys.
@@ -58,13 +64,13 @@ export function chooseKey(
     .filter(({ key }) => !isLock(key))
     .toSorted((a, b) => rank(a) - rank(b) || a.modRevision - b.modRevision);
   if (best !== undefined) return { key: best.key, exists: true };
-  if (existing.length > 0 || reserved.some((each) => overlaps(each, range))) return null;
+  if (existing.length > 0 || reserved.some((each) => rangesOverlap(each, range))) return null;
   const prefix = range.key === "\0" ? "" : range.key;
-  const key = contains(range, prefix + PROBE_NAME) ? prefix + PROBE_NAME : range.key;
+  const key = rangeContainsKey(range, prefix + PROBE_NAME) ? prefix + PROBE_NAME : range.key;
   return key === "" ? null : { key, exists: false };
 }
 
-export class Prober {
+export class ProbeWriter {
   readonly #transport: () => Transport;
   /** The keys that probes have created. Probes may delete no other keys. */
   readonly #created = new Set<string>();
@@ -79,7 +85,7 @@ export class Prober {
   }
 
   /** Makes a change that a watch on the range reports. Returns no probe if that is not safe. */
-  async probe(watched: WatchedRange, avoided: ProtectedKeys): Promise<readonly Probe[]> {
+  async probe(watched: WatchedRange, avoided: ProtectedKeys): Promise<readonly ProbeWrite[]> {
     const { range, noPut, noDelete } = watched;
     if (noPut && noDelete) return [];
     const kv = createClient(KV, this.#transport());
@@ -93,7 +99,7 @@ export class Prober {
       isLeased: lease !== 0n,
       modRevision: Number(modRevision),
     }));
-    const choice = chooseKey(range, existing, avoided);
+    const choice = chooseProbeKey(range, existing, avoided);
     if (choice === null) return [];
     const { key, exists } = choice;
     // Do not recreate a watched key that has disappeared, because the program may have meant to

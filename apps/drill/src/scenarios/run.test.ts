@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import type { ObservationStream } from "@raftarium/app-playground/observations/observation-stream";
 import type { Playground } from "@raftarium/app-playground/playground";
-import { createDrill, type Program, type ScenarioResult } from "./index.ts";
+import { createDrill, type ProgramController, type ScenarioResult } from "./index.ts";
 
 const [PID, DAEMON_PID, OTHER_PID] = [70, 71, 99];
 const LEASE_ID = "1f";
@@ -33,10 +33,10 @@ function drillOf(pid = PID, load = 0) {
     onChange: (each: typeof listener) => (listener = each),
   };
   const playground = { cluster, stream, stopLiveFindings() {} } as unknown as Playground;
-  const exit = vi.fn<Program["exit"]>(() => null);
-  const isRunning = vi.fn<Program["isRunning"]>(() => true);
+  const exit = vi.fn<ProgramController["exit"]>(() => null);
+  const isRunning = vi.fn<ProgramController["isRunning"]>(() => true);
   const signals = { restart: async () => {}, pause() {}, resume() {} };
-  const program: Program = {
+  const program: ProgramController = {
     exit,
     rootPids: () => [PID],
     isRunning,

@@ -1,12 +1,12 @@
 /** One run of a scenario: the steps from which scenarios are built, and the run's result. */
 import {
-  RECOVERY_US,
+  RECOVERY_TIMEOUT_US,
   SECOND_US,
   SEVERITIES,
   exitDefect,
   isDue,
   rangeText,
-  secondsText,
+  formatUsAsSeconds,
   busyLoopPauseUsMax,
   type ClientModel,
   type Concern,
@@ -18,23 +18,29 @@ import {
 import type { ClientFaultAction } from "@raftarium/faults";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { nowUs, sleep } from "@raftarium/app-playground/base/clock";
-import type { Cluster } from "@raftarium/app-playground/cluster/cluster";
+import type { ClusterController } from "@raftarium/app-playground/cluster/cluster";
 import { StallCanary } from "./canary.ts";
-import type { Prober, ProtectedKeys } from "./probes.ts";
+import type { ProbeWriter, ProtectedKeys } from "./probes.ts";
 import { reservePort } from "./port-reservation.ts";
-import type { DrillContext, DrillSettings, Finding, Scenario, ScenarioResult } from "./scenario.ts";
+import type {
+  DrillContext,
+  DrillSettings,
+  DrillFinding,
+  Scenario,
+  ScenarioResult,
+} from "./scenario.ts";
 import { POLL_MS, waitUntilSteady } from "./startup.ts";
-import { sumOf, type ProgramUnderTest } from "./subject.ts";
+import { sumOverModels, type ProgramUnderTest } from "./subject.ts";
 
-export interface Script extends Scenario {
+export interface ScenarioScript extends Scenario {
   /** Injects the faults and waits for the program. The caller removes any faults that remain. */
-  readonly play: (run: Run) => Promise<void>;
+  readonly play: (run: ScenarioRun) => Promise<void>;
 }
 
 /** The parts of a drill that outlive a scenario. */
 export interface DrillState extends DrillContext {
   readonly subject: ProgramUnderTest;
-  readonly prober: Prober;
+  readonly prober: ProbeWriter;
   /** The ids of the concerns (suspected defects) that became findings in earlier scenarios. */
   readonly known: Set<string>;
   /** True once the program has exited or stayed unregistered because it lost a lease. */
@@ -42,7 +48,7 @@ export interface DrillState extends DrillContext {
 }
 
 /** Ends a scenario that does not apply to the program. */
-export class NotExercised extends Error {}
+export class NotExercisedError extends Error {}
 /** Ends a scenario because the program's process has ended. */
 class ProgramExited extends Error {}
 
@@ -57,15 +63,15 @@ const PROBED_RANGES_MAX = 16;
 /** High CPU use counts as a busy loop only after the process has been unable to work this long. */
 const SPIN_US = 6 * SECOND_US;
 
-export class Run {
+export class ScenarioRun {
   title: string;
   /** A note for a result that is otherwise "ok". */
   remark = "";
-  readonly cluster: Cluster;
+  readonly cluster: ClusterController;
   readonly #state: DrillState;
   readonly #waitPolicy: WaitPolicy;
   readonly #startedUs = nowUs();
-  readonly #findings = new Map<string, Finding>();
+  readonly #findings = new Map<string, DrillFinding>();
   readonly #doubts: InconclusiveReason[] = [];
   readonly #canary: StallCanary;
   /** For each node that is down, the function that frees its port. */
@@ -89,7 +95,8 @@ export class Run {
     for (const { loops } of this.models) loops.shortestPauseUs = Infinity;
     this.#canary = new StallCanary(this.cluster);
     this.#changeCount = this.changeCount();
-    const recoveryUs = state.recoveryMs === undefined ? RECOVERY_US : state.recoveryMs * 1000;
+    const recoveryUs =
+      state.recoveryMs === undefined ? RECOVERY_TIMEOUT_US : state.recoveryMs * 1000;
     // Copy `known`, so that a defect found in this scenario does not shorten its other waits.
     this.#waitPolicy = { recoveryUs, known: new Set(state.known) };
     this.#scheduled = this.models.filter(
@@ -112,7 +119,7 @@ export class Run {
 
   /** Returns the number of changes to keys that the program's processes were watching. */
   changeCount(): number {
-    return sumOf(this.models, ({ watches }) => watches.changeCount);
+    return sumOverModels(this.models, ({ watches }) => watches.changeCount);
   }
 
   get recoveryUs(): number {
@@ -124,7 +131,7 @@ export class Run {
     return this.#findings.size + this.#doubts.length > 0;
   }
 
-  has(kind: Finding["kind"]): boolean {
+  has(kind: DrillFinding["kind"]): boolean {
     return [...this.#findings.values()].some((finding) => finding.kind === kind);
   }
 
@@ -243,7 +250,7 @@ export class Run {
   /** Waits for a condition that the scenario needs. A timeout makes the scenario inconclusive. */
   async require(awaited: string, condition: () => boolean): Promise<void> {
     if (await this.until(`waiting for ${awaited}`, condition, CLUSTER_US_MAX)) return;
-    throw new Error(`waited ${secondsText(CLUSTER_US_MAX)} in vain for ${awaited}`);
+    throw new Error(`waited ${formatUsAsSeconds(CLUSTER_US_MAX)} in vain for ${awaited}`);
   }
 
   awaitQuorum(): Promise<void> {
@@ -297,7 +304,7 @@ export class Run {
     if ((await this.probe()) > 0) return;
     const hasChanged = (): boolean => this.changeCount() > count;
     if (await this.until("waiting for a watched key to change", hasChanged, LOAD_US_MAX)) return;
-    throw new NotExercised(
+    throw new NotExercisedError(
       "no watched key changed, and the drill wrote none; use --load to make changes",
     );
   }
@@ -328,7 +335,7 @@ export class Run {
     // Each concern has its own deadline, so this limit is reached only if new ones keep arising.
     const limitUs = 4 * this.recoveryUs + 2 * CLUSTER_US_MAX;
     if (!(await this.until(() => activity, isSettled, limitUs))) {
-      throw new Error(`the program did not settle within ${secondsText(limitUs)}`);
+      throw new Error(`the program did not settle within ${formatUsAsSeconds(limitUs)}`);
     }
     this.#measureOutage();
   }
@@ -349,7 +356,9 @@ export class Run {
       this.remark = `the program no longer watches ${rangeText(unwatched)}, but its reads find the changes`;
     if (this.changeCount() > this.#changeCount) return;
     if (this.models.every(({ traffic }) => traffic.servedAtUs < this.#startedUs)) {
-      throw new NotExercised("no watched key changed, and the program made no call; try --load");
+      throw new NotExercisedError(
+        "no watched key changed, and the program made no call; try --load",
+      );
     }
     if (this.subscriptions().length > 0) {
       this.remark = "no watched key changed, so its watches were not checked; try --load";
@@ -357,7 +366,7 @@ export class Run {
   }
 
   /** Plays a script, removes its faults and returns the result. */
-  async execute({ play }: Script): Promise<ScenarioResult> {
+  async execute({ play }: ScenarioScript): Promise<ScenarioResult> {
     const { signal, program } = this.#state;
     let stop: unknown = null;
     try {
@@ -389,12 +398,15 @@ export class Run {
     };
   }
 
-  #verdict(findings: readonly Finding[], stop: unknown): Pick<ScenarioResult, "status" | "reason"> {
+  #verdict(
+    findings: readonly DrillFinding[],
+    stop: unknown,
+  ): Pick<ScenarioResult, "status" | "reason"> {
     if (findings.some(({ severity }) => severity === "failure"))
       return { status: "fail", reason: "" };
     const gap = this.#doubts.find(({ about }) => about === "facts");
     const isPlanned =
-      stop === null || stop instanceof NotExercised || stop instanceof ProgramExited;
+      stop === null || stop instanceof NotExercisedError || stop instanceof ProgramExited;
     if (!isPlanned) return { status: "inconclusive", reason: ConnectError.from(stop).rawMessage };
     if (gap !== undefined) return { status: "inconclusive", reason: gap.reason };
     const pauseUs = Math.min(...this.models.map(({ loops }) => loops.shortestPauseUs));
@@ -403,7 +415,7 @@ export class Run {
       return { status: "inconclusive", reason };
     }
     if (findings.length > 0) return { status: "warn", reason: "" };
-    const reason = stop instanceof NotExercised ? stop.message : this.#doubts[0]?.reason;
+    const reason = stop instanceof NotExercisedError ? stop.message : this.#doubts[0]?.reason;
     return reason === undefined
       ? { status: "ok", reason: this.remark }
       : { status: "not-exercised", reason };

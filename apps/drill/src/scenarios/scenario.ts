@@ -5,7 +5,7 @@ import type { RejectedCalls } from "@raftarium/observer";
 import type { DrillProblem } from "../process/hooks.ts";
 
 /** The program under test. The run loop owns its process. */
-export interface Program {
+export interface ProgramController {
   /** Describes how the process ended, such as "exit code 1" or "SIGSEGV". Null while it runs. */
   exit(): string | null;
   /** Returns the id of the process that was spawned last for each instance. */
@@ -26,7 +26,7 @@ export interface Program {
   cpuMs?(): number | null;
 }
 
-export interface User {
+export interface UserCredentials {
   readonly name: string;
   readonly password: string;
 }
@@ -41,13 +41,13 @@ export interface DrillSettings {
   /** The value of a key that a probe creates. */
   readonly probeValue?: string | undefined;
   /** The program's user, if auth is enabled. */
-  readonly user?: User | undefined;
+  readonly user?: UserCredentials | undefined;
 }
 
 export interface DrillContext extends DrillSettings {
   /** A ready playground that runs at real time. */
   readonly playground: Playground;
-  readonly program: Program;
+  readonly program: ProgramController;
   /** Reports what the drill is doing, such as "waiting for services/orders/1 to return". */
   readonly progress: (text: string) => void;
   /** Aborts the drill. Pending calls then reject with the signal's reason. */
@@ -81,7 +81,7 @@ export interface UsageProfile {
 }
 
 /** The result of waiting for a program that was just started. */
-export type Startup =
+export type StartupResult =
   | { readonly state: "steady"; readonly profile: UsageProfile }
   | { readonly state: "exited"; readonly exit: string }
   | { readonly state: "not-ready"; readonly problem: DrillProblem }
@@ -90,7 +90,7 @@ export type Startup =
 
 export type { FindingKind };
 
-export interface Finding {
+export interface DrillFinding {
   readonly kind: FindingKind;
   readonly severity: "failure" | "warning";
   /** The id of the client, or empty if the finding concerns the whole program. */
@@ -116,7 +116,7 @@ export interface ScenarioResult {
   /** The time from the fault until the program worked again. Null if it is unknown or never did. */
   readonly outageMs: number | null;
   /** The findings, which were also emitted as observations. */
-  readonly findings: readonly Finding[];
+  readonly findings: readonly DrillFinding[];
   /** True if the program exited or is damaged, and must be restarted before the next scenario. */
   readonly needsRestart: boolean;
   /** The start of the scenario, on the clock of the observations. */
@@ -142,7 +142,7 @@ export interface Drill {
    * Waits until the program has connected and its watches and leases have stopped changing. Call it
    * after every start of the program: it forgets the previous process.
    */
-  waitUntilSteady(connectTimeoutMs: number): Promise<Startup>;
+  waitUntilSteady(connectTimeoutMs: number): Promise<StartupResult>;
   /** Runs a scenario, and then removes its faults. Rejects only if the drill is aborted. */
   run(scenario: Scenario): Promise<ScenarioResult>;
   close(): void;

@@ -1,8 +1,8 @@
 /** Waits until a program that was just started has connected and has settled. */
 import { SECOND_US, type ClientModel } from "@raftarium/drill";
 import { sleep } from "@raftarium/app-playground/base/clock";
-import type { DrillContext, Startup } from "./scenario.ts";
-import { profileOf, type ProgramUnderTest } from "./subject.ts";
+import type { DrillContext, StartupResult } from "./scenario.ts";
+import { usageProfileOf, type ProgramUnderTest } from "./subject.ts";
 
 export const POLL_MS = 50;
 /** The program is steady once its watches, leases and locks have not changed for this long. */
@@ -38,7 +38,7 @@ export async function waitUntilSteady(
   context: DrillContext,
   subject: ProgramUnderTest,
   connectTimeoutMs: number,
-): Promise<Startup> {
+): Promise<StartupResult> {
   await subject.revokeFormerLeases();
   return (await waitUntilReady(context)) ?? learn(context, subject, connectTimeoutMs);
 }
@@ -49,7 +49,7 @@ async function waitUntilReady({
   program,
   progress,
   signal,
-}: DrillContext): Promise<Startup | null> {
+}: DrillContext): Promise<StartupResult | null> {
   if (awaitReady === undefined) return null;
   progress("waiting for the --ready command to succeed");
   const ended = new AbortController();
@@ -70,7 +70,7 @@ async function learn(
   { program, progress, signal }: DrillContext,
   subject: ProgramUnderTest,
   connectTimeoutMs: number,
-): Promise<Startup> {
+): Promise<StartupResult> {
   const { cluster } = subject.detector;
   subject.advance();
   const startedUs = cluster.now.clockUs;
@@ -104,7 +104,7 @@ async function learn(
       models.some((model) => model.needsCluster(atUs)) &&
       !models.some((model) => awaitsRenewal(model, atUs));
     if (isSteady || clockUs - changedUs >= IDLE_US || clockUs - connectedUs >= STARTUP_US_MAX) {
-      return { state: "steady", profile: profileOf(models) };
+      return { state: "steady", profile: usageProfileOf(models) };
     }
     progress("learning the program's watches, leases and locks");
   }

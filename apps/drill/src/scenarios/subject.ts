@@ -2,7 +2,7 @@
  * Tracks the program under test in the observations. Concurrent processes are modeled as separate
  * clients, and a process that replaces an exited one inherits its model.
  */
-import { Detector, keyText, rangeText, type ClientModel } from "@raftarium/drill";
+import { ClientDefectDetector, keyText, rangeText, type ClientModel } from "@raftarium/drill";
 import type { ClientFaultAction } from "@raftarium/faults";
 import {
   dropOldest,
@@ -25,7 +25,7 @@ interface Member {
 }
 
 export class ProgramUnderTest {
-  readonly detector = new Detector();
+  readonly detector = new ClientDefectDetector();
   readonly #context: Pick<DrillContext, "playground" | "program">;
   /** The root pids of the program instances to which `#members` belong. */
   #rootPids: readonly number[] = [];
@@ -170,7 +170,7 @@ export class ProgramUnderTest {
   }
 }
 
-export function profileOf(models: readonly ClientModel[]): UsageProfile {
+export function usageProfileOf(models: readonly ClientModel[]): UsageProfile {
   const distinct = (of: (model: ClientModel) => readonly string[]): string[] => [
     ...new Set(models.flatMap(of)),
   ];
@@ -193,11 +193,14 @@ export function profileOf(models: readonly ClientModel[]): UsageProfile {
     locks: distinct(({ leases }) =>
       leases.locks().map(({ key }) => keyText(key.replace(/\/$/u, ""))),
     ),
-    readCount: sumOf(models, ({ traffic }) => traffic.readCount),
-    writeCount: sumOf(models, ({ writes }) => writes.writeCount),
+    readCount: sumOverModels(models, ({ traffic }) => traffic.readCount),
+    writeCount: sumOverModels(models, ({ writes }) => writes.writeCount),
   };
 }
 
-export function sumOf(models: readonly ClientModel[], of: (model: ClientModel) => number): number {
+export function sumOverModels(
+  models: readonly ClientModel[],
+  of: (model: ClientModel) => number,
+): number {
   return models.reduce((sum, model) => sum + of(model), 0);
 }

@@ -8,7 +8,7 @@ import { CommanderError } from "commander";
 import { ConfigError, loadConfig } from "@raftarium/server/config/load";
 import { AGENT_VARIABLE } from "@raftarium/server/attach/observer-service";
 import { parseAgentOptions, type AgentOptions } from "./options.ts";
-import { serve } from "./server.ts";
+import { startAgentServer } from "./server.ts";
 
 /**
  * The startup timeout, as in container/kubernetes.yaml. A slow host can take minutes to load a
@@ -38,7 +38,7 @@ async function start(options: AgentOptions, program: string): Promise<void> {
     startMsMax: START_MS_MAX,
   });
   for (const spec of specs) supervisor.add(spec);
-  const listener = await serve(supervisor, options);
+  const listener = await startAgentServer(supervisor, options);
   // The nodes inherit this variable and report the agent's scheme and port to `raftarium attach`.
   process.env[AGENT_VARIABLE] = `${tls === null ? "http" : "https"}:${port}`;
 

@@ -8,7 +8,7 @@ import { createAuthority } from "@raftarium/grpc/testing";
 import { createSupervisor } from "@raftarium/supervisor";
 import { expect, onTestFinished, test } from "vitest";
 import { createAgentClient } from "../attached/agent-client.ts";
-import { serve } from "./server.ts";
+import { startAgentServer } from "./server.ts";
 
 test("the agent presents a renewed certificate on the next connection", async () => {
   const authority = createAuthority(mkdtempSync(join(tmpdir(), "raftarium-agent-")));
@@ -16,7 +16,13 @@ test("the agent presents a renewed certificate on the next connection", async ()
   const renewed = authority.node("renewed");
   const host = "127.0.0.1";
   const supervisor = createSupervisor({ onChange: () => undefined });
-  const { port, close } = await serve(supervisor, { files: [], host, port: 0, token: null, tls });
+  const { port, close } = await startAgentServer(supervisor, {
+    files: [],
+    host,
+    port: 0,
+    token: null,
+    tls,
+  });
   onTestFinished(async () => void (await Promise.all([close(), supervisor.close()])));
   const presentedSubject = async (): Promise<string | undefined> => {
     const socket = connect({ host, port, ca: readFileSync(authority.file) });
@@ -35,7 +41,7 @@ test("attach sends the token to an agent on loopback that has no TLS", async () 
   const supervisor = createSupervisor({ onChange: () => undefined });
   const token = "a-token-that-is-long-enough";
   const options = { files: [], host: "127.0.0.1", port: 0, token, tls: null };
-  const { port, close } = await serve(supervisor, options);
+  const { port, close } = await startAgentServer(supervisor, options);
   onTestFinished(async () => void (await Promise.all([close(), supervisor.close()])));
   const client = createAgentClient(`http:${port}`, "127.0.0.1:7101", { agentToken: token });
   // An error about node 7 proves that the token was accepted, because the agent authenticates a

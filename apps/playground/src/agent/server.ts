@@ -9,18 +9,18 @@ import { CertificateFiles, type TlsFiles } from "@raftarium/grpc/tls";
 import type { Supervisor } from "@raftarium/supervisor";
 import { TCP_KEEP_ALIVE } from "@raftarium/server/net/port";
 import { checkOrigin } from "../http/origin-guard.ts";
-import { listenOnAddress, type Listener } from "../http/localhost.ts";
+import { listenOnAddress, type HttpListener } from "../http/localhost.ts";
 import { mapErrorCodes } from "../base/errors.ts";
-import { createToken } from "../http/token.ts";
+import { createAccessToken } from "../http/token.ts";
 import type { AgentOptions } from "./options.ts";
 
 /** Starts the agent's server. Rejects if the port is unavailable. */
-export function serve(
+export function startAgentServer(
   supervisor: Supervisor,
   { host, port, token, tls }: AgentOptions,
-): Promise<Listener> {
+): Promise<HttpListener> {
   const server = tls === null ? createPlainServer(TCP_KEEP_ALIVE) : createRenewingServer(tls);
-  const accessToken = token === null ? null : createToken(tls !== null, token);
+  const accessToken = token === null ? null : createAccessToken(tls !== null, token);
   const handle = connectNodeAdapter({
     routes: (router) => router.service(PlaygroundService, processHandlers(supervisor)),
     interceptors: [mapErrorCodes],

@@ -7,7 +7,7 @@ import { mostUpToDateNode, leaderOf, nodeById, type ClusterNode } from "@raftari
 import { Cluster as EtcdCluster } from "@raftarium/protocol/etcd";
 import { CertificateFiles } from "@raftarium/grpc/tls";
 import { sleep } from "../base/clock.ts";
-import { createCluster, type Cluster } from "../cluster/cluster.ts";
+import { createClusterController, type ClusterController } from "../cluster/cluster.ts";
 import { createMemberChanges } from "../local/member-changes.ts";
 import type { MergeOptions } from "../observations/merge.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
@@ -22,7 +22,7 @@ import { NodeMonitor } from "./node-monitor.ts";
  * The settings for merging the observations of remote nodes. The reordering window is longer than
  * for local nodes, because TCP retransmits only after 200 ms or more.
  */
-export const ATTACHED_MERGE: MergeOptions = { windowUs: 150_000, waitUsMax: 500_000 };
+export const ATTACHED_MERGE_OPTIONS: MergeOptions = { windowUs: 150_000, waitUsMax: 500_000 };
 
 const MEMBERSHIP_POLL_MS = 1_000;
 /** How long startup waits for all members. The web UI then opens without the unreachable ones. */
@@ -50,7 +50,7 @@ export function attachNodes({ addresses, stream, ...options }: AttachNodesOption
     processes: () => processes,
     cluster: () => cluster,
   });
-  const cluster: Cluster = createCluster({
+  const cluster: ClusterController = createClusterController({
     nodes: [],
     stream,
     speed: 1,
@@ -116,7 +116,7 @@ export function attachNodes({ addresses, stream, ...options }: AttachNodesOption
 }
 
 function attachedMembership(
-  cluster: Cluster,
+  cluster: ClusterController,
   shutdown: AbortSignal,
   isEtcd: () => boolean,
 ): NodeSet["membership"] {
@@ -145,7 +145,7 @@ function attachedMembership(
 }
 
 /** Returns the peer address of each member. */
-async function listPeerAddresses(cluster: Cluster) {
+async function listPeerAddresses(cluster: ClusterController) {
   const client = createClient(EtcdCluster, cluster.route(null).transport);
   const { members } = await client.memberList({}, { timeoutMs: MEMBERSHIP_POLL_MS });
   return members.flatMap(({ ID, peerURLs }) =>

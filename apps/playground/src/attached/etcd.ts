@@ -7,7 +7,7 @@ import { EMPTY_NODE, type NodeView } from "@raftarium/observer";
 import { Cluster, Maintenance, type Member, type StatusResponse } from "@raftarium/protocol/etcd";
 
 /** Calls a method of one node with an empty request. */
-export type Query = <I extends DescMessage, O extends DescMessage>(
+export type EtcdUnaryCall = <I extends DescMessage, O extends DescMessage>(
   method: DescMethodUnary<I, O>,
 ) => Promise<MessageShape<O>>;
 
@@ -19,7 +19,7 @@ export interface EtcdProbeResult {
   readonly status: StatusResponse;
 }
 
-export async function probeEtcd(query: Query): Promise<EtcdProbeResult> {
+export async function probeEtcd(query: EtcdUnaryCall): Promise<EtcdProbeResult> {
   const { header, members } = await query(Cluster.method.memberList);
   const status = await query(Maintenance.method.status);
   return { kind: "etcd", memberId: header?.memberId ?? 0n, members, status };
@@ -45,7 +45,7 @@ export class EtcdNodeIds {
 }
 
 /** Returns the client address of each member. */
-export function addressesOf(
+export function memberClientAddresses(
   members: readonly Member[],
   nodeIds: EtcdNodeIds,
 ): readonly { readonly nodeId: number; readonly address: string }[] {

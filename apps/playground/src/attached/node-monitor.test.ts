@@ -2,7 +2,7 @@
 import { Server, status as Status } from "@grpc/grpc-js";
 import { StatusError, addService } from "@raftarium/grpc";
 import { ObserverService, type GetProcessResponse } from "@raftarium/protocol/observer";
-import { bind } from "@raftarium/grpc/testing/servers";
+import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { AttachedProcesses } from "./attached-processes.ts";
 import { NodeMonitor, type NodeMonitorOptions } from "./node-monitor.ts";
@@ -15,7 +15,7 @@ test("the reason for waiting on a node is printed once, not at each probe", asyn
   };
   const server = new Server();
   addService(server, ObserverService, { getProcess: refuse, observe: refuse });
-  const address = await bind(server);
+  const address = await bindGrpcServer(server);
   const report = vi.fn();
   // The omitted options are not needed, because the monitor uses them only after it has found a
   // node.

@@ -8,13 +8,13 @@ import {
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 
-export interface User {
+export interface LoginCredentials {
   readonly name: string;
   readonly password: string;
 }
 
 /** Calls `Auth.Authenticate` at the node that the request is for. */
-type Authenticate = (user: User) => Promise<{ readonly token: string }>;
+type Authenticate = (user: LoginCredentials) => Promise<{ readonly token: string }>;
 
 const PERMISSION_DENIED = "etcdserver: permission denied";
 
@@ -24,14 +24,14 @@ const PERMISSION_DENIED = "etcdserver: permission denied";
  * or there is no leader, and the web UI must keep working then.
  */
 export class UserLogin {
-  readonly user: User;
+  readonly user: LoginCredentials;
   /**
    * The auth token. It is undefined before the first login, and empty if auth was disabled at the
    * last login.
    */
   #token: string | undefined;
 
-  constructor(user: User) {
+  constructor(user: LoginCredentials) {
     this.user = user;
   }
 
@@ -59,7 +59,7 @@ export class UserLogin {
 
   /** Adds the token to requests that have none of their own. */
   interceptor(
-    authenticate: (user: User, signal: AbortSignal) => ReturnType<Authenticate>,
+    authenticate: (user: LoginCredentials, signal: AbortSignal) => ReturnType<Authenticate>,
   ): Interceptor {
     return (next) => async (request) => {
       if (request.header.has(TOKEN_HEADER)) return next(request);

@@ -20,7 +20,7 @@ const WALL_MS_MAX = 600_000;
  * Converts cluster time to wall-clock milliseconds. The result is capped, because it would be
  * impractically long at very low speeds.
  */
-export function wallMs(clusterMs: number, speed: number): number {
+export function toWallClockMs(clusterMs: number, speed: number): number {
   return Math.min(clusterMs / speed, WALL_MS_MAX);
 }
 

@@ -2,7 +2,7 @@
 import { CommanderError } from "commander";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { parseAttachOptions } from "../attached/options.ts";
-import { parseOptions } from "./options.ts";
+import { parsePlaygroundOptions } from "./options.ts";
 
 let output = "";
 
@@ -21,7 +21,7 @@ afterEach(() => {
 });
 
 test("the defaults are five nodes, port 7100, speed 0.05 and a fresh data directory", () => {
-  expect(parseOptions([])).toEqual({
+  expect(parsePlaygroundOptions([])).toEqual({
     nodes: 5,
     port: 7100,
     dataDir: null,
@@ -40,7 +40,7 @@ test("every playground flag is parsed into its option", () => {
   const args =
     "--nodes 3 --port 0 --data-dir there --speed 1 --lease-reads --prefer 2 --listen 0.0.0.0 --keep-running --dev " +
     "--allow-origin https://Raft.example.com/ --allow-origin http://10.0.0.1:80";
-  expect(parseOptions(args.split(" "))).toEqual({
+  expect(parsePlaygroundOptions(args.split(" "))).toEqual({
     nodes: 3,
     port: 0,
     portGiven: true,
@@ -63,7 +63,7 @@ test("a trailing newline in RAFTARIUM_TOKEN is ignored, as in a Secret created w
 
 test("--listen with a loopback address is the same as the default", () => {
   for (const name of ["localhost", "127.0.0.1", "::1"]) {
-    expect(parseOptions(["--listen", name]).listen).toBeNull();
+    expect(parsePlaygroundOptions(["--listen", name]).listen).toBeNull();
   }
 });
 
@@ -84,12 +84,14 @@ test.each([
   ["--node 3", "unknown option '--node'"],
   ["now", "too many arguments"],
 ])("the arguments '%s' are rejected with: %s", (line, message) => {
-  expect(() => parseOptions(line.split(" "))).toThrow(CommanderError);
+  expect(() => parsePlaygroundOptions(line.split(" "))).toThrow(CommanderError);
   expect(output).toContain(message);
 });
 
 test("--help lists every flag and exits with code 0", () => {
-  expect(() => parseOptions(["--help"])).toThrow(expect.objectContaining({ exitCode: 0 }));
+  expect(() => parsePlaygroundOptions(["--help"])).toThrow(
+    expect.objectContaining({ exitCode: 0 }),
+  );
   for (const flag of [
     "--nodes",
     "--port",
@@ -107,7 +109,7 @@ test("--help lists every flag and exits with code 0", () => {
 });
 
 test("usage errors escape terminal control characters in the arguments", async () => {
-  for (const parse of [parseOptions, parseAttachOptions]) {
+  for (const parse of [parsePlaygroundOptions, parseAttachOptions]) {
     await expect(async () => parse(["--\u001b[2J"])).rejects.toThrow(CommanderError);
     expect(output).toContain("\\u{1b}[2J");
     expect(output).not.toContain("\u001b[2J");

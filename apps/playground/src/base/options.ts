@@ -29,7 +29,7 @@ export interface AttachOptions {
   readonly key?: string | undefined;
 }
 
-/** The parsed command line. `createCommand` describes each flag. */
+/** The parsed command line. `createStartCommand` describes each flag. */
 export interface PlaygroundOptions {
   readonly nodes: number;
   readonly port: number;
@@ -62,7 +62,7 @@ export interface PlaygroundOptions {
 const LOOPBACK_NAMES: readonly string[] = ["localhost", "127.0.0.1", "::1"];
 
 /** Defines the options of `raftarium start`. */
-export function createCommand(): Command {
+export function createStartCommand(): Command {
   const command = defineCommand("raftarium start")
     .description(
       "Start a real Raft cluster as processes on this host, and serve a web UI for observing it and " +
@@ -151,11 +151,11 @@ interface ParsedFlags extends Omit<PlaygroundOptions, "dataDir" | "prefer" | "li
  * @param extend adds options that are specific to the caller.
  * @throws CommanderError after printing the help text (exitCode 0) or a usage error (exitCode 64).
  */
-export function parseOptions(
+export function parsePlaygroundOptions(
   args: readonly string[],
   extend?: (command: Command) => void,
 ): PlaygroundOptions {
-  const command = createCommand();
+  const command = createStartCommand();
   extend?.(command);
   const options = parseArguments<ParsedFlags>(command, args);
   if (options.port + options.nodes > PORT_MAX) {

@@ -17,7 +17,7 @@ import { KV, Lease, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
 import { RenewalService } from "@raftarium/protocol/machine";
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vitest";
-import { parseOptions } from "../base/options.ts";
+import { parsePlaygroundOptions } from "../base/options.ts";
 import { bundleNode } from "../local/bundle.ts";
 import { startPlayground, type Playground } from "../playground.ts";
 import { STUB_WEB_UI } from "../testing/playground.ts";
@@ -29,7 +29,12 @@ let playground: Playground;
 
 beforeAll(async () => {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-client-faults-"));
-  const options = parseOptions(["--nodes=3", "--port=0", "--speed=1", `--data-dir=${directory}`]);
+  const options = parsePlaygroundOptions([
+    "--nodes=3",
+    "--port=0",
+    "--speed=1",
+    `--data-dir=${directory}`,
+  ]);
   playground = await startPlayground({ ...options, report: () => {} }, () => ({
     freshDir: directory,
     nodeProgram: () => bundleNode(join(import.meta.dirname, "../../../.."), null),

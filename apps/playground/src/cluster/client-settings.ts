@@ -1,9 +1,14 @@
 /** Holds the names and faults of clients, and sends the faults to the nodes' client gates. */
 import { validateAction, type ClientFaultAction } from "@raftarium/faults";
-import { clientById, faultIdsOf, type ClientSettings, type Observation } from "@raftarium/observer";
+import {
+  clientById,
+  faultTargetIdsOf,
+  type ClientSettings,
+  type Observation,
+} from "@raftarium/observer";
 import { awaitNodeCall, failedPrecondition, invalidArgument } from "../base/errors.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
-import type { Connections } from "./connections.ts";
+import type { NodeConnections } from "./connections.ts";
 
 /** The maximum number of clients that have a name or a fault. */
 const CLIENTS_MAX = 64;
@@ -12,7 +17,7 @@ const PROCESS_ID = /^pid-[1-9]\d*$/u;
 
 interface ClientSettingsParts {
   readonly stream: Pick<ObservationStream, "emit" | "view" | "onChange">;
-  readonly connections: Pick<Connections, "to">;
+  readonly connections: Pick<NodeConnections, "to">;
   readonly nodeIds: () => readonly number[];
   /** Sends the settings to one group of nodes after another. */
   readonly configureAll: (...groups: readonly (readonly number[])[]) => Promise<void>;
@@ -68,7 +73,9 @@ export function createClientSettings(parts: ClientSettingsParts) {
   function endLoss({ nodeId, body }: Observation): void {
     if (body.kind !== "client-event") return;
     if (body.event.kind !== "write" || body.event.response !== "lost") return;
-    const losing = faultIdsOf(clientById(stream.view(), body.clientId) ?? { id: body.clientId })
+    const losing = faultTargetIdsOf(
+      clientById(stream.view(), body.clientId) ?? { id: body.clientId },
+    )
       .flatMap((id) => byId.get(id) ?? [])
       .filter(({ fault }) => fault === "lose-response" || fault === "lose-txn-response");
     if (losing.length === 0) return;

@@ -3,10 +3,10 @@
  */
 import { endedTermOf } from "@raftarium/observer";
 import { createSupervisor, type NodeSpec, type ProcessView } from "@raftarium/supervisor";
-import { createConnections, type Connections } from "./connections.ts";
+import { createNodeConnections, type NodeConnections } from "./connections.ts";
 import type { AttachedHooks } from "./processes.ts";
 import { awaitNodeCall, failedPrecondition } from "../base/errors.ts";
-import { createSettings } from "./settings.ts";
+import { createClusterSettings } from "./settings.ts";
 import { createStepping } from "./stepping.ts";
 import { createStoreActions } from "./store-actions.ts";
 import type { TimeOptions } from "./time-settings.ts";
@@ -40,18 +40,23 @@ function superviseNodes(
   return createSupervisor({ onChange, niceness, sharesSession });
 }
 
-export type Cluster = ReturnType<typeof createCluster>;
+export type ClusterController = ReturnType<typeof createClusterController>;
 
 /**
  * Creates the cluster controller. Every method that takes a node id throws or rejects if the node
  * is unknown.
  */
-export function createCluster(options: ClusterOptions) {
+export function createClusterController(options: ClusterOptions) {
   const { nodes, stream, buggy, attached } = options;
   const supervisor = attached?.processes(onChange) ?? superviseNodes(options, onChange);
   // A resumed node reports its full state and then waits for its settings, so send them again.
-  const connections = createConnections(supervisor, stream, sendSettings, attached?.linkOptionsOf);
-  const settings = createSettings(supervisor, connections, options);
+  const connections = createNodeConnections(
+    supervisor,
+    stream,
+    sendSettings,
+    attached?.linkOptionsOf,
+  );
+  const settings = createClusterSettings(supervisor, connections, options);
   for (const spec of nodes) supervisor.add(spec);
 
   function sendSettings(nodeId: number): void {
@@ -129,7 +134,10 @@ export function createCluster(options: ClusterOptions) {
   };
 }
 
-function createLeadershipActions(connections: Connections, { stream, attached }: ClusterOptions) {
+function createLeadershipActions(
+  connections: NodeConnections,
+  { stream, attached }: ClusterOptions,
+) {
   return {
     /** Fires a node's election timer immediately. */
     campaign: async (nodeId: number): Promise<void> => {

@@ -5,7 +5,7 @@ import { openNodeLink, type NodeLink } from "./node-link.ts";
 import type { ProcessController, AttachedLinkOptions } from "./processes.ts";
 import { failedPrecondition } from "../base/errors.ts";
 
-export type Connections = ReturnType<typeof createConnections>;
+export type NodeConnections = ReturnType<typeof createNodeConnections>;
 
 /**
  * Creates an empty set of connections.
@@ -13,7 +13,7 @@ export type Connections = ReturnType<typeof createConnections>;
  * @param onView called when a node sends its full state, at the start of a stream or after a pause.
  * @param linkOptionsOf omitted for local nodes, which share this host's clock.
  */
-export function createConnections(
+export function createNodeConnections(
   supervisor: Pick<ProcessController, "view" | "views">,
   stream: ObservationStream,
   onView: (nodeId: number) => void,

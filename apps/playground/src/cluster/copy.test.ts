@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { EMPTY_VIEW } from "@raftarium/observer";
 import { beforeEach, describe, expect, test } from "vitest";
-import { copyCluster, type CopyOptions } from "./copy.ts";
+import { copyCluster, type ClusterCopyOptions } from "./copy.ts";
 
 let directory: string;
 beforeEach(() => {
@@ -15,7 +15,7 @@ beforeEach(() => {
  * Returns options for one running node that yields the given state dumps in order and then repeats
  * the last.
  */
-function options(dumps: readonly string[], frozen = true): CopyOptions {
+function options(dumps: readonly string[], frozen = true): ClusterCopyOptions {
   let callIndex = -1;
   const copy = () => {
     callIndex += 1;
@@ -29,7 +29,7 @@ function options(dumps: readonly string[], frozen = true): CopyOptions {
     timing: () => null,
   };
   return {
-    cluster: cluster as unknown as CopyOptions["cluster"],
+    cluster: cluster as unknown as ClusterCopyOptions["cluster"],
     stream: { view: () => EMPTY_VIEW, caughtUp: () => Promise.resolve() },
     name: "demo",
     dataDirOf: () => directory,

@@ -10,7 +10,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { ConnectError } from "@connectrpc/connect";
 import { linkToWire } from "@raftarium/protocol";
 import type { CopyClusterResponseSchema, NodeCopySchema } from "@raftarium/protocol/playground";
-import type { Cluster } from "./cluster.ts";
+import type { ClusterController } from "./cluster.ts";
 import { sleep } from "../base/clock.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import { failedPrecondition } from "../base/errors.ts";
@@ -18,8 +18,8 @@ import { failedPrecondition } from "../base/errors.ts";
 type ClusterCopy = MessageInitShape<typeof CopyClusterResponseSchema>;
 type NodeCopy = MessageInitShape<typeof NodeCopySchema>;
 
-export interface CopyOptions {
-  readonly cluster: Pick<Cluster, "frozen" | "processes" | "route" | "links" | "timing">;
+export interface ClusterCopyOptions {
+  readonly cluster: Pick<ClusterController, "frozen" | "processes" | "route" | "links" | "timing">;
   readonly stream: Pick<ObservationStream, "view" | "caughtUp">;
   /** The cluster name in the nodes' configuration files. */
   readonly name: string;
@@ -42,7 +42,7 @@ const RETRY_MS = 20;
 const STORAGE_FILE = /^(log-\d+|snapshot-\d+|durable|reserve)$/;
 
 /** Returns a consistent copy of the cluster. Rejects with the reason if none can be taken. */
-export async function copyCluster(options: CopyOptions): Promise<ClusterCopy> {
+export async function copyCluster(options: ClusterCopyOptions): Promise<ClusterCopy> {
   const { cluster, name, stream } = options;
   const buggy = stream.view().nodes.find(({ bug }) => bug !== undefined);
   if (buggy !== undefined) {
@@ -78,7 +78,7 @@ const copyError = (reason: string) => failedPrecondition(`cannot copy the cluste
 async function dumpStates({
   cluster,
   stream,
-}: CopyOptions): Promise<ReadonlyMap<number, string> | string> {
+}: ClusterCopyOptions): Promise<ReadonlyMap<number, string> | string> {
   await stream.caughtUp();
   const dumps = new Map<number, string>();
   let problem = "";
@@ -100,7 +100,7 @@ async function dumpStates({
  * read.
  */
 async function copyNodes(
-  { cluster, stream, dataDirOf }: CopyOptions,
+  { cluster, stream, dataDirOf }: ClusterCopyOptions,
   dumps: ReadonlyMap<number, string>,
 ): Promise<NodeCopy[] | null> {
   const nodeViews = new Map(stream.view().nodes.map((node) => [node.nodeId, node]));

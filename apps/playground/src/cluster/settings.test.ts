@@ -3,18 +3,18 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { NO_DISK_FAULT } from "@raftarium/faults";
 import type { Supervisor } from "@raftarium/supervisor";
 import { expect, test } from "vitest";
-import type { Connections } from "./connections.ts";
+import type { NodeConnections } from "./connections.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
-import { createSettings } from "./settings.ts";
+import { createClusterSettings } from "./settings.ts";
 
 test("the first Configure call to a node has a longer timeout than later ones", async () => {
   const timeoutsMs: (number | undefined)[] = [];
   const configure = async (_settings: object, options: { readonly timeoutMs?: number }) =>
     void timeoutsMs.push(options.timeoutMs);
   const link = { control: { configure } };
-  const settings = createSettings(
+  const settings = createClusterSettings(
     { views: () => [{ nodeId: 1 }] } as unknown as Supervisor,
-    { to: () => link } as unknown as Connections,
+    { to: () => link } as unknown as NodeConnections,
     { stream: { onChange: () => {} } as unknown as ObservationStream, speed: 1, leaseReads: false },
   );
   await settings.configure(1);
@@ -33,9 +33,9 @@ test("a disk failure is accepted if it crashes the node before the node responds
   const link = { control: { configure } };
   const view = { nodeId: 1, incarnation: 1 };
   const stream = { onChange: () => {}, emit: () => {} } as unknown as ObservationStream;
-  const settings = createSettings(
+  const settings = createClusterSettings(
     { view: () => view, views: () => [view] } as unknown as Supervisor,
-    { to: () => (isRunning ? link : undefined) } as unknown as Connections,
+    { to: () => (isRunning ? link : undefined) } as unknown as NodeConnections,
     { stream, speed: 1, leaseReads: false },
   );
   const disk = { ...NO_DISK_FAULT, fail: true };

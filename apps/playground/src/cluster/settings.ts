@@ -14,7 +14,7 @@ import {
 import { clientSettingsToWire, linkToWire } from "@raftarium/protocol";
 import { createClientSettings } from "./client-settings.ts";
 import { createConfigSync } from "./config-sync.ts";
-import type { Connections } from "./connections.ts";
+import type { NodeConnections } from "./connections.ts";
 import type { NodeLink } from "./node-link.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import type { AttachedHooks, ProcessController } from "./processes.ts";
@@ -30,16 +30,16 @@ const FIRST_CONFIGURE_MS_MAX = 60_000;
 const EXIT_REPORT_MS_MAX = 2_000;
 const EXIT_POLL_MS = 20;
 
-export interface SettingsOptions extends TimeOptions {
+export interface ClusterSettingsOptions extends TimeOptions {
   /** Set for attached nodes, which receive no settings until the user first changes one. */
   readonly attached?: Pick<AttachedHooks, "requireControl">;
 }
 
 /** Creates the cluster's settings. Each change resolves once all running nodes have received it. */
-export function createSettings(
+export function createClusterSettings(
   supervisor: Pick<ProcessController, "view" | "views">,
-  connections: Connections,
-  options: SettingsOptions,
+  connections: NodeConnections,
+  options: ClusterSettingsOptions,
 ) {
   const { stream } = options;
   const nodeIds = () => supervisor.views().map(({ nodeId }) => nodeId);
@@ -154,7 +154,7 @@ async function sendSettings(
 async function configureInOrder(
   groups: readonly (readonly number[])[],
   configure: (nodeId: number) => Promise<void>,
-  connections: Connections,
+  connections: NodeConnections,
 ): Promise<void> {
   const failures: string[] = [];
   const send = (nodeId: number) =>
@@ -176,7 +176,7 @@ async function configureInOrder(
 async function hasExited(
   nodeId: number,
   error: unknown,
-  connections: Connections,
+  connections: NodeConnections,
 ): Promise<boolean> {
   const isTimeout = ConnectError.from(error).code === Code.DeadlineExceeded;
   const deadlineMs = performance.now() + (isTimeout ? 0 : EXIT_REPORT_MS_MAX);
@@ -191,7 +191,7 @@ async function hasExited(
  * Tracks whether settings are sent to the nodes. For attached nodes, sending starts with the first
  * change.
  */
-function createControl({ attached }: SettingsOptions, nodeIds: () => readonly number[]) {
+function createControl({ attached }: ClusterSettingsOptions, nodeIds: () => readonly number[]) {
   let isUsed = attached === undefined;
   return {
     isUsed: () => isUsed,

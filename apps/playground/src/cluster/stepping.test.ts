@@ -1,16 +1,20 @@
 /** Tests stepping when a busy node reports a received message late. */
 import { createFold, type ObservationBody } from "@raftarium/observer";
-import { message, observer, running } from "@raftarium/observer/testing";
+import {
+  message,
+  createObservationStamper,
+  runningClusterObservations,
+} from "@raftarium/observer/testing";
 import { StepAction, type StepRequest } from "@raftarium/protocol/control";
 import { expect, test } from "vitest";
-import type { Connections } from "./connections.ts";
+import type { NodeConnections } from "./connections.ts";
 import { createStepping } from "./stepping.ts";
 
 test("stepping delivers a message before a later timer, even if the receiver reports it late", async () => {
   const view = createFold();
-  const stamped = observer();
+  const stamped = createObservationStamper();
   const emit = (nodeId: number, body: ObservationBody) => view.apply(stamped(nodeId, body));
-  for (const [nodeId, body] of running(2)) emit(nodeId, body);
+  for (const [nodeId, body] of runningClusterObservations(2)) emit(nodeId, body);
   for (const nodeId of [1, 2]) emit(nodeId, { kind: "timer-held", leftUs: 300_000 });
 
   // Node 1 sends this vote request, and node 2 reports receiving it only when polled for the third
@@ -29,7 +33,7 @@ test("stepping delivers a message before a later timer, even if the receiver rep
     control: { step: (stepRequest: StepRequest) => Promise.resolve(step(nodeId, stepRequest)) },
   });
   const stepping = createStepping({
-    connections: { to: linkTo, require: linkTo } as unknown as Connections,
+    connections: { to: linkTo, require: linkTo } as unknown as NodeConnections,
     stream: {
       view: () => view.snapshot(),
       caughtUp() {

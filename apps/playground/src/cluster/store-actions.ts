@@ -2,9 +2,9 @@
 import { createClient } from "@connectrpc/connect";
 import { validateAction } from "@raftarium/faults";
 import { KV, Lease } from "@raftarium/protocol/etcd";
-import type { Connections } from "./connections.ts";
+import type { NodeConnections } from "./connections.ts";
 
-export function createStoreActions({ route }: Pick<Connections, "route">) {
+export function createStoreActions({ route }: Pick<NodeConnections, "route">) {
   return {
     /** Revokes the lease with this hexadecimal id. */
     revokeLease: async (leaseId: string): Promise<void> => {

@@ -4,7 +4,7 @@ import { health, nodeView } from "@raftarium/observer/testing";
 import { expect, onTestFinished, test } from "vitest";
 import { nowUs } from "../base/clock.ts";
 import { ObservationStream } from "../observations/observation-stream.ts";
-import { OWN_CLIENT_AGENT, createTimeSettings } from "./time-settings.ts";
+import { PLAYGROUND_USER_AGENT_SUFFIX, createTimeSettings } from "./time-settings.ts";
 
 const SLOW = 0.05;
 
@@ -36,7 +36,7 @@ function start(isSpeedDefault: boolean) {
 test("a program's lease switches the default speed to real time, until the user sets a speed", async () => {
   const { time, stream, elect, takeLease } = start(true);
   await elect();
-  await takeLease(`Alice ${OWN_CLIENT_AGENT}`);
+  await takeLease(`Alice ${PLAYGROUND_USER_AGENT_SUFFIX}`);
   expect(time.speed()).toBe(SLOW);
   await takeLease("grpc-go/1.0");
   expect(time.speed()).toBe(1);

@@ -2,7 +2,7 @@
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 import { checkLinearizable } from "@raftarium/checker";
-import { cut, health, killed, link, links, observed } from "@raftarium/observer/testing";
+import { cut, health, killed, link, links, stampObservations } from "@raftarium/observer/testing";
 import {
   DeleteRangeRequestSchema,
   PutRequestSchema,
@@ -137,7 +137,7 @@ test("keys written before a range delete are excluded from the history", async (
 });
 
 test("a crash appears in the history as a fault that ends at the restart, or has no end if there is no restart", () => {
-  const events = observed([
+  const events = stampObservations([
     [1, killed, 111],
     [1, health("running"), 121],
     [2, killed, 131],
@@ -149,7 +149,7 @@ test("a crash appears in the history as a fault that ends at the restart, or has
 });
 
 test("a partition appears in the history as a fault labeled with its groups of nodes", () => {
-  const events = observed([
+  const events = stampObservations([
     ...[1, 2, 3].map((nodeId) => [nodeId, health("running"), 100] as const),
     [0, links(cut(1, 2), cut(2, 1), cut(3, 2), cut(2, 3)), 111],
   ]);
@@ -158,7 +158,7 @@ test("a partition appears in the history as a fault labeled with its groups of n
 
 test("cut links appear in the history as a fault that lasts until the set of cut links changes", () => {
   const slow = link(2, 3, { delayMs: 5 });
-  const events = observed([
+  const events = stampObservations([
     [0, links(cut(1, 2), slow), 111],
     [0, links(cut(1, 2), slow), 116],
     [0, links(slow), 121],

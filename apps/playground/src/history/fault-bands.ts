@@ -53,7 +53,7 @@ function labelOf(
   return formatCuts(body.links, sorted);
 }
 
-export function faultBands(
+export function faultPeriodsOf(
   observations: readonly Observation[],
   timeOf: (timeUs: number) => number,
 ): readonly FaultBand[] {

@@ -1,12 +1,14 @@
 /** Formats the remarks that say which operations the linearizability verdict does not cover. */
 import type { Value } from "@raftarium/checker";
-import type { ClientHistory, UncheckedKind } from "./client-history.ts";
+import type { ClientHistory, UncheckedRequestKind } from "./client-history.ts";
 import type { StaleRead } from "./stale-reads.ts";
 
 const KEYS_NAMED_MAX = 20;
 const STALE_NAMED_MAX = 5;
 
-const UNCHECKED_LABELS: Readonly<Record<UncheckedKind, readonly [one: string, many: string]>> = {
+const UNCHECKED_LABELS: Readonly<
+  Record<UncheckedRequestKind, readonly [one: string, many: string]>
+> = {
   "serializable-read": ["serializable read", "serializable reads"],
   "wide-read": ["read of a range or a revision", "reads of ranges or revisions"],
   transaction: ["transaction", "transactions"],
@@ -20,7 +22,7 @@ const UNCHECKED_LABELS: Readonly<Record<UncheckedKind, readonly [one: string, ma
  * Returns the remarks that accompany a client history, such as which operations were not checked.
  * Each is a phrase without a final period.
  */
-export function notesOf(clients: ClientHistory): readonly string[] {
+export function historyCoverageNotes(clients: ClientHistory): readonly string[] {
   const excludedKeys = clients.excludedKeys();
   const unchecked = [...clients.unchecked()].map(([kind, count]) => {
     const [one, many] = UNCHECKED_LABELS[kind];

@@ -9,7 +9,7 @@ import {
   committed as commits,
   entry,
   health,
-  observer,
+  createObservationStamper,
 } from "@raftarium/observer/testing";
 import {
   PutRequestSchema,
@@ -18,13 +18,13 @@ import {
 } from "@raftarium/protocol/etcd";
 import { beforeEach, expect, test } from "vitest";
 import { createClientHistory, type ClientHistory } from "./client-history.ts";
-import { withHistory } from "./history-route.ts";
+import { withHistoryRoutes } from "./history-route.ts";
 
 const bytes = (text: string) => Buffer.from(text);
 let timeUs = 0;
 let index = 0;
 let history: ClientHistory;
-const emit = observer();
+const emit = createObservationStamper();
 beforeEach(() => {
   index = 0;
   history = createClientHistory(() => (timeUs += 1));
@@ -55,7 +55,7 @@ function committed(intent: CommandIntent | undefined): void {
 /** Sends a GET request to the history routes and returns the body. */
 function get(url: string, recorded: readonly Observation[] = []): Promise<string> {
   const page = { handle: () => {}, close: () => Promise.resolve() };
-  const gateway = withHistory(page, history, { recorded: () => recorded });
+  const gateway = withHistoryRoutes(page, history, { recorded: () => recorded });
   return new Promise((resolve) => {
     const response = { writeHead: () => {}, end: resolve };
     gateway.handle(

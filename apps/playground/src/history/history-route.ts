@@ -9,7 +9,7 @@ import {
 } from "@raftarium/checker";
 import { withoutKeys, type ClientHistory } from "./client-history.ts";
 import { sleep } from "../base/clock.ts";
-import { notesOf, formatStaleReads } from "./history-notes.ts";
+import { historyCoverageNotes, formatStaleReads } from "./history-notes.ts";
 import type { WebUi } from "../gateway.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 
@@ -32,7 +32,7 @@ const POLICY =
 type RouteResponse = readonly [headers: Readonly<Record<string, string>>, body: string];
 
 /** Wraps the web UI handler to add the history routes. */
-export function withHistory(
+export function withHistoryRoutes(
   webUi: WebUi,
   clients: ClientHistory,
   stream: Pick<ObservationStream, "recorded">,
@@ -44,7 +44,7 @@ export function withHistory(
         "content-type": "application/jsonl; charset=utf-8",
         "content-disposition": 'attachment; filename="history.jsonl"',
       };
-      const notes = [...notesOf(clients), ...formatStaleReads(clients.staleReads())];
+      const notes = [...historyCoverageNotes(clients), ...formatStaleReads(clients.staleReads())];
       const asides = { notes, doubts: incompletenessReasons(clients) };
       const faults = clients.faults(stream.recorded());
       return [headers, formatHistory(clients.operations(), faults, asides)];
@@ -58,7 +58,7 @@ export function withHistory(
         title: "What clients asked through this page",
         ...(await checkHistory(clients)),
         faults: clients.faults(stream.recorded()),
-        note: notesOf(clients).join("; "),
+        note: historyCoverageNotes(clients).join("; "),
         asides: formatStaleReads(clients.staleReads()),
         isWhole: clients.unchecked().size === 0,
         home: "/",

@@ -10,14 +10,17 @@ import { listen, portProblem } from "@raftarium/supervisor";
 
 type Server = PlainServer | SecureServer;
 
-export interface Listener {
+export interface HttpListener {
   readonly port: number;
   /** Closes the listener and all its connections. */
   readonly close: () => Promise<void>;
 }
 
 /** Listens on 127.0.0.1 and ::1. Port 0 picks a free port. Rejects if the port is unavailable. */
-export async function listenOnLocalhost(server: Server, requestedPort: number): Promise<Listener> {
+export async function listenOnLocalhost(
+  server: Server,
+  requestedPort: number,
+): Promise<HttpListener> {
   for (;;) {
     const { port } = await listenOnAddress(server, requestedPort, "127.0.0.1");
     // The IPv6 listener passes its connections to the same HTTP server.
@@ -48,7 +51,7 @@ export async function listenOnAddress(
   server: Server,
   requestedPort: number,
   host: string,
-): Promise<Listener> {
+): Promise<HttpListener> {
   const port = await listen(server, requestedPort, host).catch((error: unknown) => {
     throw listenError(requestedPort, error, host);
   });

@@ -1,18 +1,18 @@
 /** Tests the gateway's access token. */
-import { listen } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { createServer } from "node:http";
 import { expect, onTestFinished, test } from "vitest";
-import { createToken, withToken } from "./token.ts";
+import { createAccessToken, withToken } from "./token.ts";
 
 async function serve(): Promise<{ readonly base: string; readonly token: string }> {
-  const token = createToken();
+  const token = createAccessToken();
   const server = createServer((request, response) => {
     if (token.exchange(request, response)) return;
     const refusal = token.check(request.headers);
     response.writeHead(refusal === null ? 200 : 401).end(refusal ?? "the page");
   });
   onTestFinished(() => void server.close());
-  return { base: `http://127.0.0.1:${await listen(server)}`, token: token.text };
+  return { base: `http://127.0.0.1:${await listenOnLoopback(server)}`, token: token.text };
 }
 
 const get = (url: string, headers: Record<string, string> = {}): Promise<Response> =>
@@ -31,7 +31,7 @@ test("the printed URL sets a cookie and redirects to the same URL without the to
 
 test("a request with a missing or wrong token is rejected", async () => {
   const { base, token } = await serve();
-  const other = createToken().text;
+  const other = createAccessToken().text;
   const refused = [
     await get(base),
     await get(`${base}/?token=${other}`),
@@ -51,7 +51,7 @@ test("the token exchange never redirects to another host", async () => {
 });
 
 test("withToken appends the token as a query parameter", () => {
-  const token = createToken();
+  const token = createAccessToken();
   expect(withToken("http://localhost:7100", token)).toBe(
     `http://localhost:7100/?token=${token.text}`,
   );

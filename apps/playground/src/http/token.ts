@@ -7,18 +7,18 @@
  */
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from "node:http";
-import { parametersOf } from "@raftarium/protocol/shown-source";
+import { queryParametersOf } from "@raftarium/protocol/shown-source";
 
 const TOKEN_BYTES = 24;
 const PARAMETER = "token";
 
-export type Token = ReturnType<typeof createToken>;
+export type AccessToken = ReturnType<typeof createAccessToken>;
 
 /**
  * Creates an access token, random by default. If `isSecure` is true, browsers send its cookie over
  * HTTPS only.
  */
-export function createToken(
+export function createAccessToken(
   isSecure = false,
   text: string = randomBytes(TOKEN_BYTES).toString("base64url"),
 ) {
@@ -47,7 +47,7 @@ export function createToken(
      */
     exchange({ method, url = "/" }: IncomingMessage, response: ServerResponse): boolean {
       const [path = "/"] = url.split("?");
-      const parameters = parametersOf(url);
+      const parameters = queryParametersOf(url);
       const given = parameters.get(PARAMETER);
       if (method !== "GET" || given === null || !isToken(given)) return false;
       parameters.delete(PARAMETER);
@@ -67,7 +67,7 @@ export function createToken(
 }
 
 /** Returns the URL with the token as a query parameter. */
-export function withToken(address: string, { text }: Token): string {
+export function withToken(address: string, { text }: AccessToken): string {
   return `${address}/?${PARAMETER}=${text}`;
 }
 

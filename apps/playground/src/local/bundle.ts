@@ -67,7 +67,7 @@ export async function bundleNode(root: string, dataDir: string | null): Promise<
 }
 
 /** Bundles the node program with an additional plugin, under its own name. Always rebuilds. */
-export async function bundleWith(
+export async function bundleNodeWithPlugin(
   root: string,
   dataDir: string | null,
   name: string,

@@ -1,18 +1,18 @@
 /** Sets up the local nodes, which the playground starts and supervises itself. */
 import { leaderOf } from "@raftarium/observer";
 import { prepareClusterDirectory } from "./cluster-directory.ts";
-import { createCluster } from "../cluster/cluster.ts";
+import { createClusterController } from "../cluster/cluster.ts";
 import type { StoredMember } from "./members-file.ts";
-import { createMembership } from "./membership.ts";
+import { createMembershipManager } from "./membership.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
-import type { Assets, StartOptions } from "../assets.ts";
+import type { PlaygroundAssets, StartOptions } from "../assets.ts";
 import { replaceLostNodes } from "./replacement.ts";
-import type { Backend } from "../services.ts";
+import type { GatewayBackend } from "../services.ts";
 
 const nowMs = () => performance.now();
 
 /** The nodes of a playground, local or attached, and the operations on them. */
-export interface NodeSet extends Pick<Backend, "cluster" | "membership" | "directory"> {
+export interface NodeSet extends Pick<GatewayBackend, "cluster" | "membership" | "directory"> {
   /**
    * Starts or discovers the nodes. For local nodes, resolves once there is a leader and rejects if
    * one fails to start.
@@ -32,7 +32,7 @@ export interface NodeSet extends Pick<Backend, "cluster" | "membership" | "direc
  */
 export async function prepareLocalNodes(
   options: StartOptions,
-  assets: Assets,
+  assets: PlaygroundAssets,
   port: number,
 ): Promise<{ readonly path: string; create(stream: ObservationStream): NodeSet }> {
   const { speed, isSpeedDefault, leaseReads, keepRunning, report } = options;
@@ -48,7 +48,7 @@ export async function prepareLocalNodes(
     path: directory.path,
     create(stream) {
       const nodes = directory.nodes().map(specOf);
-      const cluster = createCluster({
+      const cluster = createClusterController({
         nodes,
         stream,
         speed,
@@ -58,7 +58,7 @@ export async function prepareLocalNodes(
         isUnattended: options.isUnattended,
         buggy,
       });
-      const membership = createMembership({ cluster, stream, directory, specOf });
+      const membership = createMembershipManager({ cluster, stream, directory, specOf });
       const known = stream.when((view) => {
         return view.nodes.filter((node) => node.known).length === nodes.length;
       });

@@ -15,7 +15,7 @@ export interface StoredMember extends NodeAddress {
   readonly joining?: true;
 }
 
-export interface Members {
+export interface StoredMembership {
   readonly nodes: readonly StoredMember[];
   /** The voters that bootstrapped the cluster. */
   readonly founders: readonly NodeAddress[];
@@ -26,7 +26,7 @@ const FILE = "members.json";
 /**
  * Returns the stored members, or null if the file does not exist. Throws if the file is malformed.
  */
-export function readMembers(directory: string): Members | null {
+export function readMembers(directory: string): StoredMembership | null {
   const file = join(directory, FILE);
   if (!existsSync(file)) return null;
   const members = parse(readFileSync(file, "utf8"));
@@ -38,13 +38,13 @@ export function readMembers(directory: string): Members | null {
 }
 
 /** Writes the members file atomically. */
-export function writeMembers(directory: string, members: Members): void {
+export function writeMembers(directory: string, members: StoredMembership): void {
   const file = join(directory, FILE);
   writeFileSync(`${file}.new`, `${JSON.stringify(members, null, 2)}\n`);
   renameSync(`${file}.new`, file);
 }
 
-function parse(text: string): Members | null {
+function parse(text: string): StoredMembership | null {
   try {
     const { nodes, founders = nodes } = JSON.parse(text) as Record<string, unknown>;
     return isAddresses(nodes) && isAddresses(founders) ? { nodes, founders } : null;

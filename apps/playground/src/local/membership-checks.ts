@@ -4,11 +4,11 @@
  */
 import { NODES_MAX } from "@raftarium/faults";
 import { isExcluded, leaderOf, formatList, type ClusterNode } from "@raftarium/observer";
-import type { Cluster } from "../cluster/cluster.ts";
+import type { ClusterController } from "../cluster/cluster.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import { failedPrecondition } from "../base/errors.ts";
 
-export function createMembershipChecks(cluster: Cluster, stream: ObservationStream) {
+export function createMembershipChecks(cluster: ClusterController, stream: ObservationStream) {
   function requireLeader(operation: string): ClusterNode {
     const leader = leaderOf(stream.view());
     if (leader !== undefined && cluster.leader() !== undefined) return leader;

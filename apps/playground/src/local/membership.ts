@@ -7,16 +7,16 @@ import { nodeById } from "@raftarium/observer";
 import type { NodeSpec } from "@raftarium/supervisor";
 import { createSerialQueue, sleep } from "../base/clock.ts";
 import type { ClusterDirectory } from "./cluster-directory.ts";
-import type { Cluster } from "../cluster/cluster.ts";
+import type { ClusterController } from "../cluster/cluster.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 import { createMemberChanges, type MemberChanges } from "./member-changes.ts";
 import type { StoredMember } from "./members-file.ts";
 import { createMembershipChecks } from "./membership-checks.ts";
-import { createPromotion } from "./promotion.ts";
+import { createLearnerPromoter } from "./promotion.ts";
 import { unavailable, failedPrecondition } from "../base/errors.ts";
 
 export interface MembershipOptions {
-  readonly cluster: Cluster;
+  readonly cluster: ClusterController;
   readonly stream: ObservationStream;
   readonly directory: ClusterDirectory;
   readonly specOf: (node: StoredMember) => NodeSpec;
@@ -26,15 +26,15 @@ const POLL_MS = 50;
 /** How long to wait for a removed leader to report that it has stepped down. */
 const STEP_DOWN_MS_MAX = 1_000;
 
-export type Membership = ReturnType<typeof createMembership>;
+export type MembershipManager = ReturnType<typeof createMembershipManager>;
 
-export function createMembership(options: MembershipOptions) {
+export function createMembershipManager(options: MembershipOptions) {
   const { cluster, stream, directory } = options;
   const shutdown = new AbortController();
   const checks = createMembershipChecks(cluster, stream);
   const changes = createMemberChanges(cluster, shutdown.signal);
   const onVoter = (nodeId: number) => directory.joined(nodeId);
-  const promotion = createPromotion({
+  const promotion = createLearnerPromoter({
     cluster,
     stream,
     changes,

@@ -1,6 +1,6 @@
 /** Assigns listen addresses to local nodes. */
 import { SupervisorError, freePorts, requireFreePort } from "@raftarium/supervisor";
-import type { NodeAddress, Members } from "./members-file.ts";
+import type { NodeAddress, StoredMembership } from "./members-file.ts";
 
 export interface PortOptions {
   /** The gateway's port. The nodes use the ports directly above it. */
@@ -19,7 +19,7 @@ const PORTS_TRIED_MAX = 100;
 const PORT_MAX = 65_535;
 
 /** Assigns ids and addresses to the nodes of a new cluster. Rejects if a port is in use. */
-export async function newMembers(ports: PortOptions, count: number): Promise<Members> {
+export async function newMembers(ports: PortOptions, count: number): Promise<StoredMembership> {
   const next = Array.from({ length: count }, (_, index) => ports.port + 1 + index);
   const found = ports.anyPorts ? await freePorts(count) : next;
   const nodes = found.map((port, index) => ({ id: index + 1, address: `127.0.0.1:${port}` }));
@@ -31,7 +31,10 @@ export async function newMembers(ports: PortOptions, count: number): Promise<Mem
  * Returns the addresses for the nodes from an earlier run. Each keeps its address if possible,
  * because clients rely on it. Rejects if a port is in use and --port was not given.
  */
-export async function reassignAddresses(ports: PortOptions, members: Members): Promise<Members> {
+export async function reassignAddresses(
+  ports: PortOptions,
+  members: StoredMembership,
+): Promise<StoredMembership> {
   if (!ports.anyPorts && ports.portGiven !== true) {
     const advice =
       "stop that program, or pass any --port to move the nodes and their data to free ports";

@@ -1,10 +1,10 @@
 /** Promotes learners to voters once they have caught up. */
 import { setTimeout } from "node:timers/promises";
 import { leaderOf } from "@raftarium/observer";
-import { sleep, wallMs } from "../base/clock.ts";
-import type { Cluster } from "../cluster/cluster.ts";
+import { sleep, toWallClockMs } from "../base/clock.ts";
+import type { ClusterController } from "../cluster/cluster.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
-import { CHANGE_MS_MAX, type MemberChanges } from "./member-changes.ts";
+import { MEMBERSHIP_CHANGE_MS_MAX, type MemberChanges } from "./member-changes.ts";
 import { unavailable, failedPrecondition } from "../base/errors.ts";
 
 const POLL_MS = 50;
@@ -22,7 +22,7 @@ const LAG_ENTRIES_MAX = 1_000;
 const UNKNOWN_PROGRESS_RETRY_MS = 2_000;
 
 export interface PromotionOptions {
-  readonly cluster: Cluster;
+  readonly cluster: ClusterController;
   readonly stream: ObservationStream;
   readonly changes: MemberChanges;
   /** Called when a learner has become a voter. */
@@ -31,7 +31,13 @@ export interface PromotionOptions {
   readonly shutdown: AbortSignal;
 }
 
-export function createPromotion({ cluster, stream, changes, onVoter, shutdown }: PromotionOptions) {
+export function createLearnerPromoter({
+  cluster,
+  stream,
+  changes,
+  onVoter,
+  shutdown,
+}: PromotionOptions) {
   /**
    * Whether the learner has nearly caught up according to the leader. Returns undefined if its
    * progress is unknown.
@@ -59,7 +65,8 @@ export function createPromotion({ cluster, stream, changes, onVoter, shutdown }:
       }
       const elapsedMs = performance.now() - requestedAtMs;
       const caughtUp =
-        hasCaughtUp(nodeId) ?? elapsedMs > wallMs(UNKNOWN_PROGRESS_RETRY_MS, cluster.speed());
+        hasCaughtUp(nodeId) ??
+        elapsedMs > toWallClockMs(UNKNOWN_PROGRESS_RETRY_MS, cluster.speed());
       if (!caughtUp || elapsedMs < RETRY_MS || cluster.frozen()) continue;
       requestedAtMs = performance.now();
       // Ignore a rejected promotion, because the loop retries. It means that the learner is still
@@ -73,7 +80,7 @@ export function createPromotion({ cluster, stream, changes, onVoter, shutdown }:
     /** Like `promote`, but rejects after a timeout. The promotion continues in the background. */
     async promoteWithTimeout(nodeId: number): Promise<void> {
       const abort = new AbortController();
-      const timeoutMs = wallMs(CHANGE_MS_MAX, cluster.speed());
+      const timeoutMs = toWallClockMs(MEMBERSHIP_CHANGE_MS_MAX, cluster.speed());
       const timeout = setTimeout(timeoutMs, null, { signal: abort.signal }).then(() => {
         throw unavailable(
           `node ${nodeId} is a learner, but has not caught up yet; it will vote once it has`,

@@ -2,10 +2,16 @@
  * Tests the automatic replacement of nodes that lost their data directory, without real processes.
  */
 import { createFold, type ClusterView, type ObservationBody } from "@raftarium/observer";
-import { committed, configured, health, observer, role } from "@raftarium/observer/testing";
+import {
+  committed,
+  configured,
+  health,
+  createObservationStamper,
+  role,
+} from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import type { NodeLink } from "../cluster/node-link.ts";
-import { RETRY_MS, replaceLostNodes } from "./replacement.ts";
+import { REPLACEMENT_RETRY_MS, replaceLostNodes } from "./replacement.ts";
 
 type Exclusion = Extract<ObservationBody, { kind: "excluded" }>["exclusion"];
 
@@ -15,7 +21,7 @@ type Exclusion = Extract<ObservationBody, { kind: "excluded" }>["exclusion"];
  */
 function setUp() {
   const folding = createFold();
-  const emit = observer();
+  const emit = createObservationStamper();
   const apply = (nodeId: number, body: ObservationBody, incarnation = 1): void =>
     folding.apply(emit(nodeId, body, incarnation));
   for (const nodeId of [1, 2, 3]) {
@@ -115,17 +121,17 @@ test("a failed replacement is reported once, and later resumes at the step that 
   state.failingCall = "remove 2";
   for (let count = 0; count < 3; count += 1) await notify();
   expect(calls).toEqual(["remove 2"]);
-  state.nowMs += RETRY_MS;
+  state.nowMs += REPLACEMENT_RETRY_MS;
   await notify();
   expect(calls).toEqual(["remove 2", "remove 2"]);
   expect(messages.slice(1)).toEqual([
     "Node 2 can't be replaced yet (will retry): remove 2 does not work",
   ]);
   state.failingCall = "add 127.0.0.1:2";
-  state.nowMs += RETRY_MS;
+  state.nowMs += REPLACEMENT_RETRY_MS;
   await notify();
   state.failingCall = "";
-  state.nowMs += RETRY_MS;
+  state.nowMs += REPLACEMENT_RETRY_MS;
   await notify();
   expect(calls.slice(2)).toEqual(["remove 2", "add 127.0.0.1:2", "add 127.0.0.1:2"]);
   expect(messages.at(-1)).toContain("Node 4 replaced node 2");

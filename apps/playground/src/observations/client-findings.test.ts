@@ -1,7 +1,7 @@
 /** Tests that the playground reports findings about the programs that people start themselves. */
 import { spawnSync } from "node:child_process";
 import { processClientId, type ClientEvent, type ObservationBody } from "@raftarium/observer";
-import { clusterOf, observed } from "@raftarium/observer/testing";
+import { clusterOf, stampObservations } from "@raftarium/observer/testing";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { monitorClients } from "./client-findings.ts";
 import type { ObservationStream } from "./observation-stream.ts";
@@ -33,7 +33,10 @@ function monitorOf(pid: number) {
     { kind: "watch-created", ...watch, ...start, ...flags },
     { kind: "watch-ended", ...watch, cause: "closed", reason: "reset", compactRevision: 0 },
   ];
-  listener!(view, observed(events.map((event) => [1, { kind: "client-event", clientId, event }])));
+  listener!(
+    view,
+    stampObservations(events.map((event) => [1, { kind: "client-event", clientId, event }])),
+  );
   return {
     ...monitor,
     /** Makes a call as the web UI does, and returns what was emitted 40 s later. */

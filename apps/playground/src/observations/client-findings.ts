@@ -1,6 +1,6 @@
 /** Runs the drill's defect detector on users' own client programs, and emits its findings. */
 import { readFileSync } from "node:fs";
-import { Detector, createLiveFindings } from "@raftarium/drill";
+import { ClientDefectDetector, createLiveFindings } from "@raftarium/drill";
 import type { DeleteRangeRequest, DeleteRangeResponse } from "@raftarium/protocol/etcd";
 import type { ObservationStream } from "./observation-stream.ts";
 
@@ -18,7 +18,7 @@ export function monitorClients(
   stream: Pick<ObservationStream, "onChange" | "emit" | "view">,
   nowUs: () => number,
 ): ClientMonitor {
-  const detector = new Detector();
+  const detector = new ClientDefectDetector();
   const takeFindings = createLiveFindings(detector, isRunning);
   let isStopped = false;
   stream.onChange((view, observations) => {

@@ -8,7 +8,7 @@ import {
 } from "@raftarium/observer";
 import { committed, cut, health, links, message, role, viewOf } from "@raftarium/observer/testing";
 import { openRecording, recordingFile } from "@raftarium/recording/file";
-import { ObservationStream, type Batch } from "./observation-stream.ts";
+import { ObservationStream, type StreamBatch } from "./observation-stream.ts";
 
 const nowUs = () => Number(process.hrtime.bigint() / 1_000n);
 let stream: ObservationStream | undefined;
@@ -28,7 +28,7 @@ function commits(from: number, to: number): Observation[] {
   return Array.from({ length: to - from + 1 }, (_, at) => stamped(from + at, committed(from + at)));
 }
 
-function observationsIn(read: IteratorResult<Batch, void>): readonly Observation[] {
+function observationsIn(read: IteratorResult<StreamBatch, void>): readonly Observation[] {
   return read.value?.observations ?? [];
 }
 
@@ -132,7 +132,7 @@ test("what was recorded before a subscription, followed by what the subscriber r
 
   const abort = new AbortController();
   const subscriber = stream.subscribe(abort.signal)[Symbol.asyncIterator]();
-  const { place } = (await subscriber.next()).value as Batch;
+  const { place } = (await subscriber.next()).value as StreamBatch;
   const since: Observation[] = [];
   for (let index = 6_001; index <= 6_010; index += 1) {
     stream.receive(1, commits(index, index));

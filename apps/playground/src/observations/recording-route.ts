@@ -10,7 +10,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { Observation } from "@raftarium/observer";
-import { parametersOf } from "@raftarium/protocol/shown-source";
+import { queryParametersOf } from "@raftarium/protocol/shown-source";
 import { RECORDING_NAME, recordingFile } from "@raftarium/recording/file";
 import type { ObservationStream } from "./observation-stream.ts";
 
@@ -28,7 +28,7 @@ export function handleRecording(
   const path = request.url?.split("?")[0];
   if (request.method !== "GET" || (path !== LINES_PATH && path !== FILE_PATH)) return false;
   const recordedCount = stream.recordedCount();
-  const until = parametersOf(request.url ?? "").get("until") ?? String(recordedCount);
+  const until = queryParametersOf(request.url ?? "").get("until") ?? String(recordedCount);
   if (!/^\d+$/.test(until) || Number(until) > recordedCount) {
     response.writeHead(400, { "content-type": "text/plain; charset=utf-8" });
     response.end(

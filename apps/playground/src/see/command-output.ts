@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { open } from "node:fs/promises";
 import { setTimeout } from "node:timers/promises";
-import { UnreadableError } from "./input.ts";
+import { UnreadableInputError } from "./input.ts";
 
 export interface CommandOptions {
   readonly command: readonly string[];
@@ -23,9 +23,9 @@ const POLL_MS = 50;
  * The output passes through a file. A full pipe would stall nodes that hold their locks, and would
  * interleave the long lines of several processes.
  *
- * @throws UnreadableError if the command cannot be started.
+ * @throws UnreadableInputError if the command cannot be started.
  */
-export async function streamCommand(options: CommandOptions): Promise<void> {
+export async function streamCommandOutput(options: CommandOptions): Promise<void> {
   const { command, env, file, signal, onChunk } = options;
   const [program = "", ...args] = command;
   const output = await open(file, "ax+");
@@ -44,7 +44,7 @@ export async function streamCommand(options: CommandOptions): Promise<void> {
     await once(child, "spawn").catch((error: unknown) => {
       const { code, message } = error as NodeJS.ErrnoException;
       const got = code === "ENOENT" ? "no such command" : message;
-      throw new UnreadableError(
+      throw new UnreadableInputError(
         `cannot run ${program}: expected a command such as 'go test' after --, got ${got}`,
       );
     });

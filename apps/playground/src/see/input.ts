@@ -6,8 +6,8 @@ import type { Reader } from "@raftarium/any-raft";
 import { encodingOf } from "@raftarium/protocol/file-text";
 
 /** Thrown when the input cannot be read as text. */
-export class UnreadableError extends Error {
-  override readonly name = "UnreadableError";
+export class UnreadableInputError extends Error {
+  override readonly name = "UnreadableInputError";
 }
 
 /** The number of leading characters of a chunk that decide whether it is text. */
@@ -32,7 +32,7 @@ function isBinary(text: string): boolean {
 
 /**
  * Returns a streaming text decoder that detects the encoding from the first bytes. The decoder
- * throws an UnreadableError for binary data.
+ * throws an UnreadableInputError for binary data.
  */
 export function createDecoder(name: string): (chunk: Uint8Array, isLast?: boolean) => string {
   let decoder: InstanceType<typeof TextDecoder> | null = null;
@@ -45,7 +45,7 @@ export function createDecoder(name: string): (chunk: Uint8Array, isLast?: boolea
     const beginsAsBinary =
       isFirst && (binaryBytes > 0 || text.slice(0, SAMPLE_LENGTH).includes("\0"));
     if (beginsAsBinary || binaryBytes > BINARY_BYTES_MAX) {
-      throw new UnreadableError(`cannot read ${name}: expected a text file, got binary data`);
+      throw new UnreadableInputError(`cannot read ${name}: expected a text file, got binary data`);
     }
     return text;
   };
@@ -70,17 +70,17 @@ export async function* readBytes(file: string): AsyncGenerator<Buffer> {
   }
 }
 
-/** Yields a file's text in chunks. @throws UnreadableError */
+/** Yields a file's text in chunks. @throws UnreadableInputError */
 async function* readText(file: string): AsyncGenerator<string> {
   const decode = createDecoder(file);
   try {
     for await (const chunk of readBytes(file)) yield decode(chunk);
     yield decode(new Uint8Array(), true);
   } catch (error) {
-    if (error instanceof UnreadableError) throw error;
+    if (error instanceof UnreadableInputError) throw error;
     const { code, message } = error as NodeJS.ErrnoException;
     const got = code === "ENOENT" ? "no such file" : code === "EISDIR" ? "a directory" : message;
-    throw new UnreadableError(`cannot read ${file}: expected a text file, got ${got}`, {
+    throw new UnreadableInputError(`cannot read ${file}: expected a text file, got ${got}`, {
       cause: error,
     });
   }
@@ -90,7 +90,7 @@ async function* readText(file: string): AsyncGenerator<string> {
  * Feeds the files to `reader` chunk by chunk on demand, so that no file is held in memory, until
  * they end or `signal` aborts.
  *
- * @throws UnreadableError
+ * @throws UnreadableInputError
  */
 export async function readFilesInto(
   reader: Reader,

@@ -3,10 +3,10 @@ import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { readFile, readdir } from "node:fs/promises";
 import { basename, delimiter, join } from "node:path";
-import { UnreadableError } from "./input.ts";
+import { UnreadableInputError } from "./input.ts";
 
 /** Maps a name from Figure 2 of the Raft paper to its expression in the student's solution. */
-export interface Binding {
+export interface LabBinding {
   readonly name: string;
   /** A Go expression, or empty if none was found. */
   readonly expression: string;
@@ -17,7 +17,7 @@ export interface Binding {
 /** The output of the Go program in `helpers/lab`. */
 interface Report {
   readonly error: string;
-  readonly mapping: readonly Binding[] | null;
+  readonly mapping: readonly LabBinding[] | null;
   readonly hasOverlay: boolean;
   readonly hasDaemons: boolean;
 }
@@ -35,7 +35,7 @@ export interface LabOptions {
 }
 
 export interface InstrumentedLab {
-  readonly mapping: readonly Binding[];
+  readonly mapping: readonly LabBinding[];
   /** The command that runs the instrumented tests, or null if the mapping lacks an essential part. */
   readonly tests: { readonly command: readonly string[]; readonly env: NodeJS.ProcessEnv } | null;
 }
@@ -62,7 +62,7 @@ async function findPackage(): Promise<{ readonly folder: string; readonly source
     const source = texts.join("\n");
     if (/^func Make\(/m.test(source) && source.includes('labrpc"')) return { folder, source };
   }
-  throw new UnreadableError(
+  throw new UnreadableInputError(
     `expected the folder of an MIT Raft lab, found no Go package with func Make and labrpc in ${process.cwd()}. ` +
       "Change to src/raft or src/raft1. For another program, add the code that 'raftarium see --helper go' prints.",
   );
@@ -74,7 +74,7 @@ interface GoOptions {
   readonly signal: AbortSignal;
 }
 
-/** Runs `go` and returns its output. @throws UnreadableError that begins with `failure`. */
+/** Runs `go` and returns its output. @throws UnreadableInputError that begins with `failure`. */
 function go(args: readonly string[], options: GoOptions, failure: string): Promise<string> {
   return new Promise((resolve, reject) => {
     execFile("go", args, { ...options, maxBuffer: OUTPUT_BYTES_MAX }, (error, stdout, stderr) => {
@@ -83,12 +83,12 @@ function go(args: readonly string[], options: GoOptions, failure: string): Promi
         error.code === "ENOENT"
           ? "expected the command 'go' on the PATH, found none. Install Go from https://go.dev/dl/"
           : `${failure}:\n${stderr.trim()}`;
-      reject(new UnreadableError(message, { cause: error }));
+      reject(new UnreadableInputError(message, { cause: error }));
     });
   });
 }
 
-/** @throws UnreadableError if there is no lab, no Go, or the code does not compile. */
+/** @throws UnreadableInputError if there is no lab, no Go, or the code does not compile. */
 export async function instrumentLab(options: LabOptions): Promise<InstrumentedLab> {
   const { command, bindings, toolFolder, workFolder, signal } = options;
   const { folder, source } = await findPackage();
@@ -102,7 +102,7 @@ export async function instrumentLab(options: LabOptions): Promise<InstrumentedLa
   const tool = ["run", ...(await goFilesIn(toolFolder)), workFolder, join(toolFolder, "tracer")];
   const output = await go([...tool, ...bindings], plain, "expected Go 1.16 or newer to run, got");
   const { error, mapping, hasOverlay, hasDaemons } = JSON.parse(output) as Report;
-  if (mapping === null) throw new UnreadableError(error);
+  if (mapping === null) throw new UnreadableInputError(error);
   if (!hasOverlay) return { mapping, tests: null };
 
   const overlay = `-overlay=${join(workFolder, "overlay.json")}`;
@@ -129,7 +129,7 @@ export async function instrumentLab(options: LabOptions): Promise<InstrumentedLa
 }
 
 /** Formats the mapping, with one line for the fields of each RPC unless one needs attention. */
-export function formatMapping(mapping: readonly Binding[]): string {
+export function formatLabBindings(mapping: readonly LabBinding[]): string {
   const rpcs = new Map<string, string[]>();
   const rows: (readonly [string, string, string])[] = [];
   for (const { name, expression, evidence, isUncertain } of mapping) {

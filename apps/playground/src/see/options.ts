@@ -98,7 +98,7 @@ function isTestCommand([program = ""]: readonly string[]): boolean {
 }
 
 /** @throws CommanderError after printing the help text or a usage error. */
-export function parseOptions(args: readonly string[]): SeeOptions {
+export function parseSeeOptions(args: readonly string[]): SeeOptions {
   const command = createCommand();
   const flags = parseArguments<Flags>(command, args);
   const rest = args.includes("--") ? args.slice(args.indexOf("--") + 1) : [];

@@ -18,13 +18,13 @@ import {
 import { onLauncherExit, ignoreOutputErrors, printLine } from "@raftarium/system";
 import { CommanderError } from "commander";
 import type { WebUi } from "../gateway.ts";
-import { streamCommand } from "./command-output.ts";
-import { formatMapping, instrumentLab } from "./lab.ts";
+import { streamCommandOutput } from "./command-output.ts";
+import { formatLabBindings, instrumentLab } from "./lab.ts";
 import { createOutputBuffer } from "./output-buffer.ts";
-import { parseOptions, type SeeOptions } from "./options.ts";
-import { UnreadableError, createDecoder, readFilesInto, readInput } from "./input.ts";
-import { serve, type Output, type SeeServer } from "./server.ts";
-import { formatSkipped, formatTable } from "./table.ts";
+import { parseSeeOptions, type SeeOptions } from "./options.ts";
+import { UnreadableInputError, createDecoder, readFilesInto, readInput } from "./input.ts";
+import { startSeeServer, type LogSource, type SeeServer } from "./server.ts";
+import { formatSkippedLines, formatTable } from "./table.ts";
 
 export interface SeeAssets {
   /** Returns the built web UI. */
@@ -48,7 +48,7 @@ const STDIN = "-";
 export async function see(args: readonly string[], assets: SeeAssets): Promise<number> {
   ignoreOutputErrors();
   try {
-    const options = parseOptions(args);
+    const options = parseSeeOptions(args);
     if (options.helper !== null) return await printHelper(assets.helpers, options.helper);
     if (options.command === null && options.files.includes(STDIN) && process.stdin.isTTY) {
       printLine(process.stderr, NO_INPUT_MESSAGE);
@@ -57,7 +57,7 @@ export async function see(args: readonly string[], assets: SeeAssets): Promise<n
     return await new SeeCommand(options, assets).run();
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT_USAGE;
-    if (!(error instanceof UnreadableError)) throw error;
+    if (!(error instanceof UnreadableInputError)) throw error;
     printLine(process.stderr, error.message);
     return EXIT_USAGE;
   }
@@ -99,7 +99,7 @@ class SeeCommand {
   readonly #reader: Reader;
   readonly #isPiped: boolean;
   readonly #shutdown = new AbortController();
-  readonly #outputs: Output[];
+  readonly #outputs: LogSource[];
   readonly #buffer = createOutputBuffer(() => {
     printLine(
       process.stderr,
@@ -122,7 +122,7 @@ class SeeCommand {
     const { command, check, files } = this.#options;
     const { signal } = this.#shutdown;
     if (command !== null) return this.#runLab(command);
-    const serving = check ? null : this.#serve();
+    const serving = check ? null : this.#startSeeServer();
     if (this.#isPiped) await this.#read((onChunk) => readInput(process.stdin, signal, onChunk));
     else await readFilesInto(this.#reader, files, signal);
     return this.#report(serving, NO_EVENTS_MESSAGE);
@@ -142,14 +142,14 @@ class SeeCommand {
         workFolder,
         signal,
       });
-      printLine(process.stdout, `${formatMapping(mapping)}\n`);
+      printLine(process.stdout, `${formatLabBindings(mapping)}\n`);
       if (tests === null) {
         printLine(process.stdout, NO_STATE_MESSAGE);
         return EXIT_INCONCLUSIVE;
       }
-      serving = check ? null : this.#serve();
+      serving = check ? null : this.#startSeeServer();
       const file = join(workFolder, "output.log");
-      await this.#read((onChunk) => streamCommand({ ...tests, file, signal, onChunk }));
+      await this.#read((onChunk) => streamCommandOutput({ ...tests, file, signal, onChunk }));
     } catch (error) {
       if (signal.aborted) return EXIT_INTERRUPTED;
       throw error;
@@ -165,7 +165,7 @@ class SeeCommand {
     this.#buffer.end();
     const runs = this.#reader.runs();
     if (runs.length === 0) {
-      const skipped = formatSkipped(this.#reader.skippedOutsideRuns(), this.#options.files);
+      const skipped = formatSkippedLines(this.#reader.skippedOutsideRuns(), this.#options.files);
       printLine(process.stderr, [noEvents, ...skipped].join("\n"));
       await (await serving)?.close();
       return this.#shutdown.signal.aborted ? EXIT_INTERRUPTED : EXIT_USAGE;
@@ -186,10 +186,15 @@ class SeeCommand {
   }
 
   /** Starts the web UI's server. On failure, prints the reason and returns null. */
-  async #serve(): Promise<SeeServer | null> {
+  async #startSeeServer(): Promise<SeeServer | null> {
     try {
       const page = await this.#assets.page();
-      const server = await serve(this.#options.port ?? 0, this.#outputs, this.#options.map, page);
+      const server = await startSeeServer(
+        this.#options.port ?? 0,
+        this.#outputs,
+        this.#options.map,
+        page,
+      );
       if (this.#isPiped) {
         printLine(process.stderr, `Raftarium shows this at ${server.address}`);
       }

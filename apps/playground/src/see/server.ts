@@ -9,7 +9,7 @@ import { readBytes } from "./input.ts";
 import type { OutputBuffer } from "./output-buffer.ts";
 
 /** One input of the `see` command: a file path, or the buffered standard input. */
-export type Output = string | OutputBuffer;
+export type LogSource = string | OutputBuffer;
 
 export interface SeeServer {
   /** Returns the URL that opens a run at the given number of seconds from its start. */
@@ -23,9 +23,9 @@ export interface SeeServer {
 const PATH = "/output/";
 
 /** Starts the server. Port 0 picks a free port. */
-export async function serve(
+export async function startSeeServer(
   port: number,
-  outputs: readonly Output[],
+  outputs: readonly LogSource[],
   names: NameMappings,
   webUi: WebUi,
 ): Promise<SeeServer> {

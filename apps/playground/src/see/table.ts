@@ -3,8 +3,8 @@
  */
 import { styleText } from "node:util";
 import {
-  RULES,
-  formatSource,
+  RULE_STATEMENTS,
+  formatSourceLines,
   mainFinding,
   verdictOf,
   type Finding,
@@ -44,7 +44,7 @@ function nameOf(run: Run): string {
 }
 
 /** Returns the number of seconds from the start of the run to `atUs`. */
-export function secondsInto({ firstUs }: Run, atUs: number): number {
+export function secondsIntoRun({ firstUs }: Run, atUs: number): number {
   return Math.max(0, atUs - firstUs) / 1_000_000;
 }
 
@@ -71,7 +71,10 @@ function indented(text: string): readonly string[] {
 }
 
 /** Lists the skipped lines by reason, with the first affected line and a suggested fix for each. */
-export function formatSkipped(all: readonly SkippedLines[], files: readonly string[]): string[] {
+export function formatSkippedLines(
+  all: readonly SkippedLines[],
+  files: readonly string[],
+): string[] {
   const byReason = new Map<string, SkippedLines>();
   for (const skipped of all) {
     const first = byReason.get(skipped.reason) ?? { ...skipped, count: 0 };
@@ -94,16 +97,17 @@ type Paint = (style: Parameters<typeof styleText>[0], text: string) => string;
 function explain(run: Run, finding: Finding, hasSteps: boolean): readonly string[] {
   const { name, promise, section, steps, cause } = finding;
   const stepLines = (hasSteps ? steps.slice(-STEPS_MAX) : []).map(({ atUs, words }) => {
-    return `    ${secondsInto(run, atUs).toFixed(3)} s  ${escapeControls(spansToText(words))}`;
+    return `    ${secondsIntoRun(run, atUs).toFixed(3)} s  ${escapeControls(spansToText(words))}`;
   });
   const source = section === null ? "" : ` (section ${section})`;
-  const statement = hasSteps || name in RULES ? indented(`Rule${source}: ${promise}`) : [];
+  const statement =
+    hasSteps || name in RULE_STATEMENTS ? indented(`Rule${source}: ${promise}`) : [];
   return [...stepLines, ...statement, ...(cause === "" ? [] : indented(cause))];
 }
 
 function formatVerdict(runs: readonly Run[], { files }: TableOptions, paint: Paint): string[] {
   const skipped = runs.flatMap((run) => run.skipped);
-  const lines = formatSkipped(skipped, files);
+  const lines = formatSkippedLines(skipped, files);
   if (runs.some((run) => run.countsFromZero && !isClean(run))) {
     lines.unshift(paint("dim", ZERO_BASED));
   }
@@ -133,12 +137,12 @@ export function formatTable(runs: readonly Run[], options: TableOptions): string
     const note = run.skipped.length > 0 ? paint("yellow", "  inconclusive") : known;
     if (findings.length === 0) lines.push(`${head}${note}`.trimEnd());
     for (const [at, finding] of findings.entries()) {
-      const seconds = secondsInto(run, finding.atUs);
+      const seconds = secondsIntoRun(run, finding.atUs);
       const title = `${invariantName(finding.name)} at ${seconds.toFixed(3)} s`;
       const named = finding.kind === "promise" ? paint("red", title) : paint("yellow", title);
       lines.push(`${at === 0 ? head : " ".repeat(width + 8)}  ${named}`);
       lines.push(...indented(spansToText(finding.sentence)));
-      if (finding.source !== null) lines.push(...indented(formatSource(finding.source)));
+      if (finding.source !== null) lines.push(...indented(formatSourceLines(finding.source)));
       if (!causes.has(finding.cause)) {
         const isMain = finding === mainFinding(run);
         lines.push(...explain(run, finding, isMain).map((line) => paint("dim", line)));

@@ -1,6 +1,6 @@
 /** Tests the cross-site protection of the development server. */
 import { createServer, type IncomingHttpHeaders } from "node:http";
-import { listen } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { rejectCrossSite } from "./dev-server.ts";
 
@@ -10,7 +10,7 @@ const server = createServer((request, response) => {
 
 let port = 0;
 beforeAll(async () => {
-  port = await listen(server);
+  port = await listenOnLoopback(server);
 });
 afterAll(() => void server.close());
 

@@ -1,17 +1,17 @@
 /** Tests the readiness check of the web UI. */
-import { listen } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { createServer } from "node:http";
 import { expect, onTestFinished, test } from "vitest";
-import { verifyWebUi, type CheckTarget } from "./readiness.ts";
+import { verifyWebUi, type ReadinessCheckTarget } from "./readiness.ts";
 
 /** Starts a server that serves the given files by path. */
-async function serve(files: Readonly<Record<string, string>>): Promise<CheckTarget> {
+async function serve(files: Readonly<Record<string, string>>): Promise<ReadinessCheckTarget> {
   const server = createServer(({ url = "" }, response) => {
     const text = files[url];
     response.writeHead(text === undefined ? 404 : 200).end(text ?? "nothing here");
   });
   onTestFinished(() => void server.close());
-  return { host: "127.0.0.1", port: await listen(server), token: null };
+  return { host: "127.0.0.1", port: await listenOnLoopback(server), token: null };
 }
 
 const PAGE = '<link rel="stylesheet" href="/page.css"><script src="/page.js"></script>';

@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 /** The request timeout, which allows for compiling the web UI on a busy host. */
 const RESPONSE_MS_MAX = 60_000;
 
-export interface CheckTarget {
+export interface ReadinessCheckTarget {
   readonly host: string;
   readonly port: number;
   readonly scheme?: "http" | "https";
@@ -16,14 +16,14 @@ export interface CheckTarget {
 }
 
 /** Fetches the web UI and the assets that it references. Rejects if any of them is not served. */
-export async function verifyWebUi(target: CheckTarget): Promise<void> {
+export async function verifyWebUi(target: ReadinessCheckTarget): Promise<void> {
   const page = await fetchText(target, "/");
   const assetPaths = [...page.matchAll(/(?:src|href)="(\/[^"]+)"/g)].map(([, path = ""]) => path);
   await Promise.all(assetPaths.map((path) => fetchText(target, path)));
 }
 
 async function fetchText(
-  { host, port, token, scheme = "http" }: CheckTarget,
+  { host, port, token, scheme = "http" }: ReadinessCheckTarget,
   path: string,
 ): Promise<string> {
   const headers = {

@@ -4,7 +4,7 @@ import { createServer, request, type IncomingHttpHeaders, type Server } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { listen } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { staticWebUi } from "./static-server.ts";
 
@@ -20,7 +20,7 @@ beforeAll(async () => {
   writeFileSync(join(directory, "page/assets/main-1a2b.js"), "export {};");
   const page = staticWebUi(join(directory, "page"));
   server = createServer((incoming, response) => page.handle(incoming, response));
-  port = await listen(server);
+  port = await listenOnLoopback(server);
 });
 
 afterAll(() => {

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import type { ServerResponse } from "node:http";
 import { join } from "node:path";
-import { parametersOf, shownSource } from "@raftarium/protocol/shown-source";
+import { queryParametersOf, uiDataSourceOf } from "@raftarium/protocol/shown-source";
 import sirv from "sirv";
 import type { WebUi } from "../gateway.ts";
 
@@ -15,7 +15,7 @@ export const WEB_UI_DIRECTORY = "apps/web";
  * simulations control nothing, so they may be embedded, for example in slides.
  */
 export function contentSecurityPolicy(url: string): readonly string[] {
-  const mayBeFramed = shownSource(parametersOf(url)) !== "cluster";
+  const mayBeFramed = uiDataSourceOf(queryParametersOf(url)) !== "cluster";
   return [
     "default-src 'self'",
     "img-src 'self' blob: data:",

@@ -17,7 +17,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import {
   anchorOf,
-  INDEX,
+  MANUAL_INDEX_FILE,
   PUBLISHED_FILES,
   rewriteLinks,
   sidebarOf,
@@ -32,13 +32,13 @@ const INSTALL_TIMEOUT_MS = 120_000;
 /** The generator could not be installed, usually because the host is offline. */
 export class GeneratorUnavailableError extends Error {}
 
-export interface Manual extends Disposable {
+export interface BuiltManual extends Disposable {
   /** The temporary directory with the built website, which works under any base path. */
   readonly directory: string;
 }
 
 /** @param sourceUrl the URL of the repository's files, for links to source code. */
-export function buildManual(sourceUrl: string | null): Manual {
+export function buildManual(sourceUrl: string | null): BuiltManual {
   const project = realpathSync(mkdtempSync(join(tmpdir(), "raftarium-manual-")));
   const remove = (): void => rmSync(project, { recursive: true, force: true });
   try {
@@ -97,7 +97,7 @@ function writePages(directory: string, sourceUrl: string | null): void {
       // The web UI is in the parent folder. Setting `target` makes VitePress's router skip the
       // link.
       nav: [{ text: "Playground", link: "/../", target: "_self" }],
-      sidebar: sidebarOf(readFileSync(join(ROOT, INDEX), "utf8")),
+      sidebar: sidebarOf(readFileSync(join(ROOT, MANUAL_INDEX_FILE), "utf8")),
       search: { provider: "local" },
       outline: [2, 3],
     },

@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 
 /** The index of the manual. Its headings and links define the sidebar. */
-export const INDEX = "docs/README.md";
+export const MANUAL_INDEX_FILE = "docs/README.md";
 
 /** The files that the website publishes, as glob patterns relative to the repository root. */
 export const PUBLISHED_FILES = [
@@ -70,7 +70,7 @@ export function sidebarOf(index: string): SidebarSection[] {
     text: section.slice(0, section.indexOf("\n")),
     items: [...section.matchAll(/^- \[(.+?)\]\((.+?)\)/gm)].map(([, text = "", link = ""]) => ({
       text: text.replaceAll("`", ""),
-      link: `/${sitePathOf(posix.join(posix.dirname(INDEX), link))}`,
+      link: `/${sitePathOf(posix.join(posix.dirname(MANUAL_INDEX_FILE), link))}`,
     })),
   }));
 }

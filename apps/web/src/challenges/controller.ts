@@ -7,28 +7,28 @@ import type {
   DescribedMove,
   Exercise,
   GoalReached,
-  RunUntil,
+  RunWithEndTime,
 } from "@raftarium/lessons/challenges";
 import { messageOf } from "../commands/types.ts";
 import type { Simulation } from "../sources/simulation.ts";
 import { readSessionStorage, writeSessionStorage } from "../state/browser-storage.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { createStore } from "../state/store.ts";
-import { ui } from "../state/ui.ts";
+import { uiStore } from "../state/ui.ts";
 import { wait } from "../state/wait.ts";
 import { recordSolved } from "./progress.ts";
 
 /** The source of the displayed actions: the learner, the built-in solution or a link. */
-export type Author = "learner" | "solution" | "link";
+export type RunAuthor = "learner" | "solution" | "link";
 
-export interface Win {
-  readonly author: Author;
+export interface ChallengeWin {
+  readonly author: RunAuthor;
   readonly text: string;
   readonly moveCount: number;
-  readonly end: RunUntil;
+  readonly end: RunWithEndTime;
 }
 
-export interface Replay {
+export interface ChallengeReplay {
   readonly moves: readonly DescribedMove[];
   /** The number of moves that are finished. */
   readonly doneCount: number;
@@ -39,19 +39,19 @@ export interface Replay {
  * The result of replaying a winning run on correct Raft. If the goal is no longer reached, `text`
  * explains the decision that prevented it.
  */
-export type Outcome =
+export type CorrectRaftOutcome =
   | { readonly kind: "held"; readonly text: string | null }
   | { readonly kind: "reached" };
 
 export interface ChallengeState {
-  readonly author: Author;
+  readonly author: RunAuthor;
   readonly hintCount: number;
-  readonly win: Win | null;
+  readonly win: ChallengeWin | null;
   /** The replay that is running or has just ended, or null while the learner plays. */
-  readonly replay: Replay | null;
+  readonly replay: ChallengeReplay | null;
   /** True while the cluster runs correct Raft. */
   readonly hasRule: boolean;
-  readonly outcome: Outcome | null;
+  readonly outcome: CorrectRaftOutcome | null;
   readonly problem: string;
 }
 
@@ -72,7 +72,7 @@ export class ChallengeController {
   readonly exercise: Exercise;
   /** The built-in challenge, or null for a lecturer's exercise. */
   readonly challenge: Challenge | null;
-  readonly start: RunUntil;
+  readonly start: RunWithEndTime;
   /** False if a replay was displayed before the page was reloaded, instead of the learner's run. */
   readonly wasPlaying: boolean;
   readonly #simulation: Simulation;
@@ -84,7 +84,7 @@ export class ChallengeController {
     simulation: Simulation,
     exercise: Exercise,
     challenge: Challenge | null,
-    start: RunUntil,
+    start: RunWithEndTime,
   ) {
     this.#simulation = simulation;
     this.exercise = exercise;
@@ -151,7 +151,7 @@ export class ChallengeController {
   }
 
   /** Plays a run from the start, and reports whether it reaches the goal. */
-  showRun(author: Author, loadEnd: () => Promise<RunUntil>): void {
+  showRun(author: RunAuthor, loadEnd: () => Promise<RunWithEndTime>): void {
     this.#replay({ ...NO_RESULT, author }, async (signal) => {
       await this.#play(this.start, await loadEnd(), signal);
       if (signal.aborted) return;
@@ -196,18 +196,18 @@ export class ChallengeController {
     this.#enqueue(async () => {
       if (signal.aborted) return;
       this.state.change({ ...change, replay: { moves: [], doneCount: 0, isRunning: true } });
-      ui.change({ replaying: true, markedMessage: null });
+      uiStore.change({ replaying: true, markedMessage: null });
       try {
         await work(signal);
       } finally {
-        ui.change({ replaying: false });
+        uiStore.change({ replaying: false });
         const { replay } = this.state.get();
         this.state.change({ replay: replay && { ...replay, isRunning: false } });
       }
     });
   }
 
-  async #play(start: RunUntil, end: RunUntil, signal: AbortSignal): Promise<void> {
+  async #play(start: RunWithEndTime, end: RunWithEndTime, signal: AbortSignal): Promise<void> {
     const moves = await this.#simulation.referee("describeMoves", start, end);
     await this.#simulation.restart(start);
     const pauseMs = Math.min(PAUSE_MS, PAUSES_MS_MAX / moves.length);

@@ -3,19 +3,19 @@ import {
   EXERCISE_LIMITS,
   GOALS,
   readExercise,
-  readLogs,
-  STARTED_US,
+  parseStartingLogs,
+  CLUSTER_STARTED_US,
   type GoalKind,
-  type RunUntil,
+  type RunWithEndTime,
 } from "@raftarium/lessons/challenges";
-import { RULES } from "@raftarium/lessons/rules";
+import { RAFT_RULES } from "@raftarium/lessons/rules";
 import { isRemovableRule, REMOVABLE_RULES } from "@raftarium/simulator/variants";
 import { useEffect, useRef, useState, type ChangeEvent, type ReactNode } from "react";
 import { messageOf } from "../commands/types.ts";
 import { copyText } from "../share/clipboard.ts";
 import { readSessionStorage, writeSessionStorage } from "../state/browser-storage.ts";
 import { closeChallenges } from "../state/challenge-navigation.ts";
-import { useServices, type Services } from "../state/hooks.ts";
+import { useServices, type AppServices } from "../state/hooks.ts";
 import { Button, TextButton } from "../ui/button.tsx";
 import { Panel } from "../ui/panel.tsx";
 import { encodeExercise, nodeIdsOf } from "./links.ts";
@@ -46,12 +46,15 @@ function loadDraft(): Draft {
   };
 }
 
-async function startOf(draft: Draft, { simulation, timeline }: Services): Promise<RunUntil> {
+async function startOf(
+  draft: Draft,
+  { simulation, timeline }: AppServices,
+): Promise<RunWithEndTime> {
   const rule = isRemovableRule(draft.rule) ? draft.rule : null;
   if (draft.start === "logs") {
-    const logs = readLogs(draft.logs);
+    const logs = parseStartingLogs(draft.logs);
     const run = { seed: 42, nodeCount: logs.length, logs, basicElections: true, actions: [] };
-    return { run: rule === null ? run : { ...run, missingRule: rule }, atUs: STARTED_US };
+    return { run: rule === null ? run : { ...run, missingRule: rule }, atUs: CLUSTER_STARTED_US };
   }
   if (simulation === null || simulation.origin !== null) {
     throw new Error(
@@ -66,7 +69,7 @@ async function startOf(draft: Draft, { simulation, timeline }: Services): Promis
   );
 }
 
-async function createLink(draft: Draft, services: Services): Promise<string> {
+async function createLink(draft: Draft, services: AppServices): Promise<string> {
   const start = await startOf(draft, services);
   const hints = draft.hints.split("\n").filter((line) => line.trim() !== "");
   const goal = { kind: draft.goal, nodeId: Number(draft.nodeId) };
@@ -228,7 +231,7 @@ export function ExerciseEditor() {
             <option value="">none</option>
             {REMOVABLE_RULES.map((rule) => (
               <option key={rule} value={rule}>
-                {RULES[rule].title}
+                {RAFT_RULES[rule].title}
               </option>
             ))}
           </select>

@@ -3,7 +3,7 @@
  * `exercise` parameter. A solution is the link of a challenge or an exercise with a `solution` parameter.
  */
 import { readActions } from "@raftarium/faults/read-actions";
-import { readExercise, type Exercise, type RunUntil } from "@raftarium/lessons/challenges";
+import { readExercise, type Exercise, type RunWithEndTime } from "@raftarium/lessons/challenges";
 import { messageOf } from "../commands/types.ts";
 import {
   compress,
@@ -57,14 +57,14 @@ async function readParameter<Result>(
 }
 
 /** Returns the ids that the nodes of a run can have at its end. */
-export function nodeIdsOf({ run }: RunUntil): readonly number[] {
+export function nodeIdsOf({ run }: RunWithEndTime): readonly number[] {
   const added = run.actions.filter(
     ({ action }) => action.kind === "add-node" || action.kind === "wipe",
   );
   return Array.from({ length: run.nodeCount + added.length }, (_, at) => at + 1);
 }
 
-export async function encodeExercise(exercise: Exercise, start: RunUntil): Promise<string> {
+export async function encodeExercise(exercise: Exercise, start: RunWithEndTime): Promise<string> {
   checkDuration("a start", start.atUs);
   const advice = "Shorten the text, or prepare the moment with fewer actions.";
   const base = await encodeRunUrl({ ...start, traceHash: null }, location.href);
@@ -74,7 +74,7 @@ export async function encodeExercise(exercise: Exercise, start: RunUntil): Promi
 
 export async function decodeExercise(
   parameters: URLSearchParams,
-): Promise<{ exercise: Exercise; start: RunUntil }> {
+): Promise<{ exercise: Exercise; start: RunWithEndTime }> {
   const { run, atUs } = await decodeRunUrl(parameters);
   if (atUs === null || run.actions.some((timed) => timed.atUs > atUs)) {
     throw new Error(
@@ -90,7 +90,7 @@ export async function decodeExercise(
 }
 
 /** Returns the link of this page's challenge, with the actions that lead from `start` to `end`. */
-export function encodeSolution(start: RunUntil, end: RunUntil): Promise<string> {
+export function encodeSolution(start: RunWithEndTime, end: RunWithEndTime): Promise<string> {
   const actions = end.run.actions
     .slice(start.run.actions.length)
     .map(({ atUs, action }) => ({ atUs: atUs - start.atUs, action }));
@@ -108,7 +108,7 @@ export function encodeSolution(start: RunUntil, end: RunUntil): Promise<string> 
  * Decodes a solution. It holds only the learner's actions, so it cannot change the starting state
  * or which rule is missing.
  */
-export function decodeSolution(text: string, start: RunUntil): Promise<RunUntil> {
+export function decodeSolution(text: string, start: RunWithEndTime): Promise<RunWithEndTime> {
   return readParameter(text, (input) => {
     const fields = (input ?? {}) as Readonly<Record<string, unknown>>;
     const actions = readActions(fields["actions"]);

@@ -1,18 +1,18 @@
 /** The list of all challenges, with the user's progress. */
 import { CHALLENGES } from "@raftarium/lessons/challenges";
-import { RULES } from "@raftarium/lessons/rules";
+import { RAFT_RULES } from "@raftarium/lessons/rules";
 import { useEffect, useRef } from "react";
 import { challengeNavigation, closeChallenges } from "../state/challenge-navigation.ts";
 import { Button, TextButton } from "../ui/button.tsx";
 import { Panel } from "../ui/panel.tsx";
-import { bestCountOf, formatActionCount } from "./progress.ts";
+import { fewestActionsToSolve, formatActionCount } from "./progress.ts";
 
 /** @param problem explains why the challenge in the URL cannot be opened, or is empty. */
 export function ChallengeList({ problem }: { readonly problem: string }) {
   const panel = useRef<HTMLElement>(null);
   useEffect(() => panel.current?.focus(), []);
   const current = new URLSearchParams(location.search).get("challenge");
-  const solvedCount = CHALLENGES.filter(({ name }) => bestCountOf(name) !== null).length;
+  const solvedCount = CHALLENGES.filter(({ name }) => fewestActionsToSolve(name) !== null).length;
   return (
     <Panel
       ref={panel}
@@ -33,7 +33,7 @@ export function ChallengeList({ problem }: { readonly problem: string }) {
       </p>
       <ol aria-label="Challenges">
         {CHALLENGES.map(({ name, title, level, missingRule }) => {
-          const best = bestCountOf(name);
+          const best = fewestActionsToSolve(name);
           return (
             <li key={name}>
               <a href={`?challenge=${name}`} aria-current={name === current ? "true" : undefined}>
@@ -42,7 +42,7 @@ export function ChallengeList({ problem }: { readonly problem: string }) {
               <span className="minutes">
                 {best === null ? level : <b>✓ Solved in {formatActionCount(best)}</b>}
               </span>
-              <p>Missing: {RULES[missingRule].title}</p>
+              <p>Missing: {RAFT_RULES[missingRule].title}</p>
             </li>
           );
         })}

@@ -1,8 +1,8 @@
 /** Renders an open challenge or exercise: its goal, hints, replays and results. */
 import { CHALLENGES, formatGoal } from "@raftarium/lessons/challenges";
-import { RULES } from "@raftarium/lessons/rules";
+import { RAFT_RULES } from "@raftarium/lessons/rules";
 import { useEffect, useRef } from "react";
-import { sheets } from "../panels/sheets.ts";
+import { openPanelsStore } from "../panels/sheets.ts";
 import { writeClipboard } from "../share/clipboard.ts";
 import { challengeNavigation } from "../state/challenge-navigation.ts";
 import { useCommands, useStore } from "../state/hooks.ts";
@@ -11,7 +11,12 @@ import { Button, TextButton } from "../ui/button.tsx";
 import { GlossaryText } from "../ui/glossary-text.tsx";
 import { reportResult } from "../ui/notices.tsx";
 import { isTyping } from "../ui/shortcuts.ts";
-import type { ChallengeController, ChallengeState, Replay, Win } from "./controller.ts";
+import type {
+  ChallengeController,
+  ChallengeState,
+  ChallengeReplay,
+  ChallengeWin,
+} from "./controller.ts";
 import { encodeSolution } from "./links.ts";
 import { formatActionCount } from "./progress.ts";
 
@@ -30,7 +35,7 @@ function Moves({
   replay: { moves, doneCount, isRunning },
   title,
 }: {
-  readonly replay: Replay;
+  readonly replay: ChallengeReplay;
   readonly title: string;
 }) {
   return (
@@ -59,7 +64,7 @@ function Briefing({ controller: { exercise, challenge, start }, state }: Props) 
         <GlossaryText>{exercise.text}</GlossaryText>
       </p>
       {challenge !== null || missingRule === undefined ? null : (
-        <p className="report">Missing rule: {RULES[missingRule].title}.</p>
+        <p className="report">Missing rule: {RAFT_RULES[missingRule].title}.</p>
       )}
       <p className="report goal">
         <b>Goal:</b> <GlossaryText>{formatGoal(exercise.goal)}</GlossaryText>
@@ -89,7 +94,7 @@ function Result({
   }
   const { missingRule } = start.run;
   if (outcome !== null && missingRule !== undefined) {
-    const { title, source } = RULES[missingRule];
+    const { title, source } = RAFT_RULES[missingRule];
     return (
       <div className="verdict">
         <p>
@@ -163,7 +168,7 @@ function Buttons({ controller, state: { win, replay, outcome, hintCount } }: Pro
   );
 }
 
-async function copySolution({ start }: ChallengeController, { end }: Win): Promise<void> {
+async function copySolution({ start }: ChallengeController, { end }: ChallengeWin): Promise<void> {
   const link = encodeSolution(start, end);
   // Safari allows clipboard writes only during the click handler.
   const written = writeClipboard(link);
@@ -190,7 +195,7 @@ function Links({ controller, state: { win } }: Props) {
           Show a solution
         </button>
       )}
-      <button type="button" onClick={() => sheets.change({ rulesOpen: true })}>
+      <button type="button" onClick={() => openPanelsStore.change({ rulesOpen: true })}>
         Rules
       </button>
     </p>

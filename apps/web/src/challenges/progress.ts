@@ -4,13 +4,13 @@ import { readLocalStorage, writeLocalStorage } from "../state/browser-storage.ts
 const keyOf = (name: string): string => `raftarium.challenge.${name}`;
 
 /** Returns the fewest actions with which the user has solved a challenge, or null. */
-export function bestCountOf(name: string): number | null {
+export function fewestActionsToSolve(name: string): number | null {
   const count = Number(readLocalStorage(keyOf(name)));
   return Number.isSafeInteger(count) && count > 0 ? count : null;
 }
 
 export function recordSolved(name: string, count: number): void {
-  writeLocalStorage(keyOf(name), String(Math.min(count, bestCountOf(name) ?? count)));
+  writeLocalStorage(keyOf(name), String(Math.min(count, fewestActionsToSolve(name) ?? count)));
 }
 
 export function formatActionCount(count: number): string {

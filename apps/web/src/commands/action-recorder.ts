@@ -1,6 +1,6 @@
 /** Records the user's actions with their cluster times, so that they can be replayed. */
 import type { ClusterAction, TimedAction } from "@raftarium/faults";
-import type { Commands } from "./types.ts";
+import type { ClusterCommands } from "./types.ts";
 import { createStore } from "../state/store.ts";
 
 type ActionRecorder = ReturnType<typeof createActionRecorder>;
@@ -35,7 +35,10 @@ export function createActionRecorder() {
 }
 
 /** Wraps `commands` so that client requests and successful actions are recorded. */
-export function withRecording(commands: Commands, recorder: ActionRecorder): Commands {
+export function withRecording(
+  commands: ClusterCommands,
+  recorder: ActionRecorder,
+): ClusterCommands {
   return {
     ...commands,
     async act(action) {

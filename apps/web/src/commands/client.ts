@@ -3,14 +3,14 @@ import { ConnectError, type Transport } from "@connectrpc/connect";
 import {
   createRaftClient,
   openSession,
-  explain,
+  formatCallFailure,
   type CallOptions,
   type Endpoint,
   type Outcome,
   type RaftClient,
   type WriteSession,
 } from "@raftarium/client";
-import { STALE_TOKEN, type ClientRequest } from "@raftarium/faults";
+import { STALE_FENCING_TOKEN_REASON, type ClientRequest } from "@raftarium/faults";
 import { Compare_CompareTarget } from "@raftarium/protocol/etcd";
 import type {
   DeleteRangeResponse,
@@ -19,7 +19,7 @@ import type {
   TxnResponse,
 } from "@raftarium/protocol/etcd";
 import { NODE_ID_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
-import { NO_RESPONSE, type ClientResponse, type Commands } from "./types.ts";
+import { NO_RESPONSE, type ClientResponse, type ClusterCommands } from "./types.ts";
 import { formatRpcError } from "./rpc-error.ts";
 import { withConcurrencyLimit, tabFrozenSignal } from "./concurrency-limit.ts";
 
@@ -58,7 +58,8 @@ export const KV_PROTOCOL: RequestProtocol<
     const success = [{ request: { case: "requestPut", value: put } } as const];
     return writer.txn({ compare: [isHeld], success }, options);
   },
-  rejectionOf: (reply) => ("succeeded" in reply && !reply.succeeded ? STALE_TOKEN : null),
+  rejectionOf: (reply) =>
+    "succeeded" in reply && !reply.succeeded ? STALE_FENCING_TOKEN_REASON : null,
   summarize(reply) {
     const [found] = "kvs" in reply ? reply.kvs : [];
     return {
@@ -72,7 +73,7 @@ export const KV_PROTOCOL: RequestProtocol<
 export function createRequestSender<Reply>(
   transport: Transport,
   protocol: RequestProtocol<Reply>,
-): Commands["sendRequest"] {
+): ClusterCommands["sendRequest"] {
   /** Maps a request id to the id of the node that responded. */
   const responderIds = new Map<string, number>();
   const unary: Transport["unary"] = async (method, signal, _timeoutMs, header, input) => {
@@ -133,7 +134,13 @@ export function createRequestSender<Reply>(
     const nodeId = responderIds.get(requestId) ?? request.nodeId;
     responderIds.delete(requestId);
     if (result.outcome !== "ok") {
-      return { ...NO_RESPONSE, outcome: result.outcome, message: explain(result), tookMs, nodeId };
+      return {
+        ...NO_RESPONSE,
+        outcome: result.outcome,
+        message: formatCallFailure(result),
+        tookMs,
+        nodeId,
+      };
     }
     const { value: reply, attempts } = result;
     const message = protocol.rejectionOf?.(reply) ?? null;

@@ -1,21 +1,21 @@
 /** Reads a key range from the local store of one live node, through the playground. */
 import { createClient, type Transport } from "@connectrpc/connect";
-import { KEYS_MAX, toKeyRow, keyRangeOf } from "@raftarium/faults";
+import { KEYS_PER_PAGE_MAX, toKeyRow, keyRangeOf } from "@raftarium/faults";
 import { KV } from "@raftarium/protocol/etcd";
 import { NODE_ID_HEADER, REQUEST_ID_HEADER } from "@raftarium/protocol/headers";
-import type { Commands } from "./types.ts";
+import type { ClusterCommands } from "./types.ts";
 import { nextRequestId } from "./request-id.ts";
 import { withConcurrencyLimit } from "./concurrency-limit.ts";
 
 /** The call needs a timeout, because a paused node never responds. */
 const TIMEOUT_MS = 4000;
 
-export function createKeyReader(transport: Transport): Commands["readKeys"] {
+export function createKeyReader(transport: Transport): ClusterCommands["readKeys"] {
   const kv = createClient(KV, transport);
   return async (nodeId, query, callerSignal) => {
     const signal = AbortSignal.any([callerSignal, AbortSignal.timeout(TIMEOUT_MS)]);
     const headers = { [NODE_ID_HEADER]: String(nodeId), [REQUEST_ID_HEADER]: nextRequestId() };
-    const range = { ...keyRangeOf(query), limit: BigInt(KEYS_MAX), serializable: true };
+    const range = { ...keyRangeOf(query), limit: BigInt(KEYS_PER_PAGE_MAX), serializable: true };
     try {
       const response = await withConcurrencyLimit(
         () => kv.range(range, { signal, headers }),

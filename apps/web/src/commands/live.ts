@@ -1,15 +1,15 @@
 /**
- * Implements `Commands` for a live cluster over same-origin gRPC-Web. A rejected call is returned
+ * Implements `ClusterCommands` for a live cluster over same-origin gRPC-Web. A rejected call is returned
  * as a result instead of being thrown.
  */
 import { createClient, type Transport } from "@connectrpc/connect";
 import { formatAction, type ActionKind, type RpcAction } from "@raftarium/faults";
 import { capitalized } from "@raftarium/narration";
-import { callOf, runUntilToWire } from "@raftarium/protocol/actions";
+import { rpcCallOfAction, runUntilToWire } from "@raftarium/protocol/actions";
 import { PlaygroundService } from "@raftarium/protocol/playground";
 import { KV_PROTOCOL, createRequestSender } from "./client.ts";
 import { createKeyReader } from "./keys.ts";
-import { COMMAND_SUCCEEDED, type CommandResult, type Commands } from "./types.ts";
+import { COMMAND_SUCCEEDED, type CommandResult, type ClusterCommands } from "./types.ts";
 import { actionRecorder, withRecording } from "./action-recorder.ts";
 import { formatRpcError } from "./rpc-error.ts";
 import { withConcurrencyLimit } from "./concurrency-limit.ts";
@@ -44,11 +44,11 @@ const ACTIONS_WITHOUT_DEADLINE = new Set<ActionKind>([
   "wipe",
 ]);
 
-export function createLiveCommands(transport: Transport): Commands {
+export function createLiveCommands(transport: Transport): ClusterCommands {
   const playground = createClient(PlaygroundService, transport);
   const sendRequest = createRequestSender(transport, KV_PROTOCOL);
   function send(action: RpcAction): Promise<unknown> {
-    const { method, request } = callOf(action);
+    const { method, request } = rpcCallOfAction(action);
     const call = (timeoutMs?: number) =>
       // oxlint-disable-next-line typescript/no-unsafe-enum-assignment -- it is the same type
       transport.unary(method, undefined, timeoutMs, undefined, request);
@@ -56,7 +56,7 @@ export function createLiveCommands(transport: Transport): Commands {
       ? withConcurrencyLimit(call)
       : call(CALL_OPTIONS.timeoutMs);
   }
-  const commands: Commands = {
+  const commands: ClusterCommands = {
     unavailable: null,
     async act(action) {
       if (action.kind === "request") {

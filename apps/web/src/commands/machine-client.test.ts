@@ -1,6 +1,6 @@
 /** Tests the validation of input for a custom state machine, and the formatting of its results. */
 import { expect, test } from "vitest";
-import { formatResult, validateInput } from "./machine-client.ts";
+import { formatMachineResult, validateMachineInput } from "./machine-client.ts";
 
 test.each([
   ["command", '{"add": 2}', true, null],
@@ -14,7 +14,7 @@ test.each([
   ["command", "", true, "Enter a command to propose."],
   ["query", "", true, null],
 ] as const)("the %s '%s' (JSON: %s) is validated as: %s", (kind, text, usesJson, problem) => {
-  expect(validateInput(kind, text, { usesJson })).toBe(problem);
+  expect(validateMachineInput(kind, text, { usesJson })).toBe(problem);
 });
 
 test.each([
@@ -24,5 +24,5 @@ test.each([
   ['{"$error":null,"b":2}', true, '{"$error":null,"b":2}'],
   ["\u0000\u0001", false, "0x0001"],
 ])("the result %j (JSON: %s) is shown as %s", (text, usesJson, shown) => {
-  expect(formatResult(new TextEncoder().encode(text), { usesJson })).toBe(shown);
+  expect(formatMachineResult(new TextEncoder().encode(text), { usesJson })).toBe(shown);
 });

@@ -3,7 +3,7 @@ import { createGrpcWebTransport } from "@connectrpc/connect-web";
 import { parseJson, textOf } from "@raftarium/bytes";
 import type { StateMachineView } from "@raftarium/observer";
 import { createRequestSender, type RequestProtocol } from "./client.ts";
-import type { Commands } from "./types.ts";
+import type { ClusterCommands } from "./types.ts";
 
 type Encoding = Pick<StateMachineView, "usesJson">;
 
@@ -13,7 +13,7 @@ const RESULT_CHARACTERS_MAX = 2000;
  * Creates a sender for which a `put` is a proposal and a `get` is a query. The request's `key` holds
  * the text to send.
  */
-export function createMachineSender(encoding: Encoding): Commands["sendRequest"] {
+export function createMachineSender(encoding: Encoding): ClusterCommands["sendRequest"] {
   const encoder = new TextEncoder();
   const protocol: RequestProtocol<
     { readonly result: Uint8Array } | { readonly answer: Uint8Array }
@@ -23,7 +23,7 @@ export function createMachineSender(encoding: Encoding): Commands["sendRequest"]
     write: (writer, { key }, options) => writer.propose({ command: encoder.encode(key) }, options),
     summarize: (reply) => ({
       revision: null,
-      value: formatResult("result" in reply ? reply.result : reply.answer, encoding),
+      value: formatMachineResult("result" in reply ? reply.result : reply.answer, encoding),
       count: 0,
     }),
   };
@@ -31,7 +31,7 @@ export function createMachineSender(encoding: Encoding): Commands["sendRequest"]
 }
 
 /** Returns the reason why the text cannot be sent, or null if it can. A query may be empty. */
-export function validateInput(
+export function validateMachineInput(
   kind: "command" | "query",
   text: string,
   { usesJson }: Encoding,
@@ -46,7 +46,7 @@ export function validateInput(
 }
 
 /** Formats the result of a command, or the answer to a query. */
-export function formatResult(bytes: Uint8Array, { usesJson }: Encoding): string {
+export function formatMachineResult(bytes: Uint8Array, { usesJson }: Encoding): string {
   if (bytes.length === 0) return usesJson ? "undefined" : "(empty)";
   if (!usesJson) return textOf(bytes, RESULT_CHARACTERS_MAX);
   const text = new TextDecoder().decode(bytes);

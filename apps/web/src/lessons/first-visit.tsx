@@ -12,7 +12,7 @@ const KEY = "raftarium.visited";
 const isFirstVisit =
   readLocalStorage(KEY) === null && writeLocalStorage(KEY, "yes") && window.parent === window;
 
-export function FirstVisit() {
+export function FirstVisitBanner() {
   const { unavailable } = useCommands();
   if (!isFirstVisit || unavailable !== null) return null;
   return (

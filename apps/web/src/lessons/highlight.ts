@@ -2,9 +2,9 @@
  * Highlights the control that a lesson's next task needs, and brings it into view. A control takes
  * part by having its label in a `data-control` attribute.
  */
-import type { Control, FormRequest } from "@raftarium/lessons";
+import type { UiControl, ClientFormValues } from "@raftarium/lessons";
 import { useEffect, useRef, type RefObject } from "react";
-import { sheets } from "../panels/sheets.ts";
+import { openPanelsStore } from "../panels/sheets.ts";
 
 /** How often to look for controls that have appeared or changed, such as the items of a menu. */
 const POLL_MS = 100;
@@ -16,7 +16,7 @@ function find(label: string): HTMLElement | null {
 }
 
 /** Returns the form's controls that do not have the wanted value yet, and then its button. */
-function formControlsOf(request: FormRequest): readonly (HTMLElement | null)[] {
+function formControlsOf(request: ClientFormValues): readonly (HTMLElement | null)[] {
   const isPut = request.operation === "put";
   const fields = [
     ["Key", request.key],
@@ -33,7 +33,7 @@ function formControlsOf(request: FormRequest): readonly (HTMLElement | null)[] {
   return [...unset, find(isPut ? "Put" : "Get")];
 }
 
-function elementsOf(control: Control): readonly (HTMLElement | null)[] {
+function elementsOf(control: UiControl): readonly (HTMLElement | null)[] {
   switch (control.kind) {
     case "menu": {
       const node = find(`Node ${control.nodeId}`);
@@ -61,7 +61,7 @@ function scrollIntoView(element: HTMLElement, lesson: HTMLElement): void {
 }
 
 /** Highlights the control until the returned function is called. */
-function highlight(control: Control, lesson: HTMLElement): () => void {
+function highlight(control: UiControl, lesson: HTMLElement): () => void {
   let marked: readonly HTMLElement[] = [];
   const mark = (elements: readonly HTMLElement[]): void => {
     for (const element of marked) element.toggleAttribute("data-highlight", false);
@@ -97,7 +97,7 @@ function highlight(control: Control, lesson: HTMLElement): () => void {
  * @param isActing true while the user works on a step, even if there is only something to wait for.
  */
 export function useHighlight(
-  control: Control | null,
+  control: UiControl | null,
   isActing: boolean,
   lesson: RefObject<HTMLElement | null>,
 ): void {
@@ -105,14 +105,14 @@ export function useHighlight(
   const json = JSON.stringify(control);
   const hasOpenedPanel = useRef(false);
   useEffect(() => {
-    const current = JSON.parse(json) as Control | null;
+    const current = JSON.parse(json) as UiControl | null;
     if (current?.kind === "setting") {
       hasOpenedPanel.current = true;
-      sheets.change({ networkOpen: true });
+      openPanelsStore.change({ networkOpen: true });
     } else if (current?.kind === "request" || (hasOpenedPanel.current && (current || !isActing))) {
       // Close the settings panel, which is shown in place of the client form.
       hasOpenedPanel.current = false;
-      sheets.change({ networkOpen: false });
+      openPanelsStore.change({ networkOpen: false });
     }
     return current === null || lesson.current === null
       ? undefined

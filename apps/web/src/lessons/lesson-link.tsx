@@ -5,7 +5,7 @@
 import type { MouseEvent, ReactNode } from "react";
 import { createSimulation } from "../sources/simulation.ts";
 import { useServices } from "../state/hooks.ts";
-import { ui } from "../state/ui.ts";
+import { uiStore } from "../state/ui.ts";
 import { lessonUrl, openLesson } from "../state/lesson-navigation.ts";
 import { loadLessonRun } from "./run.ts";
 
@@ -22,7 +22,7 @@ export function LessonLink({ name, className, isCurrent = false, children }: Les
     const isModifiedClick = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
     if (isModifiedClick || window.parent !== window) return;
     event.preventDefault();
-    ui.change({ helpOpen: false });
+    uiStore.change({ helpOpen: false });
     openLesson(name);
     const simulation = createSimulation(loadLessonRun(name));
     open(simulation, simulation);

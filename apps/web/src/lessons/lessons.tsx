@@ -2,7 +2,7 @@
 import { LESSONS, type Lesson } from "@raftarium/lessons";
 import { useMemo } from "react";
 import "../styles/lessons.css";
-import { useServices, useStore, type Services } from "../state/hooks.ts";
+import { useServices, useStore, type AppServices } from "../state/hooks.ts";
 import { LessonController } from "./controller.ts";
 import { LessonList } from "./list.tsx";
 import { LessonPage } from "./page.tsx";
@@ -12,10 +12,12 @@ import { lessonNavigation } from "../state/lesson-navigation.ts";
  * The lesson controller is kept when the panel closes, so that reopening the panel resumes the
  * lesson. Switching to another cluster restarts the lesson.
  */
-let current: { readonly source: Services["source"]; readonly controller: LessonController } | null =
-  null;
+let current: {
+  readonly source: AppServices["source"];
+  readonly controller: LessonController;
+} | null = null;
 
-function controllerFor(lesson: Lesson, services: Services): LessonController {
+function controllerFor(lesson: Lesson, services: AppServices): LessonController {
   const { source } = services;
   if (current?.source === source) return current.controller;
   current?.controller.dispose();

@@ -6,17 +6,17 @@ import type { ClusterAction } from "@raftarium/faults";
 import {
   LESSONS,
   nextTaskOf,
-  stepOf,
+  currentStepOf,
   stepsOf,
-  type Control,
-  type FormRequest,
+  type UiControl,
+  type ClientFormValues,
   type Lesson,
 } from "@raftarium/lessons";
 import { Student } from "@raftarium/lessons/testing";
 import { leaderOf, nodeById } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { resetAllActions } from "../commands/reset-faults.ts";
-import { COMMAND_SUCCEEDED, type Commands } from "../commands/types.ts";
+import { COMMAND_SUCCEEDED, type ClusterCommands } from "../commands/types.ts";
 import { cutBetween, nodeActionsOf } from "../stage/node-actions.ts";
 
 const SLOW = { timeout: 120_000 };
@@ -37,7 +37,7 @@ class User extends Student {
   /** Chooses an item from a node's menu. Returns false if the item is disabled. */
   choose(nodeId: number, item: string): boolean {
     const act = (action: ClusterAction) => (this.act(action), Promise.resolve(COMMAND_SUCCEEDED));
-    const commands = { unavailable: null, act } as Commands;
+    const commands = { unavailable: null, act } as ClusterCommands;
     const actions = nodeActionsOf(this.view, nodeById(this.view, nodeId)!, commands);
     const action = actions.find(({ name }) => name === item);
     if (action === undefined) throw new Error(`expected the menu item '${item}'`);
@@ -63,7 +63,7 @@ class User extends Student {
   }
 
   /** Sends a request, changing only the dropdowns that the checklist or an explanation names. */
-  send(request: FormRequest, instructions = ""): void {
+  send(request: ClientFormValues, instructions = ""): void {
     const named = (label: string): boolean => instructions.includes(label);
     if (named("Endpoint")) this.form.nodeId = request.nodeId;
     if (named("Reads")) this.form.serializable = request.serializable;
@@ -73,7 +73,7 @@ class User extends Student {
   }
 
   /** Operates a highlighted control. */
-  use(control: Control, task = nextTaskOf(this.progress)): void {
+  use(control: UiControl, task = nextTaskOf(this.progress)): void {
     if (control.kind === "menu") {
       if (!this.choose(control.nodeId, control.item)) this.perform({ kind: "time" });
     } else if (control.kind === "request")
@@ -97,7 +97,7 @@ class User extends Student {
   follow(way: Way = () => false): void {
     for (let turn = 0; !this.isDone; turn += 1) {
       const { control, obstacle } = this.progress.attempt;
-      const where = `'${stepOf(this.progress).title}' (${this.obstacle})`;
+      const where = `'${currentStepOf(this.progress).title}' (${this.obstacle})`;
       if (turn > TURNS_MAX || this.restarts > 3)
         throw new Error(`expected ${where} to complete, after: ${[...this.obstacles].join(" ")}`);
       if (obstacle !== null) this.obstacles.add((this.#lastObstacle = this.obstacle));
@@ -111,20 +111,20 @@ class User extends Student {
 
 /** A user behavior for operating a control. Returns false if it does not apply to the control. */
 interface Way {
-  (user: User, control: Control): boolean;
+  (user: User, control: UiControl): boolean;
   /** Selects the controls to which the way applies. If omitted, it may apply to any. */
-  readonly applies?: (control: Control) => boolean;
+  readonly applies?: (control: UiControl) => boolean;
 }
 
-const isItem = (control: Control, item: string): control is Control & { kind: "menu" } =>
+const isItem = (control: UiControl, item: string): control is UiControl & { kind: "menu" } =>
   control.kind === "menu" && control.item === item;
-const isButton = (control: Control, name: string): boolean =>
+const isButton = (control: UiControl, name: string): boolean =>
   control.kind === "button" && control.name === name;
-const isStep = (control: Control): boolean => isButton(control, "Step");
+const isStep = (control: UiControl): boolean => isButton(control, "Step");
 
 /** Returns a way that does `action` for the controls that `applies` selects. */
-function wayOf<Selected extends Control>(
-  applies: ((control: Control) => control is Selected) | ((control: Control) => boolean),
+function wayOf<Selected extends UiControl>(
+  applies: ((control: UiControl) => control is Selected) | ((control: UiControl) => boolean),
   action: (user: User, control: Selected) => unknown,
 ): Way {
   const way: Way = (user, control) => {
@@ -135,10 +135,10 @@ function wayOf<Selected extends Control>(
   return Object.assign(way, { applies });
 }
 
-type MenuControl = Extract<Control, { kind: "menu" }>;
-type RequestControl = Extract<Control, { kind: "request" }>;
-const isMenu = (control: Control): boolean => control.kind === "menu";
-const isRequest = (control: Control): boolean => control.kind === "request";
+type MenuControl = Extract<UiControl, { kind: "menu" }>;
+type RequestControl = Extract<UiControl, { kind: "request" }>;
+const isMenu = (control: UiControl): boolean => control.kind === "menu";
+const isRequest = (control: UiControl): boolean => control.kind === "request";
 
 /** Correct user behaviors. Each must complete every step without the lesson showing an obstacle. */
 const CORRECT_WAYS: Record<string, Way> = {
@@ -157,7 +157,9 @@ const CORRECT_WAYS: Record<string, Way> = {
   "by stepping instead of unfreezing": (user, control) => {
     // Skip this if there is a lease, because no user would single-step until it expires.
     const applies = isButton(control, "Freeze") && user.view.frozen && !user.view.leases;
-    const onlyWaits = stepOf(user.progress).tasks.every(({ request }) => request === undefined);
+    const onlyWaits = currentStepOf(user.progress).tasks.every(
+      ({ request }) => request === undefined,
+    );
     if (applies && onlyWaits) user.perform({ kind: "time" });
     return applies && onlyWaits;
   },
@@ -170,7 +172,9 @@ const CORRECT_WAYS: Record<string, Way> = {
 const otherNodeOf = (user: User, nodeId: number | null, by = 1): number =>
   (((nodeId ?? 1) - 1 + by) % user.nodeIds.length) + 1;
 
-function wrongRequest(change: (request: FormRequest, user: User) => Partial<FormRequest>): Way {
+function wrongRequest(
+  change: (request: ClientFormValues, user: User) => Partial<ClientFormValues>,
+): Way {
   return wayOf<RequestControl>(isRequest, (user, { request }) =>
     user.send({ ...request, ...change(request, user) }, "Endpoint Reads Retry"),
   );
@@ -229,7 +233,7 @@ const MISTAKES: Record<string, Way> = {
     return true;
   },
   "works through the list backward": (user) => {
-    for (const task of stepOf(user.progress).tasks.toReversed()) {
+    for (const task of currentStepOf(user.progress).tasks.toReversed()) {
       const control = task.moves && task.control({ view: user.view, names: user.progress.names });
       if (control && !user.isDone) user.use(control, task);
     }
@@ -285,7 +289,7 @@ const lessonNamed = (name: string): Lesson => LESSONS.find((each) => each.name =
 
 /** For each lesson, the controls and the results of a run that follows the highlights. */
 const PLAIN_RUNS = LESSONS.map((lesson) => {
-  const controls: Control[] = [];
+  const controls: UiControl[] = [];
   const { results } = take(lesson, () => (_, control) => (controls.push(control), false));
   return { lesson, controls, results };
 });

@@ -3,9 +3,9 @@
  * follow.
  */
 import type { ClusterAction } from "@raftarium/faults";
-import type { Delivery, Move } from "@raftarium/lessons";
+import type { SketchDelivery, LessonMove } from "@raftarium/lessons";
 import type { ClusterView } from "@raftarium/observer";
-import type { Commands } from "../commands/types.ts";
+import type { ClusterCommands } from "../commands/types.ts";
 import { submitViaClientForm } from "../state/client-form.ts";
 import type { Timeline } from "../state/timeline.ts";
 import { wait } from "../state/wait.ts";
@@ -42,22 +42,22 @@ const LONG_RUNNING_ACTIONS: readonly ClusterAction["kind"][] = [
 
 export interface LessonCluster {
   readonly timeline: Timeline;
-  readonly commands: Commands;
+  readonly commands: ClusterCommands;
   /** True if an action's effects are in the view as soon as it resolves, as in a simulation. */
   readonly isSynchronous: boolean;
   readonly signal: AbortSignal;
   readonly onRejected: (message: string) => void;
-  readonly onDeliver: (delivery: Delivery) => void;
+  readonly onDeliver: (delivery: SketchDelivery) => void;
 }
 
-export function viewOf({ timeline }: Pick<LessonCluster, "timeline">): ClusterView {
+export function latestClusterView({ timeline }: Pick<LessonCluster, "timeline">): ClusterView {
   return timeline.recording().view();
 }
 
 async function waitForViewChange(cluster: LessonCluster, before: ClusterView): Promise<void> {
-  if (cluster.isSynchronous && viewOf(cluster) !== before) return;
+  if (cluster.isSynchronous && latestClusterView(cluster) !== before) return;
   const untilMs = performance.now() + OBSERVATION_TIMEOUT_MS;
-  while (viewOf(cluster) === before && performance.now() < untilMs) await wait(4);
+  while (latestClusterView(cluster) === before && performance.now() < untilMs) await wait(4);
 }
 
 async function act(cluster: LessonCluster, action: ClusterAction): Promise<void> {
@@ -76,7 +76,7 @@ async function act(cluster: LessonCluster, action: ClusterAction): Promise<void>
  */
 export async function executeMove(
   cluster: LessonCluster,
-  move: Move,
+  move: LessonMove,
   count = Infinity,
 ): Promise<void> {
   const { commands } = cluster;
@@ -85,14 +85,14 @@ export async function executeMove(
     cluster.onDeliver(move.delivery);
     return wait(DELIVERY_MS);
   }
-  const before = viewOf(cluster);
+  const before = latestClusterView(cluster);
   if (move.kind === "act") await act(cluster, move.action);
   else if (move.kind === "speed") await commands.setSpeed(move.speed);
   else if (move.kind !== "time") await commands[move.kind]();
   else if (before.frozen) await act(cluster, { kind: "step", step: { what: "next" } });
   await waitForViewChange(cluster, before);
   const pauseFactor = Math.min(1, FULL_PAUSE_STEPS / count) ** 2;
-  const { speed, frozen } = viewOf(cluster);
+  const { speed, frozen } = latestClusterView(cluster);
   const pauseMs = STEP_MS * pauseFactor * Math.min(1, DEFAULT_SPEED / speed);
   if (frozen && pauseMs > PAUSE_MS_MIN) await wait(pauseMs);
 }
@@ -100,10 +100,10 @@ export async function executeMove(
 /** Executes moves without pauses and returns the generator's result, or null if aborted. */
 export async function executeMoves<Result>(
   cluster: LessonCluster,
-  moves: Generator<Move, Result, ClusterView>,
+  moves: Generator<LessonMove, Result, ClusterView>,
 ): Promise<Result | null> {
   let move = moves.next();
-  for (; move.done !== true; move = moves.next(viewOf(cluster))) {
+  for (; move.done !== true; move = moves.next(latestClusterView(cluster))) {
     await executeMove(cluster, move.value);
     if (cluster.signal.aborted) return null;
   }

@@ -1,5 +1,5 @@
 /** Renders a step's prediction: first the question, then the user's choice, and finally the verdict. */
-import type { Choice, LessonSpan } from "@raftarium/lessons";
+import type { PredictionChoice, LessonSpan } from "@raftarium/lessons";
 import { useId } from "react";
 import { RichText } from "../ui/rich-text.tsx";
 
@@ -13,7 +13,7 @@ interface PredictionProps {
  * Renders a prediction question. The options are not radio buttons, because the arrow keys already
  * navigate between the lesson's steps.
  */
-export function Prediction({ question, options, onChoose }: PredictionProps) {
+export function PredictionPrompt({ question, options, onChoose }: PredictionProps) {
   const id = useId();
   return (
     <div className="prediction" role="group" aria-labelledby={id}>
@@ -32,7 +32,7 @@ export function Prediction({ question, options, onChoose }: PredictionProps) {
   );
 }
 
-export function ChoiceNote({ text, isRight, misconception }: Choice) {
+export function PredictionFeedback({ text, isRight, misconception }: PredictionChoice) {
   const label = isRight === null ? "You predict:" : isRight ? "You were right:" : "You predicted:";
   return (
     <span className="choice">

@@ -23,7 +23,7 @@ const ARROWS: Readonly<Record<string, RemoteAction>> = {
   ArrowUp: "back",
 };
 
-export interface Focus {
+export interface FocusState {
   /** True if the focus is in a text field, menu or dialog, which handles keys itself. */
   readonly capturesKeys: boolean;
   /** True if the user moved the focus with the keyboard. */
@@ -36,7 +36,7 @@ export interface Focus {
  */
 export function remoteActionOf(
   key: string,
-  { capturesKeys, isKeyboardFocus }: Focus,
+  { capturesKeys, isKeyboardFocus }: FocusState,
 ): RemoteAction | null {
   const action = REMOTE_KEYS[key];
   if (action === "next" || action === "back") return action;

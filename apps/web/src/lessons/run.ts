@@ -6,11 +6,11 @@ import type { SharedRun } from "../sources/simulation-url.ts";
  * unknown.
  */
 export async function loadLessonRun(name: string): Promise<SharedRun> {
-  const { LESSONS, runOf } = await import("@raftarium/lessons");
+  const { LESSONS, lessonRunOf } = await import("@raftarium/lessons");
   const lesson = LESSONS.find((each) => each.name === name);
   if (lesson === undefined) {
     const names = LESSONS.map((each) => each.name).join(", ");
     throw new Error(`There is no lesson '${name}'. There are: ${names}.`);
   }
-  return { ...runOf(lesson), traceHash: null };
+  return { ...lessonRunOf(lesson), traceHash: null };
 }

@@ -1,10 +1,10 @@
 /** Saves lesson progress in session storage, so that it survives a reload. */
 import {
-  NEW_ATTEMPT,
-  type Attempt,
+  NEW_STEP_ATTEMPT,
+  type StepAttempt,
   type Lesson,
-  type Names,
-  type Progress,
+  type NameBindings,
+  type LessonProgress,
   type StepResult,
 } from "@raftarium/lessons";
 import { isReload } from "../sources/saved-run.ts";
@@ -18,21 +18,21 @@ const KEY = "raftarium.lesson";
 /**
  * Serialized lesson progress. Cluster views are stored as timestamps and rebuilt from the timeline.
  */
-interface SavedProgress extends Pick<Progress, "at" | "names"> {
+interface SavedProgress extends Pick<LessonProgress, "at" | "names"> {
   readonly address: string;
   readonly begunUs: number;
   readonly startUs: number;
   readonly seen: readonly (Pick<StepResult, "text" | "pieces"> & {
     readonly atUs: number;
-    readonly names?: Names;
+    readonly names?: NameBindings;
   })[];
   /**
    * Progress that an older version saved lacks this field, the fields below and each step's
    * `names`.
    */
-  readonly attempt?: Attempt;
+  readonly attempt?: StepAttempt;
   readonly branchIds?: readonly number[];
-  readonly choices?: Progress["choices"];
+  readonly choices?: LessonProgress["choices"];
 }
 
 /**
@@ -42,7 +42,7 @@ interface SavedProgress extends Pick<Progress, "at" | "names"> {
 let savedJson = isReload() ? readSessionStorage(KEY) : null;
 
 export function saveProgress(
-  { at, names, begun, start, results, attempt, choices }: Progress,
+  { at, names, begun, start, results, attempt, choices }: LessonProgress,
   branchIds: readonly number[],
 ): void {
   const saved: SavedProgress = {
@@ -64,13 +64,13 @@ export async function restoreProgress(
   lesson: Lesson,
   { timeline }: Pick<LessonCluster, "timeline">,
   simulation: Simulation | null,
-): Promise<{ readonly progress: Progress; readonly branchIds: readonly number[] } | null> {
+): Promise<{ readonly progress: LessonProgress; readonly branchIds: readonly number[] } | null> {
   const text = savedJson;
   savedJson = null;
   const saved = text === null ? null : (JSON.parse(text) as SavedProgress);
   if (saved?.address !== location.href) return null;
   if (simulation !== null) await whenReady(simulation);
-  const { at, names, begunUs, startUs, attempt = NEW_ATTEMPT, branchIds = [] } = saved;
+  const { at, names, begunUs, startUs, attempt = NEW_STEP_ATTEMPT, branchIds = [] } = saved;
   const [begun, start] = [await viewAt(timeline, begunUs), await viewAt(timeline, startUs)];
   const results = [];
   for (const { atUs, ...result } of saved.seen) {
@@ -83,7 +83,7 @@ export async function restoreProgress(
     begun,
     start,
     results,
-    attempt: { ...NEW_ATTEMPT, ...attempt, waiting: null },
+    attempt: { ...NEW_STEP_ATTEMPT, ...attempt, waiting: null },
     choices: saved.choices ?? {},
   };
   return { progress, branchIds };

@@ -1,21 +1,21 @@
 /** Brings the cluster into the state in which a lesson starts. */
 import {
-  begin,
-  doItForMe,
+  beginPreparedLesson,
+  autoplayStep,
   nextStep,
   setUp,
-  stepOf,
+  currentStepOf,
   stepsBefore,
   updateProgress,
   type Lesson,
-  type Progress,
+  type LessonProgress,
 } from "@raftarium/lessons";
 import { customMachineOf, type ClusterView } from "@raftarium/observer";
 import { REQUEST_DEFAULTS } from "../commands/types.ts";
 import { resetAllActions } from "../commands/reset-faults.ts";
 import { whenReady, type Simulation } from "../sources/simulation.ts";
 import { wait } from "../state/wait.ts";
-import { executeMove, executeMoves, viewOf, type LessonCluster } from "./moves.ts";
+import { executeMove, executeMoves, latestClusterView, type LessonCluster } from "./moves.ts";
 
 const POLL_MS = 50;
 const REPLAYS_MAX = 5;
@@ -28,16 +28,19 @@ export async function setUpLesson(
   cluster: LessonCluster,
   lesson: Lesson,
   simulation: Simulation | null,
-): Promise<Progress | null> {
+): Promise<LessonProgress | null> {
   if (simulation !== null) {
     await whenReady(simulation);
     await cluster.commands.freeze();
     const names = await simulation.arrange(lesson.name);
-    return executeMoves(cluster, begin(lesson, { view: viewOf(cluster), names }));
+    return executeMoves(
+      cluster,
+      beginPreparedLesson(lesson, { view: latestClusterView(cluster), names }),
+    );
   }
   await resetCluster(cluster, lesson);
   // Time runs during the setup, because real clients time out while the cluster is being stepped.
-  return executeMoves(cluster, setUp(lesson, viewOf(cluster)));
+  return executeMoves(cluster, setUp(lesson, latestClusterView(cluster)));
 }
 
 /**
@@ -46,9 +49,9 @@ export async function setUpLesson(
  */
 export async function replayLesson(
   cluster: LessonCluster,
-  target: Progress,
+  target: LessonProgress,
   attemptsLeft = REPLAYS_MAX,
-): Promise<Progress | null> {
+): Promise<LessonProgress | null> {
   if (attemptsLeft === 0) {
     throw new Error("The earlier steps could not be repeated. Restart the lesson to try again.");
   }
@@ -56,12 +59,12 @@ export async function replayLesson(
   if (first === null) return null;
   let progress = first;
   const current = () => {
-    const view = viewOf(cluster);
+    const view = latestClusterView(cluster);
     progress = updateProgress(progress, view);
     return { progress, view };
   };
   while (progress.at < stepsBefore(target)) {
-    for (const move of doItForMe(current)) {
+    for (const move of autoplayStep(current)) {
       // An unplanned election can invalidate a step at any time, so start the replay over.
       if (move.kind === "restart" || move.kind === "next") {
         return replayLesson(cluster, target, attemptsLeft - 1);
@@ -69,11 +72,15 @@ export async function replayLesson(
       await executeMove(cluster, move);
       if (cluster.signal.aborted) return null;
     }
-    if (stepOf(progress).freezes === true) await executeMove(cluster, { kind: "freeze" });
+    if (currentStepOf(progress).freezes === true) await executeMove(cluster, { kind: "freeze" });
     progress = nextStep(progress);
   }
   // The node placeholders in the lesson's text may now refer to different nodes.
-  return { ...target, names: { ...target.names, ...progress.names }, start: viewOf(cluster) };
+  return {
+    ...target,
+    names: { ...target.names, ...progress.names },
+    start: latestClusterView(cluster),
+  };
 }
 
 /**
@@ -120,7 +127,7 @@ function keysOf({ steps, question }: Lesson): ReadonlySet<string> {
  */
 async function firstView(cluster: LessonCluster): Promise<ClusterView> {
   const isLoading = (): boolean =>
-    viewOf(cluster).nodes.length === 0 || cluster.timeline.getState().isLoadingHistory;
+    latestClusterView(cluster).nodes.length === 0 || cluster.timeline.getState().isLoadingHistory;
   while (isLoading() && !cluster.signal.aborted) await wait(POLL_MS);
-  return viewOf(cluster);
+  return latestClusterView(cluster);
 }

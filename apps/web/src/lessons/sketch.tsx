@@ -3,9 +3,9 @@ import {
   SKETCH_KEY,
   SKETCH_REPLICAS,
   SKETCH_VALUES,
-  appliedOf,
-  receivedBy,
-  type Delivery,
+  appliedWritesOf,
+  writesReceivedBy,
+  type SketchDelivery,
   type Sketch,
   type SketchValue,
 } from "@raftarium/lessons";
@@ -13,8 +13,8 @@ import { Button } from "../ui/button.tsx";
 
 interface SketchProps {
   readonly sketch: Sketch;
-  readonly deliveries: readonly Delivery[];
-  readonly onDeliver: (delivery: Delivery) => void;
+  readonly deliveries: readonly SketchDelivery[];
+  readonly onDeliver: (delivery: SketchDelivery) => void;
 }
 
 export function ReplicaSketch({ sketch, deliveries, onDeliver }: SketchProps) {
@@ -23,8 +23,8 @@ export function ReplicaSketch({ sketch, deliveries, onDeliver }: SketchProps) {
   return (
     <div className="sketch" role="group" aria-label="Replicas" data-control="Replicas">
       {SKETCH_REPLICAS.map((replica) => {
-        const received = receivedBy(replica, deliveries);
-        const applied = appliedOf(sketch, received);
+        const received = writesReceivedBy(replica, deliveries);
+        const applied = appliedWritesOf(sketch, received);
         return (
           <div key={replica} role="group" aria-label={`Replica ${replica}`}>
             {SKETCH_VALUES.map((value) => (

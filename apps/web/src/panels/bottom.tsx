@@ -6,7 +6,7 @@ import { lazyComponent } from "../ui/lazy-component.tsx";
 import { Tabs } from "../ui/tabs.tsx";
 import { useStore } from "../state/hooks.ts";
 import { LogGrid } from "./log/log-table.tsx";
-import { sheets, useTabs } from "./sheets.ts";
+import { openPanelsStore, useTabs } from "./sheets.ts";
 
 const PANELS = {
   log: LogGrid,
@@ -19,7 +19,7 @@ const PANELS = {
 
 export function BottomPanels() {
   const tabs = useTabs();
-  const { tab: chosen } = useStore(sheets);
+  const { tab: chosen } = useStore(openPanelsStore);
   const tab = tabs.some(([name]) => name === chosen) ? chosen : "log";
   const ActivePanel = PANELS[tab];
   return (
@@ -27,7 +27,7 @@ export function BottomPanels() {
       label="Log, store or time diagram"
       tabs={tabs}
       shown={tab}
-      onShow={(next) => sheets.change({ tab: next })}
+      onShow={(next) => openPanelsStore.change({ tab: next })}
     >
       <ActivePanel />
     </Tabs>

@@ -13,7 +13,7 @@ interface MomentLineProps {
 }
 
 /** Renders an event that seeks the timeline to its timestamp when clicked. */
-export function MomentLine({ atUs, className, tabIndex, children }: MomentLineProps) {
+export function SeekableEventLine({ atUs, className, tabIndex, children }: MomentLineProps) {
   const { timeline } = useServices();
   return (
     <li className={`line ${className}`}>

@@ -1,10 +1,10 @@
 /** On narrow screens, this bar's buttons open panels as bottom sheets over the cluster diagram. */
 import { Button } from "../ui/button.tsx";
 import { useStore } from "../state/hooks.ts";
-import { sheets, useTabs } from "./sheets.ts";
+import { openPanelsStore, useTabs } from "./sheets.ts";
 
 export function SheetBar() {
-  const { logOpen, tapeOpen, tab } = useStore(sheets);
+  const { logOpen, tapeOpen, tab } = useStore(openPanelsStore);
   const tabs = useTabs();
   return (
     <div className="sheet-bar" role="group" aria-label="Sheets">
@@ -14,13 +14,16 @@ export function SheetBar() {
           <Button
             key={each}
             aria-expanded={isOpen}
-            onClick={() => sheets.change({ tab: each, logOpen: !isOpen })}
+            onClick={() => openPanelsStore.change({ tab: each, logOpen: !isOpen })}
           >
             {name}
           </Button>
         );
       })}
-      <Button aria-expanded={tapeOpen} onClick={() => sheets.change({ tapeOpen: !tapeOpen })}>
+      <Button
+        aria-expanded={tapeOpen}
+        onClick={() => openPanelsStore.change({ tapeOpen: !tapeOpen })}
+      >
         History
       </Button>
     </div>

@@ -5,7 +5,7 @@
 import type { ClientFinding } from "@raftarium/observer";
 import { useTimeline, useServices } from "../state/hooks.ts";
 import { createStore } from "../state/store.ts";
-import { ui } from "../state/ui.ts";
+import { uiStore } from "../state/ui.ts";
 
 const TABS = [
   ["log", "Log"],
@@ -44,7 +44,7 @@ interface SheetState {
   readonly isBrief: boolean;
 }
 
-export const sheets = createStore<SheetState>({
+export const openPanelsStore = createStore<SheetState>({
   logOpen: false,
   tapeOpen: false,
   networkOpen: false,
@@ -63,19 +63,19 @@ export function areFindingsVisible({ findingsOpen, networkOpen }: SheetState): b
 }
 
 export function showFindings(finding: ClientFinding | null): void {
-  sheets.change({ findingsOpen: true, networkOpen: false, finding });
+  openPanelsStore.change({ findingsOpen: true, networkOpen: false, finding });
 }
 
 /** Selects a client, and closes the panels that would hide its inspector. */
 export function inspectClient(clientId: string): void {
-  ui.change({ selectedClientId: clientId, selectedNodeId: null });
-  sheets.change({ findingsOpen: false, networkOpen: false, connectOpen: false });
+  uiStore.change({ selectedClientId: clientId, selectedNodeId: null });
+  openPanelsStore.change({ findingsOpen: false, networkOpen: false, connectOpen: false });
 }
 
 // Expose the state as attributes of the root element, so that CSS can change the grid without a
 // React render.
-sheets.subscribe(() => {
-  const { logOpen, tapeOpen } = sheets.get();
+openPanelsStore.subscribe(() => {
+  const { logOpen, tapeOpen } = openPanelsStore.get();
   document.documentElement.toggleAttribute("data-log-open", logOpen);
   document.documentElement.toggleAttribute("data-tape-open", tapeOpen);
 });

@@ -4,16 +4,16 @@
  */
 import { customMachineOf } from "@raftarium/observer";
 import { Activity } from "react";
-import { FirstVisit } from "../lessons/first-visit.tsx";
+import { FirstVisitBanner } from "../lessons/first-visit.tsx";
 import { challengeNavigation } from "../state/challenge-navigation.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { useStore, useTimeline } from "../state/hooks.ts";
 import { ClientPanel } from "./client/client-panel.tsx";
-import { DuePanel } from "./due/due-panel.tsx";
+import { LazyPendingEventsPanel } from "./due/due-panel.tsx";
 import { FeedPanel } from "./feed/feed-panel.tsx";
 import { Inspector } from "./inspector/inspector.tsx";
-import { sheets } from "./sheets.ts";
+import { openPanelsStore } from "./sheets.ts";
 
 const ConnectPanel = lazyComponent(() => import("./connect/connect-panel.tsx"));
 const FindingsPanel = lazyComponent(() => import("./findings/findings-panel.tsx"));
@@ -31,7 +31,8 @@ function ClientForm() {
 }
 
 export function SidePanels() {
-  const { networkOpen, findingsOpen, connectOpen, requestsOpen, rulesOpen } = useStore(sheets);
+  const { networkOpen, findingsOpen, connectOpen, requestsOpen, rulesOpen } =
+    useStore(openPanelsStore);
   const isCovered = networkOpen || findingsOpen;
   const { shown, needsClientPanel } = useStore(lessonNavigation);
   const challenge = useStore(challengeNavigation);
@@ -45,14 +46,14 @@ export function SidePanels() {
       <ClientForm />
     </Activity>
   );
-  const due = <DuePanel key="due" />;
+  const due = <LazyPendingEventsPanel key="due" />;
   const rules = rulesOpen ? <RulesPanel key="rules" /> : null;
   return (
     <>
       {shown !== "nothing" ? (
         <Lessons />
       ) : challenge.shown === "nothing" ? (
-        <FirstVisit />
+        <FirstVisitBanner />
       ) : (
         <Challenges />
       )}

@@ -1,8 +1,8 @@
 /** The part of a message's popover that names the rule behind the message. */
-import { RULES } from "@raftarium/lessons/rules";
+import { RAFT_RULES } from "@raftarium/lessons/rules";
 import type { MessageFlight } from "@raftarium/observer";
 import "./rules.css";
-import { sheets } from "../panels/sheets.ts";
+import { openPanelsStore } from "../panels/sheets.ts";
 import { TextButton } from "../ui/button.tsx";
 import { decisionsAbout, mainDecision, useDecisions } from "./use-decisions.ts";
 
@@ -12,8 +12,8 @@ export function MessageRule({ flight }: { readonly flight: MessageFlight }) {
   return (
     <p className="message-rule">
       {decision.text}{" "}
-      <TextButton onClick={() => sheets.change({ rulesOpen: true })}>
-        Rule: {RULES[decision.rules[0]].title}
+      <TextButton onClick={() => openPanelsStore.change({ rulesOpen: true })}>
+        Rule: {RAFT_RULES[decision.rules[0]].title}
       </TextButton>
     </p>
   );

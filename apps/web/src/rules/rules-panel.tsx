@@ -2,29 +2,29 @@
  * The rules panel. It lists the rules of Raft, highlights those that decided the selected message or
  * event, and removes a rule from a simulation.
  */
-import { RULES, type Decision, type RuleName } from "@raftarium/lessons/rules";
+import { RAFT_RULES, type RuleDecision, type RuleName } from "@raftarium/lessons/rules";
 import { messageText } from "@raftarium/narration";
 import { isRemovableRule, type RemovableRule } from "@raftarium/simulator/variants";
 import { useEffect, useRef } from "react";
 import "./rules.css";
-import { sheets } from "../panels/sheets.ts";
+import { openPanelsStore } from "../panels/sheets.ts";
 import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
-import { showError, ui } from "../state/ui.ts";
+import { showError, uiStore } from "../state/ui.ts";
 import { TextButton } from "../ui/button.tsx";
 import { Panel } from "../ui/panel.tsx";
 import { changeMissingRule } from "./change-rule.ts";
 import { decisionsAbout, mainDecision, useDecisions } from "./use-decisions.ts";
 
-const NAMES = Object.keys(RULES) as readonly RuleName[];
-const GROUPS = [...new Set(NAMES.map((name) => RULES[name].group))];
+const NAMES = Object.keys(RAFT_RULES) as readonly RuleName[];
+const GROUPS = [...new Set(NAMES.map((name) => RAFT_RULES[name].group))];
 /** The maximum number of decisions shown per rule. One event can cause a decision for each peer. */
 const SHOWN_PER_RULE_MAX = 3;
 
-const isTelling = ({ effect }: Decision): boolean => effect !== "routine";
+const isTelling = ({ effect }: RuleDecision): boolean => effect !== "routine";
 
 /** Returns the decisions of the selected message, of the selected moment, or else the latest ones. */
-function useSelection(): { readonly caption: string; readonly selected: readonly Decision[] } {
-  const flight = useSelector(ui, (state) => state.markedMessage);
+function useSelection(): { readonly caption: string; readonly selected: readonly RuleDecision[] } {
+  const flight = useSelector(uiStore, (state) => state.markedMessage);
   const seekUs = useTimeline((state) => state.seekUs);
   const decisions = useDecisions(flight?.sentAtUs ?? null);
   if (flight !== null) {
@@ -69,12 +69,12 @@ function useMissingRule() {
 
 interface RuleItemProps extends ReturnType<typeof useMissingRule> {
   readonly name: RuleName;
-  readonly decisions: readonly Decision[];
+  readonly decisions: readonly RuleDecision[];
   readonly isMain: boolean;
 }
 
 function RuleItem({ name, decisions, isMain, missingRule, change }: RuleItemProps) {
-  const { title, text, source } = RULES[name];
+  const { title, text, source } = RAFT_RULES[name];
   const isMissing = name === missingRule;
   const texts = new Map(decisions.map((each) => [each.text, each.effect]));
   return (
@@ -140,7 +140,7 @@ export default function RulesPanel() {
       name="rules"
       title="Rules of Raft"
       headerExtra={
-        <TextButton onClick={() => sheets.change({ rulesOpen: false })}>close</TextButton>
+        <TextButton onClick={() => openPanelsStore.change({ rulesOpen: false })}>close</TextButton>
       }
     >
       <p className="explanation">{caption}</p>
@@ -150,7 +150,7 @@ export default function RulesPanel() {
           <div key={group}>
             <h3>{group}</h3>
             <ul>
-              {NAMES.filter((name) => RULES[name].group === group).map((name) => (
+              {NAMES.filter((name) => RAFT_RULES[name].group === group).map((name) => (
                 <RuleItem
                   key={name}
                   name={name}

@@ -1,27 +1,27 @@
 /** Finds the nodes' decisions, which are applications of Raft's rules, near a recorded moment. */
-import { RuleTracer, type Decision } from "@raftarium/lessons/rules";
+import { RuleTracer, type RuleDecision } from "@raftarium/lessons/rules";
 import type { Chunk, MessageFlight } from "@raftarium/observer";
-import { createOpener } from "@raftarium/recording";
+import { createChunkLoader } from "@raftarium/recording";
 import { useEffect, useMemo, useState } from "react";
 import { useServices, useThrottledView } from "../state/hooks.ts";
 import type { UiRecording } from "../state/recording.ts";
 
 const RETRY_MS = 100;
-const NO_DECISIONS: readonly Decision[] = [];
+const NO_DECISIONS: readonly RuleDecision[] = [];
 
 /**
  * Returns a function that finds the decisions in the recording chunks around a time. As the last
  * chunk grows, only its new observations are traced.
  */
 function createDecisionFinder(recording: UiRecording) {
-  const open = createOpener();
+  const open = createChunkLoader();
   let traced: {
     readonly tracer: RuleTracer;
     readonly first: Chunk["keyframe"];
     count: number;
   } | null = null;
   /** Returns null while a chunk is being decompressed. */
-  return (atUs: number): readonly Decision[] | null => {
+  return (atUs: number): readonly RuleDecision[] | null => {
     const [around] = recording.between(atUs, atUs);
     // Include the previous chunk, which holds the requests for this chunk's first replies.
     const stored = recording.between((around?.fromUs ?? atUs) - 1, atUs);
@@ -37,7 +37,7 @@ function createDecisionFinder(recording: UiRecording) {
 }
 
 /** Returns the decisions around a time, oldest first. Pass null for the displayed moment. */
-export function useDecisions(atUs: number | null): readonly Decision[] {
+export function useDecisions(atUs: number | null): readonly RuleDecision[] {
   const recording = useServices().timeline.recording();
   const { view } = useThrottledView();
   const find = useMemo(() => createDecisionFinder(recording), [recording]);
@@ -54,8 +54,8 @@ export function useDecisions(atUs: number | null): readonly Decision[] {
 /** Returns the decisions that caused a message or were caused by it. */
 export function decisionsAbout(
   { key }: MessageFlight,
-  decisions: readonly Decision[],
-): readonly Decision[] {
+  decisions: readonly RuleDecision[],
+): readonly RuleDecision[] {
   return decisions.filter(({ messageKeys }) => messageKeys.includes(key));
 }
 
@@ -63,7 +63,7 @@ export function decisionsAbout(
  * Returns the decision to highlight: a violation, or else the last one that is not routine,
  * preferably one that involves several messages.
  */
-export function mainDecision(decisions: readonly Decision[]): Decision | undefined {
+export function mainDecision(decisions: readonly RuleDecision[]): RuleDecision | undefined {
   return (
     decisions.find(({ effect }) => effect === "violated") ??
     decisions.findLast(

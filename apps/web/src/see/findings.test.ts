@@ -1,7 +1,7 @@
 /** Tests how the findings of a run are grouped, and the time span that shows one. */
 import type { Finding } from "@raftarium/any-raft";
 import { expect, test } from "vitest";
-import { chainSpanUs, groupFindings } from "./findings.ts";
+import { findingTimeSpanUs, groupFindings } from "./findings.ts";
 
 function finding(name: Finding["name"], atUs: number, more: Partial<Finding> = {}): Finding {
   const explanation = { sentence: [], promise: "", section: null, cause: "", lessonId: null };
@@ -31,5 +31,7 @@ test("findings with the same name and source lines are grouped in order of appea
 
 test("a finding's time span covers its first step, even if that is much older than its last step", () => {
   const steps = [1_000_000, 4_999_000].map((atUs) => ({ atUs, nodeId: 1, words: [] }));
-  expect(chainSpanUs(finding("election safety", 5_000_000, { steps }))).toBeGreaterThan(4_000_000);
+  expect(findingTimeSpanUs(finding("election safety", 5_000_000, { steps }))).toBeGreaterThan(
+    4_000_000,
+  );
 });

@@ -24,7 +24,7 @@ const SPAN_US_MIN = 2000;
 const SPAN_FACTOR = 1.4;
 
 /** Returns the time span in which the time diagram shows all steps that led to a finding. */
-export function chainSpanUs({ steps, atUs }: Finding): number {
+export function findingTimeSpanUs({ steps, atUs }: Finding): number {
   const firstUs = Math.min(atUs, ...steps.map((step) => step.atUs));
   return Math.max(SPAN_US_MIN, SPAN_FACTOR * (atUs - firstUs));
 }

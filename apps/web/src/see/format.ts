@@ -1,5 +1,5 @@
 /** Formats times, counts, findings and messages for `raftarium see`. */
-import { RULES, type Finding, type Run } from "@raftarium/any-raft";
+import { RULE_STATEMENTS, type Finding, type Run } from "@raftarium/any-raft";
 import { invariantName, capitalized } from "@raftarium/narration";
 import type { ReferencedMessage } from "./run-collector.ts";
 import { hasViolation } from "./output-controller.ts";
@@ -11,12 +11,12 @@ export function formatRunTime(us: number): string {
 
 export function findingTitle({ kind, name }: Finding): string {
   if (kind !== "promise") return capitalized(name);
-  return name in RULES
+  return name in RULE_STATEMENTS
     ? "A rule of Raft is broken"
     : `${capitalized(invariantName(name))} is broken`;
 }
 
-export function countsOf(runs: readonly Run[]) {
+export function countRunsByOutcome(runs: readonly Run[]) {
   const count = (predicate: (run: Run) => boolean): number => runs.filter(predicate).length;
   return {
     passed: count(({ outcome }) => outcome === "passed"),

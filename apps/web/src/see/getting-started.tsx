@@ -5,9 +5,9 @@
 import { useState } from "react";
 import { Button } from "../ui/button.tsx";
 import { showError } from "../state/ui.ts";
-import { useServices, type Services } from "../state/hooks.ts";
+import { useServices, type AppServices } from "../state/hooks.ts";
 
-async function choose(read: Services["read"]): Promise<void> {
+async function choose(read: AppServices["read"]): Promise<void> {
   const { chooseFile } = await import("../share/files.ts");
   const file = await chooseFile();
   if (file !== undefined) await read(file);

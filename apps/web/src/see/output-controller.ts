@@ -6,7 +6,7 @@
 import { createReader, mainFinding, type Reader, type Run } from "@raftarium/any-raft";
 import type { Observation } from "@raftarium/observer";
 import { messageOf } from "../commands/types.ts";
-import { createAppender } from "../sources/history.ts";
+import { createRecordingAppender } from "../sources/history.ts";
 import { createUiRecording, type UiRecording } from "../state/recording.ts";
 import { setNodeNames } from "../state/node-names.ts";
 import { createStore } from "../state/store.ts";
@@ -209,7 +209,7 @@ export class OutputController {
       const summary = this.state.get().runs[run.id - 1];
       return summary?.isOver === true ? summary : (reader.runs()[run.id - 1] ?? run);
     };
-    const append = createAppender(recording, signal, SLICE_MS);
+    const append = createRecordingAppender(recording, signal, SLICE_MS);
     const take = async (): Promise<void> => {
       const observations = isWhole ? withDroppedMessages(batch) : batch;
       batch = [];

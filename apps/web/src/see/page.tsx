@@ -3,12 +3,12 @@
  * its violation.
  */
 import { useEffect, useState } from "react";
-import { TapePanel } from "../panels/tape/tape.tsx";
+import { TimelineBar } from "../panels/tape/tape.tsx";
 import { ErrorBoundary } from "../ui/error-boundary.tsx";
 import { Notices } from "../ui/notices.tsx";
-import { Share } from "../shell/share.tsx";
+import { ShareMenu } from "../shell/share.tsx";
 import { ThemeToggle } from "./theme-toggle.tsx";
-import { ui } from "../state/ui.ts";
+import { uiStore } from "../state/ui.ts";
 import { GettingStarted } from "./getting-started.tsx";
 import type { OutputController } from "./output-controller.ts";
 import { RunsPanel } from "./runs-panel.tsx";
@@ -65,7 +65,7 @@ function Run() {
       </section>
       <section className="tape-area" aria-label="History">
         <ErrorBoundary>
-          <TapePanel />
+          <TimelineBar />
         </ErrorBoundary>
       </section>
     </>
@@ -73,7 +73,7 @@ function Run() {
 }
 
 export function OutputPage({ output }: { readonly output: OutputController }) {
-  useEffect(() => () => ui.change({ selectedNodeId: null }), []);
+  useEffect(() => () => uiStore.change({ selectedNodeId: null }), []);
   return (
     <OutputContext value={output}>
       <div className="page output">
@@ -81,7 +81,7 @@ export function OutputPage({ output }: { readonly output: OutputController }) {
           <h1 className="wordmark">Raftarium</h1>
           <OutputHeadline />
           <div className="controls">
-            <Share />
+            <ShareMenu />
             <ThemeToggle />
           </div>
         </header>

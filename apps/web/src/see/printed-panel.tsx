@@ -5,7 +5,7 @@
 import { useMemo, useState } from "react";
 import { TextButton } from "../ui/button.tsx";
 import { nodeName } from "../state/node-names.ts";
-import { ui } from "../state/ui.ts";
+import { uiStore } from "../state/ui.ts";
 import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
 import { lowerBound } from "./related-lines.ts";
 import type { RunDetails } from "./run-collector.ts";
@@ -13,9 +13,9 @@ import { formatRunTime } from "./format.ts";
 
 const PAGE_SIZE = 300;
 
-export function PrintedPanel({ opened }: { readonly opened: RunDetails }) {
+export function PrintedLinesPanel({ opened }: { readonly opened: RunDetails }) {
   const { timeline } = useServices();
-  const selected = useSelector(ui, ({ selectedNodeId }) => selectedNodeId);
+  const selected = useSelector(uiStore, ({ selectedNodeId }) => selectedNodeId);
   const shownUs = useTimeline(({ seekUs, nowUs }) => seekUs ?? nowUs);
   const [query, setQuery] = useState("");
   /** The offset, in lines, of the displayed page from its default position. */

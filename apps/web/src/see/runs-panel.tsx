@@ -7,7 +7,7 @@ import { useState } from "react";
 import { invariantName } from "@raftarium/narration";
 import { TextButton } from "../ui/button.tsx";
 import { useOutput } from "./context.ts";
-import { countsOf, formatRunTime } from "./format.ts";
+import { countRunsByOutcome, formatRunTime } from "./format.ts";
 
 /**
  * If there are more runs than this, runs without a finding or a failure are hidden until the user
@@ -50,7 +50,7 @@ function RunLine({ run }: { readonly run: Run }) {
 export function RunsPanel() {
   const [{ runs, runId, isReading }, output] = useOutput();
   const [all, setAll] = useState(false);
-  const { passed, failed, broken } = countsOf(runs);
+  const { passed, failed, broken } = countRunsByOutcome(runs);
   const notable = runs.filter(
     (run) =>
       run.id === runId || run.findings.length + run.skipped.length > 0 || run.outcome === "failed",

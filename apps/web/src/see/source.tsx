@@ -1,7 +1,7 @@
-/** The `Source` for the output of a third-party Raft implementation. */
+/** The `ObservationSource` for the output of a third-party Raft implementation. */
 import { formatMappings, parseMappings, type NameMappings } from "@raftarium/any-raft";
 import { recordedCommands } from "../commands/types.ts";
-import type { Source } from "../sources/source.ts";
+import type { ObservationSource } from "../sources/source.ts";
 import { OutputController, type InitialSelection } from "./output-controller.ts";
 import { OutputPage } from "./page.tsx";
 import { outputFromUrls, type ProgramOutput } from "./program-output.ts";
@@ -11,7 +11,7 @@ const NO_SELECTION: InitialSelection = { runId: null, atSeconds: null };
 export function createOutputSource(
   programOutput: ProgramOutput,
   initial: InitialSelection = NO_SELECTION,
-): Source {
+): ObservationSource {
   let output: OutputController | null = null;
   return {
     commands: recordedCommands,
@@ -50,7 +50,7 @@ function mappingsIn(parameters: URLSearchParams): NameMappings {
  * Creates the source from a URL that `raftarium see` opens, such as
  * `?output=ADDRESS&run=3&at=1.1433`.
  */
-export function outputSourceFromUrl(parameters: URLSearchParams): Source {
+export function outputSourceFromUrl(parameters: URLSearchParams): ObservationSource {
   return createOutputSource(
     outputFromUrls(
       parameters.getAll("output").filter((address) => address !== ""),

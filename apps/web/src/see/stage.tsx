@@ -6,14 +6,14 @@ import { nodeById } from "@raftarium/observer";
 import { laneOf, pointAt, type Layout } from "@raftarium/scene";
 import { formatNodeStatus } from "@raftarium/narration";
 import { useRef, useState } from "react";
-import { annotations } from "../panels/time/annotations.ts";
-import { Drawing } from "../stage/drawing.tsx";
+import { messageAnnotationsStore } from "../panels/time/annotations.ts";
+import { StageSvgLayer } from "../stage/drawing.tsx";
 import { usePalette } from "../stage/scene-mark.tsx";
 import { useSize } from "../stage/measure.ts";
 import { usePainter } from "../stage/stage.tsx";
 import { createStageComputer, useStage } from "../stage/use-stage.ts";
-import { nodeName, withNames } from "../state/node-names.ts";
-import { ui } from "../state/ui.ts";
+import { nodeName, withCustomNodeNames } from "../state/node-names.ts";
+import { uiStore } from "../state/ui.ts";
 import { useSelector, useStore, useTimeline } from "../state/hooks.ts";
 import { useOutput } from "./context.ts";
 import { messageLabel } from "./format.ts";
@@ -24,7 +24,7 @@ import { messageLabel } from "./format.ts";
  */
 function LetteredArrows({ layout }: { readonly layout: Layout }) {
   const [{ opened }] = useOutput();
-  const letters = useStore(annotations)?.letters;
+  const letters = useStore(messageAnnotationsStore)?.letters;
   if (opened === null || letters === undefined) return null;
   const arrows = new Map<string, React.ReactNode>();
   for (const [key, letter] of letters) {
@@ -73,7 +73,7 @@ function NodeButton({
     const node = nodeById(view, nodeId);
     return node === undefined ? "" : `${formatNodeStatus(node)}, term ${node.term}`;
   });
-  const selected = useSelector(ui, ({ selectedNodeId }) => selectedNodeId === nodeId);
+  const selected = useSelector(uiStore, ({ selectedNodeId }) => selectedNodeId === nodeId);
   return (
     <button
       type="button"
@@ -82,7 +82,7 @@ function NodeButton({
       aria-label={`Node ${nodeName(nodeId)}, ${label}`}
       aria-pressed={selected}
       title={selected ? "Show what all nodes did" : "Show only what it did and printed"}
-      onClick={() => ui.change({ selectedNodeId: selected ? null : nodeId })}
+      onClick={() => uiStore.change({ selectedNodeId: selected ? null : nodeId })}
     />
   );
 }
@@ -94,11 +94,11 @@ export function OutputStage() {
   const canvas = useRef<HTMLCanvasElement>(null);
   const size = useSize(element);
   const palette = usePalette();
-  const selected = useSelector(ui, ({ selectedNodeId }) => selectedNodeId);
+  const selected = useSelector(uiStore, ({ selectedNodeId }) => selectedNodeId);
   const [stageFor] = useState(createStageComputer);
   const stage = useStage(stageFor, size);
   usePainter(canvas, stageFor, size, palette);
-  const marks = withNames(stage);
+  const marks = withCustomNodeNames(stage);
   return (
     <div ref={element} className="stage">
       {marks.nodes.map(({ nodeId, x, y, timerRadius: radius }) => (
@@ -108,7 +108,7 @@ export function OutputStage() {
           box={{ left: x - radius, top: y - radius, width: 2 * radius, height: 2 * radius }}
         />
       ))}
-      <Drawing
+      <StageSvgLayer
         marks={marks}
         palette={palette}
         selectedNodeId={selected}

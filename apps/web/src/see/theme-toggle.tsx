@@ -1,10 +1,10 @@
 /** The button that switches between the light and the dark theme. */
 import { useSelector } from "../state/hooks.ts";
-import { chooseTheme, ui } from "../state/ui.ts";
+import { chooseTheme, uiStore } from "../state/ui.ts";
 import { Button } from "../ui/button.tsx";
 
 export function ThemeToggle() {
-  const theme = useSelector(ui, (state) => state.theme);
+  const theme = useSelector(uiStore, (state) => state.theme);
   const other = theme === "dark" ? "light" : "dark";
   return (
     <Button

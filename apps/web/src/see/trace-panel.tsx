@@ -2,20 +2,25 @@
  * The trace panel, which lists a run's events next to the lines printed at the time. Clicking an
  * event seeks to it.
  */
-import { formatSource, mainFinding, type Finding, type PrintedLine } from "@raftarium/any-raft";
+import {
+  formatSourceLines,
+  mainFinding,
+  type Finding,
+  type PrintedLine,
+} from "@raftarium/any-raft";
 import { messageKey } from "@raftarium/observer";
 import { useEffect, useState, type ReactNode } from "react";
 import { LessonLink } from "../lessons/lesson-link.tsx";
-import { annotations } from "../panels/time/annotations.ts";
+import { messageAnnotationsStore } from "../panels/time/annotations.ts";
 import { TextButton } from "../ui/button.tsx";
 import { RichText } from "../ui/rich-text.tsx";
-import { ui } from "../state/ui.ts";
+import { uiStore } from "../state/ui.ts";
 import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
 import { linesBetween, linesNear } from "./related-lines.ts";
 import type { RunDetails } from "./run-collector.ts";
-import { PrintedPanel } from "./printed-panel.tsx";
+import { PrintedLinesPanel } from "./printed-panel.tsx";
 import { assignMessageLetters, useOutput } from "./context.ts";
-import { chainSpanUs, groupFindings } from "./findings.ts";
+import { findingTimeSpanUs, groupFindings } from "./findings.ts";
 import { findingTitle, formatRunTime } from "./format.ts";
 
 interface TraceEventProps {
@@ -50,7 +55,7 @@ function Explanation({ finding }: { readonly finding: Finding }) {
   const { promise, section, cause, lessonId, source } = finding;
   return (
     <div className="why">
-      {source === null ? null : <p>{formatSource(source)}</p>}
+      {source === null ? null : <p>{formatSourceLines(source)}</p>}
       {promise === "" ? null : <p>{promise}</p>}
       <p>
         {section === null ? null : <b>Section {section}. </b>}
@@ -154,7 +159,7 @@ interface ViewProps {
 const EVENTS_MAX = 500;
 
 function AllEvents({ opened, showsPrinted }: ViewProps) {
-  const selected = useSelector(ui, ({ selectedNodeId }) => selectedNodeId);
+  const selected = useSelector(uiStore, ({ selectedNodeId }) => selectedNodeId);
   const events = opened.trace.filter(
     ({ nodeIds }) => selected === null || nodeIds.includes(selected),
   );
@@ -195,9 +200,13 @@ const DEFAULT_SPAN_US = 300_000;
  */
 function useLetters(finding: Finding | null, hasClients: boolean): void {
   useEffect(() => {
-    const spanUs = finding === null ? DEFAULT_SPAN_US : chainSpanUs(finding);
-    annotations.set({ letters: assignMessageLetters(finding?.steps ?? []), spanUs, hasClients });
-    return () => annotations.set(null);
+    const spanUs = finding === null ? DEFAULT_SPAN_US : findingTimeSpanUs(finding);
+    messageAnnotationsStore.set({
+      letters: assignMessageLetters(finding?.steps ?? []),
+      spanUs,
+      hasClients,
+    });
+    return () => messageAnnotationsStore.set(null);
   }, [finding, hasClients]);
 }
 
@@ -235,7 +244,7 @@ export function TracePanel() {
       </div>
       <div className="happened-body scrolls" data-beside={showsPrinted}>
         {shown === "printed" ? (
-          <PrintedPanel opened={opened} />
+          <PrintedLinesPanel opened={opened} />
         ) : shown === "why" && finding !== null ? (
           <Steps opened={opened} finding={finding} showsPrinted={showsPrinted} />
         ) : (

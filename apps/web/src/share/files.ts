@@ -2,9 +2,9 @@
 import { sceneOf, toSvg, type Scene } from "@raftarium/scene";
 import { RECORDING_NAME, recordingFile } from "@raftarium/recording/file";
 import { currentPalette } from "../stage/scene-mark.tsx";
-import { MARKS_MAX } from "../stage/painter.ts";
-import { withNames } from "../state/node-names.ts";
-import type { Frame, Timeline } from "../state/timeline.ts";
+import { DRAWN_MESSAGES_MAX } from "../stage/painter.ts";
+import { withCustomNodeNames } from "../state/node-names.ts";
+import type { TimelineFrame, Timeline } from "../state/timeline.ts";
 import { fontStyle } from "./fonts.ts";
 import { downloadFile } from "./save.ts";
 
@@ -37,12 +37,12 @@ export const SLIDE_SIZE = { width: 1280, height: 720 };
 const PIXEL_RATIO = 2;
 
 /** Returns the scene of a frame, laid out at slide size. */
-export function slideOf({ view, timeUs, flightUs }: Frame): Scene {
+export function slideOf({ view, timeUs, flightUs }: TimelineFrame): Scene {
   const scene = sceneOf(view, timeUs, SLIDE_SIZE, {
     expectedFlightUs: flightUs,
-    marksMax: MARKS_MAX,
+    marksMax: DRAWN_MESSAGES_MAX,
   });
-  return { ...scene, stage: withNames(scene.stage) };
+  return { ...scene, stage: withCustomNodeNames(scene.stage) };
 }
 
 async function svgNow(timeline: Timeline): Promise<string> {

@@ -1,7 +1,7 @@
 /** Opens a file that the user picked, dropped or pasted. */
 import { decompressedStream } from "@raftarium/recording/gzip";
 import { createRecordedSource, readRecording } from "../sources/recorded.ts";
-import type { Source } from "../sources/source.ts";
+import type { ObservationSource } from "../sources/source.ts";
 
 /** Matches the start of a recording's first line. */
 const RECORDING_START = /^\s*\{"(raftarium|view|nodeId|chunks)"/;
@@ -22,7 +22,10 @@ async function isRecording(file: File): Promise<boolean> {
  * Opens a recording or third-party Raft output, detected by content. For any other file, rejects
  * with a user-facing message and leaves the UI unchanged.
  */
-export async function openFile(file: File, open: (source: Source) => void): Promise<void> {
+export async function openFile(
+  file: File,
+  open: (source: ObservationSource) => void,
+): Promise<void> {
   if (!(await isRecording(file))) {
     const { openProgramOutput } = await import("../see/open.ts");
     return await openProgramOutput(file, file.name, open);

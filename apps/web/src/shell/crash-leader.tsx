@@ -4,7 +4,7 @@ import { useCommands, useTimeline } from "../state/hooks.ts";
 import { ActionButton } from "../ui/action-button.tsx";
 import { reportResult } from "../ui/notices.tsx";
 
-export function CrashLeader({ label = "Crash the leader" }: { readonly label?: string }) {
+export function CrashLeaderButton({ label = "Crash the leader" }: { readonly label?: string }) {
   const commands = useCommands();
   const leaderId = useTimeline(({ view }) => leaderOf(view)?.nodeId ?? null);
   return (

@@ -1,9 +1,9 @@
 /** The help dialog, which explains the controls and the symbols in the cluster drawing. */
 import { useEffect, useRef } from "react";
-import { ui } from "../state/ui.ts";
+import { uiStore } from "../state/ui.ts";
 import { useServices } from "../state/hooks.ts";
 import { Button } from "../ui/button.tsx";
-import { Glyphs, type GlyphMeaning } from "../stage/glyphs.tsx";
+import { MessageGlyphList, type GlyphMeaning } from "../stage/glyphs.tsx";
 import { GLOSSARY } from "../ui/glossary.ts";
 import "../styles/help.css";
 import { lazyComponent } from "../ui/lazy-component.tsx";
@@ -93,7 +93,7 @@ const SIMULATED = {
   description: "Each node runs the code of a real one, in a simulated network, on simulated disks.",
 };
 
-const close = () => ui.change({ helpOpen: false });
+const close = () => uiStore.change({ helpOpen: false });
 
 export default function Help() {
   const { title, description } = useServices().simulation === null ? REAL : SIMULATED;
@@ -115,7 +115,7 @@ export default function Help() {
         <div className="columns">
           <section>
             <h4 className="panel-title">Messages</h4>
-            <Glyphs of={SHAPES} isDefined={false} />
+            <MessageGlyphList of={SHAPES} isDefined={false} />
           </section>
           <section>
             <h4 className="panel-title">Nodes</h4>

@@ -1,10 +1,10 @@
 /** The More menu: help, tools that few users need, and the other data sources. */
 import { showAllControls } from "../panels/first-screen.ts";
-import { inspectClient, sheets } from "../panels/sheets.ts";
+import { inspectClient, openPanelsStore } from "../panels/sheets.ts";
 import { useServices, useStore } from "../state/hooks.ts";
 import { seekTo } from "../state/seek.ts";
 import type { Simulation } from "../sources/simulation.ts";
-import { chooseTheme, contrastQuery, ui } from "../state/ui.ts";
+import { chooseTheme, contrastQuery, uiStore } from "../state/ui.ts";
 import { MenuButton, type OpenMenuProps } from "../ui/menu-button.tsx";
 import { Menu, type MenuItem } from "../ui/menu.tsx";
 import { useShortcuts } from "../ui/shortcuts.ts";
@@ -14,8 +14,8 @@ interface Item extends MenuItem {
   readonly run: () => void;
 }
 
-const openHelp = () => ui.change({ helpOpen: true });
-const toggleHammer = () => ui.change({ hammer: !ui.get().hammer });
+const openHelp = () => uiStore.change({ helpOpen: true });
+const toggleHammer = () => uiStore.change({ hammer: !uiStore.get().hammer });
 const showPopover = (id: string) => () => document.getElementById(id)?.showPopover();
 
 function sourceItems(isSimulated: boolean, isRecorded: boolean): readonly Item[] {
@@ -37,15 +37,19 @@ function sourceItems(isSimulated: boolean, isRecorded: boolean): readonly Item[]
 
 function MoreItems({ anchor, onClose }: OpenMenuProps) {
   const { timeline, simulation } = useServices();
-  const { theme, hammer } = useStore(ui);
+  const { theme, hammer } = useStore(uiStore);
   const { live, connection, view } = timeline.getState();
   const clientId = view.clients?.at(-1)?.id;
   const other = theme === "dark" ? "light" : "dark";
   const hold = () => seekTo(timeline, timeline.getState().nowUs - 1);
   const items: readonly Item[] = [
     { name: "Help and glossary", hint: "?", run: openHelp },
-    { name: "Rules of Raft", hint: "Figure 2", run: () => sheets.change({ rulesOpen: true }) },
-    ...(sheets.get().isBrief
+    {
+      name: "Rules of Raft",
+      hint: "Figure 2",
+      run: () => openPanelsStore.change({ rulesOpen: true }),
+    },
+    ...(openPanelsStore.get().isBrief
       ? [{ name: "Show all controls", hint: "", run: showAllControls }]
       : []),
     ...(clientId === undefined
@@ -100,7 +104,8 @@ export function MoreMenu() {
   const { simulation } = useServices();
   useShortcuts(({ key }) => {
     if (key === "?") openHelp();
-    else if (key === "k" || key === "K" || (key === "Escape" && ui.get().hammer)) toggleHammer();
+    else if (key === "k" || key === "K" || (key === "Escape" && uiStore.get().hammer))
+      toggleHammer();
     else return false;
     return true;
   });

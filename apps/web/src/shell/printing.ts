@@ -1,16 +1,16 @@
 /** Switches the UI to the light theme and a non-scrolling layout while printing. */
 import { flushSync } from "react-dom";
-import type { Loop } from "../state/loop.ts";
-import { showTheme, ui } from "../state/ui.ts";
+import type { AnimationLoop } from "../state/loop.ts";
+import { showTheme, uiStore } from "../state/ui.ts";
 
-export function installPrintHandlers(loop: Loop): void {
-  let onScreen = ui.get().theme;
+export function installPrintHandlers(loop: AnimationLoop): void {
+  let onScreen = uiStore.get().theme;
   const print = (printing: boolean) => {
-    const { theme, printing: isPrinting } = ui.get();
+    const { theme, printing: isPrinting } = uiStore.get();
     if (printing === isPrinting) return;
     if (printing) onScreen = theme;
     flushSync(() => {
-      ui.change({ printing });
+      uiStore.change({ printing });
       showTheme(printing ? "light" : onScreen);
     });
     loop.draw();

@@ -12,7 +12,7 @@ function isAbout(shown: number, now: number): boolean {
   return Math.abs(now - shown) <= shown / 2;
 }
 
-export function Speed() {
+export function SpeedSelect() {
   const commands = useCommands();
   const speed = useTimeline((state) => state.view.speed);
   const flightUs = useTimeline((state) => state.flightUs, isAbout);

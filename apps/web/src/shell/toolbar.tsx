@@ -5,14 +5,14 @@
 import { NODES_MAX } from "@raftarium/faults";
 import { leaderOf, type ClusterView } from "@raftarium/observer";
 import { StepButton } from "../panels/due/step-button.tsx";
-import { sheets } from "../panels/sheets.ts";
+import { openPanelsStore } from "../panels/sheets.ts";
 import { resetSettingsActions } from "../commands/reset-faults.ts";
 import { Button } from "../ui/button.tsx";
 import { useCommands, useStore, useTimeline } from "../state/hooks.ts";
 import { ActionButton } from "../ui/action-button.tsx";
 import { reportResult } from "../ui/notices.tsx";
 import { FaultButtons } from "./fault-buttons.tsx";
-import { Speed } from "./speed.tsx";
+import { SpeedSelect } from "./speed.tsx";
 
 function Freeze() {
   const commands = useCommands();
@@ -54,7 +54,7 @@ function AddNode() {
 
 /** The button that opens the settings panel. A dot marks that a setting has been changed. */
 function FaultsAndSettings() {
-  const { networkOpen } = useStore(sheets);
+  const { networkOpen } = useStore(openPanelsStore);
   const isChanged = useTimeline(({ view }) => resetSettingsActions(view).length > 0);
   return (
     <Button
@@ -63,7 +63,7 @@ function FaultsAndSettings() {
       data-changed={isChanged ? "" : undefined}
       title={`Links, disks, clocks, timeouts and load${isChanged ? ". Some are changed." : ""}`}
       aria-expanded={networkOpen}
-      onClick={() => sheets.change({ networkOpen: !networkOpen })}
+      onClick={() => openPanelsStore.change({ networkOpen: !networkOpen })}
     >
       Faults and settings
     </Button>
@@ -76,7 +76,7 @@ export function Toolbar() {
       <div className="together" role="group" aria-label="Time">
         <Freeze />
         <StepButton />
-        <Speed />
+        <SpeedSelect />
       </div>
       <FaultButtons />
       <AddNode />

@@ -5,7 +5,7 @@ import { useStore } from "../state/hooks.ts";
 import { Button } from "../ui/button.tsx";
 import { Headline } from "./headline.tsx";
 import { MoreMenu } from "./more-menu.tsx";
-import { Share } from "./share.tsx";
+import { ShareMenu } from "./share.tsx";
 
 function Lessons() {
   const { shown } = useStore(lessonNavigation);
@@ -41,7 +41,7 @@ export function TopBar() {
       <div className="controls">
         <Lessons />
         <Challenges />
-        <Share />
+        <ShareMenu />
         <MoreMenu />
       </div>
     </header>

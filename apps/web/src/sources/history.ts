@@ -28,7 +28,7 @@ const DEADLINE_CHECK_INTERVAL = 64;
  */
 const SLICE_HIDDEN_MS = 250;
 /** Maximum number of chunks replayed into a recording, which takes about one second. */
-export const REPLAYED_CHUNKS = 25;
+export const REPLAYED_CHUNKS_MAX = 25;
 /**
  * If at most this many live observations are waiting, they are appended to the loaded history
  * synchronously.
@@ -39,7 +39,7 @@ const JOIN_BACKLOG_MAX = 200;
  * Returns a function that appends observations to a recording, yielding to the event loop at
  * intervals.
  */
-export function createAppender(
+export function createRecordingAppender(
   recording: UiRecording,
   signal: AbortSignal,
   sliceMs: number = SLICE_MS,
@@ -66,11 +66,11 @@ export function createAppender(
 
 /**
  * Returns how many of the most recent chunks to replay in order to generate event feed lines.
- * Replay starts at a multiple of `REPLAYED_CHUNKS`, so that tabs opened at about the same time show
+ * Replay starts at a multiple of `REPLAYED_CHUNKS_MAX`, so that tabs opened at about the same time show
  * the same feed.
  */
 function replayedCount(chunkCount: number): number {
-  return chunkCount - Math.floor((chunkCount - 1) / REPLAYED_CHUNKS) * REPLAYED_CHUNKS;
+  return chunkCount - Math.floor((chunkCount - 1) / REPLAYED_CHUNKS_MAX) * REPLAYED_CHUNKS_MAX;
 }
 
 async function fetchAndJoin(
@@ -85,7 +85,7 @@ async function fetchAndJoin(
   const { openRecording } = await import("@raftarium/recording/file");
   const saved = await openRecording(new Uint8Array(await response.arrayBuffer()), replayedCount);
   const past = createUiRecording(Number(begunUs), saved);
-  const append = createAppender(past, signal);
+  const append = createRecordingAppender(past, signal);
   await append(saved.observations);
   // Double the allowed backlog on each pass, because on a busy host new observations may arrive as
   // fast as this loop consumes them.

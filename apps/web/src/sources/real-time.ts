@@ -6,10 +6,10 @@
  */
 import { speedText } from "@raftarium/narration";
 import type { ClusterView } from "@raftarium/observer";
-import type { Commands } from "../commands/types.ts";
-import { sheets } from "../panels/sheets.ts";
+import type { ClusterCommands } from "../commands/types.ts";
+import { openPanelsStore } from "../panels/sheets.ts";
 import type { Timeline } from "../state/timeline.ts";
-import { dismissNotice, showNotice, ui, type Notice } from "../state/ui.ts";
+import { dismissNotice, showNotice, uiStore, type Notice } from "../state/ui.ts";
 import { reportResult } from "../ui/notices.tsx";
 
 /** Returns the current speed if it is slow motion that the user did not choose, and else null. */
@@ -18,13 +18,13 @@ function unchosenSlowSpeed({ speed, defaultSpeed }: ClusterView): number | null 
 }
 
 /** Follows a live cluster's speed until the returned function is called. */
-export function trackClusterSpeed(timeline: Timeline, commands: Commands): () => void {
+export function trackClusterSpeed(timeline: Timeline, commands: ClusterCommands): () => void {
   let slowSpeed: number | null = null;
   let isSwitching = false;
   let undo: Notice["action"];
 
   function withdraw(): void {
-    const shown = undo && ui.get().notices.find(({ action }) => action === undo);
+    const shown = undo && uiStore.get().notices.find(({ action }) => action === undo);
     if (shown !== undefined) dismissNotice(shown.id);
   }
 
@@ -43,11 +43,11 @@ export function trackClusterSpeed(timeline: Timeline, commands: Commands): () =>
       announce("because a program took a lease", slowSpeed);
     }
     slowSpeed = unchosenSlowSpeed(view);
-    const shouldSwitch = slowSpeed !== null && sheets.get().connectOpen;
+    const shouldSwitch = slowSpeed !== null && openPanelsStore.get().connectOpen;
     if (shouldSwitch && !isSwitching) reportResult(commands.setSpeed(1));
     isSwitching = slowSpeed !== null && (isSwitching || shouldSwitch);
   }
 
-  const stops = [timeline.subscribe(update), sheets.subscribe(update), withdraw];
+  const stops = [timeline.subscribe(update), openPanelsStore.subscribe(update), withdraw];
   return () => stops.forEach((stop) => stop());
 }

@@ -2,7 +2,7 @@
  * Parses the URL options of a simulated run that only challenges, exercises and the rules panel
  * set.
  */
-import { readLogs } from "@raftarium/lessons/challenges";
+import { parseStartingLogs } from "@raftarium/lessons/challenges";
 import type { SimulatedRun } from "@raftarium/simulator/cluster";
 import { isRemovableRule, REMOVABLE_RULES } from "@raftarium/simulator/variants";
 
@@ -30,7 +30,7 @@ export function readRunOptions(parameters: URLSearchParams): Partial<SimulatedRu
   }
   const logs = parameters.get("logs");
   if (logs !== null) {
-    options.logs = readLogs(logs.replaceAll("_", "\n").replaceAll(".", " "));
+    options.logs = parseStartingLogs(logs.replaceAll("_", "\n").replaceAll(".", " "));
     options.nodeCount = options.logs.length;
   }
   return options;

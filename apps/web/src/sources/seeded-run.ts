@@ -6,7 +6,7 @@
 import { NODES_MAX } from "@raftarium/faults";
 import type { Observation } from "@raftarium/observer";
 import { recordedCommands } from "../commands/types.ts";
-import type { Source } from "./source.ts";
+import type { ObservationSource } from "./source.ts";
 
 export interface SeededRun {
   readonly seed: number;
@@ -38,7 +38,7 @@ function validateRun({ seed, nodeCount, seconds }: SeededRun): string | null {
   return `expected 'seconds' to be from 0 to 600, got ${seconds}`;
 }
 
-export function createSeededRunSource(run: SeededRun): Source {
+export function createSeededRunSource(run: SeededRun): ObservationSource {
   return {
     commands: recordedCommands,
     start(timeline) {

@@ -1,13 +1,13 @@
 /** The interface of an observation source: a live cluster, a recording or a simulation. */
 import type { ComponentType } from "react";
-import type { Commands } from "../commands/types.ts";
+import type { ClusterCommands } from "../commands/types.ts";
 import type { Timeline } from "../state/timeline.ts";
 
-export interface Source {
+export interface ObservationSource {
   /** Starts feeding the timeline, and returns a function that stops the source. */
   start(timeline: Timeline): () => void;
   /** The commands that this cluster accepts. */
-  readonly commands: Commands;
+  readonly commands: ClusterCommands;
   /** The URL of a recording, used to build links to it. Omitted for other sources. */
   readonly address?: string;
   /**

@@ -4,15 +4,15 @@ import {
   clientsOf,
   drawClient,
   drawClientsTitle,
-  extentOf,
+  rowExtentOf,
   type ClientsMark,
 } from "@raftarium/scene/clients";
-import { isSame, useSelector, useTimeline } from "../state/hooks.ts";
-import { ui } from "../state/ui.ts";
+import { isJsonEqual, useSelector, useTimeline } from "../state/hooks.ts";
+import { uiStore } from "../state/ui.ts";
 import { SceneMark } from "./scene-mark.tsx";
 
 export function useClients(layout: Layout): ClientsMark {
-  return useTimeline(({ view, nowUs }) => clientsOf(view, nowUs, layout), isSame);
+  return useTimeline(({ view, nowUs }) => clientsOf(view, nowUs, layout), isJsonEqual);
 }
 
 interface ColumnProps {
@@ -42,11 +42,11 @@ const [BUTTON_LEFT, BUTTON_PADDING] = [12, 2];
 
 export function ClientButtons({ layout, onPress }: ButtonsProps) {
   const { rows } = useClients(layout);
-  const selectedId = useSelector(ui, (state) => state.selectedClientId);
+  const selectedId = useSelector(uiStore, (state) => state.selectedClientId);
   return rows.map((mark, at) => {
     const { clientId, name, alert, x } = mark;
     if (clientId === null) return null;
-    const { top, height } = extentOf(mark);
+    const { top, height } = rowExtentOf(mark);
     const box = {
       left: BUTTON_LEFT,
       top: top - BUTTON_PADDING,

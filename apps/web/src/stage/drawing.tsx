@@ -70,7 +70,7 @@ interface DrawingProps {
   readonly onOpenLink: LinkProps["onOpen"];
 }
 
-export function Drawing(props: DrawingProps) {
+export function StageSvgLayer(props: DrawingProps) {
   const { marks, palette, selectedNodeId, stroke, onOpenLink } = props;
   const { width, height } = marks.layout.size;
   return (

@@ -1,5 +1,5 @@
 /** Small, uncolored icons of the message shapes, for the legend and the help dialog. */
-import { drawShape, shapeOf } from "@raftarium/scene";
+import { drawMessageShape, shapeOf } from "@raftarium/scene";
 import { BLANK_SUMMARY, type MessageKind } from "@raftarium/observer";
 import { GlossaryText } from "../ui/glossary-text.tsx";
 import { drawToElements, usePalette } from "./scene-mark.tsx";
@@ -18,7 +18,7 @@ function Glyph({ kind, reply = false, entries = 0 }: GlyphProps) {
   const shape = shapeOf({ ...BLANK_SUMMARY, kind, reply, entryCount: entries });
   return (
     <svg width="20" height="16" viewBox="-10 -8 20 16" aria-hidden="true">
-      {drawToElements((pen) => drawShape(pen, shape, muted, ground, PLACEMENT))}
+      {drawToElements((pen) => drawMessageShape(pen, shape, muted, ground, PLACEMENT))}
     </svg>
   );
 }
@@ -41,7 +41,7 @@ interface GlyphsProps {
   readonly isDefined?: boolean;
 }
 
-export function Glyphs({ of, isDefined = true }: GlyphsProps) {
+export function MessageGlyphList({ of, isDefined = true }: GlyphsProps) {
   return (
     <ul>
       {of.map(([glyph, meaning]) => (

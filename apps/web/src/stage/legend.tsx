@@ -1,9 +1,9 @@
 /** The legend of the cluster drawing, shown below the clients if there is room. */
 import type { Layout } from "@raftarium/scene";
-import { Glyphs, type GlyphMeaning } from "./glyphs.tsx";
+import { MessageGlyphList, type GlyphMeaning } from "./glyphs.tsx";
 import { useCommands } from "../state/hooks.ts";
 import { useClients } from "./clients.tsx";
-import { Notes } from "./notes.tsx";
+import { StageNotices } from "./notes.tsx";
 
 const SHAPES: readonly GlyphMeaning[] = [
   ["timer", "election timer"],
@@ -24,14 +24,14 @@ export function Legend({ layout }: { readonly layout: Layout }) {
   const { unavailable } = useCommands();
   const { y = 0, alert = "" } = useClients(layout).rows.at(-1) ?? {};
   const top = y + CLIENT_CLEARANCE + (alert === "" ? 0 : ALERT_HEIGHT);
-  if (!layout.hasColumn) return <Notes />;
+  if (!layout.hasColumn) return <StageNotices />;
   return (
     <div className="below-clients" style={{ top }}>
-      <Notes />
+      <StageNotices />
       <div className="legend-room">
         <div className="legend">
           <p>Color = term. Shape = message type.</p>
-          <Glyphs of={SHAPES} />
+          <MessageGlyphList of={SHAPES} />
           {/* Users would not discover these gestures otherwise. */}
           {unavailable === null ? <p>Click a node or message. Drag to cut.</p> : null}
         </div>

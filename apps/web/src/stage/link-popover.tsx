@@ -6,12 +6,12 @@ import { Button } from "../ui/button.tsx";
 import { reportResult } from "../ui/notices.tsx";
 import { NumberSelect, formatDelay, formatRate } from "../ui/number-select.tsx";
 import { useCommands, useTimeline } from "../state/hooks.ts";
-import { Floating, type Anchor } from "../ui/floating.tsx";
+import { FloatingBox, type AnchorRect } from "../ui/floating.tsx";
 
 interface LinkPopoverProps {
   readonly a: number;
   readonly b: number;
-  readonly anchor: Anchor;
+  readonly anchor: AnchorRect;
   readonly onClose: () => void;
 }
 
@@ -80,7 +80,7 @@ export default function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps)
     directions.forEach(({ source, target, fault }) => set(source, target, change(fault)));
   const bothCut = directions.every(({ fault }) => fault.cut);
   return (
-    <Floating
+    <FloatingBox
       anchor={anchor}
       className="popover"
       role="dialog"
@@ -111,6 +111,6 @@ export default function LinkPopover({ a, b, anchor, onClose }: LinkPopoverProps)
           />
         ))}
       </div>
-    </Floating>
+    </FloatingBox>
   );
 }

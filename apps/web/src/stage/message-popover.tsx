@@ -6,13 +6,13 @@ import { Button } from "../ui/button.tsx";
 import { reportResult } from "../ui/notices.tsx";
 import { useCommands, useTimeline } from "../state/hooks.ts";
 import { formatDeliveryStatus } from "./delivery-status.ts";
-import { Floating, type Anchor } from "../ui/floating.tsx";
+import { FloatingBox, type AnchorRect } from "../ui/floating.tsx";
 import { MessageRule } from "../rules/message-rule.tsx";
 import { moveFocus } from "../ui/menu.tsx";
 
 interface MessagePopoverProps {
   readonly flight: MessageFlight;
-  readonly anchor: Anchor;
+  readonly anchor: AnchorRect;
   readonly onClose: () => void;
 }
 
@@ -100,7 +100,13 @@ export default function MessagePopover({ flight, anchor, onClose }: MessagePopov
   });
   const { message } = flight;
   return (
-    <Floating anchor={anchor} className="popover" role="dialog" label="A message" onClose={onClose}>
+    <FloatingBox
+      anchor={anchor}
+      className="popover"
+      role="dialog"
+      label="A message"
+      onClose={onClose}
+    >
       <header>
         <h2>
           {TITLES[message.kind]}
@@ -129,6 +135,6 @@ export default function MessagePopover({ flight, anchor, onClose }: MessagePopov
       </dl>
       <MessageRule flight={flight} />
       {now.held ? <Steps flight={now} onClose={onClose} /> : null}
-    </Floating>
+    </FloatingBox>
   );
 }

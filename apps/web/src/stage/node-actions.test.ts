@@ -3,7 +3,7 @@ import type { ClusterAction } from "@raftarium/faults";
 import { nodeById, type ClusterView, type LinkView } from "@raftarium/observer";
 import { clusterOf, configured, cut, health, link, links } from "@raftarium/observer/testing";
 import { describe, expect, test } from "vitest";
-import { recordedCommands, type Commands } from "../commands/types.ts";
+import { recordedCommands, type ClusterCommands } from "../commands/types.ts";
 import { nodeActionsOf } from "./node-actions.ts";
 
 const THREE = [{ role: "leader", leaderId: 1, term: 2 } as const, { term: 2 }, { term: 2 }];
@@ -12,7 +12,7 @@ const view = (...faults: readonly LinkView[]): ClusterView =>
   clusterOf(THREE, [[0, links(...faults)]]);
 
 /** Returns commands that all fail, except for the given overrides. */
-function commands(overrides: Partial<Commands>): Commands {
+function commands(overrides: Partial<ClusterCommands>): ClusterCommands {
   return { ...recordedCommands, unavailable: null, ...overrides };
 }
 
@@ -20,7 +20,7 @@ function action(
   shown: ClusterView,
   nodeId: number,
   name: string,
-  overrides: Partial<Commands> = {},
+  overrides: Partial<ClusterCommands> = {},
 ) {
   const node = nodeById(shown, nodeId);
   const found =
@@ -31,7 +31,7 @@ function action(
 
 test("isolating a node preserves the cuts between other nodes", async () => {
   const received: ClusterAction[] = [];
-  const act: Commands["act"] = (done) => {
+  const act: ClusterCommands["act"] = (done) => {
     received.push(done);
     return Promise.resolve({ ok: true, message: "" });
   };
@@ -45,7 +45,7 @@ describe("Reconnect", () => {
 
   test("'Reconnect' reconnects only the node's own links and keeps their delays", async () => {
     const received: string[] = [];
-    const act: Commands["act"] = (done) => {
+    const act: ClusterCommands["act"] = (done) => {
       if (done.kind !== "link") throw new Error(`expected a link, got ${done.kind}`);
       const { source, target, ...fault } = done.link;
       received.push(`${source}>${target} cut ${fault.cut} delay ${fault.delayMs}`);
@@ -89,7 +89,7 @@ test("'Stop' requires a running node, and a leader transfers leadership first", 
 test("a voter can be demoted and a learner promoted, but the last voter cannot be demoted", async () => {
   const shown = clusterOf(THREE, [[1, configured([1, 2], { learners: [3] }, 1, true)]]);
   const received: ClusterAction[] = [];
-  const act: Commands["act"] = (done) => {
+  const act: ClusterCommands["act"] = (done) => {
     received.push(done);
     return Promise.resolve({ ok: true, message: "" });
   };

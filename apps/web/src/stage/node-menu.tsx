@@ -3,13 +3,13 @@ import { nodeById } from "@raftarium/observer";
 import { reportResult } from "../ui/notices.tsx";
 import { showNotice } from "../state/ui.ts";
 import { useCommands, useServices, useTimeline } from "../state/hooks.ts";
-import type { Anchor } from "../ui/floating.tsx";
+import type { AnchorRect } from "../ui/floating.tsx";
 import { Menu } from "../ui/menu.tsx";
 import { nodeActionsOf, type NodeAction } from "./node-actions.ts";
 
 interface NodeMenuProps {
   readonly nodeId: number;
-  readonly anchor: Anchor;
+  readonly anchor: AnchorRect;
   readonly onClose: () => void;
 }
 

@@ -3,7 +3,7 @@ import { formatDiagnosis, formatDiagnosisNote } from "@raftarium/narration";
 import { diagnoseNode, partitionGroups, severityOf, type ClusterView } from "@raftarium/observer";
 import type { Note } from "@raftarium/scene";
 
-export interface Reason {
+export interface BlockedNodeReason {
   readonly nodeId: number;
   /** Identifies the node and the kind of problem, and stays the same while that problem persists. */
   readonly key: string;
@@ -17,7 +17,7 @@ export interface Reason {
 }
 
 /** Returns the reasons of all blocked nodes. Leaders come first, because their notes matter most. */
-export function reasonsOf(view: ClusterView): readonly Reason[] {
+export function blockedNodeReasons(view: ClusterView): readonly BlockedNodeReason[] {
   const blocked = view.nodes
     .toSorted((a, b) => Number(b.role === "leader") - Number(a.role === "leader"))
     .flatMap(({ nodeId }) => {
@@ -47,7 +47,7 @@ export function reasonsOf(view: ClusterView): readonly Reason[] {
   });
 }
 
-export function notesOf(reasons: readonly Reason[]): readonly Note[] {
+export function groupReasonsIntoNotes(reasons: readonly BlockedNodeReason[]): readonly Note[] {
   return reasons.flatMap((reason) => {
     const sharing = reasons.filter(({ sharedBy }) => sharedBy === reason.sharedBy);
     if (sharing[0] !== reason || reason.note === "") return [];

@@ -1,8 +1,8 @@
 /** The notes that explain why nodes make no progress. Only persistent problems are shown. */
 import { placeNotes, type Stage } from "@raftarium/scene";
 import { useEffect, useMemo, useRef, useState } from "react";
-import { isSame, useTimeline } from "../state/hooks.ts";
-import { notesOf, reasonsOf, type Reason } from "./node-notes.ts";
+import { isJsonEqual, useTimeline } from "../state/hooks.ts";
+import { groupReasonsIntoNotes, blockedNodeReasons, type BlockedNodeReason } from "./node-notes.ts";
 
 /**
  * A problem must last this long to be shown. Shorter ones usually mean that a message was in
@@ -11,8 +11,8 @@ import { notesOf, reasonsOf, type Reason } from "./node-notes.ts";
 const DEBOUNCE_MS = 600;
 
 /** Returns the reasons that have persisted for `DEBOUNCE_MS`. For a past moment there is no delay. */
-function useLastingReasons(): readonly Reason[] {
-  const reasons = useTimeline(({ view }) => reasonsOf(view), isSame);
+function useLastingReasons(): readonly BlockedNodeReason[] {
+  const reasons = useTimeline(({ view }) => blockedNodeReasons(view), isJsonEqual);
   const isPast = useTimeline((state) => state.seekUs !== null);
   const sinceMs = useRef<ReadonlyMap<string, number>>(new Map());
   const [lasting, setLasting] = useState<readonly string[]>([]);
@@ -37,13 +37,13 @@ function useLastingReasons(): readonly Reason[] {
   );
 }
 
-export function reasonId(nodeId: number): string {
+export function blockedReasonElementId(nodeId: number): string {
   return `reason-${nodeId}`;
 }
 
-export function NodeReasons({ marks }: { readonly marks: Stage }) {
+export function BlockedNodeNotes({ marks }: { readonly marks: Stage }) {
   const reasons = useLastingReasons();
-  const notes = useMemo(() => placeNotes(marks, notesOf(reasons)), [marks, reasons]);
+  const notes = useMemo(() => placeNotes(marks, groupReasonsIntoNotes(reasons)), [marks, reasons]);
   const { width, height } = marks.layout.size;
   return (
     <>
@@ -59,7 +59,7 @@ export function NodeReasons({ marks }: { readonly marks: Stage }) {
         </p>
       ))}
       {marks.nodes.map(({ nodeId }) => (
-        <p key={nodeId} className="visually-hidden" id={reasonId(nodeId)}>
+        <p key={nodeId} className="visually-hidden" id={blockedReasonElementId(nodeId)}>
           {reasons.find((reason) => reason.nodeId === nodeId)?.text}
         </p>
       ))}

@@ -1,6 +1,6 @@
 /** Notices in the cluster drawing about the active tool and about events that were not drawn. */
 import { useEffect, useState, type ReactNode } from "react";
-import { ui } from "../state/ui.ts";
+import { uiStore } from "../state/ui.ts";
 import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
 
 /**
@@ -42,8 +42,8 @@ function formatCount(count: number, noun: string): string {
   return count === 1 ? `1 ${noun} was` : `${number} ${noun}s were`;
 }
 
-export function Notes() {
-  const hammer = useSelector(ui, (state) => state.hammer);
+export function StageNotices() {
+  const hammer = useSelector(uiStore, (state) => state.hammer);
   const omitted = useTimeline((state) => state.view.omittedCount);
   const omittedRequests = useTimeline((state) => state.view.omittedRequestCount);
   const lost = useTimeline((state) => state.view.lostCount);

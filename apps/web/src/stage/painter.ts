@@ -3,7 +3,7 @@
  */
 import type { MessageFlight } from "@raftarium/observer";
 import {
-  drawMarkedMessage,
+  drawHighlightedMessage,
   drawMotion,
   motionOf,
   type Layout,
@@ -19,11 +19,11 @@ import {
   type ClientMotion,
 } from "@raftarium/scene/clients";
 import { least } from "d3";
-import type { Frame } from "../state/timeline.ts";
-import { contextOf, createCanvasPen, resizeCanvas } from "./canvas-pen.ts";
+import type { TimelineFrame } from "../state/timeline.ts";
+import { canvasContextOf, createCanvasPen, resizeCanvas } from "./canvas-pen.ts";
 import type { StageComputer } from "./use-stage.ts";
 
-export type Painter = ReturnType<typeof createPainter>;
+export type StagePainter = ReturnType<typeof createStagePainter>;
 
 /**
  * Canvas margin around the ring of nodes, in pixels. It leaves room for half of the log drawn
@@ -34,7 +34,7 @@ const RING_MARGIN = 90;
  * If more messages than this are in flight, the links that carry them light up, and individual
  * messages are not drawn.
  */
-export const MARKS_MAX = 240;
+export const DRAWN_MESSAGES_MAX = 240;
 const HIT_RADIUS = 15;
 const NO_CLIENTS: ClientMotion = { requests: [], watchEvents: [] };
 
@@ -55,8 +55,8 @@ function hasMoved(before: Motion, { messages, timers, pulses }: Motion): boolean
   );
 }
 
-export function createPainter(canvas: HTMLCanvasElement, stageFor: StageComputer) {
-  const context = contextOf(canvas);
+export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageComputer) {
+  const context = canvasContextOf(canvas);
   const pen = createCanvasPen(context);
   let size: Size = { width: 0, height: 0 };
   let ratio = 1;
@@ -102,7 +102,7 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageComputer
      * @returns true if anything moved.
      */
     draw(
-      frame: Frame,
+      frame: TimelineFrame,
       palette: Palette,
       reducedMotion: boolean,
       marked: MessageFlight | null,
@@ -120,7 +120,7 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageComputer
       const before = motion;
       motion = motionOf(view, timeUs, stage, {
         expectedFlightUs: flightUs,
-        marksMax: MARKS_MAX,
+        marksMax: DRAWN_MESSAGES_MAX,
         playbackRate,
       });
       const clientsBefore = clientMotion;
@@ -141,7 +141,7 @@ export function createPainter(canvas: HTMLCanvasElement, stageFor: StageComputer
       context.clearRect(0, 0, size.width, size.height);
       drawClientMotion(pen, clientMotion, palette);
       drawMotion(pen, { timeUs, stage, motion }, palette, reducedMotion);
-      if (marked !== null) drawMarkedMessage(pen, marked, { stage, motion }, palette);
+      if (marked !== null) drawHighlightedMessage(pen, marked, { stage, motion }, palette);
       return moves;
     },
     /** Returns the message drawn nearest to a point, or null if none is within the hit radius. */

@@ -3,8 +3,8 @@
  */
 import { DARK, LIGHT, createElementPen, type Palette, type Pen } from "@raftarium/scene";
 import { createElement, memo, type ReactElement, type ReactNode } from "react";
-import { contrastQuery, ui } from "../state/ui.ts";
-import { isSame, useSelector } from "../state/hooks.ts";
+import { contrastQuery, uiStore } from "../state/ui.ts";
+import { isJsonEqual, useSelector } from "../state/hooks.ts";
 
 const DEFAULT_PALETTES = { dark: DARK, light: LIGHT };
 /** Palettes with stronger lines, for system high-contrast themes. */
@@ -14,11 +14,11 @@ const HIGH_CONTRAST_PALETTES = {
 };
 
 export function currentPalette(): Palette {
-  return (contrastQuery.matches ? HIGH_CONTRAST_PALETTES : DEFAULT_PALETTES)[ui.get().theme];
+  return (contrastQuery.matches ? HIGH_CONTRAST_PALETTES : DEFAULT_PALETTES)[uiStore.get().theme];
 }
 
 export function usePalette(): Palette {
-  return useSelector(ui, currentPalette);
+  return useSelector(uiStore, currentPalette);
 }
 
 /**
@@ -50,5 +50,5 @@ function UnmemoizedSceneMark<Mark>({ mark, palette, draw }: SceneMarkProps<Mark>
  */
 export const SceneMark = memo(
   UnmemoizedSceneMark,
-  (before, after) => before.palette === after.palette && isSame(before.mark, after.mark),
+  (before, after) => before.palette === after.palette && isJsonEqual(before.mark, after.mark),
 ) as typeof UnmemoizedSceneMark;

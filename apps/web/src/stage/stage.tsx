@@ -15,25 +15,25 @@ import {
 } from "react";
 import { reportResult } from "../ui/notices.tsx";
 import { lazyComponent } from "../ui/lazy-component.tsx";
-import { inspectClient, sheets } from "../panels/sheets.ts";
-import { ui } from "../state/ui.ts";
+import { inspectClient, openPanelsStore } from "../panels/sheets.ts";
+import { uiStore } from "../state/ui.ts";
 import {
   useCommands,
   useFrame,
-  useMedia,
+  useMediaQuery,
   useSelector,
   useServices,
   useTimeline,
 } from "../state/hooks.ts";
 import { crashOrRestart, cutBetween } from "./node-actions.ts";
 import { ClientButtons } from "./clients.tsx";
-import { Drawing } from "./drawing.tsx";
+import { StageSvgLayer } from "./drawing.tsx";
 import { usePalette } from "./scene-mark.tsx";
 import { Legend } from "./legend.tsx";
 import { pointerPositionIn, renderedScaleOf, useSize } from "./measure.ts";
 import { NodeMenu } from "./node-menu.tsx";
-import { NodeReasons, reasonId } from "./node-reason.tsx";
-import { createPainter, type Painter } from "./painter.ts";
+import { BlockedNodeNotes, blockedReasonElementId } from "./node-reason.tsx";
+import { createStagePainter, type StagePainter } from "./painter.ts";
 import { useDragToCutLinks } from "./use-cutting.ts";
 import { createStageComputer, useStage, type StageComputer } from "./use-stage.ts";
 
@@ -57,7 +57,7 @@ function usePopup() {
   };
   const close = () => {
     setOpen(null);
-    ui.change({ markedMessage: null });
+    uiStore.change({ markedMessage: null });
     opener.current?.focus();
     opener.current = null;
   };
@@ -70,18 +70,18 @@ export function usePainter(
   size: Size,
   palette: Palette,
 ) {
-  const painter = useRef<Painter | null>(null);
+  const painter = useRef<StagePainter | null>(null);
   useLayoutEffect(() => {
     if (canvas.current === null) return;
-    painter.current ??= createPainter(canvas.current, stageFor);
+    painter.current ??= createStagePainter(canvas.current, stageFor);
     const { parentElement } = canvas.current;
     const scale = parentElement === null ? 1 : renderedScaleOf(parentElement);
     painter.current.resize(size, devicePixelRatio * scale);
   }, [canvas, stageFor, size]);
-  const reducedMotion = useMedia("(prefers-reduced-motion: reduce)");
+  const reducedMotion = useMediaQuery("(prefers-reduced-motion: reduce)");
   useFrame(
     (frame) =>
-      painter.current?.draw(frame, palette, reducedMotion, ui.get().markedMessage) ?? false,
+      painter.current?.draw(frame, palette, reducedMotion, uiStore.get().markedMessage) ?? false,
   );
   return painter;
 }
@@ -111,7 +111,7 @@ function NodeButton({ mark, open, onPress }: NodeButtonProps) {
       data-control={`Node ${mark.nodeId}`}
       style={box}
       aria-label={label}
-      aria-describedby={reasonId(mark.nodeId)}
+      aria-describedby={blockedReasonElementId(mark.nodeId)}
       aria-haspopup="menu"
       aria-expanded={open}
       onClick={(event) => onPress(mark.nodeId, event.currentTarget)}
@@ -149,8 +149,8 @@ function stageAttributes({ size }: Layout, hammer: boolean, stale: boolean) {
 export function Stage() {
   const commands = useCommands();
   const { timeline } = useServices();
-  const hammer = useSelector(ui, (state) => state.hammer);
-  const selected = useSelector(ui, (state) => state.selectedNodeId);
+  const hammer = useSelector(uiStore, (state) => state.hammer);
+  const selected = useSelector(uiStore, (state) => state.selectedNodeId);
   const stale = useTimeline((state) => state.connection.state === "lost");
   const element = useRef<HTMLDivElement>(null);
   const canvas = useRef<HTMLCanvasElement>(null);
@@ -167,8 +167,8 @@ export function Stage() {
   });
 
   const pressNode = (nodeId: number, button: HTMLElement) => {
-    ui.change({ selectedNodeId: nodeId, selectedClientId: null });
-    sheets.change({ findingsOpen: false });
+    uiStore.change({ selectedNodeId: nodeId, selectedClientId: null });
+    openPanelsStore.change({ findingsOpen: false });
     const node = nodeById(timeline.getState().view, nodeId);
     if (hammer && node !== undefined) return reportResult(crashOrRestart(node, commands));
     const anchor = button.getBoundingClientRect();
@@ -201,7 +201,7 @@ export function Stage() {
     const flight = painter.current?.messageAt(at.x, at.y);
     if (flight === null || flight === undefined) return;
     event.stopPropagation();
-    ui.change({ markedMessage: flight });
+    uiStore.change({ markedMessage: flight });
     const anchor = { left: x, right: x, top: y, bottom: y };
     show(<MessagePopover flight={flight} anchor={anchor} onClose={close} />, null);
   };
@@ -220,7 +220,7 @@ export function Stage() {
           />
         ))}
         <ClientButtons layout={marks.layout} onPress={pressClient} />
-        <Drawing
+        <StageSvgLayer
           marks={marks}
           palette={palette}
           selectedNodeId={selected}
@@ -228,7 +228,7 @@ export function Stage() {
           onOpenLink={openLink}
         />
         <canvas ref={canvas} aria-hidden="true" />
-        <NodeReasons marks={marks} />
+        <BlockedNodeNotes marks={marks} />
         <Legend layout={marks.layout} />
         <EmptyStage />
       </div>

@@ -4,7 +4,7 @@
  */
 import type { ClusterView } from "@raftarium/observer";
 import { stageOf, type Size, type Stage } from "@raftarium/scene";
-import { isSame, useTimeline } from "../state/hooks.ts";
+import { isJsonEqual, useTimeline } from "../state/hooks.ts";
 
 export type StageComputer = (view: ClusterView, size: Size) => Stage;
 
@@ -35,6 +35,6 @@ export function createStageComputer(): StageComputer {
 export function useStage(stageFor: StageComputer, size: Size): Stage {
   return useTimeline(
     ({ view }) => stageFor(view, size),
-    (a, b) => a.links === b.links && a.layout === b.layout && isSame(a.nodes, b.nodes),
+    (a, b) => a.links === b.links && a.layout === b.layout && isJsonEqual(a.nodes, b.nodes),
   );
 }

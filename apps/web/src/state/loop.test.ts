@@ -1,7 +1,7 @@
 /** Tests for when the animation loop draws frames and when it idles. */
 import { EMPTY_VIEW } from "@raftarium/observer";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { createLoop } from "./loop.ts";
+import { createAnimationLoop } from "./loop.ts";
 import type { Timeline } from "./timeline.ts";
 
 // Without a window, D3's timer falls back to setTimeout, which the fake timers control.
@@ -26,7 +26,7 @@ function startLoop() {
     getState: () => ({ playing: false }),
     onInput: (listener: () => void) => (emitInput = listener),
   } as unknown as Timeline;
-  const loop = createLoop(timeline);
+  const loop = createAnimationLoop(timeline);
   let moves = true;
   let frames = 0;
   loop.start();

@@ -8,7 +8,7 @@ export function nodeName(nodeId: number): string {
 }
 
 /** Returns the cluster drawing with custom node names applied, if there are any. */
-export function withNames(stage: Stage): Stage {
+export function withCustomNodeNames(stage: Stage): Stage {
   if (names === null) return stage;
   const nodes = stage.nodes.map((mark) => ({ ...mark, name: nodeName(mark.nodeId) }));
   return { ...stage, nodes };

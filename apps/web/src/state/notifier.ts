@@ -1,7 +1,7 @@
 /** Publishes the timeline state to subscribers, throttled to keep rendering smooth and cheap. */
 import { EMPTY_VIEW, committedIndex, type ClusterView } from "@raftarium/observer";
 
-export interface Connection {
+export interface SourceConnectionStatus {
   /**
    * The state `recorded` means that the source is a recording and there is no cluster to connect
    * to.
@@ -25,7 +25,7 @@ export interface TimelineState {
    * observations.
    */
   readonly nowUs: number;
-  readonly connection: Connection;
+  readonly connection: SourceConnectionStatus;
   /** True while the history from before the start of the stream is still loading. */
   readonly isLoadingHistory: boolean;
   /** The current message latency in microseconds, or 0 if unknown. */
@@ -66,7 +66,7 @@ type TimelineSample = Omit<TimelineState, "connection" | "busy">;
  * Creates the timeline's notifier.
  * @param sample returns the current state of the timeline.
  */
-export function createNotifier(sample: () => TimelineSample) {
+export function createTimelineNotifier(sample: () => TimelineSample) {
   const listeners = new Set<() => void>();
   const inputListeners = new Set<() => void>();
   let state = INITIAL_STATE;

@@ -1,12 +1,12 @@
 /** Tests for the message latency estimate of a recording. */
 import type { ObservationBody } from "@raftarium/observer";
-import { message, observer } from "@raftarium/observer/testing";
+import { message, createObservationStamper } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { createUiRecording } from "./recording.ts";
 
 test("the latency estimate ignores time spent frozen and scales with the speed", () => {
   const recording = createUiRecording();
-  const emit = observer();
+  const emit = createObservationStamper();
   const push = (timeMs: number, body: ObservationBody): void =>
     recording.append(emit(1, body, 1, timeMs * 1000));
   const receive = (sentAtMs: number, timeMs: number): void =>

@@ -15,11 +15,11 @@ import {
   type Player,
   type PlayerPosition,
 } from "./player.ts";
-import { createNotifier, type Connection } from "./notifier.ts";
+import { createTimelineNotifier, type SourceConnectionStatus } from "./notifier.ts";
 
-export type { Connection, TimelineState } from "./notifier.ts";
+export type { SourceConnectionStatus, TimelineState } from "./notifier.ts";
 
-export interface Frame extends PlayerPosition {
+export interface TimelineFrame extends PlayerPosition {
   /** The expected message latency in microseconds. */
   readonly flightUs: number;
 }
@@ -124,7 +124,7 @@ export function createTimeline() {
   let isHeld = false;
   /** Memoized `alignWithLeader`, which aligns all nodes of a view to the same moment. */
   const alignView = memoizeLast(alignWithLeader);
-  const notifier = createNotifier(() => sampleState(incoming, player, alignView));
+  const notifier = createTimelineNotifier(() => sampleState(incoming, player, alignView));
   incoming.onPush = () => {
     if (player.shown() === null) notifier.emitInput();
   };
@@ -190,9 +190,9 @@ export function createTimeline() {
     },
     /** Returns the current recording. */
     recording: () => incoming.recording,
-    setConnection: (connection: Connection) => notifier.notify({ connection }),
+    setConnection: (connection: SourceConnectionStatus) => notifier.notify({ connection }),
     /** Advances to local time `atMs` and returns the frame to draw. */
-    frame(atMs: number): Frame {
+    frame(atMs: number): TimelineFrame {
       const timeUs = incoming.advance(atMs);
       player.advance(atMs, incoming.nowUs);
       notifier.refresh(atMs);

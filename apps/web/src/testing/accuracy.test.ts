@@ -16,7 +16,7 @@ import { REQUEST_DEFAULTS, type ClientResponse } from "../commands/types.ts";
 import { formatLateOutcome, formatResponseDetails } from "../panels/client/client-model.ts";
 import { nodeSentences } from "../panels/inspector/node-sentences.ts";
 import { EVENT_CLAIMS, INSPECTOR_CLAIMS, SUMMARY_CLAIMS, checkSentence } from "./claims.ts";
-import type { Claims, SentRequest, World } from "./claims.ts";
+import type { SentenceChecks, SentRequest, TrueClusterState } from "./claims.ts";
 
 const SEED_COUNT = Number(process.env["ACCURACY_SEEDS"] ?? 18);
 const SPEEDS = [1, 0.5, 0.05];
@@ -102,7 +102,7 @@ class Run {
     this.#history.push(new Map(this.#truth.statuses));
     const world = this.#world();
     const view = alignWithLeader(this.#driver.view);
-    const check = (claims: Claims, text: string, nodeId: number, where: string): void => {
+    const check = (claims: SentenceChecks, text: string, nodeId: number, where: string): void => {
       const verdict = checkSentence(claims, text.replace(/\.$/, ""), world, nodeId);
       this.#note(verdict === null, `${verdict} in the ${where} (node ${nodeId}): ${text}`);
     };
@@ -161,7 +161,7 @@ class Run {
     }
   }
 
-  #world(): World {
+  #world(): TrueClusterState {
     const cluster = this.#driver.session.cluster!;
     const { nodeIds } = cluster;
     // Only a running node responds to a read of its store.

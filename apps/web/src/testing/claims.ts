@@ -13,7 +13,7 @@ export interface SentRequest {
 }
 
 /** The true state of the cluster at the moment of a check. */
-export interface World {
+export interface TrueClusterState {
   readonly truth: GroundTruth;
   readonly nodeIds: readonly number[];
   readonly running: readonly RaftStatus[];
@@ -27,11 +27,12 @@ export interface World {
 }
 
 /** Checks a sentence about `nodeId`. `found` has the groups of the sentence's pattern. */
-type Check = (world: World, nodeId: number, found: readonly string[]) => boolean;
-export type Claims = readonly (readonly [RegExp, Check])[];
+type Check = (world: TrueClusterState, nodeId: number, found: readonly string[]) => boolean;
+export type SentenceChecks = readonly (readonly [RegExp, Check])[];
 
 const numbersIn = (text = ""): number[] => text.match(/\d+/g)?.map(Number) ?? [];
-const statusOf = ({ truth }: World, nodeId: number): RaftStatus => truth.statuses.get(nodeId)!;
+const statusOf = ({ truth }: TrueClusterState, nodeId: number): RaftStatus =>
+  truth.statuses.get(nodeId)!;
 
 /**
  * Returns a check that the ground truth contains a fact. In `template`, `$0` stands for the node id
@@ -63,7 +64,7 @@ const wasSent = (outcome?: string): Check => {
 /** Accepts a sentence that only repeats an action of the user, or that has nothing to check. */
 const noClaim: Check = () => true;
 
-export const EVENT_CLAIMS: Claims = [
+export const EVENT_CLAIMS: SentenceChecks = [
   [/^won term (\d+) with the votes? of (.*)$/, hasVotes],
   [/^voted for node (\d+) in term (\d+)$/, fact("$0 voted for $1 in $2")],
   [/^accepted node (\d+) as the leader of term (\d+)$/, fact("$0 follows $1 in $2")],
@@ -149,7 +150,7 @@ export const EVENT_CLAIMS: Claims = [
   [/cut off from all others$|^The network was split|links? .*(?:cut|healed)/, noClaim],
 ];
 
-function reachesQuorum(world: World, { id, configuration }: RaftStatus): boolean {
+function reachesQuorum(world: TrueClusterState, { id, configuration }: RaftStatus): boolean {
   const reached = world.running.filter((other) => world.areConnected(id, other.id));
   return [configuration.voters, configuration.votersOutgoing].every(
     (set) =>
@@ -157,16 +158,25 @@ function reachesQuorum(world: World, { id, configuration }: RaftStatus): boolean
   );
 }
 
-const leadersOf = ({ running }: World) =>
+const leadersOf = ({ running }: TrueClusterState) =>
   running.filter(({ role }) => role === "leader").toSorted((a, b) => b.term - a.term);
 
-function isLeader(world: World, [id, term]: readonly string[], hasQuorum: boolean): boolean {
+function isLeader(
+  world: TrueClusterState,
+  [id, term]: readonly string[],
+  hasQuorum: boolean,
+): boolean {
   const [leader] = leadersOf(world);
   const isNewest = leader?.id === Number(id) && leader.term === Number(term);
   return isNewest && reachesQuorum(world, leader) === hasQuorum;
 }
 
-const haveRole = (world: World, ids: string | undefined, role: string, term?: string): boolean =>
+const haveRole = (
+  world: TrueClusterState,
+  ids: string | undefined,
+  role: string,
+  term?: string,
+): boolean =>
   numbersIn(ids).every((id) =>
     world.running.some((n) => n.id === id && n.role === role && n.term === Number(term ?? n.term)),
   );
@@ -187,7 +197,7 @@ const checkCounts: Check = (world, _, [running = "", remarks = "", committed]) =
   );
 };
 
-export const SUMMARY_CLAIMS: Claims = [
+export const SUMMARY_CLAIMS: SentenceChecks = [
   [/^Node (\d+) leads term (\d+)$/, (world, _, found) => isLeader(world, found, true)],
   [/^Node (\d+) still leads term (\d+), but/, (world, _, found) => isLeader(world, found, false)],
   [
@@ -236,7 +246,7 @@ const hasRole = (role: string): Check => {
 };
 
 /** The sentences about a running node. */
-export const INSPECTOR_CLAIMS: Claims = [
+export const INSPECTOR_CLAIMS: SentenceChecks = [
   [/^Leads term (\d+)(.*)$/, (...args) => hasRole("leader")(...args) && hasVotes(...args)],
   [/^Still believes that it leads term (\d+)/, hasRole("leader")],
   [/^Timed out in term (\d+)/, hasRole("pre-candidate")],
@@ -282,9 +292,9 @@ export const INSPECTOR_CLAIMS: Claims = [
 
 /** Returns "false" or "unchecked" for a sentence that is wrong or unknown, and otherwise null. */
 export function checkSentence(
-  claims: Claims,
+  claims: SentenceChecks,
   sentence: string,
-  world: World,
+  world: TrueClusterState,
   nodeId: number,
 ): string | null {
   for (const [pattern, check] of claims) {

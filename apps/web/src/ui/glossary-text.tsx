@@ -1,10 +1,10 @@
 /** Text in which glossary terms show their definition on hover, keyboard focus or tap. */
 import { useEffect, useId, useRef, useState } from "react";
-import { splitByGlossary, type Definition } from "./glossary.ts";
+import { splitByGlossary, type GlossaryEntry } from "./glossary.ts";
 import { Tooltip } from "./tooltip.tsx";
 
 interface TermProps {
-  readonly definition: Definition;
+  readonly definition: GlossaryEntry;
   readonly isTabStop: boolean;
   readonly children: string;
 }

@@ -1,6 +1,6 @@
 /** Definitions of the terms that the UI uses, with their sources in the Raft paper and thesis. */
 
-export interface Definition {
+export interface GlossaryEntry {
   readonly term: string;
   /** A regular expression for the forms in which the term occurs in running text. */
   readonly pattern: string;
@@ -8,7 +8,7 @@ export interface Definition {
   readonly source: string;
 }
 
-export const GLOSSARY: readonly Definition[] = [
+export const GLOSSARY: readonly GlossaryEntry[] = [
   {
     term: "AppendEntries",
     pattern: "AppendEntries",
@@ -75,7 +75,7 @@ const ANY_TERM = new RegExp(`\\b(${GLOSSARY.map(({ pattern }) => pattern).join("
 const PATTERNS = GLOSSARY.map(({ pattern }) => new RegExp(`^(?:${pattern})$`, "i"));
 
 /** Splits a text into plain parts and glossary terms. */
-export function splitByGlossary(text: string): readonly (readonly [string, Definition?])[] {
+export function splitByGlossary(text: string): readonly (readonly [string, GlossaryEntry?])[] {
   return text.split(ANY_TERM).map((part, at) => {
     const definition =
       at % 2 === 0 ? undefined : GLOSSARY[PATTERNS.findIndex((is) => is.test(part))];

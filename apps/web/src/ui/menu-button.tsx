@@ -1,10 +1,10 @@
 /** A button that opens a menu below itself. */
 import { useState, type ComponentProps, type ReactNode } from "react";
 import { Button } from "./button.tsx";
-import type { Anchor } from "./floating.tsx";
+import type { AnchorRect } from "./floating.tsx";
 
 export interface OpenMenuProps {
-  readonly anchor: Anchor;
+  readonly anchor: AnchorRect;
   readonly onClose: () => void;
 }
 
@@ -13,13 +13,13 @@ interface MenuButtonProps extends ComponentProps<typeof Button> {
 }
 
 /** Returns an anchor that places the menu below the button. */
-function anchorAt(button: HTMLElement): Anchor {
+function anchorAt(button: HTMLElement): AnchorRect {
   const { left, right, bottom } = button.getBoundingClientRect();
   return { left: right + 10, right: left - 10, top: bottom + 12, bottom };
 }
 
 export function MenuButton({ renderMenu, ...rest }: MenuButtonProps) {
-  const [opened, setOpened] = useState<{ button: HTMLElement; anchor: Anchor } | null>(null);
+  const [opened, setOpened] = useState<{ button: HTMLElement; anchor: AnchorRect } | null>(null);
   const onClose = () => {
     setOpened(null);
     opened?.button.focus();

@@ -1,6 +1,6 @@
 /** A context menu that groups its items as common, rare, irreversible and disabled. */
 import { useEffect, useRef, useState, type KeyboardEvent } from "react";
-import { Floating, type Anchor } from "./floating.tsx";
+import { FloatingBox, type AnchorRect } from "./floating.tsx";
 
 export interface MenuItem {
   readonly name: string;
@@ -15,7 +15,7 @@ export interface MenuItem {
 }
 
 interface MenuProps<Item extends MenuItem> {
-  readonly anchor: Anchor;
+  readonly anchor: AnchorRect;
   readonly label: string;
   /** An optional heading above the items. */
   readonly title?: string | null;
@@ -58,7 +58,7 @@ export function Menu<Item extends MenuItem>(props: MenuProps<Item>) {
   const [groups] = useState(() => new Map(items.map((item) => [item.name, groupOf(item)])));
   useEffect(() => list.current?.querySelector("button")?.focus(), []);
   return (
-    <Floating
+    <FloatingBox
       anchor={anchor}
       className="menu"
       role="menu"
@@ -93,6 +93,6 @@ export function Menu<Item extends MenuItem>(props: MenuProps<Item>) {
           </div>
         ))}
       </div>
-    </Floating>
+    </FloatingBox>
   );
 }

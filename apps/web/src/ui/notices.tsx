@@ -1,6 +1,6 @@
 /** Transient notices, mainly for rejected commands. */
 import type { CommandResult } from "../commands/types.ts";
-import { dismissNotice, showNotice, ui } from "../state/ui.ts";
+import { dismissNotice, showNotice, uiStore } from "../state/ui.ts";
 import { useSelector } from "../state/hooks.ts";
 import { TextButton } from "./button.tsx";
 
@@ -18,7 +18,7 @@ export function reportResult(pending: Promise<CommandResult>, successNotice = ""
 }
 
 export function Notices() {
-  const notices = useSelector(ui, (state) => state.notices);
+  const notices = useSelector(uiStore, (state) => state.notices);
   return (
     <div className="notices" role="status" aria-live="polite">
       {notices.map((notice) => (

@@ -2,7 +2,7 @@
 import { dropOldest } from "@raftarium/observer";
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import { richText } from "@raftarium/narration";
-import type { Explanation } from "../explain/causes.ts";
+import type { ViolationExplanation } from "../explain/causes.ts";
 import type { NodeFormatter } from "../explain/format.ts";
 
 export interface AppliedCommand {
@@ -36,7 +36,7 @@ export class AppliedCommands {
   }
 
   /** Records an applied command. Returns the violation that it causes, or null. */
-  take(applied: AppliedCommand, naming: NodeFormatter): Explanation | null {
+  take(applied: AppliedCommand, naming: NodeFormatter): ViolationExplanation | null {
     const { nodeId, incarnation, index, command } = applied;
     const last = this.#last.get(nodeId);
     // Compare only within one incarnation, because a restarted state machine may replay the log.

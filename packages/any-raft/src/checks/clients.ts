@@ -1,13 +1,13 @@
 /** Collects the client history of a run, and checks it for linearizability when the run ends. */
 import { checkLinearizable, describeAction, type Action, type Operation } from "@raftarium/checker";
 import { richText } from "@raftarium/narration";
-import type { Explanation } from "../explain/causes.ts";
+import type { ViolationExplanation } from "../explain/causes.ts";
 import type { JsonObject } from "../events.ts";
-import { nodeNameOf, textOf } from "../fields.ts";
+import { nodeNameOf, canonicalCommandText } from "../fields.ts";
 import { SKIP_REASONS, type SkipReason } from "../skips.ts";
 
 /** Limit on the history's length. Checking a longer history could take minutes. */
-export const OPERATIONS_MAX = 20_000;
+export const HISTORY_OPERATIONS_MAX = 20_000;
 /**
  * Number of states that the linearizability search may visit. Visiting this many takes one or two
  * seconds.
@@ -21,12 +21,12 @@ interface PendingCall {
 }
 
 function valueOf(value: unknown): string | null {
-  return value === null || value === undefined ? null : textOf(value);
+  return value === null || value === undefined ? null : canonicalCommandText(value);
 }
 
 /** Parses the action of a call, or returns null if the checker does not support it. */
 function actionOf(fields: JsonObject): Action | null {
-  const key = textOf(fields["key"]);
+  const key = canonicalCommandText(fields["key"]);
   switch (fields["op"]) {
     case "put":
       return { kind: "put", key, value: valueOf(fields["value"]) ?? "" };
@@ -69,7 +69,8 @@ export class ClientHistory {
   #take(event: JsonObject, atUs: number): SkipReason | null {
     const name = nodeNameOf(event["client"]);
     if (name === null) return SKIP_REASONS.noClient;
-    if (this.#done.length + this.#open.size >= OPERATIONS_MAX) return SKIP_REASONS.longHistory;
+    if (this.#done.length + this.#open.size >= HISTORY_OPERATIONS_MAX)
+      return SKIP_REASONS.longHistory;
     const key = `${name} ${nodeNameOf(event["id"]) ?? ""}`;
     if (event["raft"] === "call") {
       const client = this.#clients.get(name) ?? this.#clients.size + 1;
@@ -96,7 +97,7 @@ export class ClientHistory {
   }
 
   /** Returns the violation, the reason why the check is inconclusive, or null if it finds nothing. */
-  check(): (Explanation & { readonly atUs: number }) | SkipReason | null {
+  check(): (ViolationExplanation & { readonly atUs: number }) | SkipReason | null {
     for (const pending of this.#open.values()) this.#finish(pending, {}, null);
     this.#open.clear();
     if (this.#done.length === 0 || !this.#isComplete) return null;

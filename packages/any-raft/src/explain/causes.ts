@@ -1,12 +1,15 @@
 /** The explanation of an invariant violation, and the catalog of usual causes. */
 import type { Finding } from "../run.ts";
 
-export type Explanation = Pick<Finding, "sentence" | "steps" | "section" | "cause" | "lessonId">;
+export type ViolationExplanation = Pick<
+  Finding,
+  "sentence" | "steps" | "section" | "cause" | "lessonId"
+>;
 
 /** The rule that was probably broken: its section in the paper, a question and a lesson. */
-export type Cause = Pick<Finding, "section" | "cause" | "lessonId">;
+export type LikelyCause = Pick<Finding, "section" | "cause" | "lessonId">;
 
-export const CAUSES = {
+export const LIKELY_CAUSES = {
   upToDate: {
     section: "5.4.1",
     cause:
@@ -131,4 +134,4 @@ export const CAUSES = {
     lessonId: null,
   },
   unknown: { section: null, cause: "", lessonId: null },
-} as const satisfies Record<string, Cause>;
+} as const satisfies Record<string, LikelyCause>;

@@ -5,18 +5,18 @@ import { capitalized, plainTerm, richText } from "@raftarium/narration";
 import type { FindingStep } from "../run.ts";
 import {
   isUpToDate,
-  type Timeline,
-  type Commit,
+  type RunTimeline,
+  type CommitRecord,
   type Truncation,
   type GrantedVote,
   type StoredEntries,
 } from "./timeline.ts";
-import { CAUSES, type Cause, type Explanation } from "./causes.ts";
+import { LIKELY_CAUSES, type LikelyCause, type ViolationExplanation } from "./causes.ts";
 import { formatIndexes, formatLogEnd, type NodeFormatter } from "./format.ts";
 
 type FactsOf<Kind extends ViolationFacts["kind"]> = Extract<ViolationFacts, { kind: Kind }>;
 
-export function commitStep(commit: Commit, naming: NodeFormatter): FindingStep {
+export function commitStep(commit: CommitRecord, naming: NodeFormatter): FindingStep {
   const { atUs, nodeId, index, inTerm, holders, messageId } = commit;
   const have =
     holders.length === 0
@@ -37,7 +37,7 @@ export function entriesStoredStep(stored: StoredEntries, naming: NodeFormatter):
  */
 function findInvalidVote(
   grants: readonly GrantedVote[],
-  timeline: Timeline,
+  timeline: RunTimeline,
 ): GrantedVote | undefined {
   return grants.find(({ candidateId, ofTerm, end }) => {
     const candidacy = timeline.candidacyOf(candidateId, ofTerm);
@@ -60,7 +60,7 @@ function grantStep(grant: GrantedVote, isInvalid: boolean, naming: NodeFormatter
 export function electionSteps(
   leaderId: NodeId,
   ofTerm: number,
-  timeline: Timeline,
+  timeline: RunTimeline,
   naming: NodeFormatter,
 ): { readonly steps: readonly FindingStep[]; readonly invalidVotes: readonly GrantedVote[] } {
   const candidacy = timeline.candidacyOf(leaderId, ofTerm);
@@ -105,31 +105,32 @@ function truncationStep(
 /** Determines the likely reason why an entry that was reported as committed was lost. */
 function causeOf(
   index: number,
-  timeline: Timeline,
-): { cause: Cause; steps: readonly Truncation[] } {
+  timeline: RunTimeline,
+): { cause: LikelyCause; steps: readonly Truncation[] } {
   const commit = timeline.commitOf(index);
   const all = timeline.truncations.filter(
     ({ fromIndex, throughIndex }) => fromIndex <= index && throughIndex >= index,
   );
   const unnecessary = all.filter(isUnnecessaryTruncation);
   if (unnecessary.length > 0)
-    return { cause: CAUSES.staleAppendTruncates, steps: unnecessary.slice(0, 2) };
-  if (commit === null || commit.entryTerm === 0) return { cause: CAUSES.unknown, steps: [] };
+    return { cause: LIKELY_CAUSES.staleAppendTruncates, steps: unnecessary.slice(0, 2) };
+  if (commit === null || commit.entryTerm === 0) return { cause: LIKELY_CAUSES.unknown, steps: [] };
   const truncations = all.filter(({ atUs }) => atUs >= commit.atUs);
-  if (commit.entryTerm < commit.inTerm) return { cause: CAUSES.earlierTerm, steps: [] };
+  if (commit.entryTerm < commit.inTerm) return { cause: LIKELY_CAUSES.earlierTerm, steps: [] };
   const isMajority = commit.holders.length * 2 > timeline.nodeCount;
-  if (!isMajority) return { cause: CAUSES.majority, steps: [] };
+  if (!isMajority) return { cause: LIKELY_CAUSES.majority, steps: [] };
   const restarted = timeline.starts.filter(({ atUs }) => atUs > commit.atUs);
-  if (restarted.length > 0) return { cause: CAUSES.stableStorage, steps: truncations.slice(0, 2) };
-  return { cause: CAUSES.unknown, steps: truncations.slice(0, 2) };
+  if (restarted.length > 0)
+    return { cause: LIKELY_CAUSES.stableStorage, steps: truncations.slice(0, 2) };
+  return { cause: LIKELY_CAUSES.unknown, steps: truncations.slice(0, 2) };
 }
 
-export function explainMissing(
+export function explainMissingEntry(
   leaderId: NodeId,
   facts: FactsOf<"committed-missing">,
-  timeline: Timeline,
+  timeline: RunTimeline,
   naming: NodeFormatter,
-): Explanation {
+): ViolationExplanation {
   const { index, leaderTerm, committedIn, foundTerm, committedTerm } = facts;
   const { steps, invalidVotes } = electionSteps(leaderId, leaderTerm, timeline, naming);
   const commit = timeline.commitOf(index);
@@ -156,17 +157,17 @@ export function explainMissing(
   return {
     sentence: richText`${leads} committed in ${plainTerm(committedIn)}.${although}`,
     steps: all.toSorted((a, b) => a.atUs - b.atUs),
-    ...(invalidVotes.length > 0 ? CAUSES.upToDate : other.cause),
+    ...(invalidVotes.length > 0 ? LIKELY_CAUSES.upToDate : other.cause),
   };
 }
 
 /** Explains a node that commits a conflicting or missing entry, or deletes a committed one. */
-export function explainCommitted(
+export function explainCommittedEntryConflict(
   nodeId: NodeId,
   facts: FactsOf<"committed-differs" | "committed-beyond-log" | "committed-cut">,
-  timeline: Timeline,
+  timeline: RunTimeline,
   naming: NodeFormatter,
-): Explanation {
+): ViolationExplanation {
   const name = naming.Node(nodeId);
   const last = timeline.appendOf(nodeId);
   const lastSteps: FindingStep[] = [];
@@ -186,13 +187,15 @@ export function explainCommitted(
     const truncation = timeline.truncations.findLast((other) => other.nodeId === nodeId);
     const isUnnecessary = truncation !== undefined && isUnnecessaryTruncation(truncation);
     const sentence = richText`${name} truncates its log from index ${fromIndex}, although its commit index is ${commitIndex}.`;
-    const cause = isUnnecessary ? CAUSES.staleAppendTruncates : causeOf(fromIndex, timeline).cause;
+    const cause = isUnnecessary
+      ? LIKELY_CAUSES.staleAppendTruncates
+      : causeOf(fromIndex, timeline).cause;
     return { sentence, steps: lastSteps, ...cause };
   }
   if (facts.kind === "committed-beyond-log") {
     const { index, lastIndex } = facts;
     const sentence = richText`${name} commits index ${index}, but its log ends at index ${lastIndex}.`;
-    return { sentence, steps: lastSteps, ...CAUSES.beyondAppend };
+    return { sentence, steps: lastSteps, ...LIKELY_CAUSES.beyondAppend };
   }
   const { index, committedTerm, foundTerm } = facts;
   const commit = timeline.commitOf(index);
@@ -200,7 +203,7 @@ export function explainCommitted(
   const sentence = richText`${name} commits an entry of ${plainTerm(foundTerm)} at index ${index}, where an entry of ${plainTerm(committedTerm)} is already committed.`;
   const isMismatch =
     last !== null && last.previousTerm > 0 && last.previousTerm !== last.message.prevLogTerm;
-  if (isMismatch) return { sentence, steps, ...CAUSES.previousTerm };
-  if (index > matchedThrough) return { sentence, steps, ...CAUSES.beyondAppend };
+  if (isMismatch) return { sentence, steps, ...LIKELY_CAUSES.previousTerm };
+  if (index > matchedThrough) return { sentence, steps, ...LIKELY_CAUSES.beyondAppend };
   return { sentence, steps, ...causeOf(index, timeline).cause };
 }

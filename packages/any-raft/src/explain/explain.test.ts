@@ -1,13 +1,13 @@
 /** Tests the description and the suggested cause for each kind of invariant violation. */
 import { spansToText } from "@raftarium/narration";
 import { expect, test } from "vitest";
-import { RULES } from "../rules/statements.ts";
+import { RULE_STATEMENTS } from "../rules/statements.ts";
 import type { Finding } from "../run.ts";
 import { PrintedCluster } from "../testing/cluster.ts";
 
 /** Returns the violated invariants. `../rules/rules.test.ts` covers the rules that precede them. */
 function findings({ runs }: PrintedCluster): readonly Finding[] {
-  return runs[0]?.findings.filter(({ name }) => !(name in RULES)) ?? [];
+  return runs[0]?.findings.filter(({ name }) => !(name in RULE_STATEMENTS)) ?? [];
 }
 
 function summary({ name, section, sentence, steps }: Finding) {

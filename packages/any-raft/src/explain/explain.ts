@@ -5,25 +5,25 @@ import type { Violation } from "@raftarium/checker";
 import type { NodeId } from "@raftarium/raft";
 import { capitalized, plainTerm, richText } from "@raftarium/narration";
 import type { FindingStep } from "../run.ts";
-import type { Timeline } from "./timeline.ts";
-import { electionSteps, explainCommitted, explainMissing } from "./commits.ts";
-import { CAUSES, type Explanation } from "./causes.ts";
+import type { RunTimeline } from "./timeline.ts";
+import { electionSteps, explainCommittedEntryConflict, explainMissingEntry } from "./commits.ts";
+import { LIKELY_CAUSES, type ViolationExplanation } from "./causes.ts";
 import type { NodeFormatter } from "./format.ts";
 
 export function explainViolation(
   { facts, explanation, nodeIds }: Violation,
-  timeline: Timeline,
+  timeline: RunTimeline,
   naming: NodeFormatter,
-): Explanation {
+): ViolationExplanation {
   const nodeId = nodeIds.at(-1) ?? 0;
   const name = naming.Node(nodeId);
   switch (facts?.kind) {
     case "committed-missing":
-      return explainMissing(nodeId, facts, timeline, naming);
+      return explainMissingEntry(nodeId, facts, timeline, naming);
     case "committed-differs":
     case "committed-beyond-log":
     case "committed-cut":
-      return explainCommitted(nodeId, facts, timeline, naming);
+      return explainCommittedEntryConflict(nodeId, facts, timeline, naming);
     case "two-leaders":
       return twoLeaders(nodeId, facts.otherId, facts.term, timeline, naming);
     case "two-pasts":
@@ -33,11 +33,15 @@ export function explainViolation(
       const { term, fromIndex } = facts;
       const sentence = richText`${name} truncates its own log from index ${fromIndex} while it leads ${plainTerm(term)}.`;
       const steps = timeline.appendOf(nodeId) === null ? [] : lastMessage(nodeId, timeline, naming);
-      return { sentence, steps, ...CAUSES.ownLog };
+      return { sentence, steps, ...LIKELY_CAUSES.ownLog };
     }
     case "term-back": {
       const sentence = richText`${name} goes back from ${plainTerm(facts.from)} to ${plainTerm(facts.to)}.`;
-      return { sentence, steps: lastMessage(nodeId, timeline, naming), ...CAUSES.termOnlyRises };
+      return {
+        sentence,
+        steps: lastMessage(nodeId, timeline, naming),
+        ...LIKELY_CAUSES.termOnlyRises,
+      };
     }
     case "commit-back": {
       const sentence = richText`${name} goes back from commit index ${facts.from} to ${facts.to}.`;
@@ -54,10 +58,14 @@ export function explainViolation(
         return {
           sentence,
           steps: [{ atUs, nodeId, words, messageId }],
-          ...CAUSES.outdatedSnapshot,
+          ...LIKELY_CAUSES.outdatedSnapshot,
         };
       }
-      return { sentence, steps: lastMessage(nodeId, timeline, naming), ...CAUSES.commitOnlyRises };
+      return {
+        sentence,
+        steps: lastMessage(nodeId, timeline, naming),
+        ...LIKELY_CAUSES.commitOnlyRises,
+      };
     }
     // The rules in `../rules` report votes and restarts.
     case "two-votes":
@@ -66,13 +74,17 @@ export function explainViolation(
     case "forgot-entries":
     case "hole":
     case undefined:
-      return { sentence: richText`${capitalized(explanation)}.`, steps: [], ...CAUSES.unknown };
+      return {
+        sentence: richText`${capitalized(explanation)}.`,
+        steps: [],
+        ...LIKELY_CAUSES.unknown,
+      };
   }
 }
 
 function lastMessage(
   nodeId: NodeId,
-  timeline: Timeline,
+  timeline: RunTimeline,
   naming: NodeFormatter,
 ): readonly FindingStep[] {
   const last = timeline.lastAppend.get(nodeId);
@@ -87,9 +99,9 @@ function twoLeaders(
   nodeId: NodeId,
   otherId: NodeId,
   electionTerm: number,
-  timeline: Timeline,
+  timeline: RunTimeline,
   naming: NodeFormatter,
-): Explanation {
+): ViolationExplanation {
   const elections = [otherId, nodeId].map((id) =>
     electionSteps(id, electionTerm, timeline, naming),
   );
@@ -103,16 +115,16 @@ function twoLeaders(
   return {
     sentence: richText`${capitalized(naming.nodes([otherId, nodeId]))} both lead ${plainTerm(electionTerm)}.${both}`,
     steps: elections.flatMap(({ steps }) => steps).toSorted((a, b) => a.atUs - b.atUs),
-    ...(doubleVote === undefined ? CAUSES.voteCount : CAUSES.votedFor),
+    ...(doubleVote === undefined ? LIKELY_CAUSES.voteCount : LIKELY_CAUSES.votedFor),
   };
 }
 
 function differentLogs(
   nodeId: NodeId,
   facts: { readonly kind: "two-pasts" | "two-entries"; readonly index: number },
-  timeline: Timeline,
+  timeline: RunTimeline,
   naming: NodeFormatter,
-): Explanation {
+): ViolationExplanation {
   const { index, kind } = facts;
   const last = timeline.lastAppend.get(nodeId);
   const steps = [...lastMessage(nodeId, timeline, naming)];
@@ -132,6 +144,6 @@ function differentLogs(
   return {
     sentence: richText`${description}`,
     steps,
-    ...(kind === "two-entries" ? CAUSES.ownLog : CAUSES.previousTerm),
+    ...(kind === "two-entries" ? LIKELY_CAUSES.ownLog : LIKELY_CAUSES.previousTerm),
   };
 }

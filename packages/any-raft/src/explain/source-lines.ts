@@ -32,7 +32,7 @@ const PART_BY_FACTS: Readonly<Record<string, StatePart>> = {
 };
 
 /** Records the source lines that a `state` event reports for each part of the state. */
-export function recordLines({ changedAt }: NodeState, { at }: JsonObject): void {
+export function recordSourceLines({ changedAt }: NodeState, { at }: JsonObject): void {
   if (!isJsonObject(at)) return;
   for (const part of PARTS) {
     const lines = at[part];
@@ -41,34 +41,37 @@ export function recordLines({ changedAt }: NodeState, { at }: JsonObject): void 
 }
 
 /** Returns the source lines that last changed a part of a node's state. */
-export function linesOfPart(node: NodeState | undefined, part: StatePart): SourceLines | null {
+export function sourceLinesOfState(
+  node: NodeState | undefined,
+  part: StatePart,
+): SourceLines | null {
   const lines = node?.changedAt[part];
   return lines === undefined ? null : { action: part, lines };
 }
 
 /** Returns the source lines that caused a `send` or `applied` event. */
-export function linesOfEvent({ raft, at }: JsonObject): SourceLines | null {
+export function sourceLinesOfEvent({ raft, at }: JsonObject): SourceLines | null {
   if (typeof at !== "string" || at === "") return null;
   return { action: raft === "applied" ? "apply" : "message", lines: at.slice(0, TEXT_MAX) };
 }
 
-export function linesOfRule(
+export function sourceLinesOfRule(
   name: Finding["name"],
   node: NodeState | undefined,
   event: JsonObject,
 ): SourceLines | null {
   const part = PART_BY_FINDING[name];
-  return linesOfEvent(event) ?? (part === undefined ? null : linesOfPart(node, part));
+  return sourceLinesOfEvent(event) ?? (part === undefined ? null : sourceLinesOfState(node, part));
 }
 
-export function linesOfInvariant(
+export function sourceLinesOfInvariant(
   factsKind: string,
   node: NodeState | undefined,
 ): SourceLines | null {
-  return linesOfPart(node, PART_BY_FACTS[factsKind] ?? "log");
+  return sourceLinesOfState(node, PART_BY_FACTS[factsKind] ?? "log");
 }
 
-export function formatSource({ action, lines }: SourceLines): string {
+export function formatSourceLines({ action, lines }: SourceLines): string {
   if (action === "message") return `The message comes from ${lines}.`;
   if (action === "apply") return `The entry is sent to applyCh at ${lines}.`;
   return `The ${action === "commit" ? "commit index" : action} was changed at ${lines}.`;

@@ -23,7 +23,7 @@ export interface GrantedVote extends NodeEvent {
   readonly end: LogEnd;
 }
 
-export interface Commit extends NodeEvent {
+export interface CommitRecord extends NodeEvent {
   readonly index: LogIndex;
   /** The term of the node that committed the entry. */
   readonly inTerm: Term;
@@ -34,7 +34,7 @@ export interface Commit extends NodeEvent {
   readonly messageId: MessageId | null;
 }
 
-export interface Append extends NodeEvent {
+export interface ReceivedAppend extends NodeEvent {
   readonly sourceId: NodeId;
   readonly message: MessageSummary;
   readonly messageId: MessageId;
@@ -46,7 +46,7 @@ export interface Truncation extends NodeEvent {
   readonly fromIndex: LogIndex;
   readonly throughIndex: LogIndex;
   /** The last AppendEntries received before the truncation, or null if there was none. */
-  readonly by: Append | null;
+  readonly by: ReceivedAppend | null;
 }
 
 /** Entries that a node added to its log. */
@@ -65,19 +65,19 @@ function remember<Item>(list: Item[], item: Item): void {
   if (list.length > RECORDS_MAX) list.splice(0, RECORDS_MAX / 2);
 }
 
-export class Timeline {
+export class RunTimeline {
   readonly candidacies: Candidacy[] = [];
   readonly grants: GrantedVote[] = [];
-  readonly commits: Commit[] = [];
+  readonly commits: CommitRecord[] = [];
   readonly truncations: Truncation[] = [];
   readonly starts: NodeEvent[] = [];
-  readonly lastAppend = new Map<NodeId, Append>();
+  readonly lastAppend = new Map<NodeId, ReceivedAppend>();
   readonly lastStored = new Map<NodeId, StoredEntries>();
   /** The last InstallSnapshot that each node has received. */
-  readonly lastSnapshot = new Map<NodeId, Append>();
+  readonly lastSnapshot = new Map<NodeId, ReceivedAppend>();
   readonly #stored: StoredEntries[] = [];
   /** The last non-empty AppendEntries that each node received. */
-  readonly #lastEntries = new Map<NodeId, Append>();
+  readonly #lastEntries = new Map<NodeId, ReceivedAppend>();
   readonly #logOf: (nodeId: NodeId) => PrintedLog | null;
   readonly #nodeIds = new Set<NodeId>();
   readonly #terms = new Map<NodeId, Term>();
@@ -131,7 +131,7 @@ export class Timeline {
   /**
    * Returns the last AppendEntries that a node received, or null if it is not of the current term.
    */
-  appendOf(nodeId: NodeId): Append | null {
+  appendOf(nodeId: NodeId): ReceivedAppend | null {
     const last = this.lastAppend.get(nodeId);
     return last?.message.term === this.#terms.get(nodeId) ? (last ?? null) : null;
   }
@@ -216,7 +216,7 @@ export class Timeline {
   }
 
   /** Returns the commit that first covered an index. */
-  commitOf(index: LogIndex): Commit | null {
+  commitOf(index: LogIndex): CommitRecord | null {
     return this.commits.find((commit) => commit.index >= index) ?? null;
   }
 }

@@ -2,10 +2,10 @@
 import { plainTerm, richText } from "@raftarium/narration";
 import type { BodyOf, Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import { CAUSES } from "../explain/causes.ts";
+import { LIKELY_CAUSES } from "../explain/causes.ts";
 import type { FindingStep } from "../run.ts";
 import { formatDuration } from "./detector.ts";
-import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
+import type { DetectedProblem, DetectorContext, LivenessDetector } from "./detector.ts";
 
 const REPLICATION = "A leader eventually replicates its log to every follower that responds.";
 
@@ -41,7 +41,7 @@ function durationOf({ first, lastUs }: Search): number {
 }
 
 /** Detects a leader that lowers nextIndex by one entry for each rejection. */
-export class SlowBacktracking implements Detector {
+export class SlowBacktracking implements LivenessDetector {
   readonly #context: DetectorContext;
   readonly #open = new Map<string, Search>();
   /** The latest finished search that was slow enough to report. */
@@ -134,7 +134,7 @@ export class SlowBacktracking implements Detector {
 const REPEATS_MAX = 20;
 
 /** Detects a follower that is sent the same snapshot again and again. */
-export class RepeatedSnapshots implements Detector {
+export class RepeatedSnapshots implements LivenessDetector {
   readonly #context: DetectorContext;
   readonly #streaks = new Map<NodeId, { readonly key: string; readonly count: number }>();
   /** The followers whose leader has received a reply since it last sent them a snapshot. */
@@ -164,7 +164,7 @@ export class RepeatedSnapshots implements Detector {
       name: "repeated snapshot",
       nodeIds: [target, nodeId],
       sentence: richText`${naming.Node(nodeId)} has sent ${naming.node(target)} the snapshot with last included index ${message.prevLogIndex} ${count} times. It gets replies, but no AppendEntries succeeds in between.`,
-      ...CAUSES.snapshotProgress,
+      ...LIKELY_CAUSES.snapshotProgress,
       promise: REPLICATION,
     };
   }

@@ -22,7 +22,7 @@ export interface DetectorContext {
 }
 
 /** Detects one kind of liveness problem. */
-export interface Detector {
+export interface LivenessDetector {
   take(observation: Observation): DetectedProblem | null;
   /** Performs a final check when the run ends. */
   end?(): DetectedProblem | null;
@@ -39,5 +39,5 @@ export function formatDuration(us: number): string {
   return us < 1_000_000 ? `${Math.round(us / 1000)} ms` : `${(us / 1_000_000).toFixed(1)} s`;
 }
 
-export const LEADER_LIVENESS =
+export const LEADER_LIVENESS_STATEMENT =
   "A leader is elected as long as a majority is running and the message latency is well below the election timeout.";

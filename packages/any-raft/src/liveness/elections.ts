@@ -3,8 +3,8 @@ import type { BodyOf, MessageSummary, Observation } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
 import { richText } from "@raftarium/narration";
 import { isUpToDate } from "../explain/timeline.ts";
-import { LEADER_LIVENESS, formatDuration, formatTerms } from "./detector.ts";
-import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
+import { LEADER_LIVENESS_STATEMENT, formatDuration, formatTerms } from "./detector.ts";
+import type { DetectedProblem, DetectorContext, LivenessDetector } from "./detector.ts";
 
 /**
  * The number of consecutive failed elections that counts as a problem. If one election in three
@@ -37,7 +37,7 @@ interface VoterState {
   lastAppendUs: number;
 }
 
-export class FailedElections implements Detector {
+export class FailedElections implements LivenessDetector {
   readonly #context: DetectorContext;
   /** Elections since the last leader was elected, oldest first. */
   #attempts: Attempt[] = [];
@@ -170,7 +170,7 @@ export class FailedElections implements Detector {
       cause:
         "Is the election timeout randomized again for each election, over a range much wider than the message latency?",
       lessonId: "split-vote",
-      promise: LEADER_LIVENESS,
+      promise: LEADER_LIVENESS_STATEMENT,
     };
   }
 
@@ -192,7 +192,7 @@ export class FailedElections implements Detector {
       nodeIds,
       sentence,
       lessonId: null,
-      promise: LEADER_LIVENESS,
+      promise: LEADER_LIVENESS_STATEMENT,
       ...cause,
     };
   }

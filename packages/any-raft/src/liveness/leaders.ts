@@ -2,8 +2,8 @@
 import type { BodyOf, Observation } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { plainTerm, richText } from "@raftarium/narration";
-import { LEADER_LIVENESS, formatDuration } from "./detector.ts";
-import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
+import { LEADER_LIVENESS_STATEMENT, formatDuration } from "./detector.ts";
+import type { DetectedProblem, DetectorContext, LivenessDetector } from "./detector.ts";
 
 /**
  * A problem is reported only after this many occurrences, because an overloaded host may cause one
@@ -29,7 +29,7 @@ interface Suspicion {
 }
 
 /** Detects followers that start elections because their live leader sends them nothing. */
-export class SilentLeaders implements Detector {
+export class SilentLeaders implements LivenessDetector {
   readonly #context: DetectorContext;
   readonly #leaders = new Map<NodeId, { readonly term: Term; readonly sinceUs: number }>();
   /** The requests sent in the leader's term, keyed by leader and follower. */
@@ -116,7 +116,7 @@ export class SilentLeaders implements Detector {
       cause:
         "Does the leader send periodic AppendEntries to every follower, even without new entries, at an interval well below the minimum election timeout?",
       lessonId: "a-leader",
-      promise: LEADER_LIVENESS,
+      promise: LEADER_LIVENESS_STATEMENT,
     };
   }
 }
@@ -132,7 +132,7 @@ interface RejectionStreak {
 }
 
 /** Detects a leader that keeps resending an AppendEntries that a follower rejects. */
-export class RepeatedRejections implements Detector {
+export class RepeatedRejections implements LivenessDetector {
   readonly #context: DetectorContext;
   readonly #terms = new Map<NodeId, Term>();
   readonly #streaks = new Map<string, RejectionStreak>();
@@ -187,7 +187,7 @@ export class RepeatedRejections implements Detector {
 const IGNORED_REPLIES_MAX = 5;
 
 /** Detects a leader that keeps sending requests after replies have told it of a later term. */
-export class StaleLeaders implements Detector {
+export class StaleLeaders implements LivenessDetector {
   readonly #context: DetectorContext;
   /**
    * For each leader: its term, the later term in a reply that it has just received, and the number

@@ -4,10 +4,10 @@ import { RepeatedSnapshots, SlowBacktracking } from "./backtracking.ts";
 import { FailedElections } from "./elections.ts";
 import { RepeatedRejections, SilentLeaders, StaleLeaders } from "./leaders.ts";
 import { RunawayTerm, SilentNodes } from "./nodes.ts";
-import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
+import type { DetectedProblem, DetectorContext, LivenessDetector } from "./detector.ts";
 
 export class LivenessChecker {
-  readonly #detectors: readonly Detector[];
+  readonly #detectors: readonly LivenessDetector[];
   readonly #reported = new Set<string>();
 
   constructor(context: DetectorContext) {
@@ -32,7 +32,9 @@ export class LivenessChecker {
     return this.#collectNew((detector) => detector.end?.() ?? null);
   }
 
-  #collectNew(poll: (detector: Detector) => DetectedProblem | null): readonly DetectedProblem[] {
+  #collectNew(
+    poll: (detector: LivenessDetector) => DetectedProblem | null,
+  ): readonly DetectedProblem[] {
     const found: DetectedProblem[] = [];
     for (const detector of this.#detectors) {
       const problem = poll(detector);

@@ -2,8 +2,8 @@
 import type { Observation } from "@raftarium/observer";
 import type { NodeId, Term } from "@raftarium/raft";
 import { richText } from "@raftarium/narration";
-import { LEADER_LIVENESS, formatDuration } from "./detector.ts";
-import type { DetectedProblem, DetectorContext, Detector } from "./detector.ts";
+import { LEADER_LIVENESS_STATEMENT, formatDuration } from "./detector.ts";
+import type { DetectedProblem, DetectorContext, LivenessDetector } from "./detector.ts";
 
 const ELECTIONS_MAX = 20;
 /** An election needs one round trip, which is two message latencies. */
@@ -16,7 +16,7 @@ interface ElectionStreak {
 }
 
 /** Detects a node that starts new elections faster than vote responses can arrive. */
-export class RunawayTerm implements Detector {
+export class RunawayTerm implements LivenessDetector {
   readonly #context: DetectorContext;
   readonly #streaks = new Map<NodeId, ElectionStreak>();
   /** Moving average of the message latency. */
@@ -51,7 +51,7 @@ export class RunawayTerm implements Detector {
       cause:
         "Is the election timer reset when an election starts? The timeout must be much longer than the message latency.",
       lessonId: "split-vote",
-      promise: LEADER_LIVENESS,
+      promise: LEADER_LIVENESS_STATEMENT,
     };
   }
 }
@@ -71,7 +71,7 @@ interface LastActivity {
 }
 
 /** Detects a node that has not stopped but prints nothing, although messages are sent to it. */
-export class SilentNodes implements Detector {
+export class SilentNodes implements LivenessDetector {
   readonly #context: DetectorContext;
   readonly #lastActivity = new Map<NodeId, LastActivity>();
   #firstUs: number | null = null;

@@ -17,7 +17,7 @@ export interface SentMessage {
   readonly isBinding: boolean;
 }
 
-export interface Link {
+export interface AddressedMessage {
   readonly source: NodeId;
   readonly target: NodeId;
   readonly message: PrintedMessage;
@@ -31,7 +31,7 @@ const LOSS_TIMEOUT_FACTOR = 8;
 const LOSS_TIMEOUT_US_MIN = 50_000;
 
 /** Treats absent values as defaults, because only one side of a link may omit them. */
-function keyOf({ source, target, message }: Link): string {
+function keyOf({ source, target, message }: AddressedMessage): string {
   const { term, success, index, logTerm, entryCount, leaderCommit, matchIndex } = message;
   const values = [term, success, index, logTerm, entryCount, leaderCommit, matchIndex];
   return `${source}>${target} ${values.map(Number).join(" ")}`;
@@ -41,7 +41,7 @@ export class InFlightMessages {
   readonly #sent = new Map<string, SentMessage[]>();
   #averageLatencyUs = 0;
 
-  add(link: Link, sent: SentMessage): void {
+  add(link: AddressedMessage, sent: SentMessage): void {
     const key = keyOf(link);
     const identical = this.#sent.get(key);
     if (identical === undefined) this.#sent.set(key, [sent]);
@@ -55,7 +55,7 @@ export class InFlightMessages {
    * message that is not overdue, and drops older ones as lost. If all are overdue, picks the
    * newest. Returns null if no such message was sent.
    */
-  take(link: Link, atUs: number): SentMessage | null {
+  take(link: AddressedMessage, atUs: number): SentMessage | null {
     const key = keyOf(link);
     const all = this.#sent.get(key) ?? [];
     const { rpc, isReply } = link.message;

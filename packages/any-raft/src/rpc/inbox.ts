@@ -9,7 +9,7 @@ import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { LogEnd, PrintedLog } from "../printed-log.ts";
 import type { Rpc } from "./printed-message.ts";
 
-export interface Request {
+export interface InboxRequest {
   readonly rpc: Rpc;
   readonly id: MessageId;
   readonly sentAtUs: number;
@@ -38,35 +38,39 @@ const PENDING_MAX = 256;
 const ACCEPTED_MAX = 64;
 
 /** Returns the last index that an AppendEntries covers, or Infinity if that is unknown. */
-export function lastIndexIn({ summary, hasPosition, hasEntryCount }: Request): LogIndex {
+export function lastIndexCoveredBy({
+  summary,
+  hasPosition,
+  hasEntryCount,
+}: InboxRequest): LogIndex {
   return hasPosition && hasEntryCount ? summary.prevLogIndex + summary.entryCount : Infinity;
 }
 
-export function isStale({ summary, receiver }: Request): boolean {
+export function hasStaleTerm({ summary, receiver }: InboxRequest): boolean {
   return summary.term < receiver.term;
 }
 
-function isAcceptable(request: Request): boolean {
-  return request.mayMatch && !isStale(request);
+function isAcceptable(request: InboxRequest): boolean {
+  return request.mayMatch && !hasStaleTerm(request);
 }
 
 export class Inbox {
   /** False once requests were dropped, after which replies cannot be attributed. */
   isComplete = true;
-  #pending: Request[] = [];
+  #pending: InboxRequest[] = [];
   /** The requests that were accepted since the node last printed its state. */
-  #accepted: Request[] = [];
+  #accepted: InboxRequest[] = [];
 
   /** Returns the requests that may have caused the next state that the node prints. */
-  unsettled(): readonly Request[] {
+  unsettled(): readonly InboxRequest[] {
     return [...this.#accepted, ...this.#pending];
   }
 
-  pendingFrom(sourceId: NodeId): readonly Request[] {
+  pendingFrom(sourceId: NodeId): readonly InboxRequest[] {
     return this.#pending.filter(({ id }) => id.source === sourceId);
   }
 
-  add(request: Request, log: PrintedLog): void {
+  add(request: InboxRequest, log: PrintedLog): void {
     this.#pending.push(request);
     if (this.#pending.length > PENDING_MAX) {
       this.#pending.shift();
@@ -81,23 +85,23 @@ export class Inbox {
     for (const request of this.#pending) this.#check(request, log);
   }
 
-  #check(request: Request, log: PrintedLog): void {
+  #check(request: InboxRequest, log: PrintedLog): void {
     const { prevLogIndex, prevLogTerm } = request.summary;
     request.mayMatch ||=
       request.rpc !== "append" ||
       !request.hasPosition ||
       log.mayContain(prevLogIndex, prevLogTerm) ||
-      this.#accepted.some((other) => mayDeliver(other, prevLogIndex));
+      this.#accepted.some((other) => mayDeliverEntry(other, prevLogIndex));
   }
 
   /**
    * Removes the request that a reply answers. Among several candidates, picks the one that implies
    * the least about the node's log, so that a wrong guess cannot cause a false positive.
    */
-  answer(candidates: readonly Request[], isSuccess: boolean): Request | undefined {
+  answer(candidates: readonly InboxRequest[], isSuccess: boolean): InboxRequest | undefined {
     const fitting = candidates.filter((request) => isAcceptable(request) === isSuccess);
     const sorted = (fitting.length > 0 ? fitting : candidates).toSorted(
-      (a, b) => lastIndexIn(a) - lastIndexIn(b) || 0,
+      (a, b) => lastIndexCoveredBy(a) - lastIndexCoveredBy(b) || 0,
     );
     const request = isSuccess || fitting.length > 0 ? sorted[0] : sorted.at(-1);
     if (request === undefined) return undefined;
@@ -108,15 +112,15 @@ export class Inbox {
     if (!changesLog) return request;
     this.#accepted = [...this.#accepted.slice(-ACCEPTED_MAX), request];
     for (const other of this.#pending) {
-      other.mayMatch ||= mayDeliver(request, other.summary.prevLogIndex);
+      other.mayMatch ||= mayDeliverEntry(request, other.summary.prevLogIndex);
     }
     return request;
   }
 }
 
 /** Returns true if a request may give its receiver the entry at `index`. */
-export function mayDeliver(request: Request, index: LogIndex): boolean {
+export function mayDeliverEntry(request: InboxRequest, index: LogIndex): boolean {
   if (request.rpc !== "append") return request.rpc === "snapshot";
   const isEmpty = request.hasEntryCount && request.summary.entryCount === 0;
-  return !isEmpty && lastIndexIn(request) >= index;
+  return !isEmpty && lastIndexCoveredBy(request) >= index;
 }

@@ -1,10 +1,10 @@
 /** Tests the messages of etcd-io/raft and TinyKV, and messages that are only partly understood. */
 import { expect, test } from "vitest";
 import { SKIP_REASONS } from "../skips.ts";
-import { Vocabulary } from "../vocabulary.ts";
+import { ProgramVocabulary } from "../vocabulary.ts";
 import { parseMessage } from "./messages.ts";
 
-const parse = (message: object) => parseMessage(message, new Vocabulary());
+const parse = (message: object) => parseMessage(message, new ProgramVocabulary());
 const link = { from: 1, to: 2, term: 3 };
 
 test.each([

@@ -2,7 +2,7 @@
 import { isJsonObject, tryParseObject, type JsonObject } from "../events.ts";
 import { booleanOf, integerOf, normalizeName } from "../fields.ts";
 import { SKIP_REASONS, type SkipReason } from "../skips.ts";
-import { isMessageField, type Vocabulary } from "../vocabulary.ts";
+import { isMessageField, type ProgramVocabulary } from "../vocabulary.ts";
 import type { PrintedMessage, Rpc } from "./printed-message.ts";
 import { parseRaftpb } from "./raftpb.ts";
 
@@ -76,7 +76,7 @@ function entryCountOf(fields: NormalizedFields): number | null {
 /** Parses a message. Returns null if the user has excluded it, or why it cannot be read. */
 export function parseMessage(
   value: unknown,
-  vocabulary: Vocabulary,
+  vocabulary: ProgramVocabulary,
 ): PrintedMessage | SkipReason | null {
   const message = typeof value === "string" ? tryParseObject(value) : value;
   if (!isJsonObject(message))

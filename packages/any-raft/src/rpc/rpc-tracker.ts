@@ -7,14 +7,14 @@ import type { NodeId } from "@raftarium/raft";
 import type { IndexConventions } from "../index-conventions.ts";
 import type { NodeState } from "../node-state.ts";
 import { InFlightMessages, type SentMessage } from "./in-flight.ts";
-import { lastIndexIn, type Request } from "./inbox.ts";
+import { lastIndexCoveredBy, type InboxRequest } from "./inbox.ts";
 import type { PrintedMessage, Rpc } from "./printed-message.ts";
 
 export interface TrackedSend extends SentMessage {
   /** For a reply, all requests that it may answer. */
-  readonly candidates: readonly Request[];
+  readonly candidates: readonly InboxRequest[];
   /** For a reply, the request in `candidates` that implies the least about the sender's log. */
-  readonly request: Request | undefined;
+  readonly request: InboxRequest | undefined;
   /** True if `summary.prevLogIndex` was printed, in a numbering that is understood. */
   readonly hasPosition: boolean;
 }
@@ -100,7 +100,11 @@ export class RpcTracker {
   }
 
   /** Returns the pending requests that a message may be the reply to. */
-  #answerable(node: NodeState, target: NodeState, message: PrintedMessage): readonly Request[] {
+  #answerable(
+    node: NodeState,
+    target: NodeState,
+    message: PrintedMessage,
+  ): readonly InboxRequest[] {
     const excludesVotes = this.#printsVoteGranted && message.success !== null;
     return node.inbox.pendingFrom(target.nodeId).filter(({ rpc, isHeartbeat }) => {
       if (isHeartbeat !== message.isHeartbeat) return false;
@@ -132,7 +136,7 @@ export class RpcTracker {
     message: PrintedMessage,
     rpc: Rpc,
     reply: boolean,
-    request: Request | undefined,
+    request: InboxRequest | undefined,
   ): MessageSummary {
     const index = (printed: number | null): number =>
       printed === null ? 0 : Math.max(0, this.#conventions.message(printed));
@@ -154,7 +158,7 @@ export class RpcTracker {
     // The reply to InstallSnapshot has only a term.
     const success = message.success ?? (rpc === "snapshot" && term === request?.summary.term);
     // Many programs omit the match index, because the leader can derive it from what it sent.
-    const covered = request === undefined ? Infinity : lastIndexIn(request);
+    const covered = request === undefined ? Infinity : lastIndexCoveredBy(request);
     const derived = rpc === "append" && success && covered !== Infinity ? covered : 0;
     const hasMatchIndex = message.matchIndex !== null && message.matchIndex >= 0;
     const matchIndex = hasMatchIndex ? index(message.matchIndex) : derived;

@@ -1,25 +1,25 @@
 /** Checks how a node handles requests: the term check, the consistency check and truncation. */
 import { plainTerm, richText } from "@raftarium/narration";
 import type { EntryView } from "@raftarium/observer";
-import { CAUSES } from "../explain/causes.ts";
+import { LIKELY_CAUSES } from "../explain/causes.ts";
 import { entriesStoredStep } from "../explain/commits.ts";
 import { formatIndexes } from "../explain/format.ts";
 import type { NodeState } from "../node-state.ts";
-import { isStale, mayDeliver, type Request } from "../rpc/inbox.ts";
+import { hasStaleTerm, mayDeliverEntry, type InboxRequest } from "../rpc/inbox.ts";
 import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { StateChangeStep, SendStep, Step } from "../step.ts";
+import type { StateChangeStep, SendStep, NodeStep } from "../step.ts";
 import { mergeStepsByTime, requestSteps } from "./steps.ts";
 
 export class AppendRules implements RuleCheck {
   readonly #context: RuleContext;
   /** Requests already reported. A state change and a reply may both reveal the same violation. */
-  readonly #reported = new WeakSet<Request>();
+  readonly #reported = new WeakSet<InboxRequest>();
 
   constructor(context: RuleContext) {
     this.#context = context;
   }
 
-  take(step: Step): BrokenRule | null {
+  take(step: NodeStep): BrokenRule | null {
     if (step.kind === "sent") return this.#replied(step);
     return step.kind === "changed" ? (this.#appended(step) ?? this.#truncated(step)) : null;
   }
@@ -29,8 +29,8 @@ export class AppendRules implements RuleCheck {
       summary.success && (rpc === "append" || rpc === "vote") && node.inbox.isComplete;
     if (!isCheckable || request === undefined || this.#reported.has(request)) return null;
     if (request.isHeartbeat) return null;
-    if (candidates.every(isStale)) return this.#stale(node, request);
-    if (candidates.some((other) => other.mayMatch && !isStale(other)) || isStale(request))
+    if (candidates.every(hasStaleTerm)) return this.#stale(node, request);
+    if (candidates.some((other) => other.mayMatch && !hasStaleTerm(other)) || hasStaleTerm(request))
       return null;
     // A reply with a lower match index acknowledges earlier entries, not this request.
     const { prevLogIndex } = request.summary;
@@ -38,7 +38,7 @@ export class AppendRules implements RuleCheck {
     return this.#mismatch(node, request, node.log.lastIndex);
   }
 
-  #stale({ nodeId }: NodeState, request: Request): BrokenRule {
+  #stale({ nodeId }: NodeState, request: InboxRequest): BrokenRule {
     const { naming } = this.#context;
     const { rpc, summary, receiver, id } = request;
     const accepts = rpc === "vote" ? "grants a RequestVote" : "accepts an AppendEntries";
@@ -48,7 +48,7 @@ export class AppendRules implements RuleCheck {
       sentence: richText`${naming.Node(nodeId)} is in ${plainTerm(receiver.term)}, but ${accepts} of ${plainTerm(summary.term)} from ${naming.node(id.source)}.`,
       steps: requestSteps(request, nodeId, this.#context),
       sinceUs: request.atUs,
-      ...CAUSES.staleRequest,
+      ...LIKELY_CAUSES.staleRequest,
     };
   }
 
@@ -57,7 +57,9 @@ export class AppendRules implements RuleCheck {
     const [first] = appended;
     if (first === undefined || before.end === null || compaction !== null) return null;
     if (node.role !== "follower" || before.role === "leader" || !node.inbox.isComplete) return null;
-    const requests = node.inbox.unsettled().filter((request) => mayDeliver(request, first.index));
+    const requests = node.inbox
+      .unsettled()
+      .filter((request) => mayDeliverEntry(request, first.index));
     const request = requests.at(-1);
     if (request === undefined || this.#reported.has(request)) return null;
     if (request.summary.term !== node.term || requests.some(({ mayMatch }) => mayMatch))
@@ -69,7 +71,7 @@ export class AppendRules implements RuleCheck {
     return isRepaired ? null : this.#mismatch(node, request, before.end.index);
   }
 
-  #mismatch({ nodeId, log }: NodeState, request: Request, lastIndex: number): BrokenRule {
+  #mismatch({ nodeId, log }: NodeState, request: InboxRequest, lastIndex: number): BrokenRule {
     this.#reported.add(request);
     const { naming } = this.#context;
     const { prevLogIndex, prevLogTerm } = request.summary;
@@ -83,7 +85,7 @@ export class AppendRules implements RuleCheck {
       sentence: richText`${naming.Node(nodeId)} accepts an AppendEntries with prevLogIndex ${prevLogIndex} and prevLogTerm ${prevLogTerm}, although ${own}.`,
       steps: requestSteps(request, nodeId, this.#context),
       sinceUs: request.atUs,
-      ...CAUSES.previousTerm,
+      ...LIKELY_CAUSES.previousTerm,
     };
   }
 
@@ -95,8 +97,8 @@ export class AppendRules implements RuleCheck {
       .unsettled()
       .filter(({ rpc }) => rpc === "append" || rpc === "snapshot");
     // If the term has changed as well, the previous leader may have caused the truncation.
-    const isOwnTerm = (request: Request): boolean =>
-      request.summary.term === term || isStale(request);
+    const isOwnTerm = (request: InboxRequest): boolean =>
+      request.summary.term === term || hasStaleTerm(request);
     if (before.term !== term && !requests.every(isOwnTerm)) return null;
     const { history, naming, timeline } = this.#context;
     const inherited = history.leaderOf(term)?.inherited;
@@ -106,7 +108,8 @@ export class AppendRules implements RuleCheck {
     const lost = removed.filter(isNeeded);
     const [first, last] = [lost[0], lost.at(-1)];
     if (first === undefined || last === undefined) return null;
-    const request = requests.findLast((other) => !mayDeliver(other, last.index)) ?? requests.at(-1);
+    const request =
+      requests.findLast((other) => !mayDeliverEntry(other, last.index)) ?? requests.at(-1);
     const isSnapshot = compaction !== null || requests.at(-1)?.rpc === "snapshot";
     const stored = timeline.storedBefore(nodeId, last.index);
     const committed =
@@ -119,7 +122,7 @@ export class AppendRules implements RuleCheck {
         stored === undefined ? [] : [entriesStoredStep(stored, naming)],
         requestSteps(isSnapshot ? requests.at(-1) : request, nodeId, this.#context),
       ),
-      ...(isSnapshot ? CAUSES.snapshotDiscardsLog : CAUSES.staleAppendTruncates),
+      ...(isSnapshot ? LIKELY_CAUSES.snapshotDiscardsLog : LIKELY_CAUSES.staleAppendTruncates),
     };
   }
 }

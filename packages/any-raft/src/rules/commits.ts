@@ -1,13 +1,13 @@
 /** Checks the commit rule: a majority has stored the entry, and it is of the leader's own term. */
 import { plainTerm, richText } from "@raftarium/narration";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import { CAUSES } from "../explain/causes.ts";
+import { LIKELY_CAUSES } from "../explain/causes.ts";
 import { entriesStoredStep } from "../explain/commits.ts";
 import type { NodeState } from "../node-state.ts";
 import type { FindingStep } from "../run.ts";
 import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { StateChangeStep, Step } from "../step.ts";
-import { electedSteps, mergeStepsByTime } from "./steps.ts";
+import type { StateChangeStep, NodeStep } from "../step.ts";
+import { leaderElectedSteps, mergeStepsByTime } from "./steps.ts";
 
 /** A commit that was reported, and may yet be refuted by lines that arrive out of order. */
 interface ReportedCommit {
@@ -38,7 +38,7 @@ export class CommitRules implements RuleCheck {
     this.#context = context;
   }
 
-  take(step: Step): BrokenRule | null {
+  take(step: NodeStep): BrokenRule | null {
     const { node } = step;
     const learned = this.#learned.get(node.nodeId) ?? 0;
     if (step.kind === "received") {
@@ -79,7 +79,7 @@ export class CommitRules implements RuleCheck {
       nodeIds: [nodeId],
       sentence: richText`${naming.Node(nodeId)} commits index ${index} in ${plainTerm(node.term)}, which only ${only}: ${holders.length} of ${membership.size} nodes is not a majority.`,
       steps: this.#stepsOf(node, membership.voters),
-      ...(node.role === "follower" ? CAUSES.beyondAppend : CAUSES.majority),
+      ...(node.role === "follower" ? LIKELY_CAUSES.beyondAppend : LIKELY_CAUSES.majority),
       isRefuted: () =>
         lacking.size < reported && !membership.hasNoMajorityWithout((other) => lacking.has(other)),
     };
@@ -103,7 +103,7 @@ export class CommitRules implements RuleCheck {
       nodeIds: [nodeId],
       sentence: richText`${naming.Node(nodeId)} leads ${plainTerm(node.term)} and commits index ${index}, an entry of the earlier ${plainTerm(term)}, by counting replicas. No entry of its own term is on a majority yet, so the count does not prove that the entry is safe (Figure 8).`,
       steps: this.#stepsOf(node, holders),
-      ...CAUSES.earlierTerm,
+      ...LIKELY_CAUSES.earlierTerm,
     };
   }
 
@@ -118,7 +118,7 @@ export class CommitRules implements RuleCheck {
         timeline.storedBefore(nodeId, commitIndex) ?? timeline.lastStored.get(nodeId) ?? [],
     );
     return mergeStepsByTime(
-      electedSteps(term, this.#context),
+      leaderElectedSteps(term, this.#context),
       stored.map((each) => entriesStoredStep(each, naming)),
     );
   }

@@ -1,12 +1,12 @@
 /** Checks that a follower commits only entries that are known to match its leader's log. */
 import { plainTerm, richText } from "@raftarium/narration";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import { CAUSES } from "../explain/causes.ts";
+import { LIKELY_CAUSES } from "../explain/causes.ts";
 import { entriesStoredStep } from "../explain/commits.ts";
 import type { NodeState } from "../node-state.ts";
-import { lastIndexIn, type Request } from "../rpc/inbox.ts";
+import { lastIndexCoveredBy, type InboxRequest } from "../rpc/inbox.ts";
 import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { StateChangeStep, Step } from "../step.ts";
+import type { StateChangeStep, NodeStep } from "../step.ts";
 import { mergeStepsByTime, requestSteps } from "./steps.ts";
 
 /** A follower's replication state under the leader of one term. */
@@ -15,7 +15,7 @@ interface Replication {
   /** The highest index through which a request may have passed the consistency check. */
   matchIndex: LogIndex;
   /** The AppendEntries with the highest leaderCommit, and the latest one among equals. */
-  request: Request | null;
+  request: InboxRequest | null;
 }
 
 export class FollowerCommitRules implements RuleCheck {
@@ -29,7 +29,7 @@ export class FollowerCommitRules implements RuleCheck {
     this.#context = context;
   }
 
-  take(step: Step): BrokenRule | null {
+  take(step: NodeStep): BrokenRule | null {
     const { node } = step;
     const requests = step.kind === "sent" ? step.candidates : node.inbox.unsettled();
     for (const request of requests) this.#record(node, request);
@@ -41,7 +41,7 @@ export class FollowerCommitRules implements RuleCheck {
     return step.kind === "changed" ? this.#check(step, replication) : null;
   }
 
-  #record({ nodeId, log }: NodeState, request: Request): void {
+  #record({ nodeId, log }: NodeState, request: InboxRequest): void {
     const { rpc, summary, hasPosition, mayMatch } = request;
     const { term, prevLogIndex, prevLogTerm, leaderCommit } = summary;
     if (rpc !== "append" && rpc !== "snapshot") return;
@@ -53,7 +53,7 @@ export class FollowerCommitRules implements RuleCheck {
     if (replication.term > term) return;
     // One state may show the effects of several requests, each of which follows the previous one.
     if (mayMatch || log.mayContain(prevLogIndex, prevLogTerm)) {
-      const covered = rpc === "append" ? lastIndexIn(request) : prevLogIndex;
+      const covered = rpc === "append" ? lastIndexCoveredBy(request) : prevLogIndex;
       replication.matchIndex = Math.max(replication.matchIndex, covered);
     }
     if (rpc !== "append") return;
@@ -90,7 +90,7 @@ export class FollowerCommitRules implements RuleCheck {
         stored === undefined ? [] : [entriesStoredStep(stored, naming)],
         requestSteps(request, nodeId, this.#context),
       ),
-      ...CAUSES.beyondAppend,
+      ...LIKELY_CAUSES.beyondAppend,
     };
   }
 }

@@ -3,8 +3,8 @@ import { dropOldest } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import type { NodeState } from "../node-state.ts";
 import type { PrintedLog } from "../printed-log.ts";
-import { mayDeliver } from "../rpc/inbox.ts";
-import type { Step } from "../step.ts";
+import { mayDeliverEntry } from "../rpc/inbox.ts";
+import type { NodeStep } from "../step.ts";
 
 export interface Leadership {
   readonly nodeId: NodeId;
@@ -13,10 +13,10 @@ export interface Leadership {
   readonly inherited: ReadonlyMap<LogIndex, Term>;
 }
 
-export const TERMS_MAX = 1000;
+export const REMEMBERED_TERMS_MAX = 1000;
 const INHERITED_MAX = 1000;
 
-export class History {
+export class ClusterHistory {
   /** The highest index that any node is known to have committed. */
   commitIndex: LogIndex = 0;
   readonly #nodes: ReadonlyMap<NodeId, NodeState>;
@@ -34,7 +34,7 @@ export class History {
   }
 
   /** Records a step. Call this after the rules have checked it. */
-  take(step: Step, atUs: number): void {
+  take(step: NodeStep, atUs: number): void {
     const { node } = step;
     const { nodeId, log } = node;
     this.#lagging.delete(nodeId);
@@ -50,17 +50,17 @@ export class History {
     for (const { index, term } of step.kind === "started" ? log.views() : step.appended) {
       stored.set(term, Math.max(index, stored.get(term) ?? 0));
     }
-    dropOldest(stored, TERMS_MAX);
+    dropOldest(stored, REMEMBERED_TERMS_MAX);
     this.commitIndex = Math.max(this.commitIndex, node.commitIndex, log.firstIndex - 1);
     if (node.role === "candidate" || node.role === "leader" || node.votedFor === nodeId) {
       const campaigns = this.#campaigns.get(node.term) ?? new Map<NodeId, boolean>();
       campaigns.set(nodeId, node.role === "leader" || this.hasLed(nodeId, node.term));
       this.#campaigns.set(node.term, campaigns);
-      dropOldest(this.#campaigns, TERMS_MAX);
+      dropOldest(this.#campaigns, REMEMBERED_TERMS_MAX);
     }
     if (node.role !== "leader" || this.#leaders.has(node.term)) return;
     this.#leaders.set(node.term, { nodeId, atUs, inherited: lastTermsOf(log) });
-    dropOldest(this.#leaders, TERMS_MAX);
+    dropOldest(this.#leaders, REMEMBERED_TERMS_MAX);
   }
 
   leaderOf(term: Term): Leadership | undefined {
@@ -91,7 +91,7 @@ export class History {
       return false;
     return !node.inbox
       .unsettled()
-      .some((request) => request.mayMatch && mayDeliver(request, index));
+      .some((request) => request.mayMatch && mayDeliverEntry(request, index));
   }
 
   /** Returns true if the output proves that a node has never had an entry. */

@@ -1,13 +1,13 @@
 /** Compares what a request claims with the state of its sender. */
 import { plainTerm, richText } from "@raftarium/narration";
 import type { NodeId, Term } from "@raftarium/raft";
-import { CAUSES } from "../explain/causes.ts";
+import { LIKELY_CAUSES } from "../explain/causes.ts";
 import { entriesStoredStep } from "../explain/commits.ts";
 import { formatLogEnd } from "../explain/format.ts";
-import { mayDeliver } from "../rpc/inbox.ts";
+import { mayDeliverEntry } from "../rpc/inbox.ts";
 import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { SendStep, Step } from "../step.ts";
-import { electedSteps } from "./steps.ts";
+import type { SendStep, NodeStep } from "../step.ts";
+import { leaderElectedSteps } from "./steps.ts";
 
 export class RequestRules implements RuleCheck {
   readonly #context: RuleContext;
@@ -26,7 +26,7 @@ export class RequestRules implements RuleCheck {
     this.#context = context;
   }
 
-  take(step: Step): BrokenRule | null {
+  take(step: NodeStep): BrokenRule | null {
     if (step.kind !== "sent" || step.summary.reply) return null;
     const { node, rpc, summary } = step;
     // A request may be printed before the state in which it was built.
@@ -62,8 +62,11 @@ export class RequestRules implements RuleCheck {
       ...describeRule("request from a non-leader"),
       nodeIds: [nodeId],
       sentence: richText`${naming.Node(nodeId)} sends ${request} in ${plainTerm(term)}, ${truth}.`,
-      steps: [...electedSteps(term, this.#context), { atUs: nowUs(), nodeId, words, messageId }],
-      ...CAUSES.deposedSender,
+      steps: [
+        ...leaderElectedSteps(term, this.#context),
+        { atUs: nowUs(), nodeId, words, messageId },
+      ],
+      ...LIKELY_CAUSES.deposedSender,
     };
   }
 
@@ -71,7 +74,7 @@ export class RequestRules implements RuleCheck {
     const { nodeId, log, term, role, inbox } = node;
     // The log cannot change while the node is a candidate, unless a leader has just reached it.
     if (!hasPosition || !log.isKnown || role !== "candidate" || term !== summary.term) return null;
-    if (inbox.unsettled().some((request) => mayDeliver(request, 0))) return null;
+    if (inbox.unsettled().some((request) => mayDeliverEntry(request, 0))) return null;
     const { end } = log;
     const claimed = { index: summary.prevLogIndex, term: summary.prevLogTerm };
     if (end.term === 0) return null;
@@ -89,7 +92,7 @@ export class RequestRules implements RuleCheck {
         ...(stored === undefined ? [] : [entriesStoredStep(stored, naming)]),
         { atUs: nowUs(), nodeId, words, messageId },
       ],
-      ...CAUSES.lastLogEntry,
+      ...LIKELY_CAUSES.lastLogEntry,
     };
   }
 }

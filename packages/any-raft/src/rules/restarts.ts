@@ -9,15 +9,15 @@ import { INVARIANTS } from "@raftarium/checker";
 import { plainTerm, richText, type TextSpan } from "@raftarium/narration";
 import { dropOldest, type MessageId } from "@raftarium/observer";
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
-import { CAUSES } from "../explain/causes.ts";
+import { LIKELY_CAUSES } from "../explain/causes.ts";
 import { commitStep } from "../explain/commits.ts";
-import { linesOfPart } from "../explain/source-lines.ts";
+import { sourceLinesOfState } from "../explain/source-lines.ts";
 import type { NodeState } from "../node-state.ts";
-import { lastIndexIn } from "../rpc/inbox.ts";
+import { lastIndexCoveredBy } from "../rpc/inbox.ts";
 import type { FindingStep } from "../run.ts";
-import { TERMS_MAX } from "./history.ts";
+import { REMEMBERED_TERMS_MAX } from "./history.ts";
 import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { StateChangeStep, ReceiveStep, SendStep, Step } from "../step.ts";
+import type { StateChangeStep, ReceiveStep, SendStep, NodeStep } from "../step.ts";
 
 /** A message whose term, vote or acknowledgment its sender must still honor after a restart. */
 interface Evidence {
@@ -57,7 +57,7 @@ export class RestartRules implements RuleCheck {
     this.#context = context;
   }
 
-  take(step: Step): BrokenRule | null {
+  take(step: NodeStep): BrokenRule | null {
     if (step.kind === "sent") this.#sent(step);
     else if (step.kind === "received") this.#delivered(step.peer, step.node, step);
     else if (step.kind === "changed") this.#changed(step);
@@ -83,7 +83,7 @@ export class RestartRules implements RuleCheck {
   #recordVote({ nodeId, term, votedFor }: NodeState): void {
     const { printedVotes } = this.#of(nodeId);
     if (votedFor !== null) printedVotes.set(term, votedFor);
-    dropOldest(printedVotes, TERMS_MAX);
+    dropOldest(printedVotes, REMEMBERED_TERMS_MAX);
   }
 
   #changed({ node, before, removed, compaction }: StateChangeStep): void {
@@ -112,7 +112,7 @@ export class RestartRules implements RuleCheck {
     if (!reply || node.isStopped) return;
     const obligations = this.#of(node.nodeId);
     if (rpc === "append" && success) {
-      const covered = request === undefined ? Infinity : lastIndexIn(request);
+      const covered = request === undefined ? Infinity : lastIndexCoveredBy(request);
       const index = node.inbox.isComplete ? Math.min(matchIndex, covered) : 0;
       if (obligations.undelivered[0]?.term !== term) obligations.undelivered = [];
       if (obligations.undelivered.length < UNDELIVERED_MAX) {
@@ -157,14 +157,20 @@ export class RestartRules implements RuleCheck {
       const was = plainTerm(Math.min(sent.term, previous.term));
       const words = richText`${name} sends ${naming.node(sent.peerId)} a message in ${plainTerm(sent.term)}.`;
       const sentence = richText`${name} was in ${was}, but restarts in ${plainTerm(term)}.`;
-      return { ...lostState(nodeId, sentence, sent, words), source: linesOfPart(previous, "term") };
+      return {
+        ...lostState(nodeId, sentence, sent, words),
+        source: sourceLinesOfState(previous, "term"),
+      };
     }
     if (vote?.term !== term || !node.isVoteKnown || node.votedFor === vote.candidateId) return null;
     if (printedVotes.get(term) !== vote.candidateId) return null;
     const candidate = vote.candidateId === nodeId ? "itself" : naming.node(vote.candidateId);
     const words = richText`${name} votes for ${candidate} in ${plainTerm(term)}.`;
     const sentence = richText`${name} voted for ${candidate} in ${plainTerm(term)}, but restarts without that vote, so it could vote twice.`;
-    return { ...lostState(nodeId, sentence, vote, words), source: linesOfPart(previous, "vote") };
+    return {
+      ...lostState(nodeId, sentence, vote, words),
+      source: sourceLinesOfState(previous, "vote"),
+    };
   }
 
   #checkLog(node: NodeState, previous: NodeState): BrokenRule | null {
@@ -187,7 +193,10 @@ export class RestartRules implements RuleCheck {
         ? richText`a log that ends at index ${log.lastIndex}`
         : richText`an entry of another term at index ${index}: ${plainTerm(log.termAt(index))} instead of ${plainTerm(previous.log.termAt(index))}`;
     const sentence = richText`${name} acknowledged index ${index}, but restarts with ${found}.`;
-    return { ...lostState(nodeId, sentence, entries, words), source: linesOfPart(previous, "log") };
+    return {
+      ...lostState(nodeId, sentence, entries, words),
+      source: sourceLinesOfState(previous, "log"),
+    };
   }
 
   /** Detects a node that has lost entries that it committed as a leader, or that a majority needs. */
@@ -217,8 +226,8 @@ export class RestartRules implements RuleCheck {
       nodeIds: [nodeId],
       sentence: richText`${naming.Node(nodeId)} committed index ${index}${role}, but restarts with ${found}.`,
       steps: commit === null ? [] : [commitStep(commit, naming)],
-      ...CAUSES.logNotPersisted,
-      source: linesOfPart(previous, "log"),
+      ...LIKELY_CAUSES.logNotPersisted,
+      source: sourceLinesOfState(previous, "log"),
       isSuspicion: !isProven,
     };
   }
@@ -242,6 +251,6 @@ function lostState(
     nodeIds: [nodeId],
     sentence,
     steps: [{ atUs, nodeId, words, messageId }],
-    ...CAUSES.stableStorage,
+    ...LIKELY_CAUSES.stableStorage,
   };
 }

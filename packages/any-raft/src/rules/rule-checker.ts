@@ -1,5 +1,5 @@
 /** Runs the checks for the rules of Figure 2 on each step of a run. */
-import type { Step } from "../step.ts";
+import type { NodeStep } from "../step.ts";
 import { AppendRules } from "./appends.ts";
 import { CommitRules, type CommitContext } from "./commits.ts";
 import { FollowerCommitRules } from "./follower-commits.ts";
@@ -29,7 +29,7 @@ export class RuleChecker {
   }
 
   /** Returns the first rule that a step breaks, or null. */
-  take(step: Step): BrokenRule | null {
+  take(step: NodeStep): BrokenRule | null {
     const broken = this.#checks.flatMap((check) => check.take(step) ?? []);
     this.#context.history.take(step, this.#context.nowUs());
     // A stopped instance may keep running for a while, but it is no longer part of the cluster.

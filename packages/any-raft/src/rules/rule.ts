@@ -1,17 +1,17 @@
 /** The interface of the checks for the rules of Figure 2. */
 import type { NodeFormatter } from "../explain/format.ts";
-import type { Timeline } from "../explain/timeline.ts";
+import type { RunTimeline } from "../explain/timeline.ts";
 import type { Membership } from "../membership.ts";
 import type { Finding } from "../run.ts";
-import type { Step } from "../step.ts";
-import type { History } from "./history.ts";
-import { RULES, type RuleName } from "./statements.ts";
+import type { NodeStep } from "../step.ts";
+import type { ClusterHistory } from "./history.ts";
+import { RULE_STATEMENTS, type RuleName } from "./statements.ts";
 
 export interface RuleContext {
   readonly naming: NodeFormatter;
   readonly membership: Membership;
-  readonly history: History;
-  readonly timeline: Timeline;
+  readonly history: ClusterHistory;
+  readonly timeline: RunTimeline;
   /** The time of the current event on the run's clock, which never goes back. */
   readonly nowUs: () => number;
 }
@@ -28,9 +28,9 @@ export interface BrokenRule extends Omit<Finding, "atUs" | "line" | "kind" | "so
 }
 
 export interface RuleCheck {
-  take(step: Step): BrokenRule | null;
+  take(step: NodeStep): BrokenRule | null;
 }
 
 export function describeRule(name: RuleName): Pick<Finding, "name" | "promise"> {
-  return { name, promise: RULES[name] };
+  return { name, promise: RULE_STATEMENTS[name] };
 }

@@ -1,12 +1,12 @@
 /** Detects mistakes in the index and term of a snapshot (section 7). */
 import { plainTerm, richText, type TextSpan } from "@raftarium/narration";
 import type { LogIndex, NodeId } from "@raftarium/raft";
-import { CAUSES, type Cause } from "../explain/causes.ts";
+import { LIKELY_CAUSES, type LikelyCause } from "../explain/causes.ts";
 import { entriesStoredStep } from "../explain/commits.ts";
 import { isSameEntry, type PrintedEntry } from "../printed-log.ts";
 import type { FindingStep } from "../run.ts";
 import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { StateChangeStep, Compaction, SendStep, Step } from "../step.ts";
+import type { StateChangeStep, Compaction, SendStep, NodeStep } from "../step.ts";
 import { requestSteps } from "./steps.ts";
 
 export class SnapshotRules implements RuleCheck {
@@ -16,7 +16,7 @@ export class SnapshotRules implements RuleCheck {
     this.#context = context;
   }
 
-  take(step: Step): BrokenRule | null {
+  take(step: NodeStep): BrokenRule | null {
     if (step.kind === "sent") return this.#sent(step);
     if (step.kind !== "changed" || step.compaction === null || step.compaction.isGap) return null;
     const { compaction } = step;
@@ -39,7 +39,7 @@ export class SnapshotRules implements RuleCheck {
       node.nodeId,
       sentence,
       this.#storedSteps(node.nodeId, index),
-      CAUSES.snapshotTerm,
+      LIKELY_CAUSES.snapshotTerm,
     );
   }
 
@@ -69,7 +69,7 @@ export class SnapshotRules implements RuleCheck {
         : "it discards the next entry, too, so all later entries move down by one index";
     const sentence = richText`${this.#context.naming.Node(node.nodeId)} takes a snapshot with last included index ${throughIndex}, but ${effect}. Its log ended at index ${before.end.index}, and now ends at index ${node.log.lastIndex}.`;
     const steps = this.#storedSteps(node.nodeId, throughIndex);
-    return { ...mistake(node.nodeId, sentence, steps, CAUSES.snapshotIndex), isSuspicion };
+    return { ...mistake(node.nodeId, sentence, steps, LIKELY_CAUSES.snapshotIndex), isSuspicion };
   }
 
   /** Detects a log that begins somewhere other than just after the snapshot. */
@@ -82,13 +82,19 @@ export class SnapshotRules implements RuleCheck {
     if (request !== undefined && throughIndex > before.commitIndex) {
       const sentence = richText`${name} installs a snapshot with last included index ${request.summary.prevLogIndex}, but its log then begins at index ${throughIndex + 1}.`;
       const steps = requestSteps(request, node.nodeId, this.#context);
-      return { ...mistake(node.nodeId, sentence, steps, CAUSES.snapshotIndex), isSuspicion: true };
+      return {
+        ...mistake(node.nodeId, sentence, steps, LIKELY_CAUSES.snapshotIndex),
+        isSuspicion: true,
+      };
     }
     const committed = Math.max(history.commitIndex, node.commitIndex);
     if (node.role !== "leader" || node.commitIndex === 0 || throughIndex <= committed) return null;
     const sentence = richText`${name} takes a snapshot with last included index ${throughIndex}, although only index ${committed} is committed.`;
     const steps = this.#storedSteps(node.nodeId, throughIndex);
-    return { ...mistake(node.nodeId, sentence, steps, CAUSES.snapshotIndex), isSuspicion: true };
+    return {
+      ...mistake(node.nodeId, sentence, steps, LIKELY_CAUSES.snapshotIndex),
+      isSuspicion: true,
+    };
   }
 
   #storedSteps(nodeId: NodeId, index: LogIndex): readonly FindingStep[] {
@@ -101,7 +107,7 @@ function mistake(
   nodeId: NodeId,
   sentence: readonly TextSpan[],
   steps: readonly FindingStep[],
-  cause: Cause,
+  cause: LikelyCause,
 ): BrokenRule {
   return { ...describeRule("wrong snapshot index"), nodeIds: [nodeId], sentence, steps, ...cause };
 }

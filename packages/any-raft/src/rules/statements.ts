@@ -1,7 +1,7 @@
 /** The rules of Figure 2 that are checked. */
 
 /** A short statement of each rule, keyed by the name of its violation. */
-export const RULES = {
+export const RULE_STATEMENTS = {
   "vote for a less up-to-date log":
     "Figure 2, RequestVote: a node grants its vote only if the candidate's log is at least as up to date as its own.",
   "election without a majority":
@@ -28,4 +28,4 @@ export const RULES = {
     "Figure 13: a snapshot replaces exactly the entries up to and including its last included index.",
 } as const;
 
-export type RuleName = keyof typeof RULES;
+export type RuleName = keyof typeof RULE_STATEMENTS;

@@ -2,12 +2,15 @@
 import { plainTerm, richText } from "@raftarium/narration";
 import type { NodeId, Term } from "@raftarium/raft";
 import { formatIndexes } from "../explain/format.ts";
-import type { Request } from "../rpc/inbox.ts";
+import type { InboxRequest } from "../rpc/inbox.ts";
 import type { FindingStep } from "../run.ts";
 import type { RuleContext } from "./rule.ts";
 
 /** Describes the election of a term's leader, if it was printed. */
-export function electedSteps(term: Term, { history, naming }: RuleContext): readonly FindingStep[] {
+export function leaderElectedSteps(
+  term: Term,
+  { history, naming }: RuleContext,
+): readonly FindingStep[] {
   const leader = history.leaderOf(term);
   if (leader === undefined) return [];
   const { atUs, nodeId } = leader;
@@ -16,7 +19,7 @@ export function electedSteps(term: Term, { history, naming }: RuleContext): read
   ];
 }
 
-function describeRequest({ rpc, summary, hasPosition }: Request): string {
+function describeRequest({ rpc, summary, hasPosition }: InboxRequest): string {
   const { prevLogIndex, prevLogTerm, entryCount } = summary;
   if (rpc === "snapshot") return `a snapshot through index ${prevLogIndex}`;
   if (rpc !== "append") return "RequestVote";
@@ -28,7 +31,7 @@ function describeRequest({ rpc, summary, hasPosition }: Request): string {
 
 /** Describes how a request was sent and received. */
 export function requestSteps(
-  request: Request | undefined,
+  request: InboxRequest | undefined,
   nodeId: NodeId,
   { naming }: RuleContext,
 ): readonly FindingStep[] {

@@ -2,7 +2,7 @@
 import type { JsonObject } from "../events.ts";
 import { nodeNameOf } from "../fields.ts";
 import { isAddress, peerList } from "../membership.ts";
-import { SKIP_REASONS, skipReasonOfWarning, type Position } from "../skips.ts";
+import { SKIP_REASONS, skipReasonOfWarning, type InputPosition } from "../skips.ts";
 import type { Ambiguity } from "./run-separation.ts";
 
 export class InstrumentationWarnings {
@@ -14,11 +14,11 @@ export class InstrumentationWarnings {
   #lock: Ambiguity | null = null;
   /** The members according to the first `start` event that lists them. */
   #cluster: string | null = null;
-  #disagreement: Position | null = null;
+  #disagreement: InputPosition | null = null;
   #hasMembershipChanges = false;
   #hasMessageToSelf = false;
 
-  take(event: JsonObject, position: Position): void {
+  take(event: JsonObject, position: InputPosition): void {
     const { raft, node, peers, to, about, reason } = event;
     if (raft === "doubt") {
       const text = nodeNameOf(reason) ?? "the instrumentation doubts its own output";
@@ -32,7 +32,7 @@ export class InstrumentationWarnings {
     else this.#hasMembershipChanges ||= Array.isArray(peers);
   }
 
-  #takeStart(name: string, peers: unknown, position: Position): void {
+  #takeStart(name: string, peers: unknown, position: InputPosition): void {
     const list = peerList(peers) ?? [];
     // Lists of addresses cannot be compared, because each node omits its own address.
     if (list.length === 0 || list.some(isAddress)) return;

@@ -9,13 +9,13 @@ import { isAddress, peerList } from "../membership.ts";
 import { NODES_MAX } from "../node-names.ts";
 import { parseMessage } from "../rpc/messages.ts";
 import type { Run } from "../run.ts";
-import { SKIP_REASONS, type Position, type SkipReason } from "../skips.ts";
-import type { Vocabulary } from "../vocabulary.ts";
+import { SKIP_REASONS, type InputPosition, type SkipReason } from "../skips.ts";
+import type { ProgramVocabulary } from "../vocabulary.ts";
 
 /** The point from which the events of a run cannot be attributed to one cluster. */
 export interface Ambiguity {
   readonly skip: SkipReason;
-  readonly position: Position;
+  readonly position: InputPosition;
 }
 
 /** One incarnation of a node. It is retired when the node starts again or the run ends. */
@@ -33,7 +33,7 @@ interface Instance {
   hasState: boolean;
   isStopped: boolean;
   /** The input position at which this instance was replaced, or null if it is the node's latest instance. */
-  replacedAt: Position | null;
+  replacedAt: InputPosition | null;
   /** True if the instance has printed an event since it was retired. */
   hasOutlived: boolean;
   /**
@@ -45,7 +45,7 @@ interface Instance {
 
 /** Consecutive restarts of nodes that show no trace of their earlier state. */
 interface BlankRestarts {
-  readonly position: Position;
+  readonly position: InputPosition;
   /** The replaced instance of each node that has started since, or null for a new node. */
   readonly replaced: Map<string, Instance | null>;
   size: number;
@@ -67,7 +67,7 @@ export function instanceKey({ node, life }: JsonObject): string | null {
 }
 
 export class RunSeparation {
-  readonly #vocabulary: Vocabulary;
+  readonly #vocabulary: ProgramVocabulary;
   readonly #current = new Map<string, Instance>();
   readonly #replaced = new Map<string, Instance>();
   readonly #members = new Set<string>();
@@ -76,12 +76,12 @@ export class RunSeparation {
   #wipe: BlankRestarts | null = null;
   #ambiguity: Ambiguity | null = null;
 
-  constructor(vocabulary: Vocabulary) {
+  constructor(vocabulary: ProgramVocabulary) {
     this.#vocabulary = vocabulary;
   }
 
   /** Returns where two instances of one node were first running at once, or null. */
-  get parallelFrom(): Position | null {
+  get parallelFrom(): InputPosition | null {
     return this.#ambiguity?.skip === SKIP_REASONS.parallelRuns ? this.#ambiguity.position : null;
   }
 
@@ -108,7 +108,7 @@ export class RunSeparation {
   }
 
   /** Tracks an event. Returns false if it comes from an instance that has been replaced. */
-  take(event: JsonObject, position: Position, atUs: number): boolean {
+  take(event: JsonObject, position: InputPosition, atUs: number): boolean {
     const name = nodeNameOf(event["node"]);
     if (name === null) return true;
     const life = nodeNameOf(event["life"]);
@@ -152,13 +152,13 @@ export class RunSeparation {
     return instance.requestCount >= (isLong ? LIVE_REQUESTS_MIN : LIVE_REQUESTS);
   }
 
-  #mark(skip: SkipReason, position: Position): void {
+  #mark(skip: SkipReason, position: InputPosition): void {
     if (position.order < (this.#ambiguity?.position.order ?? Infinity)) {
       this.#ambiguity = { skip, position };
     }
   }
 
-  #start(name: string, event: JsonObject, position: Position): Instance {
+  #start(name: string, event: JsonObject, position: InputPosition): Instance {
     const old = this.#current.get(name);
     const instance: Instance = {
       life: nodeNameOf(event["life"]),
@@ -196,7 +196,7 @@ export class RunSeparation {
   }
 
   /** Detects a cluster that shares no node with the earlier ones. Returns the size of the cluster. */
-  #takeMembers(name: string, peers: unknown, position: Position): number {
+  #takeMembers(name: string, peers: unknown, position: InputPosition): number {
     const list = peerList(peers) ?? [];
     const members = new Set([name, ...list]);
     const isComparable = list.length > 0 && list.some(isAddress) === isAddress(name);

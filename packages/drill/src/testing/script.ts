@@ -9,14 +9,21 @@ import {
   type ObservationBody,
   type RepeatedCalls,
 } from "@raftarium/observer";
-import { cut, health, killed, links, nodeView, running } from "@raftarium/observer/testing";
+import {
+  cut,
+  health,
+  killed,
+  links,
+  nodeView,
+  runningClusterObservations,
+} from "@raftarium/observer/testing";
 import type { ClientModel } from "../client.ts";
-import { RECOVERY_US, SECOND_US, isDue, type Concern } from "../concern.ts";
-import { Detector } from "../detector.ts";
+import { RECOVERY_TIMEOUT_US, SECOND_US, isDue, type Concern } from "../concern.ts";
+import { ClientDefectDetector } from "../detector.ts";
 import { prefixRange, singleKey } from "../keys.ts";
 
 export const CLIENT_ID = "pid-7";
-export const CONFIG = prefixRange("config/");
+export const CONFIG_RANGE = prefixRange("config/");
 const STEP_US = SECOND_US / 4;
 
 export function put(key: string, leaseId = "", valueDigest = key): KeyChange {
@@ -24,8 +31,8 @@ export function put(key: string, leaseId = "", valueDigest = key): KeyChange {
 }
 
 /** A cluster of three nodes that node 1 leads, and one client that is connected to node 2. */
-export class Script {
-  readonly detector = new Detector();
+export class ScriptedCluster {
+  readonly detector = new ClientDefectDetector();
   readonly known = new Set<string>();
   nowUs = SECOND_US;
   revision = 10;
@@ -36,7 +43,7 @@ export class Script {
   #streamId = 0;
 
   constructor({ pid = 7, agent = "grpc-go/1.79.1" } = {}) {
-    for (const [nodeId, body] of running([{ role: "leader", term: 1 }, {}, {}]))
+    for (const [nodeId, body] of runningClusterObservations([{ role: "leader", term: 1 }, {}, {}]))
       this.emit(nodeId, body);
     const client = { id: CLIENT_ID, host: "127.0.0.1", agent, pid, command: "" };
     this.event({ kind: "connected", address: "127.0.0.1:50000", client });
@@ -80,7 +87,7 @@ export class Script {
   }
 
   concerns(): readonly Concern[] {
-    return this.model.concerns({ recoveryUs: RECOVERY_US, known: this.known });
+    return this.model.concerns({ recoveryUs: RECOVERY_TIMEOUT_US, known: this.known });
   }
 
   /** Returns the concerns that are findings by now. */
@@ -119,7 +126,7 @@ export class Script {
   }
 
   /** Creates a watch, and returns functions that report its later events. */
-  watch(range: KeySpan = CONFIG, options: Partial<ClientEventOf<"watch-created">> = {}) {
+  watch(range: KeySpan = CONFIG_RANGE, options: Partial<ClientEventOf<"watch-created">> = {}) {
     this.#streamId += 1;
     const ref = { streamId: this.#streamId, watchId: "0" };
     const revisions = { startRevision: 0, headerRevision: this.revision };
@@ -135,7 +142,7 @@ export class Script {
     };
   }
 
-  read(range: KeySpan = CONFIG, revision = this.revision): void {
+  read(range: KeySpan = CONFIG_RANGE, revision = this.revision): void {
     this.event({ kind: "read", range, revision, serializable: false, partial: false });
   }
 

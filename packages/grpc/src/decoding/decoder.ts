@@ -7,7 +7,7 @@
 import type { DescMessage } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { StatusError } from "../status-error.ts";
-import { DEFAULT_REQUEST_LIMITS, rejection, type RequestLimits } from "./limits.ts";
+import { DEFAULT_REQUEST_LIMITS, undecodedRequestError, type RequestLimits } from "./limits.ts";
 import { scanProtobuf } from "./protobuf-scanner.ts";
 
 /** A request of at most this size is cheap and cannot nest too deeply, so it needs no scan. */
@@ -96,7 +96,7 @@ export class RequestDecoder {
 
   #enqueue(request: QueuedRequest): StatusError | null {
     if (this.#queuedBytes + request.bytes > QUEUED_BYTES_MAX)
-      return rejection("etcdserver: too many requests", Status.RESOURCE_EXHAUSTED);
+      return undecodedRequestError("etcdserver: too many requests", Status.RESOURCE_EXHAUSTED);
     this.#queue.add(request);
     this.#queuedBytes += request.bytes;
     this.#serveSoon();
@@ -126,5 +126,5 @@ function toPlaceholder({ typeName }: DescMessage, bytes: Buffer, error: unknown)
   const text =
     `cannot read ${typeName}: expected a message of this type, got ${bytes.length} bytes that do not ` +
     `parse (${(error as Error).message}); does the client use the same version of the protocol?`;
-  return new UndecodableRequest(rejection(text));
+  return new UndecodableRequest(undecodedRequestError(text));
 }

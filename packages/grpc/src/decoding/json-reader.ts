@@ -4,7 +4,7 @@ import type { DescMessage, JsonValue } from "@bufbuild/protobuf";
 import { StatusError } from "../status-error.ts";
 import { UndecodableRequest, type RequestDecoder } from "./decoder.ts";
 import { scanJson, skipSpace } from "./json-scanner.ts";
-import { NESTING_MAX, rejection } from "./limits.ts";
+import { NESTING_MAX, undecodedRequestError } from "./limits.ts";
 
 /**
  * Yields the messages in a request body, and reads each only when it is asked for. The body may be
@@ -20,7 +20,7 @@ export function* readMessages(
   const toPlaceholder = (error: unknown): UndecodableRequest => {
     if (error instanceof StatusError) return new UndecodableRequest(error);
     const text = `cannot read ${desc.typeName}: expected it as JSON: ${(error as Error).message}`;
-    return new UndecodableRequest(rejection(text));
+    return new UndecodableRequest(undecodedRequestError(text));
   };
   try {
     for (let at = skipSpace(body, 0); at < body.length;) {

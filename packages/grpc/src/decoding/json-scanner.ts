@@ -3,7 +3,7 @@
  * scan stops at the first value that exceeds a limit. `JSON.parse` checks the rest of the syntax.
  */
 import { ScalarType, type DescField, type DescMessage } from "@bufbuild/protobuf";
-import { CostCounter, type RequestLimits } from "./limits.ts";
+import { RequestCostCounter, type RequestLimits } from "./limits.ts";
 
 /**
  * The maximum length of a number or an enum value, quoted or not. Converting a long string of digits
@@ -39,7 +39,7 @@ export function scanJson(
   start: number,
   limits: RequestLimits,
 ): ScannedJson {
-  const cost = new CostCounter(desc.typeName, limits);
+  const cost = new RequestCostCounter(desc.typeName, limits);
   const scanner = new JsonScanner(body, start, cost);
   scanner.object(desc, 1);
   return { end: scanner.at, fields: cost.fields, hasLargeInteger: scanner.hasLargeInteger };
@@ -54,13 +54,13 @@ export function skipSpace(body: Buffer, start: number): number {
 
 class JsonScanner {
   readonly #body: Buffer;
-  readonly #cost: CostCounter;
+  readonly #cost: RequestCostCounter;
   at: number;
   hasLargeInteger = false;
   /** The length of the array that was scanned last. */
   #arrayLength = 0;
 
-  constructor(body: Buffer, start: number, cost: CostCounter) {
+  constructor(body: Buffer, start: number, cost: RequestCostCounter) {
     this.#body = body;
     this.at = start;
     this.#cost = cost;

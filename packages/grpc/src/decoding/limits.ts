@@ -29,14 +29,17 @@ export const DEFAULT_REQUEST_LIMITS: RequestLimits = {
 };
 
 /** Returns the error for a request that was not decoded, and therefore can never take effect. */
-export function rejection(details: string, code: Status = Status.INVALID_ARGUMENT): StatusError {
+export function undecodedRequestError(
+  details: string,
+  code: Status = Status.INVALID_ARGUMENT,
+): StatusError {
   const metadata = new Metadata();
   metadata.set(OUTCOME_HEADER, "failed");
   return new StatusError(code, details, metadata);
 }
 
 /** Counts the parts of one request. Each method throws a StatusError as soon as a limit is exceeded. */
-export class CostCounter {
+export class RequestCostCounter {
   readonly #typeName: string;
   readonly #limits: RequestLimits;
   fields = 0;
@@ -72,14 +75,14 @@ export class CostCounter {
 
   checkDepth(depth: number): void {
     if (depth <= NESTING_MAX) return;
-    throw rejection(
+    throw undecodedRequestError(
       `cannot read ${this.#typeName}: expected at most ${NESTING_MAX} levels of nested messages, ` +
         "got more; nest less deeply (each nested transaction adds two levels)",
     );
   }
 
   #reject(limit: string, text: string | undefined): never {
-    throw rejection(
+    throw undecodedRequestError(
       text ??
         `cannot read ${this.#typeName}: expected at most ${limit}, got more; send a smaller request`,
     );

@@ -3,7 +3,7 @@
  * and stops at the first field that exceeds a limit, so its time does not depend on the request's size.
  */
 import { ScalarType, type DescField, type DescMessage } from "@bufbuild/protobuf";
-import { CostCounter, type RequestLimits } from "./limits.ts";
+import { RequestCostCounter, type RequestLimits } from "./limits.ts";
 
 const WireType = { Varint: 0, Bit64: 1, LengthDelimited: 2, StartGroup: 3, Bit32: 5 } as const;
 const VARINT_BYTES_MAX = 10;
@@ -15,17 +15,17 @@ const TAG_MAX = 2 ** 32 - 1;
  * @throws StatusError if the request exceeds a limit, or Error if it is malformed
  */
 export function scanProtobuf(desc: DescMessage, bytes: Uint8Array, limits: RequestLimits): number {
-  const cost = new CostCounter(desc.typeName, limits);
+  const cost = new RequestCostCounter(desc.typeName, limits);
   new ProtobufScanner(bytes, cost).message(desc, bytes.length, 1);
   return cost.fields;
 }
 
 class ProtobufScanner {
   readonly #bytes: Uint8Array;
-  readonly #cost: CostCounter;
+  readonly #cost: RequestCostCounter;
   #at = 0;
 
-  constructor(bytes: Uint8Array, cost: CostCounter) {
+  constructor(bytes: Uint8Array, cost: RequestCostCounter) {
     this.#bytes = bytes;
     this.#cost = cost;
   }

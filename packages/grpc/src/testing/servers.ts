@@ -9,22 +9,22 @@ import { addHandlers, RequestBudget, serveUnaryFastPath, unaryMethods } from "..
 import type { ServiceHandlers } from "../index.ts";
 
 /** Starts listening on a free loopback port and returns the port. */
-export async function listen(server: NetServer): Promise<number> {
+export async function listenOnLoopback(server: NetServer): Promise<number> {
   await once(server.listen(0, "127.0.0.1"), "listening");
   return (server.address() as AddressInfo).port;
 }
 
 /** Binds a gRPC server without TLS, by default to a free loopback port, and returns its address. */
-export async function bind(server: Server, address = "127.0.0.1:0"): Promise<string> {
+export async function bindGrpcServer(server: Server, address = "127.0.0.1:0"): Promise<string> {
   const bindTo = promisify(server.bindAsync.bind(server));
   return `127.0.0.1:${await bindTo(address, ServerCredentials.createInsecure())}`;
 }
 
-export type Put = ServiceHandlers<typeof KV>["put"];
+export type PutHandler = ServiceHandlers<typeof KV>["put"];
 
 /** Starts a KV server that handles Put on the unary fast path and shuts down when the test ends. */
 export async function servePuts(
-  put: Put,
+  put: PutHandler,
   options: ServerOptions = {},
   { messageBytesMax = 1000, budgetBytes = 1000 } = {},
 ): Promise<{ readonly server: Server; readonly address: string; readonly budget: RequestBudget }> {
@@ -37,5 +37,5 @@ export async function servePuts(
   const budget = new RequestBudget(budgetBytes);
   serveUnaryFastPath(server, new Map(methods), messageBytesMax, budget);
   onTestFinished(() => server.forceShutdown());
-  return { server, address: await bind(server), budget };
+  return { server, address: await bindGrpcServer(server), budget };
 }

@@ -4,7 +4,7 @@
  */
 import { ByteReader, ByteWriter, bytesOf, textOf } from "@raftarium/bytes";
 import { readLeaseId, writeLeaseId } from "../mvcc/entry-codec.ts";
-import { malformed } from "../errors.ts";
+import { malformedEncodingError } from "../errors.ts";
 import type {
   KeyValue,
   KvErrorCode,
@@ -76,7 +76,7 @@ export function decodeResult(bytes: Uint8Array): KvResult {
     kind === FAILED
       ? { ...readFailure(reader), ...user }
       : { ok: true, response: readResponse(reader, kind), ...user };
-  return reader.failed || reader.remaining > 0 ? malformed("result", bytes) : result;
+  return reader.failed || reader.remaining > 0 ? malformedEncodingError("result", bytes) : result;
 }
 
 function readFailure(reader: ByteReader): KvFailure {

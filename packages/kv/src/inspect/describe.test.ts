@@ -4,7 +4,7 @@ import { bytesOf, nameOf, textOf } from "@raftarium/bytes";
 import { encodeCommand } from "../codec/command.ts";
 import { createKv } from "../state-machine.ts";
 import type { Command, Compare, Operation } from "../types.ts";
-import { NO_END, ALL, put, del, range, txn, apply } from "../testing/requests.ts";
+import { NO_END, WHOLE_STORE_RANGE, put, del, range, txn, apply } from "../testing/requests.ts";
 
 describe("display", () => {
   const describeCommand = (command: Operation | Command): string =>
@@ -16,7 +16,7 @@ describe("display", () => {
     expect(describeCommand(del("fruit"))).toBe("del fruit");
     expect(describeCommand(del("a/", "a0"))).toBe("del a/*");
     expect(describeCommand(del("a", "c"))).toBe("del a to c");
-    expect(describeCommand({ kind: "delete-range", ...ALL })).toBe("del all keys");
+    expect(describeCommand({ kind: "delete-range", ...WHOLE_STORE_RANGE })).toBe("del all keys");
     expect(describeCommand({ kind: "delete-range", key: bytesOf("m"), rangeEnd: NO_END })).toBe(
       "del m and after",
     );

@@ -51,7 +51,7 @@ export function writeVersionHead(writer: ByteWriter, fields: VersionFields): voi
 }
 
 /** Writes a copy of an encoded entry with one more version appended. */
-export function writeWithVersion(
+export function writeEntryWithVersion(
   writer: ByteWriter,
   entry: Uint8Array,
   fields: VersionFields,
@@ -84,12 +84,12 @@ export function readVersion(reader: ByteReader): VersionFields | number | null {
 /**
  * The fields that distinguish one tombstone from another. All other version fields are constant.
  */
-export interface Deletion {
+export interface TombstoneFields {
   readonly revision: number;
   readonly order: number;
 }
 
-export function tombstoneOf({ revision: modRevision, order }: Deletion): VersionFields {
+export function tombstoneOf({ revision: modRevision, order }: TombstoneFields): VersionFields {
   return { value: null, createRevision: 0, modRevision, version: 0, order, lease: undefined };
 }
 
@@ -229,7 +229,7 @@ export function readableVersionRun(
 }
 
 /** Writes an entry with only the given run of versions. */
-export function writeRun(
+export function writeVersionRun(
   writer: ByteWriter,
   entry: Uint8Array,
   { start, end, count }: VersionRun,
@@ -290,7 +290,7 @@ function keyLengthAt(bytes: Uint8Array, start: number): number {
 }
 
 /** Returns true if the entry at `start` has the key `name`. */
-export function hasName(bytes: Uint8Array, start: number, name: string): boolean {
+export function entryHasName(bytes: Uint8Array, start: number, name: string): boolean {
   const { length } = name;
   if (keyLengthAt(bytes, start) !== length) return false;
   const at = start + (length < 0x80 ? 2 : 3);
@@ -303,7 +303,7 @@ export function hasName(bytes: Uint8Array, start: number, name: string): boolean
  * Compares the key of the entry at `start` with `name`. Returns a negative number, zero or a
  * positive number.
  */
-export function compareName(bytes: Uint8Array, start: number, name: string): number {
+export function compareEntryName(bytes: Uint8Array, start: number, name: string): number {
   const length = keyLengthAt(bytes, start);
   const at = start + (length < 0x80 ? 2 : 3);
   const shorter = Math.min(length, name.length);

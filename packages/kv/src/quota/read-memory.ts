@@ -7,7 +7,7 @@ import { RESPONSE_BYTES_MAX, type ResponseMemory } from "../types.ts";
  */
 const GUARANTEED_SHARE = 1 / 8;
 
-export class ReadMemory {
+export class ReadMemoryBudget {
   readonly #bytesMax: number;
   /** The reads in progress, oldest first, each with the number of copies of its response. */
   readonly #reads = new Map<WorkBudget, number>();

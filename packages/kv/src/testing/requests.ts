@@ -12,7 +12,7 @@ import type {
 } from "../types.ts";
 
 export const NO_END = new Uint8Array(1);
-export const ALL = { key: NO_END, rangeEnd: NO_END };
+export const WHOLE_STORE_RANGE = { key: NO_END, rangeEnd: NO_END };
 
 export function put(key: string, value: string, options: object = {}): Operation {
   return { kind: "put", key: bytesOf(key), value: bytesOf(value), ...options };
@@ -44,7 +44,7 @@ export function responseOf<Response extends KvResponse>(result: KvResult<Respons
 }
 
 export function all(machine: KvMachine, options: object = {}): string[] {
-  const found = machine.range({ kind: "range", ...ALL, ...options });
+  const found = machine.range({ kind: "range", ...WHOLE_STORE_RANGE, ...options });
   return responseOf(found).kvs.map(({ key, value }) => `${nameOf(key)}=${nameOf(value)}`);
 }
 

@@ -19,7 +19,7 @@ import { SharedCompactionHold } from "./shared-hold.ts";
 import type { Watcher } from "./watcher.ts";
 
 /** Target size of a batch of events. A batch exceeds it to finish its last revision. */
-export const BATCH_BYTES = 256 * 1024;
+export const CATCH_UP_BATCH_BYTES = 256 * 1024;
 /** A watch's turn ends after this many revisions, even if none of them matched. */
 const BATCH_REVISIONS_MAX = 4096;
 
@@ -42,7 +42,7 @@ interface Backlog {
   readonly holds: Set<SharedCompactionHold>;
 }
 
-export class CatchUp {
+export class WatchCatchUp {
   readonly #ports: CatchUpPorts;
   readonly #backlogs = new Map<object, Backlog>();
   /**
@@ -153,7 +153,7 @@ export class CatchUp {
       const wants = containsKey(watch.range);
       const last = Math.min(lastScanned, next + BATCH_REVISIONS_MAX);
       for (; next <= Math.min(last, newest()); next += 1) {
-        if (bytes >= BATCH_BYTES || watch.isClosed) break;
+        if (bytes >= CATCH_UP_BATCH_BYTES || watch.isClosed) break;
         yield* visitEvents(history, next, wants, budget, take);
       }
     }
@@ -165,7 +165,7 @@ export class CatchUp {
       let lastRevision = 0;
       for (const event of events) {
         // A revision is never split across batches.
-        if (bytes >= BATCH_BYTES && event.revision !== lastRevision) {
+        if (bytes >= CATCH_UP_BATCH_BYTES && event.revision !== lastRevision) {
           next = event.revision;
           break;
         }

@@ -4,7 +4,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { createKv } from "../state-machine.ts";
 import { runToCompletion, type Steps } from "../steps.ts";
-import { ALL, apply, del, put, txn } from "../testing/requests.ts";
+import { WHOLE_STORE_RANGE, apply, del, put, txn } from "../testing/requests.ts";
 import type { KvEvent } from "./events.ts";
 import { WatchStream, type WatchBudget, type WatchNotice } from "./watch-stream.ts";
 
@@ -206,7 +206,7 @@ test("a watch can be canceled while it reads a large revision that has been comp
   expect(drain()).toMatchObject([{ created: true }, { canceled: true }]);
 });
 
-const RANGES = [ALL, prefix("a"), prefix("b"), { key: bytesOf("a/1") }];
+const RANGES = [WHOLE_STORE_RANGE, prefix("a"), prefix("b"), { key: bytesOf("a/1") }];
 /** A few responses with this value fill a stream. */
 const LARGE = "v".repeat(40_000);
 const action = fc.oneof(

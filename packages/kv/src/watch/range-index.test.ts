@@ -1,10 +1,10 @@
 /** Compares the range index with a linear search. */
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { RangeIndex, UNBOUNDED, type NamedRange } from "./range-index.ts";
+import { RangeIndex, UNBOUNDED_END, type NamedRange } from "./range-index.ts";
 
 const name = fc.string({ unit: fc.constantFrom("\0", "a", "b", "\u00ff"), maxLength: 3 });
-const range = fc.record({ start: name, end: fc.oneof(name, fc.constantFrom(null, UNBOUNDED)) });
+const range = fc.record({ start: name, end: fc.oneof(name, fc.constantFrom(null, UNBOUNDED_END)) });
 
 const contains = ({ start, end }: NamedRange, key: string): boolean =>
   end === null ? key === start : start <= key && key < end;

@@ -4,12 +4,12 @@ import { IntervalTree } from "@flatten-js/interval-tree";
 /** A key range as names (see `nameOf`). */
 export interface NamedRange {
   readonly start: string;
-  /** The exclusive end, `UNBOUNDED` if the range has none, or null for a single key. */
+  /** The exclusive end, `UNBOUNDED_END` if the range has none, or null for a single key. */
   readonly end: string | null;
 }
 
 /** Sorts after every name, because the characters of a name are bytes. */
-export const UNBOUNDED = "\u0100";
+export const UNBOUNDED_END = "\u0100";
 
 /** The items that have the same range. A key is matched once for all of them. */
 export interface RangeGroup<Item> extends NamedRange {
@@ -66,5 +66,5 @@ export class RangeIndex<Item extends NamedRange> {
 }
 
 function idOf({ start, end }: NamedRange): string {
-  return end === null ? start : start + UNBOUNDED + end;
+  return end === null ? start : start + UNBOUNDED_END + end;
 }

@@ -3,7 +3,7 @@ import { fromBinaryString, nameOf } from "@raftarium/bytes";
 import { isOneKey, isUnbounded } from "../key-range.ts";
 import type { KeyRange } from "../types.ts";
 import type { KvEvent } from "./events.ts";
-import { UNBOUNDED, type NamedRange } from "./range-index.ts";
+import { UNBOUNDED_END, type NamedRange } from "./range-index.ts";
 import type { SharedCompactionHold } from "./shared-hold.ts";
 
 export interface WatchRequest extends KeyRange {
@@ -78,7 +78,7 @@ export class Watcher implements Watch, NamedRange {
     const { key, rangeEnd, noPut = false, noDelete = false } = request;
     this.listener = listener;
     this.start = nameOf(key);
-    this.end = isOneKey(request) ? null : isUnbounded(rangeEnd) ? UNBOUNDED : nameOf(rangeEnd!);
+    this.end = isOneKey(request) ? null : isUnbounded(rangeEnd) ? UNBOUNDED_END : nameOf(rangeEnd!);
     this.next = next;
     this.#noPut = noPut;
     this.#noDelete = noDelete;
@@ -94,7 +94,7 @@ export class Watcher implements Watch, NamedRange {
     if (end === null) return { key: fromBinaryString(start) };
     return {
       key: fromBinaryString(start),
-      rangeEnd: fromBinaryString(end === UNBOUNDED ? "\0" : end),
+      rangeEnd: fromBinaryString(end === UNBOUNDED_END ? "\0" : end),
     };
   }
 

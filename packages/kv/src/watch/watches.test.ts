@@ -8,7 +8,7 @@ import { createKv, type KvChange, type KvMachine } from "../state-machine.ts";
 import type { Steps } from "../steps.ts";
 import { Store } from "../mvcc/store.ts";
 import { commandArbitrary, keyArbitrary } from "../testing/arbitrary.ts";
-import { ALL, apply, del, put, txn } from "../testing/requests.ts";
+import { WHOLE_STORE_RANGE, apply, del, put, txn } from "../testing/requests.ts";
 import type { Command, KeyValue } from "../types.ts";
 import type { Watch, WatchListener, WatchRequest } from "./watcher.ts";
 import type { Watches } from "./watches.ts";
@@ -63,7 +63,7 @@ const formatEvent = ({ revision, key, kv, prevKv }: KvEvent): string =>
   `${revision} ${nameOf(key)}: ${formatKeyValue(prevKv)} > ${formatKeyValue(kv)}`;
 
 function rowsOf(kv: KvMachine): Map<string, KeyValue> {
-  const found = kv.range({ kind: "range", ...ALL });
+  const found = kv.range({ kind: "range", ...WHOLE_STORE_RANGE });
   if (!found.ok) throw new Error(found.message);
   return new Map(found.response.kvs.map((row) => [nameOf(row.key), row]));
 }
@@ -202,10 +202,10 @@ test("a txn's events follow its operation order, and a range delete's events fol
   const scheduler = new ManualScheduler();
   const watches = kv.watches(scheduler.run);
   const [live, late] = [new RecordingListener(), new RecordingListener()];
-  watches.open(ALL, live);
+  watches.open(WHOLE_STORE_RANGE, live);
   apply(kv, txn({ success: [put("z", "2"), del("a", "d"), put("m", "1")] }));
   watches.advance();
-  watches.open({ ...ALL, startRevision: 8 }, late);
+  watches.open({ ...WHOLE_STORE_RANGE, startRevision: 8 }, late);
   scheduler.finish();
   const expected = ["8 z: 1@6/1 > 2@8/2", "8 a: 1@2/1 > -", "8 b: 2@7/2 > -", "8 c: 1@4/1 > -"];
   expect(live.events.map(formatEvent)).toEqual([...expected, "8 m: - > 1@8/1"]);
@@ -223,12 +223,16 @@ test("a delete and a put of one key in one revision arrive in order on live, lat
     new RecordingListener(),
     new RecordingListener(),
   ];
-  watches.open(ALL, live);
+  watches.open(WHOLE_STORE_RANGE, live);
   const long = "2".repeat(300_000);
-  const fromA = { kind: "delete-range", key: bytesOf("a"), rangeEnd: ALL.rangeEnd } as const;
+  const fromA = {
+    kind: "delete-range",
+    key: bytesOf("a"),
+    rangeEnd: WHOLE_STORE_RANGE.rangeEnd,
+  } as const;
   apply(kv, txn({ success: [fromA, put("a", long), fromA, put("b", "2")] }));
   watches.advance();
-  watches.open({ ...ALL, startRevision: 4 }, late);
+  watches.open({ ...WHOLE_STORE_RANGE, startRevision: 4 }, late);
   watches.open({ key: bytesOf("a"), startRevision: 4 }, one);
   scheduler.finish();
   const ofA = ["4 a: 1@2/1 > -", `4 a: - > ${long}@4/1`, "4 a: 1@2/1 > -"];
@@ -287,7 +291,7 @@ test("a synced watch receives events that were written and compacted before the 
   const watches = kv.watches(new ManualScheduler().run);
   const [one, all] = [new RecordingListener(), new RecordingListener()];
   watches.open({ key: bytesOf("a") }, one);
-  watches.open(ALL, all);
+  watches.open(WHOLE_STORE_RANGE, all);
   // A node applies many commands in one turn and notifies its watches at the end.
   for (const request of [put("a", "1"), put("b", "1"), del("a"), put("b", "2")]) apply(kv, request);
   apply(kv, { kind: "compact", revision: 5 });
@@ -405,7 +409,7 @@ test("a synced watch receives a large revision that was compacted before the nex
   const scheduler = new ManualScheduler();
   const watches = kv.watches(scheduler.run);
   const [all, one] = [new RecordingListener(), new RecordingListener()];
-  watches.open(ALL, all);
+  watches.open(WHOLE_STORE_RANGE, all);
   watches.open({ key: bytesOf("k200") }, one);
   apply(kv, del("k", "l"));
   apply(kv, put("k200", "2"));

@@ -5,8 +5,8 @@ import type { RemovableRule } from "@raftarium/simulator/variants";
 import { GoalTracker } from "./goal-tracker.ts";
 import type { Goal } from "./goals.ts";
 import { ObservedRun } from "./observed-run.ts";
-import { STARTED_US } from "./read-exercise.ts";
-import { Script } from "./script.ts";
+import { CLUSTER_STARTED_US } from "./read-exercise.ts";
+import { ChallengeScript } from "./script.ts";
 
 /** The task that a learner reads. All texts are plain text. */
 export interface Exercise {
@@ -31,27 +31,27 @@ export interface Challenge extends Exercise {
   /** A button for an action that the ordinary controls do not offer. */
   readonly extraAction?: { readonly label: string; readonly action: ClusterAction };
   readonly cluster?: Partial<Pick<SimulatedRun, "nodeCount" | "entriesPerAppendMax">>;
-  readonly setUp?: (script: Script) => void;
-  readonly solve: (script: Script) => void;
+  readonly setUp?: (script: ChallengeScript) => void;
+  readonly solve: (script: ChallengeScript) => void;
 }
 
 /** Runs a challenge's setup, and returns the moment at which the learner takes control. */
-export function startOf(challenge: Challenge, variants: LoadedVariants): Moment {
+export function challengeStartOf(challenge: Challenge, variants: LoadedVariants): Moment {
   const { missingRule, cluster } = challenge;
   const options = { seed: 42, nodeCount: 3, basicElections: true, ...cluster };
   const observed = new ObservedRun({ ...options, missingRule, actions: [] }, variants);
-  observed.cluster.run(STARTED_US);
-  challenge.setUp?.(new Script(observed));
+  observed.cluster.run(CLUSTER_STARTED_US);
+  challenge.setUp?.(new ChallengeScript(observed));
   const { run, atUs, traceHash } = observed.moment;
   return { run: { ...run, beginsUs: atUs }, atUs, traceHash };
 }
 
 /** Returns the moment at which the challenge's solution reaches the goal. */
-export function solutionOf(challenge: Challenge, variants: LoadedVariants): Moment {
-  const start = startOf(challenge, variants);
+export function challengeSolutionOf(challenge: Challenge, variants: LoadedVariants): Moment {
+  const start = challengeStartOf(challenge, variants);
   const tracker = new GoalTracker(challenge.goal, start.atUs);
   const observed = new ObservedRun(start.run, variants, tracker).replay(start);
-  const script = new Script(observed, () => tracker.reached !== null);
+  const script = new ChallengeScript(observed, () => tracker.reached !== null);
   challenge.solve(script);
   script.waitForGoal();
   return observed.moment;

@@ -1,8 +1,8 @@
 /** The challenges, from easy to hard. */
 import type { Challenge } from "./challenge.ts";
-import type { Script } from "./script.ts";
+import type { ChallengeScript } from "./script.ts";
 
-const electNode1 = (script: Script): Script => script.timeOut(1).rest();
+const electNode1 = (script: ChallengeScript): ChallengeScript => script.timeOut(1).rest();
 
 const NEW_VOTERS = { kind: "set-voters", nodeIds: [3, 4, 5] } as const;
 

@@ -10,11 +10,11 @@ import {
 } from "@raftarium/observer";
 import type { LoadedVariants } from "@raftarium/simulator/cluster";
 import type { RemovableRule } from "@raftarium/simulator/variants";
-import type { Decision } from "../rules/decision.ts";
+import type { RuleDecision } from "../rules/decision.ts";
 import { RuleTracer } from "../rules/tracer.ts";
 import { GoalTracker } from "./goal-tracker.ts";
 import type { Goal } from "./goals.ts";
-import { ObservedRun, type RunUntil } from "./observed-run.ts";
+import { ObservedRun, type RunWithEndTime } from "./observed-run.ts";
 
 type Observer = { take(observation: Observation): void };
 
@@ -69,7 +69,7 @@ class Twins {
   #actionCount = 0;
 
   constructor(
-    { run }: RunUntil,
+    { run }: RunWithEndTime,
     missingRule: RemovableRule | null,
     variants: LoadedVariants,
     observers: readonly Observer[] = [],
@@ -84,7 +84,7 @@ class Twins {
   }
 
   /** Continues with the remaining actions of `run`, and returns the twin's run so far. */
-  continueTo({ run, atUs }: RunUntil): RunUntil {
+  continueTo({ run, atUs }: RunWithEndTime): RunWithEndTime {
     const both = [this.#original, this.twin];
     for (const timed of run.actions.slice(this.#actionCount)) {
       for (const { cluster } of both) cluster.run(timed.atUs);
@@ -103,10 +103,10 @@ class Twins {
  * `missingRule` is null.
  */
 export function withMissingRule(
-  end: RunUntil,
+  end: RunWithEndTime,
   missingRule: RemovableRule | null,
   variants: LoadedVariants,
-): RunUntil {
+): RunWithEndTime {
   if (end.run.actions.some(({ action }) => action.kind === "step")) {
     return new Twins(end, missingRule, variants).continueTo(end);
   }
@@ -114,14 +114,14 @@ export function withMissingRule(
   return { run: missingRule === null ? run : { ...run, missingRule }, atUs: end.atUs };
 }
 
-export interface RunWithRule {
-  readonly start: RunUntil;
+export interface CorrectRaftReplay {
+  readonly start: RunWithEndTime;
   /**
    * The run up to the decision at which the rule prevents the failure, or the whole run if there is
    * no such decision.
    */
-  readonly end: RunUntil;
-  readonly decision: Decision | null;
+  readonly end: RunWithEndTime;
+  readonly decision: RuleDecision | null;
   /** True if the actions also reach the goal on correct Raft, which is possible in an exercise. */
   readonly reachesGoal: boolean;
 }
@@ -131,11 +131,11 @@ export interface RunWithRule {
  * rule changes the outcome.
  */
 export function replayWithRule(
-  start: RunUntil,
-  win: RunUntil,
+  start: RunWithEndTime,
+  win: RunWithEndTime,
   goal: Goal,
   variants: LoadedVariants,
-): RunWithRule {
+): CorrectRaftReplay {
   const rule = win.run.missingRule;
   const [faulty, correct, tracker] = [
     new RuleTracer(),
@@ -186,12 +186,12 @@ export function replayWithRule(
  * last of them to keep.
  */
 function shortestRunWith(
-  run: RunUntil["run"],
-  start: RunUntil,
+  run: RunWithEndTime["run"],
+  start: RunWithEndTime,
   atUs: number,
   isDone: (tracer: RuleTracer) => boolean,
   variants: LoadedVariants,
-): RunUntil {
+): RunWithEndTime {
   const tracer = new RuleTracer();
   const observed = new ObservedRun(run, variants, tracer).replay(start);
   for (const timed of run.actions.slice(start.run.actions.length)) {

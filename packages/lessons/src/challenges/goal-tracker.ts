@@ -16,7 +16,7 @@ import {
   type Observation,
 } from "@raftarium/observer";
 import { isMajority, termAt } from "../rules/decision.ts";
-import { formatWrite, Retries } from "../rules/retries.ts";
+import { formatWrite, RetryDetector } from "../rules/retries.ts";
 import type { Goal } from "./goals.ts";
 
 export interface GoalReached {
@@ -56,7 +56,7 @@ export class GoalTracker {
   readonly #onMajority = new Map<string, readonly number[]>();
   /** For each pending read, the newest write of its key that was acknowledged before it began. */
   readonly #mustSee = new Map<string, Committed>();
-  readonly #retries = new Retries();
+  readonly #retries = new RetryDetector();
 
   /** @param fromUs the virtual time at which the learner takes over. Earlier events do not count. */
   constructor(goal: Goal, fromUs: number) {

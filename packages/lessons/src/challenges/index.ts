@@ -7,5 +7,10 @@ export { CHALLENGES } from "./challenges.ts";
 export type { GoalReached } from "./goal-tracker.ts";
 export { formatGoal, GOALS, type Goal, type GoalKind } from "./goals.ts";
 export type { DescribedMove } from "./moves.ts";
-export type { RunUntil } from "./observed-run.ts";
-export { EXERCISE_LIMITS, readExercise, readLogs, STARTED_US } from "./read-exercise.ts";
+export type { RunWithEndTime } from "./observed-run.ts";
+export {
+  EXERCISE_LIMITS,
+  readExercise,
+  parseStartingLogs,
+  CLUSTER_STARTED_US,
+} from "./read-exercise.ts";

@@ -3,12 +3,12 @@
  * waiting.
  */
 import { formatAction, type TimedAction } from "@raftarium/faults";
-import { capitalized, dueText } from "@raftarium/narration";
+import { capitalized, formatPendingEvent } from "@raftarium/narration";
 import { messageKey, type ClusterView } from "@raftarium/observer";
 import type { LoadedVariants } from "@raftarium/simulator/cluster";
-import { ObservedRun, type RunUntil } from "./observed-run.ts";
+import { ObservedRun, type RunWithEndTime } from "./observed-run.ts";
 
-export interface Move {
+export interface LearnerMove {
   /** The actions of the move. A wait has none. */
   readonly actions: readonly TimedAction[];
   /** The virtual times at which the move begins and ends. */
@@ -16,7 +16,7 @@ export interface Move {
   readonly untilUs: number;
 }
 
-export interface DescribedMove extends Move {
+export interface DescribedMove extends LearnerMove {
   readonly text: string;
 }
 
@@ -24,8 +24,8 @@ export interface DescribedMove extends Move {
 const SETTLE_US = 2000;
 
 /** Returns the moves that lead from `start` to `end`, whose actions begin with those of `start`. */
-export function movesOf(start: RunUntil, end: RunUntil): readonly Move[] {
-  const moves: Move[] = [];
+export function learnerMovesOf(start: RunWithEndTime, end: RunWithEndTime): readonly LearnerMove[] {
+  const moves: LearnerMove[] = [];
   const waitUntil = (untilUs: number): void => {
     const last = moves.at(-1);
     const fromUs = last?.untilUs ?? start.atUs;
@@ -47,8 +47,8 @@ export function movesOf(start: RunUntil, end: RunUntil): readonly Move[] {
 }
 
 /** Returns the run without its last move, or null if it has none. */
-export function withoutLastMove(start: RunUntil, end: RunUntil): RunUntil | null {
-  const last = movesOf(start, end).at(-1);
+export function withoutLastMove(start: RunWithEndTime, end: RunWithEndTime): RunWithEndTime | null {
+  const last = learnerMovesOf(start, end).at(-1);
   if (last === undefined) return null;
   const { actions } = end.run;
   return {
@@ -59,19 +59,19 @@ export function withoutLastMove(start: RunUntil, end: RunUntil): RunUntil | null
 
 /** Returns the moves of a run, each described with the label of the UI control that performs it. */
 export function describeMoves(
-  start: RunUntil,
-  end: RunUntil,
+  start: RunWithEndTime,
+  end: RunWithEndTime,
   variants: LoadedVariants,
 ): readonly DescribedMove[] {
   const observed = new ObservedRun(start.run, variants).replay(start);
-  return movesOf(start, end).map((move) => {
+  return learnerMovesOf(start, end).map((move) => {
     const text = describe(move, observed.view);
     observed.replay({ run: { ...start.run, actions: move.actions }, atUs: move.untilUs });
     return { ...move, text };
   });
 }
 
-function describe({ actions: timed, fromUs, untilUs }: Move, view: ClusterView): string {
+function describe({ actions: timed, fromUs, untilUs }: LearnerMove, view: ClusterView): string {
   const actions = timed.map((each) => each.action);
   const [action] = actions;
   if (action === undefined) return `Let ${Math.ceil((untilUs - fromUs) / 1000)} ms pass`;
@@ -115,7 +115,7 @@ function describe({ actions: timed, fromUs, untilUs }: Move, view: ClusterView):
         step.what === "next" ? undefined : view.messages.get(messageKey(step.messageId));
       if (flight === undefined) break;
       const { kind, term } = flight.message;
-      return `${capitalized(step.what)} ${dueText({ kind: "message", flight, leftUs: null })}${kind === "vote" ? `, term ${term}` : ""}`;
+      return `${capitalized(step.what)} ${formatPendingEvent({ kind: "message", flight, leftUs: null })}${kind === "vote" ? `, term ${term}` : ""}`;
     }
     default:
   }

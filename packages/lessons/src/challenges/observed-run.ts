@@ -7,7 +7,7 @@ import {
   type Observation,
 } from "@raftarium/observer";
 import {
-  clusterOf,
+  createClusterForRun,
   type LoadedVariants,
   type Moment,
   type SimulatedCluster,
@@ -15,7 +15,7 @@ import {
 } from "@raftarium/simulator/cluster";
 
 /** A simulated run, and the virtual time at which it ends. */
-export type RunUntil = Pick<Moment, "run" | "atUs">;
+export type RunWithEndTime = Pick<Moment, "run" | "atUs">;
 
 export class ObservedRun {
   readonly cluster: SimulatedCluster;
@@ -34,7 +34,7 @@ export class ObservedRun {
       this.#fold.apply(observation);
       observer?.take(observation);
     };
-    this.cluster = clusterOf(run, onObservation, variants);
+    this.cluster = createClusterForRun(run, onObservation, variants);
   }
 
   get view(): ClusterView {
@@ -60,7 +60,7 @@ export class ObservedRun {
   }
 
   /** Performs the actions of a run, and advances to its end. */
-  replay({ run, atUs }: RunUntil): this {
+  replay({ run, atUs }: RunWithEndTime): this {
     for (const timed of run.actions) {
       this.cluster.run(timed.atUs);
       this.act(timed.action);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readExercise, readLogs } from "./read-exercise.ts";
+import { readExercise, parseStartingLogs } from "./read-exercise.ts";
 
 test("the logs of Figure 7 of the paper are accepted", () => {
   const figure7 = [
@@ -11,11 +11,11 @@ test("the logs of Figure 7 of the paper are accepted", () => {
     "1 1 1 4 4 4 4",
     "1 1 1 2 2 2 3 3 3 3 3",
   ];
-  expect(readLogs(figure7.join("\n")).map((log) => log.join(" "))).toEqual(figure7);
+  expect(parseStartingLogs(figure7.join("\n")).map((log) => log.join(" "))).toEqual(figure7);
 });
 
 test("logs may have commas, blank lines and empty logs", () => {
-  expect(readLogs(" 1, 2\r\n\n-\n1\n")).toEqual([[1, 2], [], [1]]);
+  expect(parseStartingLogs(" 1, 2\r\n\n-\n1\n")).toEqual([[1, 2], [], [1]]);
 });
 
 test.each([
@@ -29,7 +29,7 @@ test.each([
   ["1 1\n1 1\n2", "no leader could have been elected in term 2"],
   ["1 2\n1 1 2\n1", "nodes 1 and 2 differ at index 2, yet both have entries of term 2"],
 ])("the logs %j are rejected", (text, message) => {
-  expect(() => readLogs(text)).toThrow(message);
+  expect(() => parseStartingLogs(text)).toThrow(message);
 });
 
 const EXERCISE = {

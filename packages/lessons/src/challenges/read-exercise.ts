@@ -17,14 +17,14 @@ export const EXERCISE_LIMITS = {
 } as const;
 
 /** The virtual time by which all nodes of a new cluster are running. */
-export const STARTED_US = 10_000;
+export const CLUSTER_STARTED_US = 10_000;
 
 function fail(expected: string, found: string): never {
   throw new Error(`Expected ${expected}, but ${found}.`);
 }
 
 /** Parses logs that have one line per node, with the term of each entry. `-` is an empty log. */
-export function readLogs(text: string): StartingLogs {
+export function parseStartingLogs(text: string): StartingLogs {
   const lines = text
     .split("\n")
     .map((line) => line.trim())

@@ -1,13 +1,13 @@
 /** The computations of a challenge that need a simulator. The web UI calls them in its worker. */
 import type { LoadedVariants } from "@raftarium/simulator/cluster";
 import type { RemovableRule } from "@raftarium/simulator/variants";
-import { solutionOf, startOf, type Challenge } from "./challenge.ts";
+import { challengeSolutionOf, challengeStartOf, type Challenge } from "./challenge.ts";
 import { CHALLENGES } from "./challenges.ts";
 import { replayWithRule, withMissingRule } from "./counterfactual.ts";
 import { GoalTracker } from "./goal-tracker.ts";
 import type { Goal } from "./goals.ts";
-import { describeMoves, movesOf, withoutLastMove } from "./moves.ts";
-import { ObservedRun, type RunUntil } from "./observed-run.ts";
+import { describeMoves, learnerMovesOf, withoutLastMove } from "./moves.ts";
+import { ObservedRun, type RunWithEndTime } from "./observed-run.ts";
 
 export { GoalTracker };
 
@@ -22,20 +22,21 @@ function challengeNamed(name: string): Challenge {
  */
 export function createReferee(variants: LoadedVariants) {
   return {
-    start: (name: string): RunUntil => startOf(challengeNamed(name), variants),
-    solution: (name: string): RunUntil => solutionOf(challengeNamed(name), variants),
+    start: (name: string): RunWithEndTime => challengeStartOf(challengeNamed(name), variants),
+    solution: (name: string): RunWithEndTime => challengeSolutionOf(challengeNamed(name), variants),
     /** Replays a run and returns how it reaches the goal after `fromUs`, or null. */
-    checkGoal(end: RunUntil, goal: Goal, fromUs: number) {
+    checkGoal(end: RunWithEndTime, goal: Goal, fromUs: number) {
       const tracker = new GoalTracker(goal, fromUs);
       new ObservedRun(end.run, variants, tracker).replay(end);
       return tracker.reached;
     },
-    countMoves: (start: RunUntil, end: RunUntil) => movesOf(start, end).length,
-    describeMoves: (start: RunUntil, end: RunUntil) => describeMoves(start, end, variants),
+    countMoves: (start: RunWithEndTime, end: RunWithEndTime) => learnerMovesOf(start, end).length,
+    describeMoves: (start: RunWithEndTime, end: RunWithEndTime) =>
+      describeMoves(start, end, variants),
     withoutLastMove,
-    withMissingRule: (end: RunUntil, rule: RemovableRule | null) =>
+    withMissingRule: (end: RunWithEndTime, rule: RemovableRule | null) =>
       withMissingRule(end, rule, variants),
-    replayWithRule: (start: RunUntil, win: RunUntil, goal: Goal) =>
+    replayWithRule: (start: RunWithEndTime, win: RunWithEndTime, goal: Goal) =>
       replayWithRule(start, win, goal, variants),
   };
 }

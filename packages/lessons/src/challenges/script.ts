@@ -20,7 +20,7 @@ export interface MessageRoute {
   readonly isNewest?: true;
 }
 
-export class Script {
+export class ChallengeScript {
   readonly #run: ObservedRun;
   readonly #isGoalReached: () => boolean;
 

@@ -1,13 +1,13 @@
 /** Conditions on long-lived clients that watch keys or compete for a lock. */
 import { locksOf } from "@raftarium/observer";
 import { holds, bindName, type Condition, type ConditionContext } from "../condition.ts";
-import { idOf, type NodeRef } from "../names.ts";
+import { resolveNodeId, type NodeRef } from "../names.ts";
 
 /**
  * Holds if the client has a watch on a running node: on `at` if given, and on none of `not`. Binds
  * the node to `as`.
  */
-export function watching(
+export function hasWatch(
   client: string,
   {
     at,
@@ -19,8 +19,8 @@ export function watching(
     const found = context.view.nodes.find(
       ({ nodeId, health, watching: { watchers } = { watchers: [] } }) =>
         health === "running" &&
-        (at === undefined || idOf(at, context) === nodeId) &&
-        !not.some((other) => idOf(other, context) === nodeId) &&
+        (at === undefined || resolveNodeId(at, context) === nodeId) &&
+        !not.some((other) => resolveNodeId(other, context) === nodeId) &&
         watchers.some(({ client: { agent } }) => agent === client),
     );
     return bindName(found && { kind: "node", nodeId: found.nodeId }, as);
@@ -58,7 +58,7 @@ export function waitsForLock(client: string, lock: string): Condition {
 }
 
 /** Holds if the client holds the lock or waits for it. Binds the client's fencing token to `as`. */
-export function hasToken(client: string, lock: string, as: string): Condition {
+export function hasFencingToken(client: string, lock: string, as: string): Condition {
   return ({ view }) => {
     const found = locksOf(view.leases?.leases ?? []).find(({ name }) => name === lock);
     const key = found?.positions.find(({ lease }) => lease.client?.agent === client)?.key;

@@ -21,7 +21,7 @@ export function requestsOfStep({ view, start }: ConditionContext): readonly Requ
  * Returns a request's outcome. If its node exited without responding, a write is "unknown" and a
  * read is "failed".
  */
-export function outcomeOf(
+export function requestOutcomeOf(
   { outcome, nodeId, write, abandoned }: RequestView,
   { view }: LessonContext,
 ): RequestOutcome | null {
@@ -35,15 +35,15 @@ function requestOf(name: string, { view, names }: LessonContext): RequestView | 
   return view.requests.get(bindingOf(name, "request", names).requestId);
 }
 
-export function succeeded(name: string): Condition {
+export function requestSucceeded(name: string): Condition {
   return holds((context) => requestOf(name, context)?.outcome === "ok");
 }
 
 /** Holds if the named request has finished or can no longer receive a response. */
-export function settled(name: string): Condition {
+export function requestSettled(name: string): Condition {
   return holds((context) => {
     const request = requestOf(name, context);
-    return request === undefined || outcomeOf(request, context) !== null;
+    return request === undefined || requestOutcomeOf(request, context) !== null;
   });
 }
 
@@ -56,7 +56,7 @@ export function wasStale(name: string): Condition {
 export function putInFlight(key: string, as: string): Condition {
   return (context) => {
     const request = requestsOfStep(context).findLast(
-      (each) => each.intent?.writes[0]?.key === key && outcomeOf(each, context) === null,
+      (each) => each.intent?.writes[0]?.key === key && requestOutcomeOf(each, context) === null,
     );
     return bindName(request && { kind: "request", requestId: request.requestId }, as);
   };

@@ -1,17 +1,17 @@
 /** A lesson on why a replicated service needs a log, and therefore consensus. */
 import { all, any, isBound, not } from "../condition.ts";
-import { stores } from "../conditions/logs.ts";
-import { converged, health, leader, voters } from "../conditions/nodes.ts";
-import { succeeded } from "../conditions/requests.ts";
-import { need, otherwise, when, type Lesson } from "../lesson.ts";
-import { predict, right, wrong } from "../prediction.ts";
-import { deliveredAlike, deliverInOppositeOrders } from "../sketch.ts";
+import { storesValue } from "../conditions/logs.ts";
+import { converged, nodeHasHealth, leader, hasVoterCount } from "../conditions/nodes.ts";
+import { requestSucceeded } from "../conditions/requests.ts";
+import { stepRequirement, otherwise, when, type Lesson } from "../lesson.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
+import { deliveredInSameOrder, deliverInOppositeOrders } from "../sketch.ts";
 import { addNode, crash, restart } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
 import { waitUntil } from "../tasks/time.ts";
 
-const IN_OPPOSITE_ORDERS = need(
-  not(deliveredAlike),
+const IN_OPPOSITE_ORDERS = stepRequirement(
+  not(deliveredInSameOrder),
   "The writes arrived in the same order at both replicas, but a network does not guarantee that.",
 );
 
@@ -36,8 +36,8 @@ export const consensusLesson: Lesson = {
         { ...crash("leader"), isOrdered: true },
       ],
       requires: [
-        need(
-          any(health("leader", "running"), isBound("pear")),
+        stepRequirement(
+          any(nodeHasHealth("leader", "running"), isBound("pear")),
           "The node stopped before it received the put.",
         ),
       ],
@@ -52,16 +52,16 @@ export const consensusLesson: Lesson = {
         "it to blue. Each sends its write to both replicas, and you play the network.",
       prediction: predict(
         "No message is lost. Will the replicas end up with the same color?",
-        wrong(
+        wrongOption(
           "Yes, because both receive the same writes.",
           "The same writes are not enough. The result also depends on their order.",
         ),
-        wrong(
+        wrongOption(
           "Yes, because the write that was sent last wins.",
           "A replica sees only when a write arrives. The clients' clocks differ, so even " +
             "timestamps cannot tell which write was really sent last.",
         ),
-        right("Not necessarily."),
+        rightOption("Not necessarily."),
       ),
       sketch: "arrival",
       tasks: [deliverInOppositeOrders],
@@ -89,11 +89,11 @@ export const consensusLesson: Lesson = {
         restart("leader"),
         waitUntil("it is ready", leader()),
         addNode(2),
-        waitUntil("the second node has joined", voters(2)),
+        waitUntil("the second node has joined", hasVoterCount(2)),
         addNode(3),
         waitUntil("all three logs agree"),
       ],
-      until: all(voters(3), converged),
+      until: all(hasVoterCount(3), converged),
       result:
         "The new nodes copied the log and applied its entries in order, so all three have the " +
         "same data. This is a **replicated state machine**. The hard part is to agree on one " +
@@ -105,12 +105,12 @@ export const consensusLesson: Lesson = {
     text: "Node {leader} is the node that accepted the pear.",
     prediction: predict(
       "What will a get of `fruit` return?",
-      wrong(
+      wrongOption(
         "An error, because the pear was sent only to node {leader}.",
         "A replica does not need to hear from the client. It gets every earlier write from the log.",
       ),
-      right("The stored value, after a short wait."),
-      wrong(
+      rightOption("The stored value, after a short wait."),
+      wrongOption(
         "An error, because all three nodes must agree.",
         "If every node had to respond, three nodes would fail more often than one. Raft needs " +
           "only a majority.",
@@ -121,10 +121,10 @@ export const consensusLesson: Lesson = {
       waitUntil("another node takes over", leader({ not: ["leader"], as: "heir" })),
       get("fruit", { to: "any", as: "read" }),
     ],
-    until: succeeded("read"),
+    until: requestSucceeded("read"),
     result: [
       when(
-        stores("heir", "fruit", "pear"),
+        storesValue("heir", "fruit", "pear"),
         "Node {heir} took over, and fruit is still pear. Clients see one server that survives " +
           "a crash. The next lessons show how Raft achieves this.",
       ),

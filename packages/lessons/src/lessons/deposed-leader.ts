@@ -1,18 +1,18 @@
 /** A lesson on why a stale leader from an earlier term cannot commit writes. */
 import { all, any } from "../condition.ts";
-import { appended, has } from "../conditions/logs.ts";
+import { putAppended, hasEntryOnDisk } from "../conditions/logs.ts";
 import {
   converged,
   follows,
-  health,
+  nodeHasHealth,
   leader,
   noLeader,
-  role,
+  nodeHasRole,
   twoLeaders,
 } from "../conditions/nodes.ts";
-import { settled, succeeded } from "../conditions/requests.ts";
-import { need, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
-import { predict, right, wrong } from "../prediction.ts";
+import { requestSettled, requestSucceeded } from "../conditions/requests.ts";
+import { stepRequirement, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { isolate, pause, reconnect, resume } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { freeze, stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
@@ -35,11 +35,11 @@ export const staleLeaderLesson: Lesson = {
       tasks: [isolate("leader"), pause("leader"), unfreeze, waitUntil("another node leads")],
       until: all(leader({ not: ["leader"], as: "heir" }), twoLeaders),
       requires: [
-        need(
+        stepRequirement(
           any(
-            role("leader", { node: "leader" }),
+            nodeHasRole("leader", { node: "leader" }),
             twoLeaders,
-            all(health("leader", "paused"), noLeader),
+            all(nodeHasHealth("leader", "paused"), noLeader),
           ),
           "Node {leader} lost its leadership before you paused it.",
         ),
@@ -53,22 +53,22 @@ export const staleLeaderLesson: Lesson = {
       text: "Node {leader} is about to wake up, still isolated.",
       prediction: predict(
         "What will node {leader} do with a write?",
-        wrong(
+        wrongOption(
           "Reject it, because another node leads.",
           "A node knows only what messages tell it. No message from the new term has reached " +
             "node {leader}.",
         ),
-        right("Append it, but not commit it."),
-        wrong(
+        rightOption("Append it, but not commit it."),
+        wrongOption(
           "Commit it, because it believes that it leads.",
           "Belief does not commit an entry. That takes replies from a quorum, and a quorum has " +
             "moved on to a later term.",
         ),
       ),
       tasks: [freeze, resume("leader"), put("fruit", "fig", { to: "leader", as: "order" })],
-      until: all(appended("leader", "fruit", "fig", "fig"), has("leader", "fig")),
+      until: all(putAppended("leader", "fruit", "fig", "fig"), hasEntryOnDisk("leader", "fig")),
       requires: [
-        need(
+        stepRequirement(
           twoLeaders,
           "Node {leader} has already stepped down. Freeze time before you resume it.",
         ),
@@ -94,10 +94,10 @@ export const staleLeaderLesson: Lesson = {
     title: "What happened to the write?",
     text: "The client that sent the fig needs a response.",
     tasks: [unfreeze, waitUntil("the logs agree")],
-    until: all(settled("order"), converged),
+    until: all(requestSettled("order"), converged),
     result: [
       when(
-        succeeded("order"),
+        requestSucceeded("order"),
         "The new leader committed it. Node {leader} saw that its entry at index {fig} had " +
           "been replaced, so it could safely forward the write. The fig is now at index " +
           "{order.index}.",

@@ -1,12 +1,12 @@
 /** A lesson on lease expiry, and on why a lock needs a fencing token. */
 import { all, any, not } from "../condition.ts";
-import { hasLock, hasToken, waitsForLock } from "../conditions/clients.ts";
-import { stores } from "../conditions/logs.ts";
-import { health } from "../conditions/nodes.ts";
-import { succeeded } from "../conditions/requests.ts";
-import { need, type Lesson } from "../lesson.ts";
-import { predict, right, wrong } from "../prediction.ts";
-import { client } from "../setup.ts";
+import { hasLock, hasFencingToken, waitsForLock } from "../conditions/clients.ts";
+import { storesValue } from "../conditions/logs.ts";
+import { nodeHasHealth } from "../conditions/nodes.ts";
+import { requestSucceeded } from "../conditions/requests.ts";
+import { stepRequirement, type Lesson } from "../lesson.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
+import { clientSetupAction } from "../setup.ts";
 import { crash } from "../tasks/faults.ts";
 import { fencedPut, put } from "../tasks/requests.ts";
 import { unfreeze, waitUntil } from "../tasks/time.ts";
@@ -22,9 +22,9 @@ export const locksLesson: Lesson = {
   frozen: true,
   speed: 1,
   setUp: [
-    client("Alice", "lock", { key: "job", to: "a", until: hasLock("Alice", "job") }),
-    client("Bob", "lock", { key: "job", to: "b", until: waitsForLock("Bob", "job") }),
-    client("Alice", "pause"),
+    clientSetupAction("Alice", "lock", { key: "job", to: "a", until: hasLock("Alice", "job") }),
+    clientSetupAction("Bob", "lock", { key: "job", to: "b", until: waitsForLock("Bob", "job") }),
+    clientSetupAction("Alice", "pause"),
   ],
   steps: [
     {
@@ -34,8 +34,8 @@ export const locksLesson: Lesson = {
         "**lease**, which expires 2 seconds after its last renewal. Alice's process has just " +
         "stalled. This lesson runs in real time.",
       tasks: [unfreeze, waitUntil("Alice's lease expires")],
-      until: all(hasLock("Bob", "job"), hasToken("Bob", "job", "bobToken")),
-      meanwhile: hasToken("Alice", "job", "aliceToken"),
+      until: all(hasLock("Bob", "job"), hasFencingToken("Bob", "job", "bobToken")),
+      meanwhile: hasFencingToken("Alice", "job", "aliceToken"),
       result:
         "The leader revoked the expired lease, which released the lock. Bob holds it now, and " +
         "Alice does not know.",
@@ -47,20 +47,20 @@ export const locksLesson: Lesson = {
         "she holds the lock, so she writes her old report. You play both.",
       prediction: predict(
         "What happens to Alice's write?",
-        wrong(
+        wrongOption(
           "It is rejected, because her lease has expired.",
           "A lock is advisory. Nothing connects an ordinary put to a lock, unless the put " +
             "itself carries proof.",
         ),
-        wrong(
+        wrongOption(
           "It waits until Bob releases the lock.",
           "Only a request for the lock waits in its queue. Alice does not ask again, because " +
             "she believes that she holds it.",
         ),
-        right("It succeeds."),
+        rightOption("It succeeds."),
       ),
       tasks: [put("report", "new"), put("report", "old", { as: "report" })],
-      until: succeeded("report"),
+      until: requestSucceeded("report"),
       result:
         "Alice overwrote Bob's report, although Bob holds the lock. Checking the lock before the " +
         "write would not help, because she could stall between the check and the write.",
@@ -73,12 +73,12 @@ export const locksLesson: Lesson = {
         "for Bob. Each write now carries its token.",
       prediction: predict(
         "Alice still believes that she holds the lock. Who stops her write?",
-        wrong(
+        wrongOption(
           "Alice does, when she sees that her token is old.",
           "Alice cannot know that. Any check that she makes may be out of date when her write arrives.",
         ),
-        right("The store does, when it applies the write."),
-        wrong(
+        rightOption("The store does, when it applies the write."),
+        wrongOption(
           "Nobody does, because the later write always wins.",
           "Her write does come later in the log, but it is conditional. Every node evaluates " +
             "the condition at that point of the log.",
@@ -88,8 +88,8 @@ export const locksLesson: Lesson = {
         fencedPut("Bob", "report", "new", "bobToken"),
         fencedPut("Alice", "report", "old", "aliceToken"),
       ],
-      until: stores("leader", "report", "new"),
-      requires: [need(hasLock("Bob", "job"), "This step needs Bob to hold the lock.")],
+      until: storesValue("leader", "report", "new"),
+      requires: [stepRequirement(hasLock("Bob", "job"), "This step needs Bob to hold the lock.")],
       result:
         "The store applied Bob's write and rejected Alice's. Each was a transaction that puts " +
         "the key only if its token still belongs to the lock. Storage outside the cluster can do " +
@@ -103,8 +103,8 @@ export const locksLesson: Lesson = {
     tasks: [crash("leader"), unfreeze, waitUntil("Bob gets the lock")],
     until: hasLock("Bob", "job"),
     requires: [
-      need(
-        any(health("leader", "crashed"), not(hasLock("Bob", "job"))),
+      stepRequirement(
+        any(nodeHasHealth("leader", "crashed"), not(hasLock("Bob", "job"))),
         "Alice's lease expired before node {leader} crashed.",
       ),
     ],

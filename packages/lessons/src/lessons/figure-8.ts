@@ -3,15 +3,15 @@ import { DEFAULT_TIMING } from "@raftarium/faults";
 import { all, any, holds, not } from "../condition.ts";
 import {
   acknowledgedByMajority,
-  appended,
-  committed,
-  has,
+  putAppended,
+  entryCommitted,
+  hasEntryOnDisk,
   replicatedBy,
-  truncated,
+  entryTruncated,
 } from "../conditions/logs.ts";
 import { converged, leader } from "../conditions/nodes.ts";
-import { need, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
-import { predict, right, wrong } from "../prediction.ts";
+import { stepRequirement, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { setTiming } from "../setup.ts";
 import { crash, isolate, partition, reconnect, restart } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
@@ -60,11 +60,11 @@ export const figure8Lesson: Lesson = {
         put("fruit", "pear", { to: "leader", response: "none" }),
         stepUntil("node {a} has the pear"),
       ],
-      until: all(appended("leader", "fruit", "pear", "pear"), has("a", "pear")),
+      until: all(putAppended("leader", "fruit", "pear", "pear"), hasEntryOnDisk("a", "pear")),
       requires: [
         stillLeads("leader"),
-        need(
-          not(any(...["b", "c", "d"].map((node) => appended(node, "fruit", "pear", "pear")))),
+        stepRequirement(
+          not(any(...["b", "c", "d"].map((node) => putAppended(node, "fruit", "pear", "pear")))),
           "The pear reached the other side before the partition.",
         ),
       ],
@@ -91,9 +91,9 @@ export const figure8Lesson: Lesson = {
         put("fruit", "plum", { to: "rival", response: "none" }),
         crash("rival"),
       ],
-      until: all(appended("rival", "fruit", "plum", "plum"), has("rival", "plum")),
+      until: all(putAppended("rival", "fruit", "plum", "plum"), hasEntryOnDisk("rival", "plum")),
       requires: [
-        need(
+        stepRequirement(
           not(replicatedBy("rival")),
           "Time ran on, and node {rival} replicated its no-op. Isolate it while time is frozen.",
         ),
@@ -109,13 +109,13 @@ export const figure8Lesson: Lesson = {
       prediction: predict(
         "The next leader will learn that three of five nodes have the pear. Is the pear " +
           "committed then?",
-        wrong(
+        wrongOption(
           "Yes, as with any entry on a quorum.",
           "That holds only for an entry of the leader's own term. The pear is from {pear.term}, " +
             "and the next step shows why this matters.",
         ),
-        right("No, not yet."),
-        wrong(
+        rightOption("No, not yet."),
+        wrongOption(
           "No, and it never can be.",
           "An entry from an earlier term can still be committed, together with a later entry of " +
             "the leader's own term.",
@@ -128,7 +128,7 @@ export const figure8Lesson: Lesson = {
       ],
       until: all(acknowledgedByMajority("pear"), leader({ not: ["rival"], as: "again" })),
       requires: [
-        need(
+        stepRequirement(
           holds(({ view }) => view.timing?.entriesPerAppendMax === 1),
           "The settings were reset, but this step needs one entry in each AppendEntries.",
           {
@@ -136,11 +136,14 @@ export const figure8Lesson: Lesson = {
             actions: [{ kind: "timing", timing: ONE_ENTRY_PER_MESSAGE }],
           },
         ),
-        need(
-          not(any(truncated("leader", "pear"), truncated("a", "pear"))),
+        stepRequirement(
+          not(any(entryTruncated("leader", "pear"), entryTruncated("a", "pear"))),
           "The pear has already been overwritten.",
         ),
-        need(not(committed("pear")), "Time ran too far: the pear is already committed."),
+        stepRequirement(
+          not(entryCommitted("pear")),
+          "Time ran too far: the pear is already committed.",
+        ),
       ],
       freezes: true,
       result:
@@ -157,23 +160,23 @@ export const figure8Lesson: Lesson = {
       prediction: predict(
         "Nodes {leader} and {a} will crash, and node {rival} will return. Can the pear still " +
           "be lost?",
-        wrong(
+        wrongOption(
           "No, because every quorum includes a node with the pear.",
           "Such a node takes part in the election, but it may vote for a candidate without the " +
             "pear. It compares only the last entries of their logs.",
         ),
-        wrong(
+        wrongOption(
           "No, because node {rival} has no pear and cannot win.",
           "A voter does not check that the candidate has all of its entries. A log that ends in " +
             "a later term counts as more up to date.",
         ),
-        right("Yes, if node {rival} wins."),
+        rightOption("Yes, if node {rival} wins."),
       ),
       tasks: REPLACE_PEAR_HOLDERS,
       until: converged,
       result: [
         when(
-          truncated("rival", "pear"),
+          entryTruncated("rival", "pear"),
           "Node {rival} won and overwrote the pear, although a quorum had it. Voters compare " +
             "the terms of their last entries, and {plum.term} beats {pear.term}. Had the client " +
             "been told that the pear was committed, that would have been false.",
@@ -189,11 +192,14 @@ export const figure8Lesson: Lesson = {
     from: 4,
     title: "When is the pear safe?",
     text: "You are back at the moment when a quorum acknowledged the pear. This time, wait a little.",
-    tasks: [stepUntil("the pear's border is solid", committed("pear")), ...REPLACE_PEAR_HOLDERS],
+    tasks: [
+      stepUntil("the pear's border is solid", entryCommitted("pear")),
+      ...REPLACE_PEAR_HOLDERS,
+    ],
     until: all(converged, leader({ as: "safe" })),
     requires: [
-      need(
-        any(committed("pear"), leader({ node: "again" })),
+      stepRequirement(
+        any(entryCommitted("pear"), leader({ node: "again" })),
         "Node {again} lost its leadership before it committed the pear.",
       ),
     ],

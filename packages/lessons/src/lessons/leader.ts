@@ -1,9 +1,9 @@
 /** A lesson on how the leader puts all writes into a single order. */
 import { all, isBound } from "../condition.ts";
 import { converged, leader, noLeader } from "../conditions/nodes.ts";
-import { putInFlight, succeeded } from "../conditions/requests.ts";
+import { putInFlight, requestSucceeded } from "../conditions/requests.ts";
 import { otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
-import { predict, right, wrong } from "../prediction.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { freeze, unfreeze, waitUntil } from "../tasks/time.ts";
@@ -21,7 +21,7 @@ export const leaderLesson: Lesson = {
       title: "Write to any node",
       text: "These five nodes keep the same log. Some node must decide which write gets which index.",
       tasks: [put("color", "red", { to: "a", as: "red" }), waitUntil("every node has it")],
-      until: all(succeeded("red"), converged),
+      until: all(requestSucceeded("red"), converged),
       requires: [stillLeads("leader")],
       result:
         "Node {a} forwarded the write to node {leader}, the **leader**. The leader appended " +
@@ -33,13 +33,13 @@ export const leaderLesson: Lesson = {
       text: "One client writes green through node {a}, and another writes blue through node {b}.",
       prediction: predict(
         "What will the nodes store afterward?",
-        wrong(
+        wrongOption(
           "Node {a} keeps green, and node {b} keeps blue.",
           "A follower does not apply a write when it receives it. It forwards the write to the " +
             "leader, and applies only what comes back in the log.",
         ),
-        right("All nodes store the same one of the two values."),
-        wrong(
+        rightOption("All nodes store the same one of the two values."),
+        wrongOption(
           "One write is rejected as a conflict.",
           "Raft does not look for conflicts. It accepts both writes, and decides only their " +
             "order.",
@@ -50,7 +50,7 @@ export const leaderLesson: Lesson = {
         put("color", "blue", { to: "b", as: "blue", inAnyOrder: true }),
         waitUntil("every node has both"),
       ],
-      until: all(succeeded("green"), succeeded("blue"), converged),
+      until: all(requestSucceeded("green"), requestSucceeded("blue"), converged),
       requires: [stillLeads("leader")],
       result:
         "Both writes went to node {leader}, which gave green index {green.index} and blue " +
@@ -68,7 +68,7 @@ export const leaderLesson: Lesson = {
       unfreeze,
       waitUntil("the write completes"),
     ],
-    until: all(leader({ not: ["leader"], as: "heir" }), succeeded("black")),
+    until: all(leader({ not: ["leader"], as: "heir" }), requestSucceeded("black")),
     meanwhile: all(noLeader, putInFlight("color", "waiting")),
     result: [
       when(

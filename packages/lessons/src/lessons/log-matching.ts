@@ -1,9 +1,9 @@
 /** A lesson on the consistency check of AppendEntries, and on the Log Matching property. */
 import { all, not } from "../condition.ts";
-import { firstOwnEntry, has, rejectedAppend } from "../conditions/logs.ts";
-import { converged, defeated, leader, noLeader } from "../conditions/nodes.ts";
-import { need, stillLeads, type Lesson } from "../lesson.ts";
-import { predict, right, wrong } from "../prediction.ts";
+import { firstOwnEntry, hasEntryOnDisk, rejectedAppend } from "../conditions/logs.ts";
+import { converged, lostElection, leader, noLeader } from "../conditions/nodes.ts";
+import { stepRequirement, stillLeads, type Lesson } from "../lesson.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { timeOut } from "../tasks/faults.ts";
 import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
 
@@ -38,7 +38,9 @@ export const logMatchingLesson: Lesson = {
         "and its small number show its term. Time is frozen.",
       tasks: [timeOut("leader", "node {leader}"), stepUntil("it leads")],
       until: all(leader({ node: "leader" }), firstOwnEntry("leader", "noOp")),
-      requires: [need(not(leader({ not: ["leader"] })), "Another node won the election.")],
+      requires: [
+        stepRequirement(not(leader({ not: ["leader"] })), "Another node won the election."),
+      ],
       freezes: true,
       result:
         "Node {leader} leads {leader.term}. Like every new leader, it appended an empty " +
@@ -51,23 +53,30 @@ export const logMatchingLesson: Lesson = {
         "**prevLogIndex** is 10 and **prevLogTerm** is 6.",
       prediction: predict(
         "Node {f} has 11 entries. Will it accept the no-op?",
-        wrong(
+        wrongOption(
           "Yes, because it has an entry at index 10.",
           "An index alone does not identify an entry. Leaders of different terms can put " +
             "different entries at one index, so the term must match too.",
         ),
-        wrong(
+        wrongOption(
           "Yes, because the leader's term is higher.",
           "The higher term makes node {f} follow the leader. But appending after a different " +
             "entry would leave it with a different history.",
         ),
-        right("No, because its entry 10 is from another term."),
+        rightOption("No, because its entry 10 is from another term."),
       ),
       tasks: [stepUntil("every follower has replied")],
-      until: all(has("c", "noOp"), has("d", "noOp"), ...["a", "b", "e", "f"].map(rejectedAppend)),
+      until: all(
+        hasEntryOnDisk("c", "noOp"),
+        hasEntryOnDisk("d", "noOp"),
+        ...["a", "b", "e", "f"].map(rejectedAppend),
+      ),
       requires: [
         stillLeads("leader"),
-        need(not(has("f", "noOp")), "Time ran too far: node {f} already has the no-op."),
+        stepRequirement(
+          not(hasEntryOnDisk("f", "noOp")),
+          "Time ran too far: node {f} already has the no-op.",
+        ),
       ],
       freezes: true,
       result:
@@ -82,20 +91,20 @@ export const logMatchingLesson: Lesson = {
         "row, and tries again.",
       prediction: predict(
         "How many of its 11 entries will node {f} keep?",
-        wrong(
+        wrongOption(
           "None, because the leader sends its whole log.",
           "The leader sends only what follows the last matching entry, so a repair costs no " +
             "more than the part that differs.",
         ),
-        right("Three."),
-        wrong(
+        rightOption("Three."),
+        wrongOption(
           "All of them, because logs only grow.",
           "Only a leader never deletes entries. A follower deletes a conflicting entry and " +
             "everything after it. None of those can have been committed.",
         ),
       ),
       tasks: [stepUntil("node {f} accepts")],
-      until: has("f", "noOp"),
+      until: hasEntryOnDisk("f", "noOp"),
       requires: [stillLeads("leader")],
       freezes: true,
       result:
@@ -121,19 +130,19 @@ export const logMatchingLesson: Lesson = {
     text: "You are back at the start. Node {f} has more entries than nodes {leader}, {a}, {b} and {e}.",
     prediction: predict(
       "How many of the other nodes will vote for node {f}?",
-      wrong(
+      wrongOption(
         "All six, because it asks first.",
         "Asking first is not enough. A voter also compares the candidate's log with its own.",
       ),
-      wrong(
+      wrongOption(
         "At least those four, because its log is longer.",
         "Voters compare the terms of the last entries first. Length only breaks a tie.",
       ),
-      right("None."),
+      rightOption("None."),
     ),
     tasks: [timeOut("f", "node {f}"), stepUntil("the election is decided")],
-    until: defeated("f"),
-    requires: [need(noLeader, "A node has already won an election.")],
+    until: lostElection("f"),
+    requires: [stepRequirement(noLeader, "A node has already won an election.")],
     freezes: true,
     result:
       "Node {f} lost. Its last entry is from term 3, and every other log ends in a later term. " +

@@ -1,17 +1,17 @@
 /** A lesson on how a leader repairs follower logs that diverge from its own. */
 import { all, any, not } from "../condition.ts";
-import { appended, committed, has, truncated } from "../conditions/logs.ts";
-import { ahead, leader, leaderForgotten } from "../conditions/nodes.ts";
-import { settled, succeeded } from "../conditions/requests.ts";
-import { need, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
-import { nodeOf } from "../names.ts";
-import { predict, right, wrong } from "../prediction.ts";
+import { putAppended, entryCommitted, hasEntryOnDisk, entryTruncated } from "../conditions/logs.ts";
+import { termAhead, leader, leaderForgotten } from "../conditions/nodes.ts";
+import { requestSettled, requestSucceeded } from "../conditions/requests.ts";
+import { stepRequirement, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { resolveNode } from "../names.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
 import type { Task } from "../task.ts";
 import { crash, isolate, reconnect, restart, timeOut } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { freeze, unfreeze, waitUntil } from "../tasks/time.ts";
 
-const timeOutD = timeOut("d", "node {d}", ahead("d", "heir", 1));
+const timeOutD = timeOut("d", "node {d}", termAhead("d", "heir", 1));
 /**
  * Makes node `d` campaign in a term above the current leader's. Node `d` missed the leader's term,
  * and in that term the other nodes would reject it regardless of its log.
@@ -20,7 +20,7 @@ const campaignInNewTerm: Task = {
   ...timeOutD,
   text: `${timeOutD.text} Repeat this until it has passed {heir.term}.`,
   moves(context) {
-    const [from = 0, to = 0] = ["d", "heir"].map((node) => nodeOf(node, context)?.term);
+    const [from = 0, to = 0] = ["d", "heir"].map((node) => resolveNode(node, context)?.term);
     return Array.from({ length: to + 1 - from }, () => timeOutD.moves!(context)).flat();
   },
 };
@@ -47,11 +47,11 @@ export const logRepairLesson: Lesson = {
         isolate("leader"),
         put("fruit", "fig", { to: "leader", as: "order", response: "none" }),
       ],
-      until: appended("leader", "fruit", "fig", "fig"),
+      until: putAppended("leader", "fruit", "fig", "fig"),
       requires: [
         stillLeads("leader"),
-        need(
-          not(any(...["a", "b", "c", "d"].map((node) => appended(node, "fruit", "fig", "fig")))),
+        stepRequirement(
+          not(any(...["a", "b", "c", "d"].map((node) => putAppended(node, "fruit", "fig", "fig")))),
           "The fig reached a follower before node {leader} was isolated.",
         ),
       ],
@@ -68,8 +68,8 @@ export const logRepairLesson: Lesson = {
       ],
       until: all(
         leader({ not: ["leader"], as: "heir" }),
-        appended("heir", "drink", "tea", "tea"),
-        committed("tea", "heir"),
+        putAppended("heir", "drink", "tea", "tea"),
+        entryCommitted("tea", "heir"),
       ),
       result:
         "Nodes {tea.holders} have the tea, and node {d} missed it. Compare index {fig}: node " +
@@ -81,13 +81,13 @@ export const logRepairLesson: Lesson = {
       text: "Watch the log rows of nodes {d} and {leader}.",
       prediction: predict(
         "What happens to the entry of node {leader} at index {fig}?",
-        wrong(
+        wrongOption(
           "The others adopt it, because it was written first.",
           "Entries flow only from the current leader to its followers. The age of an " +
             "uncommitted entry gives it no priority.",
         ),
-        right("It is replaced with the new leader's entry."),
-        wrong(
+        rightOption("It is replaced with the new leader's entry."),
+        wrongOption(
           "It stays, and the tea is added after it.",
           "Then two nodes would apply different entries at index {fig}, and diverge. A " +
             "follower's log must become a copy of the leader's.",
@@ -95,15 +95,15 @@ export const logRepairLesson: Lesson = {
       ),
       tasks: [restart("d"), reconnect("leader"), waitUntil("the logs agree")],
       until: all(
-        has("leader", "tea"),
-        has("d", "tea"),
-        truncated("leader", "fig"),
-        settled("order"),
+        hasEntryOnDisk("leader", "tea"),
+        hasEntryOnDisk("d", "tea"),
+        entryTruncated("leader", "fig"),
+        requestSettled("order"),
       ),
       requires: [stillLeads("heir")],
       result: [
         when(
-          succeeded("order"),
+          requestSucceeded("order"),
           `${REPAIRED} The waiting fig was appended again, at index {order.index}.`,
         ),
         otherwise(`${REPAIRED} The fig had never been committed.`),
@@ -127,7 +127,7 @@ export const logRepairLesson: Lesson = {
       unfreeze,
       waitUntil("a node leads"),
     ],
-    until: all(leader({ not: ["leader", "heir"], as: "third" }), has("third", "tea")),
+    until: all(leader({ not: ["leader", "heir"], as: "third" }), hasEntryOnDisk("third", "tea")),
     result: [
       when(
         leader({ node: "d" }),

@@ -1,10 +1,16 @@
 /** A lesson on how a write is replicated and committed. */
 import { all } from "../condition.ts";
-import { appended, committed, has, onMajority, stores } from "../conditions/logs.ts";
+import {
+  putAppended,
+  entryCommitted,
+  hasEntryOnDisk,
+  entryOnMajority,
+  storesValue,
+} from "../conditions/logs.ts";
 import { leader } from "../conditions/nodes.ts";
-import { succeeded } from "../conditions/requests.ts";
+import { requestSucceeded } from "../conditions/requests.ts";
 import { otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
-import { predict, right, wrong } from "../prediction.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
 import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
@@ -23,7 +29,10 @@ export const logReplicationLesson: Lesson = {
       title: "Send a write",
       text: "Time is frozen. Node {leader} is the leader, and only the leader appends writes.",
       tasks: [put("fruit", "pear")],
-      until: all(appended("leader", "fruit", "pear", "entry"), has("leader", "entry")),
+      until: all(
+        putAppended("leader", "fruit", "pear", "entry"),
+        hasEntryOnDisk("leader", "entry"),
+      ),
       requires: [stillLeads("leader")],
       freezes: true,
       result:
@@ -34,7 +43,7 @@ export const logReplicationLesson: Lesson = {
       title: "Replicate it",
       text: "The leader has sent an **AppendEntries** message with the entry to each follower.",
       tasks: [stepUntil("two of the messages have arrived")],
-      until: onMajority("entry"),
+      until: entryOnMajority("entry"),
       requires: [stillLeads("leader")],
       freezes: true,
       result:
@@ -47,20 +56,20 @@ export const logReplicationLesson: Lesson = {
       text: "The entry's border is still dashed, and the client is still waiting.",
       prediction: predict(
         "When will the client get its response?",
-        wrong(
+        wrongOption(
           "Immediately, because a quorum has the entry.",
           "You can see every disk, but the leader cannot. It learns about the copies only from " +
             "the followers' replies.",
         ),
-        right("When two followers have replied to the leader."),
-        wrong(
+        rightOption("When two followers have replied to the leader."),
+        wrongOption(
           "When all four followers have replied.",
           "If the leader waited for every follower, one slow or crashed node would stop all " +
             "writes. The leader and two followers are a quorum.",
         ),
       ),
       tasks: [stepUntil("two replies have reached node {leader}")],
-      until: committed("entry", "leader"),
+      until: entryCommitted("entry", "leader"),
       requires: [stillLeads("leader")],
       result:
         "The border is solid: the entry is **committed**, and no crash can undo it. The " +
@@ -76,10 +85,10 @@ export const logReplicationLesson: Lesson = {
         waitUntil("another node leads", leader({ not: ["leader"], as: "newLeader" })),
         get("fruit", { to: "any", as: "read" }),
       ],
-      until: succeeded("read"),
+      until: requestSucceeded("read"),
       result: [
         when(
-          stores("newLeader", "fruit", "pear"),
+          storesValue("newLeader", "fruit", "pear"),
           "Node {newLeader} leads {newLeader.term}, and fruit is still pear.",
         ),
         otherwise(
@@ -95,17 +104,17 @@ export const logReplicationLesson: Lesson = {
     text: "You are back at that moment. The entry is not committed, and the client is waiting.",
     prediction: predict(
       "What happens to the write if the leader crashes now?",
-      wrong(
+      wrongOption(
         "It is lost, because it is not committed.",
         "An uncommitted entry is not a discarded one. If the next leader has the entry, that " +
           "leader commits it.",
       ),
-      wrong(
+      wrongOption(
         "It is safe, because it is on the leader's disk.",
         "One disk is no quorum. If the messages are lost, the others elect a leader without " +
           "the entry, which later overwrites it.",
       ),
-      right("That depends on whether the next leader has it."),
+      rightOption("That depends on whether the next leader has it."),
     ),
     tasks: [
       crash("leader"),
@@ -113,10 +122,10 @@ export const logReplicationLesson: Lesson = {
       waitUntil("another node leads", leader({ not: ["leader"], as: "heir" })),
       get("fruit", { to: "any", as: "read" }),
     ],
-    until: succeeded("read"),
+    until: requestSucceeded("read"),
     result: [
       when(
-        has("heir", "entry"),
+        hasEntryOnDisk("heir", "entry"),
         "The entry survived. The AppendEntries messages were already in flight and outlived " +
           "their sender, so node {heir} has index {entry}. Had they been lost, the entry would " +
           "be lost too. To a client, no response means neither yes nor no.",

@@ -1,11 +1,18 @@
 /** A lesson on membership changes, and on the two majorities that joint consensus prevents. */
 import { all, any, holds, not, type Condition } from "../condition.ts";
-import { converged, cutOff, joined, joint, leader, voters } from "../conditions/nodes.ts";
-import { succeeded } from "../conditions/requests.ts";
-import { need, stillLeads, type Lesson } from "../lesson.ts";
-import { idOf, nodeOf, type LessonContext } from "../names.ts";
-import { predict, right, wrong } from "../prediction.ts";
-import { act, type Move, type Task } from "../task.ts";
+import {
+  converged,
+  cutOff,
+  nodeJoined,
+  inJointConsensus,
+  leader,
+  hasVoterCount,
+} from "../conditions/nodes.ts";
+import { requestSucceeded } from "../conditions/requests.ts";
+import { stepRequirement, stillLeads, type Lesson } from "../lesson.ts";
+import { resolveNodeId, resolveNode, type LessonContext } from "../names.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
+import { act, type LessonMove, type Task } from "../task.ts";
 import { addNode, cutAround, healAll } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { unfreeze, waitUntil } from "../tasks/time.ts";
@@ -13,13 +20,13 @@ import { unfreeze, waitUntil } from "../tasks/time.ts";
 const OLD_VOTERS = ["leader", "c", "d"];
 const NEW_VOTERS = ["leader", "a", "b", "c", "d"];
 
-function setVoters(nodes: readonly string[], context: LessonContext): Move {
-  return act({ kind: "set-voters", nodeIds: nodes.map((node) => idOf(node, context)) });
+function setVoters(nodes: readonly string[], context: LessonContext): LessonMove {
+  return act({ kind: "set-voters", nodeIds: nodes.map((node) => resolveNodeId(node, context)) });
 }
 
 /** Returns true if the node has appended a configuration in which all five nodes vote. */
 function hasNewVoters(node: string, context: LessonContext): boolean {
-  return nodeOf(node, context)?.configuration.voters.length === NEW_VOTERS.length;
+  return resolveNode(node, context)?.configuration.voters.length === NEW_VOTERS.length;
 }
 
 function knowNewVoters(...nodes: readonly string[]): Condition {
@@ -32,7 +39,7 @@ const splitAndPromote: Task = {
   button: SPLIT,
   isDone: all(cutOff("c", "d"), knowNewVoters("leader")),
   moves: (context) => [
-    act(cutAround([idOf("c", context), idOf("d", context)], context)),
+    act(cutAround([resolveNodeId("c", context), resolveNodeId("d", context)], context)),
     setVoters(NEW_VOTERS, context),
   ],
   control: () => ({ kind: "lesson", name: SPLIT }),
@@ -61,7 +68,7 @@ export const membershipLesson: Lesson = {
     {
       // A cluster of real processes may have these voters from an earlier attempt.
       moves: (context) => (hasNewVoters("leader", context) ? [setVoters(OLD_VOTERS, context)] : []),
-      until: all(voters(3), converged),
+      until: all(hasVoterCount(3), converged),
     },
   ],
   steps: [
@@ -73,13 +80,13 @@ export const membershipLesson: Lesson = {
         "both, just as the network splits.",
       prediction: predict(
         "Nodes {c} and {d} will miss the change. How many sides will count a majority of the voters that they know?",
-        wrong(
+        wrongOption(
           "One, because any two majorities overlap.",
           "That holds only for majorities of the same set. Here, the two sides count different " +
             "sets of voters.",
         ),
-        right("Both."),
-        wrong(
+        rightOption("Both."),
+        wrongOption(
           "Neither, until all nodes have the change.",
           "No node can know when the others have it. Each uses the newest configuration in its " +
             "own log, so the switch is never simultaneous.",
@@ -88,8 +95,11 @@ export const membershipLesson: Lesson = {
       tasks: [splitAndPromote, waitUntil("nodes {a} and {b} have the new entry")],
       until: knowNewVoters("leader", "a", "b"),
       requires: [
-        need(any(joint("leader"), leader({ node: "leader" })), stillLeads("leader").text),
-        need(not(knowNewVoters("c")), "The change reached node {c} before the split."),
+        stepRequirement(
+          any(inJointConsensus("leader"), leader({ node: "leader" })),
+          stillLeads("leader").text,
+        ),
+        stepRequirement(not(knowNewVoters("c")), "The change reached node {c} before the split."),
       ],
       freezes: true,
       result:
@@ -106,7 +116,7 @@ export const membershipLesson: Lesson = {
         waitUntil("node {c} or {d} leads", leader({ not: ["leader", "a", "b"], as: "heir" })),
         put("fruit", "pear", { to: "c", as: "pear" }),
       ],
-      until: succeeded("pear"),
+      until: requestSucceeded("pear"),
       result:
         "Node {heir} committed the pear, but the tea is stuck. The leader's entry holds both " +
         "configurations, C-old,new. During this **joint consensus**, every decision needs a " +
@@ -118,7 +128,7 @@ export const membershipLesson: Lesson = {
         "The joint entry was never committed, so node {heir} will overwrite it. The change must " +
         "then be requested again, unless your first request is still being retried.",
       tasks: [healAll, promoteAgain, waitUntil("all five nodes vote")],
-      until: all(voters(5), converged, leader({ as: "heir" })),
+      until: all(hasVoterCount(5), converged, leader({ as: "heir" })),
       result:
         "This time, a quorum of each configuration stored the joint entry. Only then did node " +
         "{heir} append C-new, with five voters. From then on, no quorum of the old voters can " +
@@ -130,18 +140,18 @@ export const membershipLesson: Lesson = {
     text: "Watch the log while the cluster grows from five voters to six.",
     prediction: predict(
       "Can a quorum of the five and a quorum of the six be disjoint?",
-      wrong(
+      wrongOption(
         "Yes, as in every change of the voters.",
         "Count them: three of five and four of six make seven, but there are only six nodes.",
       ),
-      right("No, they always share a node."),
-      wrong(
+      rightOption("No, they always share a node."),
+      wrongOption(
         "Yes, if the six nodes split three to three.",
         "Three of six are only half. A quorum of six is four.",
       ),
     ),
     tasks: [addNode(6), waitUntil("the new node votes")],
-    until: all(voters(6), converged, joined("added")),
+    until: all(hasVoterCount(6), converged, nodeJoined("added")),
     result:
       "Node {added} joined as a learner, copied the log, and became a voter without a joint " +
       "entry. When the voters change by one node, any old quorum overlaps any new one, so a " +

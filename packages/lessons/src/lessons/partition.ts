@@ -1,14 +1,14 @@
 /** A lesson on network partitions, in which only the majority side makes progress. */
 import { all, any, not } from "../condition.ts";
 import { converged, cutOff, leader, noLeader, twoLeaders } from "../conditions/nodes.ts";
-import { settled, succeeded } from "../conditions/requests.ts";
-import { need, otherwise, when, type Lesson } from "../lesson.ts";
-import { predict, right, wrong } from "../prediction.ts";
+import { requestSettled, requestSucceeded } from "../conditions/requests.ts";
+import { stepRequirement, otherwise, when, type Lesson } from "../lesson.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { healAll, isolate, partition } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { waitUntil } from "../tasks/time.ts";
 
-const LEADS_UNTIL_CUT = need(
+const LEADS_UNTIL_CUT = stepRequirement(
   any(cutOff("leader", "a"), leader({ node: "leader" })),
   "Node {leader} lost its leadership before the partition.",
 );
@@ -37,23 +37,23 @@ export const partitionLesson: Lesson = {
       text: "Node {a} is on the minority side, and node {heir} is on the majority side.",
       prediction: predict(
         "Which writes complete while the network is split?",
-        wrong(
+        wrongOption(
           "Both, and the logs are merged later.",
           "Raft never merges logs. It prevents conflicting commits instead: only one side can " +
             "contain a quorum.",
         ),
-        wrong(
+        wrongOption(
           "Neither, because the cluster is incomplete.",
           "Raft does not need every node. Any quorum that can communicate keeps working.",
         ),
-        right("Only the write on the side of node {heir}."),
+        rightOption("Only the write on the side of node {heir}."),
       ),
       tasks: [
         put("drink", "tea", { to: "a", as: "tea", response: "none" }),
         put("fruit", "pear", { to: "heir", as: "pear", inAnyOrder: true }),
         waitUntil("one of them completes"),
       ],
-      until: all(succeeded("pear"), not(twoLeaders)),
+      until: all(requestSucceeded("pear"), not(twoLeaders)),
       result:
         "The pear is committed at index {pear.index}. The tea is not, because two nodes are " +
         "no quorum. Node {leader} noticed that too few followers respond, and stepped down.",
@@ -62,10 +62,10 @@ export const partitionLesson: Lesson = {
       title: "Heal the partition",
       text: "Watch the logs of nodes {leader} and {a}.",
       tasks: [healAll, waitUntil("the logs agree")],
-      until: all(settled("tea"), converged, leader({ as: "heir" })),
+      until: all(requestSettled("tea"), converged, leader({ as: "heir" })),
       result: [
         when(
-          succeeded("tea"),
+          requestSucceeded("tea"),
           "All nodes follow node {heir} and have the pear. The tea was still waiting at node " +
             "{a}. It was committed only now, at index {tea.index}, by a leader with a quorum.",
         ),

@@ -1,10 +1,10 @@
 /** A lesson on how pre-vote keeps a rejoining node from disrupting the leader. */
 import { DEFAULT_TIMING } from "@raftarium/faults";
 import { all, holds } from "../condition.ts";
-import { ahead, converged, follows, leader, role } from "../conditions/nodes.ts";
-import { succeeded } from "../conditions/requests.ts";
-import { need, stillLeads, type Lesson } from "../lesson.ts";
-import { predict, right, wrong } from "../prediction.ts";
+import { termAhead, converged, follows, leader, nodeHasRole } from "../conditions/nodes.ts";
+import { requestSucceeded } from "../conditions/requests.ts";
+import { stepRequirement, stillLeads, type Lesson } from "../lesson.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { setTiming } from "../setup.ts";
 import { enablePreVote, isolate, reconnect } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
@@ -32,10 +32,10 @@ export const preVoteLesson: Lesson = {
         put("fruit", "pear", { as: "pear" }),
         waitUntil("node {a} has timed out twice"),
       ],
-      until: all(succeeded("pear"), ahead("a", "leader", 2)),
+      until: all(requestSucceeded("pear"), termAhead("a", "leader", 2)),
       requires: [
         stillLeads("leader"),
-        need(
+        stepRequirement(
           holds(({ view }) => view.timing?.preVote === false),
           "This step needs PreVote to be off.",
           {
@@ -53,19 +53,19 @@ export const preVoteLesson: Lesson = {
       text: "Node {leader} is a healthy leader, and node {a} has a higher term.",
       prediction: predict(
         "What happens to node {leader} when node {a} returns?",
-        wrong(
+        wrongOption(
           "Nothing, because node {a} lacks the pear and cannot win.",
           "Node {a} does not need to win. Its higher term alone makes the leader step down.",
         ),
-        wrong(
+        wrongOption(
           "Nothing, because a quorum still follows it.",
           "A quorum does not protect a leader from a higher term. Any reply that carries one " +
             "ends its leadership.",
         ),
-        right("It has to step down."),
+        rightOption("It has to step down."),
       ),
       tasks: [reconnect("a"), waitUntil("all nodes agree on a leader")],
-      until: all(ahead("leader", "a", 0), converged, leader({ as: "heir" })),
+      until: all(termAhead("leader", "a", 0), converged, leader({ as: "heir" })),
       result:
         "Node {leader} saw the higher term of node {a} and had to step down, although nothing " +
         "was wrong with it. No write could be committed until node {heir} won {heir.term}.",
@@ -74,10 +74,13 @@ export const preVoteLesson: Lesson = {
       title: "Repeat it with PreVote",
       text: "With PreVote, a node increments its term only if a quorum would vote for it.",
       tasks: [enablePreVote, isolate("a"), waitUntil("node {a} times out")],
-      until: role("pre-candidate", { node: "a" }),
+      until: nodeHasRole("pre-candidate", { node: "a" }),
       requires: [
         stillLeads("heir"),
-        need(ahead("heir", "a", 0), "Node {a} started a new term before you turned PreVote on."),
+        stepRequirement(
+          termAhead("heir", "a", 0),
+          "Node {a} started a new term before you turned PreVote on.",
+        ),
       ],
       result: "Node {a} sends PreVote requests and gets no replies, so it stays in {a.term}.",
     },

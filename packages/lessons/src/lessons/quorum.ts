@@ -1,9 +1,9 @@
 /** A lesson on quorum sizes. */
 import { all, holds } from "../condition.ts";
-import { noLeader, voters } from "../conditions/nodes.ts";
-import { succeeded } from "../conditions/requests.ts";
+import { noLeader, hasVoterCount } from "../conditions/nodes.ts";
+import { requestSucceeded } from "../conditions/requests.ts";
 import { stillLeads, type Lesson } from "../lesson.ts";
-import { predict, right, wrong } from "../prediction.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash, removeNode } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { waitUntil } from "../tasks/time.ts";
@@ -22,7 +22,7 @@ export const quorumLesson: Lesson = {
       title: "Lose one node of four",
       text: "Node {a} is a follower. Click a node to open its menu.",
       tasks: [crash("a"), put("fruit", "pear", { as: "pear" })],
-      until: succeeded("pear"),
+      until: requestSucceeded("pear"),
       requires: [stillLeads("leader")],
       result:
         "The write was committed although node {a} is down. If every node had to agree, one " +
@@ -33,17 +33,17 @@ export const quorumLesson: Lesson = {
       text: "Node {a} is down, and node {b} is about to crash too.",
       prediction: predict(
         "Can the two remaining nodes commit a write?",
-        wrong(
+        wrongOption(
           "Yes, because the leader is still running.",
           "A leader cannot commit by itself. Every entry needs a quorum, however healthy the " +
             "leader is.",
         ),
-        wrong(
+        wrongOption(
           "Yes, because all running nodes agree.",
           "A quorum is a majority of all voters, including those that are down. No node can be " +
             "sure that another has crashed.",
         ),
-        right("No, they are too few."),
+        rightOption("No, they are too few."),
       ),
       tasks: [
         crash("b"),
@@ -63,9 +63,9 @@ export const quorumLesson: Lesson = {
     text: "Four nodes tolerated one crash. You are back at the start; try it with three.",
     prediction: predict(
       "How many crashes do three nodes tolerate?",
-      wrong("None.", "The quorum shrinks with the cluster. Three nodes need only two."),
-      right("One, just like four nodes."),
-      wrong(
+      wrongOption("None.", "The quorum shrinks with the cluster. Three nodes need only two."),
+      rightOption("One, just like four nodes."),
+      wrongOption(
         "Two, because one copy is left.",
         "The last node has the data, but it cannot tell whether the other two are committing " +
           "writes without it.",
@@ -76,14 +76,14 @@ export const quorumLesson: Lesson = {
       waitUntil(
         "three nodes are left",
         all(
-          voters(3),
+          hasVoterCount(3),
           holds(({ view }) => view.nodes.length === 3),
         ),
       ),
       crash("a"),
       put("fruit", "fig", { as: "fig" }),
     ],
-    until: succeeded("fig"),
+    until: requestSucceeded("fig"),
     result:
       "Three nodes also tolerate one crash, because their quorum is 2. The fourth node only " +
       "added cost. Tolerating two crashes takes five nodes, which is why clusters have an " +

@@ -2,10 +2,10 @@
 import { holds } from "../condition.ts";
 import { caughtUp, compactedPast, snapshotSentTo } from "../conditions/logs.ts";
 import { converged } from "../conditions/nodes.ts";
-import { succeeded, wasStale } from "../conditions/requests.ts";
-import { need, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
-import { nodeOf } from "../names.ts";
-import { predict, right, wrong } from "../prediction.ts";
+import { requestSucceeded, wasStale } from "../conditions/requests.ts";
+import { stepRequirement, otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
+import { resolveNode } from "../names.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash, restart, setLoad } from "../tasks/faults.ts";
 import { get } from "../tasks/requests.ts";
 import { freeze, stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
@@ -32,8 +32,8 @@ export const snapshotsLesson: Lesson = {
       until: converged,
       requires: [
         stillLeads("leader"),
-        need(
-          holds((context) => (nodeOf("a", context)?.lastIndex ?? 0) < 1000),
+        stepRequirement(
+          holds((context) => (resolveNode("a", context)?.lastIndex ?? 0) < 1000),
           "Node {a} received too many entries before it crashed.",
         ),
       ],
@@ -47,12 +47,12 @@ export const snapshotsLesson: Lesson = {
       text: "Node {a} needs entries that the leader no longer has.",
       prediction: predict(
         "How will node {a} catch up?",
-        wrong(
+        wrongOption(
           "The leader rebuilds the discarded entries.",
           "The state keeps only the result of the entries, so they cannot be rebuilt from it.",
         ),
-        right("The leader sends its state instead of entries."),
-        wrong(
+        rightOption("The leader sends its state instead of entries."),
+        wrongOption(
           "It skips the missing entries.",
           "Its state would then lack those writes forever. A node must apply every entry, or " +
             "receive their result.",
@@ -80,7 +80,7 @@ export const snapshotsLesson: Lesson = {
     title: "Is the node missing anything?",
     text: "Node {a} never saw most of those entries. The load wrote `load-1` again and again.",
     tasks: [get("load-1", { to: "a", reads: "serializable", as: "read" })],
-    until: succeeded("read"),
+    until: requestSucceeded("read"),
     result: [
       when(
         wasStale("read"),

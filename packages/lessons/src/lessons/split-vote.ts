@@ -1,20 +1,23 @@
 /** A lesson on split votes and randomized election timeouts. */
 import { any, not } from "../condition.ts";
 import {
-  campaigning,
+  candidatesAtLeast,
   leader,
   noLeader,
-  role,
+  nodeHasRole,
   termAtLeast,
   twoCandidates,
-  votesGiven,
+  allVotesReceived,
 } from "../conditions/nodes.ts";
-import { need, otherwise, when, type Lesson } from "../lesson.ts";
-import { predict, right, wrong } from "../prediction.ts";
+import { stepRequirement, otherwise, when, type Lesson } from "../lesson.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash, disableRandomTimeouts, timeOut } from "../tasks/faults.ts";
 import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
 
-const NO_WINNER_YET = need(noLeader, "A node won the election before the vote could split.");
+const NO_WINNER_YET = stepRequirement(
+  noLeader,
+  "A node won the election before the vote could split.",
+);
 
 /**
  * Uses four nodes: after the leader crashes, a quorum needs all three remaining votes, so two
@@ -34,8 +37,10 @@ export const splitVoteLesson: Lesson = {
       title: "Crash the leader",
       text: "Time is frozen. Compare the arcs: each follower has its own election timeout.",
       tasks: [crash("leader"), stepUntil("a timer expires")],
-      until: role("pre-candidate", { as: "first" }),
-      requires: [need(not(leader({ not: ["leader"] })), "The election is already over.")],
+      until: nodeHasRole("pre-candidate", { as: "first" }),
+      requires: [
+        stepRequirement(not(leader({ not: ["leader"] })), "The election is already over."),
+      ],
       freezes: true,
       result: "Node {first} timed out first and started a PreVote.",
     },
@@ -43,8 +48,8 @@ export const splitVoteLesson: Lesson = {
       title: "Create two candidates",
       text: "What if another follower had drawn the same timeout? Start two elections at once.",
       tasks: [
-        timeOut("first", "node {first}", role("candidate", { node: "first" })),
-        timeOut({ but: ["leader", "first"] }, "another follower", campaigning(2)),
+        timeOut("first", "node {first}", nodeHasRole("candidate", { node: "first" })),
+        timeOut({ but: ["leader", "first"] }, "another follower", candidatesAtLeast(2)),
       ],
       until: twoCandidates("one", "other"),
       requires: [NO_WINNER_YET],
@@ -56,21 +61,23 @@ export const splitVoteLesson: Lesson = {
       text: "A follower votes for the first candidate whose RequestVote reaches it.",
       prediction: predict(
         "One running node has not voted yet. Who will win this term?",
-        wrong(
+        wrongOption(
           "The candidate that gets that vote.",
           "Having the most votes is not enough. A winner needs a quorum of all four nodes, " +
             "including the crashed one.",
         ),
-        wrong(
+        wrongOption(
           "The candidate with the lower id.",
           "Raft does not rank nodes. Each candidate has spent its one vote on itself, and " +
             "cannot give way in this term.",
         ),
-        right("Neither candidate."),
+        rightOption("Neither candidate."),
       ),
       tasks: [stepUntil("all votes are counted")],
-      until: votesGiven,
-      requires: [need(noLeader, "The split vote is over, and a later election has a winner.")],
+      until: allVotesReceived,
+      requires: [
+        stepRequirement(noLeader, "The split vote is over, and a later election has a winner."),
+      ],
       result:
         "Node {one} got {one.votes} and node {other} got {other.votes} of the {majority} " +
         "votes that a quorum needs. This is a **split vote**: {one.term} will never have a " +

@@ -1,10 +1,17 @@
 /** A lesson on stale reads, and on how ReadIndex makes reads linearizable. */
 import { all, any, isBound, not } from "../condition.ts";
-import { stores } from "../conditions/logs.ts";
-import { converged, health, leader, noLeader, role, twoLeaders } from "../conditions/nodes.ts";
-import { succeeded, wasStale } from "../conditions/requests.ts";
-import { need, stillLeads, type Lesson } from "../lesson.ts";
-import { predict, right, wrong } from "../prediction.ts";
+import { storesValue } from "../conditions/logs.ts";
+import {
+  converged,
+  nodeHasHealth,
+  leader,
+  noLeader,
+  nodeHasRole,
+  twoLeaders,
+} from "../conditions/nodes.ts";
+import { requestSucceeded, wasStale } from "../conditions/requests.ts";
+import { stepRequirement, stillLeads, type Lesson } from "../lesson.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { isolate, pause, reconnect, resume } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
 import { unfreeze, waitUntil } from "../tasks/time.ts";
@@ -18,17 +25,20 @@ export const staleReadsLesson: Lesson = {
   nodes: 5,
   seed: 42,
   setUp: [
-    { moves: put("fruit", "pear").moves, until: all(stores("a", "fruit", "pear"), converged) },
+    { moves: put("fruit", "pear").moves, until: all(storesValue("a", "fruit", "pear"), converged) },
   ],
   steps: [
     {
       title: "Let a follower fall behind",
       text: "On every node, `fruit` is `pear`.",
       tasks: [isolate("a"), put("fruit", "plum", { as: "plum" })],
-      until: succeeded("plum"),
+      until: requestSucceeded("plum"),
       requires: [
         stillLeads("leader"),
-        need(stores("a", "fruit", "pear"), "Node {a} received a write before you isolated it."),
+        stepRequirement(
+          storesValue("a", "fruit", "pear"),
+          "Node {a} received a write before you isolated it.",
+        ),
       ],
       result:
         "The plum is committed and the client has its response, but node {a} still has the pear.",
@@ -38,17 +48,17 @@ export const staleReadsLesson: Lesson = {
       text: "A **serializable** read returns a node's own copy without contacting any other node.",
       prediction: predict(
         "What will node {a} return?",
-        wrong(
+        wrongOption(
           "The plum, because it is committed.",
           "Committed means that a quorum has the entry. It does not mean that every node has " +
             "it.",
         ),
-        wrong(
+        wrongOption(
           "An error, because its copy is out of date.",
           "Node {a} cannot know that. To an isolated node, a missed write looks like no write " +
             "at all.",
         ),
-        right("The pear."),
+        rightOption("The pear."),
       ),
       tasks: [get("fruit", { to: "a", reads: "serializable", as: "old" })],
       until: wasStale("old"),
@@ -67,7 +77,7 @@ export const staleReadsLesson: Lesson = {
         reconnect("a"),
         waitUntil("the read completes"),
       ],
-      until: succeeded("latest"),
+      until: requestSucceeded("latest"),
       requires: [stillLeads("leader")],
       result:
         "The read returned the latest value. Node {a} asked the leader for its commitIndex, " +
@@ -84,10 +94,14 @@ export const staleReadsLesson: Lesson = {
         waitUntil("another node leads", leader({ not: ["leader"], as: "heir" })),
         put("fruit", "fig", { to: "b", as: "fig" }),
       ],
-      until: all(succeeded("fig"), twoLeaders),
+      until: all(requestSucceeded("fig"), twoLeaders),
       requires: [
-        need(
-          any(leader({ node: "leader" }), twoLeaders, all(health("leader", "paused"), noLeader)),
+        stepRequirement(
+          any(
+            leader({ node: "leader" }),
+            twoLeaders,
+            all(nodeHasHealth("leader", "paused"), noLeader),
+          ),
           "Node {leader} lost its leadership before you paused it.",
         ),
       ],
@@ -102,17 +116,17 @@ export const staleReadsLesson: Lesson = {
     text: "Time is frozen. Node {leader} is about to wake up, still isolated.",
     prediction: predict(
       "What will it do with a linearizable read?",
-      wrong(
+      wrongOption(
         "Return its old value, because it believes that it leads.",
         "That is what a leader would do if it trusted its own copy. A replaced leader is the " +
           "last to know, so it must ask a quorum first.",
       ),
-      wrong(
+      wrongOption(
         "Return the fig, because the read is linearizable.",
         "No message can bring it the fig. Linearizability does not promise an answer, only that " +
           "an answer is never stale.",
       ),
-      right("Return no value at all."),
+      rightOption("Return no value at all."),
     ),
     tasks: [
       resume("leader"),
@@ -123,9 +137,9 @@ export const staleReadsLesson: Lesson = {
       unfreeze,
       waitUntil("node {leader} steps down"),
     ],
-    until: not(role("leader", { node: "leader" })),
+    until: not(nodeHasRole("leader", { node: "leader" })),
     requires: [
-      need(
+      stepRequirement(
         any(twoLeaders, isBound("asked")),
         "Node {leader} stepped down before it received the read. Keep time frozen until then.",
       ),

@@ -1,18 +1,25 @@
 /** A lesson on writes with an unknown outcome, and on how sessions make retries safe. */
 import { all, any, isBound, not } from "../condition.ts";
-import { appended, onMajority, stores } from "../conditions/logs.ts";
-import { health, leader } from "../conditions/nodes.ts";
-import { settled, succeeded } from "../conditions/requests.ts";
-import { need, otherwise, stillLeads, when, type Lesson, type Requirement } from "../lesson.ts";
-import { predict, right, wrong } from "../prediction.ts";
+import { putAppended, entryOnMajority, storesValue } from "../conditions/logs.ts";
+import { nodeHasHealth, leader } from "../conditions/nodes.ts";
+import { requestSettled, requestSucceeded } from "../conditions/requests.ts";
+import {
+  stepRequirement,
+  otherwise,
+  stillLeads,
+  when,
+  type Lesson,
+  type StepRequirement,
+} from "../lesson.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash, isolate } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
 import { freeze, stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
 
 const RESPONDED = "Time ran on, and the client has already received its response.";
 
-function noResponseTo(request: string): Requirement {
-  return need(not(all(isBound(request), succeeded(request))), RESPONDED);
+function noResponseTo(request: string): StepRequirement {
+  return stepRequirement(not(all(isBound(request), requestSucceeded(request))), RESPONDED);
 }
 
 export const unknownOutcomeLesson: Lesson = {
@@ -33,7 +40,7 @@ export const unknownOutcomeLesson: Lesson = {
         put("fruit", "pear", { to: "leader", as: "pear" }),
         stepUntil("three nodes have the entry"),
       ],
-      until: all(appended("leader", "fruit", "pear", "entry"), onMajority("entry")),
+      until: all(putAppended("leader", "fruit", "pear", "entry"), entryOnMajority("entry")),
       requires: [stillLeads("leader"), noResponseTo("pear")],
       freezes: true,
       result:
@@ -44,7 +51,7 @@ export const unknownOutcomeLesson: Lesson = {
       title: "Break the connection",
       text: "The leader crashes before it can respond.",
       tasks: [crash("leader")],
-      until: settled("pear"),
+      until: requestSettled("pear"),
       requires: [noResponseTo("pear")],
       result:
         "The client knows only that its connection broke. The write may or may not have taken " +
@@ -55,24 +62,24 @@ export const unknownOutcomeLesson: Lesson = {
       text: "The leader is down, and a quorum has the entry.",
       prediction: predict(
         "Did the write take effect?",
-        wrong(
+        wrongOption(
           "No, because the client got no response.",
           "A missing response says nothing about the write. The failure can come before or " +
             "after the point of no return.",
         ),
-        wrong(
+        wrongOption(
           "No, because the leader crashed before committing it.",
           "The next leader commits the entries that it inherits, and every possible winner had " +
             "this one.",
         ),
-        right("Yes, it will be committed."),
+        rightOption("Yes, it will be committed."),
       ),
       tasks: [
         unfreeze,
         waitUntil("another node leads", leader({ not: ["leader"], as: "heir" })),
         get("fruit", { to: "any", as: "read" }),
       ],
-      until: succeeded("read"),
+      until: requestSucceeded("read"),
       result:
         "The write took effect. A quorum had the entry, so node {heir} committed it. A client " +
         "that treats a missing response as a failure is wrong here.",
@@ -82,12 +89,12 @@ export const unknownOutcomeLesson: Lesson = {
       text: "Another client writes a plum. Then the first client, assuming a failure, retries.",
       prediction: predict(
         "What will `fruit` be in the end?",
-        wrong(
+        wrongOption(
           "Plum, because repeating a put is harmless.",
           "Repeating a put is harmless only if no other write comes between the two attempts.",
         ),
-        right("Pear."),
-        wrong(
+        rightOption("Pear."),
+        wrongOption(
           "Plum, because Raft detects the duplicate.",
           "To Raft, a retry is a new entry. Nothing in this request identifies it as a " +
             "duplicate.",
@@ -95,10 +102,10 @@ export const unknownOutcomeLesson: Lesson = {
       ),
       tasks: [
         put("fruit", "plum", { to: "any", as: "plum" }),
-        waitUntil("the put completes", succeeded("plum")),
+        waitUntil("the put completes", requestSucceeded("plum")),
         put("fruit", "pear", { to: "any", as: "retry" }),
       ],
-      until: all(succeeded("retry"), stores("heir", "fruit", "pear")),
+      until: all(requestSucceeded("retry"), storesValue("heir", "fruit", "pear")),
       requires: [stillLeads("heir")],
       result:
         "The plum is lost. One write was applied twice, and its duplicate overwrote a later " +
@@ -112,7 +119,7 @@ export const unknownOutcomeLesson: Lesson = {
         put("fruit", "fig", { to: "any", retry: true, as: "fig" }),
         stepUntil("three nodes have the fig"),
       ],
-      until: all(appended("heir", "fruit", "fig", "figEntry"), onMajority("figEntry")),
+      until: all(putAppended("heir", "fruit", "fig", "figEntry"), entryOnMajority("figEntry")),
       requires: [stillLeads("heir"), noResponseTo("fig")],
       freezes: true,
       result:
@@ -123,8 +130,13 @@ export const unknownOutcomeLesson: Lesson = {
       title: "Break the connection again",
       text: "This time, the client retries by itself.",
       tasks: [crash("heir"), unfreeze, waitUntil("the client gets its response")],
-      until: all(leader({ not: ["leader", "heir"] }), succeeded("fig")),
-      requires: [need(any(health("heir", "crashed"), not(succeeded("fig"))), RESPONDED)],
+      until: all(leader({ not: ["leader", "heir"] }), requestSucceeded("fig")),
+      requires: [
+        stepRequirement(
+          any(nodeHasHealth("heir", "crashed"), not(requestSucceeded("fig"))),
+          RESPONDED,
+        ),
+      ],
       result:
         "The client retried at node {fig.node} and got its response. The fig is in the log twice, " +
         "but it was applied once. Every node remembers which sequence numbers it has applied. " +
@@ -143,10 +155,10 @@ export const unknownOutcomeLesson: Lesson = {
       waitUntil("another node leads", leader({ not: ["leader"], as: "next" })),
       get("fruit", { to: "any", as: "read" }),
     ],
-    until: succeeded("read"),
+    until: requestSucceeded("read"),
     result: [
       when(
-        stores("next", "fruit", null),
+        storesValue("next", "fruit", null),
         "The key does not exist: this time the write failed. The client cannot tell the two " +
           "cases apart, and with a session it does not need to.",
       ),

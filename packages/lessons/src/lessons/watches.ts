@@ -1,9 +1,9 @@
 /** A lesson on how a watch resumes from a revision after its node crashes. */
 import { all } from "../condition.ts";
-import { receivedEvent, watching } from "../conditions/clients.ts";
+import { receivedEvent, hasWatch } from "../conditions/clients.ts";
 import { type Lesson } from "../lesson.ts";
-import { predict, right, wrong } from "../prediction.ts";
-import { client } from "../setup.ts";
+import { predict, rightOption, wrongOption } from "../prediction.ts";
+import { clientSetupAction } from "../setup.ts";
 import { crash, crashAll, restartAll } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { waitUntil } from "../tasks/time.ts";
@@ -16,7 +16,11 @@ export const watchesLesson: Lesson = {
   nodes: 5,
   seed: 42,
   setUp: [
-    client("reader", "watch", { key: "fruit", to: "a", until: watching("reader", { at: "a" }) }),
+    clientSetupAction("reader", "watch", {
+      key: "fruit",
+      to: "a",
+      until: hasWatch("reader", { at: "a" }),
+    }),
   ],
   steps: [
     {
@@ -36,22 +40,22 @@ export const watchesLesson: Lesson = {
       text: "The reader is connected only to node {sender}.",
       prediction: predict(
         "The key changes while the reader is disconnected. What will the reader receive?",
-        wrong(
+        wrongOption(
           "Nothing, because the watch ended with its node.",
           "The connection ended, but the reader remembers its last revision and asks another " +
             "node for everything after it.",
         ),
-        wrong(
+        wrongOption(
           "The pear again, and then the plum.",
           "Revisions are the same on every node, so the new node knows exactly which changes " +
             "the reader has seen.",
         ),
-        right("The change that it missed, exactly once."),
+        rightOption("The change that it missed, exactly once."),
       ),
       tasks: [crash("sender"), put("fruit", "plum"), waitUntil("the reader receives the change")],
       until: all(
         receivedEvent("reader", "fruit", "plum"),
-        watching("reader", { not: ["sender"], as: "next" }),
+        hasWatch("reader", { not: ["sender"], as: "next" }),
       ),
       result:
         "The reader reconnected to node {next} and resumed after its last revision. Every " +
@@ -69,7 +73,7 @@ export const watchesLesson: Lesson = {
       put("fruit", "plum"),
       waitUntil("the reader receives the change"),
     ],
-    until: all(receivedEvent("reader", "fruit", "plum"), watching("reader", { as: "next" })),
+    until: all(receivedEvent("reader", "fruit", "plum"), hasWatch("reader", { as: "next" })),
     result:
       "Node {next} sent the plum. The nodes rebuilt the history from their disks, with the " +
       "same revisions as before. A watch fails only if its revision has been compacted, and " +

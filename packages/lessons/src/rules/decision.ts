@@ -2,7 +2,7 @@
 import { entryAt, type ClusterNode, type MessageSummary } from "@raftarium/observer";
 import type { RuleName } from "./rules.ts";
 
-export interface Verdict {
+export interface RuleVerdict {
   /** The rules that decided, the most specific one first. */
   readonly rules: readonly [RuleName, ...RuleName[]];
   /** A sentence that explains the decision, with the values from this run. */
@@ -16,7 +16,7 @@ export interface Verdict {
   readonly effect: "routine" | "notable" | "prevented" | "violated";
 }
 
-export interface Decision extends Verdict {
+export interface RuleDecision extends RuleVerdict {
   readonly nodeId: number;
   /**
    * The time of the event that caused the decision. It precedes `atUs` if the node had to wait for
@@ -28,11 +28,11 @@ export interface Decision extends Verdict {
   readonly messageKeys: readonly string[];
 }
 
-export function verdict(
-  effect: Verdict["effect"],
-  rules: RuleName | Verdict["rules"],
+export function ruleVerdict(
+  effect: RuleVerdict["effect"],
+  rules: RuleName | RuleVerdict["rules"],
   text: string,
-): Verdict {
+): RuleVerdict {
   return { effect, rules: typeof rules === "string" ? [rules] : rules, text };
 }
 

@@ -1,4 +1,4 @@
 /** Lists the rules of Raft, and traces which rule determined each action of a node in a run. */
-export type { Decision } from "./decision.ts";
-export { RULES, type Rule, type RuleName } from "./rules.ts";
+export type { RuleDecision } from "./decision.ts";
+export { RAFT_RULES, type RaftRule, type RuleName } from "./rules.ts";
 export { RuleTracer } from "./tracer.ts";

@@ -4,7 +4,13 @@
  * was violated.
  */
 import type { MessageSummary } from "@raftarium/observer";
-import { formatEntries, termAt, verdict, type ReceivedRequest, type Verdict } from "./decision.ts";
+import {
+  formatEntries,
+  termAt,
+  ruleVerdict,
+  type ReceivedRequest,
+  type RuleVerdict,
+} from "./decision.ts";
 
 /** The vote that a node was last seen to cast. Unlike `votedFor`, it outlives a faulty restart. */
 export interface CastVote {
@@ -17,11 +23,11 @@ export function explainReply(
   request: ReceivedRequest,
   reply: MessageSummary,
   earlierVote: CastVote | undefined,
-): Verdict | null {
+): RuleVerdict | null {
   const { message, receiver } = request;
   if (!reply.success && message.term < receiver.term) {
     const text = `Node ${receiver.nodeId} rejects: the request has term ${message.term}, but the node is in term ${receiver.term}.`;
-    return verdict("notable", "stale-requests", text);
+    return ruleVerdict("notable", "stale-requests", text);
   }
   if (message.kind === "pre-vote") return explainPreVote(request, reply.success);
   if (message.kind === "vote") return explainVote(request, reply.success, earlierVote);
@@ -34,7 +40,7 @@ function staleLogOf({
   senderId,
   message,
   receiver,
-}: ReceivedRequest): Omit<Verdict, "effect"> | null {
+}: ReceivedRequest): Omit<RuleVerdict, "effect"> | null {
   const { prevLogIndex: index, prevLogTerm: term } = message;
   const { lastIndex } = receiver;
   const lastTerm = termAt(receiver, lastIndex);
@@ -50,11 +56,11 @@ function staleLogOf({
   return { rules: ["terms-first", "up-to-date"], text: `${text}, ${lengths}` };
 }
 
-function explainPreVote(request: ReceivedRequest, isGranted: boolean): Verdict {
+function explainPreVote(request: ReceivedRequest, isGranted: boolean): RuleVerdict {
   const { senderId, message, receiver } = request;
   const node = `Node ${receiver.nodeId}`;
   if (isGranted) {
-    return verdict(
+    return ruleVerdict(
       "notable",
       "pre-vote",
       `${node} would vote for node ${senderId} in term ${message.term}.`,
@@ -62,13 +68,13 @@ function explainPreVote(request: ReceivedRequest, isGranted: boolean): Verdict {
   }
   const refusal = `${node} would not vote for node ${senderId}`;
   const stale = staleLogOf(request);
-  if (stale !== null) return verdict("prevented", stale.rules, `${refusal}: ${stale.text}.`);
+  if (stale !== null) return ruleVerdict("prevented", stale.rules, `${refusal}: ${stale.text}.`);
   const { leaderId, nodeId } = receiver;
   const leader =
     leaderId === nodeId
       ? "it is the leader"
       : `it recently heard from its leader, node ${leaderId}`;
-  return verdict(
+  return ruleVerdict(
     "prevented",
     "pre-vote",
     leaderId === null ? `${refusal} yet.` : `${refusal}: ${leader}.`,
@@ -79,7 +85,7 @@ function explainVote(
   request: ReceivedRequest,
   isGranted: boolean,
   earlier: CastVote | undefined,
-): Verdict {
+): RuleVerdict {
   const { senderId, message, receiver } = request;
   const { term } = message;
   const node = `Node ${receiver.nodeId}`;
@@ -94,47 +100,48 @@ function explainVote(
     const vote = `${node} votes for node ${senderId}`;
     if (rivalId !== undefined) {
       return hasRestarted && receiver.votedFor === null
-        ? verdict(
+        ? ruleVerdict(
             "violated",
             "persist-vote",
             `${vote}: it has forgotten its vote for ${rival} in term ${term}.`,
           )
-        : verdict(
+        : ruleVerdict(
             "violated",
             "one-vote",
             `${vote}, although it has voted for ${rival} in term ${term}.`,
           );
     }
-    if (stale !== null) return verdict("violated", stale.rules, `${vote}, although ${stale.text}.`);
+    if (stale !== null)
+      return ruleVerdict("violated", stale.rules, `${vote}, although ${stale.text}.`);
     const log = `index ${message.prevLogIndex}, term ${message.prevLogTerm}`;
     const text = `${vote}: it has cast no other vote in term ${term}, and the candidate's log (${log}) is not behind its own.`;
-    return verdict("notable", ["one-vote", "up-to-date"], text);
+    return ruleVerdict("notable", ["one-vote", "up-to-date"], text);
   }
   const rejects = `${node} rejects node ${senderId}`;
   if (rivalId !== undefined) {
     if (hasRestarted) {
       const text = `${rejects}: it restarted with votedFor = ${rivalId} for term ${term} on its disk.`;
-      return verdict("prevented", ["persist-vote", "one-vote"], text);
+      return ruleVerdict("prevented", ["persist-vote", "one-vote"], text);
     }
     const effect = rivalId === receiver.nodeId ? "notable" : "prevented";
-    return verdict(
+    return ruleVerdict(
       effect,
       "one-vote",
       `${rejects}: it has already voted for ${rival} in term ${term}.`,
     );
   }
-  if (stale !== null) return verdict("prevented", stale.rules, `${rejects}: ${stale.text}.`);
+  if (stale !== null) return ruleVerdict("prevented", stale.rules, `${rejects}: ${stale.text}.`);
   const reason =
     receiver.leaderId === null
       ? "it recently heard from a leader"
       : `it follows node ${receiver.leaderId}`;
-  return verdict("notable", "yield-to-leader", `${rejects}: ${reason}.`);
+  return ruleVerdict("notable", "yield-to-leader", `${rejects}: ${reason}.`);
 }
 
 function explainAppend(
   { message, receiver, replaced }: ReceivedRequest,
   isAccepted: boolean,
-): Verdict {
+): RuleVerdict {
   const { prevLogIndex, prevLogTerm, entryCount } = message;
   const { lastIndex } = receiver;
   const node = `Node ${receiver.nodeId}`;
@@ -143,15 +150,15 @@ function explainAppend(
   const mismatch = `at prevLogIndex ${prevLogIndex} it has term ${found}, not ${prevLogTerm}`;
   if (!isAccepted) {
     if (isMismatch)
-      return verdict("prevented", "consistency-check", `${node} rejects: ${mismatch}.`);
+      return ruleVerdict("prevented", "consistency-check", `${node} rejects: ${mismatch}.`);
     const reason =
       prevLogIndex > lastIndex
         ? `prevLogIndex is ${prevLogIndex}, but its log ends at index ${lastIndex}`
         : `its entry at prevLogIndex ${prevLogIndex} does not have term ${prevLogTerm}`;
-    return verdict("notable", "consistency-check", `${node} rejects: ${reason}.`);
+    return ruleVerdict("notable", "consistency-check", `${node} rejects: ${reason}.`);
   }
   if (isMismatch)
-    return verdict("violated", "consistency-check", `${node} accepts, although ${mismatch}.`);
+    return ruleVerdict("violated", "consistency-check", `${node} accepts, although ${mismatch}.`);
   const last = prevLogIndex + entryCount;
   if (replaced !== undefined) {
     const { index, newTerm } = replaced;
@@ -162,29 +169,29 @@ function explainAppend(
         oldTerm === null || newTerm === null
           ? "another term than the leader"
           : `term ${oldTerm}, and the leader has term ${newTerm}`;
-      return verdict(
+      return ruleVerdict(
         "notable",
         "truncate-on-conflict",
         `${deletes}: at index ${index} it has ${terms}.`,
       );
     }
     const text = `${deletes} and appends ${formatEntries(index, last)}, although nothing conflicts.`;
-    return verdict("violated", "truncate-on-conflict", text);
+    return ruleVerdict("violated", "truncate-on-conflict", text);
   }
   const match =
     prevLogIndex === 0
       ? "the request starts at the beginning of the log"
       : `at prevLogIndex ${prevLogIndex} it has term ${prevLogTerm}, like the leader`;
   if (entryCount === 0)
-    return verdict("routine", "consistency-check", `${node} accepts: ${match}.`);
+    return ruleVerdict("routine", "consistency-check", `${node} accepts: ${match}.`);
   if (last > lastIndex) {
     const text = `${node} appends ${formatEntries(lastIndex + 1, last)}: ${match}.`;
-    return verdict("notable", ["append-new", "consistency-check"], text);
+    return ruleVerdict("notable", ["append-new", "consistency-check"], text);
   }
   const has = `${node} already has ${formatEntries(prevLogIndex + 1, last)}. Nothing conflicts, so it`;
   return last === lastIndex
-    ? verdict("notable", "truncate-on-conflict", `${has} changes nothing.`)
-    : verdict(
+    ? ruleVerdict("notable", "truncate-on-conflict", `${has} changes nothing.`)
+    : ruleVerdict(
         "prevented",
         "truncate-on-conflict",
         `${has} keeps ${formatEntries(last + 1, lastIndex)}.`,

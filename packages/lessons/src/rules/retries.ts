@@ -6,7 +6,7 @@ import {
   type ClusterNode,
   type KeyWrite,
 } from "@raftarium/observer";
-import { verdict, type Verdict } from "./decision.ts";
+import { ruleVerdict, type RuleVerdict } from "./decision.ts";
 
 export interface AppliedRetry {
   readonly write: KeyWrite;
@@ -19,7 +19,7 @@ export interface AppliedRetry {
 
 const PROPOSALS_MAX = 1000;
 
-export class Retries {
+export class RetryDetector {
   /** The id of the request behind each proposed entry, keyed by `index.term`. */
   readonly #requestIds = new Map<string, string>();
 
@@ -71,12 +71,16 @@ export function formatWrite({ key, value }: KeyWrite): string {
   return value === null ? `delete ${key}` : `${key} = ${value}`;
 }
 
-export function explainRetry(nodeId: number, retry: AppliedRetry): Verdict {
+export function explainRetry(nodeId: number, retry: AppliedRetry): RuleVerdict {
   const entry = `entry ${retry.index} (${formatWrite(retry.write)})`;
   const reason = `it is a retry of entry ${retry.firstIndex}`;
   return retry.isExecuted
-    ? verdict("violated", "deduplicate", `Node ${nodeId} executes ${entry}, although ${reason}.`)
-    : verdict(
+    ? ruleVerdict(
+        "violated",
+        "deduplicate",
+        `Node ${nodeId} executes ${entry}, although ${reason}.`,
+      )
+    : ruleVerdict(
         "prevented",
         "deduplicate",
         `Node ${nodeId} does not execute ${entry}: its session shows that ${reason}.`,

@@ -1,6 +1,6 @@
 /** The rules of Figure 2 of the Raft paper in our own words, followed by the rules that extend it. */
 
-export interface Rule {
+export interface RaftRule {
   /** The heading under which the rules panel lists the rule. */
   readonly group: string;
   readonly title: string;
@@ -16,11 +16,11 @@ const FOLLOWERS = "On AppendEntries";
 const LEADERS = "Leaders";
 const BEYOND = "Beyond Figure 2";
 
-function rule(group: string, title: string, text: string, source: string): Rule {
+function rule(group: string, title: string, text: string, source: string): RaftRule {
   return { group, title, text, source };
 }
 
-export const RULES = {
+export const RAFT_RULES = {
   "higher-term": rule(
     ALL,
     "Adopt a higher term",
@@ -185,4 +185,4 @@ export const RULES = {
   ),
 } as const;
 
-export type RuleName = keyof typeof RULES;
+export type RuleName = keyof typeof RAFT_RULES;

@@ -8,10 +8,10 @@ import {
   type MessageSummary,
   type ObservationBody,
 } from "@raftarium/observer";
-import { formatEntries, isMajority, termAt, verdict, type Verdict } from "./decision.ts";
+import { formatEntries, isMajority, termAt, ruleVerdict, type RuleVerdict } from "./decision.ts";
 
 /** @param before the node's state before the observation. */
-export function explainChange(body: ObservationBody, before: ClusterNode): Verdict | null {
+export function explainChange(body: ObservationBody, before: ClusterNode): RuleVerdict | null {
   const node = `Node ${before.nodeId}`;
   const isLeader = before.role === "leader";
   switch (body.kind) {
@@ -31,7 +31,7 @@ export function explainChange(body: ObservationBody, before: ClusterNode): Verdi
             ? "a command"
             : "a configuration";
       const text = `${node} appends ${first === last ? `${what} as ` : ""}${formatEntries(first.index, last.index)}, in term ${last.term}.`;
-      return verdict("notable", "leader-append", text);
+      return ruleVerdict("notable", "leader-append", text);
     }
     case "durable-advanced": {
       const { durableIndex: index } = body;
@@ -39,7 +39,7 @@ export function explainChange(body: ObservationBody, before: ClusterNode): Verdi
       if (!isLeader || !isNew || isMajority(holdersAt(before, index), before.configuration.voters))
         return null;
       const text = `${node} has entry ${index} on its own disk, but does not commit it before ${quorumOf(before)} nodes have it.`;
-      return verdict("prevented", "commit-majority", text);
+      return ruleVerdict("prevented", "commit-majority", text);
     }
     case "progress-changed": {
       const { peerId, matchIndex: index } = body.progress;
@@ -48,12 +48,12 @@ export function explainChange(body: ObservationBody, before: ClusterNode): Verdi
       const isOld = index > before.commitIndex && term !== null && term < before.term;
       if (!isOld || !isMajority(holders, before.configuration.voters)) return null;
       const text = `${node} does not commit entry ${index}, although ${formatNodes(holders)} have it: the entry has term ${term}, and the leader has term ${before.term}.`;
-      return verdict("prevented", "commit-current-term", text);
+      return ruleVerdict("prevented", "commit-current-term", text);
     }
     case "applied":
       return body.appliedIndex <= before.appliedIndex
         ? null
-        : verdict(
+        : ruleVerdict(
             "routine",
             "apply",
             `${node} applies ${formatEntries(before.appliedIndex + 1, body.appliedIndex)}.`,
@@ -86,10 +86,10 @@ function holdersAt({ nodeId, progress }: ClusterNode, index: number): readonly n
 function explainRole(
   { why, role, term }: BodyOf<"role-changed">,
   before: ClusterNode,
-): Verdict | null {
+): RuleVerdict | null {
   const node = `Node ${before.nodeId}`;
   if (role === "pre-candidate") {
-    return verdict(
+    return ruleVerdict(
       "notable",
       "pre-vote",
       `${node} has timed out, and asks whether it could win term ${term + 1}.`,
@@ -102,7 +102,7 @@ function explainRole(
         : why?.kind === "leader-handed-over"
           ? "was asked to take over"
           : "has timed out";
-    return verdict(
+    return ruleVerdict(
       "notable",
       "start-election",
       `${node} ${cause}: it moves to term ${term} and votes for itself.`,
@@ -111,16 +111,16 @@ function explainRole(
   switch (why?.kind) {
     case "won": {
       const text = `${node} leads term ${term}: it has the votes of ${votersText(why.votes, before.nodeId)}, and needs ${quorumOf(before)}.`;
-      return verdict("notable", "win-election", text);
+      return ruleVerdict("notable", "win-election", text);
     }
     case "refused":
-      return verdict(
+      return ruleVerdict(
         "notable",
         "win-election",
         `${node} gives up: too many nodes have rejected it for a majority.`,
       );
     case "heard-no-majority":
-      return verdict(
+      return ruleVerdict(
         "notable",
         "check-quorum",
         `${node} steps down: it has not heard from ${quorumOf(before)} nodes for an election timeout.`,
@@ -129,7 +129,7 @@ function explainRole(
     case "heard-term": {
       const from = why.kind === "heard-term" ? why.from : why.leaderId;
       if (term === before.term) {
-        return verdict(
+        return ruleVerdict(
           "notable",
           "yield-to-leader",
           `${node} follows node ${from}, the leader of term ${term}.`,
@@ -139,7 +139,7 @@ function explainRole(
         before.role === "follower" || before.role === "learner"
           ? "adopts it"
           : "becomes a follower";
-      return verdict(
+      return ruleVerdict(
         "notable",
         "higher-term",
         `${node} is in term ${before.term}, sees term ${term} from node ${from}, and ${change}.`,
@@ -153,12 +153,12 @@ function explainRole(
 function explainTally(
   { preVote, granted, rejected }: BodyOf<"votes-changed">,
   candidate: ClusterNode,
-): Verdict {
+): RuleVerdict {
   const { voters, votersOutgoing } = candidate.configuration;
   const node = `Node ${candidate.nodeId}`;
   const has = `${node} has the ${preVote ? "pre-" : ""}vote${granted.length === 1 ? "" : "s"} of ${votersText(granted, candidate.nodeId)}`;
   if (votersOutgoing.length === 0) {
-    return verdict(
+    return ruleVerdict(
       "routine",
       preVote ? "pre-vote" : "win-election",
       `${has}, and needs ${quorumOf(candidate)}.`,
@@ -171,13 +171,13 @@ function explainTally(
   ];
   if (isNew !== isOld) {
     const text = `${has}, a majority of the ${isNew ? fresh : old}. It does not lead, because it also needs a majority of the ${isNew ? old : fresh}.`;
-    return verdict("prevented", "joint-consensus", text);
+    return ruleVerdict("prevented", "joint-consensus", text);
   }
   if (isMajority(rejected, votersOutgoing)) {
     const text = `${node} cannot win: it needs a majority of the ${old} as well as of the ${fresh}, and ${formatNodes(rejected)} have rejected it.`;
-    return verdict("prevented", "joint-consensus", text);
+    return ruleVerdict("prevented", "joint-consensus", text);
   }
-  return verdict(
+  return ruleVerdict(
     "routine",
     "joint-consensus",
     `${has}, and needs a majority of the ${old} and one of the ${fresh}.`,
@@ -187,10 +187,10 @@ function explainTally(
 function explainCommit(
   { commitIndex: index, quorum }: BodyOf<"commit-advanced">,
   before: ClusterNode,
-): Verdict | null {
+): RuleVerdict | null {
   const node = `Node ${before.nodeId}`;
   if (before.role !== "leader") {
-    return verdict(
+    return ruleVerdict(
       "routine",
       "follow-commit",
       `${node} learns from the leader that the log is committed up to index ${index}.`,
@@ -202,37 +202,37 @@ function explainCommit(
   const holders = `${formatNodes(acknowledgedBy)} ${acknowledgedBy.length === 1 ? "has" : "have"} it`;
   const term = termAt(before, index) ?? before.term;
   if (!isMajority(acknowledgedBy, voters)) {
-    return verdict(
+    return ruleVerdict(
       "violated",
       "commit-majority",
       `${commits}, although it needs ${quorumOf(before)} nodes and knows of only ${acknowledgedBy.length}.`,
     );
   }
   if (term < before.term) {
-    return verdict(
+    return ruleVerdict(
       "violated",
       "commit-current-term",
       `${commits} of term ${term} by counting replicas, although it leads term ${before.term}.`,
     );
   }
   const text = `${commits}: ${holders}, which is a majority, and it is from the current term ${term}.`;
-  return verdict("notable", ["commit-majority", "commit-current-term"], text);
+  return ruleVerdict("notable", ["commit-majority", "commit-current-term"], text);
 }
 
-function explainWaitingRead(leader: ClusterNode): Verdict | null {
+function explainWaitingRead(leader: ClusterNode): RuleVerdict | null {
   if (leader.configuration.voters.length === 1) return null;
   const text = `Node ${leader.nodeId} does not serve the read before ${quorumOf(leader)} nodes have confirmed that it still leads term ${leader.term}.`;
-  return verdict("prevented", "confirm-reads", text);
+  return ruleVerdict("prevented", "confirm-reads", text);
 }
 
 function explainRead(
   { index, acknowledgedBy }: BodyOf<"read-confirmed">,
   leader: ClusterNode,
-): Verdict {
+): RuleVerdict {
   const serves = `Node ${leader.nodeId} serves a read at index ${index}`;
   const confirmers = [...new Set([leader.nodeId, ...acknowledgedBy])];
   if (isMajority(confirmers, leader.configuration.voters)) {
-    return verdict(
+    return ruleVerdict(
       "notable",
       "confirm-reads",
       `${serves}: its leadership is confirmed by ${votersText(confirmers, leader.nodeId)}.`,
@@ -240,12 +240,12 @@ function explainRead(
   }
   // A correct leader skips the confirmation only while it holds a lease.
   return leader.bug === undefined
-    ? verdict(
+    ? ruleVerdict(
         "notable",
         "confirm-reads",
         `${serves}: a majority confirmed its leadership moments ago.`,
       )
-    : verdict(
+    : ruleVerdict(
         "violated",
         "confirm-reads",
         `${serves} without waiting for a majority to confirm that it still leads.`,
@@ -255,16 +255,16 @@ function explainRead(
 function explainConfiguration(
   { configuration }: BodyOf<"configuration-changed">,
   leader: ClusterNode,
-): Verdict | null {
+): RuleVerdict | null {
   const node = `Node ${leader.nodeId}`;
   const { voters, votersOutgoing } = configuration;
   const { voters: old, votersOutgoing: wasOutgoing } = leader.configuration;
   if (votersOutgoing.length > 0) {
     const text = `${node} enters joint consensus: it needs a majority of ${formatList(votersOutgoing)} and one of ${formatList(voters)}.`;
-    return verdict("notable", "joint-consensus", text);
+    return ruleVerdict("notable", "joint-consensus", text);
   }
   if (wasOutgoing.length > 0) {
-    return verdict(
+    return ruleVerdict(
       "notable",
       "joint-consensus",
       `${node} leaves joint consensus, which is committed. The voters are ${formatList(voters)}.`,
@@ -274,7 +274,7 @@ function explainConfiguration(
     (nodeId) => voters.includes(nodeId) !== old.includes(nodeId),
   );
   if (changed.length < 2) return null;
-  return verdict(
+  return ruleVerdict(
     "violated",
     "joint-consensus",
     `${node} replaces the voters ${formatList(old)} with ${formatList(voters)} in one step.`,
@@ -286,43 +286,43 @@ export function explainRequest(
   senderId: number,
   targetId: number,
   message: MessageSummary,
-): Verdict {
+): RuleVerdict {
   const { term, prevLogIndex: index, prevLogTerm, entryCount } = message;
   const [node, target] = [`Node ${senderId}`, `node ${targetId}`];
   const log = `Its log ends at index ${index}, term ${prevLogTerm}.`;
   switch (message.kind) {
     case "vote":
-      return verdict(
+      return ruleVerdict(
         "routine",
         "start-election",
         `${node} requests the vote of ${target} in term ${term}. ${log}`,
       );
     case "pre-vote":
-      return verdict(
+      return ruleVerdict(
         "routine",
         "pre-vote",
         `${node} asks whether ${target} would vote for it in term ${term}. ${log}`,
       );
     case "append": {
       const text = `${node} sends ${target} ${formatEntries(index + 1, index + entryCount)}, to follow index ${index} of term ${prevLogTerm}.`;
-      return verdict("routine", "replicate", text);
+      return ruleVerdict("routine", "replicate", text);
     }
     case "heartbeat":
-      return verdict(
+      return ruleVerdict(
         "routine",
         "heartbeat",
         `${node} tells ${target} that it leads term ${term}, with leaderCommit ${message.leaderCommit}.`,
       );
     case "snapshot":
-      return verdict(
+      return ruleVerdict(
         "routine",
         "snapshot",
         `${node} sends ${target} its snapshot, which replaces the entries up to index ${index}.`,
       );
     case "transfer":
-      return verdict("notable", "transfer", `${node} tells ${target} to start an election.`);
+      return ruleVerdict("notable", "transfer", `${node} tells ${target} to start an election.`);
     case "read-index":
-      return verdict(
+      return ruleVerdict(
         "routine",
         "confirm-reads",
         `${node} asks its leader, ${target}, up to which index it must apply before it serves a read.`,
@@ -335,23 +335,23 @@ export function explainReceivedReply(
   senderId: number,
   reply: MessageSummary,
   receiver: ClusterNode,
-): Verdict | null {
+): RuleVerdict | null {
   const node = `Node ${receiver.nodeId}`;
   const { kind, term, success, matchIndex } = reply;
   if (kind !== "pre-vote" && term < receiver.term) {
     const isVote = kind === "vote" && success && receiver.role === "candidate";
     const text = `${node} ignores the ${isVote ? "vote" : "reply"} of node ${senderId}: it is from term ${term}, and the node is now in term ${receiver.term}.`;
-    return verdict(isVote ? "prevented" : "routine", "stale-replies", text);
+    return ruleVerdict(isVote ? "prevented" : "routine", "stale-replies", text);
   }
   const isAppend = kind === "append" || kind === "heartbeat";
   if (!isAppend || receiver.role !== "leader" || term > receiver.term) return null;
   return success
-    ? verdict(
+    ? ruleVerdict(
         "routine",
         "replicate",
         `${node} learns that the log of node ${senderId} matches its own up to index ${matchIndex}.`,
       )
-    : verdict(
+    : ruleVerdict(
         "notable",
         "replicate",
         `${node} learns that the log of node ${senderId} matches its own at most up to index ${matchIndex}.`,

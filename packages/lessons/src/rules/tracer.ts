@@ -9,9 +9,14 @@ import {
   type MessageSummary,
   type Observation,
 } from "@raftarium/observer";
-import { verdict, type Decision, type ReceivedRequest, type Verdict } from "./decision.ts";
+import {
+  ruleVerdict,
+  type RuleDecision,
+  type ReceivedRequest,
+  type RuleVerdict,
+} from "./decision.ts";
 import { explainReply, type CastVote } from "./replies.ts";
-import { explainRetry, Retries } from "./retries.ts";
+import { explainRetry, RetryDetector } from "./retries.ts";
 import { explainChange, explainReceivedReply, explainRequest } from "./state-changes.ts";
 
 /** Requests can go unanswered, so only this many per node wait for their replies. */
@@ -64,10 +69,10 @@ function takeRequest(
 
 export class RuleTracer {
   /** The decisions so far, oldest first. The caller may remove those that it has read. */
-  readonly decisions: Decision[] = [];
+  readonly decisions: RuleDecision[] = [];
   readonly #fold: Fold;
   readonly #nodes = new Map<number, NodeTrace>();
-  readonly #retries = new Retries();
+  readonly #retries = new RetryDetector();
 
   constructor(start?: ClusterView) {
     this.#fold = createFold(start);
@@ -83,7 +88,11 @@ export class RuleTracer {
     const trace = this.#nodes.get(nodeId) ?? { unanswered: [] };
     this.#nodes.set(nodeId, trace);
     const cause = trace.cause?.atUs === timeUs ? trace.cause : undefined;
-    const add = (found: Verdict | null, keys = cause ? [cause.key] : [], fromUs = timeUs): void => {
+    const add = (
+      found: RuleVerdict | null,
+      keys = cause ? [cause.key] : [],
+      fromUs = timeUs,
+    ): void => {
       if (found !== null) this.#add({ ...found, nodeId, fromUs, atUs: timeUs, messageKeys: keys });
     };
     const handled = trace.unanswered.find(({ key }) => key === cause?.key);
@@ -146,7 +155,7 @@ export class RuleTracer {
         )
           break;
         const text = `Node ${nodeId} counts the vote of node ${voterId} in term ${body.term}, although it is from an earlier term.`;
-        return add(verdict("violated", "stale-replies", text));
+        return add(ruleVerdict("violated", "stale-replies", text));
       }
       case "request-proposed":
         return this.#retries.proposed(body);
@@ -164,7 +173,7 @@ export class RuleTracer {
    * Records a decision. A `violated` decision replaces a `prevented` decision with the same node,
    * rule and timestamp.
    */
-  #add(decision: Decision): void {
+  #add(decision: RuleDecision): void {
     const { decisions } = this;
     for (let at = decisions.length - 1; decisions[at]?.atUs === decision.atUs; at -= 1) {
       const { nodeId, rules, effect } = decisions[at]!;

@@ -3,8 +3,8 @@ import { CUT, DEFAULT_TIMING, type ClusterAction, type RaftTiming } from "@rafta
 import { endedTermOf, hasProcess, isCampaigning, leaderOf } from "@raftarium/observer";
 import type { NodeId } from "@raftarium/raft";
 import { holds, type Condition } from "../condition.ts";
-import { cutOff, healed, health } from "../conditions/nodes.ts";
-import { idOf, nodeOf, type LessonContext, type NodeRef } from "../names.ts";
+import { cutOff, allLinksHealed, nodeHasHealth } from "../conditions/nodes.ts";
+import { resolveNodeId, resolveNode, type LessonContext, type NodeRef } from "../names.ts";
 import { act, type Task } from "../task.ts";
 
 /** Builds a task that the user performs with an item of a node's menu. */
@@ -18,8 +18,8 @@ function menuTask(
   return {
     text,
     isDone,
-    moves: (context) => [act(actionOf(idOf(node, context), context))],
-    control: (context) => ({ kind: "menu", nodeId: idOf(node, context), item }),
+    moves: (context) => [act(actionOf(resolveNodeId(node, context), context))],
+    control: (context) => ({ kind: "menu", nodeId: resolveNodeId(node, context), item }),
   };
 }
 
@@ -33,13 +33,13 @@ function processTask(
 }
 
 export const crash = (node: string): Task =>
-  processTask("crash", "Crash", node, health(node, "crashed"));
+  processTask("crash", "Crash", node, nodeHasHealth(node, "crashed"));
 export const restart = (node: string): Task =>
-  processTask("restart", "Restart", node, health(node, "running"));
+  processTask("restart", "Restart", node, nodeHasHealth(node, "running"));
 export const pause = (node: string): Task =>
-  processTask("pause", "Pause", node, health(node, "paused"));
+  processTask("pause", "Pause", node, nodeHasHealth(node, "paused"));
 export const resume = (node: string): Task =>
-  processTask("resume", "Resume", node, health(node, "running"));
+  processTask("resume", "Resume", node, nodeHasHealth(node, "running"));
 
 /** Builds a task that crashes or restarts every node. */
 function everyNodeTask(kind: "crash" | "restart", item: string): Task {
@@ -80,7 +80,7 @@ export function isolate(node: string): Task {
 export function reconnect(node: string): Task {
   const cutLinksOf = (context: LessonContext) =>
     [...context.view.links.values()].filter(
-      ({ cut, source, target }) => cut && [source, target].includes(idOf(node, context)),
+      ({ cut, source, target }) => cut && [source, target].includes(resolveNodeId(node, context)),
     );
   const isDone = holds((context) => cutLinksOf(context).length === 0);
   return menuTask(node, "Reconnect", `Reconnect node {${node}}.`, isDone, (_, context) => ({
@@ -93,13 +93,15 @@ export function reconnect(node: string): Task {
 export const partition: Task = {
   text: "Press Partition, or drag a line that separates nodes {leader} and {a} from the rest.",
   isDone: cutOff("leader", "a"),
-  moves: (context) => [act(cutAround([idOf("leader", context), idOf("a", context)], context))],
+  moves: (context) => [
+    act(cutAround([resolveNodeId("leader", context), resolveNodeId("a", context)], context)),
+  ],
   control: () => ({ kind: "button", name: "Partition" }),
 };
 
 export const healAll: Task = {
   text: "Press Heal all.",
-  isDone: healed,
+  isDone: allLinksHealed,
   moves: () => [act({ kind: "heal" })],
   control: () => ({ kind: "button", name: "Heal all" }),
 };
@@ -108,7 +110,7 @@ export const healAll: Task = {
 export function timeOut(node: NodeRef, name: string, isDone?: Condition): Task {
   const item = "Time out now";
   const campaigns = holds((context) => {
-    const found = nodeOf(node, context);
+    const found = resolveNode(node, context);
     return found?.health === "running" && isCampaigning(found);
   });
   const text = `In the menu of ${name}, choose ${item}.`;
@@ -124,7 +126,7 @@ export function removeNode(node: string): Task {
   const item = "Remove from the cluster";
   const isDone = holds((context) =>
     context.view.nodes.some(
-      ({ configuration }) => !configuration.voters.includes(idOf(node, context)),
+      ({ configuration }) => !configuration.voters.includes(resolveNodeId(node, context)),
     ),
   );
   const text = `In the menu of node {${node}}, choose ${item}.`;

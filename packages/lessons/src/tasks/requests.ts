@@ -2,10 +2,16 @@
 import type { ClientRequest } from "@raftarium/faults";
 import { linkKey, partitionGroups, type ClusterView, type RequestView } from "@raftarium/observer";
 import { bindName, holds, type ConditionContext } from "../condition.ts";
-import { outcomeOf, requestsOfStep } from "../conditions/requests.ts";
-import { bindingOf, idOf, type LessonContext } from "../names.ts";
-import { act, type FormRequest, type Mismatch, type Task, type TaskContext } from "../task.ts";
-import { literal } from "../template.ts";
+import { requestOutcomeOf, requestsOfStep } from "../conditions/requests.ts";
+import { bindingOf, resolveNodeId, type LessonContext } from "../names.ts";
+import {
+  act,
+  type ClientFormValues,
+  type RequestMismatch,
+  type Task,
+  type TaskContext,
+} from "../task.ts";
+import { quoteUserInput } from "../template.ts";
 
 const REQUEST_TIMEOUT_MS = 30_000;
 
@@ -37,10 +43,10 @@ interface ExpectedRequest extends RequestOptions {
 }
 
 function endpointOf({ to = "any" }: ExpectedRequest, context: LessonContext): number | null {
-  return to === "any" ? null : idOf(to, context);
+  return to === "any" ? null : resolveNodeId(to, context);
 }
 
-function formOf(expected: ExpectedRequest, context: LessonContext): FormRequest {
+function formOf(expected: ExpectedRequest, context: LessonContext): ClientFormValues {
   const { operation, key, value, reads, retry = false } = expected;
   const nodeId = endpointOf(expected, context);
   return { operation, key, value, nodeId, serializable: reads === "serializable", once: retry };
@@ -78,7 +84,7 @@ function formMismatchOf(
   expected: ExpectedRequest,
   request: RequestView,
   context: ConditionContext,
-): Mismatch | null {
+): RequestMismatch | null {
   const write = request.intent?.writes[0];
   const operation = write === undefined ? "get" : write.deletes ? "delete" : "put";
   if (operation !== expected.operation) {
@@ -90,14 +96,14 @@ function formMismatchOf(
   const key = write?.key ?? request.key ?? "";
   if (key !== expected.key) {
     return {
-      reason: `You used the key ${literal(key)}, but this step needs ${literal(expected.key)}.`,
+      reason: `You used the key ${quoteUserInput(key)}, but this step needs ${quoteUserInput(expected.key)}.`,
       advice: "Correct it and send it again.",
     };
   }
   const value = write?.value ?? "";
   if (value !== expected.value) {
     return {
-      reason: `You used the value ${literal(value)}, but this step needs ${literal(expected.value)}.`,
+      reason: `You used the value ${quoteUserInput(value)}, but this step needs ${quoteUserInput(expected.value)}.`,
       advice: "Correct it and send it again.",
     };
   }
@@ -134,11 +140,11 @@ function mismatchOf(
   expected: ExpectedRequest,
   request: RequestView,
   context: TaskContext,
-): Mismatch | null {
+): RequestMismatch | null {
   const formMismatch = formMismatchOf(expected, request, context);
   if (formMismatch !== null) return formMismatch;
   const { operation, response } = expected;
-  const outcome = outcomeOf(request, context);
+  const outcome = requestOutcomeOf(request, context);
   if (
     context.earlyRequestIds.includes(request.requestId) ||
     (outcome === "ok" && response === "none")

@@ -2,7 +2,7 @@
  * Runs a lesson from its first step through its question with 'Do it for me', on a simulated
  * cluster with any seed. A step that does not complete is reported as a bug in the lesson.
  */
-import { choiceOf, choose, openPredictionOf } from "../choices.ts";
+import { predictionChoiceOf, choosePrediction, openPredictionOf } from "../choices.ts";
 import type { Lesson } from "../lesson.ts";
 import { stepsOf } from "../progress.ts";
 import { plainText } from "../template.ts";
@@ -37,7 +37,9 @@ export function playLesson(lesson: Lesson, seed: number): readonly PlayedStep[] 
       if (violation !== undefined)
         throw new Error(`an invariant was violated: ${violation.explanation}`);
       const options = (asked?.options ?? []).map((option, index) => {
-        const { isRight, misconception } = choiceOf(choose(student.progress, index))!;
+        const { isRight, misconception } = predictionChoiceOf(
+          choosePrediction(student.progress, index),
+        )!;
         return `(${isRight === true ? "x" : " "}) ${plainText(option)} ${plainText(misconception)}`;
       });
       const lines = asked === null ? [] : [plainText(asked.question), ...options];

@@ -5,22 +5,22 @@
 import type { ClusterAction } from "@raftarium/faults";
 import type { ClusterView } from "@raftarium/observer";
 import { SessionDriver } from "@raftarium/simulator/testing";
-import { doItForMe, type AutoplayMove } from "../autoplay.ts";
+import { autoplayStep, type AutoplayMove } from "../autoplay.ts";
 import type { Lesson } from "../lesson.ts";
 import {
   needsRewind,
   checklistOf,
-  deliver,
+  deliverInSketch,
   isStepComplete,
   nextStep,
   obstacleOf,
   restartStep,
-  stepOf,
-  textOf,
+  currentStepOf,
+  stepTextOf,
   updateProgress,
-  type Progress,
+  type LessonProgress,
 } from "../progress.ts";
-import { runOf, setUp } from "../setup.ts";
+import { lessonRunOf, setUp } from "../setup.ts";
 import { plainText } from "../template.ts";
 
 /** The simulation speed, which is low enough for transient states to be observed. */
@@ -33,14 +33,14 @@ type Variant = Parameters<SessionDriver["variants"]["set"]>;
 export class Student {
   readonly #driver = new SessionDriver();
   /** The progress through the lesson, or null during setup. */
-  #progress: Progress | null = null;
+  #progress: LessonProgress | null = null;
   #lastId = 0;
   /** The number of times that a step was restarted, not counting the rewind to a question. */
   restarts = 0;
 
   /** @param variant a rule that the cluster lacks, and the code of that variant. */
   constructor(lesson: Lesson, seed = lesson.seed, variant?: Variant) {
-    const { run, atUs } = runOf({ ...lesson, seed });
+    const { run, atUs } = lessonRunOf({ ...lesson, seed });
     if (variant !== undefined) this.#driver.variants.set(...variant);
     this.#driver.begin({ ...run, ...(variant && { missingRule: variant[0] }) }, atUs ?? "leader", {
       speed: SPEED,
@@ -52,7 +52,7 @@ export class Student {
     this.#progress = updateProgress(move.value, this.view);
   }
 
-  get progress(): Progress {
+  get progress(): LessonProgress {
     if (this.#progress === null) throw new Error("expected the lesson to be set up");
     return this.#progress;
   }
@@ -68,7 +68,7 @@ export class Student {
   /** The explanation and the checklist of the current step. */
   get text(): string {
     const items = checklistOf(this.progress).map(({ text }) => `- ${plainText(text)}`);
-    return [plainText(textOf(this.progress)), ...items].join("\n");
+    return [plainText(stepTextOf(this.progress)), ...items].join("\n");
   }
 
   /** The result text of the current step, or an empty string if the step is incomplete. */
@@ -90,7 +90,8 @@ export class Student {
   #update(): void {
     if (this.#progress === null || this.isDone) return;
     this.#progress = updateProgress(this.#progress, this.view);
-    if (this.isDone && stepOf(this.#progress).freezes === true) this.#setSpeed({ frozen: true });
+    if (this.isDone && currentStepOf(this.#progress).freezes === true)
+      this.#setSpeed({ frozen: true });
   }
 
   #setSpeed(change: { readonly speed?: number; readonly frozen?: boolean }): void {
@@ -125,7 +126,7 @@ export class Student {
     else if (move.kind === "speed") this.#setSpeed({ speed: move.speed });
     else if (move.kind === "next") this.next();
     else if (move.kind === "deliver") {
-      this.#progress = deliver(this.progress, move.delivery);
+      this.#progress = deliverInSketch(this.progress, move.delivery);
       this.#update();
     } else if (move.kind === "restart") {
       this.restarts += 1;
@@ -156,7 +157,7 @@ export class Student {
   /** Clicks 'Do it for me' and returns the moves that it made. */
   doItForMe(): readonly AutoplayMove[] {
     const moves: AutoplayMove[] = [];
-    for (const move of doItForMe(() => this)) {
+    for (const move of autoplayStep(() => this)) {
       if (moves.push(move) > MOVES_MAX) throw new Error("expected the step to complete");
       this.perform(move);
     }

@@ -4,7 +4,7 @@ import { HistoryError } from "../history-file.ts";
 import { createTimeMapping } from "../history-times.ts";
 import type { JepsenEvent } from "./events.ts";
 
-export interface Call {
+export interface JepsenCall {
   readonly invocation: JepsenEvent;
   /** The completion event, or the invocation if the operation never completed. */
   readonly completion: JepsenEvent;
@@ -14,15 +14,15 @@ export interface Call {
   readonly return: number | null;
 }
 
-export interface Calls {
-  readonly calls: readonly Call[];
+export interface JepsenCallHistory {
+  readonly calls: readonly JepsenCall[];
   readonly faults: readonly FaultBand[];
   readonly timesNote: string;
 }
 
 const OUTCOMES: Readonly<Record<string, Outcome>> = { ok: "ok", fail: "fail", info: "unknown" };
 
-export function callsOf(events: Iterable<JepsenEvent>): Calls {
+export function pairJepsenEvents(events: Iterable<JepsenEvent>): JepsenCallHistory {
   const pairs: { readonly invocation: number; completion: number | null }[] = [];
   const open = new Map<string, (typeof pairs)[number]>();
   const bands: { readonly label: string; readonly from: number; to: number | null }[] = [];
@@ -55,7 +55,7 @@ export function callsOf(events: Iterable<JepsenEvent>): Calls {
     }
   }
   const { timeOf, note } = timesOf(all);
-  const calls = pairs.map(({ invocation, completion }): Call => {
+  const calls = pairs.map(({ invocation, completion }): JepsenCall => {
     const completionEvent = completion === null ? undefined : all[completion];
     const outcome = OUTCOMES[completionEvent?.type ?? "info"]!;
     const end = completion === null || outcome === "unknown" ? null : timeOf(completion);

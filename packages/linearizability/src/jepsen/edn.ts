@@ -3,12 +3,12 @@
  * to report the line of each form and to keep integers of any size.
  */
 import { HistoryError } from "../history-file.ts";
-import { textOf, type Datum } from "./datum.ts";
+import { formatDatum, type JepsenDatum } from "./datum.ts";
 
 export interface EdnForm {
   /** The line on which the form starts, counted from 1. */
   readonly line: number;
-  readonly datum: Datum;
+  readonly datum: JepsenDatum;
 }
 
 const DEPTH_MAX = 100;
@@ -72,7 +72,7 @@ export class EdnReader {
     throw new HistoryError(this.#lineHere(), reason);
   }
 
-  #read(depth: number): Datum {
+  #read(depth: number): JepsenDatum {
     if (depth > DEPTH_MAX) this.#reject(`expected at most ${DEPTH_MAX} levels of nesting`);
     this.#skip();
     const first = this.#text.charAt(this.#at);
@@ -100,7 +100,7 @@ export class EdnReader {
   /**
    * Reads a form that starts with `#`: `#{1 2}`, `#_ignored`, `#jepsen.history.Op{…}`, `#inst "…"`.
    */
-  #readTagged(depth: number): Datum {
+  #readTagged(depth: number): JepsenDatum {
     this.#at += 1;
     if (this.#text.charAt(this.#at) === "_") {
       this.#at += 1;
@@ -115,8 +115,8 @@ export class EdnReader {
     return this.#itemsUpTo("}", depth + 1);
   }
 
-  #itemsUpTo(end: string, depth: number): readonly Datum[] {
-    const items: Datum[] = [];
+  #itemsUpTo(end: string, depth: number): readonly JepsenDatum[] {
+    const items: JepsenDatum[] = [];
     for (;;) {
       this.#skip();
       const here = this.#text.charAt(this.#at);
@@ -129,18 +129,18 @@ export class EdnReader {
     return items;
   }
 
-  #mapOf(items: readonly Datum[]): Datum {
+  #mapOf(items: readonly JepsenDatum[]): JepsenDatum {
     if (items.length % 2 === 1) this.#reject("expected a value for each key of a map");
-    const map = new Map<string, Datum>();
-    for (let at = 0; at < items.length; at += 2) map.set(textOf(items[at]!), items[at + 1]!);
+    const map = new Map<string, JepsenDatum>();
+    for (let at = 0; at < items.length; at += 2) map.set(formatDatum(items[at]!), items[at + 1]!);
     return map;
   }
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
-const ATOMS: Readonly<Record<string, Datum>> = { nil: null, true: true, false: false };
+const ATOMS: Readonly<Record<string, JepsenDatum>> = { nil: null, true: true, false: false };
 
-function atomOf(text: string): Datum {
+function atomOf(text: string): JepsenDatum {
   if (Object.hasOwn(ATOMS, text)) return ATOMS[text]!;
   return /^[+-]?\d+N?$/.test(text) ? BigInt(text.replace(/N$/, "")) : text;
 }

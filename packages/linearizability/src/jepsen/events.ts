@@ -8,7 +8,7 @@
  */
 import { linesOf } from "@raftarium/bytes";
 import { HistoryError } from "../history-file.ts";
-import { nameOf, type Datum } from "./datum.ts";
+import { datumToName, type JepsenDatum } from "./datum.ts";
 import { EdnReader } from "./edn.ts";
 
 export interface JepsenEvent {
@@ -17,12 +17,12 @@ export interface JepsenEvent {
   readonly type: string;
   /** The name of the operation, such as read, write, cas or txn. */
   readonly f: string;
-  readonly value: Datum;
+  readonly value: JepsenDatum;
   /**
    * The key of the register that the operation acts on. Present only if the history's events have a
    * `key` field.
    */
-  readonly key?: Datum;
+  readonly key?: JepsenDatum;
   readonly time: bigint | null;
 }
 
@@ -32,7 +32,7 @@ const EDN = /^(?:;[^\n]*\n\s*){0,100}[[(]?\s*(?:#[\w.]+)?\{\s*:/;
 const ROW = /^(?:.*\s)?(\S+)\s+:(invoke|ok|fail|info)\s+:?(\S+)(?:\s+(.*))?$/;
 
 /** Detects the format and returns the events, or null if the text is not a Jepsen history. */
-export function eventsOf(text: string): Iterable<JepsenEvent> | null {
+export function parseJepsenEvents(text: string): Iterable<JepsenEvent> | null {
   const content = text.trimStart();
   if (EDN.test(content)) return ednEvents(text);
   const [line = ""] = content.split("\n", 1);
@@ -52,7 +52,7 @@ function* ednEvents(text: string): Generator<JepsenEvent> {
       return;
     }
     if (!(form.datum instanceof Map)) throw new HistoryError(form.line, "expected a map, got none");
-    yield eventOf(form.datum as ReadonlyMap<string, Datum>, form.line, ":");
+    yield eventOf(form.datum as ReadonlyMap<string, JepsenDatum>, form.line, ":");
   }
 }
 
@@ -68,7 +68,7 @@ function* jsonEvents(text: string): Generator<JepsenEvent> {
       throw new HistoryError(line, "expected one JSON object, got something else");
     }
     if (!(found instanceof Map)) throw new HistoryError(line, "expected one JSON object, got none");
-    yield eventOf(found as ReadonlyMap<string, Datum>, line, "");
+    yield eventOf(found as ReadonlyMap<string, JepsenDatum>, line, "");
   }
 }
 
@@ -82,18 +82,22 @@ function datumOf(_name: string, value: unknown, context?: { readonly source?: st
   return value instanceof Map ? value : new Map(Object.entries(value));
 }
 
-function eventOf(fields: ReadonlyMap<string, Datum>, line: number, colon: string): JepsenEvent {
-  const get = (name: string): Datum | undefined => fields.get(`${colon}${name}`);
-  const type = nameOf(get("type"));
+function eventOf(
+  fields: ReadonlyMap<string, JepsenDatum>,
+  line: number,
+  colon: string,
+): JepsenEvent {
+  const get = (name: string): JepsenDatum | undefined => fields.get(`${colon}${name}`);
+  const type = datumToName(get("type"));
   if (!TYPES.includes(type)) {
     throw new HistoryError(line, `expected "type" to be invoke, ok, fail or info, got ${type}`);
   }
   const [time, key] = [get("time"), get("key")];
   return {
     line,
-    process: nameOf(get("process")),
+    process: datumToName(get("process")),
     type,
-    f: nameOf(get("f")),
+    f: datumToName(get("f")),
     value: get("value") ?? null,
     ...(key === undefined || key === null ? {} : { key }),
     time: typeof time === "bigint" ? time : null,

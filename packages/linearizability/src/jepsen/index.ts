@@ -5,11 +5,11 @@
  */
 import type { Operation } from "../history.ts";
 import { HistoryError, type ParsedHistory } from "../history-file.ts";
-import { actionOf } from "./actions.ts";
-import { callsOf, type Call } from "./calls.ts";
-import { eventsOf } from "./events.ts";
+import { microOpsToAction } from "./actions.ts";
+import { pairJepsenEvents, type JepsenCall } from "./calls.ts";
+import { parseJepsenEvents } from "./events.ts";
 import { AppendLists } from "./lists.ts";
-import { isIndependent, microOpsOf, type MicroOp } from "./micro-ops.ts";
+import { usesIndependentRegisters, microOpsOf, type MicroOp } from "./micro-ops.ts";
 
 const SUPPORTED = "registers (read, write, cas) and transactions that read, write or append";
 
@@ -19,11 +19,11 @@ const SUPPORTED = "registers (read, write, cas) and transactions that read, writ
  * @throws HistoryError for the first invalid line, or if no operation is supported.
  */
 export function parseJepsen(text: string): ParsedHistory | null {
-  const events = eventsOf(text);
+  const events = parseJepsenEvents(text);
   if (events === null) return null;
-  const { calls, faults, timesNote } = callsOf(events);
-  const independent = isIndependent(calls);
-  const known: { readonly call: Call; readonly steps: readonly MicroOp[] }[] = [];
+  const { calls, faults, timesNote } = pairJepsenEvents(events);
+  const independent = usesIndependentRegisters(calls);
+  const known: { readonly call: JepsenCall; readonly steps: readonly MicroOp[] }[] = [];
   const unsupported = new Map<string, number>();
   for (const call of calls) {
     const steps = microOpsOf(call, independent);
@@ -38,7 +38,7 @@ export function parseJepsen(text: string): ParsedHistory | null {
   const lists = new AppendLists(completed);
   const history = known.map(({ call, steps }): Operation => {
     const { invocation, outcome, call: from, return: to } = call;
-    const action = actionOf(steps, lists, outcome);
+    const action = microOpsToAction(steps, lists, outcome);
     return { client: Number(invocation.process), action, call: from, return: to, outcome };
   });
   return {

@@ -3,7 +3,7 @@
  * return the whole list, so the longest read shows which elements preceded each append.
  */
 import type { Value } from "../history.ts";
-import { isList, textOf, type Datum } from "./datum.ts";
+import { isList, formatDatum, type JepsenDatum } from "./datum.ts";
 import type { MicroOp } from "./micro-ops.ts";
 
 /** Number of trailing elements that are shown for a long list. */
@@ -17,7 +17,7 @@ export class AppendLists {
   /** @param completed the micro-operations of each operation that completed successfully. */
   constructor(completed: Iterable<readonly MicroOp[]>) {
     const appended = new Set<string>();
-    const seen: { readonly key: string; readonly value: Datum }[] = [];
+    const seen: { readonly key: string; readonly value: JepsenDatum }[] = [];
     for (const steps of completed) {
       for (const step of steps) {
         if (step.kind === "append") appended.add(step.key);
@@ -28,7 +28,7 @@ export class AppendLists {
     for (const { key, value } of seen) {
       const length = this.#longest.get(key)?.length;
       if (length !== undefined && isList(value) && value.length > length) {
-        this.#longest.set(key, value.map(textOf));
+        this.#longest.set(key, value.map(formatDatum));
       }
     }
     for (const [key, list] of this.#longest) {

@@ -1,10 +1,19 @@
 /** Decomposes a Jepsen operation into micro-operations: reads, writes, appends and cas. */
-import { isList, nameOf, textOf, type Datum } from "./datum.ts";
-import type { Call } from "./calls.ts";
+import { isList, datumToName, formatDatum, type JepsenDatum } from "./datum.ts";
+import type { JepsenCall } from "./calls.ts";
 
 export type MicroOp =
-  | { readonly kind: "read" | "write" | "append"; readonly key: string; readonly value: Datum }
-  | { readonly kind: "cas"; readonly key: string; readonly from: Datum; readonly to: Datum };
+  | {
+      readonly kind: "read" | "write" | "append";
+      readonly key: string;
+      readonly value: JepsenDatum;
+    }
+  | {
+      readonly kind: "cas";
+      readonly key: string;
+      readonly from: JepsenDatum;
+      readonly to: JepsenDatum;
+    };
 
 /** The key that is used for a history with a single, unnamed register. */
 const DEFAULT_KEY = "register";
@@ -19,7 +28,7 @@ const KINDS: Readonly<Record<string, "read" | "write" | "append">> = {
   append: "append",
 };
 
-function isPair(value: Datum): value is readonly [Datum, Datum] {
+function isPair(value: JepsenDatum): value is readonly [JepsenDatum, JepsenDatum] {
   return isList(value) && value.length === 2;
 }
 
@@ -27,7 +36,7 @@ function isPair(value: Datum): value is readonly [Datum, Datum] {
  * Returns true if every operation names its register in its value, as jepsen.independent does: `[0
  * nil]` reads register 0, and `[0 [3 4]]` is a cas on it.
  */
-export function isIndependent(calls: readonly Call[]): boolean {
+export function usesIndependentRegisters(calls: readonly JepsenCall[]): boolean {
   const invocations = calls
     .map(({ invocation: { f, value, key } }) => ({ f, value, key }))
     .filter(({ f, key }) => key === undefined && (f === "cas" || KINDS[f] !== undefined));
@@ -42,14 +51,15 @@ export function isIndependent(calls: readonly Call[]): boolean {
 
 /** Returns the micro-operations of a call, or null if the operation is not supported. */
 export function microOpsOf(
-  { invocation, completion }: Call,
+  { invocation, completion }: JepsenCall,
   independent: boolean,
 ): readonly MicroOp[] | null {
   const { f, key: named } = invocation;
   const value = completion.value ?? invocation.value;
   if (f === "txn") return transactionMicroOps(value);
   const isKeyed = independent && named === undefined && isPair(value);
-  const key = named !== undefined ? textOf(named) : isKeyed ? textOf(value[0]) : DEFAULT_KEY;
+  const key =
+    named !== undefined ? formatDatum(named) : isKeyed ? formatDatum(value[0]) : DEFAULT_KEY;
   const content = isKeyed ? value[1] : value;
   const kind = KINDS[f];
   if (kind !== undefined) return [{ kind, key, value: content }];
@@ -58,14 +68,14 @@ export function microOpsOf(
 }
 
 /** Parses the value of a transaction, such as `[[:r 1 nil] [:append 2 9] [:w 3 1]]`. */
-function transactionMicroOps(value: Datum): readonly MicroOp[] | null {
+function transactionMicroOps(value: JepsenDatum): readonly MicroOp[] | null {
   if (!isList(value)) return null;
   const steps: MicroOp[] = [];
   for (const one of value) {
     const [name, key, content] = isList(one) ? one : [];
-    const kind = KINDS[nameOf(name)];
+    const kind = KINDS[datumToName(name)];
     if (kind === undefined || key === undefined) return null;
-    steps.push({ kind, key: textOf(key), value: content ?? null });
+    steps.push({ kind, key: formatDatum(key), value: content ?? null });
   }
   return steps;
 }

@@ -6,7 +6,7 @@ import type { Operation } from "../history.ts";
 /** Maximum number of lanes per client. Further concurrent bars are drawn on top of others. */
 const LANES_MAX = 12;
 
-export interface Lanes {
+export interface LaneAssignment {
   /** The lane of each operation within its client's row, starting at 0. */
   readonly of: readonly number[];
   /** The number of lanes that each client needs. */
@@ -17,7 +17,7 @@ export interface Lanes {
  * Puts each operation in the first lane that is free at its call time. An operation without a
  * response never frees its lane.
  */
-export function lanesOf(history: readonly Operation[]): Lanes {
+export function assignLanes(history: readonly Operation[]): LaneAssignment {
   const of = history.map(() => 0);
   const lastOf = new Map<number, Operation[]>();
   const byCall = history.map((operation, at) => ({ operation, at }));

@@ -2,7 +2,7 @@
 import type { FaultBand } from "../history.ts";
 
 /** One operation in the report. Some field names are short because there can be many bars. */
-export interface Bar {
+export interface OperationBar {
   /** Index into `clients`. */
   readonly c: number;
   /** Index into `keys`. */
@@ -29,6 +29,6 @@ export interface ReportData {
   /** The number of lanes of each client. */
   readonly lanes: readonly number[];
   /** One bar per operation, in the order of the history. */
-  readonly bars: readonly Bar[];
+  readonly bars: readonly OperationBar[];
   readonly faults: readonly FaultBand[];
 }

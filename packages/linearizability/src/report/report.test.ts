@@ -2,14 +2,14 @@
 import { expect, test } from "vitest";
 import type { Operation } from "../history.ts";
 import { checkLinearizable } from "../check.ts";
-import { get, ok, put } from "../testing/operations.ts";
+import { get, okOperation, put } from "../testing/operations.ts";
 import { historyPage } from "./report.ts";
 
 const stale = [
-  ok(1, 10, 20, put("1")),
-  ok(2, 30, 40, put("2")),
-  ok(3, 50, 60, get("1")),
-  ok(4, 50, 60, get("2")),
+  okOperation(1, 10, 20, put("1")),
+  okOperation(2, 30, 40, put("2")),
+  okOperation(3, 50, 60, get("1")),
+  okOperation(4, 50, 60, get("2")),
 ];
 
 interface ReportData {
@@ -55,9 +55,9 @@ test("the report states whether the counterexample is minimal", () => {
 
 test("the report puts overlapping operations of one client in separate lanes", () => {
   const { data } = page([
-    ok(1, 10, 30, put("1")),
-    ok(1, 20, 40, get("1")),
-    ok(2, 10, 20, put("1")),
+    okOperation(1, 10, 30, put("1")),
+    okOperation(1, 20, 40, get("1")),
+    okOperation(2, 10, 20, put("1")),
   ]);
   expect(data.bars.map(({ lane = 0 }) => lane)).toEqual([0, 1, 0]);
   expect(data.lanes).toEqual([2, 1]);
@@ -71,14 +71,14 @@ test("the report shows the linearization points of a linearizable history", () =
 
 test("the report escapes HTML in values and in the title", () => {
   const evil = '</script><img src=x onerror="alert(1)">';
-  const { html } = page([ok(1, 1, 2, put(evil)), ok(2, 3, 4, get(`${evil}!`))]);
+  const { html } = page([okOperation(1, 1, 2, put(evil)), okOperation(2, 3, 4, get(`${evil}!`))]);
   expect(html).not.toContain("<img");
   expect(html).toContain("a &lt; b");
 });
 
 test("the report isolates right-to-left keys and escapes control characters", () => {
   const action = { kind: "put", key: "שלום", value: "a\u202eb\u0007" } as const;
-  const { html, data } = page([ok(1, 10, 20, action)]);
+  const { html, data } = page([okOperation(1, 10, 20, action)]);
   expect(data.bars[0]).toMatchObject({ text: 'put \u2068שלום\u2069 = "a\\u{202e}b\\u0007"' });
   expect(html).not.toContain("\u202e");
 });

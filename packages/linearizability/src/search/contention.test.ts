@@ -13,11 +13,11 @@ import { DEFAULT_SHAPE, pickRandom, generateHistory } from "../testing/histories
 import type { Rng, HistoryShape } from "../testing/histories.ts";
 import { reorderReads } from "../testing/corruptions.ts";
 import { checkLinearizable } from "../check.ts";
-import { toMoves } from "./moves.ts";
+import { compileMoves } from "./moves.ts";
 import { searchPlanOf } from "./pending.ts";
-import { search } from "./search.ts";
+import { searchLinearization } from "./search.ts";
 import { boundUnknownWrites } from "./unknown-writes.ts";
-import { groupsOf } from "../steps.ts";
+import { keyGroupsOf } from "../steps.ts";
 
 const generous = { budget: 1_000_000, isOutOfTime: () => false };
 const unchanged: GenericCorruption = (history) => [...history];
@@ -47,9 +47,9 @@ test("the verdict on tiny contended histories matches brute force", { timeout: 6
     const expected = isLinearizableByBruteForce(history) ? "ok" : "illegal";
     const result = checkLinearizable(history);
     expect(result.verdict, `seed ${seed}`).toBe(expected);
-    for (const group of groupsOf(history)) {
-      const withLookahead = search(group, generous);
-      const withoutLookahead = search(group, generous, false);
+    for (const group of keyGroupsOf(history)) {
+      const withLookahead = searchLinearization(group, generous);
+      const withoutLookahead = searchLinearization(group, generous, false);
       expect(withLookahead.verdict, `seed ${seed}`).toBe(withoutLookahead.verdict);
     }
     if (expected === "ok") continue;
@@ -68,8 +68,8 @@ test("the verdict on tiny contended histories matches brute force", { timeout: 6
 const oneKey: HistoryShape = { ...DEFAULT_SHAPE, keys: 1 };
 
 test("the search drops writes of unknown outcome that no operation can observe", () => {
-  for (const group of groupsOf(generateHistory(oneKey, createRng(1)))) {
-    expect(searchPlanOf(boundUnknownWrites(toMoves(group)!)).words).toBe(1);
+  for (const group of keyGroupsOf(generateHistory(oneKey, createRng(1)))) {
+    expect(searchPlanOf(boundUnknownWrites(compileMoves(group)!)).words).toBe(1);
   }
 });
 

@@ -2,8 +2,8 @@
  * Compiles a group's operations into moves, the form that the search uses. A move lists the cells
  * (numbered key-value pairs) that it requires, excludes and writes.
  */
-import { ABSENT } from "../steps.ts";
-import type { KeyValueCell, Group, Step } from "../steps.ts";
+import { ABSENT_VALUE } from "../steps.ts";
+import type { KeyValueCell, KeyGroup, NormalizedOperation } from "../steps.ts";
 
 export interface Move {
   /** Index of the operation in its group's `steps`. */
@@ -29,7 +29,7 @@ export interface Move {
   readonly optional: boolean;
 }
 
-export interface Moves {
+export interface CompiledMoves {
   readonly moves: readonly Move[];
   readonly slotCount: number;
   /**
@@ -46,7 +46,7 @@ const IMPOSSIBLE = "impossible";
  * Compiles a group of operations for the search, or returns null if one of them is impossible in
  * every state.
  */
-export function toMoves({ keys, steps }: Group): Moves | null {
+export function compileMoves({ keys, steps }: KeyGroup): CompiledMoves | null {
   const slotOf: number[] = [];
   const cells = new Map<number, number>();
   const internCell = (slot: number, value: number): number => {
@@ -58,7 +58,7 @@ export function toMoves({ keys, steps }: Group): Moves | null {
     slotOf.push(slot);
     return cell;
   };
-  for (const slot of keys.keys()) internCell(slot, ABSENT);
+  for (const slot of keys.keys()) internCell(slot, ABSENT_VALUE);
   const moves: Move[] = [];
   for (const [at, step] of steps.entries()) {
     const move = moveOf(step, at, internCell);
@@ -74,7 +74,11 @@ type InternCell = (slot: number, value: number) => number;
  * Compiles an operation into the search's `Move` form, or returns null if the operation cannot
  * affect the verdict.
  */
-function moveOf(step: Step, at: number, internCell: InternCell): Move | null | typeof IMPOSSIBLE {
+function moveOf(
+  step: NormalizedOperation,
+  at: number,
+  internCell: InternCell,
+): Move | null | typeof IMPOSSIBLE {
   const { succeeds, optional } = step;
   const found = new Map<number, number>();
   const excludes: number[] = [];

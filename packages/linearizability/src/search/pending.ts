@@ -3,13 +3,13 @@
  * one bit position in the bitsets that record which operations require or write each key-value pair
  * (cell).
  */
-import type { Move, Moves } from "./moves.ts";
+import type { Move, CompiledMoves } from "./moves.ts";
 
 /** A write of unknown outcome is overdue after this many events per client since its call. */
 const OVERDUE_EVENTS_PER_CLIENT = 6;
 
 /** Precomputed data that is shared by all searches over the same operations. */
-export interface SearchPlan extends Moves {
+export interface SearchPlan extends CompiledMoves {
   /** Calls and returns in time order, encoded as twice the move's index, plus one for a return. */
   readonly events: Int32Array;
   /** For each operation in `moves`, the index of its call and of its return in `events`. */
@@ -26,7 +26,7 @@ export interface SearchPlan extends Moves {
   readonly words: number;
 }
 
-export function searchPlanOf(prepared: Moves): SearchPlan {
+export function searchPlanOf(prepared: CompiledMoves): SearchPlan {
   const { moves } = prepared;
   const times = (event: number): number =>
     (event & 1) === 0 ? moves[event >> 1]!.call : moves[event >> 1]!.return;
@@ -164,7 +164,7 @@ export class PendingMoves {
     this.#countObservers(at, -1);
   }
 
-  /** Reverts the most recent event, given in the encoding of `Plan.events`. */
+  /** Reverts the most recent event, given in the encoding of `SearchPlan.events`. */
   undo(event: number): void {
     const at = event >> 1;
     if ((event & 1) === 0) return this.#remove(at);

@@ -1,7 +1,7 @@
 /** Lists and hash sets of fixed-size records, packed into one Int32Array to avoid allocations. */
 
 /** A list of records. The last word of each record is a payload that comparisons ignore. */
-export class Records {
+export class RecordList {
   readonly words: number;
   data: Int32Array;
   count = 0;
@@ -28,11 +28,11 @@ export class Records {
 const TABLE_MIN = 256;
 
 export class RecordSet {
-  readonly records: Records;
+  readonly records: RecordList;
   #table = new Int32Array(TABLE_MIN).fill(-1);
 
   constructor(words: number) {
-    this.records = new Records(words);
+    this.records = new RecordList(words);
   }
 
   clear(): void {
@@ -53,7 +53,7 @@ export class RecordSet {
   intern(record: Int32Array): number {
     const { words, data } = this.records;
     const mask = this.#table.length - 1;
-    let bucket = hashOf(record, 0, words - 1) & mask;
+    let bucket = hashWords(record, 0, words - 1) & mask;
     for (; this.#table[bucket] !== -1; bucket = (bucket + 1) & mask) {
       const entry = this.#table[bucket]!;
       if (isSame(data, entry * words, record, words - 1)) return entry;
@@ -70,7 +70,7 @@ export class RecordSet {
     this.#table = new Int32Array(this.#table.length * 2).fill(-1);
     const mask = this.#table.length - 1;
     for (let entry = 0; entry < count; entry += 1) {
-      let bucket = hashOf(data, entry * words, words - 1) & mask;
+      let bucket = hashWords(data, entry * words, words - 1) & mask;
       while (this.#table[bucket] !== -1) bucket = (bucket + 1) & mask;
       this.#table[bucket] = entry;
     }
@@ -78,7 +78,7 @@ export class RecordSet {
 }
 
 /** Returns the hash of `length` words starting at `start`. */
-export function hashOf(data: Int32Array, start: number, length: number): number {
+export function hashWords(data: Int32Array, start: number, length: number): number {
   let hash = 0;
   for (let at = start; at < start + length; at += 1) {
     hash = Math.imul(hash ^ data[at]!, 0x9e3779b1);

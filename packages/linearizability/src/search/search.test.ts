@@ -5,11 +5,11 @@ import { isLinearizableByBruteForce, isValidSequence } from "../testing/brute-fo
 import { createRng } from "../testing/rng.ts";
 import { DEFAULT_SHAPE, REGISTER_SHAPE, generateHistory } from "../testing/histories.ts";
 import type { Rng, HistoryShape } from "../testing/histories.ts";
-import { get, ok, open, put } from "../testing/operations.ts";
+import { get, okOperation, unansweredOperation, put } from "../testing/operations.ts";
 import { flipSwapped, moveReturn, swapReads } from "../testing/corruptions.ts";
-import { search } from "./search.ts";
-import { groupsOf } from "../steps.ts";
-import type { Group, Step } from "../steps.ts";
+import { searchLinearization } from "./search.ts";
+import { keyGroupsOf } from "../steps.ts";
+import type { KeyGroup, NormalizedOperation } from "../steps.ts";
 
 const generous = { budget: 1_000_000, isOutOfTime: () => false };
 
@@ -63,8 +63,8 @@ function withTransactions(history: readonly Operation[], rng: Rng): Operation[] 
 }
 
 function verdictOf(history: readonly Operation[], seed: number): string {
-  for (const group of groupsOf(history)) {
-    const { verdict, order } = search(group, generous);
+  for (const group of keyGroupsOf(history)) {
+    const { verdict, order } = searchLinearization(group, generous);
     if (verdict !== "ok") return verdict;
     expectOrder(group, order, seed);
   }
@@ -72,7 +72,11 @@ function verdictOf(history: readonly Operation[], seed: number): string {
 }
 
 /** Asserts that an order is complete, respects real time and is valid for a sequential store. */
-function expectOrder({ steps }: Group, order: readonly Step[], seed: number): void {
+function expectOrder(
+  { steps }: KeyGroup,
+  order: readonly NormalizedOperation[],
+  seed: number,
+): void {
   expect(new Set(order).size, `seed ${seed}`).toBe(order.length);
   let latestCall = Number.NEGATIVE_INFINITY;
   for (const step of order) {
@@ -129,8 +133,8 @@ describe.each([
 test.each([5, 20])(
   "the search linearizes 4,000 operations with %i values and unknown outcomes within the budget",
   (values) => {
-    const [group] = groupsOf(generateHistory({ ...REGISTER_SHAPE, values }, createRng(1)));
-    const { verdict, order } = search(group!, { ...generous, budget: 400_000 });
+    const [group] = keyGroupsOf(generateHistory({ ...REGISTER_SHAPE, values }, createRng(1)));
+    const { verdict, order } = searchLinearization(group!, { ...generous, budget: 400_000 });
     expect(verdict).toBe("ok");
     expectOrder(group!, order, values);
   },
@@ -143,23 +147,27 @@ test.each([
 ])(
   "300 writes of one value with unknown outcomes, observed %i separate times much later, give the verdict %s",
   (count, verdict) => {
-    const unknown = Array.from({ length: 300 }, (_, at) => open(2 + at, at, put("late")));
+    const unknown = Array.from({ length: 300 }, (_, at) =>
+      unansweredOperation(2 + at, at, put("late")),
+    );
     const seen = Array.from({ length: count }, (_, at) => [
-      ok(1, 400 + 4 * at, 401 + 4 * at, put("other")),
-      ok(1, 402 + 4 * at, 403 + 4 * at, get("late")),
+      okOperation(1, 400 + 4 * at, 401 + 4 * at, put("other")),
+      okOperation(1, 402 + 4 * at, 403 + 4 * at, get("late")),
     ]);
     expect(verdictOf([...unknown, ...seen.flat()], count)).toBe(verdict);
   },
 );
 
 test("a history is linearizable if a write of unknown outcome takes effect long after it was invoked and is overwritten at once by a put", () => {
-  const meanwhile = Array.from({ length: 20 }, (_, at) => ok(1, 2 * at, 2 * at + 1, get(null)));
+  const meanwhile = Array.from({ length: 20 }, (_, at) =>
+    okOperation(1, 2 * at, 2 * at + 1, get(null)),
+  );
   const history = [
-    open(3, 0, put("late")),
+    unansweredOperation(3, 0, put("late")),
     ...meanwhile,
-    ok(2, 100, 110, get("late")),
-    ok(1, 100, 101, put("last")),
-    ok(1, 120, 121, get("last")),
+    okOperation(2, 100, 110, get("late")),
+    okOperation(1, 100, 101, put("last")),
+    okOperation(1, 120, 121, get("last")),
   ];
   expect(verdictOf(history, 0)).toBe("ok");
 });
@@ -168,8 +176,8 @@ test("a search that had to drop configurations returns the verdict unknown, neve
   const shape = { ...DEFAULT_SHAPE, operations: 500, keys: 1, clients: 50, values: 20 };
   let unknown = 0;
   for (let seed = 1; seed <= 4; seed += 1) {
-    for (const group of groupsOf(generateHistory(shape, createRng(seed)))) {
-      const { verdict } = search(group, { ...generous, budget: 5000 });
+    for (const group of keyGroupsOf(generateHistory(shape, createRng(seed)))) {
+      const { verdict } = searchLinearization(group, { ...generous, budget: 5000 });
       expect(verdict).not.toBe("illegal");
       if (verdict === "unknown") unknown += 1;
     }

@@ -5,9 +5,9 @@
  * configuration.
  */
 import type { Verdict, SearchLimits } from "./verdict.ts";
-import type { Group, Step } from "../steps.ts";
-import { Frontier, type RunOutcome } from "./frontier.ts";
-import { toMoves } from "./moves.ts";
+import type { KeyGroup, NormalizedOperation } from "../steps.ts";
+import { Frontier, type FrontierRunOutcome } from "./frontier.ts";
+import { compileMoves } from "./moves.ts";
 import { searchPlanOf } from "./pending.ts";
 import { limitEquivalentWrites, boundUnknownWrites } from "./unknown-writes.ts";
 
@@ -29,7 +29,7 @@ export interface SearchResult {
   /** The number of configurations visited. */
   readonly visitedCount: number;
   /** The longest order that was found. */
-  readonly order: readonly Step[];
+  readonly order: readonly NormalizedOperation[];
   /**
    * For an illegal group of operations, the time at which the search got stuck. Operations called
    * later are not the cause.
@@ -50,8 +50,12 @@ export const TRIVIALLY_ILLEGAL: SearchResult = {
  * @param useLookahead pass false to extend a partial order as far as possible, even if it cannot be
  *   completed.
  */
-export function search(group: Group, limits: SearchLimits, useLookahead = true): SearchResult {
-  const moves = toMoves(group);
+export function searchLinearization(
+  group: KeyGroup,
+  limits: SearchLimits,
+  useLookahead = true,
+): SearchResult {
+  const moves = compileMoves(group);
   if (moves === null) return TRIVIALLY_ILLEGAL;
   const all = boundUnknownWrites(moves);
   let visitedCount = 0;
@@ -75,7 +79,7 @@ export function search(group: Group, limits: SearchLimits, useLookahead = true):
  * Runs the search, retrying with a wider beam where it gets stuck. Returns `stuck` once a retry
  * would cost about as much as restarting the search.
  */
-function attempt(frontier: Frontier, width: number): Exclude<RunOutcome, "arrived"> {
+function attempt(frontier: Frontier, width: number): Exclude<FrontierRunOutcome, "arrived"> {
   let factor = 1;
   let endEvent = NARROWING_EVENTS;
   for (;;) {

@@ -11,7 +11,7 @@ export interface AppliedEffect {
 
 const WORDS = 3;
 
-export class Trail {
+export class EffectOrderTree {
   static readonly START = -1;
   #nodes = new Int32Array(WORDS * 1024);
   #count = 0;
@@ -37,7 +37,7 @@ export class Trail {
   /** Returns the applied operations on the tree path from the root to `node`, oldest first. */
   pathTo(node: number): readonly AppliedEffect[] {
     const effects: AppliedEffect[] = [];
-    for (let at = node; at !== Trail.START; at = this.#nodes[at * WORDS]!) {
+    for (let at = node; at !== EffectOrderTree.START; at = this.#nodes[at * WORDS]!) {
       effects.push({ move: this.#nodes[at * WORDS + 1]!, event: this.#nodes[at * WORDS + 2]! });
     }
     return effects.toReversed();

@@ -2,7 +2,12 @@
 import * as fc from "fast-check";
 import type { Action, Operation, Value } from "../history.ts";
 
-export const ok = (client: number, call: number, end: number, action: Action): Operation => ({
+export const okOperation = (
+  client: number,
+  call: number,
+  end: number,
+  action: Action,
+): Operation => ({
   client,
   action,
   call,
@@ -10,8 +15,8 @@ export const ok = (client: number, call: number, end: number, action: Action): O
   outcome: "ok",
 });
 /** Creates an operation that never got a response. */
-export const open = (client: number, call: number, action: Action): Operation => ({
-  ...ok(client, call, call, action),
+export const unansweredOperation = (client: number, call: number, action: Action): Operation => ({
+  ...okOperation(client, call, call, action),
   return: null,
   outcome: "unknown",
 });
@@ -19,7 +24,7 @@ export const open = (client: number, call: number, action: Action): Operation =>
 export const put = (value: string, key = "x"): Action => ({ kind: "put", key, value });
 export const get = (value: Value, key = "x"): Action => ({ kind: "get", key, value });
 
-export function anyAction(
+export function arbitraryAction(
   key: fc.Arbitrary<string>,
   written: fc.Arbitrary<string>,
 ): fc.Arbitrary<Action> {

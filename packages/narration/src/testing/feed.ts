@@ -39,7 +39,7 @@ export function textOf(line: FeedLine): string {
  * Creates a `role-changed` observation. A string for `why` imitates older versions, which send only
  * a text reason.
  */
-export function became(
+export function becameRole(
   to: BodyOf<"role-changed">["role"],
   term: number,
   why: RoleReason | string,
@@ -49,14 +49,18 @@ export function became(
   return role(to, term, { ...reasonFields, ...more });
 }
 
-export const started = (requestId: string, description: string, write = true): ObservationBody => ({
+export const clientRequestStarted = (
+  requestId: string,
+  description: string,
+  write = true,
+): ObservationBody => ({
   kind: "request-started",
   requestId,
   description,
   write,
 });
 /** Creates a `request-started` observation for a put, or for a delete if `value` is null. */
-export const writing = (
+export const writeRequestStarted = (
   requestId: string,
   key: string,
   value: string | null = null,

@@ -4,7 +4,7 @@ import type { Configuration, Message, NodeId } from "@raftarium/raft";
 import { append, appendResponse, requestVote, vote } from "@raftarium/raft/testing";
 import { describe, expect, test } from "vitest";
 import { createRandom } from "../random.ts";
-import { SETTINGS } from "../testing/address-cluster.ts";
+import { TEST_RAFT_SETTINGS } from "../testing/address-cluster.ts";
 import { createRaft } from "./address-filter.ts";
 import type { Effect, Input, RaftOptions, Sender } from "./types.ts";
 
@@ -21,7 +21,7 @@ const CONFIGURATION: Configuration = {
 function createNode(overrides: Partial<RaftOptions> = {}) {
   const data = encodeConfiguration(CONFIGURATION);
   const raft = createRaft({
-    ...SETTINGS,
+    ...TEST_RAFT_SETTINGS,
     id: 1,
     incarnation: 1,
     directoryId: 101,
@@ -62,7 +62,8 @@ function createLeader(overrides: Partial<RaftOptions> = {}) {
   const node = createNode(overrides);
   node.step({ kind: "campaign" });
   node.receive(3, vote(2, true));
-  for (let tick = 0; tick < SETTINGS.electionTicksMin; tick += 1) node.step({ kind: "tick" });
+  for (let tick = 0; tick < TEST_RAFT_SETTINGS.electionTicksMin; tick += 1)
+    node.step({ kind: "tick" });
   node.receive(3, appendResponse(2, { matchIndex: 2 }));
   return node;
 }
@@ -165,7 +166,8 @@ describe("moves", () => {
 
   test("the leader does not propose an address change that it could not commit", () => {
     const { raft, step, receive } = createLeader();
-    for (let tick = 0; tick < SETTINGS.electionTicksMin; tick += 1) step({ kind: "tick" });
+    for (let tick = 0; tick < TEST_RAFT_SETTINGS.electionTicksMin; tick += 1)
+      step({ kind: "tick" });
     receive(2, PRE_VOTE, MOVED);
     expect(raft.status().configuration.addresses).toEqual(ADDRESSES);
   });

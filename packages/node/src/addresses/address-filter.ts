@@ -14,7 +14,7 @@ import type * as Core from "@raftarium/raft";
 import type { Message, NodeId, RequestVote, Term } from "@raftarium/raft";
 import { AddressBook } from "./address-book.ts";
 import { isAddressTaken, isSameAddress, keepsEndpoints } from "./endpoints.ts";
-import { hasMemberIds, mayMoveTo, proposeMove } from "./moves.ts";
+import { matchesMemberIdentity, mayMoveMember, proposeMove } from "./moves.ts";
 import type { Effect, Input, MessageInput, Raft } from "./types.ts";
 import type { RaftOptions, RaftStatus, Sender } from "./types.ts";
 
@@ -119,7 +119,7 @@ class AddressFilter {
     }
     if (isLogged || !isAtDeclared) return effects;
     if (isDeclared) {
-      if (!hasMemberIds(core, from, sender)) return effects;
+      if (!matchesMemberIdentity(core, from, sender)) return effects;
       return [...effects, ...proposeMove(core, from, declared, true)];
     }
     // The process at the declared address does not report a move, so either the entry in `peers`
@@ -183,7 +183,7 @@ class AddressFilter {
    */
   #turnAway({ from, message }: MessageInput, sender: Sender, address: string): readonly Effect[] {
     const core = this.#core;
-    if (sender.moved === true && mayMoveTo(core, from, sender)) {
+    if (sender.moved === true && mayMoveMember(core, from, sender)) {
       const effects = proposeMove(core, from, address, false);
       if (effects.length > 0) return effects;
     }

@@ -5,26 +5,45 @@
 import { recoverAlone } from "@raftarium/raft";
 import type { Addresses } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
-import { AddressCluster, type Host } from "../testing/address-cluster.ts";
+import { AddressCluster, type AddressClusterNode } from "../testing/address-cluster.ts";
 
 const THREE = { 1: "a:1", 2: "b:1", 3: "c:1" };
 const FIVE = { ...THREE, 4: "d:1", 5: "e:1" };
 const MOVED = { 1: "a:2", 2: "b:2", 3: "c:2" };
 
-function found(peers: Addresses): [AddressCluster, Host, Host, Host, Host, Host] {
+function found(
+  peers: Addresses,
+): [
+  AddressCluster,
+  AddressClusterNode,
+  AddressClusterNode,
+  AddressClusterNode,
+  AddressClusterNode,
+  AddressClusterNode,
+] {
   const cluster = new AddressCluster();
   const hosts = Object.keys(peers).map((id) => cluster.start(Number(id), peers));
   expect(cluster.commits(...hosts)).toBe(true);
-  return [cluster, ...(hosts as [Host, Host, Host, Host, Host])];
+  return [
+    cluster,
+    ...(hosts as [
+      AddressClusterNode,
+      AddressClusterNode,
+      AddressClusterNode,
+      AddressClusterNode,
+      AddressClusterNode,
+    ]),
+  ];
 }
 
-function addVoter(cluster: AddressCluster, nodeId: number, address: string): Host {
+function addVoter(cluster: AddressCluster, nodeId: number, address: string): AddressClusterNode {
   const host = cluster.start(nodeId, { [nodeId]: address }, { join: true });
   cluster.change({ kind: "add-learner", nodeId, address }, { kind: "promote", nodeId });
   return host;
 }
 
-const addressesAt = ({ raft }: Host): Addresses => raft.status().configuration.addresses;
+const addressesAt = ({ raft }: AddressClusterNode): Addresses =>
+  raft.status().configuration.addresses;
 
 describe("the three ways to move nodes", () => {
   test("the leader changes a silent member's address when its data directory starts at a new address", () => {
@@ -39,7 +58,10 @@ describe("the three ways to move nodes", () => {
   test("a member whose move was announced loses its vote until it runs at the new address", () => {
     const [cluster, ...hosts] = found(THREE);
     const { leader } = cluster;
-    const [mover, other] = hosts.filter((host) => host !== leader) as [Host, Host];
+    const [mover, other] = hosts.filter((host) => host !== leader) as [
+      AddressClusterNode,
+      AddressClusterNode,
+    ];
     cluster.change({ kind: "move", nodeId: mover.id, address: "new:1" });
     expect(mover.raft.status().expectedAt).toBe("new:1");
     cluster.stop(other);
@@ -143,7 +165,10 @@ describe("stale files and old data directories", () => {
 
   test("a data directory that was copied before the first configuration entry cannot become the leader", () => {
     const cluster = new AddressCluster();
-    const [one, two] = [1, 2].map((id) => cluster.start(id, THREE)) as [Host, Host];
+    const [one, two] = [1, 2].map((id) => cluster.start(id, THREE)) as [
+      AddressClusterNode,
+      AddressClusterNode,
+    ];
     expect(cluster.commits(one, two)).toBe(true);
     const directory = cluster.copy(two);
     expect(cluster.commits(one, two)).toBe(true);

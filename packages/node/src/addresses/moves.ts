@@ -7,7 +7,7 @@ import type { Sender } from "./types.ts";
 const MOVE_REQUEST_ID = -1;
 
 /** Returns false if a process belongs to another cluster, or lacks the member's data directory. */
-export function hasMemberIds(core: Raft, nodeId: NodeId, sender: Sender): boolean {
+export function matchesMemberIdentity(core: Raft, nodeId: NodeId, sender: Sender): boolean {
   const { clusterId, targetDirectoryId } = core.senderTo(nodeId);
   if (sender.clusterId !== 0 && sender.clusterId !== clusterId) return false;
   return targetDirectoryId === 0 || targetDirectoryId === sender.directoryId;
@@ -19,10 +19,10 @@ export function hasMemberIds(core: Raft, nodeId: NodeId, sender: Sender): boolea
  * copy from displacing a running member, and keep the leader from starting a change that it could
  * not commit.
  */
-export function mayMoveTo(core: Raft, nodeId: NodeId, sender: Sender): boolean {
+export function mayMoveMember(core: Raft, nodeId: NodeId, sender: Sender): boolean {
   const { id, role, configuration, progress } = core.status();
   if (role !== "leader" || sender.address === undefined || !hasHost(sender.address)) return false;
-  if (!hasMemberIds(core, nodeId, sender)) return false;
+  if (!matchesMemberIdentity(core, nodeId, sender)) return false;
   const isActive = (member: NodeId): boolean =>
     member === id || progress.some((peer) => peer.nodeId === member && peer.recentlyActive);
   // The process at the new address does not count toward the quorum, because it may first need a

@@ -9,10 +9,10 @@
  */
 /* oxlint-disable no-restricted-globals -- Dates are data here, and the clock is never read. */
 import { crc32c } from "@raftarium/bytes";
-import { contentsOf, isLeaf, isObject, kindOf, type PlainObject } from "./values.ts";
+import { contentsOf, isLeaf, isObject, objectKindOf, type PlainObject } from "./values.ts";
 
 /** Stands for the value of a key that does not exist. */
-export const ABSENT = Symbol("absent");
+export const ABSENT_VALUE = Symbol("absent");
 
 /** An object of the state, and the hash of the path on which the command reached it. */
 export interface ObjectAtPath {
@@ -89,34 +89,36 @@ export class ChangeHash {
     const known = located?.path ?? this.#seen?.get(after);
     if (known !== undefined) return this.#count(mix(mix(path, located ? 3 : 5), known));
     (this.#seen ??= new Map()).set(after, path);
-    const kind = kindOf(after);
+    const kind = objectKindOf(after);
     if (isLeaf(kind)) return this.#count(mix(path, hashOfLeaf(after)));
     // If the command wrote to the replaced object, those writes are already in the hash. The new
     // object is then hashed in full, because even an equal copy undoes them.
-    const isComparable = isObject(before) && kindOf(before) === kind && !this.#hasWrites(before);
+    const isComparable =
+      isObject(before) && objectKindOf(before) === kind && !this.#hasWrites(before);
     const old = isComparable ? before : null;
     if (kind === "map" || kind === "set") {
       // The order of the entries is part of the state.
       this.#count(mixText(path, kind));
       for (const [at, item] of contentsOf(after, kind).entries())
-        add(extendHash(path, at), ABSENT, item);
+        add(extendHash(path, at), ABSENT_VALUE, item);
       return;
     }
     if (old === null) this.#count(mixText(path, kind));
     if (kind === "array") {
       const [items, earlier] = [after as unknown[], (old ?? []) as unknown[]];
-      add(extendHash(path, "length"), old === null ? ABSENT : earlier.length, items.length);
+      add(extendHash(path, "length"), old === null ? ABSENT_VALUE : earlier.length, items.length);
       for (const [at, item] of items.entries()) {
-        add(extendHash(path, at), at < earlier.length ? earlier[at] : ABSENT, item);
+        add(extendHash(path, at), at < earlier.length ? earlier[at] : ABSENT_VALUE, item);
       }
       return;
     }
     for (const key of Object.keys(after)) {
-      const earlier = old !== null && Object.hasOwn(old, key) ? (old as PlainObject)[key] : ABSENT;
+      const earlier =
+        old !== null && Object.hasOwn(old, key) ? (old as PlainObject)[key] : ABSENT_VALUE;
       add(extendHash(path, key), earlier, (after as PlainObject)[key]);
     }
     for (const key of old === null ? [] : Object.keys(old)) {
-      if (!Object.hasOwn(after, key)) add(extendHash(path, key), null, ABSENT);
+      if (!Object.hasOwn(after, key)) add(extendHash(path, key), null, ABSENT_VALUE);
     }
   }
 }

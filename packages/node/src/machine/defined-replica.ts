@@ -5,19 +5,25 @@
 import { EntryContext, type ApplyContext } from "../apply-context.ts";
 import type { Applied, StateMachine } from "../ports.ts";
 import { REJECTED_CHECKSUM, UNCHANGED_CHECKSUM, checksumOf } from "../replica/checksums.ts";
-import { missingVersion, type Versions } from "../replica/versions.ts";
+import { missingVersionError, type StateMachineVersions } from "../replica/versions.ts";
 import { ChangeHash } from "./change-hash.ts";
 import type { StateMachineSpec } from "./define.ts";
-import { formatValue, rowsOf } from "./display.ts";
-import { decodeValue, encodeRejection, encodeValue, type Rejection } from "./encoding.ts";
+import { formatValue, stateRowsOf } from "./display.ts";
+import { decodeValue, encodeRejection, encodeValue, type CommandRejection } from "./encoding.ts";
 import { SnapshotReader, SnapshotWriter } from "./snapshots.ts";
-import { Transactions } from "./transaction.ts";
-import { checkPlain, deepCopy, isObject, kindOf, type PlainObject } from "./values.ts";
+import { TransactionRunner } from "./transaction.ts";
+import {
+  assertLosslessCopy,
+  deepCopy,
+  isObject,
+  objectKindOf,
+  type PlainObject,
+} from "./values.ts";
 
 /** One replica of a definition. Its commands, queries and results are encoded values. */
 export interface DefinedStateMachine extends StateMachine {
   /** A new replica is at the latest version. */
-  readonly versions: Versions;
+  readonly versions: StateMachineVersions;
   /** Returns a description of the violation, or null if the invariant holds or there is none. */
   checkInvariant(): string | null;
 }
@@ -36,14 +42,14 @@ const NO_CHANGES: Applied<never>["changes"] = [];
 const MESSAGE_CHARACTERS_MAX = 1000;
 
 /** The state, and the definition of the version to which it belongs. */
-class VersionedState implements Versions {
+class VersionedState implements StateMachineVersions {
   readonly oldest: number;
   readonly latest: number;
   spec: Spec;
   state: object;
   readonly #specs = new Map<number, Spec>();
   #initialFields: readonly string[];
-  readonly #transactions = new Transactions();
+  readonly #transactions = new TransactionRunner();
   readonly #snapshots = new Set<SnapshotWriter>();
 
   constructor(latest: Spec) {
@@ -79,7 +85,7 @@ class VersionedState implements Versions {
 
   replace(version: number, state: object): void {
     const spec = this.#specs.get(version);
-    if (spec === undefined) throw missingVersion("restore", version, this);
+    if (spec === undefined) throw missingVersionError("restore", version, this);
     if (spec !== this.spec) this.#initialFields = fieldsOf(spec.initial());
     [this.spec, this.state] = [spec, state];
   }
@@ -113,7 +119,7 @@ class VersionedState implements Versions {
     const copy = deepCopy(this.state);
     const value = work(copy);
     if (change === null) return [value, null];
-    const next = deepCopy(copy, undefined, change.isStrict ? checkPlain : undefined);
+    const next = deepCopy(copy, undefined, change.isStrict ? assertLosslessCopy : undefined);
     const hash = new ChangeHash(
       () => undefined,
       () => false,
@@ -188,7 +194,7 @@ export function createReplica(latest: Spec): DefinedStateMachine {
         return `a malformed command of ${bytes.length} bytes`;
       }
     },
-    rows: (rowsMax) => rowsOf(current.state, rowsMax),
+    rows: (rowsMax) => stateRowsOf(current.state, rowsMax),
     checkInvariant() {
       try {
         const [verdict] = current.run((view) => current.spec.invariant?.(view), null);
@@ -204,7 +210,7 @@ export function createReplica(latest: Spec): DefinedStateMachine {
 const versionOf = ({ version = 1 }: Spec): number => version;
 
 const fieldsOf = (state: object): string[] =>
-  kindOf(state) === "object" ? Object.keys(state) : [];
+  objectKindOf(state) === "object" ? Object.keys(state) : [];
 
 const isCloneError = (error: unknown): boolean =>
   isObject(error) && (error as Error).name === "DataCloneError";
@@ -257,7 +263,7 @@ function migrateTo(spec: Spec, state: object): object {
     if (!isObject(migrated)) {
       throw new TypeError(`expected migrate to return the state, got ${formatValue(migrated)}`);
     }
-    const next = migrated === state ? state : deepCopy(migrated, undefined, checkPlain);
+    const next = migrated === state ? state : deepCopy(migrated, undefined, assertLosslessCopy);
     const missing = fieldsOf(spec.initial()).filter((field) => !Object.hasOwn(next, field));
     if (missing.length === 0) return next;
     throw new TypeError(
@@ -278,7 +284,7 @@ function encodeReturned(value: unknown): Uint8Array {
 }
 
 /** Describes a thrown value, which can be anything. */
-function rejectionOf(error: unknown): Rejection {
+function rejectionOf(error: unknown): CommandRejection {
   try {
     const { name, message, code } = isObject(error) ? (error as PlainObject) : ({} as PlainObject);
     const text = typeof error === "string" ? error : message;

@@ -1,7 +1,7 @@
 /** Formats the commands and the state of a defined state machine for the web UI and for reports. */
 import { escapeControlCharacters, textOf } from "@raftarium/bytes";
 import type { StateRow } from "../ports.ts";
-import { isObject, kindOrNull, type PlainObject } from "./values.ts";
+import { isObject, objectKindOrNull, type PlainObject } from "./values.ts";
 
 const CHARACTERS_MAX = 120;
 
@@ -24,7 +24,7 @@ function* piecesOf(value: unknown, charactersMax: number): Generator<string, und
   if (typeof value === "string") return void (yield JSON.stringify(value.slice(0, charactersMax)));
   if (!isObject(value))
     return void (yield `${String(value)}${typeof value === "bigint" ? "n" : ""}`);
-  const kind = kindOrNull(value);
+  const kind = objectKindOrNull(value);
   if (kind === null) return void (yield Object.prototype.toString.call(value));
   if (kind === "date") return void (yield JSON.stringify(value));
   if (kind === "bytes") return void (yield `Uint8Array(${textOf(value as Uint8Array)})`);
@@ -45,7 +45,7 @@ function* piecesOf(value: unknown, charactersMax: number): Generator<string, und
 
 /** Iterates over a container. The keys of arrays and sets are positions. */
 function* entriesOf(value: object): Generator<readonly [unknown, unknown], undefined> {
-  const kind = kindOrNull(value);
+  const kind = objectKindOrNull(value);
   if (kind === "map") yield* value as Map<unknown, unknown>;
   else if (kind === "array" || kind === "set") {
     let position = 0;
@@ -59,7 +59,7 @@ function* entriesOf(value: object): Generator<readonly [unknown, unknown], undef
  * Returns a row for each field of the state, or for each entry of a field that is a container. The
  * fields take turns, so a large one does not hide the others.
  */
-export function rowsOf(state: object, rowsMax: number): StateRow[] {
+export function stateRowsOf(state: object, rowsMax: number): StateRow[] {
   const rows = new Map<string, string>();
   const fields: Iterator<readonly [string, unknown], undefined>[] = [];
   for (const [key, value] of entriesOf(state)) {

@@ -11,4 +11,4 @@ export { readStateMachineModule } from "./module.ts";
 export type { StateMachineModule } from "./module.ts";
 export { formatValue } from "./display.ts";
 export { decodeOutcome, decodeValue, encodeValue, isRejection } from "./encoding.ts";
-export type { CommandOutcome, Rejection } from "./encoding.ts";
+export type { CommandOutcome, CommandRejection } from "./encoding.ts";

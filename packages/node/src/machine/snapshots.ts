@@ -9,7 +9,7 @@
  */
 import { ByteWriter } from "@raftarium/bytes";
 import { fromJson, fromUtf8, toJson, toUtf8 } from "./encoding.ts";
-import { append, contentsOf, emptyContainerOf, isLeaf, isObject, kindOf } from "./values.ts";
+import { append, contentsOf, emptyContainerOf, isLeaf, isObject, objectKindOf } from "./values.ts";
 
 const HEADER = "raftarium state 1";
 /** The header names the definition's version unless it is 1, which earlier releases can read. */
@@ -56,7 +56,7 @@ export class SnapshotWriter implements IterableIterator<Uint8Array> {
   }
 
   #contentsOf(object: object): unknown[] {
-    return this.#preserved.get(object) ?? contentsOf(object, kindOf(object));
+    return this.#preserved.get(object) ?? contentsOf(object, objectKindOf(object));
   }
 
   *#write(): Generator<Uint8Array, undefined> {
@@ -64,7 +64,7 @@ export class SnapshotWriter implements IterableIterator<Uint8Array> {
     let records: unknown[][] = [];
     let bytes = 0;
     for (const [id, object] of this.#objects.entries()) {
-      if (isLeaf(kindOf(object))) continue;
+      if (isLeaf(objectKindOf(object))) continue;
       const contents = this.#contentsOf(object);
       let record: unknown[] | null = null;
       for (const [at, value] of contents.entries()) {
@@ -86,7 +86,7 @@ export class SnapshotWriter implements IterableIterator<Uint8Array> {
     const id = this.#ids.get(value);
     if (id !== undefined) return [id];
     this.#ids.set(value, this.#objects.push(value) - 1);
-    const kind = kindOf(value);
+    const kind = objectKindOf(value);
     return isLeaf(kind) ? toJson(this.#contentsOf(value)[0], 0) : [kind];
   }
 }
@@ -126,7 +126,7 @@ export class SnapshotReader {
     for (const record of JSON.parse(line) as unknown[][]) {
       const container = this.#objects[record[0] as number]!;
       const contents = record.slice(1).map((item) => this.#valueOf(item));
-      append(container, kindOf(container), contents);
+      append(container, objectKindOf(container), contents);
     }
   }
 

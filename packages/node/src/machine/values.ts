@@ -6,7 +6,7 @@
 /* oxlint-disable no-restricted-globals -- Dates are data here, and the clock is never read. */
 
 /** The kinds of object. A dictionary is an object without a prototype. */
-export type Kind = "object" | "dictionary" | "array" | "map" | "set" | "date" | "bytes";
+export type ObjectKind = "object" | "dictionary" | "array" | "map" | "set" | "date" | "bytes";
 
 export type PlainObject = Record<string, unknown>;
 
@@ -18,7 +18,7 @@ export function isObject(value: unknown): value is object {
 }
 
 /** Returns the kind of an object, or null if it is not supported. */
-export function kindOrNull(value: object): Kind | null {
+export function objectKindOrNull(value: object): ObjectKind | null {
   const prototype = Object.getPrototypeOf(value) as object | null;
   if (prototype === Object.prototype) return "object";
   if (Array.isArray(value)) return "array";
@@ -34,7 +34,7 @@ export function kindOrNull(value: object): Kind | null {
   return isGenuine ? kind : null;
 }
 
-const BUILT_IN_KINDS = new Map<string, Kind>([
+const BUILT_IN_KINDS = new Map<string, ObjectKind>([
   ["Map", "map"],
   ["Set", "set"],
   ["Date", "date"],
@@ -51,8 +51,8 @@ function classNameOf(value: object): string {
 }
 
 /** @throws TypeError if the object is not supported. */
-export function kindOf(value: object): Kind {
-  const kind = kindOrNull(value);
+export function objectKindOf(value: object): ObjectKind {
+  const kind = objectKindOrNull(value);
   if (kind === null) throw unsupportedValueError(value);
   return kind;
 }
@@ -66,7 +66,7 @@ export function unsupportedValueError(value: unknown): TypeError {
  * Returns the contents of an object as a new flat list: alternating keys and values for objects and
  * maps, the items of arrays and sets, a date's time, or a copy of the bytes.
  */
-export function contentsOf(value: object, kind: Kind): unknown[] {
+export function contentsOf(value: object, kind: ObjectKind): unknown[] {
   const contents: unknown[] = [];
   switch (kind) {
     case "object":
@@ -86,7 +86,7 @@ export function contentsOf(value: object, kind: Kind): unknown[] {
 }
 
 /** Returns an empty container of the given kind. */
-export function emptyContainerOf(kind: Exclude<Kind, "date" | "bytes">): object {
+export function emptyContainerOf(kind: Exclude<ObjectKind, "date" | "bytes">): object {
   switch (kind) {
     case "object":
       return {};
@@ -102,12 +102,12 @@ export function emptyContainerOf(kind: Exclude<Kind, "date" | "bytes">): object 
 }
 
 /** Dates and byte arrays contain no other values. */
-export function isLeaf(kind: Kind): kind is "date" | "bytes" {
+export function isLeaf(kind: ObjectKind): kind is "date" | "bytes" {
   return kind === "date" || kind === "bytes";
 }
 
 /** Returns a copy of a leaf, or an empty container of the same kind. */
-export function copyWithoutChildren(value: object, kind: Kind): object {
+export function copyWithoutChildren(value: object, kind: ObjectKind): object {
   if (kind === "date") return dateAt((value as Date).getTime());
   return kind === "bytes" ? new Uint8Array(value as Uint8Array) : emptyContainerOf(kind);
 }
@@ -115,7 +115,7 @@ export function copyWithoutChildren(value: object, kind: Kind): object {
 export const dateAt = (time: number): Date => new Date(time);
 
 /** Adds a list in the format of `contentsOf` to a container. */
-export function append(container: object, kind: Kind, contents: readonly unknown[]): void {
+export function append(container: object, kind: ObjectKind, contents: readonly unknown[]): void {
   if (kind === "array") for (const item of contents) (container as unknown[]).push(item);
   else if (kind === "set") for (const item of contents) (container as Set<unknown>).add(item);
   else {
@@ -145,7 +145,7 @@ function refuse(found: string): never {
  * @throws TypeError if the object has something that a copy would lack, such as an accessor, a
  *   symbol key or array holes.
  */
-export function checkPlain(value: object, kind: Kind): void {
+export function assertLosslessCopy(value: object, kind: ObjectKind): void {
   if (kind === "array" && classNameOf(value) !== "Array") throw unsupportedValueError(value);
   // Listing the indexes of a byte array would take much longer than copying it.
   if (kind === "bytes") return;
@@ -181,16 +181,16 @@ export function deepCopy<Value>(
     object,
     object
   >(),
-  check?: (value: object, kind: Kind) => void,
+  check?: (value: object, kind: ObjectKind) => void,
 ): Value {
-  const unfilled: [source: object, copy: object, kind: Kind][] = [];
+  const unfilled: [source: object, copy: object, kind: ObjectKind][] = [];
   const copyOf = (value: unknown): unknown => {
     if (typeof value === "function" || typeof value === "symbol")
       throw unsupportedValueError(value);
     if (!isObject(value)) return value;
     let copy = copies.get(value);
     if (copy === undefined) {
-      const kind = kindOf(value);
+      const kind = objectKindOf(value);
       check?.(value, kind);
       copy = copyWithoutChildren(value, kind);
       copies.set(value, copy);

@@ -50,7 +50,7 @@ export function timestampedEntry(timeMs: number, entry: Uint8Array): Uint8Array 
   return bytes;
 }
 
-export function switchEntry(version: number, seed: number): Uint8Array {
+export function versionSwitchEntry(version: number, seed: number): Uint8Array {
   const bytes = entryOf(SWITCH, version, 8);
   putU64(bytes, HEAD_BYTES, seed);
   return bytes;
@@ -79,7 +79,7 @@ export function isVersionSwitch(bytes: Uint8Array): boolean {
 }
 
 /** Decodes a log entry. Clients cannot forge these types, because their commands are escaped. */
-export function readEntry(bytes: Uint8Array): ReplicaEntry {
+export function readReplicaEntry(bytes: Uint8Array): ReplicaEntry {
   switch (bytes[0] === 0 ? bytes[1] : null) {
     case STAMPED:
       return { kind: "command", timeMs: getU64(bytes, 2), bytes: bytes.subarray(HEAD_BYTES) };

@@ -11,7 +11,7 @@ import {
   UNKNOWN_CHECKSUM,
   majorityChecksums,
 } from "./checksums.ts";
-import { checkpointEntry, timestampedEntry, switchEntry } from "./entries.ts";
+import { checkpointEntry, timestampedEntry, versionSwitchEntry } from "./entries.ts";
 import { Replica } from "./replica.ts";
 
 /**
@@ -47,7 +47,7 @@ const add = (amount: number, sequence: number): Uint8Array =>
     loggedCommand(Uint8Array.of(amount), { session: 2, sequence, answeredThrough: 0 }),
   );
 const LOG = [
-  switchEntry(1, 9),
+  versionSwitchEntry(1, 9),
   timestampedEntry(5, openSession()),
   add(1, 1),
   add(2, 2),
@@ -69,7 +69,7 @@ test("earlier releases can restore a snapshot only if it was taken before the fi
   const earlier = withSessions(machine, { encode: (bytes) => bytes, decode: (bytes) => bytes });
   apply(Uint8Array.of(3), 1);
   expect(Buffer.concat([...snapshot()])).toEqual(Buffer.concat([...earlier.snapshot()]));
-  apply(switchEntry(1, 9), 2);
+  apply(versionSwitchEntry(1, 9), 2);
   expect(() => restore(earlier, Buffer.concat([...snapshot()]), 2)).toThrow("a different version");
 });
 
@@ -157,7 +157,7 @@ test("the checksum of a version switch is the same in every release, because log
   const rows = new Map(Array.from({ length: 3000 }, (_, id) => [`row ${id}`, [id / 2, shared]]));
   const definition = defineStateMachine({ name: "rows", initial: () => ({ rows }), apply() {} });
   const replica = new Replica(definition.create(), true);
-  replica.replicated.apply(switchEntry(1, 9), 1);
+  replica.replicated.apply(versionSwitchEntry(1, 9), 1);
   expect(replica.checksums(1, 1)).toMatchInlineSnapshot(`
     [
       3577129402,

@@ -12,7 +12,7 @@ import { EntryContext, type ApplyContext } from "../apply-context.ts";
 import type { Applied, Restore, SnapshotGate, StateMachine } from "../ports.ts";
 import type { ResultCodec, SessionNotice } from "../sessions/deduplication.ts";
 import { SESSION_LIMITS, type SessionLimits } from "../sessions/table.ts";
-import { withHeader, withSessions } from "../sessions/with-sessions.ts";
+import { prependChunk, withSessions } from "../sessions/with-sessions.ts";
 import type { Steps } from "../steps.ts";
 import {
   PendingChecksums,
@@ -21,9 +21,9 @@ import {
   UNKNOWN_CHECKSUM,
   checksumOf,
 } from "./checksums.ts";
-import { isVersionSwitch, readEntry, type ChecksumRange } from "./entries.ts";
-import { decodeHeader, encodeHeader, headerBytesIn } from "./snapshot-header.ts";
-import { FIRST_VERSION_ONLY, missingVersion, type Versions } from "./versions.ts";
+import { isVersionSwitch, readReplicaEntry, type ChecksumRange } from "./entries.ts";
+import { decodeReplicaHeader, encodeReplicaHeader, headerBytesIn } from "./snapshot-header.ts";
+import { FIRST_VERSION_ONLY, missingVersionError, type StateMachineVersions } from "./versions.ts";
 
 type Result = Uint8Array | SessionNotice;
 
@@ -63,7 +63,7 @@ const ON_DISK_CODEC: ResultCodec<Uint8Array> = {
 export class Replica implements SnapshotGate {
   /** The state machine to which the node applies its log. */
   readonly replicated: StateMachine<Result>;
-  readonly versions: Versions;
+  readonly versions: StateMachineVersions;
   readonly listeners = new Set<ReplicaListener>();
   readonly isOnDisk: boolean;
   /** The index that a state machine on disk had applied at startup, or 0. */
@@ -88,7 +88,10 @@ export class Replica implements SnapshotGate {
   #abortRestore: (() => void) | null = null;
   #isClosed = false;
 
-  constructor(machine: StateMachine & { readonly versions?: Versions }, isDefined: boolean) {
+  constructor(
+    machine: StateMachine & { readonly versions?: StateMachineVersions },
+    isDefined: boolean,
+  ) {
     this.#machine = machine;
     this.versions = (isDefined ? machine.versions : undefined) ?? FIRST_VERSION_ONLY;
     this.startIndex = startIndexOf(machine);
@@ -104,7 +107,7 @@ export class Replica implements SnapshotGate {
       snapshot: () =>
         this.#state.version === 0
           ? sessions.snapshot()
-          : withHeader(encodeHeader(this.#state), sessions.snapshot()),
+          : prependChunk(encodeReplicaHeader(this.#state), sessions.snapshot()),
       restore: (index = 0) => this.#restore(index),
       describe: (bytes) => this.#describe(bytes),
       intent(bytes) {
@@ -154,7 +157,7 @@ export class Replica implements SnapshotGate {
     let unsettledIndex = 0;
     for (const { kind, index, data } of entries) {
       if (kind !== "command" || index <= (snapshot?.index ?? 0)) continue;
-      const entry = readEntry(data);
+      const entry = readReplicaEntry(data);
       if (entry.kind === "checkpoint") {
         // If two leaders' checkpoints overlap, the first one counts.
         const { firstIndex, checksums } = entry;
@@ -221,7 +224,7 @@ export class Replica implements SnapshotGate {
   }
 
   #apply(bytes: Uint8Array, index: LogIndex, context?: ApplyContext): Applied<Result> {
-    const entry = readEntry(bytes);
+    const entry = readReplicaEntry(bytes);
     switch (entry.kind) {
       case "command": {
         const entered = this.#enter(entry.timeMs, index, context);
@@ -247,7 +250,7 @@ export class Replica implements SnapshotGate {
   ): Steps<Applied<Result>> | null {
     // Fast path: only a switch takes steps, unless the state machine has its own.
     if (this.#machine.applyInSteps === undefined && !isVersionSwitch(bytes)) return null;
-    const entry = readEntry(bytes);
+    const entry = readReplicaEntry(bytes);
     if (entry.kind === "switch") return this.#switch(entry.version, entry.seed, index);
     if (entry.kind === "checkpoint") return null;
     const entered = this.#enter(entry.timeMs, index, context);
@@ -289,7 +292,7 @@ export class Replica implements SnapshotGate {
   #require(version: number, index: LogIndex): void {
     const { oldest, latest } = this.versions;
     if (version < oldest || version > latest) {
-      throw missingVersion(`apply entry ${index}`, version, this.versions);
+      throw missingVersionError(`apply entry ${index}`, version, this.versions);
     }
   }
 
@@ -382,7 +385,7 @@ export class Replica implements SnapshotGate {
     return {
       write: (chunk) => {
         if (restoring !== null) return restoring.write(chunk);
-        const header = decodeHeader(start.raw(chunk).view());
+        const header = decodeReplicaHeader(start.raw(chunk).view());
         if (header === undefined) return;
         state = header ?? state;
         if (header !== null) this.#require(header.version, index);
@@ -408,7 +411,7 @@ export class Replica implements SnapshotGate {
   }
 
   #describe(bytes: Uint8Array): string {
-    const entry = readEntry(bytes);
+    const entry = readReplicaEntry(bytes);
     if (entry.kind === "command") return this.#sessions.describe(entry.bytes);
     if (entry.kind === "switch") return `switch to version ${entry.version}`;
     return `checksums through ${entry.firstIndex + entry.checksums.length - 1}`;
@@ -419,7 +422,7 @@ const NO_RESTORE: Restore = { write() {}, end() {}, isComplete: () => true };
 
 /** Returns the command or the session entry in a log entry, or null if it has neither. */
 function commandOf(bytes: Uint8Array): Uint8Array | null {
-  const entry = readEntry(bytes);
+  const entry = readReplicaEntry(bytes);
   return entry.kind === "command" ? entry.bytes : null;
 }
 

@@ -19,7 +19,7 @@ const MAGIC = [0x52, 0x53, 0x56, 1] as const;
 const FIELDS = ["version", "seed", "timeMs", "commandIndex"] as const;
 const HEADER_BYTES = MAGIC.length + 8 * FIELDS.length;
 
-export function encodeHeader(state: ReplicaState): Uint8Array {
+export function encodeReplicaHeader(state: ReplicaState): Uint8Array {
   const bytes = new Uint8Array(HEADER_BYTES);
   bytes.set(MAGIC);
   for (const [at, field] of FIELDS.entries()) putU64(bytes, MAGIC.length + 8 * at, state[field]);
@@ -32,7 +32,7 @@ export function headerBytesIn(start: Uint8Array): number {
 }
 
 /** Returns the header's contents, null if there is no header, or undefined if `start` is too short. */
-export function decodeHeader(start: Uint8Array): ReplicaState | null | undefined {
+export function decodeReplicaHeader(start: Uint8Array): ReplicaState | null | undefined {
   if (start.length < MAGIC.length || start.length < headerBytesIn(start)) return undefined;
   if (headerBytesIn(start) === 0) return null;
   const field = (at: number): number => getU64(start, MAGIC.length + 8 * at);

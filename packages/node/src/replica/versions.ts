@@ -1,6 +1,6 @@
 /** The versions of a state machine that one node can run. */
 
-export interface Versions {
+export interface StateMachineVersions {
   /** The node supports every version from `oldest` to `latest`. */
   readonly oldest: number;
   readonly latest: number;
@@ -20,7 +20,7 @@ export interface Versions {
 }
 
 /** The versions of a byte-level state machine. */
-export const FIRST_VERSION_ONLY: Versions = {
+export const FIRST_VERSION_ONLY: StateMachineVersions = {
   oldest: 1,
   latest: 1,
   current: () => 1,
@@ -34,10 +34,10 @@ export const FIRST_VERSION_ONLY: Versions = {
  *
  * @param action completes the phrase "cannot …"
  */
-export function missingVersion(
+export function missingVersionError(
   action: string,
   version: number,
-  { oldest, latest }: Pick<Versions, "oldest" | "latest">,
+  { oldest, latest }: Pick<StateMachineVersions, "oldest" | "latest">,
 ): Error {
   const found = oldest === latest ? `version ${latest}` : `versions ${oldest} to ${latest}`;
   const advice =

@@ -1,7 +1,7 @@
 /** Tests of the concurrency limit for long reads. */
 import { expect, test } from "vitest";
 import type { Steps } from "../steps.ts";
-import { LongReads } from "./long-reads.ts";
+import { LongReadLimiter } from "./long-reads.ts";
 import { CooperativeScheduler } from "./cooperative-scheduler.ts";
 
 const request = {
@@ -35,7 +35,7 @@ function setUp() {
     return { longestMs };
   };
   return {
-    reads: new LongReads(new CooperativeScheduler({ nowMs: () => nowMs, soon })),
+    reads: new LongReadLimiter(new CooperativeScheduler({ nowMs: () => nowMs, soon })),
     steps,
     run,
     nowMs: () => nowMs,

@@ -16,7 +16,7 @@ interface ReadRequest {
   whenWritable(callback: () => void): void;
 }
 
-export class LongReads {
+export class LongReadLimiter {
   readonly #scheduler: CooperativeScheduler;
   /** The clients that have a long read in progress. */
   readonly #clients = new Set<string>();

@@ -41,7 +41,7 @@ type OwnedPosition = SessionPosition & { readonly owner: string };
 
 const NO_CHANGES: Applied<never>["changes"] = [];
 
-export function noticeResult(result: SessionNotice): Applied<SessionNotice> {
+export function sessionNoticeResult(result: SessionNotice): Applied<SessionNotice> {
   return { result, changes: NO_CHANGES };
 }
 
@@ -73,7 +73,7 @@ export function createDeduplicator<Result>(
   ): Applied<Result | SessionNotice> =>
     cached.kind === "answered"
       ? { result: codec.decode(cached.response), changes: NO_CHANGES }
-      : noticeResult({ session: cached.kind });
+      : sessionNoticeResult({ session: cached.kind });
 
   return {
     apply(

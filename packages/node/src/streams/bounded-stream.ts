@@ -3,7 +3,7 @@
  * its provider (packages/transport or the simulator) attaches a new one.
  */
 import type { Envelope } from "../ports.ts";
-import { OutboundQueue, sizeOf, type QueueLimits } from "./outbound-queue.ts";
+import { OutboundQueue, envelopeBytesOf, type QueueLimits } from "./outbound-queue.ts";
 
 /** The writable side of one stream to a peer. */
 export interface EnvelopeSink {
@@ -16,7 +16,7 @@ export interface EnvelopeSink {
   off(event: "drain", listener: () => void): unknown;
 }
 
-export interface BoundedStreamPorts {
+export interface BoundedStreamCallbacks {
   onDropped(envelope: Envelope, reason: "overflow" | "loss"): void;
 }
 
@@ -24,7 +24,7 @@ export interface BoundedStreamPorts {
 const UNWRITTEN_BYTES_MAX = 256 * 1024;
 
 export class BoundedStream {
-  readonly #ports: BoundedStreamPorts;
+  readonly #ports: BoundedStreamCallbacks;
   readonly queue: OutboundQueue;
   readonly #onDrain = (): void => {
     this.#full = false;
@@ -37,7 +37,7 @@ export class BoundedStream {
   /** True once a connection attempt has started, so that messages are queued instead of dropped. */
   #waiting = false;
 
-  constructor(limits: QueueLimits, ports: BoundedStreamPorts) {
+  constructor(limits: QueueLimits, ports: BoundedStreamCallbacks) {
     this.#ports = ports;
     this.queue = new OutboundQueue(limits, (envelope) => ports.onDropped(envelope, "overflow"));
   }
@@ -87,7 +87,7 @@ export class BoundedStream {
   }
 
   #write(sink: EnvelopeSink, envelope: Envelope): void {
-    const bytes = sizeOf(envelope);
+    const bytes = envelopeBytesOf(envelope);
     const isChunk = envelope.message.type === "install-snapshot";
     if (isChunk) this.#chunkUnwritten = true;
     this.#unwrittenBytes += bytes;

@@ -47,7 +47,7 @@ export class OutboundQueue {
       if (at >= 0) this.#overflow(this.#urgent, at);
     }
     (envelope.message.type === "install-snapshot" ? this.#chunks : this.#urgent).push(envelope);
-    this.bytes += sizeOf(envelope);
+    this.bytes += envelopeBytesOf(envelope);
     while (this.length > this.#limits.messagesMax || this.bytes > this.#limits.bytesMax) {
       this.#dropOne();
     }
@@ -62,7 +62,7 @@ export class OutboundQueue {
     const fromChunks = chunkAllowed && chunkTurn && this.#chunks.length > 0;
     const next = takeFirst(fromChunks ? this.#chunks : this.#urgent);
     if (next === undefined) return undefined;
-    this.bytes -= sizeOf(next);
+    this.bytes -= envelopeBytesOf(next);
     this.#urgentSinceChunk = fromChunks ? 0 : this.#urgentSinceChunk + 1;
     return next;
   }
@@ -81,7 +81,7 @@ export class OutboundQueue {
 
   #overflow(queue: Envelope[], at: number): void {
     for (const envelope of queue.splice(at, 1)) {
-      this.bytes -= sizeOf(envelope);
+      this.bytes -= envelopeBytesOf(envelope);
       this.#onOverflow(envelope);
     }
   }
@@ -96,7 +96,7 @@ function takeFirst(queue: Envelope[]): Envelope | undefined {
 }
 
 /** Returns the approximate size of a message: its payload plus a fixed overhead. */
-export function sizeOf({ message }: Envelope): number {
+export function envelopeBytesOf({ message }: Envelope): number {
   if (message.type === "append-entries") {
     return message.entries.reduce((sum, { data }) => sum + data.length + 16, OVERHEAD_BYTES);
   }

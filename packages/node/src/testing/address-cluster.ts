@@ -18,7 +18,7 @@ export interface DataDirectory {
   incarnation: number;
 }
 
-export interface Host {
+export interface AddressClusterNode {
   readonly id: NodeId;
   /** The address at which the process can be dialed. */
   readonly address: string;
@@ -26,7 +26,7 @@ export interface Host {
   readonly directory: DataDirectory;
 }
 
-export const SETTINGS = {
+export const TEST_RAFT_SETTINGS = {
   heartbeatTicks: 2,
   electionTicksMin: 10,
   electionTicksMax: 20,
@@ -45,7 +45,7 @@ export const SETTINGS = {
 } as const;
 
 /** Twenty maximum election timeouts, which is the simulator's bound for progress. */
-const SETTLE_TICKS = 20 * SETTINGS.electionTicksMax;
+const SETTLE_TICKS = 20 * TEST_RAFT_SETTINGS.electionTicksMax;
 
 interface StartOptions extends Partial<RaftOptions> {
   readonly directory?: DataDirectory;
@@ -53,13 +53,20 @@ interface StartOptions extends Partial<RaftOptions> {
 }
 
 export class AddressCluster {
-  #hosts: Host[] = [];
-  #queue: { readonly from: Host; readonly effect: Extract<Effect, { kind: "send" }> }[] = [];
-  #partition: readonly Host[] = [];
+  #hosts: AddressClusterNode[] = [];
+  #queue: {
+    readonly from: AddressClusterNode;
+    readonly effect: Extract<Effect, { kind: "send" }>;
+  }[] = [];
+  #partition: readonly AddressClusterNode[] = [];
   #startCount = 0;
 
   /** Starts a process at its own entry of `peers`, with an empty data directory by default. */
-  start(id: NodeId, peers: Addresses, { join, directory, ...overrides }: StartOptions = {}): Host {
+  start(
+    id: NodeId,
+    peers: Addresses,
+    { join, directory, ...overrides }: StartOptions = {},
+  ): AddressClusterNode {
     this.#startCount += 1;
     const own = directory ?? {
       directoryId: 100 + this.#startCount,
@@ -74,7 +81,7 @@ export class AddressCluster {
     const addresses = join === true ? {} : peers;
     const voters = Object.keys(addresses).map(Number);
     const raft = createRaft({
-      ...SETTINGS,
+      ...TEST_RAFT_SETTINGS,
       id,
       address: peers[id]!,
       directoryId: own.directoryId,
@@ -91,17 +98,17 @@ export class AddressCluster {
   }
 
   /** Stops a process, and returns a copy of its data directory. */
-  stop(host: Host): DataDirectory {
+  stop(host: AddressClusterNode): DataDirectory {
     this.#hosts = this.#hosts.filter((other) => other !== host);
     return this.copy(host);
   }
 
-  copy({ directory, raft }: Host): DataDirectory {
+  copy({ directory, raft }: AddressClusterNode): DataDirectory {
     return { ...directory, record: withPendingMoves(directory.record!, raft.status()) };
   }
 
   /** Cuts the links between `side` and all other processes. */
-  partition(...side: Host[]): void {
+  partition(...side: AddressClusterNode[]): void {
     this.#partition = side;
   }
 
@@ -112,7 +119,7 @@ export class AddressCluster {
   }
 
   /** Lets the cluster settle, and returns true if one of `hosts` then commits a write. */
-  commits(...hosts: Host[]): boolean {
+  commits(...hosts: AddressClusterNode[]): boolean {
     this.settle();
     const leader = hosts.find(({ raft }) => raft.basicStatus().role === "leader");
     if (leader === undefined) return false;
@@ -121,7 +128,7 @@ export class AddressCluster {
     return commitIndex === lastIndex;
   }
 
-  get leader(): Host {
+  get leader(): AddressClusterNode {
     return this.#hosts.find(({ raft }) => raft.basicStatus().role === "leader")!;
   }
 
@@ -133,7 +140,7 @@ export class AddressCluster {
   }
 
   /** Passes an input to a process, and delivers all messages that follow from it. */
-  step(host: Host, input: Input): void {
+  step(host: AddressClusterNode, input: Input): void {
     this.#run(host, input);
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
       const { from, effect } = next;
@@ -152,7 +159,7 @@ export class AddressCluster {
     }
   }
 
-  #run(host: Host, input: Input): void {
+  #run(host: AddressClusterNode, input: Input): void {
     const { directory } = host;
     for (const effect of host.raft.step(input)) {
       if (effect.kind === "send") this.#queue.push({ from: host, effect });

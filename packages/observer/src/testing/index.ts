@@ -29,7 +29,7 @@ export type ObservationSpec = readonly [
  * Returns a function that stamps observations with per-node sequence numbers, advancing time by
  * `stepUs` for each.
  */
-export function observer(stepUs = 1000) {
+export function createObservationStamper(stepUs = 1000) {
   const sequences = new Map<string, number>();
   let timeUs = 0;
   return (nodeId: NodeId, body: ObservationBody, incarnation = 1, atUs = -1): Observation => {
@@ -41,11 +41,11 @@ export function observer(stepUs = 1000) {
   };
 }
 
-export function observed(
+export function stampObservations(
   specs: readonly ObservationSpec[],
   stepUs?: number,
 ): readonly Observation[] {
-  const emit = observer(stepUs);
+  const emit = createObservationStamper(stepUs);
   return specs.map(([nodeId, body, atUs]) => emit(nodeId, body, 1, atUs));
 }
 
@@ -62,7 +62,7 @@ export type NodeSpecs = readonly Partial<NodeView>[] | number;
  * Returns the initial observations of a cluster, in which every node is running and reports a full
  * view.
  */
-export function running(nodes: NodeSpecs): readonly ObservationSpec[] {
+export function runningClusterObservations(nodes: NodeSpecs): readonly ObservationSpec[] {
   const views = typeof nodes === "number" ? Array.from({ length: nodes }, () => ({})) : nodes;
   return views.flatMap((view, at): readonly ObservationSpec[] => [
     [at + 1, health("running"), 0],
@@ -75,7 +75,7 @@ export function running(nodes: NodeSpecs): readonly ObservationSpec[] {
  * apart by default.
  */
 export function clusterOf(nodes: NodeSpecs, more: readonly ObservationSpec[] = []): ClusterView {
-  return viewOf(observed([...running(nodes), ...more], 1_000_000));
+  return viewOf(stampObservations([...runningClusterObservations(nodes), ...more], 1_000_000));
 }
 
 export function nodeView(nodeId: NodeId, part: Partial<NodeView> = {}): BodyOf<"node-view"> {

@@ -11,7 +11,7 @@ import type { KeyValueSchema } from "../gen/mvccpb/kv_pb.ts";
 export { prefixEnd } from "@raftarium/kv";
 
 /** The identity and term of the responding node, which go into every response header. */
-export interface Responder {
+export interface ResponderIdentity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly raftTerm: bigint;
@@ -125,7 +125,7 @@ const OPERAND_FIELDS = {
 
 export function rangeToWire(
   response: Kv.RangeResponse,
-  responder: Responder,
+  responder: ResponderIdentity,
 ): MessageInitShape<typeof Etcd.RangeResponseSchema> {
   return {
     header: headerToWire(response.revision, responder),
@@ -137,7 +137,7 @@ export function rangeToWire(
 
 export function putToWire(
   response: Kv.PutResponse,
-  responder: Responder,
+  responder: ResponderIdentity,
 ): MessageInitShape<typeof Etcd.PutResponseSchema> {
   const header = headerToWire(response.revision, responder);
   if (response.prevKv === null) return { header };
@@ -146,7 +146,7 @@ export function putToWire(
 
 export function deleteRangeToWire(
   response: Kv.DeleteRangeResponse,
-  responder: Responder,
+  responder: ResponderIdentity,
 ): MessageInitShape<typeof Etcd.DeleteRangeResponseSchema> {
   return {
     header: headerToWire(response.revision, responder),
@@ -157,14 +157,14 @@ export function deleteRangeToWire(
 
 export function compactToWire(
   response: Kv.CompactResponse,
-  responder: Responder,
+  responder: ResponderIdentity,
 ): MessageInitShape<typeof Etcd.CompactionResponseSchema> {
   return { header: headerToWire(response.revision, responder) };
 }
 
 export function txnToWire(
   response: Kv.TxnResponse,
-  responder: Responder,
+  responder: ResponderIdentity,
 ): MessageInitShape<typeof Etcd.TxnResponseSchema> {
   return { header: headerToWire(response.revision, responder), ...resultsOf(response) };
 }
@@ -174,7 +174,7 @@ function resultsOf({ succeeded, responses }: Kv.TxnResponse) {
 }
 
 /** As in etcd, the header of a response inside a transaction holds only the revision. */
-const NO_RESPONDER: Responder = { clusterId: 0n, memberId: 0n, raftTerm: 0n };
+const NO_RESPONDER: ResponderIdentity = { clusterId: 0n, memberId: 0n, raftTerm: 0n };
 
 function operationToWire(
   response: Kv.OperationResponse,
@@ -196,7 +196,7 @@ function operationToWire(
 
 export function headerToWire(
   revision: number,
-  responder: Responder,
+  responder: ResponderIdentity,
 ): MessageInitShape<typeof Etcd.ResponseHeaderSchema> {
   const { clusterId, memberId, raftTerm } = responder;
   return { clusterId, memberId, revision: BigInt(revision), raftTerm };

@@ -5,7 +5,7 @@
 import type { KvEvent } from "@raftarium/kv";
 import { ChunkWriter, Chunks } from "../base/chunks.ts";
 import { encodeHeader } from "./incremental-codec.ts";
-import type { Responder } from "./kv.ts";
+import type { ResponderIdentity } from "./kv.ts";
 
 /** The approximate encoded size of a key-value pair, excluding its key and value. */
 const KEY_VALUE_BYTES = 32;
@@ -30,7 +30,7 @@ export class WatchResponseEncoder {
   readonly #segments = new Map<number, Segment[]>();
   #segmentCount = 0;
   #cachedBytes = 0;
-  #header: { revision: number; responder: Responder; chunks: Chunks } | null = null;
+  #header: { revision: number; responder: ResponderIdentity; chunks: Chunks } | null = null;
 
   begin(withPrevious: boolean): WatchEventBatch {
     return new WatchEventBatch(this, withPrevious);
@@ -43,7 +43,7 @@ export class WatchResponseEncoder {
   finish(
     batch: WatchEventBatch,
     watchId: bigint,
-    responder: Responder,
+    responder: ResponderIdentity,
     isFragment: boolean,
   ): Chunks {
     const { revision } = batch;

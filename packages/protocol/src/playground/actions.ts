@@ -1,7 +1,7 @@
 /** Converts fault actions to RPCs on a live cluster, for the web UI and the command-line client. */
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { rpcNameOf, type ActionOf, type RpcAction, type LongLivedClient } from "@raftarium/faults";
-import type { RunCondition } from "@raftarium/observer";
+import type { StopCondition } from "@raftarium/observer";
 import { MembershipService } from "../gen/raftarium/machine/v1/machine_pb.ts";
 import {
   PlaygroundService,
@@ -22,7 +22,7 @@ export interface ActionCall {
 const mirror = new MessageConverter("kind");
 const METHODS = { ...PlaygroundService.method, ...MembershipService.method };
 
-export function callOf(action: RpcAction): ActionCall {
+export function rpcCallOfAction(action: RpcAction): ActionCall {
   const method = METHODS[rpcNameOf(action.kind)];
   const request = mirror.toWire(method.input, fieldsOf(action)) as ActionCall["request"];
   return { method, request };
@@ -57,7 +57,7 @@ export function clientFromWire(wire: SetClientRequest): LongLivedClient {
 }
 
 export const [runUntilToWire, runUntilFromWire] = mirror.both<
-  { readonly condition: RunCondition },
+  { readonly condition: StopCondition },
   RunUntilRequest
 >(RunUntilRequestSchema);
 

@@ -21,7 +21,7 @@ import {
   roles,
 } from "./observation.ts";
 import type { MissingFields } from "../base/field-coverage.ts";
-import { messageOf } from "../testing/wire.ts";
+import { messageArbitraryOf } from "../testing/wire.ts";
 
 type ExpectNoneMissing<Missing extends string> = [Missing] extends [never]
   ? true
@@ -38,8 +38,8 @@ describe("observation round trip", () => {
   test.each(body!.fields.map((field) => [field.name, field] as const))(
     "a %s observation round-trips through the wire format",
     (_name, field) => {
-      const message = messageOf(ObservationSchema);
-      const value = messageOf(field.message!).map((each) => ({
+      const message = messageArbitraryOf(ObservationSchema);
+      const value = messageArbitraryOf(field.message!).map((each) => ({
         case: field.localName,
         value: each,
       }));

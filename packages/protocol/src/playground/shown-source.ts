@@ -5,14 +5,14 @@
  * source at startup, and the web server uses it to decide which sites may embed the page in a
  * frame. Both derive the source with this module, so they always interpret a URL in the same way.
  */
-export type ShownSource = "lesson" | "simulation" | "life" | "recording" | "output" | "cluster";
+export type UiDataSource = "lesson" | "simulation" | "life" | "recording" | "output" | "cluster";
 
 /**
  * Returns the data source that the query parameters select.
  *
  * @param isStatic true if the web UI is served as static files, with no cluster behind it.
  */
-export function shownSource(parameters: URLSearchParams, isStatic = false): ShownSource {
+export function uiDataSourceOf(parameters: URLSearchParams, isStatic = false): UiDataSource {
   if (parameters.has("lesson") && (isStatic || !parameters.has("real"))) return "lesson";
   if (["simulate", "challenge", "exercise"].some((name) => parameters.has(name)))
     return "simulation";
@@ -34,7 +34,7 @@ export function unescapeAmpersands(query: string): string {
  * Parses the query parameters of a request URL in the same way as the web UI parses its own
  * location.
  */
-export function parametersOf(url: string): URLSearchParams {
+export function queryParametersOf(url: string): URLSearchParams {
   const begin = url.indexOf("?");
   // Only the first question mark starts the query. Any later ones are part of it.
   return new URLSearchParams(begin === -1 ? "" : unescapeAmpersands(url.slice(begin)));

@@ -19,7 +19,7 @@ const SCALARS: Partial<Record<ScalarType, Arbitrary<unknown>>> = {
  * Returns a generator of messages in which every field is set, except that optional fields may be
  * absent.
  */
-export function messageOf(desc: DescMessage): Arbitrary<Record<string, unknown>> {
+export function messageArbitraryOf(desc: DescMessage): Arbitrary<Record<string, unknown>> {
   const fields = desc.members.map((member) => {
     if (member.kind === "field") return [member.localName, fieldOf(member)] as const;
     const cases = member.fields.map((each) =>
@@ -40,7 +40,7 @@ function fieldOf(field: DescField): Arbitrary<unknown> {
 
 function valueOf({ scalar, enum: enumDesc, message }: DescField): Arbitrary<unknown> {
   if (scalar !== undefined) return SCALARS[scalar]!;
-  if (message !== undefined) return messageOf(message);
+  if (message !== undefined) return messageArbitraryOf(message);
   return fc.constantFrom(
     ...enumDesc.values.map((value) => value.number).filter((each) => each > 0),
   );

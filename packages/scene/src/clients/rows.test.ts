@@ -2,7 +2,7 @@
 import type { ClientEvent, ClientSettings } from "@raftarium/observer";
 import { clusterOf } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
-import { rowsOf } from "./rows.ts";
+import { clientRowsOf } from "./rows.ts";
 
 const AGENT = "grpc-go/1.79.1";
 
@@ -25,7 +25,7 @@ function calling(pid: number, command: string, okCount: number) {
 
 function programRows(...observations: NonNullable<Parameters<typeof clusterOf>[1]>) {
   const view = clusterOf(3, observations);
-  return rowsOf(view, view.timeUs).rows.slice(1);
+  return clientRowsOf(view, view.timeUs).rows.slice(1);
 }
 
 test("long-lived processes with one user agent have a row each, and one-off commands share one", () => {

@@ -6,10 +6,10 @@ import {
   type MessageSummary,
   type Observation,
 } from "@raftarium/observer";
-import { health, message, observer, role } from "@raftarium/observer/testing";
+import { health, message, createObservationStamper, role } from "@raftarium/observer/testing";
 import { expect, test } from "vitest";
 import { arrowAt, diagramOf } from "./diagram.ts";
-import { MESSAGE_FAMILIES, createSegment, type Segment } from "./segment.ts";
+import { MESSAGE_FAMILIES, createSegmentBuilder, type DiagramSegment } from "./segment.ts";
 import type { DiagramInput } from "./types.ts";
 
 const SIZE = { width: 1000, height: 200 };
@@ -17,7 +17,7 @@ const SIZE = { width: 1000, height: 200 };
 /** Creates helpers that append observations to a list. */
 function createEmitter() {
   const observations: Observation[] = [];
-  const stamped = observer();
+  const stamped = createObservationStamper();
   const emit = (nodeId: number, timeUs: number, body: Observation["body"]): void =>
     void observations.push(stamped(nodeId, body, 1, timeUs));
   const send = (source: number, target: number, sentAtUs: number, of: Partial<MessageSummary>) => {
@@ -28,15 +28,15 @@ function createEmitter() {
   return { observations, emit, send };
 }
 
-function segmentsOf(chunks: readonly Chunk[]): readonly Segment[] {
+function segmentsOf(chunks: readonly Chunk[]): readonly DiagramSegment[] {
   return chunks.map(({ keyframe, observations }) => {
-    const segment = createSegment(keyframe);
+    const segment = createSegmentBuilder(keyframe);
     for (const observation of observations) segment.take(observation);
     return segment;
   });
 }
 
-function diagram(segments: readonly Segment[], more: Partial<DiagramInput> = {}) {
+function diagram(segments: readonly DiagramSegment[], more: Partial<DiagramInput> = {}) {
   const nowUs = segments.at(-1)?.toUs ?? 0;
   return diagramOf({
     segments,

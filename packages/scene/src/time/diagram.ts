@@ -18,7 +18,7 @@ import type {
   BarMark,
   Diagram,
   DiagramInput,
-  Lane,
+  TimelinePosition,
   RequestMark,
   TickMark,
   TimeWindow,
@@ -48,11 +48,11 @@ export function timeToX({ fromUs, toUs }: TimeWindow, width: number, us: number)
  * Returns the time diagram's horizontal timelines: the nodes from top to bottom, followed by the
  * clients (id 0).
  */
-export function lanesOf(
+export function timelinePositionsOf(
   nodeIds: readonly NodeId[],
   height: number,
   hasClients = true,
-): readonly Lane[] {
+): readonly TimelinePosition[] {
   const ids = hasClients ? [...nodeIds, 0] : nodeIds;
   const gap = height / Math.max(1, ids.length);
   return ids.map((nodeId, at) => ({ nodeId, y: Math.round((at + 0.5) * gap) }));
@@ -99,7 +99,7 @@ function ledBefore({ segments, bands, nowUs }: DiagramInput, nodeId: NodeId): re
 
 /** The diagram's input, together with the mappings from times and nodes to coordinates. */
 interface Frame extends DiagramInput {
-  readonly lanes: readonly Lane[];
+  readonly lanes: readonly TimelinePosition[];
   readonly x: (us: number) => number;
   readonly ys: ReadonlyMap<NodeId, number>;
 }
@@ -213,7 +213,7 @@ function requestMarks(requests: readonly RequestView[], frame: Frame): readonly 
 
 export function diagramOf(input: DiagramInput): Diagram {
   const { size, window, nodeIds, families, segments } = input;
-  const lanes = lanesOf(nodeIds, size.height, input.hasClients);
+  const lanes = timelinePositionsOf(nodeIds, size.height, input.hasClients);
   const ys = new Map(lanes.map(({ nodeId, y }) => [nodeId, y]));
   const frame: Frame = { ...input, lanes, ys, x: (us) => timeToX(window, size.width, us) };
   const arrows: ArrowMark[] = [];

@@ -20,7 +20,7 @@ export function lowerBound<Item>(
  * Inserts an item in sorted order, searching from the end because timestamps are only slightly out
  * of order.
  */
-export function insertByEnd<Item>(items: Item[], item: Item, keyOf: (item: Item) => number): void {
+export function insertSorted<Item>(items: Item[], item: Item, keyOf: (item: Item) => number): void {
   const key = keyOf(item);
   let at = items.length;
   while (at > 0 && keyOf(items[at - 1] as Item) > key) at -= 1;

@@ -4,7 +4,7 @@
  */
 import type { LeaderBand, MessageFlight, RequestView } from "@raftarium/observer";
 import type { NodeId, Point, Size } from "../types.ts";
-import type { MessageFamily, NodeSpan, Segment } from "./segment.ts";
+import type { MessageFamily, NodeSpan, DiagramSegment } from "./segment.ts";
 
 export interface TimeWindow {
   readonly fromUs: number;
@@ -13,7 +13,7 @@ export interface TimeWindow {
 
 export interface DiagramInput {
   /** The visible segments of the run, in chronological order. */
-  readonly segments: readonly Segment[];
+  readonly segments: readonly DiagramSegment[];
   /** The leaders' terms. Nothing else is drawn for the time before the first segment. */
   readonly bands: readonly LeaderBand[];
   readonly window: TimeWindow;
@@ -35,7 +35,7 @@ export interface DiagramInput {
 }
 
 /** The vertical position of a node's timeline, or of the clients' timeline (id 0). */
-export interface Lane {
+export interface TimelinePosition {
   readonly nodeId: NodeId;
   readonly y: number;
 }
@@ -90,7 +90,7 @@ export interface TickMark extends Point {
 
 export interface Diagram {
   readonly size: Size;
-  readonly lanes: readonly Lane[];
+  readonly lanes: readonly TimelinePosition[];
   /** The vertical distance between two timelines in the time diagram. */
   readonly gap: number;
   readonly bars: readonly BarMark[];

@@ -1,7 +1,7 @@
 /** Tests single-stepping of a frozen node's clock and timer. */
 import type { ObservationBody } from "@raftarium/observer";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { Stepping } from "./stepping.ts";
+import { NodeStepper } from "./stepping.ts";
 import { TickSource } from "../runtime/tick-source.ts";
 
 beforeEach(() => {
@@ -40,7 +40,7 @@ function scripted(timeoutTicks: number, leaseReads = false) {
     onTickUs() {},
   });
   const gate = { step: () => true, pass() {} };
-  const stepping = new Stepping({ node, ticks, gate, leaseReads, isFrozen: () => true });
+  const stepping = new NodeStepper({ node, ticks, gate, leaseReads, isFrozen: () => true });
   const leftUs = () => {
     stepping.reportTimer(true);
     const last = observed.at(-1);

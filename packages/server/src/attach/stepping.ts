@@ -4,7 +4,7 @@ import type { MessageId, ObservationBody } from "@raftarium/observer";
 import type { LinkGate, StepAction } from "@raftarium/transport";
 import type { TickSource } from "../runtime/tick-source.ts";
 
-export interface SteppingOptions {
+export interface NodeStepperOptions {
   readonly node: Pick<NodeApi<never>, "tick" | "campaign" | "waitsFor" | "basicStatus" | "observe">;
   readonly ticks: Pick<TickSource, "pass" | "usUntil">;
   readonly gate: Pick<LinkGate, "step" | "pass">;
@@ -20,11 +20,11 @@ export interface SteppingOptions {
  */
 const SETTLE_MS_MAX = 1000;
 
-export class Stepping {
-  readonly #options: SteppingOptions;
+export class NodeStepper {
+  readonly #options: NodeStepperOptions;
   #reportedUs: number | null = null;
 
-  constructor(options: SteppingOptions) {
+  constructor(options: NodeStepperOptions) {
     this.#options = options;
   }
 

@@ -14,7 +14,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { failed } from "../base/errors.ts";
 import { messageOfCancelReason } from "../testing/auth.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
-import { requirementOf } from "./permissions.ts";
+import { authRequirementOf } from "./permissions.ts";
 
 const secret = bytesOf("secret");
 const lease = 7n;
@@ -117,7 +117,7 @@ test("every method rejects callers that lack its required permission", async () 
   for (const method of methods) {
     const name = `${method.parent.name}.${method.name}`;
     const request = FORBIDDEN[name] ?? {};
-    const requirement = requirementOf(method)(create(method.input, request as never));
+    const requirement = authRequirementOf(method)(create(method.input, request as never));
     // A method that checks key permissions needs an entry in `FORBIDDEN`, or the test would prove
     // nothing about it.
     if (requirement === "per-key") expect(Object.keys(FORBIDDEN)).toContain(name);

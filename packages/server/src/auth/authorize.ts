@@ -2,7 +2,7 @@
 import type { DescService } from "@bufbuild/protobuf";
 import { withPrecheck, type ServiceHandlers } from "@raftarium/grpc";
 import type { Authenticator } from "./principals.ts";
-import { requirementOf } from "./permissions.ts";
+import { authRequirementOf } from "./permissions.ts";
 
 export function withAuthorization<S extends DescService>(
   authenticator: Authenticator,
@@ -10,7 +10,7 @@ export function withAuthorization<S extends DescService>(
   handlers: ServiceHandlers<S>,
 ): ServiceHandlers<S> {
   return withPrecheck(service, handlers, (method) => {
-    const requirementOfRequest = requirementOf(method);
+    const requirementOfRequest = authRequirementOf(method);
     return (call) => {
       const requirement = requirementOfRequest(call.request);
       const skipsCheck = requirement === "none" || requirement === "per-key";

@@ -5,7 +5,7 @@ import { callUnary } from "@raftarium/grpc";
 import { expect, test } from "vitest";
 import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
 import { ROOT_LOGIN, serveWithAuth, withToken } from "../testing/auth.ts";
-import { Passwords } from "./passwords.ts";
+import { PasswordHasher } from "./passwords.ts";
 
 const { authenticate, authStatus, userAdd, userChangePassword } = Auth.method;
 const BCRYPT_HASH = btoa("$2b$04$abcdefghijklmnopqrstuusf96eeUQLgQWR72RBesvIE8CjOJNM9O");
@@ -100,7 +100,7 @@ test("a login keeps waiting beyond the request timeout while there is no leader"
 });
 
 test("a cached password is valid only for its own account, and a wrong password is still rejected", async () => {
-  const passwords = new Passwords();
+  const passwords = new PasswordHasher();
   const ann = { password: await passwords.hash("ann's", never) };
   const bob = { password: await passwords.hash("bob's", never) };
   expect(await passwords.verify("ann's", ann, never)).toBe(true);
@@ -111,7 +111,7 @@ test("a cached password is valid only for its own account, and a wrong password 
 });
 
 test("the password queue skips abandoned requests, and a full queue asks for a retry", async () => {
-  const passwords = new Passwords(10_000);
+  const passwords = new PasswordHasher(10_000);
   const queued = [() => true, never, never].map((isAbandoned) => passwords.hash("a", isAbandoned));
   expect(await Promise.allSettled(queued)).toMatchObject([
     { reason: { code: Status.CANCELLED } },

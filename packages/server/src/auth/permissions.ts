@@ -27,7 +27,7 @@ import {
 } from "@raftarium/protocol/machine";
 import { ObserverService } from "@raftarium/protocol/observer";
 
-export type Requirement =
+export type AuthRequirement =
   /** The method needs no authentication. */
   | "none"
   /** Any authenticated user may call the method. */
@@ -41,8 +41,8 @@ export type Requirement =
   | "per-key";
 
 type MethodRequirement<Method extends DescMethod> =
-  | Requirement
-  | ((request: MessageShape<Method["input"]>) => Requirement);
+  | AuthRequirement
+  | ((request: MessageShape<Method["input"]>) => AuthRequirement);
 type ServiceRequirements<S extends DescService> = {
   readonly [Name in keyof S["method"]]: MethodRequirement<S["method"][Name]>;
 };
@@ -141,7 +141,7 @@ define(Health, { check: "none", watch: "none" });
  *
  * @throws Error if the method has no entry in the table
  */
-export function requirementOf(method: DescMethod): (request: unknown) => Requirement {
+export function authRequirementOf(method: DescMethod): (request: unknown) => AuthRequirement {
   const requirement = table.get(method.parent)?.[method.localName];
   if (requirement === undefined) {
     const name = `${method.parent.typeName}/${method.name}`;

@@ -14,7 +14,7 @@ import { OPERATOR_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { StatusError, type Call, type Caller } from "@raftarium/grpc";
 import { failed, kvFailure } from "../base/errors.ts";
 import type { JwtProvider } from "./jwt.ts";
-import { Tokens } from "./tokens.ts";
+import { BuiltInTokenProvider } from "./tokens.ts";
 
 /** The part of a call that carries its credentials. */
 export type CallWithCredentials = Pick<Call, "caller">;
@@ -37,7 +37,7 @@ export interface AuthenticatorOptions {
 const INVALID_TOKEN = failed(Status.UNAUTHENTICATED, "etcdserver: invalid auth token");
 
 export class Authenticator {
-  readonly tokens: Tokens;
+  readonly tokens: BuiltInTokenProvider;
   readonly #machine: Pick<KvMachine, "users" | "authorize" | "withPrincipal"> | null;
   readonly #options: AuthenticatorOptions;
   /** The principal of each open call. A call keeps its principal even if its token expires. */
@@ -50,7 +50,7 @@ export class Authenticator {
   ) {
     this.#machine = machine;
     this.#options = options;
-    this.tokens = new Tokens(() => machine!.users());
+    this.tokens = new BuiltInTokenProvider(() => machine!.users());
   }
 
   authenticate(call: CallWithCredentials): Principal | StatusError {

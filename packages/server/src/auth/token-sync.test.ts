@@ -1,7 +1,7 @@
 /** Tests that nodes tell each other which auth tokens are in use. */
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
-import type { Responder } from "@raftarium/transport";
+import type { ForwardedResponseSender } from "@raftarium/transport";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { ROOT_LOGIN, serveWithAuth, withToken } from "../testing/auth.ts";
 import { rejectionOf, serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
@@ -25,7 +25,7 @@ test("a newly started node accepts an old token that is in use at a peer, until 
   await using second = await serveScriptedNode(2, {
     sendToPeer(target, request, onResponse) {
       if (target !== 1) return false;
-      const add: Responder["add"] = (response) => {
+      const add: ForwardedResponseSender["add"] = (response) => {
         onResponse(response);
         isPolled = true;
       };

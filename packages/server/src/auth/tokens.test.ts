@@ -1,7 +1,7 @@
 /** Tests the signing and expiry of the built-in auth tokens. */
 import { expect, test } from "vitest";
 import { createKv, encodeCommand, type UsersRequest } from "@raftarium/kv";
-import { Tokens } from "./tokens.ts";
+import { BuiltInTokenProvider } from "./tokens.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -16,12 +16,12 @@ function createFixture() {
   const clock = { nowMs: 0 };
   const nodes = [1, 2].map(
     () =>
-      new Tokens(
+      new BuiltInTokenProvider(
         () => kv.users(),
         () => clock.nowMs,
       ),
   );
-  return { kv, change, clock, nodes: nodes as [Tokens, Tokens] };
+  return { kv, change, clock, nodes: nodes as [BuiltInTokenProvider, BuiltInTokenProvider] };
 }
 
 test("if nodes do not share token usage, a token expires at each node five minutes after its last use there", () => {

@@ -33,7 +33,7 @@ interface VerifiedToken {
   usedMs: number;
 }
 
-export class Tokens {
+export class BuiltInTokenProvider {
   readonly #users: () => AuthStore;
   readonly #nowMs: () => number;
   /** The verified tokens, from least to most recently used. */

@@ -35,7 +35,7 @@ import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts"
 import { userOfCertificate, createTlsListener } from "../net/tls-listener.ts";
 import { openCertificates } from "../net/tls-certificates.ts";
 import { createJwtProvider } from "./jwt.ts";
-import { requirementOf } from "./permissions.ts";
+import { authRequirementOf } from "./permissions.ts";
 
 const NO_USER = "etcdserver: user name is empty";
 const DENIED = "etcdserver: permission denied";
@@ -344,7 +344,7 @@ test.each(Object.keys(TRANSPORTS))(
 
     for (const method of methods) {
       const title = `${method.parent.name}.${method.name}`;
-      const requirement = requirementOf(method)(
+      const requirement = authRequirementOf(method)(
         create(method.input, (await prepare(method)) as never),
       );
       const admitted = await sendAsRoot(method, await prepare(method));

@@ -81,7 +81,7 @@ export function goStatusName(code: string): string {
   return code.toLowerCase().replace(/(?:^|_)([a-z])/g, (_, first: string) => first.toUpperCase());
 }
 
-export const TEXT = REJECTION_MESSAGES;
+export const ERROR_MESSAGES = REJECTION_MESSAGES;
 
 const CODES: Readonly<Record<KvErrorCode, Status>> = {
   "invalid-argument": Status.INVALID_ARGUMENT,
@@ -126,15 +126,15 @@ export function exclusionErrorOf(node: Pick<NodeApi<unknown>, "status">): Status
 }
 
 const FAILURES: Readonly<Record<FailureReason, readonly [Status, string]>> = {
-  "no-leader": [Status.UNAVAILABLE, TEXT.noLeader],
-  "not-leader": [Status.UNAVAILABLE, TEXT.notLeader],
-  transferring: [Status.UNAVAILABLE, TEXT.noLeader],
-  "leader-changed": [Status.UNAVAILABLE, TEXT.leaderChanged],
-  "timed-out": [Status.UNAVAILABLE, TEXT.timedOut],
-  stopped: [Status.UNAVAILABLE, TEXT.stopped],
-  overloaded: [Status.RESOURCE_EXHAUSTED, TEXT.tooManyRequests],
-  "disk-full": [Status.RESOURCE_EXHAUSTED, TEXT.noSpace],
-  "configuration-pending": [Status.UNAVAILABLE, TEXT.changing],
+  "no-leader": [Status.UNAVAILABLE, ERROR_MESSAGES.noLeader],
+  "not-leader": [Status.UNAVAILABLE, ERROR_MESSAGES.notLeader],
+  transferring: [Status.UNAVAILABLE, ERROR_MESSAGES.noLeader],
+  "leader-changed": [Status.UNAVAILABLE, ERROR_MESSAGES.leaderChanged],
+  "timed-out": [Status.UNAVAILABLE, ERROR_MESSAGES.timedOut],
+  stopped: [Status.UNAVAILABLE, ERROR_MESSAGES.stopped],
+  overloaded: [Status.RESOURCE_EXHAUSTED, ERROR_MESSAGES.tooManyRequests],
+  "disk-full": [Status.RESOURCE_EXHAUSTED, ERROR_MESSAGES.noSpace],
+  "configuration-pending": [Status.UNAVAILABLE, ERROR_MESSAGES.changing],
   invalid: [
     Status.FAILED_PRECONDITION,
     "cannot change the membership: expected a change that is valid for the current members",
@@ -145,10 +145,10 @@ const FAILURES: Readonly<Record<FailureReason, readonly [Status, string]>> = {
 const DISK_FULL_ADVICE = "the disks are full; free some disk space, or delete keys and compact";
 
 const INDETERMINATE_MESSAGES: Readonly<Record<IndeterminateReason, string>> = {
-  "leader-failed": TEXT.leaderFailed,
-  "connection-lost": TEXT.connectionLost,
-  "timed-out": TEXT.timedOut,
-  stopped: TEXT.stopped,
+  "leader-failed": ERROR_MESSAGES.leaderFailed,
+  "connection-lost": ERROR_MESSAGES.connectionLost,
+  "timed-out": ERROR_MESSAGES.timedOut,
+  stopped: ERROR_MESSAGES.stopped,
 };
 
 /** Returns the error for a request that definitely failed for this reason. */

@@ -5,7 +5,7 @@ import { isRetiredId, type Exclusion, type NodeId, type RaftStatus } from "@raft
  * A node's membership. It is `awaited` until it learns that it was added, and `removed` once its
  * removal is committed.
  */
-export type Membership = "voter" | "learner" | "awaited" | Exclusion;
+export type MembershipState = "voter" | "learner" | "awaited" | Exclusion;
 
 export type MembershipStatus = Pick<
   RaftStatus,
@@ -19,7 +19,7 @@ export type MembershipStatus = Pick<
   | "exclusion"
 >;
 
-export function membershipOf(status: Omit<MembershipStatus, "term" | "leaderId">): Membership {
+export function membershipOf(status: Omit<MembershipStatus, "term" | "leaderId">): MembershipState {
   const { id, role, configuration, configurationIndex, commitIndex, exclusion } = status;
   if (exclusion !== undefined) return exclusion;
   const { voters, votersOutgoing, learners } = configuration;

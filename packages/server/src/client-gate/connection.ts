@@ -12,7 +12,7 @@ import type { ClientReporter } from "./reporter.ts";
 const UNDELIVERED_MAX = 20_000;
 
 /** A client's identity and event reporter. A connection has one once it has carried a call. */
-export interface Client {
+export interface IdentifiedClient {
   readonly identity: ClientIdentity;
   readonly reporter: ClientReporter;
 }
@@ -27,7 +27,7 @@ export class ClientConnection {
    * agent is known.
    */
   ids: readonly string[] = [];
-  client: Client | null = null;
+  client: IdentifiedClient | null = null;
   /** The search for the client's process, once it has started. */
   lookup: Promise<ClientProcess | null> | null = null;
   isClosed = false;

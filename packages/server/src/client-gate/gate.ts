@@ -12,17 +12,22 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { DescMethod, DescService } from "@bufbuild/protobuf";
 import { toStatusError } from "@raftarium/grpc";
 import type { BidiStreamCall, Call, Respond, ServiceHandlers } from "@raftarium/grpc";
-import { MALFORMED_CALL, agentClientId, faultIdsOf, processClientId } from "@raftarium/observer";
+import {
+  MALFORMED_CALL,
+  agentClientId,
+  faultTargetIdsOf,
+  processClientId,
+} from "@raftarium/observer";
 import type { ClientFault, ClientSettings, ClientView, ObservationBody } from "@raftarium/observer";
 import { FORWARDED_HEADER, PLAYGROUND_AGENT } from "@raftarium/protocol/headers";
 import { clientOf, setClientId } from "../rpc/client-info.ts";
 import type { ConnectionGate } from "../rpc/gate-hooks.ts";
-import { ClientConnection, type Client } from "./connection.ts";
+import { ClientConnection, type IdentifiedClient } from "./connection.ts";
 import { ProcessLookup, type ClientProcess } from "./process-lookup.ts";
 import { scanForProtocolError } from "./protocol-errors.ts";
 import { ClientReporter } from "./reporter.ts";
-import { statusNameOf, tapStream } from "./stream-calls.ts";
-import { requestTargetOf, tapResponse } from "./unary-calls.ts";
+import { statusNameOf, withStreamReporting } from "./stream-calls.ts";
+import { requestTargetOf, reportUnaryResponse } from "./unary-calls.ts";
 
 /**
  * A restarted node must not serve a client that is cut off, so calls wait this long for the
@@ -119,7 +124,7 @@ export class ClientGate implements ConnectionGate {
     // Count the first call from when the connection was accepted, so that the node's process lookup
     // is not measured as a pause of the client.
     const arrivedMs = connection.client === null ? connection.acceptedMs : performance.now();
-    const serve = (client: Client): void => {
+    const serve = (client: IdentifiedClient): void => {
       setClientId(caller, client.identity.id);
       const subject = method.methodKind === "unary" ? requestTargetOf(call.request) : "";
       client.reporter.attempt(method.name, subject, arrivedMs);
@@ -128,7 +133,7 @@ export class ClientGate implements ConnectionGate {
     if (connection.client !== null && connection.fault !== "cut") return serve(connection.client);
     const requests = method.methodKind === "bidi_streaming" ? (call as BidiStreamCall) : null;
     requests?.pause();
-    const serveUnlessCut = (client: Client): void => {
+    const serveUnlessCut = (client: IdentifiedClient): void => {
       if (call.cancelled || connection.wasReset) return;
       if (connection.fault === "cut") connection.onFaultChange(() => serveUnlessCut(client));
       else {
@@ -151,12 +156,17 @@ export class ClientGate implements ConnectionGate {
     call: Call,
     done: Respond<unknown>,
     connection: ClientConnection,
-    { identity: { id }, reporter }: Client,
+    { identity: { id }, reporter }: IdentifiedClient,
   ): void {
     if (method.methodKind !== "unary") {
       this.#streamCount += 1;
       const streamId = this.#streamCount;
-      const stream = tapStream(call as BidiStreamCall, { method, connection, reporter, streamId });
+      const stream = withStreamReporting(call as BidiStreamCall, {
+        method,
+        connection,
+        reporter,
+        streamId,
+      });
       try {
         return handle(stream, done);
       } catch (error) {
@@ -167,7 +177,7 @@ export class ClientGate implements ConnectionGate {
       reporter.count(method.name, statusNameOf(error), requestTargetOf(call.request));
       if (error === null) {
         const lose = this.#losses.has(id) ? null : () => this.#loseResponse(id, connection);
-        tapResponse({ method, call, response, connection, reporter, lose });
+        reportUnaryResponse({ method, call, response, connection, reporter, lose });
       }
       done(error, response);
     };
@@ -234,7 +244,7 @@ export class ClientGate implements ConnectionGate {
     const isOpen = (): boolean => !connection.isClosed;
     return (connection.lookup ??= this.#lookup.find({ ...ports, isOpen }).then((found) => {
       if (found !== null) {
-        connection.ids = faultIdsOf({ ...found, id: processClientId(found.pid) });
+        connection.ids = faultTargetIdsOf({ ...found, id: processClientId(found.pid) });
         this.#applyFault(connection);
       }
       return found;
@@ -246,7 +256,7 @@ export class ClientGate implements ConnectionGate {
     connection: ClientConnection,
     found: ClientProcess | null,
     { address, agent }: ClientView,
-  ): Client {
+  ): IdentifiedClient {
     if (connection.client !== null) return connection.client;
     const host = address.slice(0, address.lastIndexOf(":"));
     const id = connection.ids[0] ?? ownClientNameOf(agent) ?? agentClientId(host, agent);

@@ -10,11 +10,11 @@ export const KEY_BYTES_MAX = 1024;
 const EVENT_KEY_BYTES_MAX = 16 * 1024;
 const NO_END = new Uint8Array(0);
 
-export function spanOf(range: { key: Uint8Array; rangeEnd?: Uint8Array }): KeySpan {
+export function keySpanOf(range: { key: Uint8Array; rangeEnd?: Uint8Array }): KeySpan {
   return { key: truncatedKeyOf(range.key), rangeEnd: truncatedKeyOf(range.rangeEnd ?? NO_END) };
 }
 
-export function isReportable(spans: readonly KeySpan[]): boolean {
+export function fitsEventKeyLimits(spans: readonly KeySpan[]): boolean {
   const lengths = spans.flatMap(({ key, rangeEnd }) => [key.length, rangeEnd.length]);
   const total = lengths.reduce((sum, length) => sum + length, 0);
   return total <= EVENT_KEY_BYTES_MAX && lengths.every((length) => length <= KEY_BYTES_MAX);

@@ -3,7 +3,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { LSOF_TABLES, ProcTables, ProcessLookup } from "./process-lookup.ts";
+import { LSOF_TABLES, ProcfsTables, ProcessLookup } from "./process-lookup.ts";
 
 /** Starts a shell whose child connects, and returns both pids and the ports of the connection. */
 async function connectFromGrandchild() {
@@ -25,10 +25,12 @@ async function connectFromGrandchild() {
 const hasLsof = spawnSync("lsof", ["-v"]).error === undefined;
 
 describe.each([
-  ["/proc", new ProcTables(), process.platform === "linux"],
+  ["/proc", new ProcfsTables(), process.platform === "linux"],
   ["lsof", LSOF_TABLES, hasLsof],
 ])("with %s", (name, tables, isAvailable) => {
-  test("the lookup returns the client's own pid, and the pid of the playground's child that started it", async ({ skip }) => {
+  test("the lookup returns the client's own pid, and the pid of the playground's child that started it", async ({
+    skip,
+  }) => {
     skip(!isAvailable && process.env["CI"] !== "true", `${name} is not available`);
     const { ports, shellPid, pid } = await connectFromGrandchild();
     const find = (playgroundPid: number, client = ports.client) =>

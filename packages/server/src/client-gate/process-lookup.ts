@@ -17,7 +17,7 @@ export interface ClientProcess {
 }
 
 /** The ports of a connection, by which its client is found. */
-export interface Ports {
+export interface ConnectionPorts {
   readonly client: number;
   readonly server: number;
   /**
@@ -35,7 +35,7 @@ interface ProcessEntry extends ClientProcess {
 /** The operating system's tables of connections and processes. */
 export interface ProcessTables {
   /** Returns the pid that owns the client's end of each connection, or undefined if it is unknown. */
-  owners(connections: readonly Ports[]): Promise<(number | undefined)[]>;
+  owners(connections: readonly ConnectionPorts[]): Promise<(number | undefined)[]>;
   /** Returns a function that describes a process, or returns undefined if it has exited. */
   processes(): Promise<(pid: number) => ProcessEntry | undefined>;
 }
@@ -45,7 +45,10 @@ const ANCESTORS_MAX = 64;
 export class ProcessLookup {
   readonly #tables: ProcessTables | null;
   readonly #playgroundPid: number;
-  #waiting: { readonly ports: Ports; readonly done: (found: ClientProcess | null) => void }[] = [];
+  #waiting: {
+    readonly ports: ConnectionPorts;
+    readonly done: (found: ClientProcess | null) => void;
+  }[] = [];
   #isRunning = false;
 
   constructor(playgroundPid: number, tables: ProcessTables | null = tablesOfPlatform()) {
@@ -54,7 +57,7 @@ export class ProcessLookup {
   }
 
   /** Returns null if the process is unknown or is the playground, which runs several clients. */
-  find(ports: Ports): Promise<ClientProcess | null> {
+  find(ports: ConnectionPorts): Promise<ClientProcess | null> {
     const tables = this.#tables;
     if (tables === null) return Promise.resolve(null);
     return new Promise((done) => {
@@ -97,7 +100,7 @@ export class ProcessLookup {
 }
 
 function tablesOfPlatform(): ProcessTables | null {
-  if (process.platform === "linux") return new ProcTables();
+  if (process.platform === "linux") return new ProcfsTables();
   return process.platform === "darwin" ? LSOF_TABLES : null;
 }
 
@@ -107,11 +110,11 @@ const RECENT_PIDS_MAX = 16;
 /** The kernel may skip a connection while the table changes, so a miss is retried. */
 const TABLE_READS_MAX = 3;
 
-export class ProcTables implements ProcessTables {
+export class ProcfsTables implements ProcessTables {
   /** The pids that most recently owned a connection. They are searched first. */
   #recentPids: number[] = [];
 
-  async owners(connections: readonly Ports[]): Promise<(number | undefined)[]> {
+  async owners(connections: readonly ConnectionPorts[]): Promise<(number | undefined)[]> {
     const links = await socketLinksOf(connections);
     const wanted = new Set(links.filter((link) => link !== undefined));
     const owners = new Map<string | undefined, number>();
@@ -168,7 +171,9 @@ function* descendantsOf(pid: number): Generator<number> {
 }
 
 /** Returns what a file descriptor of each connection's client links to, such as `socket:[123]`. */
-async function socketLinksOf(connections: readonly Ports[]): Promise<(string | undefined)[]> {
+async function socketLinksOf(
+  connections: readonly ConnectionPorts[],
+): Promise<(string | undefined)[]> {
   const keys = connections.map(({ client, server }) => `${client} ${server}`);
   const links = new Map<string, string | undefined>();
   const ownUid = process.getuid?.() ?? 0;

@@ -8,7 +8,7 @@ import {
 } from "@raftarium/protocol/etcd";
 import { expect, test } from "vitest";
 import type { ClientConnection } from "./connection.ts";
-import { reportRead, summarizeDecoded, summarizeRange } from "./reads.ts";
+import { reportRead, summarizeDecodedRange, summarizeEncodedRange } from "./reads.ts";
 import { ClientReporter } from "./reporter.ts";
 
 type Case = [
@@ -40,9 +40,9 @@ test.each<Case>([
   reportRead(
     { connection, reporter },
     request,
-    summarizeRange(toBinary(RangeResponseSchema, response), request),
+    summarizeEncodedRange(toBinary(RangeResponseSchema, response), request),
   );
-  reportRead({ connection, reporter }, request, summarizeDecoded(response, 0));
+  reportRead({ connection, reporter }, request, summarizeDecodedRange(response, 0));
   const returned = expected && { returned: { key: expected[0], rangeEnd: expected[1] } };
   const range = { key: "a", rangeEnd: "z" };
   const read = {

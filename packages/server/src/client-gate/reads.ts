@@ -10,7 +10,7 @@ import {
 } from "@raftarium/protocol/etcd";
 import type { RangeRequest, RangeResponse } from "@raftarium/protocol/etcd";
 import type { ClientConnection } from "./connection.ts";
-import { isReportable, truncatedKeyOf, spanOf } from "./key-spans.ts";
+import { fitsEventKeyLimits, truncatedKeyOf, keySpanOf } from "./key-spans.ts";
 import type { ClientReporter } from "./reporter.ts";
 
 export interface RangeSummary {
@@ -22,7 +22,7 @@ export interface RangeSummary {
   bounds: readonly [string, string] | null;
 }
 
-export function emptySummary(): RangeSummary {
+export function emptyRangeSummary(): RangeSummary {
   return { revision: 0, more: false, isEmpty: true, bounds: null };
 }
 
@@ -39,10 +39,10 @@ function isFiltered(request: RangeRequest): boolean {
 }
 
 /** Adds an encoded RangeResponse, or a part of one, to `summary`. It skips the values. */
-export function summarizeRange(
+export function summarizeEncodedRange(
   encoded: Uint8Array,
   request: RangeRequest,
-  summary = emptySummary(),
+  summary = emptyRangeSummary(),
 ): RangeSummary {
   const { header, kvs, more, count } = KV.method.range.output.field;
   const needsKeys = request.limit > 0n || isFiltered(request);
@@ -70,7 +70,7 @@ export function summarizeRange(
  *
  * @param revision the revision of the enclosing transaction
  */
-export function summarizeDecoded(response: RangeResponse, revision: number): RangeSummary {
+export function summarizeDecodedRange(response: RangeResponse, revision: number): RangeSummary {
   const { header, kvs, more, count } = response;
   const own = Number(header?.revision ?? 0n);
   const summary = { revision: own || revision, more, isEmpty: count === 0n, bounds: null };
@@ -80,7 +80,7 @@ export function summarizeDecoded(response: RangeResponse, revision: number): Ran
 
 /** Returns the part of the range whose keys a partial read returned, if there is one. */
 function returnedSpan(request: RangeRequest, summary: RangeSummary): KeySpan | undefined {
-  const range = spanOf(request);
+  const range = keySpanOf(request);
   if (request.countOnly) return summary.isEmpty ? range : undefined;
   if (!summary.more && !isFiltered(request)) return range;
   if (summary.bounds === null) return undefined;
@@ -102,11 +102,11 @@ export function reportRead(
   const { serializable, keysOnly, countOnly } = request;
   const partial = summary.more || keysOnly || countOnly || isFiltered(request);
   const revision = request.revision > 0n ? Number(request.revision) : summary.revision;
-  const range = spanOf(request);
+  const range = keySpanOf(request);
   const returned = partial ? returnedSpan(request, summary) : undefined;
   const read = { range, revision, serializable, partial, ...(returned && { returned }) };
   connection.whenDelivered(() => {
-    if (!isReportable([range, returned ?? range])) reporter.omit("read");
+    if (!fitsEventKeyLimits([range, returned ?? range])) reporter.omit("read");
     else if (reporter.admits("read")) reporter.report({ kind: "read", ...read });
   });
 }

@@ -16,8 +16,8 @@ import type { RangeRequest, WatchCreateRequest, WatchRequest } from "@raftarium/
 import type { WatchTap } from "../rpc/gate-hooks.ts";
 import type { ClientConnection } from "./connection.ts";
 import type { ClientReporter } from "./reporter.ts";
-import { isReportable, spanOf } from "./key-spans.ts";
-import { emptySummary, reportRead, summarizeRange } from "./reads.ts";
+import { fitsEventKeyLimits, keySpanOf } from "./key-spans.ts";
+import { emptyRangeSummary, reportRead, summarizeEncodedRange } from "./reads.ts";
 
 type Stream = BidiStreamCall<unknown, unknown>;
 
@@ -35,7 +35,7 @@ export function statusNameOf(error: StatusError | null | undefined): string | nu
 }
 
 /** Wraps a streaming call so that it reports events. The handler serves the returned call. */
-export function tapStream(call: BidiStreamCall, context: StreamContext): Stream {
+export function withStreamReporting(call: BidiStreamCall, context: StreamContext): Stream {
   const { method } = context;
   if (method === Watch.method.watch) return new TappedWatch(call, context);
   if (method === Lease.method.leaseKeepAlive) return new TappedKeepAlive(call, context);
@@ -128,14 +128,14 @@ class TappedKeepAlive extends TappedStream {
 }
 
 class TappedRangeStream extends TappedStream {
-  readonly #summary = emptySummary();
+  readonly #summary = emptyRangeSummary();
 
   override write(response: unknown, onSent?: () => void): boolean {
     // The only field of the message is a part of a RangeResponse.
     const reader = new BinaryReader(encodeResponse(this.context.method.output, response as never));
     while (reader.pos < reader.len) {
       reader.tag();
-      summarizeRange(reader.bytes(), this.request as unknown as RangeRequest, this.#summary);
+      summarizeEncodedRange(reader.bytes(), this.request as unknown as RangeRequest, this.#summary);
     }
     return super.write(response, onSent);
   }
@@ -194,10 +194,10 @@ class TappedWatch extends TappedStream implements WatchTap {
         this.#creation = creation;
         listener(request);
       };
-      const range = spanOf(creation);
+      const range = keySpanOf(creation);
       if (
         connection.fault === "hold-watches" &&
-        isReportable([range]) &&
+        fitsEventKeyLimits([range]) &&
         reporter.admits("watch")
       ) {
         reporter.report({ kind: "watch-held", range, startRevision: startRevisionOf(creation) });
@@ -250,8 +250,8 @@ class TappedWatch extends TappedStream implements WatchTap {
 
   #reportCreation(watchId: bigint, headerRevision: number, creation: WatchCreateRequest): void {
     const { reporter } = this.context;
-    const range = spanOf(creation);
-    if (!isReportable([range])) return reporter.omit("watch");
+    const range = keySpanOf(creation);
+    if (!fitsEventKeyLimits([range])) return reporter.omit("watch");
     if (!reporter.admits("watch")) return;
     const ref = this.#refOf(watchId);
     const flush = (): void => {

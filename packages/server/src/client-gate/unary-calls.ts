@@ -18,8 +18,13 @@ import { SESSION_HEADER } from "@raftarium/protocol/headers";
 import { Lock } from "@raftarium/protocol/lock";
 import { RenewalService } from "@raftarium/protocol/machine";
 import type { ClientConnection } from "./connection.ts";
-import { KEY_BYTES_MAX, isReportable, truncatedKeyOf, spanOf } from "./key-spans.ts";
-import { reportRead, summarizeDecoded, summarizeRange, type RangeSummary } from "./reads.ts";
+import { KEY_BYTES_MAX, fitsEventKeyLimits, truncatedKeyOf, keySpanOf } from "./key-spans.ts";
+import {
+  reportRead,
+  summarizeDecodedRange,
+  summarizeEncodedRange,
+  type RangeSummary,
+} from "./reads.ts";
 import type { ClientReporter } from "./reporter.ts";
 
 /** The events of a larger response are omitted, because decoding it would stall the node. */
@@ -40,12 +45,15 @@ export interface CompletedCall {
  * Reports a successful call. Call this before the response is sent, because an injected fault may
  * have to drop it.
  */
-export function tapResponse(answered: CompletedCall): void {
+export function reportUnaryResponse(answered: CompletedCall): void {
   const { method, call, response, connection, reporter } = answered;
   if (method === KV.method.range) {
     if (call.cancelled) return;
     const request = call.request as RangeRequest;
-    const summary = summarizeRange(encodeResponse(method.output, response as never), request);
+    const summary = summarizeEncodedRange(
+      encodeResponse(method.output, response as never),
+      request,
+    );
     return reportRead(answered, request, summary);
   }
   if (method === KV.method.put || method === KV.method.deleteRange || method === KV.method.txn) {
@@ -111,7 +119,7 @@ function tapWrite(answered: CompletedCall): void {
   if (isLost) lose();
   if (!call.cancelled) for (const report of reads) report();
   if (!isAdmitted && !isLost) return;
-  const isComplete = isReportable([...effects.changes, ...effects.compared]);
+  const isComplete = fitsEventKeyLimits([...effects.changes, ...effects.compared]);
   if (!isComplete) reporter.omit("write");
   // A lost response is always reported, because the playground then ends the fault.
   if (!isComplete && !isLost) return;
@@ -141,14 +149,14 @@ function effectsOf(
   const put = ({ key, value, lease }: PutRequest): void => {
     const leaseId = lease === 0n ? "" : lease.toString(16);
     const valueDigest = digestOf(value);
-    effects.changes.push({ ...spanOf({ key }), deletes: false, leaseId, valueDigest });
+    effects.changes.push({ ...keySpanOf({ key }), deletes: false, leaseId, valueDigest });
   };
   const remove = (range: DeleteRangeRequest, deleted: bigint): void => {
     if (deleted === 0n) return;
-    effects.changes.push({ ...spanOf(range), deletes: true, leaseId: "", valueDigest: "" });
+    effects.changes.push({ ...keySpanOf(range), deletes: true, leaseId: "", valueDigest: "" });
   };
   const txn = (sent: TxnRequest, { succeeded, responses }: TxnResponse): void => {
-    for (const comparison of sent.compare) effects.compared.push(spanOf(comparison));
+    for (const comparison of sent.compare) effects.compared.push(keySpanOf(comparison));
     (succeeded ? sent.success : sent.failure).forEach(({ request: op }, at) => {
       const result = responses[at]?.response;
       if (op.case === "requestPut") put(op.value);
@@ -157,7 +165,7 @@ function effectsOf(
       } else if (op.case === "requestTxn" && result?.case === "responseTxn") {
         txn(op.value, result.value);
       } else if (op.case === "requestRange" && result?.case === "responseRange") {
-        onRead(op.value, summarizeDecoded(result.value, effects.revision));
+        onRead(op.value, summarizeDecodedRange(result.value, effects.revision));
       }
     });
   };

@@ -3,7 +3,7 @@ import { mkdtempSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { listen } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test } from "vitest";
 import { parseConfig, type NodeConfig } from "../config/load.ts";
 import { createLog } from "../base/logger.ts";
@@ -19,7 +19,7 @@ const log = createLog("silent", 1);
  */
 async function pair() {
   const other = createServer();
-  const port = await listen(other);
+  const port = await listenOnLoopback(other);
   const end = () => new Promise<void>((resolve) => void other.close(() => resolve()));
   const dataDir = mkdtempSync(join(tmpdir(), "raftarium-recover-"));
   onTestFinished(end);

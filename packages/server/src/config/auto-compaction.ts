@@ -9,7 +9,7 @@ const WHOLE_NUMBER = /^\d+$/;
  * Returns true for a duration or a whole number. A number means hours or revisions, depending on
  * the mode.
  */
-export function isRetention(text: string): boolean {
+export function isValidRetention(text: string): boolean {
   return WHOLE_NUMBER.test(text) || DURATION.test(text);
 }
 

@@ -25,7 +25,7 @@ const VARIABLE = /\\\$|\$(?:\{(\w+)\}|([A-Za-z_]\w*))/g;
  * Returns the home directory, or null if HOME is unset and the user has no passwd entry, as in some
  * containers.
  */
-export function homeOf(): string | null {
+export function homeDirectoryOrNull(): string | null {
   try {
     return homedir();
   } catch {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { loggedDirectory } from "@raftarium/node";
 import type { DeclaredMoves, DirectoryId, LogIndex, Storage, Term } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
-import { readNumber, writeDurably } from "../base/durable-file.ts";
+import { readNumberFile, writeDurably } from "../base/durable-file.ts";
 import { hasStartedBefore, nextIncarnation } from "../base/incarnation.ts";
 import { loadDeclaredMoves } from "./addresses.ts";
 
@@ -54,7 +54,7 @@ export const DIRECTORY_ID_MAX = 2 ** 48 - 1;
  */
 function directoryIdOf(dataDir: string, isNew: boolean, logged?: DirectoryId): DirectoryId {
   const file = join(dataDir, "identity");
-  const found = readNumber(file);
+  const found = readNumberFile(file);
   const kept = isNew ? undefined : (logged ?? (typeof found === "number" ? found : undefined));
   if (kept !== undefined && kept === found) return kept;
   const directoryId = kept ?? randomInt(1, DIRECTORY_ID_MAX);

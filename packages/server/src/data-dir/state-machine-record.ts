@@ -6,7 +6,7 @@ import type { NodeConfig } from "../config/load.ts";
 import { writeDurably } from "../base/durable-file.ts";
 import type { Log } from "../base/logger.ts";
 import { hasMachineData, inferMachineKind } from "./state-machine-format.ts";
-import type { FormatCheck, StoredData } from "./state-machine-format.ts";
+import type { MachineFormatCheck, StoredData } from "./state-machine-format.ts";
 
 const FILE = "state-machine";
 const RECORD = /^(?:kv|custom(?::\S+)?)$/;
@@ -27,7 +27,7 @@ export function writeMachineRecord(dataDir: string, identity: MachineIdentity): 
  * Records that the log has a version switch, which keeps Raftarium 0.2.0 from opening the
  * directory.
  */
-export function recordSwitch(dataDir: string, identity: MachineIdentity): void {
+export function recordVersionSwitch(dataDir: string, identity: MachineIdentity): void {
   writeDurably(join(dataDir, FILE), `${identity === "custom" ? "custom:" : identity}${SWITCHED}\n`);
 }
 
@@ -41,7 +41,7 @@ export function recordSwitch(dataDir: string, identity: MachineIdentity): void {
 export async function checkMachineRecord(
   { dataDir, stateMachine }: Pick<NodeConfig, "dataDir" | "stateMachine">,
   identity: MachineIdentity,
-  mayHaveWritten: FormatCheck,
+  mayHaveWritten: MachineFormatCheck,
   storage: StoredData,
   log: Pick<Log, "warn">,
 ): Promise<() => void> {

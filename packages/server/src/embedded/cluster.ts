@@ -8,7 +8,7 @@ import { waitUntil } from "../base/clock.ts";
 import { listenForConnections } from "../net/port.ts";
 import type { ClusterOptions, NodeOrId, RequestOptions, TestCluster } from "./api.ts";
 import { RaftError } from "./errors.ts";
-import { checkOptions, errorOf } from "./local-client.ts";
+import { checkRequestOptions, createRequestError } from "./local-client.ts";
 import { HostedNode } from "./node.ts";
 
 const NODES_MAX = 15;
@@ -79,13 +79,15 @@ export class LocalCluster implements TestCluster<HostedNode> {
 
   async leader(options: RequestOptions = {}): Promise<HostedNode> {
     const action = "find the leader";
-    checkOptions(action, options);
+    checkRequestOptions(action, options);
     const { signal, timeoutMs = LEADER_TIMEOUT_MS } = options;
     const isOver = (): boolean => signal?.aborted === true || this.#stopped !== null;
     await waitUntil(() => isOver() || this.#leader() !== undefined, performance.now() + timeoutMs);
-    if (signal?.aborted === true) throw errorOf(action, "aborted", false, { cause: signal.reason });
+    if (signal?.aborted === true)
+      throw createRequestError(action, "aborted", false, { cause: signal.reason });
     const leader = this.#leader();
-    if (leader === undefined) throw errorOf(action, isOver() ? "stopped" : "no-leader", false);
+    if (leader === undefined)
+      throw createRequestError(action, isOver() ? "stopped" : "no-leader", false);
     return leader;
   }
 
@@ -95,7 +97,7 @@ export class LocalCluster implements TestCluster<HostedNode> {
 
   async restart(node: NodeOrId, changes?: { readonly stateMachine: unknown }): Promise<HostedNode> {
     const { id } = this.#resolve(node);
-    if (this.#stopped !== null) throw errorOf(`restart node ${id}`, "stopped", false);
+    if (this.#stopped !== null) throw createRequestError(`restart node ${id}`, "stopped", false);
     if (changes !== undefined) this.#changes.set(id, { stateMachine: changes.stateMachine });
     const restarted = this.#restarts.then(() => this.crash(id)).then(() => this.#startNode(id));
     this.#restarts = restarted.catch(() => {});

@@ -1,10 +1,10 @@
 /** A list in insertion order, from which any element can be removed in constant time. */
 
-export interface Link<Value> {
+export interface ListLink<Value> {
   /** Null once the element was removed. */
   value: Value | null;
-  previous: Link<Value> | null;
-  next: Link<Value> | null;
+  previous: ListLink<Value> | null;
+  next: ListLink<Value> | null;
 }
 
 /**
@@ -12,11 +12,11 @@ export interface Link<Value> {
  * elements alive until the next full garbage collection, for the reason that `SequenceMap` gives.
  */
 export class LinkedList<Value extends object> {
-  #last: Link<Value> | null = null;
+  #last: ListLink<Value> | null = null;
   size = 0;
 
   /** Returns the link to pass to `remove`. */
-  add(value: Value): Link<Value> {
+  add(value: Value): ListLink<Value> {
     const link = { value, previous: this.#last, next: null };
     if (this.#last !== null) this.#last.next = link;
     this.#last = link;
@@ -24,7 +24,7 @@ export class LinkedList<Value extends object> {
     return link;
   }
 
-  remove(link: Link<Value>): void {
+  remove(link: ListLink<Value>): void {
     const { value, previous, next } = link;
     if (value === null) return;
     if (previous !== null) previous.next = next;
@@ -37,7 +37,7 @@ export class LinkedList<Value extends object> {
 
   /** Visits the current elements, oldest first, except those that are removed in the meantime. */
   forEach(visit: (value: Value) => void): void {
-    const links: Link<Value>[] = [];
+    const links: ListLink<Value>[] = [];
     for (let link = this.#last; link !== null; link = link.previous) links.push(link);
     for (const { value } of links.toReversed()) if (value !== null) visit(value);
   }

@@ -1,29 +1,29 @@
 /** The `Call` adapter for requests that a host program makes of its own embedded node. */
 import { CloseListeners, type Caller } from "@raftarium/grpc";
-import type { Rpc, TrackingCall } from "../rpc/request.ts";
+import type { Rpc, InProcessCall } from "../rpc/request.ts";
 
-export type Headers = Readonly<Record<string, string>>;
+export type LocalCallHeaders = Readonly<Record<string, string>>;
 
 /** One attempt to execute a request. */
-export interface Attempt {
+export interface RequestAttempt {
   /** True if the request was proposed or forwarded, so that it may take effect. */
   readonly isInFlight: boolean;
   /** Ends the attempt. If it is not in flight, it will never take effect. */
   end(): void;
 }
 
-export class LocalCall implements Attempt, TrackingCall, Caller {
+export class LocalCall implements RequestAttempt, InProcessCall, Caller {
   readonly request: unknown;
   readonly caller: Caller = this;
   readonly peer = "embedded";
   readonly certificate = undefined;
   readonly deadlineMs = Infinity;
   cancelled = false;
-  readonly #headers: Headers;
+  readonly #headers: LocalCallHeaders;
   readonly #closeListeners = new CloseListeners();
   #tracked: Rpc | null = null;
 
-  constructor(request: unknown, headers: Headers) {
+  constructor(request: unknown, headers: LocalCallHeaders) {
     this.request = request;
     this.#headers = headers;
   }

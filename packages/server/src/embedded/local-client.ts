@@ -18,7 +18,7 @@ import { formatValue } from "@raftarium/node/machine";
 import { ANSWERED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
 import { SessionService, StateMachineService } from "@raftarium/protocol/machine";
 import {
-  TEXT,
+  ERROR_MESSAGES,
   exclusionErrorOf,
   failureOf,
   indeterminateErrorOf,
@@ -27,12 +27,12 @@ import {
   requestEndOf,
 } from "../base/errors.ts";
 import type { NodeConfig } from "../config/load.ts";
-import { NOT_IN_SYNC } from "../services/member-change.ts";
+import { LEARNER_NOT_READY_MESSAGE } from "../services/member-change.ts";
 import type { RunningServer } from "../start.ts";
 import type { RequestOptions } from "./api.ts";
 import { RaftError, withoutEtcdPrefix, type RaftErrorCode } from "./errors.ts";
-import { LinkedList, type Link } from "./linked-list.ts";
-import { LocalCall, type Attempt, type Headers } from "./local-call.ts";
+import { LinkedList, type ListLink } from "./linked-list.ts";
+import { LocalCall, type RequestAttempt, type LocalCallHeaders } from "./local-call.ts";
 
 /**
  * - `proposal`: a command, which a session makes safe to repeat if it is forwarded
@@ -48,7 +48,7 @@ export interface LocalRequest<I extends DescMessage, O extends DescMessage> {
   readonly action: string;
   readonly method: DescMethodUnary<I, O>;
   readonly message: MessageInitShape<I>;
-  readonly headers?: Headers;
+  readonly headers?: LocalCallHeaders;
 }
 
 interface Operation {
@@ -59,9 +59,9 @@ interface Operation {
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
   /** The operation's link in the list of pending operations. */
-  link: Link<Operation> | null;
+  link: ListLink<Operation> | null;
   /** The current attempt, or null while the operation waits. */
-  call: Attempt | null;
+  call: RequestAttempt | null;
   /** The term in which the current attempt began. */
   term: number;
   slot: SessionSlot | null;
@@ -72,7 +72,7 @@ interface Operation {
 
 /** A proposal becomes a `session` call while it has a slot. */
 const CALL_KINDS = { proposal: "write", write: "write", read: "read", local: "read" } as const;
-const NO_HEADERS: Headers = {};
+const NO_HEADERS: LocalCallHeaders = {};
 /** Further proposals wait in the node, so that a burst does not delay heartbeats. */
 const PROPOSALS_IN_FLIGHT_MAX = 4096;
 const LOCAL_WRITE = { isWrite: true, forwardedBy: null };
@@ -120,11 +120,12 @@ export class LocalClient {
     options: RequestOptions = {},
   ): Promise<MessageShape<O>> {
     return new Promise((resolve, reject) => {
-      checkOptions(request.action, options);
+      checkRequestOptions(request.action, options);
       const { signal, timeoutMs = this.#timeoutMs } = options;
-      if (this.#stopped !== null) throw errorOf(request.action, "stopped", false, this.#stopped);
+      if (this.#stopped !== null)
+        throw createRequestError(request.action, "stopped", false, this.#stopped);
       if (signal?.aborted === true) {
-        throw errorOf(request.action, "aborted", false, { cause: signal.reason });
+        throw createRequestError(request.action, "aborted", false, { cause: signal.reason });
       }
       this.#add(request, resolve, reject, timeoutMs, signal);
     });
@@ -311,7 +312,7 @@ export class LocalClient {
    * its own log tells it whether the entry was applied.
    */
   #proposeDirectly(operation: Operation): void {
-    const attempt: Attempt = { isInFlight: true, end: ignore };
+    const attempt: RequestAttempt = { isInFlight: true, end: ignore };
     operation.call = attempt;
     this.#server.clients.coordinator!.propose(
       loggedCommand(commandOf(operation), null),
@@ -374,7 +375,9 @@ export class LocalClient {
     this.#withdraw(operation);
     this.#end(operation);
     const { request, state } = operation;
-    operation.reject(errorOf(request.action, code, state.outcome === "unknown", options));
+    operation.reject(
+      createRequestError(request.action, code, state.outcome === "unknown", options),
+    );
   }
 
   #fail(operation: Operation, error: StatusError): void {
@@ -424,7 +427,7 @@ function errorOfOutcome(outcome: ProposalOutcome<unknown>): StatusError | null {
   }
 }
 
-function headersOf({ session, sequence, answeredThrough }: SessionSlot): Headers {
+function headersOf({ session, sequence, answeredThrough }: SessionSlot): LocalCallHeaders {
   return {
     [SESSION_HEADER]: String(session),
     [SEQUENCE_HEADER]: String(sequence),
@@ -435,13 +438,21 @@ function headersOf({ session, sequence, answeredThrough }: SessionSlot): Headers
 function causeOf(error: StatusError): FailureCause {
   const { code, details } = error;
   const reason = reasonOf(error);
-  if (reason === "session-not-open" || details === TEXT.answerForgotten) return "session-lost";
+  if (reason === "session-not-open" || details === ERROR_MESSAGES.answerForgotten)
+    return "session-lost";
   if (code === Status.UNAVAILABLE) return reason === "removed" ? "permanent" : "temporary";
-  return details === TEXT.tooManyRequests || details === NOT_IN_SYNC ? "temporary" : "permanent";
+  return details === ERROR_MESSAGES.tooManyRequests || details === LEARNER_NOT_READY_MESSAGE
+    ? "temporary"
+    : "permanent";
 }
 
 function isAboutLeader({ details }: StatusError): boolean {
-  const texts: string[] = [TEXT.noLeader, TEXT.notLeader, TEXT.leaderChanged, TEXT.timedOut];
+  const texts: string[] = [
+    ERROR_MESSAGES.noLeader,
+    ERROR_MESSAGES.notLeader,
+    ERROR_MESSAGES.leaderChanged,
+    ERROR_MESSAGES.timedOut,
+  ];
   return texts.includes(details);
 }
 
@@ -462,7 +473,7 @@ const REASONS = {
   stopped: "the node has stopped",
 } as const;
 
-export function errorOf(
+export function createRequestError(
   action: string,
   code: keyof typeof REASONS,
   isDoubtful: boolean,
@@ -478,7 +489,7 @@ export function errorOf(
  *
  * @throws RaftError if the options are invalid
  */
-export function checkOptions(action: string, options: unknown): void {
+export function checkRequestOptions(action: string, options: unknown): void {
   const problem = problemOf(options);
   if (problem !== null) throw new RaftError("invalid", "failed", `cannot ${action}: ${problem}`);
 }

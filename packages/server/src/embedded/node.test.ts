@@ -7,7 +7,12 @@ import type { StateMachine } from "@raftarium/node";
 import { defineStateMachine } from "@raftarium/node/machine";
 import { describe, expect, expectTypeOf, onTestFinished, test, vi } from "vitest";
 import type { NodeConfig } from "../config/load.ts";
-import { alone, errorOf, pollTimeout, timing } from "../testing/embedded.ts";
+import {
+  singleNodeOptions,
+  expectRaftError,
+  EXPECT_POLL_OPTIONS,
+  SLOW_HOST_TIMING,
+} from "../testing/embedded.ts";
 import {
   RaftError,
   startCluster,
@@ -38,7 +43,11 @@ test("the type of the options has every key of the configuration file", () => {
 
 describe("a single node", () => {
   test("a single node applies proposals made before the election, and keeps its state across a restart", async () => {
-    const options = { ...alone(), stateMachine: counter, limits: { snapshotEntries: 100 } };
+    const options = {
+      ...singleNodeOptions(),
+      stateMachine: counter,
+      limits: { snapshotEntries: 100 },
+    };
     await using first = await startNode(options);
     expectTypeOf<(typeof first)["propose"]>().parameter(0).toEqualTypeOf<{ add: number }>();
     expectTypeOf<(typeof first)["query"]>().returns.resolves.toEqualTypeOf<number>();
@@ -53,10 +62,10 @@ describe("a single node", () => {
   });
 
   test("a command that throws or cannot be sent fails and changes nothing", async () => {
-    await using node = await startNode({ ...alone(), stateMachine: counter });
+    await using node = await startNode({ ...singleNodeOptions(), stateMachine: counter });
     const applied = vi.fn();
     node.on("applied", applied);
-    const rejected = await errorOf(node.propose({ add: -1 }));
+    const rejected = await expectRaftError(node.propose({ add: -1 }));
     expect(rejected).toBeInstanceOf(RaftError);
     expect(rejected).toMatchObject({ code: "rejected", outcome: "failed" });
     expect(rejected.cause).toMatchObject({
@@ -65,7 +74,7 @@ describe("a single node", () => {
       code: "E_FUNDS",
     });
     for (const add of [() => 1, "x".repeat(2 ** 21)]) {
-      const error = await errorOf(node.propose({ add } as never));
+      const error = await expectRaftError(node.propose({ add } as never));
       expect(error).toMatchObject({ code: "invalid", outcome: "failed" });
     }
     expect(await node.propose({ add: 2 })).toBe(2);
@@ -75,7 +84,7 @@ describe("a single node", () => {
   });
 
   test("after a restart, a node emits a restored event for the commands that were applied before listeners could be added", async () => {
-    const options = { ...alone(), stateMachine: counter };
+    const options = { ...singleNodeOptions(), stateMachine: counter };
     await using first = await startNode(options);
     await first.propose({ add: 1 });
     const index = await first.snapshot();
@@ -99,16 +108,20 @@ describe("a single node", () => {
 
   test("a burst of large commands waits in the node, and keeps its order", async () => {
     const limits = { inflightRequestBytesMax: 65_536, uncommittedBytesMax: 250_000 };
-    await using node = await startNode({ ...alone(), stateMachine: counter, limits });
+    await using node = await startNode({ ...singleNodeOptions(), stateMachine: counter, limits });
     const totals = Array.from({ length: 60 }, (_, at) => at + 1);
     const commands = totals.map((at) => ({ add: 1, padding: "x".repeat((at % 3) * 50_000) }));
     expect(await Promise.all(commands.map((command) => node.propose(command)))).toEqual(totals);
   });
 
   test("a proposal without a leader fails definitely on a timeout, an abort or a stop", async () => {
-    await using node = await startNode({ ...alone(), join: true, stateMachine: counter });
+    await using node = await startNode({
+      ...singleNodeOptions(),
+      join: true,
+      stateMachine: counter,
+    });
     const controller = new AbortController();
-    const propose = (options = {}) => errorOf(node.propose({ add: 1 }, options));
+    const propose = (options = {}) => expectRaftError(node.propose({ add: 1 }, options));
     const errors = [propose({ timeoutMs: 1 }), propose({ signal: controller.signal }), propose()];
     controller.abort("enough");
     await errors[0];
@@ -122,7 +135,7 @@ describe("a single node", () => {
   });
 
   test("a start that fails releases what it had opened", async () => {
-    const [taken, free] = [alone(), alone()];
+    const [taken, free] = [singleNodeOptions(), singleNodeOptions()];
     await using node = await startNode({ ...taken, stateMachine: counter });
     await node.propose({ add: 1 });
     await expect(startNode(taken)).rejects.toThrow("give this node a directory of its own");
@@ -140,7 +153,7 @@ describe("a single node", () => {
   });
 
   test("stop closes a connection that has sent nothing", async () => {
-    await using node = await startNode(alone());
+    await using node = await startNode(singleNodeOptions());
     const socket = connect(Number(node.address.split(":")[1]), "127.0.0.1");
     const closed = new Promise((resolve) => socket.on("error", () => {}).once("close", resolve));
     await once(socket, "connect");
@@ -151,7 +164,7 @@ describe("a single node", () => {
 
   test("a blocked event loop is reported", async () => {
     const logger = { info() {}, warn: vi.fn(), error() {} };
-    await using node = await startNode({ ...alone(), logger });
+    await using node = await startNode({ ...singleNodeOptions(), logger });
     const stall = new Promise<{ durationMs: number }>((resolve) => node.once("stall", resolve));
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 310);
     expect((await stall).durationMs).toBeGreaterThanOrEqual(300);
@@ -162,14 +175,18 @@ describe("a single node", () => {
   });
 
   test("a disk failure stops the node and is reported", async () => {
-    const options = { ...alone(), stateMachine: counter, limits: { snapshotEntries: 10 } };
+    const options = {
+      ...singleNodeOptions(),
+      stateMachine: counter,
+      limits: { snapshotEntries: 10 },
+    };
     await using node = await startNode(options);
     const failure = new Promise<RaftError>((resolve) => node.once("error", resolve));
     await node.propose({ add: 1 });
     // The first proposal starts a snapshot, whose files would race with the deletion.
     await node.snapshot();
     rmSync(options.dataDir, { recursive: true, maxRetries: 10 });
-    const error = await errorOf(
+    const error = await expectRaftError(
       (async () => {
         for (;;) await node.propose({ add: 1 });
       })(),
@@ -181,9 +198,12 @@ describe("a single node", () => {
 
   test("a node that failed remains failed if its error listener stops it", async () => {
     const create = (): StateMachine => ({ ...counter.create(), apply: () => expect.fail("bug") });
-    await using node = await startNode({ ...alone(), stateMachine: { name: "bytes", create } });
+    await using node = await startNode({
+      ...singleNodeOptions(),
+      stateMachine: { name: "bytes", create },
+    });
     const stopped = new Promise((resolve) => node.once("error", () => resolve(node.stop())));
-    await errorOf(node.propose(Uint8Array.of(1)));
+    await expectRaftError(node.propose(Uint8Array.of(1)));
     await stopped;
     expect(node.status().state).toBe("failed");
   });
@@ -194,9 +214,12 @@ describe("a single node", () => {
       apply: (command) =>
         command.length > 0 ? { result: command, changes: [] } : expect.fail("bug"),
     });
-    await using node = await startNode({ ...alone(), stateMachine: { name: "bytes", create } });
+    await using node = await startNode({
+      ...singleNodeOptions(),
+      stateMachine: { name: "bytes", create },
+    });
     expect(await node.propose(Uint8Array.of(0, 1))).toEqual(Uint8Array.of(0, 1));
-    const error = await errorOf(node.propose(new Uint8Array(0)));
+    const error = await expectRaftError(node.propose(new Uint8Array(0)));
     expect(error).toMatchObject({
       code: "stopped",
       outcome: "unknown",
@@ -207,7 +230,7 @@ describe("a single node", () => {
 
 describe("a test cluster", () => {
   test("every proposal is applied exactly once while leaders crash and are partitioned", async () => {
-    await using cluster = await startCluster({ stateMachine: counter, timing });
+    await using cluster = await startCluster({ stateMachine: counter, timing: SLOW_HOST_TIMING });
     const results: number[] = [];
     for (const fault of ["crash", "partition"]) {
       const leader = await cluster.leader();
@@ -233,7 +256,11 @@ describe("a test cluster", () => {
   });
 
   // With these timeouts, only a leadership transfer can change the leader.
-  const stable = { ...timing, electionTimeoutMinMs: 60_000, electionTimeoutMaxMs: 90_000 };
+  const stable = {
+    ...SLOW_HOST_TIMING,
+    electionTimeoutMinMs: 60_000,
+    electionTimeoutMaxMs: 90_000,
+  };
 
   test("an isolated leader reports unknown outcomes, and answers only serializable queries", async () => {
     await using cluster = await startCluster({ stateMachine: counter, timing: stable });
@@ -241,11 +268,13 @@ describe("a test cluster", () => {
     await leader.propose({ add: 1 });
     cluster.partition([leader]);
     const brief = { timeoutMs: 50 };
-    expect(await errorOf(leader.propose({ add: 1 }, brief))).toMatchObject({
+    expect(await expectRaftError(leader.propose({ add: 1 }, brief))).toMatchObject({
       code: "timeout",
       outcome: "unknown",
     });
-    expect(await errorOf(leader.query(undefined, brief))).toMatchObject({ outcome: "failed" });
+    expect(await expectRaftError(leader.query(undefined, brief))).toMatchObject({
+      outcome: "failed",
+    });
     expect(await leader.query(undefined, { serializable: true })).toBe(1);
   });
 
@@ -260,7 +289,7 @@ describe("a test cluster", () => {
         leader.query(undefined, options),
         cluster.leader(options),
       ];
-      for (const error of await Promise.all(requests.map(errorOf))) {
+      for (const error of await Promise.all(requests.map(expectRaftError))) {
         expect(error).toMatchObject({ code: "invalid", outcome: "failed" });
       }
     }
@@ -274,7 +303,8 @@ describe("a test cluster", () => {
     await follower.waitForLeader();
     cluster.partition([follower]);
     // The second proposal waits behind the first, which waits for a session.
-    const propose = (timeoutMs: number) => errorOf(follower.propose({ add: 1 }, { timeoutMs }));
+    const propose = (timeoutMs: number) =>
+      expectRaftError(follower.propose({ add: 1 }, { timeoutMs }));
     const errors = [propose(200), propose(1)];
     for (const error of await Promise.all(errors)) {
       expect(error).toMatchObject({ code: "no-leader", outcome: "failed" });
@@ -309,7 +339,7 @@ describe("a test cluster", () => {
     await first.propose({ add: 7 });
     const peers = [{ id: 1, address: first.address }];
     await using second = await startNode({
-      ...alone(),
+      ...singleNodeOptions(),
       id: 2,
       cluster: "c",
       join: true,
@@ -322,7 +352,7 @@ describe("a test cluster", () => {
     await first.addLearner({ id: 2, address: second.address });
     await second.promote(2);
     expect(await second.propose({ add: 1 })).toBe(8);
-    expect(await errorOf(first.removeMember(9))).toMatchObject({
+    expect(await expectRaftError(first.removeMember(9))).toMatchObject({
       code: "refused",
       outcome: "failed",
       message: "cannot remove node 9: member not found",
@@ -340,14 +370,14 @@ describe("a test cluster", () => {
     });
     const first = cluster.node(1);
     await first.propose({ add: 7 });
-    const { peers: _peers, ...own } = alone();
+    const { peers: _peers, ...own } = singleNodeOptions();
     const options = { ...own, id: 5, cluster: "c", join: first.address, stateMachine: counter };
     await expect(
-      startNode({ ...options, dataDir: alone().dataDir, id: 6, cluster: "d" }),
+      startNode({ ...options, dataDir: singleNodeOptions().dataDir, id: 6, cluster: "d" }),
     ).rejects.toThrow('expected the cluster "d"');
     await using second = await startNode(options);
     await expect
-      .poll(() => first.status().members.map(({ isLearner }) => isLearner), pollTimeout)
+      .poll(() => first.status().members.map(({ isLearner }) => isLearner), EXPECT_POLL_OPTIONS)
       .toEqual([false, false]);
     expect(await second.propose({ add: 1 })).toBe(8);
     await second.stop();
@@ -356,38 +386,38 @@ describe("a test cluster", () => {
   });
 
   test("unused ids are accepted in any order, and a removed one is refused", async () => {
-    const settings = { stateMachine: counter, timing, cluster: "c" };
+    const settings = { stateMachine: counter, timing: SLOW_HOST_TIMING, cluster: "c" };
     await using cluster = await startCluster({ nodes: 1, ...settings });
     const first = cluster.node(1);
     const joiner = (id: number) => {
-      const { peers: _peers, ...own } = alone();
+      const { peers: _peers, ...own } = singleNodeOptions();
       return { ...own, ...settings, id, join: first.address };
     };
     await using ninth = await startNode(joiner(9));
-    await expect.poll(() => ninth.status().role, pollTimeout).toBe("follower");
+    await expect.poll(() => ninth.status().role, EXPECT_POLL_OPTIONS).toBe("follower");
     await using second = await startNode(joiner(2));
     expect(await second.propose({ add: 1 })).toBe(1);
     await expect
-      .poll(() => first.status().members.map(({ isLearner }) => isLearner), pollTimeout)
+      .poll(() => first.status().members.map(({ isLearner }) => isLearner), EXPECT_POLL_OPTIONS)
       .toEqual([false, false, false]);
     await first.removeMember(2);
     await expect(startNode(joiner(2))).rejects.toThrow("a removed node may have had this id");
   });
 
   test("the leader reports a follower that is unreachable and lags", async () => {
-    await using cluster = await startCluster({ stateMachine: counter, timing });
+    await using cluster = await startCluster({ stateMachine: counter, timing: SLOW_HOST_TIMING });
     const followers: Follower[] = [];
     for (const node of cluster.nodes) node.on("follower", (follower) => followers.push(follower));
     await cluster.crash(3);
     await cluster.node(1).propose({ add: 1 });
     const down = expect.objectContaining({ id: 3, isReachable: false });
-    await expect.poll(() => followers, pollTimeout).toContainEqual(down);
+    await expect.poll(() => followers, EXPECT_POLL_OPTIONS).toContainEqual(down);
     const third = async () =>
       (await cluster.leader()).status().followers.find(({ id }) => id === 3);
     expect((await third())?.lag).toBeGreaterThan(0);
     await cluster.restart(3);
     await expect
-      .poll(third, pollTimeout)
+      .poll(third, EXPECT_POLL_OPTIONS)
       .toEqual({ id: 3, isReachable: true, lag: 0, isLagging: false });
   });
 
@@ -398,7 +428,7 @@ describe("a test cluster", () => {
   });
 
   test("a test cluster without a stateMachine option serves etcd's API", async () => {
-    await using cluster = await startCluster({ timing });
+    await using cluster = await startCluster({ timing: SLOW_HOST_TIMING });
     const { client, close } = connectNodes(cluster.endpoints, { timeoutMs: 120_000 });
     onTestFinished(close);
     expect(await client.range({ key: Uint8Array.of(1) })).toMatchObject({ outcome: "ok" });

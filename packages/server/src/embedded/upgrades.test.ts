@@ -3,7 +3,12 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineStateMachine } from "@raftarium/node/machine";
 import { describe, expect, test, vi } from "vitest";
-import { alone, errorOf, pollTimeout, timing } from "../testing/embedded.ts";
+import {
+  singleNodeOptions,
+  expectRaftError,
+  EXPECT_POLL_OPTIONS,
+  SLOW_HOST_TIMING,
+} from "../testing/embedded.ts";
 import { startCluster, startNode, type EmbeddedNode } from "./index.ts";
 
 /**
@@ -41,16 +46,16 @@ const logged = (text: string) => [expect.anything(), expect.stringContaining(tex
 
 describe("versions", () => {
   test("the cluster switches to a new version once every member has it, and then no longer needs the old version", async () => {
-    await using cluster = await startCluster({ stateMachine: wallet(), timing });
+    await using cluster = await startCluster({ stateMachine: wallet(), timing: SLOW_HOST_TIMING });
     await cluster.node(1).propose("deposit");
     await cluster.restart(1, { stateMachine: second });
     await cluster.restart(2, { stateMachine: second });
-    const early = await errorOf(cluster.node(1).propose("bonus"));
+    const early = await expectRaftError(cluster.node(1).propose("bonus"));
     expect(early).toMatchObject({ code: "rejected", outcome: "failed" });
     expect(await cluster.node(2).propose("deposit")).toBe(2);
 
     await cluster.restart(3, { stateMachine: second });
-    await expect.poll(versionsOf(cluster.nodes), pollTimeout).toEqual([2, 2, 2]);
+    await expect.poll(versionsOf(cluster.nodes), EXPECT_POLL_OPTIONS).toEqual([2, 2, 2]);
     expect(await cluster.node(3).propose("bonus")).toBe(205);
     await cluster.node(3).snapshot();
     await expect(cluster.restart(3, { stateMachine: wallet() })).rejects.toThrow(
@@ -61,24 +66,24 @@ describe("versions", () => {
   });
 
   test("a node whose migration differs has diverged, and takes its snapshot once it is repaired", async () => {
-    await using cluster = await startCluster({ stateMachine: wallet(), timing });
+    await using cluster = await startCluster({ stateMachine: wallet(), timing: SLOW_HOST_TIMING });
     await cluster.node(1).propose("deposit");
     await cluster.restart(1, { stateMachine: second });
     await cluster.restart(2, { stateMachine: second });
     const migrate = () => ({ cents: 0 });
     const stateMachine = defineStateMachine({ ...inCents, previous: wallet(), migrate });
     const odd = await cluster.restart(3, { stateMachine });
-    await expect.poll(() => odd.status().divergedIndex, pollTimeout).not.toBeNull();
+    await expect.poll(() => odd.status().divergedIndex, EXPECT_POLL_OPTIONS).not.toBeNull();
     const repaired = await cluster.restart(3, { stateMachine: second });
     await expect
-      .poll(() => repaired.status().snapshotIndex, pollTimeout)
+      .poll(() => repaired.status().snapshotIndex, EXPECT_POLL_OPTIONS)
       .toBeGreaterThanOrEqual(odd.status().divergedIndex!);
     const later = await cluster.restart(3, { stateMachine: defineStateMachine(inCents) });
     expect(await later.query()).toBe(100);
   });
 
   test("version 0.2.0 cannot open a directory once the switch is applied, even before the snapshot", async () => {
-    const options = { ...alone(), stateMachine: wallet() };
+    const options = { ...singleNodeOptions(), stateMachine: wallet() };
     const record = () => readFileSync(join(options.dataDir, "state-machine"), "utf8");
     await using first = await startNode(options);
     expect(record()).toBe("custom:wallet\n");
@@ -92,21 +97,24 @@ describe("versions", () => {
   });
 
   test("a new cluster begins at the latest version, even if a member has never started", async () => {
-    await using cluster = await startCluster({ stateMachine: defineStateMachine(inCents), timing });
+    await using cluster = await startCluster({
+      stateMachine: defineStateMachine(inCents),
+      timing: SLOW_HOST_TIMING,
+    });
     await cluster.crash(3);
     expect(await cluster.node(2).propose("bonus")).toBe(5);
     expect(await (await cluster.restart(3)).query()).toBe(5);
   });
 
   test("a migration that throws leaves the cluster at its version", async () => {
-    const [options, logger] = [alone(), silent()];
+    const [options, logger] = [singleNodeOptions(), silent()];
     await using first = await startNode({ ...options, stateMachine: wallet() });
     await first.propose("deposit");
     await first.stop();
     const stateMachine = defineStateMachine({ ...inCents, previous: wallet() });
     await using node = await startNode({ ...options, stateMachine, logger });
     await expect
-      .poll(() => logger.error.mock.calls, pollTimeout)
+      .poll(() => logger.error.mock.calls, EXPECT_POLL_OPTIONS)
       .toEqual([logged("found no cents")]);
     expect(await node.propose("deposit")).toBe(2);
   });
@@ -118,7 +126,7 @@ describe("versions", () => {
       apply: ({ rolls }, _: null, { timeMs, term, random }) =>
         rolls.push([timeMs, term, random.fraction()]),
     });
-    await using cluster = await startCluster({ stateMachine, timing });
+    await using cluster = await startCluster({ stateMachine, timing: SLOW_HOST_TIMING });
     using clock = vi.spyOn(Date, "now");
     const laterMs = Date.now() + 1000;
     for (const nowMs of [laterMs, laterMs - 500, laterMs + 1]) {
@@ -140,11 +148,11 @@ describe("versions", () => {
 
 describe("a release that has not raised its version", () => {
   test("a rejected command still has no effect when changed code that would accept it replays the log", async () => {
-    const options = alone();
+    const options = singleNodeOptions();
     await using first = await startNode({ ...options, stateMachine: wallet() });
     await first.propose("deposit");
     await first.snapshot();
-    expect(await errorOf(first.propose("bonus"))).toMatchObject({ outcome: "failed" });
+    expect(await expectRaftError(first.propose("bonus"))).toMatchObject({ outcome: "failed" });
     await first.stop();
     await using node = await startNode({ ...options, stateMachine: wallet({ bonus: 100 }) });
     expect(await node.query()).toBe(1);
@@ -152,20 +160,26 @@ describe("a release that has not raised its version", () => {
   });
 
   test("a leader reports an unknown outcome for a command that it rejects but the majority applies", async () => {
-    const stable = { ...timing, electionTimeoutMinMs: 60_000, electionTimeoutMaxMs: 90_000 };
+    const stable = {
+      ...SLOW_HOST_TIMING,
+      electionTimeoutMinMs: 60_000,
+      electionTimeoutMaxMs: 90_000,
+    };
     await using cluster = await startCluster({ stateMachine: wallet(), timing: stable });
     await cluster.node(1).propose("deposit");
     for (const id of [2, 3]) {
       await (await cluster.restart(id, { stateMachine: wallet({ bonus: 100 }) })).query();
     }
-    expect(await errorOf(cluster.node(1).propose("bonus"))).toMatchObject({ outcome: "unknown" });
+    expect(await expectRaftError(cluster.node(1).propose("bonus"))).toMatchObject({
+      outcome: "unknown",
+    });
     // The leader has diverged, so it transfers leadership.
     expect(await cluster.node(1).propose("deposit")).toBe(102);
     expect((await cluster.leader()).id).not.toBe(1);
   });
 
   test("a node has diverged if changed code replays the log differently, and the original code still finds its data", async () => {
-    const options = { ...alone(), stateMachine: wallet() };
+    const options = { ...singleNodeOptions(), stateMachine: wallet() };
     await using first = await startNode(options);
     await first.propose("deposit");
     await first.snapshot();
@@ -173,9 +187,9 @@ describe("a release that has not raised its version", () => {
     await first.stop();
     const changed = { stateMachine: wallet({ deposit: 2 }), limits: { snapshotEntries: 1 } };
     await using wrong = await startNode({ ...options, ...changed });
-    expect(await errorOf(wrong.query())).toMatchObject({ code: "diverged" });
-    expect(await errorOf(wrong.propose("deposit"))).toMatchObject({ code: "diverged" });
-    expect(await errorOf(wrong.snapshot())).toMatchObject({ code: "diverged" });
+    expect(await expectRaftError(wrong.query())).toMatchObject({ code: "diverged" });
+    expect(await expectRaftError(wrong.propose("deposit"))).toMatchObject({ code: "diverged" });
+    expect(await expectRaftError(wrong.snapshot())).toMatchObject({ code: "diverged" });
     await wrong.stop();
     await using right = await startNode(options);
     expect(await right.query()).toBe(2);
@@ -194,7 +208,7 @@ describe("a release that has not raised its version", () => {
   });
 
   test("a warning is logged if initial() has a field that the stored state lacks", async () => {
-    const [options, logger] = [alone(), silent()];
+    const [options, logger] = [singleNodeOptions(), silent()];
     await using first = await startNode({ ...options, stateMachine: wallet() });
     await first.propose("deposit");
     await first.snapshot();
@@ -213,7 +227,7 @@ test("a node that differs from the majority reports the first index, and a resta
   const limits = { snapshotEntries: 2 };
   await using cluster = await startCluster({
     stateMachine: wallet({ bonus: 1 }),
-    timing,
+    timing: SLOW_HOST_TIMING,
     logger,
     limits,
   });
@@ -233,7 +247,7 @@ test("a node that differs from the majority reports the first index, and a resta
     indexes[0],
   ]);
   expect(logger.error.mock.calls).toEqual([logged("node 3 has diverged")]);
-  expect(await errorOf(odd.query(undefined, { serializable: true }))).toMatchObject({
+  expect(await expectRaftError(odd.query(undefined, { serializable: true }))).toMatchObject({
     code: "diverged",
   });
   for (const path of ["health", "readyz"]) {
@@ -272,7 +286,7 @@ describe("a state machine on disk", () => {
   const ANY = Uint8Array.of(1);
 
   test("an on-disk state machine remains diverged across restarts, until its state is deleted", async () => {
-    const options = alone();
+    const options = singleNodeOptions();
     await using first = await startNode({ ...options, stateMachine: sumOn({ sum: 0, index: 0 }) });
     await first.propose(ANY);
     await first.snapshot();
@@ -280,10 +294,10 @@ describe("a state machine on disk", () => {
     await first.stop();
     const disk = { sum: 0, index: 0 };
     await using wrong = await startNode({ ...options, stateMachine: sumOn(disk, 5) });
-    expect(await errorOf(wrong.query(ANY))).toMatchObject({ code: "diverged" });
+    expect(await expectRaftError(wrong.query(ANY))).toMatchObject({ code: "diverged" });
     await wrong.stop();
     await using corrected = await startNode({ ...options, stateMachine: sumOn(disk) });
-    expect(await errorOf(corrected.query(ANY))).toMatchObject({ code: "diverged" });
+    expect(await expectRaftError(corrected.query(ANY))).toMatchObject({ code: "diverged" });
     await corrected.stop();
     await using rebuilt = await startNode({
       ...options,
@@ -294,15 +308,15 @@ describe("a state machine on disk", () => {
   });
 
   test("an on-disk state that is ahead of the cluster's log counts as diverged, and skipped commands are not acknowledged", async () => {
-    const [options, disk] = [alone(), { sum: 0, index: 0 }];
+    const [options, disk] = [singleNodeOptions(), { sum: 0, index: 0 }];
     await using first = await startNode({ ...options, stateMachine: sumOn(disk) });
     await first.propose(ANY);
     await first.stop();
     // The stored index is beyond the end of the log, as after a recovery or with an older data
     // directory.
     await using node = await startNode({ ...options, stateMachine: sumOn({ sum: 9, index: 100 }) });
-    const error = await errorOf(node.propose(ANY));
+    const error = await expectRaftError(node.propose(ANY));
     expect(error).toMatchObject({ outcome: "unknown" });
-    expect(await errorOf(node.query(ANY))).toMatchObject({ code: "diverged" });
+    expect(await expectRaftError(node.query(ANY))).toMatchObject({ code: "diverged" });
   });
 });

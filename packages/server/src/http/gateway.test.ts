@@ -1,5 +1,5 @@
 /** Tests the HTTP API. The tests in test/e2e/parity compare its responses with etcd's. */
-import { bind, listen } from "@raftarium/grpc/testing/servers";
+import { bindGrpcServer, listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer, request as send } from "node:http";
@@ -27,7 +27,7 @@ async function serve(
   const metrics = () => Promise.reject(new Error("metrics are not available in this test"));
   const gateway = new Gateway({ calls, host, node: node.api, metrics, isOwnName });
   const server = createServer(gateway[listener]);
-  const port = await listen(server);
+  const port = await listenOnLoopback(server);
   onTestFinished(async () => {
     server.closeAllConnections();
     server.close();
@@ -94,7 +94,7 @@ test("pipelined requests release their memory when the client disconnects before
   onTestFinished(() => void server.close());
   const reserve = vi.spyOn(node.services.jsonCalls.budget, "reserve");
   const states = () => reserve.mock.results.map(({ value }) => (value as { state: string }).state);
-  const socket = connect(await listen(server), "127.0.0.1").resume();
+  const socket = connect(await listenOnLoopback(server), "127.0.0.1").resume();
   const body = JSON.stringify({ create_request: { key: "A".repeat(2000) } });
   const head = `POST /v3/watch HTTP/1.1\r\nhost: 127.0.0.1\r\ncontent-length: ${body.length}`;
   socket.write(`${head}\r\n\r\n${body}`.repeat(3));
@@ -279,7 +279,7 @@ async function serveHttp2() {
   const { gateway } = await serve();
   const server = new Server({ "grpc.enable_channelz": 0 });
   serveHttp2Requests(server, gateway.handle);
-  const session = connectHttp2(`http://${await bind(server)}`);
+  const session = connectHttp2(`http://${await bindGrpcServer(server)}`);
   onTestFinished(() => {
     session.destroy();
     server.forceShutdown();

@@ -1,6 +1,6 @@
 /** The client with which a pod joins the cluster, requests its promotion and removes members. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { explain, type ClientUser, type Outcome } from "@raftarium/client";
+import { formatCallFailure, type ClientUser, type Outcome } from "@raftarium/client";
 import { connectNodes, type Connection } from "@raftarium/client/connect";
 import { credentialsOf } from "@raftarium/client/credentials";
 import type { Member } from "@raftarium/protocol/etcd";
@@ -49,7 +49,7 @@ export function connectToMembers(
   const list = () => client.memberList({ linearizable: true });
   let lastReason = "";
   const wait = async (outcome: Outcome<unknown>): Promise<void> => {
-    const text = outcome.outcome === "ok" ? "" : explain(outcome);
+    const text = outcome.outcome === "ok" ? "" : formatCallFailure(outcome);
     if (text !== lastReason && text !== "") onWait(text);
     lastReason = text;
     await sleep(RETRY_MS);
@@ -96,7 +96,7 @@ export function connectToMembers(
       for (;;) {
         const removed = await client.memberRemove({ ID: BigInt(id) });
         if (removed.outcome === "ok" || removed.code === "not found") return;
-        if (performance.now() > deadlineMs) throw new Error(explain(removed));
+        if (performance.now() > deadlineMs) throw new Error(formatCallFailure(removed));
         await wait(removed);
       }
     },

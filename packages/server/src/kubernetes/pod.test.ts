@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { resetDataDirectory, ordinalAt, podOf, readMembership } from "./pod.ts";
+import { resetDataDirectory, ordinalAt, podOf, readPodMembership } from "./pod.ts";
 
 const peers = [0, 1, 2].map((ordinal) => {
   return { id: ordinal + 1, address: `my-raft-${ordinal}.my-raft.demo.svc:7101` };
@@ -26,11 +26,11 @@ test("ordinalAt returns a pod's ordinal, and null for an address outside the Sta
 
 test("resetting the data directory deletes the old member's data, even at the root of a volume", () => {
   const volume = mkdtempSync(join(tmpdir(), "raftarium-volume-"));
-  expect(readMembership(volume)).toBeNull();
+  expect(readPodMembership(volume)).toBeNull();
   mkdirSync(join(volume, "log"));
   writeFileSync(join(volume, "log", "1"), "old");
   resetDataDirectory(volume, { id: 4, peers });
-  expect([readMembership(volume), existsSync(join(volume, "log"))]).toEqual([
+  expect([readPodMembership(volume), existsSync(join(volume, "log"))]).toEqual([
     { id: 4, peers },
     false,
   ]);

@@ -16,8 +16,8 @@ import {
   hasRunInDirectory,
   ordinalAt,
   podOf,
-  readMembership,
-  writeMembership,
+  readPodMembership,
+  writePodMembership,
   type Pod,
 } from "./pod.ts";
 import {
@@ -63,7 +63,7 @@ export const placeholderSettings = (): Omit<PodSettings, "peers"> => ({ id: 1, j
 export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<PodSettings> {
   const { peers, dataDir } = config;
   const pod = podOf(ownName(), peers);
-  const known = readMembership(dataDir);
+  const known = readPodMembership(dataDir);
   const first = peers.find(({ address }) => address === pod.address);
   if (typeof known?.id === "number") return { id: known.id, join: true, peers: known.peers };
   const others = peers.filter((peer) => peer !== first).map(({ address }) => address);
@@ -126,7 +126,7 @@ async function reconcileSelf(
   if (membership === "learner") await withMembers((members) => members.promote(id));
   if (membership !== "removed" && membership !== "forgotten") return;
   log.warn("exiting in order to rejoin as a new member");
-  writeMembership(dataDir, { id: null });
+  writePodMembership(dataDir, { id: null });
   process.exit(1);
 }
 
@@ -165,7 +165,7 @@ async function leaveIfScaledDown(
       return;
     log.info(`leaving the cluster: ${pod.name} was scaled down`);
     await withMembers((members) => members.remove(id, LEAVE_MS_MAX));
-    writeMembership(dataDir, { id: null });
+    writePodMembership(dataDir, { id: null });
   } catch (error) {
     log.warn(`shutting down without leaving the cluster: ${(error as Error).message}`);
   }

@@ -7,7 +7,7 @@ import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createAuthority } from "@raftarium/grpc/testing";
-import { listen } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { shouldRemainMember, readStatefulSet, type ApiServer } from "./stateful-set.ts";
 
@@ -27,7 +27,7 @@ beforeAll(async () => {
     response.statusCode = { gone: 404, hidden: 403 }[name] ?? 200;
     response.end(name === "torn" ? "{" : JSON.stringify({ spec: { replicas: 3 } }));
   });
-  api = { host: "127.0.0.1", port: String(await listen(server)), account };
+  api = { host: "127.0.0.1", port: String(await listenOnLoopback(server)), account };
 });
 afterAll(() => server.close());
 

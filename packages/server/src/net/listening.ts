@@ -9,7 +9,7 @@ import { listenForConnections, type ListeningPort } from "./port.ts";
  *
  * @throws Error with the address and advice if that fails
  */
-export function listen(
+export function listenOnMainPort(
   { id, listen: address }: NodeConfig,
   accept: (connection: Socket) => void,
 ): Promise<ListeningPort> {

@@ -7,7 +7,7 @@
  */
 import { randomInt } from "node:crypto";
 import { checkpointEntry, firstDifference, majorityChecksums } from "@raftarium/node";
-import { timestampedEntry, switchEntry } from "@raftarium/node";
+import { timestampedEntry, versionSwitchEntry } from "@raftarium/node";
 import type { NodeApi, NodeId, ProposalOutcome } from "@raftarium/node";
 import type { Replica, SessionNotice } from "@raftarium/node";
 import { isRejection } from "@raftarium/node/machine";
@@ -170,7 +170,7 @@ export class ReplicaCoordinator {
     const version = Math.min(replica.versions.latest, ...needed.map(latestOf));
     if (version > replica.version && this.#mayMigrate(version)) {
       this.#unswitchedTerm = 0;
-      return this.#append(switchEntry(version, randomInt(2 ** 47)));
+      return this.#append(versionSwitchEntry(version, randomInt(2 ** 47)));
     }
     this.#unswitchedTerm = term;
     this.#release();

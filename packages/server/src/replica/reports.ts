@@ -2,7 +2,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import type { NodeApi, NodeId, RecoveredState, Replica } from "@raftarium/node";
-import { readNumber, writeDurably } from "../base/durable-file.ts";
+import { readNumberFile, writeDurably } from "../base/durable-file.ts";
 import type { Log } from "../base/logger.ts";
 import type { NodeConfig } from "../config/load.ts";
 import type { ServiceHost } from "../rpc/host.ts";
@@ -56,7 +56,7 @@ function logReplica(replica: Replica, nodeId: NodeId, log: Log): void {
 function persistDivergence(replica: Replica, dataDir: string): void {
   const file = join(dataDir, "diverged");
   const forget = (): void => rmSync(file, { force: true });
-  const recorded = readNumber(file);
+  const recorded = readNumberFile(file);
   const isValid = typeof recorded === "number" && recorded <= replica.startIndex;
   if (isValid && replica.stopsOnDivergence) replica.markDiverged(recorded);
   else forget();

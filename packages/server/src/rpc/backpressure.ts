@@ -32,7 +32,7 @@ const REMAINING_SHARE_MAX = 0.25;
 export const BYTES_PER_TURN_MAX = 2 * 1024 * 1024;
 
 /** The part of a call that backpressure needs. */
-export type TrackedCall = Pick<Call, "caller" | "cancelled" | "onClose">;
+export type BackpressureCall = Pick<Call, "caller" | "cancelled" | "onClose">;
 
 interface WaitingRequest {
   /** Returns true if the request has ended and need not be resumed. */
@@ -72,7 +72,7 @@ export class Backpressure {
    * returns false, and calls `resume` once the client has read enough, unless the request has ended
    * by then.
    */
-  whenWritable(call: TrackedCall, hasEnded: () => boolean, resume: () => void): boolean {
+  whenWritable(call: BackpressureCall, hasEnded: () => boolean, resume: () => void): boolean {
     if (this.bytes > 0) {
       const account = this.#accountOf(call);
       if (account.waiting.length > 0 || !this.#hasCapacity(account)) {
@@ -89,7 +89,7 @@ export class Backpressure {
    * Counts a response as buffered until it has been sent or its call has ended. Returns false if
    * the response exceeds the limits and must not be sent.
    */
-  add(call: TrackedCall, bytes: number): boolean {
+  add(call: BackpressureCall, bytes: number): boolean {
     // Do not count a canceled call, because it holds no memory and would never report that it has
     // closed.
     if (bytes < COUNTED_BYTES_MIN || call.cancelled) return true;
@@ -138,7 +138,7 @@ export class Backpressure {
   }
 
   /** Returns the error message for a request that was delayed or rejected by backpressure. */
-  reason(call: TrackedCall): string {
+  reason(call: BackpressureCall): string {
     const { unsentBytesPerClientMax, unsentBytesMax } = this.limits;
     return (
       "raftarium: too many responses are waiting to be read: " +
@@ -157,7 +157,7 @@ export class Backpressure {
     }
   }
 
-  #accountOf(call: TrackedCall): Account {
+  #accountOf(call: BackpressureCall): Account {
     const peer = call.caller.peer;
     return this.#accounts.get(peer) ?? { peer, bytes: 0, waiting: [] };
   }

@@ -16,7 +16,7 @@ import type {
   StatusError,
   UnaryMethod,
 } from "@raftarium/grpc";
-import type { Responder } from "@raftarium/transport";
+import type { ForwardedResponseSender } from "@raftarium/transport";
 import { failed } from "../base/errors.ts";
 import { FORWARDED_HEADER, TIMEOUT_HEADER } from "@raftarium/protocol/headers";
 
@@ -37,7 +37,7 @@ export class ForwardedCalls {
     }
   }
 
-  handle(source: NodeId, request: ForwardedRequest, responder: Responder): void {
+  handle(source: NodeId, request: ForwardedRequest, responder: ForwardedResponseSender): void {
     const method = this.methods.get(request.method);
     if (method === undefined) {
       const text = `cannot serve a request forwarded by node ${source}: there is no method ${request.method}`;
@@ -67,7 +67,7 @@ export class ForwardedCalls {
 
 function respondWithError(
   id: number,
-  responder: Responder,
+  responder: ForwardedResponseSender,
   { code, details, metadata }: Pick<StatusError, "code" | "details" | "metadata">,
 ): void {
   const headers = Object.entries(metadata.getMap()).map(([name, value]) => ({
@@ -91,10 +91,15 @@ class ForwardedCall implements Call, Caller {
   logIndex = 0;
   readonly #source: NodeId;
   readonly #forwarded: ForwardedRequest;
-  readonly #responder: Responder;
+  readonly #responder: ForwardedResponseSender;
   readonly #closeListeners = new CloseListeners();
 
-  constructor(source: NodeId, request: unknown, forwarded: ForwardedRequest, responder: Responder) {
+  constructor(
+    source: NodeId,
+    request: unknown,
+    forwarded: ForwardedRequest,
+    responder: ForwardedResponseSender,
+  ) {
     this.#source = source;
     this.request = request;
     this.#forwarded = forwarded;

@@ -5,7 +5,7 @@ import { bytesOf } from "@raftarium/kv";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { FORWARDED_HEADER } from "@raftarium/protocol/headers";
-import { listen } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
 
@@ -19,7 +19,7 @@ test("a follower retries a forwarded write if the leader refuses the HTTP/2 stre
   });
   onTestFinished(() => void refusingLeader.close());
   follower.leaderId = 2;
-  follower.addresses[2] = `127.0.0.1:${await listen(refusingLeader)}`;
+  follower.addresses[2] = `127.0.0.1:${await listenOnLoopback(refusingLeader)}`;
   expect(await callUnary(follower.client, KV.method.put, { key: bytesOf("fruit") })).toMatchObject({
     header: { memberId: 1n, revision: 2n },
   });
@@ -50,7 +50,7 @@ test.each<[string, (stream: ServerHttp2Stream) => void]>([
   });
   onTestFinished(() => void leader.close());
   follower.leaderId = 2;
-  follower.addresses[2] = `127.0.0.1:${await listen(leader)}`;
+  follower.addresses[2] = `127.0.0.1:${await listenOnLoopback(leader)}`;
   const put = callUnary(follower.client, KV.method.put, { key: bytesOf("fruit") });
   expect(await rejectionOf(put)).toMatch(/^UNAVAILABLE, unknown/);
   expect(follower.machine.stats().revision).toBe(1);

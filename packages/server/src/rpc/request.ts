@@ -6,7 +6,7 @@ import type { DescMethodUnary } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { RESPONSE_BYTES_MAX, type GuardedRequest, type Principal } from "@raftarium/kv";
 import {
-  LongReads,
+  LongReadLimiter,
   OpenRequest,
   RequestTracker,
   CooperativeScheduler,
@@ -58,7 +58,7 @@ export class RpcTracker extends RequestTracker<StatusError> {
     nowMs: () => performance.now(),
     soon: (task) => void setImmediate(task),
   });
-  readonly longReads = new LongReads(this.scheduler);
+  readonly longReads = new LongReadLimiter(this.scheduler);
   readonly observe: (body: ObservationBody) => void;
   readonly authenticator: Authenticator;
   /** The timer of the next timeout check, or null if no request is open. */
@@ -136,7 +136,7 @@ function metadataOf(call: Call): RequestMetadata {
  * A call from the node's own process. It receives its `Rpc` through `track`, so that it can tell
  * whether the request may have taken effect.
  */
-export interface TrackingCall extends Call {
+export interface InProcessCall extends Call {
   track(request: Rpc): void;
 }
 
@@ -153,7 +153,7 @@ export class Rpc extends OpenRequest<StatusError> {
     this.method = method;
     this.call = call;
     this.#done = done;
-    (call as Partial<TrackingCall>).track?.(this);
+    (call as Partial<InProcessCall>).track?.(this);
   }
 
   /** Identifies the client's connection. */

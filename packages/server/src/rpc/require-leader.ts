@@ -15,7 +15,7 @@ import type { ServiceHost } from "./host.ts";
 /** The interval at which the node checks whether it has a leader. */
 const POLL_INTERVAL_MS = 500;
 
-export class RequireLeader {
+export class RequireLeaderCheck {
   readonly #node: Pick<NodeApi<unknown>, "basicStatus" | "status">;
   readonly #host: Pick<ServiceHost, "requestTimeoutMs" | "frozen">;
   readonly #streams = new Set<ServerStreamCall>();

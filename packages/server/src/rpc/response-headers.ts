@@ -3,7 +3,7 @@
  * its term.
  */
 import type { NodeApi, NodeId, Term } from "@raftarium/node";
-import type { Responder } from "@raftarium/protocol/kv";
+import type { ResponderIdentity } from "@raftarium/protocol/kv";
 
 /**
  * Returns the cluster id: the 64-bit FNV-1a hash of the name, with the highest bit cleared, and
@@ -19,7 +19,7 @@ export function clusterIdOf(clusterName: string): bigint {
 
 export class ResponseHeaders {
   readonly #node: Pick<NodeApi<unknown>, "basicStatus">;
-  #fields: Responder;
+  #fields: ResponderIdentity;
   #term: Term = 0;
 
   constructor(clusterName: string, nodeId: NodeId, node: Pick<NodeApi<unknown>, "basicStatus">) {
@@ -36,7 +36,7 @@ export class ResponseHeaders {
    *
    * @param contactedId the node that the client contacted, or null for this node
    */
-  inTerm(term: Term, contactedId: NodeId | null = null): Responder {
+  inTerm(term: Term, contactedId: NodeId | null = null): ResponderIdentity {
     if (term !== this.#term) {
       this.#term = term;
       this.#fields = { ...this.#fields, raftTerm: BigInt(term) };
@@ -44,7 +44,7 @@ export class ResponseHeaders {
     return contactedId === null ? this.#fields : { ...this.#fields, memberId: BigInt(contactedId) };
   }
 
-  now(): Responder {
+  now(): ResponderIdentity {
     return this.inTerm(this.#node.basicStatus().term);
   }
 }

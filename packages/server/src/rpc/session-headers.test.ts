@@ -6,7 +6,7 @@ import { Cluster, KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { SessionService } from "@raftarium/protocol/machine";
 import { describe, expect, test } from "vitest";
-import { TEXT } from "../base/errors.ts";
+import { ERROR_MESSAGES } from "../base/errors.ts";
 import { rejectionOf, servePair, serveScriptedNode } from "../testing/scripted-node.ts";
 import type { ServedNode } from "../testing/scripted-node.ts";
 
@@ -60,7 +60,7 @@ describe("writes in a session", () => {
     const session = await open(node);
     await put(node, session, 1);
     await callUnary(node.client, SessionService.method.closeSession, { session });
-    const refused = `FAILED_PRECONDITION, unknown: ${TEXT.sessionExpired}`;
+    const refused = `FAILED_PRECONDITION, unknown: ${ERROR_MESSAGES.sessionExpired}`;
     expect(await rejectionOf(put(node, session, 1))).toBe(refused);
     expect(await rejectionOf(put(node, 999n, 1))).toBe(refused);
   });
@@ -80,7 +80,7 @@ describe("writes in a session", () => {
     await put(node, session, 1);
     await put(node, session, 2, 1);
     expect(await rejectionOf(put(node, session, 1))).toBe(
-      `ALREADY_EXISTS, unknown: ${TEXT.answerForgotten}`,
+      `ALREADY_EXISTS, unknown: ${ERROR_MESSAGES.answerForgotten}`,
     );
   });
 

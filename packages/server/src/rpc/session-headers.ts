@@ -6,7 +6,7 @@ import { status as Status } from "@grpc/grpc-js";
 import type { SessionNotice, SessionPosition } from "@raftarium/node";
 import type { StatusError, Caller } from "@raftarium/grpc";
 import { ANSWERED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
-import { TEXT, failed, unknown } from "../base/errors.ts";
+import { ERROR_MESSAGES, failed, unknown } from "../base/errors.ts";
 
 /**
  * Returns the write's position in its session, null if it has no session, or an error if a header
@@ -41,9 +41,9 @@ function numberOf(caller: Caller, header: string, min: number): number | string 
 export function sessionErrorOf(notice: SessionNotice): StatusError {
   switch (notice.session) {
     case "expired":
-      return unknown(TEXT.sessionExpired, Status.FAILED_PRECONDITION, "session-not-open");
+      return unknown(ERROR_MESSAGES.sessionExpired, Status.FAILED_PRECONDITION, "session-not-open");
     case "forgotten":
-      return unknown(TEXT.answerForgotten, Status.ALREADY_EXISTS);
+      return unknown(ERROR_MESSAGES.answerForgotten, Status.ALREADY_EXISTS);
     case "malformed":
     case "opened":
     case "closed":

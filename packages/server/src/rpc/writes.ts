@@ -45,7 +45,7 @@ export interface WriteResult<Result> {
  * The result of admitting a write: an error if it is rejected, a function that releases what it has
  * reserved, or null if it reserved nothing.
  */
-export type Admission = StatusError | (() => void) | null;
+export type AdmissionResult = StatusError | (() => void) | null;
 
 /** What the leader does for a write. */
 export type LeaderAction =
@@ -67,7 +67,7 @@ export type WriteOperation<O extends DescMessage, Result = unknown> = LeaderActi
   /** Describes the write for observers. */
   describe(): Pick<RequestDescription, "description" | "intent">;
   /** Decides, before each proposal, whether the write may be proposed at the moment. */
-  admit?(): Admission;
+  admit?(): AdmissionResult;
   /**
    * Builds the response, incrementally if it may be large.
    *

@@ -4,12 +4,12 @@
  */
 import type { Storage } from "@raftarium/node";
 
-export type Guard = <Args extends unknown[]>(
+export type CallbackGuard = <Args extends unknown[]>(
   callback: (...args: Args) => void,
 ) => (...args: Args) => void;
 
 export interface ErrorBoundary {
-  readonly guard: Guard;
+  readonly guard: CallbackGuard;
   /** Makes all guarded callbacks do nothing from now on. */
   readonly halt: () => void;
 }
@@ -21,7 +21,7 @@ export interface ErrorBoundary {
  */
 export function createErrorBoundary(onError?: (error: unknown) => void): ErrorBoundary {
   let isHalted = false;
-  const guard: Guard = (callback) => {
+  const guard: CallbackGuard = (callback) => {
     if (onError === undefined) return callback;
     return (...args) => {
       if (isHalted) return;
@@ -36,7 +36,7 @@ export function createErrorBoundary(onError?: (error: unknown) => void): ErrorBo
   return { guard, halt: () => void (isHalted = true) };
 }
 
-export function withGuardedCallbacks(storage: Storage, guard: Guard): Storage {
+export function withGuardedCallbacks(storage: Storage, guard: CallbackGuard): Storage {
   return {
     recovered: storage.recovered,
     persist: (write, done) => storage.persist(write, guard(done)),

@@ -1,6 +1,6 @@
 /** Tests which peers a node stays connected to as the membership changes. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { createPeers } from "./peers.ts";
+import { createPeerUpdater } from "./peers.ts";
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -8,7 +8,7 @@ afterEach(() => void vi.useRealTimers());
 function peersOf(...ids: number[]) {
   let current: readonly number[] = [];
   let members: readonly number[] = [];
-  const peers = createPeers({
+  const peers = createPeerUpdater({
     configured: new Map(ids.map((id) => [id, `at:${id}`])),
     addressOf: () => undefined,
     setPeers: (map) => (current = [...map.keys()].toSorted((a, b) => a - b)),

@@ -7,7 +7,7 @@ import type { Configuration, NodeId } from "@raftarium/node";
 /** The interval at which the leader checks whether it still replicates to a removed node. */
 const POLL_INTERVAL_MS = 100;
 
-export interface PeersOptions {
+export interface PeerUpdaterOptions {
   /** The peers in the configuration file. They are dialed until the log contains a membership. */
   readonly configured: ReadonlyMap<NodeId, string>;
   /**
@@ -21,12 +21,12 @@ export interface PeersOptions {
 }
 
 /** Returns a function to call with each new membership. */
-export function createPeers({
+export function createPeerUpdater({
   configured,
   addressOf,
   setPeers,
   replicationTargets,
-}: PeersOptions): (configuration: Pick<Configuration, "addresses">) => void {
+}: PeerUpdaterOptions): (configuration: Pick<Configuration, "addresses">) => void {
   let current = configured;
   let memberPeers = configured;
   let timer: NodeJS.Timeout | undefined;

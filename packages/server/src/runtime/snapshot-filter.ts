@@ -6,7 +6,7 @@
 import type { Envelope, MachineIdentity, NodeId } from "@raftarium/node";
 import { LogRateLimiter } from "@raftarium/transport";
 import type { Log } from "../base/logger.ts";
-import { SnapshotClassifier, type FormatCheck } from "../data-dir/state-machine-format.ts";
+import { SnapshotClassifier, type MachineFormatCheck } from "../data-dir/state-machine-format.ts";
 
 interface Transfer {
   readonly index: number;
@@ -16,7 +16,7 @@ interface Transfer {
 /** Returns a function that says whether a received message may be passed to the core. */
 export function createSnapshotFilter(
   identity: MachineIdentity,
-  mayHaveWritten: FormatCheck,
+  mayHaveWritten: MachineFormatCheck,
   log: Pick<Log, "error">,
 ): (envelope: Envelope) => boolean {
   const transfers = new Map<NodeId, Transfer>();

@@ -1,5 +1,5 @@
 /** Tests when TickSource sleeps and how it reports ticks. */
-import { listen } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { createConnection, createServer } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { TickSource } from "./tick-source.ts";
@@ -26,7 +26,7 @@ test.each([
 test("after an event loop stall, pending socket data is read before ticks are reported", async () => {
   const events: string[] = [];
   const server = createServer((socket) => socket.on("data", () => events.push("received")));
-  const socket = createConnection(await listen(server), "127.0.0.1");
+  const socket = createConnection(await listenOnLoopback(server), "127.0.0.1");
   onTestFinished(() => {
     socket.destroy();
     server.close();

@@ -30,7 +30,7 @@ import {
   type UnaryHandler,
 } from "@raftarium/grpc";
 import { headerToWire } from "@raftarium/protocol/kv";
-import { Passwords, isHash, unmatchableHash } from "../auth/passwords.ts";
+import { PasswordHasher, isPasswordHash, unmatchableHash } from "../auth/passwords.ts";
 import { failed, kvFailure } from "../base/errors.ts";
 import { InnerCall } from "../rpc/inner-call.ts";
 import type { KvServiceParts } from "./kv.ts";
@@ -77,7 +77,7 @@ type Implementation = ServiceHandlers<typeof Auth>;
 export class AuthService {
   readonly handlers: Implementation;
   readonly #parts: KvServiceParts;
-  readonly #passwords = new Passwords();
+  readonly #passwords = new PasswordHasher();
 
   constructor(parts: KvServiceParts) {
     this.#parts = parts;
@@ -229,7 +229,7 @@ export class AuthService {
         // The request is already hashed, as when a follower has hashed the password and forwarded
         // the request. Any hash is accepted for a user without a password, because it is never
         // used.
-        const isAccepted = isHash(hashedPassword) || request.options?.noPassword === true;
+        const isAccepted = isPasswordHash(hashedPassword) || request.options?.noPassword === true;
         return isAccepted ? handle(call, done) : done(UNSUPPORTED_HASH);
       }
       const proceed = (hash: string): void => {

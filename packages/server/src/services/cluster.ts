@@ -18,7 +18,7 @@ import type { ServiceHost } from "../rpc/host.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import {
   RESTART_ADVICE,
-  NOT_IN_SYNC,
+  LEARNER_NOT_READY_MESSAGE,
   memberChangeHandler,
   type MembershipApi,
   type PlannedChange,
@@ -117,7 +117,7 @@ export function clusterService(
         const { role, progress } = node.status();
         const learner = progress.find((peer) => peer.nodeId === nodeId);
         if (role === "leader" && learner?.recentlyActive !== true) {
-          throw failed(Status.FAILED_PRECONDITION, NOT_IN_SYNC);
+          throw failed(Status.FAILED_PRECONDITION, LEARNER_NOT_READY_MESSAGE);
         }
         const voters = [...configuration.voters, nodeId];
         return { change: { kind: "promote", nodeId }, voters, advice: RESTART_ADVICE };
@@ -163,7 +163,7 @@ export function nodeIdOfMember(configuration: Configuration, id: bigint): NodeId
 
 const URL_PATTERN = /^https?:\/\/([^/]+)\/?$/;
 /** The maximum number of peer URLs of one member. */
-export const URLS_MAX = 16;
+export const PEER_URLS_MAX = 16;
 /** A placeholder id that no node has. */
 const NO_NODE = 0;
 const MOVE_ADVICE =
@@ -176,7 +176,7 @@ const MOVE_ADVICE =
  * @throws StatusError if a URL is invalid
  */
 function addressIn(urls: readonly string[]): string {
-  const endpoints = urls.slice(0, URLS_MAX).map((url) => URL_PATTERN.exec(url)?.[1] ?? "");
+  const endpoints = urls.slice(0, PEER_URLS_MAX).map((url) => URL_PATTERN.exec(url)?.[1] ?? "");
   // Sort the endpoints, as etcd does.
   if (endpoints.length > 0 && endpoints.length === urls.length && endpoints.every(isAddress))
     return [...new Set(endpoints)].toSorted().join();

@@ -27,7 +27,7 @@ import type { Chunks, StatusError, ServiceHandlers, Respond, Call } from "@rafta
 import type { NodeId } from "@raftarium/node";
 import { KV } from "@raftarium/protocol/etcd";
 import type { TxnRequest } from "@raftarium/protocol/etcd";
-import type { Responder } from "@raftarium/protocol/kv";
+import type { ResponderIdentity } from "@raftarium/protocol/kv";
 import {
   compactFromWire,
   compactToWire,
@@ -49,7 +49,7 @@ import { rangeStream } from "./range-stream.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
 import type { ReadPath } from "../rpc/reads.ts";
 import { Rpc, type RpcTracker } from "../rpc/request.ts";
-import type { Admission, WriteResult, WritePath } from "../rpc/writes.ts";
+import type { AdmissionResult, WriteResult, WritePath } from "../rpc/writes.ts";
 
 export interface KvServiceParts {
   readonly hosted: HostedKv;
@@ -168,7 +168,7 @@ type KvCommand = Extract<Command, { readonly kind: "put" | "delete-range" | "txn
 type ResponseTo<C extends KvCommand> = Extract<KvResponse, { readonly kind: C["kind"] }>;
 type ToWire<O extends DescMessage, C extends KvCommand> = (
   response: ResponseTo<C>,
-  headerFields: Responder,
+  headerFields: ResponderIdentity,
 ) => MessageInitShape<O> | Steps<Chunks>;
 
 /** The `WriteOperation` of a valid put, delete, transaction or compaction. */
@@ -200,7 +200,7 @@ class KvWrite<O extends DescMessage, C extends KvCommand> {
     return describeCommand(this.#parts.hosted, this.encode());
   }
 
-  admit(): Admission {
+  admit(): AdmissionResult {
     const command = this.#command;
     if (command.kind !== "put" && command.kind !== "txn") return null;
     const { hosted, quota } = this.#parts;

@@ -30,7 +30,7 @@ import { encodeListResponse } from "../rpc/list-response.ts";
 import type { ReadPath } from "../rpc/reads.ts";
 import { setHeaderMemberId, type RpcTracker } from "../rpc/request.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
-import type { Admission, WriteOperation, WritePath } from "../rpc/writes.ts";
+import type { AdmissionResult, WriteOperation, WritePath } from "../rpc/writes.ts";
 import type { StorageQuota } from "./quota.ts";
 
 /** The minimum TTL in seconds, as in etcd. A shorter lease would not survive a leader change. */
@@ -93,7 +93,7 @@ export class LeaseService {
           this.lessor.heldBy(id, clientOf(call));
           return { header, ID: id, TTL: BigInt(ttl) };
         });
-        const admit = (): Admission =>
+        const admit = (): AdmissionResult =>
           checkLeaseSupport(parts.hosted, parts.host) ??
           (id < 0n ? checkNegativeIdSupport(parts.hosted, parts.host) : null) ??
           parts.quota.admit(machine.costOf(command), call);

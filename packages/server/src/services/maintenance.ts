@@ -10,7 +10,7 @@ import { headerToWire } from "@raftarium/protocol/kv";
 import { API_VERSION } from "../base/api-version.ts";
 import { nowUs } from "../base/clock.ts";
 import { activeAlarms, alarmHandler, alarmText, type AlarmParts } from "./alarms.ts";
-import { TEXT, failed, kvFailure } from "../base/errors.ts";
+import { ERROR_MESSAGES, failed, kvFailure } from "../base/errors.ts";
 import type { HostedStateMachine } from "../rpc/host.ts";
 import type { ReadPath } from "../rpc/reads.ts";
 import { unexpectedAddressText } from "../base/membership.ts";
@@ -64,7 +64,7 @@ export function maintenanceService(parts: MaintenanceParts): ServiceHandlers<typ
       const target = Number(call.request.targetID);
       const isFull = progress.some(({ nodeId, diskFull }) => nodeId === target && diskFull);
       if (role !== "leader") {
-        done(failed(Status.FAILED_PRECONDITION, TEXT.notLeader));
+        done(failed(Status.FAILED_PRECONDITION, ERROR_MESSAGES.notLeader));
       } else if (!configuration.voters.includes(target)) {
         done(failed(Status.FAILED_PRECONDITION, BAD_TRANSFEREE));
       } else if (isFull) {
@@ -132,7 +132,7 @@ function statusOf(
     raftTerm: BigInt(term),
     raftAppliedIndex: BigInt(appliedIndex),
     errors: [
-      ...(leaderId === null ? [TEXT.noLeader] : []),
+      ...(leaderId === null ? [ERROR_MESSAGES.noLeader] : []),
       ...activeAlarms(host, hosted, status).map(alarmText),
       ...(diagnosis === null ? [] : [diagnosis]),
     ],

@@ -30,7 +30,7 @@ export type MembershipApi = Pick<
   "configuration" | "changeConfiguration" | "status"
 >;
 
-export const NOT_IN_SYNC =
+export const LEARNER_NOT_READY_MESSAGE =
   "etcdserver: can only promote a learner member which is in sync with leader";
 
 /**
@@ -195,7 +195,7 @@ function isSameSet(left: readonly NodeId[], right: readonly NodeId[]): boolean {
 function coreRejectionOf(change: ConfigurationChange): StatusError {
   switch (change.kind) {
     case "promote":
-      return failed(Status.FAILED_PRECONDITION, NOT_IN_SYNC);
+      return failed(Status.FAILED_PRECONDITION, LEARNER_NOT_READY_MESSAGE);
     case "remove": {
       const detail = `node ${change.nodeId} is the only voter; add another first`;
       return failed(Status.FAILED_PRECONDITION, NOT_ENOUGH_STARTED, undefined, detail);

@@ -9,7 +9,7 @@ import type { ServiceHandlers } from "@raftarium/grpc";
 import { MembershipService } from "@raftarium/protocol/machine";
 import { nodeIdOfMember } from "./cluster.ts";
 import { failed } from "../base/errors.ts";
-import { RESTART_ADVICE, NOT_IN_SYNC, memberChangeHandler } from "./member-change.ts";
+import { RESTART_ADVICE, LEARNER_NOT_READY_MESSAGE, memberChangeHandler } from "./member-change.ts";
 import type { MembershipApi, PlannedChange } from "./member-change.ts";
 import type { WritePath } from "../rpc/writes.ts";
 
@@ -45,7 +45,7 @@ function planVoters(
     throw failed(Status.INVALID_ARGUMENT, text);
   }
   if (voters.some((nodeId) => lagsBehind(node, nodeId))) {
-    throw failed(Status.FAILED_PRECONDITION, NOT_IN_SYNC);
+    throw failed(Status.FAILED_PRECONDITION, LEARNER_NOT_READY_MESSAGE);
   }
   const members = [...configuration.voters, ...configuration.learners];
   const learners = members.filter((nodeId) => !voters.includes(nodeId));

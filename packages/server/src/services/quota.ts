@@ -10,10 +10,10 @@ import type { Call, StatusError } from "@raftarium/grpc";
 import type { NodeId } from "@raftarium/node";
 import { AlarmRequest_AlarmAction, AlarmType, Maintenance } from "@raftarium/protocol/etcd";
 import { SESSION_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
-import type { Tokens } from "../auth/tokens.ts";
-import { TEXT, failed, kvFailure } from "../base/errors.ts";
+import type { BuiltInTokenProvider } from "../auth/tokens.ts";
+import { ERROR_MESSAGES, failed, kvFailure } from "../base/errors.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
-import type { Admission } from "../rpc/writes.ts";
+import type { AdmissionResult } from "../rpc/writes.ts";
 
 /** The number of pruning steps, of at most a millisecond each, to run at once when space is needed. */
 const RECLAIM_STEPS = 8;
@@ -23,7 +23,7 @@ const RAISE_RETRY_MS = 100;
 export class StorageQuota {
   readonly #hosted: HostedKv;
   readonly #host: ServiceHost;
-  readonly #tokens: Pick<Tokens, "sign">;
+  readonly #tokens: Pick<BuiltInTokenProvider, "sign">;
   /** The cost of the writes that were proposed and have no outcome yet. */
   #reservedBytes = 0;
   /** The leader that this node has asked to raise the alarm, until that request has an outcome. */
@@ -32,7 +32,7 @@ export class StorageQuota {
   #checkedAdditions: number | null = null;
   readonly close: () => void;
 
-  constructor(hosted: HostedKv, host: ServiceHost, tokens: Pick<Tokens, "sign">) {
+  constructor(hosted: HostedKv, host: ServiceHost, tokens: Pick<BuiltInTokenProvider, "sign">) {
     this.#hosted = hosted;
     this.#host = host;
     this.#tokens = tokens;
@@ -40,7 +40,7 @@ export class StorageQuota {
   }
 
   /** Decides whether a write that adds `cost` bytes may be proposed, and reserves them if so. */
-  admit(cost: number, call: Call): Admission {
+  admit(cost: number, call: Call): AdmissionResult {
     const { machine, node } = this.#hosted;
     if (cost === 0 || node.basicStatus().role !== "leader") return null;
     if (machine.alarms().has("no-space")) {
@@ -50,7 +50,7 @@ export class StorageQuota {
     const space = this.#spaceFor(this.#reservedBytes + cost);
     if (space === "reclaiming") {
       const advice = "the store is at its quota until compacted history is freed; retry shortly";
-      return failed(Status.RESOURCE_EXHAUSTED, TEXT.tooManyRequests, undefined, advice);
+      return failed(Status.RESOURCE_EXHAUSTED, ERROR_MESSAGES.tooManyRequests, undefined, advice);
     }
     if (space === "exceeded") {
       // The write is appended after the alarm and fails when it is applied, so the alarm is already

@@ -12,11 +12,11 @@ import { Election } from "@raftarium/protocol/election";
 import { Cluster, Maintenance, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
 import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { Passwords } from "../auth/passwords.ts";
+import { PasswordHasher } from "../auth/passwords.ts";
 import {
   FIELD_CLASSIFICATIONS,
   type FieldClassification,
-  type Setup,
+  type FieldTestSetup,
 } from "../testing/request-fields.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 import { KV_SERVICES } from "./etcd.ts";
@@ -137,7 +137,7 @@ async function outcomeOf({ method, field, decision, embed }: Example, value?: Js
  * Returns the commands that set up the store. The keys `a` to `c` differ in value order, version,
  * lease and revisions, and two elections have leaders.
  */
-function fixture(setup: Setup | undefined): Command[] {
+function fixture(setup: FieldTestSetup | undefined): Command[] {
   const put = (key: string, value: string, lease = 0n): Command => ({
     kind: "put",
     key: bytesOf(key),
@@ -175,7 +175,7 @@ function fixture(setup: Setup | undefined): Command[] {
 async function stateOf({ machine, leaderId }: ServedNode): Promise<unknown[]> {
   const users = machine.users();
   const all = machine.range({ kind: "range", key: new Uint8Array(1), rangeEnd: new Uint8Array(1) });
-  const passwords = new Passwords();
+  const passwords = new PasswordHasher();
   const accounts = users.names().map(async (name) => {
     const user = users.get(name)!;
     // Hashes have a random salt, so they are compared by the passwords that they accept.

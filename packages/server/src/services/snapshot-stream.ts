@@ -24,7 +24,7 @@ type SnapshotCall = ServerStreamCall<
  */
 const IDLE_TIMEOUT_MS = 60_000;
 /** The limit on concurrent snapshots, each of which buffers chunks of several megabytes. */
-export const STREAMS_MAX = 4;
+export const SNAPSHOT_STREAMS_MAX = 4;
 
 export interface SnapshotSource {
   readonly clusterName: string;
@@ -33,13 +33,13 @@ export interface SnapshotSource {
   readonly version: string;
 }
 
-/** Returns the handler of the method. Calls beyond `STREAMS_MAX` wait in the order of arrival. */
+/** Returns the handler of the method. Calls beyond `SNAPSHOT_STREAMS_MAX` wait in the order of arrival. */
 export function snapshotHandler(source: SnapshotSource): (call: SnapshotCall) => void {
   const active = new Set<SnapshotCall>();
   const waiting = new Set<SnapshotCall>();
   const startWaiting = (): void => {
     for (const call of waiting) {
-      if (active.size >= STREAMS_MAX) return;
+      if (active.size >= SNAPSHOT_STREAMS_MAX) return;
       waiting.delete(call);
       active.add(call);
       source.hosted.node.atRest(() => {

@@ -11,7 +11,7 @@ import type { ServiceHandlers } from "@raftarium/grpc";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { TokenService } from "@raftarium/protocol/machine";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
-import type { Tokens } from "../auth/tokens.ts";
+import type { BuiltInTokenProvider } from "../auth/tokens.ts";
 
 const POLL_INTERVAL_MS = 10_000;
 /**
@@ -26,14 +26,14 @@ type SyncHost = Pick<ServiceHost, "nodeId" | "sendToPeer" | "isCut">;
 
 export class TokenSync {
   readonly handlers: ServiceHandlers<typeof TokenService>;
-  readonly #tokens: Tokens;
+  readonly #tokens: BuiltInTokenProvider;
   readonly #hosted: HostedKv;
   readonly #host: SyncHost;
   /** The earliest time of the next poll of each peer; Infinity while a poll is in flight. */
   readonly #nextPollMs = new Map<NodeId, number>();
   readonly #timer: NodeJS.Timeout;
 
-  constructor(tokens: Tokens, hosted: HostedKv, host: SyncHost) {
+  constructor(tokens: BuiltInTokenProvider, hosted: HostedKv, host: SyncHost) {
     this.#tokens = tokens;
     this.#hosted = hosted;
     this.#host = host;

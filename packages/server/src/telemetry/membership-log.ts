@@ -4,7 +4,7 @@ import type { Log } from "../base/logger.ts";
 import {
   exclusionText,
   membershipOf,
-  type Membership,
+  type MembershipState,
   type MembershipStatus,
 } from "../base/membership.ts";
 
@@ -15,7 +15,7 @@ import {
 export function createMembershipLog(
   log: Pick<Log, "info" | "warn">,
 ): (status: MembershipStatus) => void {
-  let before: { leaderId: number | null; term: number; membership: Membership } = {
+  let before: { leaderId: number | null; term: number; membership: MembershipState } = {
     leaderId: null,
     term: 0,
     membership: "voter",
@@ -34,7 +34,11 @@ export function createMembershipLog(
   };
 }
 
-function logMembership(log: Pick<Log, "info" | "warn">, membership: Membership, id: NodeId): void {
+function logMembership(
+  log: Pick<Log, "info" | "warn">,
+  membership: MembershipState,
+  id: NodeId,
+): void {
   switch (membership) {
     case "voter":
       return log.info("became a voter");

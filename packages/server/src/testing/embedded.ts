@@ -6,10 +6,10 @@ import { expect, onTestFinished } from "vitest";
 import type { NodeOptions, RaftError } from "../embedded/index.ts";
 
 /** A long request timeout, so that no request times out on a slow host. */
-export const timing = { requestTimeoutMs: 120_000 };
+export const SLOW_HOST_TIMING = { requestTimeoutMs: 120_000 };
 
 /** Returns the options of a node in a single-node cluster, with a temporary data directory. */
-export function alone(): NodeOptions {
+export function singleNodeOptions(): NodeOptions {
   const dataDir = mkdtempSync(join(tmpdir(), "raftarium-embedded-"));
   onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }));
   return {
@@ -17,15 +17,15 @@ export function alone(): NodeOptions {
     listen: "127.0.0.1:0",
     peers: [{ id: 1, address: "127.0.0.1:0" }],
     dataDir,
-    timing,
+    timing: SLOW_HOST_TIMING,
   };
 }
 
-export const errorOf = (promise: Promise<unknown>): Promise<RaftError> =>
+export const expectRaftError = (promise: Promise<unknown>): Promise<RaftError> =>
   promise.then(
     (value) => expect.fail(`expected an error, got ${String(value)}`),
     (error: RaftError) => error,
   );
 
 /** The options of `expect.poll`. */
-export const pollTimeout = { timeout: 60_000, interval: 10 };
+export const EXPECT_POLL_OPTIONS = { timeout: 60_000, interval: 10 };

@@ -6,7 +6,7 @@
 import type { JsonObject, JsonValue } from "@bufbuild/protobuf";
 
 /** The state that a test case needs in addition to the common fixture. */
-export type Setup = "auth-enabled" | "full-disk" | "large-revision";
+export type FieldTestSetup = "auth-enabled" | "full-disk" | "large-revision";
 
 export interface FieldClassification {
   /**
@@ -18,7 +18,7 @@ export interface FieldClassification {
   /** The field's value. The test compares the outcome of the `base` request with and without it. */
   readonly value: JsonValue;
   readonly base: JsonObject;
-  readonly setup?: Setup | undefined;
+  readonly setup?: FieldTestSetup | undefined;
   readonly reason?: string;
   /** Set for an enum field whose unknown values are accepted, as in etcd. */
   readonly unknownValue?: { readonly actsAs: JsonValue };
@@ -26,11 +26,19 @@ export interface FieldClassification {
 
 type Decisions = Readonly<Record<string, FieldClassification>>;
 
-function implemented(value: JsonValue, base: JsonObject = {}, setup?: Setup): FieldClassification {
+function implemented(
+  value: JsonValue,
+  base: JsonObject = {},
+  setup?: FieldTestSetup,
+): FieldClassification {
   return { kind: "implemented", value, base, setup };
 }
 
-function rejected(value: JsonValue, base: JsonObject = {}, setup?: Setup): FieldClassification {
+function rejected(
+  value: JsonValue,
+  base: JsonObject = {},
+  setup?: FieldTestSetup,
+): FieldClassification {
   return { kind: "rejected", value, base, setup };
 }
 

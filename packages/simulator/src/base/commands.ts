@@ -9,8 +9,8 @@ import type {
   RangeRequest,
   RangeResponse,
 } from "@raftarium/kv";
-import { isDeleteAll, type ActionResult } from "../checks/reference-model.ts";
-import { asciiOf, bytesOfAscii } from "./text.ts";
+import { isDeleteAll, type ComparableResult } from "../checks/reference-model.ts";
+import { decodeAscii, encodeAscii } from "./text.ts";
 
 /**
  * The prefix of all workload keys. The prefix sorts after the keys of other clients, and `~` sorts
@@ -27,7 +27,7 @@ export function keysRead(action: Action): readonly string[] | null {
 
 /** Encodes a command that deletes all workload keys. */
 export function encodeDeleteAll(requestId: number): Uint8Array {
-  const [key, rangeEnd] = [bytesOfAscii(KEY_PREFIX), bytesOfAscii(`${KEY_PREFIX}~${requestId}`)];
+  const [key, rangeEnd] = [encodeAscii(KEY_PREFIX), encodeAscii(`${KEY_PREFIX}~${requestId}`)];
   return encodeCommand({ kind: "delete-range", key, rangeEnd });
 }
 
@@ -49,7 +49,7 @@ export function encodeAction(
     case "get":
       return null;
     case "put":
-      if (!isRetry) return encodePut(bytesOfAscii(action.key), bytesOfAscii(action.value));
+      if (!isRetry) return encodePut(encodeAscii(action.key), encodeAscii(action.value));
       return encodeCommand({
         kind: "txn",
         compare: mark,
@@ -61,58 +61,63 @@ export function encodeAction(
       // no other workload key.
       return encodeCommand({
         kind: "delete-range",
-        key: bytesOfAscii(action.key),
-        rangeEnd: bytesOfAscii(`${action.key}\0${requestId}`),
+        key: encodeAscii(action.key),
+        rangeEnd: encodeAscii(`${action.key}\0${requestId}`),
       });
     case "cas":
       return encodeCommand({
         kind: "txn",
         compare: [...mark, compareOf({ key: action.key, value: action.expected })],
         success: [writeOf({ key: action.key, value: action.value })],
-        failure: [rangeOf(action.key)],
+        failure: [rangeRequestOf(action.key)],
       });
     case "txn":
       if (isDeleteAll(action)) {
         const put = action.writes.find(({ value }) => value !== null);
         if (put === undefined) return encodeDeleteAll(requestId);
-        const all = { key: bytesOfAscii(KEY_PREFIX), rangeEnd: Uint8Array.of(0) };
+        const all = { key: encodeAscii(KEY_PREFIX), rangeEnd: Uint8Array.of(0) };
         const success: Operation[] = [{ kind: "delete-range", ...all }, writeOf(put)];
         return encodeCommand({ kind: "txn", compare: mark, success, failure: [] });
       }
       return encodeCommand({
         kind: "txn",
         compare: [...mark, ...action.compare.map(compareOf)],
-        success: [...action.writes.map(writeOf), ...action.reads.map(({ key }) => rangeOf(key))],
-        failure: action.reads.map(({ key }) => rangeOf(key)),
+        success: [
+          ...action.writes.map(writeOf),
+          ...action.reads.map(({ key }) => rangeRequestOf(key)),
+        ],
+        failure: action.reads.map(({ key }) => rangeRequestOf(key)),
       });
   }
 }
 
 function compareOf({ key, value }: KeyValue): Compare {
-  const range = { key: bytesOfAscii(key), result: "equal" as const };
+  const range = { key: encodeAscii(key), result: "equal" as const };
   return value === null
     ? { ...range, target: "version", operand: 0 }
-    : { ...range, target: "value", operand: bytesOfAscii(value) };
+    : { ...range, target: "value", operand: encodeAscii(value) };
 }
 
 function writeOf({ key, value }: KeyValue): Operation {
   return value === null
-    ? { kind: "delete-range", key: bytesOfAscii(key) }
-    : { kind: "put", key: bytesOfAscii(key), value: bytesOfAscii(value) };
+    ? { kind: "delete-range", key: encodeAscii(key) }
+    : { kind: "put", key: encodeAscii(key), value: encodeAscii(value) };
 }
 
-export function rangeOf(...keys: readonly string[]): RangeRequest {
+export function rangeRequestOf(...keys: readonly string[]): RangeRequest {
   const [key] = keys;
-  if (keys.length === 1) return { kind: "range", key: bytesOfAscii(key!) };
-  const [first, rangeEnd] = [bytesOfAscii(KEY_PREFIX), bytesOfAscii(`${KEY_PREFIX}~`)];
+  if (keys.length === 1) return { kind: "range", key: encodeAscii(key!) };
+  const [first, rangeEnd] = [encodeAscii(KEY_PREFIX), encodeAscii(`${KEY_PREFIX}~`)];
   return { kind: "range", key: first, rangeEnd };
 }
 
-export function toActionResult(response: KvResponse, action: Action): ActionResult {
+export function toActionResult(response: KvResponse, action: Action): ComparableResult {
   const { revision } = response;
   switch (response.kind) {
     case "range": {
-      const found = new Map(response.kvs.map(({ key, value }) => [asciiOf(key), asciiOf(value)]));
+      const found = new Map(
+        response.kvs.map(({ key, value }) => [decodeAscii(key), decodeAscii(value)]),
+      );
       const values = (keysRead(action) ?? []).map((key) => found.get(key) ?? null);
       return { revision, succeeded: true, values };
     }
@@ -133,11 +138,11 @@ function valuesOf(responses: readonly OperationResponse[]): readonly Value[] {
 
 function valueOf(response: RangeResponse): Value {
   const found = response.kvs[0];
-  return found === undefined ? null : asciiOf(found.value);
+  return found === undefined ? null : decodeAscii(found.value);
 }
 
 /** Returns the action with its result fields filled in from the response. */
-export function withResult(action: Action, result: ActionResult): Action {
+export function withResult(action: Action, result: ComparableResult): Action {
   switch (action.kind) {
     case "get":
       return { ...action, value: result.values[0] ?? null };

@@ -60,7 +60,7 @@ export type FaultAction = Readonly<
       nodeId: number;
       laterUs: number;
       stopsOriginal?: boolean;
-      laterEdits?: FileEdits;
+      laterEdits?: ConfigurationFileEdits;
     }
   /**
    * Restarts the nodes at new addresses. `corrected` selects which configuration files are updated.
@@ -72,7 +72,7 @@ export type FaultAction = Readonly<
       kind: "move";
       nodeIds: readonly number[];
       corrected: "own" | "theirs" | "all";
-      laterEdits?: FileEdits;
+      laterEdits?: ConfigurationFileEdits;
     }
   /**
    * Transfers leadership over a slow link, so the target may receive the request after the leader
@@ -93,7 +93,7 @@ type Pair = readonly [number, number];
  * Configuration file edits that are made when a fault ends. For each pair, the member's entry in
  * the editor's `peers` setting is set to the member's current address.
  */
-export type FileEdits = readonly (readonly [editorId: number, memberId: number])[];
+export type ConfigurationFileEdits = readonly (readonly [editorId: number, memberId: number])[];
 
 /** A requested membership change. */
 export interface MembershipRequest {

@@ -1,13 +1,13 @@
 /** Text helpers for ASCII conversion and canonical JSON. */
 
 /** Encodes an ASCII string. Simulated clients use only ASCII keys and values. */
-export function bytesOfAscii(text: string): Uint8Array {
+export function encodeAscii(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
   for (let index = 0; index < text.length; index += 1) bytes[index] = text.charCodeAt(index);
   return bytes;
 }
 
-export function asciiOf(bytes: Uint8Array): string {
+export function decodeAscii(bytes: Uint8Array): string {
   let text = "";
   for (const byte of bytes) text += String.fromCharCode(byte);
   return text;

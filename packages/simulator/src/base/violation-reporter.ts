@@ -4,7 +4,10 @@ import type { InvariantChecker, Violation } from "@raftarium/checker";
 /** Reports a violation. The text is prefixed with "node N", so it should begin with a verb. */
 export type ViolationReporter = (invariant: Violation["invariant"], detail: string) => void;
 
-export function createReporter(checker: InvariantChecker, nodeId: number): ViolationReporter {
+export function createViolationReporter(
+  checker: InvariantChecker,
+  nodeId: number,
+): ViolationReporter {
   return (invariant, detail) =>
     checker.report({ invariant, explanation: `node ${nodeId} ${detail}`, nodeIds: [nodeId] });
 }

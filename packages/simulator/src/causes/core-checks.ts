@@ -3,7 +3,7 @@ import type { Effect, Input, Raft, RaftOptions } from "@raftarium/raft";
 import { CoreInvariants, CoreStep } from "../core-invariants/index.ts";
 import type { CoreHost, CoreView } from "../core-invariants/index.ts";
 import { ElectionChecks } from "./election-checks.ts";
-import type { NodeMonitor } from "./monitor.ts";
+import type { NodeCauseMonitor } from "./monitor.ts";
 import { ReadChecks } from "./read-checks.ts";
 import { ReplicationChecks } from "./replication-checks.ts";
 
@@ -11,7 +11,7 @@ import { ReplicationChecks } from "./replication-checks.ts";
  * Adds the internal invariants and the cause checks to a core. `raft` must already be wrapped by
  * `tapRaft`, so that the invariant checker sees each step first.
  */
-export function monitorCore(raft: Raft, options: RaftOptions, monitor: NodeMonitor): Raft {
+export function monitorCore(raft: Raft, options: RaftOptions, monitor: NodeCauseMonitor): Raft {
   const checks = new CoreChecks(raft, options, monitor);
   return {
     ...raft,
@@ -24,7 +24,7 @@ export function monitorCore(raft: Raft, options: RaftOptions, monitor: NodeMonit
   };
 }
 
-function hostOf(monitor: NodeMonitor, reads: ReadChecks): CoreHost {
+function hostOf(monitor: NodeCauseMonitor, reads: ReadChecks): CoreHost {
   const { nodeId, serverId, serverIdAt, run } = monitor;
   return {
     fail: (invariant, detail) => monitor.fail(invariant, detail),
@@ -46,7 +46,7 @@ function hostOf(monitor: NodeMonitor, reads: ReadChecks): CoreHost {
 }
 
 class CoreChecks {
-  readonly #monitor: NodeMonitor;
+  readonly #monitor: NodeCauseMonitor;
   readonly #core: CoreView;
   readonly #step: CoreStep;
   readonly #invariants: CoreInvariants;
@@ -56,7 +56,7 @@ class CoreChecks {
   /** The highest index that any node had committed before the current step. */
   #clusterCommitIndex = 0;
 
-  constructor(raft: Raft, options: RaftOptions, monitor: NodeMonitor) {
+  constructor(raft: Raft, options: RaftOptions, monitor: NodeCauseMonitor) {
     const core = raft.inside() as CoreView;
     const step = new CoreStep(core);
     this.#monitor = monitor;

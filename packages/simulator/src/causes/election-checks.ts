@@ -5,7 +5,7 @@
 import type { Message, NodeId, RaftOptions } from "@raftarium/raft";
 import { areVotersChanging, isQuorum } from "../core-invariants/core-step.ts";
 import type { CoreStep, CoreView } from "../core-invariants/core-step.ts";
-import type { NodeMonitor } from "./monitor.ts";
+import type { NodeCauseMonitor } from "./monitor.ts";
 
 type VoteRequest = Extract<Message, { readonly type: "request-vote" }>;
 type VoteResponse = Extract<Message, { readonly type: "request-vote-response" }>;
@@ -20,7 +20,7 @@ export class ElectionChecks {
   readonly #core: CoreView;
   readonly #step: CoreStep;
   readonly #options: RaftOptions;
-  readonly #monitor: NodeMonitor;
+  readonly #monitor: NodeCauseMonitor;
   /** Until this tick a leader's lease may depend on this node, so it must not vote. */
   #leaseUntilTick: number;
   /** The last term that this node started because of TimeoutNow. */
@@ -28,7 +28,7 @@ export class ElectionChecks {
   #lastTimeoutTicks = 0;
   #equalTimeoutCount = 0;
 
-  constructor(core: CoreView, step: CoreStep, options: RaftOptions, monitor: NodeMonitor) {
+  constructor(core: CoreView, step: CoreStep, options: RaftOptions, monitor: NodeCauseMonitor) {
     this.#core = core;
     this.#step = step;
     this.#options = options;

@@ -17,7 +17,7 @@ import type { Timeline } from "../base/timeline.ts";
 import { ProposalLedger } from "./proposal-ledger.ts";
 
 export interface RecoveryCheckPorts {
-  readonly monitor: NodeMonitor;
+  readonly monitor: NodeCauseMonitor;
   /** An RNG that nothing else uses, so that the check does not change the run. */
   readonly rng: Rng;
   readonly openStorage: typeof openStorage;
@@ -30,17 +30,17 @@ export interface RecoveryCheckPorts {
  * their code.
  */
 export interface CauseChecks {
-  monitorCore(raft: Raft, options: RaftOptions, monitor: NodeMonitor): Raft;
-  monitorNode<Result>(node: NodeApi<Result>, monitor: NodeMonitor): void;
+  monitorCore(raft: Raft, options: RaftOptions, monitor: NodeCauseMonitor): Raft;
+  monitorNode<Result>(node: NodeApi<Result>, monitor: NodeCauseMonitor): void;
   monitorSnapshots<Result>(
     machine: StateMachine<Result>,
     appliedIndex: () => number,
-    monitor: NodeMonitor,
+    monitor: NodeCauseMonitor,
   ): StateMachine<Result>;
   checkRecovery(original: MemoryDisk, ports: RecoveryCheckPorts): void;
 }
 
-export interface MonitorOptions {
+export interface CauseMonitorOptions {
   readonly checks: CauseChecks;
   readonly checker: InvariantChecker;
   readonly timeline: Timeline;
@@ -52,11 +52,11 @@ export interface MonitorOptions {
   readonly onResult: (nodeId: number, index: number, result: KvResult | SessionNotice) => void;
 }
 
-export class Monitor {
+export class CauseMonitor {
   readonly checks: CauseChecks;
   readonly checker: InvariantChecker;
   readonly timeline: Timeline;
-  readonly onResult: MonitorOptions["onResult"];
+  readonly onResult: CauseMonitorOptions["onResult"];
   readonly probes = new Probes();
   readonly proposals: ProposalLedger;
   /** The messages sent by processes that are not the member whose ID they use. */
@@ -67,7 +67,7 @@ export class Monitor {
   readonly snapshots = new Map<number, { readonly nodeId: number; readonly bytes: Uint8Array }>();
   readonly #isMuted: boolean;
 
-  constructor({ checks, checker, timeline, isMuted, onResult }: MonitorOptions) {
+  constructor({ checks, checker, timeline, isMuted, onResult }: CauseMonitorOptions) {
     this.checks = checks;
     this.checker = checker;
     this.timeline = timeline;
@@ -76,8 +76,8 @@ export class Monitor {
     this.proposals = new ProposalLedger(checker);
   }
 
-  forNode(nodeId: number, server: ServerIdentity): NodeMonitor {
-    return new NodeMonitor(this, nodeId, server);
+  forNode(nodeId: number, server: ServerIdentity): NodeCauseMonitor {
+    return new NodeCauseMonitor(this, nodeId, server);
   }
 
   report(violation: Violation): void {
@@ -85,10 +85,10 @@ export class Monitor {
   }
 }
 
-/** One node's view of the run's `Monitor`, used by that node's cause checks. */
-export class NodeMonitor {
+/** One node's view of the run's `CauseMonitor`, used by that node's cause checks. */
+export class NodeCauseMonitor {
   readonly checks: CauseChecks;
-  readonly run: Monitor;
+  readonly run: CauseMonitor;
   readonly nodeId: number;
   /** The ID under which the invariant checker knows this process. */
   readonly serverId: number;
@@ -96,7 +96,7 @@ export class NodeMonitor {
   /** The message that the node is processing, or the last one that it processed. */
   envelope: Envelope | null = null;
 
-  constructor(run: Monitor, nodeId: number, { serverId, serverIdAt }: ServerIdentity) {
+  constructor(run: CauseMonitor, nodeId: number, { serverId, serverIdAt }: ServerIdentity) {
     this.checks = run.checks;
     this.run = run;
     this.nodeId = nodeId;

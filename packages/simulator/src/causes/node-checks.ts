@@ -4,11 +4,11 @@
  */
 import type { NodeApi, ProposalOutcome } from "@raftarium/node";
 import { fingerprintOf } from "../base/trace-hash.ts";
-import type { NodeMonitor } from "./monitor.ts";
+import type { NodeCauseMonitor } from "./monitor.ts";
 import type { LogPosition } from "./proposal-ledger.ts";
 
 /** Replaces the node's methods in place, so that the commands it proposes itself are checked too. */
-export function monitorNode<Result>(node: NodeApi<Result>, monitor: NodeMonitor): void {
+export function monitorNode<Result>(node: NodeApi<Result>, monitor: NodeCauseMonitor): void {
   const { checker, proposals } = monitor.run;
   const [receive, propose, read] = [
     node.receive.bind(node),
@@ -62,7 +62,7 @@ export function monitorNode<Result>(node: NodeApi<Result>, monitor: NodeMonitor)
 function checkOutcome(
   outcome: ProposalOutcome<unknown>,
   position: LogPosition | null,
-  monitor: NodeMonitor,
+  monitor: NodeCauseMonitor,
 ): void {
   const { checker, proposals } = monitor.run;
   if (outcome.kind === "unknown") return monitor.reach("a proposal ends with an unknown outcome");

@@ -5,13 +5,13 @@
 import type { Configuration, Effect, Message, NodeId, RaftOptions } from "@raftarium/raft";
 import { areVotersChanging, isQuorum } from "../core-invariants/core-step.ts";
 import type { CoreStep, CoreView } from "../core-invariants/core-step.ts";
-import type { NodeMonitor } from "./monitor.ts";
+import type { NodeCauseMonitor } from "./monitor.ts";
 
 export class ReadChecks {
   readonly #core: CoreView;
   readonly #step: CoreStep;
   readonly #options: RaftOptions;
-  readonly #monitor: NodeMonitor;
+  readonly #monitor: NodeCauseMonitor;
   /** The moment at which this leader first sent each read round. Kept only for lease reads. */
   readonly #rounds = new Map<number, { readonly tick: number; readonly atUs: number }>();
   /** The tick at which this leader sent the latest round that each peer has acknowledged. */
@@ -21,7 +21,7 @@ export class ReadChecks {
   #hasSentTimeoutNow = false;
   #lastRequestId = 0;
 
-  constructor(core: CoreView, step: CoreStep, options: RaftOptions, monitor: NodeMonitor) {
+  constructor(core: CoreView, step: CoreStep, options: RaftOptions, monitor: NodeCauseMonitor) {
     this.#core = core;
     this.#step = step;
     this.#options = options;

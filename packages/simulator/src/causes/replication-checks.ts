@@ -6,7 +6,7 @@ import type { Effect, LogIndex, Message, NodeId, RaftOptions } from "@raftarium/
 import { isQuorum } from "../core-invariants/core-step.ts";
 import type { CoreStep, CoreView } from "../core-invariants/core-step.ts";
 import { acknowledgedIndexOf } from "../core-invariants/replication.ts";
-import type { NodeMonitor } from "./monitor.ts";
+import type { NodeCauseMonitor } from "./monitor.ts";
 
 type EffectOf<Kind> = Extract<Effect, { readonly kind: Kind }>;
 
@@ -14,7 +14,7 @@ export class ReplicationChecks {
   readonly #core: CoreView;
   readonly #step: CoreStep;
   readonly #options: RaftOptions;
-  readonly #monitor: NodeMonitor;
+  readonly #monitor: NodeCauseMonitor;
   /** The tick of the last message from each peer. */
   readonly #heardTicks = new Map<NodeId, number>();
   /** This leader's last log index at each tick. */
@@ -24,7 +24,7 @@ export class ReplicationChecks {
   /** The index of the snapshot of which this node has received a part, or 0. */
   #partialSnapshotIndex: LogIndex = 0;
 
-  constructor(core: CoreView, step: CoreStep, options: RaftOptions, monitor: NodeMonitor) {
+  constructor(core: CoreView, step: CoreStep, options: RaftOptions, monitor: NodeCauseMonitor) {
     this.#core = core;
     this.#step = step;
     this.#options = options;

@@ -3,9 +3,9 @@
  * client to read a difference.
  */
 import type { StateMachine } from "@raftarium/node";
-import { concatenate } from "../checks/divergence.ts";
+import { concatenateBytes } from "../checks/divergence.ts";
 import { diffSnapshots } from "../checks/state-diff.ts";
-import type { NodeMonitor } from "./monitor.ts";
+import type { NodeCauseMonitor } from "./monitor.ts";
 
 /**
  * Wraps a state machine whose snapshots are canonical. A snapshot must equal the state at its first
@@ -14,9 +14,9 @@ import type { NodeMonitor } from "./monitor.ts";
 export function monitorSnapshots<Result>(
   machine: StateMachine<Result>,
   appliedIndex: () => number,
-  monitor: NodeMonitor,
+  monitor: NodeCauseMonitor,
 ): StateMachine<Result> {
-  const stateBytes = (): Uint8Array => concatenate([...machine.snapshot()]);
+  const stateBytes = (): Uint8Array => concatenateBytes([...machine.snapshot()]);
 
   function expectSame(found: Uint8Array, expected: Uint8Array, detail: string): void {
     const difference = diffSnapshots(found, expected);
@@ -39,7 +39,7 @@ export function monitorSnapshots<Result>(
             monitor.reach("a command is applied while a snapshot is being written");
           }
           const detail = `writes a snapshot that differs from the state of node ${first.nodeId} at index ${index}`;
-          expectSame(concatenate(written), first.bytes, detail);
+          expectSame(concatenateBytes(written), first.bytes, detail);
         }
         return next;
       },
@@ -64,7 +64,7 @@ export function monitorSnapshots<Result>(
         end() {
           restoring.end();
           const detail = "restores a state that differs from its snapshot";
-          expectSame(stateBytes(), concatenate(read), detail);
+          expectSame(stateBytes(), concatenateBytes(read), detail);
         },
       };
     },

@@ -5,7 +5,7 @@
  */
 import type { InvariantChecker } from "@raftarium/checker";
 import type { Configuration, LogIndex, RecoveredState } from "@raftarium/raft";
-import { createReporter } from "../base/violation-reporter.ts";
+import { createViolationReporter } from "../base/violation-reporter.ts";
 
 export interface ConfigurationAt {
   /** Index of the configuration's log entry, or 0 for the initial configuration. */
@@ -101,7 +101,7 @@ export class ConfigurationChain {
     commitIndex: LogIndex,
   ): void {
     if (previousIndex <= commitIndex) return;
-    createReporter(this.#checker, nodeId)(
+    createViolationReporter(this.#checker, nodeId)(
       "configuration chain",
       `starts a membership change at index ${index}, but has committed only up to ` +
         `${commitIndex}, and the previous change is at ${previousIndex}`,
@@ -114,7 +114,7 @@ export class ConfigurationChain {
    */
   checkActive(nodeId: number, index: LogIndex, lastIndex: LogIndex, verb = "uses"): void {
     if (index === lastIndex) return;
-    createReporter(this.#checker, nodeId)(
+    createViolationReporter(this.#checker, nodeId)(
       "configuration chain",
       `${verb} the configuration of index ${index}, ` +
         `but the last one in its log is at ${lastIndex}`,

@@ -5,7 +5,7 @@ import { MemoryDisk } from "@raftarium/storage/testing";
 import type { StorageError } from "@raftarium/storage";
 import { expect, test } from "vitest";
 import { createDiskInvariants } from "./disk-invariants.ts";
-import { createReporter } from "../base/violation-reporter.ts";
+import { createViolationReporter } from "../base/violation-reporter.ts";
 
 /** Creates a data directory with a short WAL, and a helper that runs a check on it. */
 function setUp(): {
@@ -35,7 +35,7 @@ function setUp(): {
     work,
     complaints(check) {
       const checker = createInvariantChecker({ voters: [1], durability: true });
-      const rules = createDiskInvariants(disk, createReporter(checker, 1));
+      const rules = createDiskInvariants(disk, createViolationReporter(checker, 1));
       if (check === "removing") rules.removing("log-0000000001");
       else rules.losingPower();
       return checker.violations.map(({ explanation }) => explanation);

@@ -7,10 +7,10 @@ import { expect, test } from "vitest";
 import { createAgreementChecker } from "./state-machine-agreement.ts";
 import { simulate } from "../fuzz/simulation.ts";
 import { diffSnapshots } from "./state-diff.ts";
-import { bytesOfAscii } from "../base/text.ts";
+import { encodeAscii } from "../base/text.ts";
 
 const put = (key: string, value: string): Uint8Array =>
-  encodePut(bytesOfAscii(key), bytesOfAscii(value));
+  encodePut(encodeAscii(key), encodeAscii(value));
 const inSession = (session: number, sequence: number): Uint8Array =>
   loggedCommand(put("k", "v"), { session, sequence, answeredThrough: 0 });
 

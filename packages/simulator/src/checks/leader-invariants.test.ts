@@ -4,7 +4,7 @@ import type { Effect, Input, Raft } from "@raftarium/raft";
 import { appendResponse } from "@raftarium/raft/testing";
 import { beforeEach, expect, test } from "vitest";
 import { LeaderInvariants } from "./leader-invariants.ts";
-import { createReporter } from "../base/violation-reporter.ts";
+import { createViolationReporter } from "../base/violation-reporter.ts";
 
 const ELECTION_TICKS_MAX = 10;
 /** A stub with the parts of a leader's status that the checks read. */
@@ -16,7 +16,7 @@ beforeEach(() => {
   core.progress[0]!.recentlyActive = true;
   checker = createInvariantChecker({ voters: [1, 2, 3], durability: false });
   const raft = { basicStatus: () => core, status: () => core } as unknown as Raft;
-  rules = new LeaderInvariants(raft, createReporter(checker, 1), ELECTION_TICKS_MAX);
+  rules = new LeaderInvariants(raft, createViolationReporter(checker, 1), ELECTION_TICKS_MAX);
 });
 
 const explanations = (): readonly string[] =>

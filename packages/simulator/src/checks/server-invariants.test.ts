@@ -3,7 +3,7 @@ import { createInvariantChecker } from "@raftarium/checker";
 import type { Message, Raft, Role } from "@raftarium/raft";
 import { append as appendAfter, appendResponse, requestVote } from "@raftarium/raft/testing";
 import { beforeEach, describe, expect, test } from "vitest";
-import { createReporter } from "../base/violation-reporter.ts";
+import { createViolationReporter } from "../base/violation-reporter.ts";
 import { createServerInvariants } from "./server-invariants.ts";
 
 /** A stub with the parts of the core's status that the checks read. */
@@ -21,7 +21,7 @@ beforeEach(() => {
   checker = createInvariantChecker({ voters: [1, 2, 3], durability: false });
   rules = createServerInvariants(
     { basicStatus: () => core, status: () => core } as unknown as Raft,
-    createReporter(checker, 1),
+    createViolationReporter(checker, 1),
   );
 });
 

@@ -14,7 +14,7 @@ export type SessionModelLimits = Pick<NodeSettings, "sessionsMax" | "answersPerS
  * - `forgotten`: the response for this sequence number was discarded.
  * - `expired`: the session does not exist.
  */
-export type Verdict = "new" | "answered" | "forgotten" | "expired";
+export type SessionVerdict = "new" | "answered" | "forgotten" | "expired";
 
 interface Session {
   readonly id: number;
@@ -44,7 +44,7 @@ export class SessionModel {
   }
 
   /** Applies a committed command that belongs to a session. */
-  apply({ session: id, sequence, answeredThrough }: SessionPosition): Verdict {
+  apply({ session: id, sequence, answeredThrough }: SessionPosition): SessionVerdict {
     const session = this.#sessions.find((one) => one.id === id);
     if (session === undefined) return "expired";
     this.#sessions = [...this.#sessions.filter((one) => one !== session), session];

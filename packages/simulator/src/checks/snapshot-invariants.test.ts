@@ -3,7 +3,7 @@ import { createInvariantChecker } from "@raftarium/checker";
 import type { Configuration, SnapshotMetadata } from "@raftarium/raft";
 import { expect, test } from "vitest";
 import { ConfigurationChain } from "./configuration-chain.ts";
-import { createReporter } from "../base/violation-reporter.ts";
+import { createViolationReporter } from "../base/violation-reporter.ts";
 import { createSnapshotInvariants } from "./snapshot-invariants.ts";
 
 const three: Configuration = { voters: [1, 2, 3], votersOutgoing: [], learners: [], addresses: {} };
@@ -20,7 +20,7 @@ function violationFor(snapshot: Partial<SnapshotMetadata>): string | null {
   for (const index of [1, 2, 3, 4]) checker.entryAppended(1, index, 2, index, index !== 3);
   chain.appended(3, 2, four);
   checker.committed(1, 4);
-  const check = createSnapshotInvariants(chain, checker, createReporter(checker, 1));
+  const check = createSnapshotInvariants(chain, checker, createViolationReporter(checker, 1));
   const good = { index: 4, term: 2, configuration: four, configurationIndex: 3 };
   check({ ...good, ...snapshot }, "writes");
   return checker.violations[0]?.explanation ?? null;

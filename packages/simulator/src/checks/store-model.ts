@@ -6,8 +6,8 @@ import { decodeCommand } from "@raftarium/kv";
 import type { KeyCommand, KvResult, Operation, RangeRequest } from "@raftarium/kv";
 import { ReferenceModel as FullModel } from "@raftarium/kv/testing";
 import { readCommand } from "@raftarium/node";
-import { asciiOf } from "../base/text.ts";
-import type { Write } from "./reference-model.ts";
+import { decodeAscii } from "../base/text.ts";
+import type { ModelWrite } from "./reference-model.ts";
 
 export class StoreModel {
   readonly #model = new FullModel();
@@ -29,7 +29,7 @@ export class StoreModel {
   }
 
   /** Applies a committed command, and returns its writes in the order that watches deliver them. */
-  apply(index: number, command: KeyCommand): readonly Write[] {
+  apply(index: number, command: KeyCommand): readonly ModelWrite[] {
     const before = this.#model.newest;
     const result = this.#model.apply(command);
     this.#results.set(index, formatResult(result));
@@ -74,19 +74,23 @@ interface Branches {
 }
 
 /** Lists the writes of an operation, and applies them to `values`. */
-function writesOf(operation: Operation, taken: Branches, values: Map<string, string>): Write[] {
+function writesOf(
+  operation: Operation,
+  taken: Branches,
+  values: Map<string, string>,
+): ModelWrite[] {
   if (operation.kind === "range") return [];
   if (operation.kind === "txn") {
     const branch = taken.succeeded === true ? operation.success : operation.failure;
     return branch.flatMap((inner, at) => writesOf(inner, taken.responses![at]!, values));
   }
-  const key = asciiOf(operation.key);
+  const key = decodeAscii(operation.key);
   if (operation.kind === "put") {
-    const value = operation.ignoreValue === true ? values.get(key)! : asciiOf(operation.value);
+    const value = operation.ignoreValue === true ? values.get(key)! : decodeAscii(operation.value);
     values.set(key, value);
     return [{ key, value }];
   }
-  const end = operation.rangeEnd === undefined ? `${key}\0` : asciiOf(operation.rangeEnd);
+  const end = operation.rangeEnd === undefined ? `${key}\0` : decodeAscii(operation.rangeEnd);
   const deleted = [...values.keys()].filter((other) => other >= key && other < end).toSorted();
   for (const other of deleted) values.delete(other);
   return deleted.map((other) => ({ key: other, value: null }));
@@ -142,7 +146,7 @@ function formatResponse(response: AnyResponse): string {
 
 function formatRow({ key, value, createRevision, modRevision, version, lease }: AnyRow): string {
   const [name, text] = [key, value].map((part) =>
-    typeof part === "string" ? part : asciiOf(part),
+    typeof part === "string" ? part : decodeAscii(part),
   );
   return (
     `${name}=${text} (created ${createRevision}, modified ${modRevision}, ` +

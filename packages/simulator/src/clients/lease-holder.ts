@@ -1,12 +1,12 @@
 /** A simulated client that keeps a lease alive and uses it to acquire a lock. */
 import { encodeCommand, type Command } from "@raftarium/kv";
-import type { NodeRequest, Reply } from "../environment/requests.ts";
+import type { NodeRequest, NodeReply } from "../environment/requests.ts";
 import type { LockResult } from "../environment/kv-services.ts";
 import type { Timeline } from "../base/timeline.ts";
 import type { Endpoints } from "./endpoints.ts";
-import type { Call, VirtualClient } from "./virtual-client.ts";
+import type { ClientCall, VirtualClient } from "./virtual-client.ts";
 
-export interface HolderPorts {
+export interface LeaseHolderPorts {
   readonly timeline: Timeline;
   readonly fleet: Endpoints;
   readonly client: VirtualClient;
@@ -17,7 +17,7 @@ export interface HolderPorts {
   readonly name?: string;
 }
 
-export interface HolderListener {
+export interface LeaseHolderListener {
   /** Called before a grant or renewal is sent. Returns a callback to invoke if it succeeds. */
   renewing(): () => void;
   /** Called when a renewal fails after the lease's local expiry time has passed. */
@@ -30,9 +30,9 @@ const EMPTY_REQUEST = { command: null, range: null, serializable: false, request
 
 export class LeaseHolder {
   readonly id: bigint;
-  readonly #ports: HolderPorts;
+  readonly #ports: LeaseHolderPorts;
   readonly #ttlUs: number;
-  readonly #listener: HolderListener;
+  readonly #listener: LeaseHolderListener;
   /** The time until which the client believes that its lease is valid. */
   aliveUntilUs = 0;
   /** True while the client holds and renews the lease. */
@@ -42,7 +42,7 @@ export class LeaseHolder {
   #cancelLock: (() => void) | null = null;
 
   /** @param ttl the lease's time to live in seconds. */
-  constructor(ports: HolderPorts, id: bigint, ttl: number, listener: HolderListener) {
+  constructor(ports: LeaseHolderPorts, id: bigint, ttl: number, listener: LeaseHolderListener) {
     this.#ports = ports;
     this.id = id;
     this.#ttlUs = ttl * 1_000_000;
@@ -62,7 +62,10 @@ export class LeaseHolder {
   /**
    * Sends a grant or renewal. On success, the TTL is counted from the time the request was sent.
    */
-  #requestLease(nodeRequest: Call["nodeRequest"], callback: (isRenewed: boolean) => void): void {
+  #requestLease(
+    nodeRequest: ClientCall["nodeRequest"],
+    callback: (isRenewed: boolean) => void,
+  ): void {
     const sentUs = this.#ports.timeline.nowUs();
     const renewed = this.#listener.renewing();
     this.call(nodeRequest, this.#ttlUs / 1000, (reply) => {
@@ -96,18 +99,18 @@ export class LeaseHolder {
   }
 
   /** Sends a write that is safe to retry. */
-  put(command: Command, callback: (reply: Reply) => void): void {
+  put(command: Command, callback: (reply: NodeReply) => void): void {
     this.call(this.#write(command), this.#ttlUs / 1000, callback);
   }
 
-  #write(command: Command): Call["nodeRequest"] {
+  #write(command: Command): ClientCall["nodeRequest"] {
     return { ...EMPTY_REQUEST, command: encodeCommand(command) };
   }
 
   call(
     nodeRequest: Omit<NodeRequest, "timeoutMs">,
     timeoutMs: number,
-    callback: (reply: Reply) => void,
+    callback: (reply: NodeReply) => void,
   ): void {
     const { client, nodeOf, fleet, name } = this.#ports;
     const times = { timeoutMs, attemptMs: timeoutMs / 4, retryMs: RETRY_MS, attemptsMax: Infinity };
@@ -166,6 +169,6 @@ export class LeaseHolder {
   }
 }
 
-function isExpired(reply: Extract<Reply, { outcome: "ok" }>): boolean {
+function isExpired(reply: Extract<NodeReply, { outcome: "ok" }>): boolean {
   return reply.response?.kind === "renewed" && reply.response.ttl === 0;
 }

@@ -5,7 +5,7 @@
 import type { Configuration, ConfigurationChange } from "@raftarium/raft";
 import type { MembershipRequest } from "../base/faults.ts";
 import { addressOf, leaderOf } from "../environment/fleet.ts";
-import type { ChangeResult } from "../environment/process.ts";
+import type { MembershipChangeResult } from "../environment/process.ts";
 import type { RunContext } from "./run-context.ts";
 
 interface Task {
@@ -19,10 +19,10 @@ interface Task {
 
 /** The targets of fault injection: the processes and the operator. */
 export type FaultTargets = Pick<RunContext, "fleet" | "swarm" | "chain"> & {
-  readonly operator: Operator;
+  readonly operator: MembershipOperator;
 };
 
-export type Operator = ReturnType<typeof createOperator>;
+export type MembershipOperator = ReturnType<typeof createMembershipOperator>;
 
 const RETRY_INTERVAL_US = 100_000;
 /**
@@ -30,7 +30,7 @@ const RETRY_INTERVAL_US = 100_000;
  */
 const RETIRE_AFTER_US = 300_000;
 
-export function createOperator(run: Omit<RunContext, "rng">) {
+export function createMembershipOperator(run: Omit<RunContext, "rng">) {
   const { timeline, checker, counts, fleet, swarm, log } = run;
   const tasks: Task[] = [];
   let stopped = false;
@@ -68,7 +68,7 @@ export function createOperator(run: Omit<RunContext, "rng">) {
     return joiner === undefined || !joiner.isImpostor || joiner.appliedIndex() > 0;
   }
 
-  function onResult(result: ChangeResult, change: ConfigurationChange, task: Task): void {
+  function onResult(result: MembershipChangeResult, change: ConfigurationChange, task: Task): void {
     if (result !== "not now") task.pinnedChange = null;
     if (result !== "done") return;
     counts.add(`membership: ${change.kind}`);

@@ -8,16 +8,16 @@ import { COMPARE_RESULTS, SORT_ORDERS, SORT_TARGETS } from "@raftarium/kv";
 import type { Compare, KeyCommand, KeyValue, KvMachine, KvResult } from "@raftarium/kv";
 import type { Operation, PutRequest, RangeRequest, TxnRequest } from "@raftarium/kv";
 import type { Rng } from "../base/rng.ts";
-import { bytesOfAscii } from "../base/text.ts";
+import { encodeAscii } from "../base/text.ts";
 import { leaderOf } from "../environment/fleet.ts";
 import type { RunContext } from "./run-context.ts";
 
 /**
  * This workload's keys, which sort between the lock workload's and the key-value workload's keys.
  */
-const KEYS = ["d", "d\0", "da", "daa", "db", "db\xff", "dc", "d\xff"].map(bytesOfAscii);
-const KEYS_END = bytesOfAscii("e");
-const VALUES = ["", "a", "ab", "b", "\xc8"].map(bytesOfAscii);
+const KEYS = ["d", "d\0", "da", "daa", "db", "db\xff", "dc", "d\xff"].map(encodeAscii);
+const KEYS_END = encodeAscii("e");
+const VALUES = ["", "a", "ab", "b", "\xc8"].map(encodeAscii);
 const LEASE_IDS = [5n, -5n, 2n ** 60n + 1n];
 /** A lease TTL in seconds, long enough that no lease expires during a run. */
 const TTL = 100_000;
@@ -87,7 +87,7 @@ class RequestSampler {
   bulkWrite(): TxnRequest {
     const first = this.#rng.integer(0, 9);
     const success = Array.from({ length: BULK_KEYS }, (_, at): Operation => {
-      const key = bytesOfAscii(`db${(at * 37) % BULK_KEYS}.${first}`);
+      const key = encodeAscii(`db${(at * 37) % BULK_KEYS}.${first}`);
       return { kind: "put", key, value: this.#rng.pick(VALUES) };
     });
     return { kind: "txn", compare: [], success, failure: [] };

@@ -1,19 +1,19 @@
 /** A simulated client that sends requests to nodes and retries with the real client's logic. */
 import type { CallKind, FailureCause, Retries } from "@raftarium/node";
 import type { Rng } from "../base/rng.ts";
-import type { Monitor } from "../causes/monitor.ts";
+import type { CauseMonitor } from "../causes/monitor.ts";
 import type { Fleet } from "../environment/fleet.ts";
-import type { NodeRequest, Rejection, Reply } from "../environment/requests.ts";
+import type { NodeRequest, NodeRejection, NodeReply } from "../environment/requests.ts";
 import type { Timeline } from "../base/timeline.ts";
 import type { Endpoints } from "./endpoints.ts";
 
-export interface ClientPorts {
+export interface VirtualClientPorts {
   readonly timeline: Timeline;
   readonly fleet: Fleet;
   /** Returns the one-way latency between the client and a node. */
   readonly linkUs: () => number;
   readonly Retries: typeof Retries;
-  readonly monitor?: Monitor | undefined;
+  readonly monitor?: CauseMonitor | undefined;
 }
 
 /** Returns a latency sampler for a client that runs on the same host as the nodes. */
@@ -21,7 +21,7 @@ export function createLinkLatency(rng: Rng): () => number {
   return () => 20 + rng.tail(300);
 }
 
-export interface Call {
+export interface ClientCall {
   readonly kind: CallKind;
   readonly nodeRequest: Omit<NodeRequest, "timeoutMs">;
   /** Returns the node for the given 1-based attempt, or null if no node is available. */
@@ -44,7 +44,7 @@ export interface CallSummary {
 const NO_NODE = "cannot ask any node: none is running; restart one";
 const NO_RESPONSE = "no answer came in time";
 
-type CallPorts = Omit<ClientPorts, "fleet"> & { readonly fleet: Endpoints };
+type CallPorts = Omit<VirtualClientPorts, "fleet"> & { readonly fleet: Endpoints };
 
 export class VirtualClient {
   readonly #ports: CallPorts;
@@ -57,7 +57,7 @@ export class VirtualClient {
    * Performs a call with retries. If it does not succeed and any attempt may have taken effect, the
    * outcome is unknown.
    */
-  call(call: Call, callback: (reply: Reply, ended: CallSummary) => void): void {
+  call(call: ClientCall, callback: (reply: NodeReply, ended: CallSummary) => void): void {
     const { timeline } = this.#ports;
     const nowMs = (): number => timeline.nowUs() / 1000;
     const startedMs = nowMs();
@@ -104,7 +104,7 @@ export class VirtualClient {
   /**
    * Checks the outcome that is reported for a write after an attempt that may have taken effect.
    */
-  #checkGivingUp(last: Rejection, reported: Rejection["outcome"]): void {
+  #checkGivingUp(last: NodeRejection, reported: NodeRejection["outcome"]): void {
     if (last.outcome === "failed") {
       this.#ports.monitor?.probes.reach("a client gives up after an unknown outcome and a failure");
     }
@@ -120,11 +120,11 @@ export class VirtualClient {
   #sendAttempt(
     nodeId: number | null,
     nodeRequest: NodeRequest,
-    end: (reply: Reply, isConnected: boolean) => void,
+    end: (reply: NodeReply, isConnected: boolean) => void,
   ): void {
     const { timeline, fleet, linkUs } = this.#ports;
     let isOver = false;
-    const settle = (reply: Reply, isConnected = true): void => {
+    const settle = (reply: NodeReply, isConnected = true): void => {
       if (isOver) return;
       isOver = true;
       end(reply, isConnected);
@@ -146,11 +146,11 @@ export class VirtualClient {
   }
 }
 
-function causeOf({ notice, isFinal }: Rejection): FailureCause {
+function causeOf({ notice, isFinal }: NodeRejection): FailureCause {
   if (notice !== undefined) return "session-lost";
   return isFinal === true ? "state-machine" : "temporary";
 }
 
-function retryableRejection(outcome: Rejection["outcome"], message: string): Rejection {
+function retryableRejection(outcome: NodeRejection["outcome"], message: string): NodeRejection {
   return { outcome, message, isRetryable: true };
 }

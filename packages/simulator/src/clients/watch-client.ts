@@ -7,7 +7,7 @@ import type {
   WatchStream,
   WatchSender,
 } from "@raftarium/kv";
-import { clientOf } from "../environment/requests.ts";
+import { clientIdentityOf } from "../environment/requests.ts";
 import type { Endpoints, StreamServices } from "./endpoints.ts";
 import type { Timeline } from "../base/timeline.ts";
 
@@ -119,7 +119,11 @@ export class WatchClient {
       connection.hangUp = hangUp;
       process?.inside(({ handler }) => {
         if (connection.isOver) return;
-        const stream = handler.services.watch(this.#senderTo(connection), lost, clientOf(name));
+        const stream = handler.services.watch(
+          this.#senderTo(connection),
+          lost,
+          clientIdentityOf(name),
+        );
         connection.stream = stream;
         connection.startRevision = this.next;
         for (let count = 0; count < (this.#ports.watchCount ?? 1); count += 1) {

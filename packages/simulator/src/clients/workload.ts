@@ -6,7 +6,7 @@ import type { Action, KeyValue, Value } from "@raftarium/linearizability";
 import type { Rng } from "../base/rng.ts";
 import { KEY_PREFIX } from "../base/commands.ts";
 
-export interface Workload {
+export interface KvWorkloadSettings {
   readonly keyCount: number;
   readonly valueBytesMax: number;
   /** Fraction of operations that are forced to be deletes, in addition to the normal mix. */
@@ -16,14 +16,14 @@ export interface Workload {
 }
 
 /** The last value that a client saw for each key, used as the expected value in comparisons. */
-export type LastSeen = Map<string, Value>;
+export type LastSeenValues = Map<string, Value>;
 
 /** Samples a client's next operation. Its result fields are null or empty. */
 export function sampleAction(
   rng: Rng,
-  workload: Workload,
+  workload: KvWorkloadSettings,
   requestId: number,
-  lastSeen: LastSeen,
+  lastSeen: LastSeenValues,
 ): Action {
   const key = sampleKey(rng, workload);
   const value = sampleValue(rng, workload, requestId);
@@ -44,7 +44,11 @@ export function sampleAction(
  * Samples a transaction that either reads all keys or deletes all keys. A deleting transaction may
  * also put one key.
  */
-function sampleAllKeysTxn(rng: Rng, { keyCount }: Workload, put: KeyValue | null): Action {
+function sampleAllKeysTxn(
+  rng: Rng,
+  { keyCount }: KvWorkloadSettings,
+  put: KeyValue | null,
+): Action {
   const all = Array.from({ length: keyCount }, (_, at) => ({ key: keyOf(at + 1), value: null }));
   const isRead = rng.happens(0.7);
   const written = all.map((each) => (each.key === put?.key ? put : each));
@@ -54,10 +58,10 @@ function sampleAllKeysTxn(rng: Rng, { keyCount }: Workload, put: KeyValue | null
 
 function sampleTxn(
   rng: Rng,
-  workload: Workload,
+  workload: KvWorkloadSettings,
   key: string,
   value: string,
-  lastSeen: LastSeen,
+  lastSeen: LastSeenValues,
 ): Action {
   const other = sampleKey(rng, workload);
   const writes: KeyValue[] = [{ key, value }];
@@ -66,11 +70,11 @@ function sampleTxn(
   return { kind: "txn", compare, writes, reads: [{ key: other, value: null }], succeeded: null };
 }
 
-function expectation(rng: Rng, key: string, lastSeen: LastSeen): Value {
+function expectation(rng: Rng, key: string, lastSeen: LastSeenValues): Value {
   return rng.happens(0.1) ? null : (lastSeen.get(key) ?? null);
 }
 
-function sampleKey(rng: Rng, workload: Workload): string {
+function sampleKey(rng: Rng, workload: KvWorkloadSettings): string {
   return keyOf(rng.integer(1, workload.keyCount));
 }
 
@@ -78,7 +82,7 @@ function keyOf(number: number): string {
   return `${KEY_PREFIX}${number}`;
 }
 
-function sampleValue(rng: Rng, workload: Workload, requestId: number): string {
+function sampleValue(rng: Rng, workload: KvWorkloadSettings, requestId: number): string {
   const value = `v${requestId}`;
   if (workload.valueBytesMax <= 8) return value;
   return value.padEnd(rng.integer(value.length, workload.valueBytesMax), ".");

@@ -173,6 +173,6 @@ export function areVotersChanging(core: CoreView): boolean {
   return core.configurationIndex > core.commitIndex || core.configuration.votersOutgoing.length > 0;
 }
 
-export function listIds(nodeIds: Iterable<NodeId>): string {
+export function formatNodeIds(nodeIds: Iterable<NodeId>): string {
   return [...nodeIds].toSorted((left, right) => left - right).join(", ") || "none";
 }

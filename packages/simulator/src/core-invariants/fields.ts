@@ -77,7 +77,7 @@ const OF_A_PEER: Invariants<[PeerView, CoreView]> = [
   ],
 ];
 
-export function checkFields(core: CoreView, host: CoreHost): void {
+export function checkFieldInvariants(core: CoreView, host: CoreHost): void {
   const fail = (statement: string, where = ""): void =>
     host.fail("internal state", `breaks the invariant "${statement}"${where}`);
   for (const [statement, holds] of OF_EVERY_NODE) if (!holds(core)) fail(statement);
@@ -94,7 +94,7 @@ export function checkFields(core: CoreView, host: CoreHost): void {
  * Checks that no two fields share a mutable object. The core's arrays, collections and class
  * instances are mutable. Its plain objects, such as entries and options, may be shared.
  */
-export function checkNoSharing(core: CoreView, host: CoreHost): void {
+export function checkNoSharedMutables(core: CoreView, host: CoreHost): void {
   const objects: object[] = [];
   const names: string[] = [];
   function visit(value: object, name: string): void {

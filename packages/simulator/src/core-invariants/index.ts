@@ -7,8 +7,8 @@
  */
 import type { Effect } from "@raftarium/raft";
 import type { CoreHost, CoreStep, CoreView } from "./core-step.ts";
-import { checkFields, checkNoSharing } from "./fields.ts";
-import { Obligations } from "./obligations.ts";
+import { checkFieldInvariants, checkNoSharedMutables } from "./fields.ts";
+import { LivenessObligations } from "./obligations.ts";
 import { ReadInvariants } from "./reads.ts";
 import { ReplicationInvariants } from "./replication.ts";
 import { VoteInvariants } from "./votes.ts";
@@ -27,7 +27,7 @@ export class CoreInvariants {
   readonly #votes: VoteInvariants;
   readonly #replication: ReplicationInvariants;
   readonly #reads: ReadInvariants;
-  readonly #obligations: Obligations;
+  readonly #obligations: LivenessObligations;
 
   constructor(core: CoreView, step: CoreStep, host: CoreHost) {
     this.#core = core;
@@ -36,7 +36,7 @@ export class CoreInvariants {
     this.#votes = new VoteInvariants(core, step, host);
     this.#replication = new ReplicationInvariants(core, step, host);
     this.#reads = new ReadInvariants(core, step, host);
-    this.#obligations = new Obligations(core, step, host);
+    this.#obligations = new LivenessObligations(core, step, host);
   }
 
   /**
@@ -54,7 +54,7 @@ export class CoreInvariants {
     // Most steps are ticks that only advance a timer, and these two checks read every field.
     const { input, roleBefore } = this.#step;
     if (input.kind === "tick" && effects.length === 0 && this.#core.role === roleBefore) return;
-    checkFields(this.#core, this.#host);
-    checkNoSharing(this.#core, this.#host);
+    checkFieldInvariants(this.#core, this.#host);
+    checkNoSharedMutables(this.#core, this.#host);
   }
 }

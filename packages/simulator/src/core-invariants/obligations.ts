@@ -8,7 +8,7 @@ import type { Configuration, Effect, NodeId, RequestVote } from "@raftarium/raft
 import { committedConfigurationOf, isQuorum, isVoter } from "./core-step.ts";
 import type { CoreHost, CoreStep, CoreView } from "./core-step.ts";
 
-export class Obligations {
+export class LivenessObligations {
   readonly #core: CoreView;
   readonly #step: CoreStep;
   readonly #host: CoreHost;

@@ -5,7 +5,7 @@
  */
 import type { Effect, LogIndex, Message, NodeId } from "@raftarium/raft";
 import { formatConfiguration } from "../checks/configuration-chain.ts";
-import { isQuorum, listIds } from "./core-step.ts";
+import { isQuorum, formatNodeIds } from "./core-step.ts";
 import type { CoreHost, CoreStep, CoreView, ReadView } from "./core-step.ts";
 
 /** A read, with the last round and request that the node had sent when the read arrived. */
@@ -155,7 +155,7 @@ export class ReadInvariants {
       this.#host.fail(
         this.#core.options.leaseReads ? "leader lease" : "read quorum",
         `confirms a read of node ${read.from} without a lease, although the peers that have responded ` +
-          `to a later request (${listIds([...this.#echoedRounds.keys()].filter(confirms))}) ` +
+          `to a later request (${formatNodeIds([...this.#echoedRounds.keys()].filter(confirms))}) ` +
           `complete no quorum of (${formatConfiguration(configuration)})`,
       );
     } else if (index < read.commitIndex) {

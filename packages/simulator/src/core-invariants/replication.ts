@@ -5,7 +5,7 @@
  */
 import type { Effect, LogIndex, Message, NodeId } from "@raftarium/raft";
 import { formatConfiguration } from "../checks/configuration-chain.ts";
-import { isQuorum, listIds } from "./core-step.ts";
+import { isQuorum, formatNodeIds } from "./core-step.ts";
 import type { CoreHost, CoreStep, CoreView } from "./core-step.ts";
 
 export class ReplicationInvariants {
@@ -111,7 +111,7 @@ export class ReplicationInvariants {
       const holders = [id, ...this.#acknowledged.keys()].filter(stores);
       this.#host.fail(
         "committed is durable",
-        `commits index ${commitIndex} with acknowledgments from ${listIds(holders)}, ` +
+        `commits index ${commitIndex} with acknowledgments from ${formatNodeIds(holders)}, ` +
           `which is no quorum of (${formatConfiguration(configuration)})`,
       );
     }

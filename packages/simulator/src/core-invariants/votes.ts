@@ -1,7 +1,7 @@
 /** Every vote that a node counts was cast in that term, and a quorum of them precedes each new role. */
 import type { NodeId } from "@raftarium/raft";
 import { formatConfiguration } from "../checks/configuration-chain.ts";
-import { isQuorum, listIds } from "./core-step.ts";
+import { isQuorum, formatNodeIds } from "./core-step.ts";
 import type { CoreHost, CoreStep, CoreView } from "./core-step.ts";
 
 export class VoteInvariants {
@@ -63,7 +63,7 @@ export class VoteInvariants {
     if (isQuorum(configuration, (voter) => voter === id || this.#preVotes.has(voter))) return;
     this.#host.fail(
       "rules of Figure 2",
-      `starts an election for term ${term} with pre-votes from ${listIds(this.#preVotes)}, ` +
+      `starts an election for term ${term} with pre-votes from ${formatNodeIds(this.#preVotes)}, ` +
         `which is no quorum of (${formatConfiguration(configuration)})`,
     );
   }
@@ -76,7 +76,7 @@ export class VoteInvariants {
     if (isQuorum(configuration, (voter) => votes.has(voter))) return;
     this.#host.fail(
       "election safety",
-      `leads term ${term} with the durable votes of ${listIds(votes)}, ` +
+      `leads term ${term} with the durable votes of ${formatNodeIds(votes)}, ` +
         `which is no quorum of (${formatConfiguration(configuration)})`,
     );
   }

@@ -10,9 +10,9 @@ import {
   type SessionSlot,
 } from "@raftarium/node";
 import type { RunContext } from "../clients/run-context.ts";
-import { VirtualClient, createLinkLatency, type Call } from "../clients/virtual-client.ts";
-import type { Reply } from "../environment/requests.ts";
-import { createVirtualHost, messageOf } from "./machine.ts";
+import { VirtualClient, createLinkLatency, type ClientCall } from "../clients/virtual-client.ts";
+import type { NodeReply } from "../environment/requests.ts";
+import { createVirtualHost, formatThrownValue } from "./machine.ts";
 import type { ReplicaChecker } from "./replica-checker.ts";
 
 interface Worker {
@@ -103,8 +103,8 @@ export class CommandClients {
   #propose(
     number: number,
     slot: SessionSlot | null,
-    call: Partial<Call>,
-    done: (reply: Reply) => void,
+    call: Partial<ClientCall>,
+    done: (reply: NodeReply) => void,
   ): void {
     const command = this.#generate();
     if (command === null) return;
@@ -128,17 +128,17 @@ export class CommandClients {
     try {
       return custom.runOn(host, () => this.#replicas.generateCommand(rng));
     } catch (error) {
-      const explanation = `generateCommand throws: ${messageOf(error)}`;
+      const explanation = `generateCommand throws: ${formatThrownValue(error)}`;
       checker.report({ invariant: "no crash of its own", explanation, nodeIds: [] });
       return null;
     }
   }
 
-  #call(command: Uint8Array, call: Partial<Call>, done: (reply: Reply) => void): void {
+  #call(command: Uint8Array, call: Partial<ClientCall>, done: (reply: NodeReply) => void): void {
     const { fleet, swarm, rng, trace } = this.#run;
     const nodeIds = rng.shuffled(fleet.all.map(({ nodeId }) => nodeId));
     const attemptMs = swarm.requestTimeoutUs / 1000;
-    const defaults: Call = {
+    const defaults: ClientCall = {
       kind: "write",
       nodeRequest: { command, range: null, serializable: false, requestId: null },
       nodeOf: (attempt) => nodeIds[attempt % nodeIds.length]!,

@@ -6,7 +6,7 @@
 import { getU64, putU64 } from "@raftarium/bytes";
 import type { KvMachine } from "@raftarium/kv";
 import { EntryContext } from "@raftarium/node";
-import { concatenate } from "../checks/divergence.ts";
+import { concatenateBytes } from "../checks/divergence.ts";
 import { EPOCH_MS } from "./machine.ts";
 import type { ReplicaChecker } from "./replica-checker.ts";
 import type { Replica } from "./replica.ts";
@@ -46,7 +46,7 @@ export function hostCustomMachine(
       return {
         write: (chunk) => void chunks.push(new Uint8Array(chunk)),
         end() {
-          const bytes = concatenate(chunks);
+          const bytes = concatenateBytes(chunks);
           const index = getU64(bytes, 0);
           const restore = (): void => restoreFrom(replica, index, bytes.subarray(HEADER_BYTES));
           if (nodeId === null) restore();

@@ -1,5 +1,5 @@
 /** Defines what the simulator needs in order to run a user's state machine instead of the store. */
-import type { StateMachine, Versions } from "@raftarium/node";
+import type { StateMachine, StateMachineVersions } from "@raftarium/node";
 import type { Rng } from "../base/rng.ts";
 import type { Swarm } from "../base/swarm-settings.ts";
 
@@ -34,7 +34,7 @@ export interface SimulatedStateMachine {
    * Returns the version information of a replica that was created from a state machine definition,
    * or null for a byte-level state machine.
    */
-  versionsOf(machine: StateMachine): Versions | null;
+  versionsOf(machine: StateMachine): StateMachineVersions | null;
   /**
    * An earlier release of the state machine. If set, every run begins with that release and
    * performs a rolling upgrade to this one.
@@ -84,6 +84,6 @@ export function createVirtualHost(
   };
 }
 
-export function messageOf(error: unknown): string {
+export function formatThrownValue(error: unknown): string {
   return error instanceof Error ? `${error.name}: ${error.message}` : String(error);
 }

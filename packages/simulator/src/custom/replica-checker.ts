@@ -8,11 +8,11 @@ import { EntryContext, type Applied, type StateRow } from "@raftarium/node";
 import type { FaultCounts } from "../base/fault-counts.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
-import { EPOCH_MS, messageOf, type SimulatedStateMachine } from "./machine.ts";
+import { EPOCH_MS, formatThrownValue, type SimulatedStateMachine } from "./machine.ts";
 import { Replica, type ObservedState } from "./replica.ts";
 
 /** The names under which a run counts the commands that the machine accepted and rejected. */
-export const COMMAND_COUNTS = {
+export const COMMAND_COUNTER_NAMES = {
   accepted: "state machine: command accepted",
   rejected: "state machine: command rejected",
   restored: "state machine: snapshot restored",
@@ -159,7 +159,7 @@ export class ReplicaChecker {
 
   /** Restores the snapshot of the state at `index` on a node's replica, and checks the outcome. */
   restore(nodeId: number, replica: Replica, index: number, restore: () => void): void {
-    this.#ports.counts.add(COMMAND_COUNTS.restored);
+    this.#ports.counts.add(COMMAND_COUNTER_NAMES.restored);
     const place = (): string => `when it restores the snapshot taken after ${this.#nameOf(index)}`;
     this.#guard(nodeId, place, () => {
       restore();
@@ -172,7 +172,7 @@ export class ReplicaChecker {
     try {
       return run();
     } catch (error) {
-      const explanation = `the state machine throws ${place()}, which would crash the node: ${messageOf(error)}`;
+      const explanation = `the state machine throws ${place()}, which would crash the node: ${formatThrownValue(error)}`;
       this.#report("no crash of its own", nodeId, explanation);
       return null;
     }
@@ -189,7 +189,7 @@ export class ReplicaChecker {
     const timeMs = EPOCH_MS + Math.floor(this.#ports.nowUs() / 1000) + this.#jumpedMs;
     const { release } = reference;
     const { result } = reference.apply(command, this.#contextAt(index, timeMs));
-    if (release !== reference.release) this.#ports.counts.add(COMMAND_COUNTS.upgraded);
+    if (release !== reference.release) this.#ports.counts.add(COMMAND_COUNTER_NAMES.upgraded);
     if (reference.read(finishSnapshot).hash !== before.hash) {
       const explanation =
         `a snapshot that was begun before ${this.#nameOf(index, command)} changes when that ` +
@@ -222,12 +222,14 @@ export class ReplicaChecker {
     const { counts } = this.#ports;
     const { release } = this.#reference;
     const rejection = release.rejectionOf(result);
-    counts.add(rejection === null ? COMMAND_COUNTS.accepted : COMMAND_COUNTS.rejected);
+    counts.add(
+      rejection === null ? COMMAND_COUNTER_NAMES.accepted : COMMAND_COUNTER_NAMES.rejected,
+    );
     if (rejection === null) return;
     // Errors that differ only in an id or an amount count as one.
     const kind = rejection.text.replaceAll(/\d+/g, "N").slice(0, 120);
     if (this.#errors.size < ERRORS_MAX) this.#errors.add(kind);
-    counts.add(COMMAND_COUNTS.error + (this.#errors.has(kind) ? kind : "other errors"));
+    counts.add(COMMAND_COUNTER_NAMES.error + (this.#errors.has(kind) ? kind : "other errors"));
     // The earlier release need not understand the commands of the new one.
     if (!rejection.isBug || release !== this.custom) return;
     const explanation =

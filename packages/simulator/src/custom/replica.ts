@@ -1,9 +1,9 @@
 /** One instance of a user's state machine, and what can be observed of its state from outside. */
 import type { Applied, ApplyContext, StateMachine, StateRow } from "@raftarium/node";
-import { concatenate } from "../checks/divergence.ts";
+import { concatenateBytes } from "../checks/divergence.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
-import { createVirtualHost, messageOf } from "./machine.ts";
+import { createVirtualHost, formatThrownValue } from "./machine.ts";
 import type { SimulatedStateMachine, VirtualHost } from "./machine.ts";
 
 const ROWS_MAX = 200;
@@ -26,7 +26,7 @@ interface SnapshotDigest {
 }
 
 /** The schedule of a rolling upgrade on one replica. */
-export interface Upgrade {
+export interface UpgradeSchedule {
   /** The replica restarts with the new release before it applies this index. */
   readonly restartIndex: number;
   /** All replicas switch to the new release's version before they apply this index. */
@@ -50,14 +50,14 @@ export class Replica {
   readonly #custom: SimulatedStateMachine;
   readonly #seed: number;
   readonly #host: VirtualHost;
-  readonly #upgrade: Upgrade;
+  readonly #upgrade: UpgradeSchedule;
 
   constructor(
     custom: SimulatedStateMachine,
     seed: number,
     rng: Rng,
     nowUs: () => number,
-    upgrade: Upgrade,
+    upgrade: UpgradeSchedule,
   ) {
     this.#upgrade = upgrade;
     this.release = custom.upgradeFrom ?? custom;
@@ -169,7 +169,7 @@ export class Replica {
     let hasMore = readChunk();
     return () => {
       while (hasMore) hasMore = readChunk();
-      const all = concatenate(chunks);
+      const all = concatenateBytes(chunks);
       return { bytes: all.length, hash: fingerprintOf(all) };
     };
   }
@@ -178,7 +178,7 @@ export class Replica {
     try {
       return new Uint8Array(this.machine.query(query));
     } catch (error) {
-      return messageOf(error);
+      return formatThrownValue(error);
     }
   }
 }

@@ -7,7 +7,7 @@ import type { Timeline } from "../base/timeline.ts";
 /** Maximum number of missed ticks that are delivered late, as in the real server's tick source. */
 const CATCH_UP_TICKS_MAX = 3;
 
-export class Backlog {
+export class ProcessEventBacklog {
   readonly #timeline: Timeline;
   /** Runs a task inside the process. */
   readonly #run: (task: () => void) => void;

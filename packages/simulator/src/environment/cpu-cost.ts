@@ -19,7 +19,7 @@ export function isRangeScan({ rangeEnd = new Uint8Array(0) }: RangeRequest): boo
 }
 
 /** Computes a result in the first step, and then consumes `count` steps of CPU time. */
-export function* inSteps<Result>(
+export function* withCpuCost<Result>(
   count: number,
   occupy: Occupy,
   compute: () => Result,
@@ -42,7 +42,7 @@ export function withSlowDeletes(kv: KvMachine, count: number, occupy: Occupy): K
     applyInSteps(command, index) {
       if (!isLong(command)) return kv.applyInSteps(command, index);
       return (function* () {
-        yield* inSteps(count, occupy, () => undefined);
+        yield* withCpuCost(count, occupy, () => undefined);
         return kv.apply(command, index);
       })();
     },

@@ -21,8 +21,8 @@ import {
 } from "@raftarium/kv";
 import { LeaderlessTimer, type CooperativeScheduler } from "@raftarium/node";
 import type { ClientView } from "@raftarium/observer";
-import { clientOf } from "./requests.ts";
-import type { NodeRequest, Rejection, Reply, ServedNode } from "./requests.ts";
+import { clientIdentityOf } from "./requests.ts";
+import type { NodeRequest, NodeRejection, NodeReply, ServedNode } from "./requests.ts";
 import type { Timeline } from "../base/timeline.ts";
 
 /** Interval at which a node checks whether it has been without a leader for too long. */
@@ -52,7 +52,7 @@ export interface KvServicePorts {
   readonly ask: (
     nodeRequest: NodeRequest,
     forwardedBy: null,
-    callback: (reply: Reply) => void,
+    callback: (reply: NodeReply) => void,
   ) => void;
   readonly tickUs: number;
   readonly ticks: TickCount;
@@ -66,7 +66,7 @@ export interface KvServicePorts {
   readonly abandonEntry: typeof abandonEntry;
 }
 
-export type LockResult = ({ readonly outcome: "ok" } & QueueEntry) | Rejection;
+export type LockResult = ({ readonly outcome: "ok" } & QueueEntry) | NodeRejection;
 
 /** A client that is waiting for a lock. */
 interface LockWaiter {
@@ -80,7 +80,7 @@ interface LockWaiter {
 
 const IGNORE = (): void => undefined;
 
-const EXPIRED: Rejection = {
+const EXPIRED: NodeRejection = {
   outcome: "failed",
   message: "mutex: session is expired",
   isRetryable: false,
@@ -160,7 +160,7 @@ export class KvServices {
   /** Renews a lease on the leader. Returns its TTL in seconds, or 0 if the lease does not exist. */
   renew(id: bigint, client: string | undefined): number {
     this.#keepTime();
-    if (client !== undefined) this.lessor.heldBy(id, clientOf(client));
+    if (client !== undefined) this.lessor.heldBy(id, clientIdentityOf(client));
     return this.lessor.renew(id);
   }
 
@@ -261,7 +261,7 @@ export class KvServices {
   #send(
     nodeRequest: QueueTxn | RangeRequest,
     client: string | undefined,
-    callback: (reply: Reply) => void,
+    callback: (reply: NodeReply) => void,
   ): void {
     const { ask, requestMs, serviceObserver: watch } = this.#ports;
     if (nodeRequest.kind === "txn") watch?.writes(nodeRequest);

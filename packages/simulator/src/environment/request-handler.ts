@@ -7,7 +7,7 @@ import type { KvResult, RangeRequest } from "@raftarium/kv";
 import {
   confirmLeadership,
   isSessionNotice,
-  LongReads,
+  LongReadLimiter,
   OpenRequest,
   RequestTracker,
   textOf,
@@ -28,13 +28,19 @@ import type {
   RoutedWrite,
 } from "@raftarium/node";
 import type { ObservationBody } from "@raftarium/observer";
-import { clientOf } from "./requests.ts";
-import type { NodeResponse, NodeRequest, Rejection, Reply, ServedNode } from "./requests.ts";
-import type { NodeMonitor } from "../causes/monitor.ts";
+import { clientIdentityOf } from "./requests.ts";
+import type {
+  NodeResponse,
+  NodeRequest,
+  NodeRejection,
+  NodeReply,
+  ServedNode,
+} from "./requests.ts";
+import type { NodeCauseMonitor } from "../causes/monitor.ts";
 import type { FaultCounts } from "../base/fault-counts.ts";
 import { KvServices, type KvServicePorts } from "./kv-services.ts";
 import type { Timeline } from "../base/timeline.ts";
-import { inSteps, isRangeScan } from "./cpu-cost.ts";
+import { withCpuCost, isRangeScan } from "./cpu-cost.ts";
 
 const FAILURE_MESSAGES: Readonly<Record<FailureReason, string>> = {
   "no-leader": TEXT.noLeader,
@@ -65,7 +71,7 @@ export interface RequestHandlerPorts extends Pick<
 > {
   readonly timeline: Timeline;
   readonly counts: FaultCounts;
-  readonly monitor: NodeMonitor | null;
+  readonly monitor: NodeCauseMonitor | null;
   /**
    * Runs a call into the process. The call is dropped after a crash, and queued while the process
    * is paused or busy.
@@ -79,7 +85,7 @@ export interface RequestHandlerPorts extends Pick<
   readonly forward: (
     leaderId: number,
     nodeRequest: NodeRequest,
-    callback: (reply: Reply | null) => void,
+    callback: (reply: NodeReply | null) => void,
   ) => boolean;
   /** Delay before a request that found no leader is retried. */
   readonly retryUs: number;
@@ -96,15 +102,15 @@ interface ReadResult {
   readonly result: KvResult;
 }
 
-interface SentWrite extends RoutedWrite<Rejection, Request> {
+interface SentWrite extends RoutedWrite<NodeRejection, Request> {
   readonly nodeRequest: NodeRequest;
 }
 
-export class RequestHandler extends RequestTracker<Rejection> {
+export class RequestHandler extends RequestTracker<NodeRejection> {
   readonly #served: ServedNode;
   readonly #ports: RequestHandlerPorts;
-  readonly #attempts: RequestDispatcher<SentWrite, Rejection>;
-  readonly #longReads: LongReads;
+  readonly #attempts: RequestDispatcher<SentWrite, NodeRejection>;
+  readonly #longReads: LongReadLimiter;
   readonly services: KvServices;
   /** Time of the next sweep for expired requests. */
   #sweepMs = Infinity;
@@ -126,10 +132,10 @@ export class RequestHandler extends RequestTracker<Rejection> {
       nowMs: () => ports.clockUs() / 1000,
       soon: (task) => ports.timeline.soon(() => ports.enter(task)),
     });
-    this.#longReads = new LongReads(turns);
+    this.#longReads = new LongReadLimiter(turns);
     const ask: KvServicePorts["ask"] = (...request) => this.ask(...request);
     this.services = new KvServices(served, { ...ports, turns, ask, requestMs: REQUEST_MS_MAX });
-    this.#attempts = new ports.Attempts<SentWrite, Rejection>(served.node, {
+    this.#attempts = new ports.Attempts<SentWrite, NodeRejection>(served.node, {
       later: (task) => ports.timeline.after(ports.retryUs, () => ports.enter(task)),
       forward: (write, leaderId, ended) => this.#forward(write, leaderId, ended),
       exclusion: () =>
@@ -147,7 +153,7 @@ export class RequestHandler extends RequestTracker<Rejection> {
     this.#served.node.observe(body);
   }
 
-  failed(reason: FailureReason): Rejection {
+  failed(reason: FailureReason): NodeRejection {
     if (reason === "overloaded") this.#ports.counts.add("refused: too much is uncommitted");
     else if (reason === "disk-full") this.#ports.counts.add("refused: the disk is full");
     const text = FAILURE_MESSAGES[reason];
@@ -157,11 +163,11 @@ export class RequestHandler extends RequestTracker<Rejection> {
     return { outcome: "failed", message, isRetryable };
   }
 
-  unknown(reason: IndeterminateReason): Rejection {
+  unknown(reason: IndeterminateReason): NodeRejection {
     return { outcome: "unknown", message: INDETERMINATE_MESSAGES[reason], isRetryable: true };
   }
 
-  endOf({ outcome, message }: Rejection): RequestEnd {
+  endOf({ outcome, message }: NodeRejection): RequestEnd {
     return { outcome, detail: message };
   }
 
@@ -169,7 +175,7 @@ export class RequestHandler extends RequestTracker<Rejection> {
   ask(
     nodeRequest: NodeRequest,
     forwardedBy: number | null,
-    callback: (reply: Reply) => void,
+    callback: (reply: NodeReply) => void,
   ): void {
     const { requestId: name, timeoutMs, command, range, renews } = nodeRequest;
     const request: Request = new Request(
@@ -231,7 +237,9 @@ export class RequestHandler extends RequestTracker<Rejection> {
       index: Math.max(readIndex, machine.appliedIndex),
       result: kv.range(range),
     });
-    return wideSteps > 0 && isRangeScan(range) ? inSteps(wideSteps, occupy, execute) : execute();
+    return wideSteps > 0 && isRangeScan(range)
+      ? withCpuCost(wideSteps, occupy, execute)
+      : execute();
   }
 
   /**
@@ -292,7 +300,7 @@ export class RequestHandler extends RequestTracker<Rejection> {
   #forward(
     { nodeRequest, request }: SentWrite,
     leaderId: number,
-    ended: (how: ForwardFailure<Rejection>) => void,
+    ended: (how: ForwardFailure<NodeRejection>) => void,
   ): void {
     this.#expectNoDoubt(request, "forwards a write again");
     const timeoutMs = request.deadlineMs - this.nowMs();
@@ -315,7 +323,7 @@ export class RequestHandler extends RequestTracker<Rejection> {
   #factsOf(nodeRequest: NodeRequest): RequestDescription {
     const { client } = nodeRequest;
     const facts = this.#describe(nodeRequest);
-    return client === undefined ? facts : { ...facts, client: clientOf(client) };
+    return client === undefined ? facts : { ...facts, client: clientIdentityOf(client) };
   }
 
   #describe({ command, range, serializable, renews }: NodeRequest): RequestDescription {
@@ -335,12 +343,16 @@ export class RequestHandler extends RequestTracker<Rejection> {
   }
 }
 
-class Request extends OpenRequest<Rejection> {
+class Request extends OpenRequest<NodeRejection> {
   /** True while an attempt of this write is in flight, succeeded or has an unknown outcome. */
   mayTakeEffect = false;
-  readonly #callback: (reply: Reply) => void;
+  readonly #callback: (reply: NodeReply) => void;
 
-  constructor(handler: RequestHandler, terms: RequestMetadata, callback: (reply: Reply) => void) {
+  constructor(
+    handler: RequestHandler,
+    terms: RequestMetadata,
+    callback: (reply: NodeReply) => void,
+  ) {
     super(handler, terms);
     this.#callback = callback;
   }
@@ -378,7 +390,7 @@ class Request extends OpenRequest<Rejection> {
     this.observeEnd({ outcome: "ok", detail: "" });
   }
 
-  protected refuse(refusal: Rejection): void {
+  protected refuse(refusal: NodeRejection): void {
     this.#callback(refusal);
   }
 }

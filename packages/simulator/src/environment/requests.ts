@@ -4,7 +4,7 @@ import type { NodeApi, SessionNotice, StateMachine } from "@raftarium/node";
 import type { ClientView } from "@raftarium/observer";
 
 /** Returns the client identity that observers display. */
-export function clientOf(name: string | undefined): ClientView {
+export function clientIdentityOf(name: string | undefined): ClientView {
   return name === undefined ? { address: "", agent: "" } : { address: name, agent: name, id: name };
 }
 
@@ -39,11 +39,11 @@ export type NodeResponse = KvResponse | LeaseRenewal;
  * A node's reply to a request. For a command that opens a session, `response` is null and `index`
  * is the new session's ID.
  */
-export type Reply =
+export type NodeReply =
   | { readonly outcome: "ok"; readonly index: number; readonly response: NodeResponse | null }
-  | Rejection;
+  | NodeRejection;
 
-export interface Rejection {
+export interface NodeRejection {
   readonly outcome: "failed" | "unknown";
   readonly message: string;
   /** True if the forwarding node may retry the request with another leader. */

@@ -18,7 +18,7 @@ type Pair = readonly [source: number, target: number];
  *
  * @param victimId the node that a fault of a single node should hit, or null to choose one.
  */
-export function chooseAction(
+export function chooseFaultAction(
   kind: FaultKind,
   targets: FaultTargets,
   rng: Rng,

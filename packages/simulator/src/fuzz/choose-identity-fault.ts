@@ -2,10 +2,10 @@
  * Chooses the faults that wipe, copy or move data directories. They happen at any time, except in the
  * cases that the fault model in docs/internals/safety.md excludes.
  */
-import type { FaultAction, FileEdits } from "../base/faults.ts";
+import type { FaultAction, ConfigurationFileEdits } from "../base/faults.ts";
 import type { Rng } from "../base/rng.ts";
 import type { FaultTargets } from "../clients/operator.ts";
-import { includeMajority, requiredConfigurations } from "./healing.ts";
+import { containsVoterMajority, requiredConfigurations } from "./healing.ts";
 
 /** Chooses one voter that loses its data directory, or two that swap theirs. */
 export function chooseLostDirectory({ fleet, chain }: FaultTargets, rng: Rng): FaultAction | null {
@@ -15,7 +15,8 @@ export function chooseLostDirectory({ fleet, chain }: FaultTargets, rng: Rng): F
   const usable = fleet.all.filter(({ nodeId }) => fleet.isUsable(nodeId));
   const survivors = usable.filter(({ nodeId }) => !victimIds.includes(nodeId));
   if (nextId === null || survivors.length + victimIds.length > usable.length) return null;
-  if (!includeMajority(survivors, requiredConfigurations(usable, chain.committed))) return null;
+  if (!containsVoterMajority(survivors, requiredConfigurations(usable, chain.committed)))
+    return null;
   // A voter may lose its directory only if every node that counts its vote knows its directory ID.
   // Promotion registers the ID. A founding member or a directly added voter votes without a
   // registered ID, so it is chosen only once every node has stored its ID.
@@ -37,7 +38,7 @@ export function chooseMove(
 ): FaultAction | null {
   const nodeIds = fleet.all.map(({ nodeId }) => nodeId).filter((nodeId) => fleet.isUsable(nodeId));
   if (nodeIds.length === 0) return null;
-  const laterEdits: FileEdits = Array.from({ length: rng.pick([0, 0, 1, 3]) }, () => [
+  const laterEdits: ConfigurationFileEdits = Array.from({ length: rng.pick([0, 0, 1, 3]) }, () => [
     rng.pick(nodeIds),
     rng.pick(nodeIds),
   ]);

@@ -1,13 +1,13 @@
 /** Describes a process's state for comparisons and violation reports. */
 import { fingerprintOf } from "../base/trace-hash.ts";
-import { concatenate } from "../checks/divergence.ts";
+import { concatenateBytes } from "../checks/divergence.ts";
 import type { VirtualProcess } from "../environment/process.ts";
 import type { RunningNode } from "../environment/running-node.ts";
 
 /** Returns the size and hash of the state machine's snapshot, which must be equal on every node. */
 export function snapshotFingerprintOf(running: RunningNode | null | undefined): string {
   // The chunk boundaries may differ between nodes, so only the concatenation is compared.
-  const bytes = concatenate([...(running?.machine.snapshot() ?? [])]);
+  const bytes = concatenateBytes([...(running?.machine.snapshot() ?? [])]);
   return `${bytes.length} bytes, ${fingerprintOf(bytes).toString(16)}`;
 }
 

@@ -12,7 +12,7 @@ type Timing = Pick<Swarm, "tickUs" | "electionTicksMin">;
 type ApplyFocus = (swarm: Swarm, rng: Rng) => Partial<Swarm>;
 
 /** Returns the minimum election timeout, which is the unit of the faults' intervals and durations. */
-export function electionUsOf({ tickUs, electionTicksMin }: Timing): number {
+export function electionTimeoutUsOf({ tickUs, electionTicksMin }: Timing): number {
   return tickUs * electionTicksMin;
 }
 
@@ -25,13 +25,13 @@ interface PlanOptions {
   readonly lasts?: readonly number[];
 }
 
-export function samplePlans(
+export function sampleFaultPlans(
   timing: Timing,
   rng: Rng,
   kinds: readonly FaultKind[],
   { share, every, lasts = [0.02, 0.5, 1.5, 3] }: PlanOptions,
 ): FaultPlan[] {
-  const electionUs = electionUsOf(timing);
+  const electionUs = electionTimeoutUsOf(timing);
   return kinds
     .filter(() => rng.happens(share))
     .map((kind) => ({
@@ -43,7 +43,7 @@ export function samplePlans(
 
 /** Returns a trigger whose fault follows the coverage point at once and lasts for some election timeouts. */
 function triggerOf(timing: Timing, probe: Probe, kind: FaultKind, lasts: number): FaultTrigger {
-  return { probe, kind, rate: 0.7, delayUsMax: 1, durationUs: lasts * electionUsOf(timing) };
+  return { probe, kind, rate: 0.7, delayUsMax: 1, durationUs: lasts * electionTimeoutUsOf(timing) };
 }
 
 /** Keeps about a quarter of the sampled faults, so that a focus also meets unrelated ones. */
@@ -53,13 +53,13 @@ function someFaults({ faults }: Swarm, rng: Rng): FaultPlan[] {
 
 /** Returns a network whose messages take a good part of an election timeout and are reordered. */
 function slowNetwork(swarm: Swarm, rng: Rng): Swarm["network"] {
-  const jitterUs = Math.round(electionUsOf(swarm) * rng.pick([0.05, 0.1, 0.2]));
+  const jitterUs = Math.round(electionTimeoutUsOf(swarm) * rng.pick([0.05, 0.1, 0.2]));
   return { ...swarm.network, jitterUs, dropRate: rng.pick([0, 0, 0.05]), reorder: true };
 }
 
 /** Returns the settings of a disk that is so slow that several messages arrive during one fsync. */
 function slowDisk(swarm: Swarm): Partial<Swarm> {
-  const syncUsMin = Math.round(electionUsOf(swarm) / 12);
+  const syncUsMin = Math.round(electionTimeoutUsOf(swarm) / 12);
   return { syncUsMin, syncJitterUs: syncUsMin, requestTimeoutUs: 5000 * US_PER_MS };
 }
 
@@ -71,8 +71,12 @@ const handovers: ApplyFocus = (swarm, rng) => ({
   priorities: true,
   entriesPerAppendMax: 256,
   faults: [
-    ...samplePlans(swarm, rng, ["hung disk", "full disk"], { share: 1, every: 3, lasts: [3, 6] }),
-    ...samplePlans(swarm, rng, ["slow disk", "one-way cut"], { share: 0.3, every: 5 }),
+    ...sampleFaultPlans(swarm, rng, ["hung disk", "full disk"], {
+      share: 1,
+      every: 3,
+      lasts: [3, 6],
+    }),
+    ...sampleFaultPlans(swarm, rng, ["slow disk", "one-way cut"], { share: 0.3, every: 5 }),
   ],
   valueBytesMax: 1000,
   segmentBytes: 4096,
@@ -86,12 +90,12 @@ const elections: ApplyFocus = (swarm, rng) => ({
   leaseReads: rng.happens(0.4),
   clientCount: 1,
   faults: [
-    ...samplePlans(swarm, rng, ["campaign"], { share: 0.9, every: 0.6 }),
-    ...samplePlans(swarm, rng, ["isolate leader", "transfer", "partial cut"], {
+    ...sampleFaultPlans(swarm, rng, ["campaign"], { share: 0.9, every: 0.6 }),
+    ...sampleFaultPlans(swarm, rng, ["isolate leader", "transfer", "partial cut"], {
       share: 0.5,
       every: 3,
     }),
-    ...samplePlans(swarm, rng, ["crash", "crash followers"], {
+    ...sampleFaultPlans(swarm, rng, ["crash", "crash followers"], {
       share: 0.5,
       every: 3,
       lasts: [0.02],
@@ -116,13 +120,13 @@ const replication: ApplyFocus = (swarm, rng) => ({
     ? [triggerOf(swarm, "a candidate wins with uncommitted entries", "hung disk", 5)]
     : [],
   faults: [
-    ...samplePlans(swarm, rng, ["isolate leader"], {
+    ...sampleFaultPlans(swarm, rng, ["isolate leader"], {
       share: 1,
       every: rng.pick([0.6, 2]),
       lasts: [1.5, 2.5],
     }),
-    ...samplePlans(swarm, rng, ["campaign"], { share: 0.8, every: 0.6 }),
-    ...samplePlans(swarm, rng, ["transfer", "slow disk", "hung disk"], {
+    ...sampleFaultPlans(swarm, rng, ["campaign"], { share: 0.8, every: 0.6 }),
+    ...sampleFaultPlans(swarm, rng, ["transfer", "slow disk", "hung disk"], {
       share: 0.45,
       every: 2,
       lasts: [1.5, 3],
@@ -144,9 +148,12 @@ const membership: ApplyFocus = (swarm, rng) => {
     clientCount: rng.integer(1, 2),
     readShare: 0.3,
     faults: [
-      ...samplePlans(swarm, rng, MEMBER_KINDS, { share: 0.75, every: operators > 1 ? 2.5 : 4 }),
-      ...samplePlans(swarm, rng, IDENTITY_KINDS, { share: 0.1, every: 5, lasts: [1.5, 3] }),
-      ...samplePlans(swarm, rng, LEADER_KINDS, { share: 0.5, every: 4 }),
+      ...sampleFaultPlans(swarm, rng, MEMBER_KINDS, {
+        share: 0.75,
+        every: operators > 1 ? 2.5 : 4,
+      }),
+      ...sampleFaultPlans(swarm, rng, IDENTITY_KINDS, { share: 0.1, every: 5, lasts: [1.5, 3] }),
+      ...sampleFaultPlans(swarm, rng, LEADER_KINDS, { share: 0.5, every: 4 }),
     ],
   };
 };
@@ -160,12 +167,15 @@ const identities: ApplyFocus = (swarm, rng) => {
     // A node that catches up entry by entry passes through every earlier configuration.
     ...(rng.happens(0.5) && { entriesPerAppendMax: 1, snapshotEntries: 100_000 }),
     faults: [
-      ...samplePlans(swarm, rng, [kind], { share: 1, every: 3, lasts: [1.5, 4] }),
-      ...samplePlans(swarm, rng, IDENTITY_KINDS, { share: 0.2, every: 5, lasts: [1.5, 4] }),
-      ...samplePlans(swarm, rng, MEMBER_KINDS, { share: kind === "move" ? 0.5 : 0.25, every: 4 }),
+      ...sampleFaultPlans(swarm, rng, [kind], { share: 1, every: 3, lasts: [1.5, 4] }),
+      ...sampleFaultPlans(swarm, rng, IDENTITY_KINDS, { share: 0.2, every: 5, lasts: [1.5, 4] }),
+      ...sampleFaultPlans(swarm, rng, MEMBER_KINDS, {
+        share: kind === "move" ? 0.5 : 0.25,
+        every: 4,
+      }),
       // A node that is down for long misses moves and membership changes.
-      ...samplePlans(swarm, rng, ["crash"], { share: 0.5, every: 8, lasts: [4, 10] }),
-      ...samplePlans(swarm, rng, LEADER_KINDS, { share: 0.6, every: kind === "copy" ? 2 : 4 }),
+      ...sampleFaultPlans(swarm, rng, ["crash"], { share: 0.5, every: 8, lasts: [4, 10] }),
+      ...sampleFaultPlans(swarm, rng, LEADER_KINDS, { share: 0.6, every: kind === "copy" ? 2 : 4 }),
     ],
   };
 };
@@ -183,10 +193,10 @@ const reads: ApplyFocus = (swarm, rng) => {
     restUs: 0,
     requestTimeoutUs: rng.pick([400, 1500]) * US_PER_MS,
     faults: [
-      ...samplePlans(swarm, rng, kinds, { share: 0.6, every: 4, lasts: [1.5, 3] }),
-      ...samplePlans(swarm, rng, ["late handover"], { share: leaseReads ? 0.4 : 0, every: 5 }),
-      ...samplePlans(swarm, rng, MEMBER_KINDS, { share: 0.2, every: 8 }),
-      ...samplePlans(swarm, rng, ["crash"], { share: 0.3, every: 4, lasts: [0.02] }),
+      ...sampleFaultPlans(swarm, rng, kinds, { share: 0.6, every: 4, lasts: [1.5, 3] }),
+      ...sampleFaultPlans(swarm, rng, ["late handover"], { share: leaseReads ? 0.4 : 0, every: 5 }),
+      ...sampleFaultPlans(swarm, rng, MEMBER_KINDS, { share: 0.2, every: 8 }),
+      ...sampleFaultPlans(swarm, rng, ["crash"], { share: 0.3, every: 4, lasts: [0.02] }),
     ],
   };
 };
@@ -213,9 +223,13 @@ const snapshots: ApplyFocus = (swarm, rng) => {
       : [],
     restUs: 0,
     faults: [
-      ...samplePlans(swarm, rng, ["isolate node"], { share: 0.9, every: 4, lasts: [1.5, 2.5] }),
-      ...samplePlans(swarm, rng, [...kinds, "snapshot interrupted"], { share: 0.3, every: 5 }),
-      ...samplePlans(swarm, rng, ["full disk", "add member", "swap members"], {
+      ...sampleFaultPlans(swarm, rng, ["isolate node"], {
+        share: 0.9,
+        every: 4,
+        lasts: [1.5, 2.5],
+      }),
+      ...sampleFaultPlans(swarm, rng, [...kinds, "snapshot interrupted"], { share: 0.3, every: 5 }),
+      ...sampleFaultPlans(swarm, rng, ["full disk", "add member", "swap members"], {
         share: 0.2,
         every: 8,
       }),
@@ -225,7 +239,7 @@ const snapshots: ApplyFocus = (swarm, rng) => {
 
 /** A follower that has installed a snapshot is cut off again while it is still restoring it. */
 function slowRestores(swarm: Swarm): Partial<Swarm> {
-  const electionUs = electionUsOf(swarm);
+  const electionUs = electionTimeoutUsOf(swarm);
   const timing = { rate: 1, delayUsMax: electionUs, durationUs: 2 * electionUs };
   return {
     network: { ...swarm.network, dropRate: 0 },
@@ -245,8 +259,12 @@ const overlappingSnapshots: ApplyFocus = (swarm, rng) => ({
   clientCount: 3,
   ...(rng.happens(0.6) ? slowDisk(swarm) : slowRestores(swarm)),
   faults: [
-    ...samplePlans(swarm, rng, ["slow disk", "hung disk"], { share: 0.7, every: 2, lasts: [1, 2] }),
-    ...samplePlans(swarm, rng, ["isolate node"], { share: 0.6, every: 2, lasts: [1.2] }),
+    ...sampleFaultPlans(swarm, rng, ["slow disk", "hung disk"], {
+      share: 0.7,
+      every: 2,
+      lasts: [1, 2],
+    }),
+    ...sampleFaultPlans(swarm, rng, ["isolate node"], { share: 0.6, every: 2, lasts: [1.2] }),
   ],
 });
 
@@ -280,8 +298,8 @@ const storage: ApplyFocus = (swarm, rng) => {
     recoveryCheckRate: isExhaustive ? 1 : 0.025,
     storeCommandUs: 0,
     faults: [
-      ...samplePlans(swarm, rng, crashes, { share: 0.5, every: 5, lasts: [0.02, 0.5] }),
-      ...samplePlans(swarm, rng, others, { share: 0.35, every: 6 }),
+      ...sampleFaultPlans(swarm, rng, crashes, { share: 0.5, every: 5, lasts: [0.02, 0.5] }),
+      ...sampleFaultPlans(swarm, rng, others, { share: 0.35, every: 6 }),
     ],
   };
 };
@@ -298,7 +316,7 @@ const requests: ApplyFocus = (swarm, rng) => {
     trailingEntries: 0,
     valueBytesMax: 8,
     faults: [
-      ...samplePlans(swarm, rng, kinds, { share: 0.6, every: 5, lasts: [0.5, 3, 5] }),
+      ...sampleFaultPlans(swarm, rng, kinds, { share: 0.6, every: 5, lasts: [0.5, 3, 5] }),
       ...someFaults(swarm, rng),
     ],
     // A write takes long enough for a fault to hit it while it is in flight.
@@ -325,7 +343,10 @@ const LARGE_VALUES: Partial<Swarm> = {
 /** Watches move between nodes, and leases expire while leaders change and disks are slow. */
 const watchesAndLocks: ApplyFocus = (swarm, rng) => {
   const faults = [
-    ...samplePlans(swarm, rng, ["transfer", "isolate node", "crash"], { share: 0.5, every: 5 }),
+    ...sampleFaultPlans(swarm, rng, ["transfer", "isolate node", "crash"], {
+      share: 0.5,
+      every: 5,
+    }),
     ...someFaults(swarm, rng),
   ];
   if (rng.happens(0.5)) {
@@ -354,7 +375,7 @@ const store: ApplyFocus = (swarm, rng) => {
     ...(bulkWrites > 0 && { snapshotPieceBytes: 4096 }),
     pastReadUs: rng.pick([100, 300]) * US_PER_MS,
     watcherCount: rng.pick([0, 0, 1]),
-    faults: samplePlans(swarm, rng, ["crash", "isolate node"], { share: 0.8, every: 5 }),
+    faults: sampleFaultPlans(swarm, rng, ["crash", "isolate node"], { share: 0.8, every: 5 }),
   };
 };
 

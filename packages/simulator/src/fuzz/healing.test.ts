@@ -1,7 +1,7 @@
 /** Tests the conditions under which a healed majority must make progress. */
 import type { Configuration } from "@raftarium/raft";
 import { expect, test } from "vitest";
-import { canElect } from "./healing.ts";
+import { canElectLeader } from "./healing.ts";
 import type { ElectionStatus } from "./healing.ts";
 import { simulate } from "./simulation.ts";
 
@@ -22,32 +22,34 @@ function node(
 }
 
 test("a majority of voters can elect a leader regardless of a learner's log", () => {
-  expect(canElect([node(1, 3, 9, OLD), node(2, 3, 9, OLD)])).toBe(true);
-  expect(canElect([node(1, 3, 9, OLD), node(2, 2, 12, OLD)])).toBe(true);
+  expect(canElectLeader([node(1, 3, 9, OLD), node(2, 3, 9, OLD)])).toBe(true);
+  expect(canElectLeader([node(1, 3, 9, OLD), node(2, 2, 12, OLD)])).toBe(true);
   // The learner does not vote, so its log may be ahead of all others.
-  expect(canElect([node(1, 3, 9, OLD), node(2, 3, 8, OLD), node(4, 4, 9, OLD)])).toBe(true);
+  expect(canElectLeader([node(1, 3, 9, OLD), node(2, 3, 8, OLD), node(4, 4, 9, OLD)])).toBe(true);
 });
 
 test("a minority or a set of learners cannot elect a leader", () => {
-  expect(canElect([])).toBe(false);
-  expect(canElect([node(1, 3, 9, OLD)])).toBe(false);
-  expect(canElect([node(4, 3, 9, OLD), node(5, 3, 9, OLD)])).toBe(false);
+  expect(canElectLeader([])).toBe(false);
+  expect(canElectLeader([node(1, 3, 9, OLD)])).toBe(false);
+  expect(canElectLeader([node(4, 3, 9, OLD), node(5, 3, 9, OLD)])).toBe(false);
 });
 
 test("an election in a joint configuration needs a majority of both voter sets", () => {
   const joint = of([1, 4, 5], [], [1, 2, 3]);
-  expect(canElect([node(1, 3, 9, joint), node(4, 3, 9, joint)])).toBe(false);
-  expect(canElect([node(1, 3, 9, joint), node(4, 3, 9, joint), node(2, 3, 9, joint)])).toBe(true);
+  expect(canElectLeader([node(1, 3, 9, joint), node(4, 3, 9, joint)])).toBe(false);
+  expect(canElectLeader([node(1, 3, 9, joint), node(4, 3, 9, joint), node(2, 3, 9, joint)])).toBe(
+    true,
+  );
 });
 
 test("a learner with the newest log that is unaware of its promotion can block an election", () => {
   // Node 1 needs three of four votes. Node 4 has a newer log, which came from a leader that did not
   // have the configuration change that promotes node 4.
   const [one, two, learner] = [node(1, 3, 10, NEW), node(2, 3, 9, OLD), node(4, 4, 10, OLD)];
-  expect(canElect([one, two, learner])).toBe(false);
+  expect(canElectLeader([one, two, learner])).toBe(false);
   // Node 4 could win if it knew of its promotion. So could node 3, whose log is equally new.
-  expect(canElect([one, two, { ...learner, configuration: NEW }])).toBe(true);
-  expect(canElect([one, two, learner, node(3, 4, 10, OLD)])).toBe(true);
+  expect(canElectLeader([one, two, { ...learner, configuration: NEW }])).toBe(true);
+  expect(canElectLeader([one, two, learner, node(3, 4, 10, OLD)])).toBe(true);
 });
 
 test("an overloaded cluster causes no liveness violation as long as it keeps committing", () => {

@@ -8,7 +8,7 @@
 import type { FaultAction } from "../base/faults.ts";
 import type { RunContext } from "../clients/run-context.ts";
 import type { VirtualProcess } from "../environment/process.ts";
-import { includeMajority, requiredConfigurations } from "./healing.ts";
+import { containsVoterMajority, requiredConfigurations } from "./healing.ts";
 
 type Cluster = Pick<RunContext, "fleet" | "chain">;
 
@@ -89,9 +89,9 @@ export function declareMovesIfNeeded(cluster: Cluster, healed: readonly VirtualP
       return addresses.every((address) => address === "" || isTaken(address));
     }),
   );
-  if (includeMajority(placed, required)) return true;
+  if (containsVoterMajority(placed, required)) return true;
   const declared = editConfigurationFiles(cluster, healed, healed, true);
-  return includeMajority([...new Set([...placed, ...declared])], required);
+  return containsVoterMajority([...new Set([...placed, ...declared])], required);
 }
 
 /**
@@ -99,7 +99,7 @@ export function declareMovesIfNeeded(cluster: Cluster, healed: readonly VirtualP
  * That happens when the node catches up on an earlier change of the same member's address. The
  * operator must then declare the move again.
  */
-export function hasLostDeclaration(healed: readonly VirtualProcess[]): boolean {
+export function hasLostDeclaredMove(healed: readonly VirtualProcess[]): boolean {
   return healed.some(({ running, configuredAddresses }) => {
     if (running === null) return false;
     const { configuration, namedAddresses = {} } = running.node.status();
@@ -126,7 +126,7 @@ export function updateUnannouncedMoves(
     // The server refuses the change unless a majority of the voters responds without the mover.
     const progress = leader.running?.node.status().progress ?? [];
     const active = progress.filter((peer) => peer.recentlyActive && peer.nodeId !== nodeId);
-    if (!includeMajority([leader, ...active], [leader.configuration])) continue;
+    if (!containsVoterMajority([leader, ...active], [leader.configuration])) continue;
     leader.changeMembers({ kind: "move", nodeId, address }, () => undefined);
   }
 }

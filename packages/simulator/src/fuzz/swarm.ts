@@ -8,7 +8,7 @@ import type { Rng } from "../base/rng.ts";
 import type { FaultKind, FaultPlan, FaultTrigger } from "../base/swarm-settings.ts";
 import type { NetworkSettings, Swarm } from "../base/swarm-settings.ts";
 import { FAULT_KINDS } from "../base/swarm-settings.ts";
-import { electionUsOf, FOCUSES, US_PER_MS, samplePlans } from "./focus.ts";
+import { electionTimeoutUsOf, FOCUSES, US_PER_MS, sampleFaultPlans } from "./focus.ts";
 
 /** Faults that make lease reads unsafe, because they skew one node's clock. */
 const LEASE_BREAKERS: ReadonlySet<FaultKind> = new Set([
@@ -129,7 +129,10 @@ function sampleBase(rng: Rng, nodeCount: number): Swarm {
     // run's events.
     retryUs: 300 * US_PER_MS,
     wideSteps: rng.pick([0, 0, 3, 10]),
-    faults: samplePlans(timing, rng, FAULT_KINDS, { share: rng.pick([0.1, 0.25, 0.4]), every: 8 }),
+    faults: sampleFaultPlans(timing, rng, FAULT_KINDS, {
+      share: rng.pick([0.1, 0.25, 0.4]),
+      every: 8,
+    }),
     triggers: [],
     operators: rng.pick([1, 1, 1, 3]),
     clientCount: rng.integer(1, 5),
@@ -164,7 +167,7 @@ function sampleSnapshotTransfer(swarm: Swarm, rng: Rng): Partial<Swarm> {
   if (swarm.valueBytesMax > 1000) return { snapshotChunkBytes: 256 * 1024 };
   if (isSmall && rng.happens(0.6)) return { snapshotChunkBytes: rng.pick([50, 120, 500]) };
   const readsSlowly = rng.happens(swarm.focus === "snapshots" ? 0.7 : 0.15);
-  const snapshotReadUsMax = readsSlowly ? rng.pick([1, 4]) * electionUsOf(swarm) : 0;
+  const snapshotReadUsMax = readsSlowly ? rng.pick([1, 4]) * electionTimeoutUsOf(swarm) : 0;
   return { snapshotChunkBytes: rng.pick([16, 64]) * 1024, snapshotReadUsMax };
 }
 
@@ -172,7 +175,7 @@ function sampleSnapshotTransfer(swarm: Swarm, rng: Rng): Partial<Swarm> {
 function sampleTriggers(swarm: Swarm, rng: Rng): readonly FaultTrigger[] {
   const { focus, syncUsMin, syncJitterUs, network } = swarm;
   const favored = Object.entries(PROBES_BY_AREA).find(([area]) => area === focus)?.[1] ?? PROBES;
-  const electionUs = electionUsOf(swarm);
+  const electionUs = electionTimeoutUsOf(swarm);
   const roundTripUs = 2 * (network.delayUsMin + network.jitterUs);
   return Array.from({ length: rng.pick([0, 2, 4, 8]) }, () => ({
     probe: rng.pick(rng.happens(0.75) ? favored : PROBES),

@@ -9,10 +9,10 @@ import type { ClientEvent, ClientFault, KeySpan } from "@raftarium/observer";
 import type { Endpoint, Endpoints, StreamServices } from "../clients/endpoints.ts";
 import type { Fleet } from "../environment/fleet.ts";
 import type { VirtualProcess } from "../environment/process.ts";
-import type { NodeRequest, Reply } from "../environment/requests.ts";
+import type { NodeRequest, NodeReply } from "../environment/requests.ts";
 import type { Task, Timeline } from "../base/timeline.ts";
 
-export interface GatePorts {
+export interface ClientGatePorts {
   readonly timeline: Timeline;
   readonly fleet: Fleet;
   readonly faultChanged: () => void;
@@ -27,7 +27,7 @@ interface OpenStream {
 
 export class ClientGate implements Endpoints {
   readonly #clientId: string;
-  readonly #ports: GatePorts;
+  readonly #ports: ClientGatePorts;
   #fault: ClientFault | undefined;
   #heldRequests: Task[] = [];
   #heldResponses: Task[] = [];
@@ -43,7 +43,7 @@ export class ClientGate implements Endpoints {
   #watchedRange: KeySpan = { key: "", rangeEnd: "" };
   #startRevision = (): number => 0;
 
-  constructor(clientId: string, ports: GatePorts) {
+  constructor(clientId: string, ports: ClientGatePorts) {
     this.#clientId = clientId;
     this.#ports = ports;
   }
@@ -177,14 +177,14 @@ export class ClientGate implements Endpoints {
   #ask(
     process: VirtualProcess,
     request: NodeRequest,
-    callback: (reply: Reply | null) => void,
+    callback: (reply: NodeReply | null) => void,
   ): boolean {
     if (this.#fault === "refuse" || process.running === null) return false;
     const { timeline } = this.#ports;
     const deadlineUs = timeline.nowUs() + request.timeoutMs * 1000;
     const respond = this.#responder();
     const broken = (): void => callback(null);
-    const end = (reply: Reply | null): void =>
+    const end = (reply: NodeReply | null): void =>
       respond(() => {
         this.#pending.delete(broken);
         if (reply !== null) this.#reportReply(process, request, reply);
@@ -201,7 +201,7 @@ export class ClientGate implements Endpoints {
   }
 
   /** Reports the outcome of a unary call, all of which grant, renew or revoke a lease. */
-  #reportReply(process: VirtualProcess, { command, renews }: NodeRequest, reply: Reply): void {
+  #reportReply(process: VirtualProcess, { command, renews }: NodeRequest, reply: NodeReply): void {
     const write = command === null ? null : decodeCommand(command);
     const grant = write !== null && "kind" in write && write.kind === "lease-grant" ? write : null;
     const method = grant ? "LeaseGrant" : write ? "LeaseRevoke" : "LeaseKeepAlive";

@@ -6,7 +6,7 @@ import type { MessageFlight } from "@raftarium/observer";
 import { createRaft } from "@raftarium/raft";
 import type { Effect, Raft, RaftOptions } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
-import { GET, PUT, ObservedCluster } from "../testing/observed-cluster.ts";
+import { GET_REQUEST, PUT_REQUEST, ObservedCluster } from "../testing/observed-cluster.ts";
 
 const SECOND = 1_000_000;
 const DONE = { ok: true, message: "" };
@@ -15,12 +15,14 @@ test("a simulated cluster elects a leader and serves requests sent to any node",
   const sim = new ObservedCluster().run(2);
   expect(sim.leaderId).toBeGreaterThan(0);
   const follower = (sim.leaderId % 5) + 1;
-  const put = sim.ask({ ...PUT, nodeId: follower });
+  const put = sim.ask({ ...PUT_REQUEST, nodeId: follower });
   expect(put).toMatchObject({ outcome: "ok", revision: 2, nodeId: follower });
   expect(sim.view.requests.get("put")?.forwardedTo).toBe(sim.leaderId);
-  expect(sim.ask(GET)).toMatchObject({ outcome: "ok", value: "pear", count: 1 });
-  expect(sim.ask({ ...PUT, operation: "delete", value: "", requestId: "d" })?.count).toBe(1);
-  const own = sim.ask({ ...GET, requestId: "g2", serializable: true });
+  expect(sim.ask(GET_REQUEST)).toMatchObject({ outcome: "ok", value: "pear", count: 1 });
+  expect(sim.ask({ ...PUT_REQUEST, operation: "delete", value: "", requestId: "d" })?.count).toBe(
+    1,
+  );
+  const own = sim.ask({ ...GET_REQUEST, requestId: "g2", serializable: true });
   expect(own).toMatchObject({ outcome: "ok", value: null });
   expect(sim.view.lostCount).toBe(0);
 });
@@ -28,13 +30,13 @@ test("a simulated cluster elects a leader and serves requests sent to any node",
 test("a crashed leader is replaced, and recovers its log after a restart", () => {
   const sim = new ObservedCluster().run(2);
   const first = sim.leaderId;
-  sim.ask(PUT);
+  sim.ask(PUT_REQUEST);
   expect(sim.act({ kind: "crash", nodeId: first })).toEqual(DONE);
   expect(sim.act({ kind: "crash", nodeId: first })?.message).toBe(
     `cannot crash node ${first}: expected it to be starting or running or paused, but it is crashed`,
   );
   expect(sim.run(3).leaderId).not.toBe(first);
-  expect(sim.ask({ ...GET, requestId: "2" })?.value).toBe("pear");
+  expect(sim.ask({ ...GET_REQUEST, requestId: "2" })?.value).toBe("pear");
   expect(sim.act({ kind: "restart", nodeId: first })).toEqual(DONE);
   const back = sim.run(1).view.nodes.find(({ nodeId }) => nodeId === first);
   expect(back).toMatchObject({ health: "running", incarnation: 2, rows: [{ key: "fruit" }] });
@@ -45,11 +47,11 @@ test("a write to an isolated leader has an unknown outcome, and a session write 
   const cutOff = sim.leaderId;
   const others = [1, 2, 3, 4, 5].filter((nodeId) => nodeId !== cutOff);
   sim.act({ kind: "partition", groups: [[cutOff], others] });
-  const lost = sim.ask({ ...PUT, nodeId: cutOff });
+  const lost = sim.ask({ ...PUT_REQUEST, nodeId: cutOff });
   expect(lost?.outcome).toBe("unknown");
   expect(sim.leaderId).not.toBe(cutOff);
   expect(sim.act({ kind: "heal" })).toEqual(DONE);
-  const once = sim.run(1).ask({ ...PUT, once: true, requestId: "once" });
+  const once = sim.run(1).ask({ ...PUT_REQUEST, once: true, requestId: "once" });
   expect(once).toMatchObject({ outcome: "ok", once: { attempts: 1 } });
   expect(sim.view.violations).toEqual([]);
 });
@@ -171,7 +173,7 @@ test("two nodes that time out together after a leader crash split the vote", () 
 
 /** A scenario with many kinds of action, each at a time when it has an effect. */
 const SCENARIO: readonly (readonly [seconds: number, action: ClusterAction])[] = [
-  [1, { kind: "request", request: PUT }],
+  [1, { kind: "request", request: PUT_REQUEST }],
   [0.2, { kind: "load", requestsPerSecond: 30 }],
   [1, { kind: "load", requestsPerSecond: 0 }],
   [0.1, { kind: "link", link: { source: 1, target: 2, ...CUT, cut: false, dropRate: 0.5 } }],
@@ -180,7 +182,7 @@ const SCENARIO: readonly (readonly [seconds: number, action: ClusterAction])[] =
   [0.5, { kind: "disk", nodeId: 2, disk: { ...NO_DISK_FAULT, delayMs: 40 } }],
   [0.5, { kind: "disk", nodeId: 4, disk: { ...NO_DISK_FAULT, full: true } }],
   [0.5, { kind: "disk", nodeId: 5, disk: { ...NO_DISK_FAULT, fail: true } }],
-  [0.5, { kind: "request", request: { ...PUT, requestId: "2", once: true } }],
+  [0.5, { kind: "request", request: { ...PUT_REQUEST, requestId: "2", once: true } }],
   [1, { kind: "restart", nodeId: 5 }],
   [0.5, { kind: "heal" }],
   [0.5, { kind: "timing", timing: { ...DEFAULT_TIMING, heartbeatMs: 100 } }],

@@ -14,7 +14,7 @@ import type { Network } from "../environment/network.ts";
 import type { NodeSettings } from "../base/swarm-settings.ts";
 import type { Timeline } from "../base/timeline.ts";
 import type { DiskFile } from "../environment/virtual-disk.ts";
-import { SETTINGS } from "./settings.ts";
+import { DEFAULT_NODE_SETTINGS } from "./settings.ts";
 
 export interface CopiedNode {
   readonly nodeId: number;
@@ -61,7 +61,7 @@ export interface ClusterCopy {
 /** Virtual time by which all copied nodes are restored and their clocks start. */
 export const COPY_RESTORED_US = 100_000;
 /** Virtual time at which the processes are started. */
-export const START_US = 1000;
+export const PROCESS_START_US = 1000;
 /**
  * Assumed total latency of an in-flight message copied from another cluster. It matches the 15 ms
  * that each message takes in slow motion.
@@ -77,10 +77,16 @@ function anyRunning({ nodes }: ClusterCopy): CopiedProcess {
 }
 
 /** Returns the settings that all nodes of a copied cluster share. */
-export function settingsOf(copy: ClusterCopy): NodeSettings {
+export function copiedClusterSettings(copy: ClusterCopy): NodeSettings {
   const { image, tickUs, historyRevisionsMax } = anyRunning(copy);
   const { snapshotEntries } = image.options;
-  return { ...SETTINGS, ...image.core.options, tickUs, snapshotEntries, historyRevisionsMax };
+  return {
+    ...DEFAULT_NODE_SETTINGS,
+    ...image.core.options,
+    tickUs,
+    snapshotEntries,
+    historyRevisionsMax,
+  };
 }
 
 /** Returns the options of one copied node. A node that joins later uses those of a running node. */
@@ -112,7 +118,7 @@ interface CopyPorts {
 }
 
 /** Copies a simulated cluster. Returns null if a running node has a write in flight. */
-export function takeCopy({ fleet, timeline, network }: CopyPorts): ClusterCopy | null {
+export function copySimulatedCluster({ fleet, timeline, network }: CopyPorts): ClusterCopy | null {
   const nodes: CopiedNode[] = [];
   for (const { nodeId, incarnation, disk, health, running, nextTickUs, retired } of fleet.all) {
     if (retired) continue;
@@ -128,8 +134,8 @@ export function takeCopy({ fleet, timeline, network }: CopyPorts): ClusterCopy |
       running: image && {
         image,
         tickLeftUs: nextTickUs - timeline.nowUs(),
-        tickUs: SETTINGS.tickUs,
-        historyRevisionsMax: SETTINGS.historyRevisionsMax,
+        tickUs: DEFAULT_NODE_SETTINGS.tickUs,
+        historyRevisionsMax: DEFAULT_NODE_SETTINGS.historyRevisionsMax,
       },
     });
   }
@@ -152,7 +158,7 @@ export function restoreCopy(
     process.inherit(node.incarnation, node.running?.image ?? null);
   }
   const running = nodes.filter((node) => node.running !== null);
-  timeline.after(START_US, () => {
+  timeline.after(PROCESS_START_US, () => {
     for (const { nodeId } of running) fleet.find(nodeId)!.start();
   });
   timeline.after(COPY_RESTORED_US, () => {

@@ -7,7 +7,7 @@ import type { ClusterAction } from "@raftarium/faults";
 import { severityOf, diagnoseNode, diagnoseRequest, type MessageKind } from "@raftarium/observer";
 import { headlineOf, formatDiagnosis } from "@raftarium/narration";
 import { describe, expect, test } from "vitest";
-import { GET, PUT, ObservedCluster } from "../testing/observed-cluster.ts";
+import { GET_REQUEST, PUT_REQUEST, ObservedCluster } from "../testing/observed-cluster.ts";
 
 const SLOW = { ...NO_DISK_FAULT, delayMs: 60_000 };
 
@@ -31,7 +31,7 @@ class DiagnosedCluster extends ObservedCluster {
   }
 
   put(nodeId: number | null, requestId = "put"): this {
-    return this.begin({ kind: "request", request: { ...PUT, nodeId, requestId } });
+    return this.begin({ kind: "request", request: { ...PUT_REQUEST, nodeId, requestId } });
   }
 
   partition(...groups: readonly (readonly number[])[]): this {
@@ -80,7 +80,7 @@ describe("missing quorum", () => {
     const sim = new DiagnosedCluster();
     const [a = 0, b = 0, ...others] = sim.ids;
     sim.partition([a, b], others);
-    sim.begin({ kind: "request", request: { ...GET, nodeId: a } }).run(0.1);
+    sim.begin({ kind: "request", request: { ...GET_REQUEST, nodeId: a } }).run(0.1);
     expect(sim.diagnoseRequest("get")).toBe(`Node ${a} reaches 2 of 5 nodes; a read needs 3`);
   });
 
@@ -150,7 +150,7 @@ describe("elections", () => {
   test("a candidate with a short log is diagnosed as having its vote request rejected", () => {
     const sim = new DiagnosedCluster(3);
     const [a = 0, b = 0, c = 0] = sim.ids;
-    sim.partition([a, b], [c]).ask(PUT);
+    sim.partition([a, b], [c]).ask(PUT_REQUEST);
     sim.begin({ kind: "crash", nodeId: a }, { kind: "heal" }).run(0.31);
     sim.begin({ kind: "campaign", nodeId: c }).until(() => sim.node(c).election?.rejected[0] === b);
     expect(sim.diagnoseNode(c)).toBe(
@@ -200,7 +200,7 @@ describe("elections", () => {
   test("a transfer to an unreachable node is diagnosed as blocking writes", () => {
     const sim = new DiagnosedCluster();
     const [a = 0, b = 0] = sim.ids;
-    sim.cut(a, b, "append").ask(PUT);
+    sim.cut(a, b, "append").ask(PUT_REQUEST);
     sim.begin({ kind: "transfer-leadership", nodeId: b }).run(0.1);
     expect(sim.diagnoseNode(a)).toBe(
       `Node ${a} hands leadership to node ${b}; until then nothing is written`,
@@ -255,7 +255,7 @@ describe("logs", () => {
   test("a follower that receives only heartbeats is diagnosed as lagging", () => {
     const sim = new DiagnosedCluster();
     const [a = 0, b = 0] = sim.ids;
-    sim.cut(a, b, "append").ask(PUT);
+    sim.cut(a, b, "append").ask(PUT_REQUEST);
     const [had, has] = [sim.node(b).lastIndex, sim.node(a).lastIndex];
     expect(sim.run(0.2).diagnoseNode(b)).toBe(
       `The log of node ${b} ends before the leader's: at index ${had}, not ${has}`,
@@ -357,7 +357,7 @@ describe("requests", () => {
 
 test("a healthy cluster has no problem diagnosis, with or without load", () => {
   const sim = new DiagnosedCluster();
-  sim.ask(PUT);
+  sim.ask(PUT_REQUEST);
   sim.run(0.2);
   expect(sim.ids.map((nodeId) => sim.diagnoseNode(nodeId))).toEqual([null, null, null, null, null]);
   for (let ms = 0; ms < 1000; ms += 10) {

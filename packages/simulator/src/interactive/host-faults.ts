@@ -1,9 +1,9 @@
 /** Tracks and applies the disk and clock faults of each node's host. */
 import { NO_CLOCK_FAULT, NO_DISK_FAULT } from "@raftarium/faults";
 import type { DiskFault, Fault } from "@raftarium/faults";
-import type { ClusterParts } from "./options.ts";
+import type { ClusterServices } from "./options.ts";
 
-export function createHostFaults({ fleet, emit }: ClusterParts) {
+export function createHostFaults({ fleet, emit }: ClusterServices) {
   const disks = new Map<number, DiskFault>();
   const rates = new Map<number, number>();
 

@@ -1,15 +1,15 @@
 /** Revokes leases and compacts the history of an interactive cluster, as an operator would. */
 import type { ActionOf } from "@raftarium/faults";
 import { encodeCommand, type Command } from "@raftarium/kv";
-import { VirtualClient, type ClientPorts } from "../clients/virtual-client.ts";
+import { VirtualClient, type VirtualClientPorts } from "../clients/virtual-client.ts";
 import { leaderOf } from "../environment/fleet.ts";
-import { ACTION_SUCCEEDED, type OnResult } from "./membership.ts";
+import { ACTION_SUCCEEDED, type ActionResultCallback } from "./membership.ts";
 
 const TIMES = { timeoutMs: 5000, attemptMs: 5000, retryMs: 0, attemptsMax: 1 };
 
-export function createMaintenance(ports: Omit<ClientPorts, "linkUs">) {
+export function createMaintenance(ports: Omit<VirtualClientPorts, "linkUs">) {
   const client = new VirtualClient({ ...ports, linkUs: () => 0 });
-  return (action: ActionOf<"revoke-lease" | "compact">, done: OnResult): void => {
+  return (action: ActionOf<"revoke-lease" | "compact">, done: ActionResultCallback): void => {
     const what = action.kind === "compact" ? "compact" : `revoke lease ${action.leaseId}`;
     const leader = leaderOf(ports.fleet);
     const current = leader?.running?.kv.stats().revision;

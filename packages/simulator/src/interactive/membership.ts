@@ -5,7 +5,7 @@
 import { NODES_MAX } from "@raftarium/faults";
 import type { Configuration, ConfigurationChange } from "@raftarium/raft";
 import { addressOf, leaderOf } from "../environment/fleet.ts";
-import type { ClusterParts } from "./options.ts";
+import type { ClusterServices } from "./options.ts";
 
 export interface ActionResult {
   readonly ok: boolean;
@@ -15,12 +15,12 @@ export interface ActionResult {
 
 export const ACTION_SUCCEEDED: ActionResult = { ok: true, message: "" };
 
-export interface MemberPorts extends Pick<ClusterParts, "timeline" | "fleet"> {
+export interface MembershipChangerPorts extends Pick<ClusterServices, "timeline" | "fleet"> {
   /** Stops the process of a removed node and drops it from the cluster. */
   readonly forget: (nodeId: number) => void;
 }
 
-export type OnResult = (result: ActionResult) => void;
+export type ActionResultCallback = (result: ActionResult) => void;
 
 const POLL_US = 50_000;
 /** Minimum interval between retries of a membership change. */
@@ -28,26 +28,26 @@ const RETRY_US = 250_000;
 const CHANGE_US_MAX = 20_000_000;
 const BEHIND_MAX = 1000;
 
-export class Members {
-  readonly #ports: MemberPorts;
+export class MembershipChanger {
+  readonly #ports: MembershipChangerPorts;
 
-  constructor(ports: MemberPorts) {
+  constructor(ports: MembershipChangerPorts) {
     this.#ports = ports;
   }
 
-  add(done: OnResult): void {
+  add(done: ActionResultCallback): void {
     if (leaderOf(this.#ports.fleet) === null) rejectWithoutLeader("add a node", done);
     else this.#add(done);
   }
 
-  #add(done: OnResult): void {
+  #add(done: ActionResultCallback): void {
     const { fleet } = this.#ports;
     const operation = "add a node";
     const count = fleet.all.filter(({ retired }) => !retired).length;
     const nodeId = fleet.nextId;
     if (count >= NODES_MAX || nodeId === null) {
       const found = `there are ${count}; remove one first`;
-      return reject(operation, `expected at most ${NODES_MAX} nodes, and ${found}`, done);
+      return rejectAction(operation, `expected at most ${NODES_MAX} nodes, and ${found}`, done);
     }
     this.#change(
       operation,
@@ -60,7 +60,7 @@ export class Members {
     );
   }
 
-  remove(nodeId: number, done: OnResult): void {
+  remove(nodeId: number, done: ActionResultCallback): void {
     const { timeline, fleet, forget } = this.#ports;
     const operation = `remove node ${nodeId}`;
     const voters = leaderOf(fleet)?.configuration.configuration.voters;
@@ -68,12 +68,12 @@ export class Members {
     const left = voters.filter((voter) => voter !== nodeId);
     if (left.length === 0) {
       const found = "but it is the only one; add a node first";
-      return reject(operation, `expected another voter to go on without it, ${found}`, done);
+      return rejectAction(operation, `expected another voter to go on without it, ${found}`, done);
     }
     const alive = left.filter((voter) => fleet.find(voter)?.health === "running").length;
     if (alive * 2 <= left.length) {
       const found = `but only ${alive} of ${left.length} do; bring others back first`;
-      return reject(
+      return rejectAction(
         operation,
         `expected a majority of the voters that are left to run, ${found}`,
         done,
@@ -96,11 +96,11 @@ export class Members {
   }
 
   /** Replaces a node with a new one that has no data. */
-  replace(nodeId: number, done: OnResult): void {
+  replace(nodeId: number, done: ActionResultCallback): void {
     this.remove(nodeId, (result) => (result.ok ? this.#add(done) : done(result)));
   }
 
-  setVoters(voters: readonly number[], done: OnResult): void {
+  setVoters(voters: readonly number[], done: ActionResultCallback): void {
     const leader = leaderOf(this.#ports.fleet);
     const operation = "change who votes";
     if (leader === null) return rejectWithoutLeader(operation, done);
@@ -112,11 +112,12 @@ export class Members {
   }
 
   /** Proposes a change to the current leader until it is applied, is rejected or times out. */
-  #change(operation: string, change: ConfigurationChange, done: OnResult): void {
+  #change(operation: string, change: ConfigurationChange, done: ActionResultCallback): void {
     const { timeline, fleet } = this.#ports;
     const untilUs = timeline.nowUs() + CHANGE_US_MAX;
     const attempt = (): void => {
-      if (timeline.nowUs() > untilUs) return reject(operation, "it was not done in time", done);
+      if (timeline.nowUs() > untilUs)
+        return rejectAction(operation, "it was not done in time", done);
       const leading = leaderOf(fleet);
       if (leading === null) return timeline.after(RETRY_US, attempt);
       // An earlier attempt may have succeeded even though the leader at that time could not
@@ -125,18 +126,18 @@ export class Members {
       leading.changeMembers(change, (result) => {
         if (result === "done") done(ACTION_SUCCEEDED);
         else if (result === "not now") timeline.after(RETRY_US, attempt);
-        else reject(operation, "expected a change that fits the members as they are", done);
+        else rejectAction(operation, "expected a change that fits the members as they are", done);
       });
     };
     attempt();
   }
 
-  #promote(nodeId: number, done: OnResult): void {
+  #promote(nodeId: number, done: ActionResultCallback): void {
     const { timeline, fleet } = this.#ports;
     let proposedUs = -RETRY_US;
     const poll = (): void => {
       if (fleet.find(nodeId)?.retired === true) {
-        return reject("add a node", `node ${nodeId} was removed before it could vote`, done);
+        return rejectAction("add a node", `node ${nodeId} was removed before it could vote`, done);
       }
       const leading = leaderOf(fleet);
       const status = leading?.running?.node.status();
@@ -167,11 +168,11 @@ function isDone(change: ConfigurationChange, { voters, learners }: Configuration
   return change.kind === "remove" ? !isMember : isMember;
 }
 
-export function reject(operation: string, reason: string, done: OnResult): void {
+export function rejectAction(operation: string, reason: string, done: ActionResultCallback): void {
   done({ ok: false, message: `cannot ${operation}: ${reason}` });
 }
 
-function rejectWithoutLeader(operation: string, done: OnResult): void {
+function rejectWithoutLeader(operation: string, done: ActionResultCallback): void {
   const reason = "expected a leader that a majority follows, but there is none";
-  reject(operation, `${reason}; wait for an election, or bring nodes back`, done);
+  rejectAction(operation, `${reason}; wait for an election, or bring nodes back`, done);
 }

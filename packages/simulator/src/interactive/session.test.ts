@@ -3,7 +3,7 @@ import { readActions } from "@raftarium/faults/read-actions";
 import { leaderOf } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import { SessionDriver } from "../testing/session-driver.ts";
-import { PUT } from "../testing/observed-cluster.ts";
+import { PUT_REQUEST } from "../testing/observed-cluster.ts";
 import type { SavedSession, SimulatedRun } from "./messages.ts";
 
 const RUN: SimulatedRun = { seed: 5, nodeCount: 5, actions: [] };
@@ -29,7 +29,7 @@ test("a session fast-forwards to the first leader and then plays at the requeste
 
 test("replaying a session's recorded actions reproduces its trace hash", () => {
   const driver = new SessionDriver().begin(RUN, "leader").wait(1);
-  driver.send({ kind: "ask", id: 1, request: PUT }).wait(3);
+  driver.send({ kind: "ask", id: 1, request: PUT_REQUEST }).wait(3);
   driver.send({ kind: "act", id: 2, action: { kind: "crash", nodeId: 2 } }).wait(3);
   expect(driver.response(1)).toMatchObject({ answer: { outcome: "ok" } });
   const { run: done, atUs, traceHash } = driver.moment();
@@ -90,7 +90,7 @@ test("a frozen session delivers no messages until it is stepped, one event at a 
 test("while a session's time is frozen, a write becomes durable on the leader immediately", () => {
   const driver = new SessionDriver().begin(RUN, "leader", FROZEN);
   for (let id = 1; id <= 40; id += 1) {
-    driver.send({ kind: "ask", id, request: { ...PUT, requestId: `put-${id}` } });
+    driver.send({ kind: "ask", id, request: { ...PUT_REQUEST, requestId: `put-${id}` } });
     const { lastIndex, durableIndex, lastSyncUs } = leaderOf(driver.view)!;
     expect(lastIndex).toBe(id + 2);
     expect(durableIndex).toBe(lastIndex);
@@ -148,7 +148,7 @@ test("follow() steps through events and passes the cluster view to its generator
   const driver = new SessionDriver().begin(RUN, "leader", FROZEN);
   const index = leaderOf(driver.view)!.commitIndex + 1;
   const steps = driver.session.follow(function* (first) {
-    let view = yield { kind: "request", request: PUT };
+    let view = yield { kind: "request", request: PUT_REQUEST };
     expect(view.requests.size).toBe(first.requests.size + 1);
     for (let count = 0; ; count += 1) {
       if (leaderOf(view)!.commitIndex === index) return count;

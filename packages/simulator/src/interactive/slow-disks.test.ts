@@ -1,7 +1,7 @@
 /** Tests elections when an fsync takes about as long as the election timeout (300 to 600 ms). */
 import { NO_DISK_FAULT } from "@raftarium/faults";
 import { describe, expect, test } from "vitest";
-import { PUT, ObservedCluster } from "../testing/observed-cluster.ts";
+import { PUT_REQUEST, ObservedCluster } from "../testing/observed-cluster.ts";
 
 const ELECTION_SECONDS = 0.6;
 /**
@@ -26,9 +26,9 @@ describe.each([100, 360, 1000])("with an fsync latency of %i ms", (delayMs) => {
         }
         const fromUs = sim.run(2).cluster.nowUs;
         sim.act({ kind: "crash", nodeId: sim.leaderId });
-        let result = sim.ask(PUT);
+        let result = sim.ask(PUT_REQUEST);
         const secondsPassed = (): number => (sim.cluster.nowUs - fromUs) / 1_000_000;
-        while (result?.outcome !== "ok" && secondsPassed() < 60) result = sim.ask(PUT);
+        while (result?.outcome !== "ok" && secondsPassed() < 60) result = sim.ask(PUT_REQUEST);
         const seconds = secondsPassed();
         // Allow for repeated elections after a split vote.
         expect(seconds).toBeLessThan(3 * (ELECTION_SECONDS + (SYNCS * delayMs) / 1000));

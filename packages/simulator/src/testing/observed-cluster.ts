@@ -9,7 +9,7 @@ import type { Sabotage } from "../base/environment.ts";
 
 const SECOND = 1_000_000;
 
-export const PUT: ClientRequest = {
+export const PUT_REQUEST: ClientRequest = {
   operation: "put",
   key: "fruit",
   value: "pear",
@@ -19,7 +19,12 @@ export const PUT: ClientRequest = {
   requestId: "put",
   timeoutMs: 5000,
 };
-export const GET: ClientRequest = { ...PUT, operation: "get", value: "", requestId: "get" };
+export const GET_REQUEST: ClientRequest = {
+  ...PUT_REQUEST,
+  operation: "get",
+  value: "",
+  requestId: "get",
+};
 
 export class ObservedCluster {
   readonly observations: Observation[] = [];

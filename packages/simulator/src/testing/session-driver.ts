@@ -2,7 +2,12 @@
 import { createFold } from "@raftarium/observer";
 import type { ClusterView } from "@raftarium/observer";
 import type { Sabotage } from "../base/environment.ts";
-import type { FromSession, Moment, SimulatedRun, ToSession } from "../interactive/messages.ts";
+import type {
+  MessageFromSession,
+  Moment,
+  SimulatedRun,
+  MessageToSession,
+} from "../interactive/messages.ts";
 import { Session } from "../interactive/session.ts";
 import type { RemovableRule } from "../interactive/variants.ts";
 
@@ -13,7 +18,7 @@ const SLOW = { speed: 1 / 20, frozen: false };
  * session's observations.
  */
 export class SessionDriver {
-  readonly received: FromSession[] = [];
+  readonly received: MessageFromSession[] = [];
   nowMs = 1000;
   /** Add a variant here before beginning a run that has a `missingRule`. */
   readonly variants = new Map<RemovableRule, Sabotage>();
@@ -33,7 +38,7 @@ export class SessionDriver {
     return this.#fold.snapshot();
   }
 
-  get ready(): Extract<FromSession, { kind: "ready" }> {
+  get ready(): Extract<MessageFromSession, { kind: "ready" }> {
     const ready = this.received.findLast((message) => message.kind === "ready");
     if (ready === undefined) throw new Error("expected the run to be ready, but it is not");
     return ready;
@@ -48,10 +53,10 @@ export class SessionDriver {
     const response = this.received.findLast(
       (message) => message.kind === "answer" && message.id === -1,
     );
-    return (response as Extract<FromSession, { kind: "answer" }>).answer as Moment;
+    return (response as Extract<MessageFromSession, { kind: "answer" }>).answer as Moment;
   }
 
-  send(message: ToSession): this {
+  send(message: MessageToSession): this {
     this.session.receive(message);
     return this;
   }

@@ -8,7 +8,7 @@ import { createRaft, type Raft, type RaftStatus } from "@raftarium/raft";
 /**
  * For one voter set, the number of voters that had an entry on disk and the total number of voters.
  */
-export interface VoterShare {
+export interface DurableVoterCount {
   readonly stored: number;
   readonly voters: number;
 }
@@ -19,7 +19,7 @@ export class GroundTruth {
   /** The term of each committed entry, by index. */
   readonly committedTerms = new Map<number, number>();
   /** How many voters had the entry on disk at each commit, keyed by "<leader ID> <index>". */
-  readonly commits = new Map<string, readonly VoterShare[]>();
+  readonly commits = new Map<string, readonly DurableVoterCount[]>();
   /** The highest durable index that each node has had. */
   readonly durableIndexes = new Map<number, number>();
   /** The latest status of each node. A crashed node keeps its last one. */

@@ -3,8 +3,8 @@
  */
 import { describe, expect, test } from "vitest";
 import {
-  LOCAL_SNAPSHOT_TEMPORARY,
-  RECEIVED_SNAPSHOT_TEMPORARY,
+  LOCAL_SNAPSHOT_TEMPORARY_FILE,
+  RECEIVED_SNAPSHOT_TEMPORARY_FILE,
   snapshotName,
 } from "../file-names.ts";
 import type { OpenedStorage } from "../storage.ts";
@@ -75,7 +75,8 @@ describe("an unfinished snapshot", () => {
     test(`dropSnapshot deletes an unfinished ${origin} snapshot immediately`, () => {
       const rig = new StorageFixture();
       const storage = rig.open();
-      const path = origin === "local" ? LOCAL_SNAPSHOT_TEMPORARY : RECEIVED_SNAPSHOT_TEMPORARY;
+      const path =
+        origin === "local" ? LOCAL_SNAPSHOT_TEMPORARY_FILE : RECEIVED_SNAPSHOT_TEMPORARY_FILE;
       storage.writeSnapshotChunk(snapshotChunk(3, 1, { origin }), () => undefined);
       rig.run();
       expect(names(rig)).toContain(path);

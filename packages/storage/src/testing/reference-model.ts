@@ -13,7 +13,7 @@ export interface State {
   readonly log: readonly Entry[];
 }
 
-export interface Script {
+export interface WriteHistory {
   /**
    * The expected state after 0, 1, 2, … writes on storage's main queue, which excludes local
    * snapshots.
@@ -33,7 +33,7 @@ export interface Script {
  * Returns a script (the model's record of writes) that has no writes yet and starts from the
  * recovered state.
  */
-export function beginScript(recovered: RecoveredState): Script {
+export function beginWriteHistory(recovered: RecoveredState): WriteHistory {
   const { hardState, entries: log, snapshot: found } = recovered;
   return {
     states: [{ hardState, log }],
@@ -44,9 +44,9 @@ export function beginScript(recovered: RecoveredState): Script {
 }
 
 /** Makes one call to storage and records its effect in the model. */
-export type Step = (storage: OpenedStorage, script: Script) => void;
+export type StorageStep = (storage: OpenedStorage, script: WriteHistory) => void;
 
-export function persist(hardState: HardState | null, list: Entry[]): Step {
+export function persist(hardState: HardState | null, list: Entry[]): StorageStep {
   return (storage, script) => {
     const before = script.states.at(-1)!;
     const first = list[0]?.index ?? Number.MAX_SAFE_INTEGER;
@@ -64,7 +64,7 @@ export function snapshot(
   index: number,
   term: number,
   size = 700,
-): Step {
+): StorageStep {
   return (storage, script) => {
     script.requestedSnapshots.set(index, term);
     const before = script.states.at(-1)!;
@@ -90,7 +90,7 @@ export function snapshot(
 }
 
 export const compact =
-  (index: number): Step =>
+  (index: number): StorageStep =>
   (storage) =>
     storage.compact(index);
 
@@ -98,7 +98,11 @@ export const compact =
  * Opens storage on a crashed disk, checks the recovered state against the model, and returns the
  * storage.
  */
-export function checkRecovery(rig: StorageFixture, script: Script, label: string): OpenedStorage {
+export function checkRecovery(
+  rig: StorageFixture,
+  script: WriteHistory,
+  label: string,
+): OpenedStorage {
   const storage = openOrThrow(rig, label);
   const { recovered } = storage;
   const snapshotIndex = recovered.snapshot?.index ?? 0;

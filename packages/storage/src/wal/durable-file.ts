@@ -7,8 +7,8 @@
 import { crc32c, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
 
 import type { DiskCallback, DiskFile } from "../disk.ts";
-import { corruptDurable } from "../errors.ts";
-import { DURABLE_FILE, DURABLE_TEMPORARY } from "../file-names.ts";
+import { corruptDurableFile } from "../errors.ts";
+import { DURABLE_FILE, DURABLE_TEMPORARY_FILE } from "../file-names.ts";
 import type { StorageIo } from "../storage-io.ts";
 import { closeAll, run, wait, type Coroutine } from "../coroutine.ts";
 
@@ -66,7 +66,7 @@ export function* readDurableFile(io: StorageIo): Coroutine<RecoveredDurableFile>
   const [newest, older] = [decodeSlot(bytes, 0), decodeSlot(bytes, 1)]
     .filter((one) => one !== null)
     .toSorted((a, b) => b.counter - a.counter);
-  if (newest === undefined) return yield* io.abort(corruptDurable());
+  if (newest === undefined) return yield* io.abort(corruptDurableFile());
   // If both slots of the `durable` file are valid, only the older one is certain to be on disk, so
   // overwrite the newer one.
   return { ...newest, file, slot: older === undefined ? 1 - newest.slot : newest.slot };
@@ -173,7 +173,7 @@ export class DurableFile {
    * counts as corrupt.
    */
   *#create(position: DurablePosition): Coroutine {
-    const path = DURABLE_TEMPORARY;
+    const path = DURABLE_TEMPORARY_FILE;
     const file = yield* wait<DiskFile | null>((next) =>
       this.#io.createFile(path, 2 * SLOT_BYTES, next),
     );

@@ -1,7 +1,7 @@
 /** Test peers: a transport and its gRPC server, running in this process on real sockets. */
 import { Server } from "@grpc/grpc-js";
 import type { Envelope } from "@raftarium/node";
-import { bind } from "@raftarium/grpc/testing/servers";
+import { bindGrpcServer } from "@raftarium/grpc/testing/servers";
 import { onTestFinished } from "vitest";
 import { SERVER_OPTIONS, createTransport } from "../index.ts";
 import type { PeerTransport, Refusal, TransportOptions } from "../index.ts";
@@ -39,7 +39,7 @@ export async function startPeer(
   });
   const server = new Server(SERVER_OPTIONS);
   transport.addTo(server);
-  const address = await bind(server, listen);
+  const address = await bindGrpcServer(server, listen);
   transport.start();
   const stop = (): void => {
     transport.close();

@@ -13,7 +13,7 @@ import type { Peer } from "./peers.ts";
 const asIs = (bytes: Buffer): Buffer => bytes;
 
 /** The grpc-js definition of RaftService/Exchange, with frames left as raw bytes. */
-export const exchange: MethodDefinition<Buffer, Buffer> = {
+export const RAW_EXCHANGE_METHOD: MethodDefinition<Buffer, Buffer> = {
   ...toMethodDefinition(RaftService.method.exchange),
   requestSerialize: asIs,
   requestDeserialize: asIs,
@@ -40,7 +40,7 @@ export interface RawCall {
 /** Opens an Exchange stream to the peer without sending a Hello. */
 export function dialRaw(peer: Peer): RawCall {
   const client = new Client(peer.address, credentials.createInsecure());
-  const { path, requestSerialize, responseDeserialize } = exchange;
+  const { path, requestSerialize, responseDeserialize } = RAW_EXCHANGE_METHOD;
   const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
   onTestFinished(() => {
     call.cancel();

@@ -1,5 +1,5 @@
 /** A TCP proxy between two nodes that can stall connections without closing them. */
-import { listen } from "@raftarium/grpc/testing/servers";
+import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { connect, createServer } from "node:net";
 import type { Socket } from "node:net";
 import { onTestFinished } from "vitest";
@@ -44,7 +44,7 @@ export async function startTcpProxy(to: string): Promise<TcpProxy> {
       if (paused) from.pause();
     }
   });
-  const port = await listen(server);
+  const port = await listenOnLoopback(server);
   onTestFinished(() => {
     for (const socket of sockets) socket.destroy();
     server.close();

@@ -1,6 +1,6 @@
 /** Computes where two simulation branches diverge, and formats their differences. */
 import { sanitizeForDisplay } from "@raftarium/bytes";
-import type { Difference } from "@raftarium/observer";
+import type { ViewDifference } from "@raftarium/observer";
 import { formatNodes } from "@raftarium/narration";
 import type { Branch } from "@raftarium/simulator/cluster";
 
@@ -23,7 +23,7 @@ function ancestryOf(branches: readonly Branch[], id: number | null): Branch[] {
 /** A row of the table that compares two branches: a label, and the value in each branch. */
 type Row = readonly [what: string, here: string, there: string];
 
-export function formatDifference(difference: Difference): Row {
+export function formatDifference(difference: ViewDifference): Row {
   switch (difference.kind) {
     case "term":
       return ["Term", String(difference.here), String(difference.there)];
@@ -54,7 +54,7 @@ function formatLeader(nodeId: number | null): string {
   return nodeId === null ? "none" : `node ${nodeId}`;
 }
 
-function formatEntry(entry: Extract<Difference, { kind: "log" }>["here"]): string {
+function formatEntry(entry: Extract<ViewDifference, { kind: "log" }>["here"]): string {
   if (entry === null) return "it ends before";
   return `${entry.description === "·" ? "no-op" : sanitizeForDisplay(entry.description)} (term ${entry.term})`;
 }

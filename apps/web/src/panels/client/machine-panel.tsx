@@ -1,12 +1,12 @@
 /** The client panel for a custom state machine, a form that sends commands and queries. */
 import { customMachineOf } from "@raftarium/observer";
 import { useMemo, useState } from "react";
-import { createMachineSender, validateInput } from "../../commands/machine-client.ts";
+import { createMachineSender, validateMachineInput } from "../../commands/machine-client.ts";
 import { useCommands, useTimeline } from "../../state/hooks.ts";
 import { Button } from "../../ui/button.tsx";
 import { admitRequest } from "./client-model.ts";
 import { ClientHeader } from "./client-header.tsx";
-import { Result } from "./client-result.tsx";
+import { RequestResults } from "./client-result.tsx";
 import { RequestOptions } from "./request-options.tsx";
 import { useRequests, type RequestSettings } from "./use-requests.ts";
 import "./machine-panel.css";
@@ -43,7 +43,7 @@ export default function MachinePanel() {
     const admission = admitRequest(input, requests);
     const text =
       unavailable ??
-      validateInput(kind, key, { usesJson }) ??
+      validateMachineInput(kind, key, { usesJson }) ??
       (admission.kind === "refused" ? admission.message : null);
     setProblem(text === null ? null : { kind, text });
     if (text !== null) return;
@@ -98,7 +98,7 @@ export default function MachinePanel() {
         </div>
       ))}
       <RequestOptions choice={choice} onChange={setChoice} />
-      <Result requests={requests} problem={problem?.text ?? null} onStop={stop} />
+      <RequestResults requests={requests} problem={problem?.text ?? null} onStop={stop} />
     </form>
   );
 }

@@ -2,7 +2,7 @@
 import { createClusterTimeout } from "@raftarium/client/timeout";
 import type { ClientRequest } from "@raftarium/faults";
 import { useEffect, useRef, useState } from "react";
-import { REQUEST_DEFAULTS, type Commands } from "../../commands/types.ts";
+import { REQUEST_DEFAULTS, type ClusterCommands } from "../../commands/types.ts";
 import { nextRequestId } from "../../commands/request-id.ts";
 import { useCommands, useServices } from "../../state/hooks.ts";
 import { requestTimeoutMs, type TrackedRequest } from "./client-model.ts";
@@ -19,7 +19,7 @@ type RequestInput = RequestSettings & Pick<ClientRequest, "operation" | "key" | 
  *
  * @param sendCustom sends the requests to a custom state machine instead of the key-value store.
  */
-export function useRequests(sendCustom?: Commands["sendRequest"]) {
+export function useRequests(sendCustom?: ClusterCommands["sendRequest"]) {
   const commands = useCommands();
   const { timeline, simulation } = useServices();
   const view = () => timeline.getState().view;

@@ -3,13 +3,13 @@ import { speedText } from "@raftarium/narration";
 import { customMachineOf } from "@raftarium/observer";
 import { Fragment, useEffect, useRef, useState } from "react";
 import { copyText } from "../../share/clipboard.ts";
-import { CrashLeader } from "../../shell/crash-leader.tsx";
+import { CrashLeaderButton } from "../../shell/crash-leader.tsx";
 import { CloseButton, TextButton } from "../../ui/button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { RealClusterLink } from "../../shell/real-cluster-link.tsx";
 import { useCommands, useServices, useTimeline } from "../../state/hooks.ts";
-import { sheets } from "../sheets.ts";
+import { openPanelsStore } from "../sheets.ts";
 import { fetchMembers, clientAddresses, type Member } from "./client-addresses.ts";
 import { MachineSnippet } from "./machine-snippet.tsx";
 import "./connect.css";
@@ -64,7 +64,7 @@ function RunInstructions({ file, run }: { readonly file: string; readonly run: s
         Save it as <code>{file}</code>, start it with <code>{run}</code>
       </p>
       <p>
-        <CrashLeader label="Now crash the leader here" /> and watch it recover.
+        <CrashLeaderButton label="Now crash the leader here" /> and watch it recover.
       </p>
       <SlowMotionWarning />
     </>
@@ -138,7 +138,7 @@ export default function ConnectPanel() {
       headerExtra={
         <CloseButton
           onClick={() => {
-            sheets.change({ connectOpen: false });
+            openPanelsStore.change({ connectOpen: false });
             document.querySelector<HTMLElement>("#connect-button")?.focus();
           }}
         />

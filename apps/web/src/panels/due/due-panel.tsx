@@ -6,7 +6,7 @@ import { lazyComponent } from "../../ui/lazy-component.tsx";
 
 const PendingEvents = lazyComponent(() => import("./pending-events.tsx"));
 
-export function DuePanel() {
+export function LazyPendingEventsPanel() {
   const frozen = useTimeline((state) => state.view.frozen && state.view.nodes.length > 0);
   const speed = useTimeline((state) => state.view.speed);
   // Tell the action recorder how fast cluster time now passes.

@@ -2,25 +2,25 @@
  * The 'Pending events' panel. While the cluster is frozen, it lists pending messages and timers in order
  * and lets the user step through them.
  */
-import type { Step } from "@raftarium/faults";
+import type { ManualStep } from "@raftarium/faults";
 import {
   pendingEventsOf,
-  RUN_CONDITIONS,
+  STOP_CONDITIONS,
   type PendingEvent,
-  type RunCondition,
+  type StopCondition,
 } from "@raftarium/observer";
-import { dueText } from "@raftarium/narration";
+import { formatPendingEvent } from "@raftarium/narration";
 import { useEffect, useRef, useState } from "react";
 import { TextButton } from "../../ui/button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { messageActionsFor } from "../../stage/message-popover.tsx";
 import { useCommands, useStore, useTimeline } from "../../state/hooks.ts";
-import { ui } from "../../state/ui.ts";
+import { uiStore } from "../../state/ui.ts";
 import { runUntilStore } from "./step-button.tsx";
-import { WhatIf } from "./what-if.tsx";
+import { WhatIfButton } from "./what-if.tsx";
 
-const CONDITIONS: Record<RunCondition, string> = {
+const CONDITIONS: Record<StopCondition, string> = {
   leader: "another node leads",
   commit: "an entry is committed",
   log: "a log changes",
@@ -37,7 +37,7 @@ function formatTimeLeft(leftUs: number | null): string {
 }
 
 /** Returns the step actions that the user can apply to a pending event, each with its label. */
-function choicesOf(due: PendingEvent): readonly (readonly [name: string, step: Step])[] {
+function choicesOf(due: PendingEvent): readonly (readonly [name: string, step: ManualStep])[] {
   if (due.kind === "timer") {
     return [["now", { what: "fire-timer", nodeId: due.node.nodeId }]];
   }
@@ -49,11 +49,11 @@ interface RowProps {
   readonly isNext: boolean;
   readonly isOpen: boolean;
   readonly onOpen: (key: string) => void;
-  readonly onStep: (step: Step) => void;
+  readonly onStep: (step: ManualStep) => void;
 }
 
 function Row({ due, isNext, isOpen, onOpen, onStep }: RowProps) {
-  const text = dueText(due);
+  const text = formatPendingEvent(due);
   return (
     <li className={isNext ? "next" : undefined}>
       <kbd aria-hidden="true">{isNext ? "N" : ""}</kbd>
@@ -100,15 +100,15 @@ export default function PendingEvents() {
   const [chosen, setChosen] = useState("");
   const isChosen = due.some((each) => keyOf(each) === chosen);
   const list = useRef<HTMLOListElement>(null);
-  const onStep = (step: Step) => {
+  const onStep = (step: ManualStep) => {
     reportResult(commands.act({ kind: "step", step }));
-    ui.change({ markedMessage: null });
+    uiStore.change({ markedMessage: null });
     // The clicked button disappears with its row, so move the focus to the list.
     list.current?.focus();
   };
   const controls = (
     <>
-      <WhatIf />
+      <WhatIfButton />
       {run !== null ? (
         <TextButton onClick={() => run.abort()}>Stop here</TextButton>
       ) : (
@@ -116,12 +116,12 @@ export default function PendingEvents() {
           className="text-button"
           aria-label="Run until"
           value=""
-          onChange={(event) => runUntil(event.target.value as RunCondition)}
+          onChange={(event) => runUntil(event.target.value as StopCondition)}
         >
           <option value="" disabled hidden>
             Run until…
           </option>
-          {RUN_CONDITIONS.map((condition) => (
+          {STOP_CONDITIONS.map((condition) => (
             <option key={condition} value={condition}>
               {CONDITIONS[condition]}
             </option>
@@ -146,7 +146,7 @@ export default function PendingEvents() {
               isOpen={isChosen ? keyOf(each) === chosen : at === 0}
               onOpen={(key) => {
                 setChosen(key);
-                ui.change({ markedMessage: each.kind === "message" ? each.flight : null });
+                uiStore.change({ markedMessage: each.kind === "message" ? each.flight : null });
               }}
               onStep={onStep}
             />
@@ -162,7 +162,7 @@ function useRunUntil() {
   const commands = useCommands();
   const { run } = useStore(runUntilStore);
   useEffect(() => () => runUntilStore.get().run?.abort(), []);
-  const runUntil = (condition: RunCondition) => {
+  const runUntil = (condition: StopCondition) => {
     if (runUntilStore.get().run !== null) return;
     const stop = new AbortController();
     runUntilStore.change({ run: stop });

@@ -8,18 +8,18 @@ import { Panel } from "../../ui/panel.tsx";
 import { RichText } from "../../ui/rich-text.tsx";
 import { nextEvent, seekTo } from "../../state/seek.ts";
 import { useThrottledView, useSelector, useServices, useTimeline } from "../../state/hooks.ts";
-import { MomentLine } from "../moment-line.tsx";
-import { sheets } from "../sheets.ts";
+import { SeekableEventLine } from "../moment-line.tsx";
+import { openPanelsStore } from "../sheets.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
 
 const FailoverOffer = lazyComponent(() => import("./failover-offer.tsx"));
 
 const Line = memo(function Line({ line }: { readonly line: FeedLine }) {
   return (
-    <MomentLine atUs={line.atUs} className={line.tone} tabIndex={-1}>
+    <SeekableEventLine atUs={line.atUs} className={line.tone} tabIndex={-1}>
       <RichText spans={line.words} glossary="pointer" />
       {line.count > 1 ? <span className="times"> × {line.count}</span> : null}
-    </MomentLine>
+    </SeekableEventLine>
   );
 });
 
@@ -44,14 +44,14 @@ function FeedControls(props: Readonly<{ heartbeats: boolean; onToggle: () => voi
     <p>
       <TextButton
         title="Shows the rule of Raft that decided the selected event or message"
-        onClick={() => sheets.change({ rulesOpen: true })}
+        onClick={() => openPanelsStore.change({ rulesOpen: true })}
       >
         rules
       </TextButton>
       {" · "}
       <TextButton
         title="Lists every client request with its status and outcome"
-        onClick={() => sheets.change({ requestsOpen: true })}
+        onClick={() => openPanelsStore.change({ requestsOpen: true })}
       >
         requests
       </TextButton>
@@ -83,7 +83,7 @@ export function FeedPanel() {
   const [announcement, setAnnouncement] = useState("");
   const ofKind = lines.filter((line) => heartbeats || line.tone !== "heartbeat");
   const past = ofKind.filter((line) => line.atUs <= untilUs);
-  const isBrief = useSelector(sheets, (state) => state.isBrief);
+  const isBrief = useSelector(openPanelsStore, (state) => state.isBrief);
   const shown = isBrief
     ? past.filter((line) => line.tone !== "quiet" && isMilestone(line, view)).slice(0, BRIEF_LINES)
     : past.slice(0, all ? undefined : INITIAL_LINES);

@@ -4,9 +4,9 @@ import { useSelector, useServices, useTimeline } from "../../state/hooks.ts";
 import { Button, CloseButton } from "../../ui/button.tsx";
 import { formatClock, formatDuration } from "../../ui/format.ts";
 import { Panel } from "../../ui/panel.tsx";
-import { sheets } from "../sheets.ts";
+import { openPanelsStore } from "../sheets.ts";
 import { showMoment } from "./link.ts";
-import { keyOf, useFindings } from "./use-findings.ts";
+import { clientFindingKey, useFindings } from "./use-findings.ts";
 import "./findings.css";
 
 /** Renders text in which backticks enclose code. */
@@ -47,23 +47,27 @@ function Details({ finding }: { readonly finding: ClientFinding }) {
 export default function FindingsPanel() {
   const { timeline } = useServices();
   const findings = useFindings();
-  const chosenKey = useSelector(sheets, ({ finding }) => finding && keyOf(finding));
-  const open = findings.find((finding) => keyOf(finding) === chosenKey) ?? findings.at(-1);
+  const chosenKey = useSelector(
+    openPanelsStore,
+    ({ finding }) => finding && clientFindingKey(finding),
+  );
+  const open =
+    findings.find((finding) => clientFindingKey(finding) === chosenKey) ?? findings.at(-1);
   return (
     <Panel
       name="findings"
       title="Findings"
-      headerExtra={<CloseButton onClick={() => sheets.change({ findingsOpen: false })} />}
+      headerExtra={<CloseButton onClick={() => openPanelsStore.change({ findingsOpen: false })} />}
     >
       {findings.length === 0 ? <p className="empty">There are no findings.</p> : null}
       <ol>
         {findings.map((finding) => (
-          <li key={keyOf(finding)}>
+          <li key={clientFindingKey(finding)}>
             <button
               type="button"
               className="finding"
               aria-expanded={finding === open}
-              onClick={() => sheets.change({ finding })}
+              onClick={() => openPanelsStore.change({ finding })}
             >
               <b>{finding.severity === "failure" ? "FAIL" : "WARN"}</b> <code>{finding.kind}</code>{" "}
               <time>{formatClock(finding.atUs - timeline.recording().startUs())}</time>{" "}

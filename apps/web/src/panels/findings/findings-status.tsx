@@ -2,21 +2,21 @@
 import { useEffect } from "react";
 import { useSelector, useTimeline } from "../../state/hooks.ts";
 import { showNotice } from "../../state/ui.ts";
-import { areFindingsVisible, sheets, showFindings } from "../sheets.ts";
-import { keyOf, useFindings } from "./use-findings.ts";
+import { areFindingsVisible, openPanelsStore, showFindings } from "../sheets.ts";
+import { clientFindingKey, useFindings } from "./use-findings.ts";
 
 /** The key of the last announced finding. */
 let announced = "";
 
 export default function FindingsStatus() {
   const findings = useFindings();
-  const isOpen = useSelector(sheets, areFindingsVisible);
+  const isOpen = useSelector(openPanelsStore, areFindingsVisible);
   const isConnected = useTimeline(({ connection }) => connection.state === "open");
   const newest = findings.at(-1);
   useEffect(() => {
-    if (newest === undefined || keyOf(newest) === announced) return;
-    announced = keyOf(newest);
-    if (!isConnected || areFindingsVisible(sheets.get())) return;
+    if (newest === undefined || clientFindingKey(newest) === announced) return;
+    announced = clientFindingKey(newest);
+    if (!isConnected || areFindingsVisible(openPanelsStore.get())) return;
     // Identical notices replace each other, so a burst of findings shows only one. The notice has
     // no button, because it would then stay open and cover the status bar.
     showNotice("There is a new finding about a client. Open Findings in the status bar.");
@@ -26,7 +26,9 @@ export default function FindingsStatus() {
       type="button"
       className="status-button"
       aria-expanded={isOpen}
-      onClick={() => (isOpen ? sheets.change({ findingsOpen: false }) : showFindings(null))}
+      onClick={() =>
+        isOpen ? openPanelsStore.change({ findingsOpen: false }) : showFindings(null)
+      }
     >
       <strong>Findings: {findings.length}</strong>
     </button>

@@ -2,16 +2,16 @@
 import type { ClientFinding } from "@raftarium/observer";
 import { seekTo } from "../../state/seek.ts";
 import type { Timeline } from "../../state/timeline.ts";
-import { showNotice, ui } from "../../state/ui.ts";
-import { sheets, showFindings } from "../sheets.ts";
+import { showNotice, uiStore } from "../../state/ui.ts";
+import { openPanelsStore, showFindings } from "../sheets.ts";
 
 /** Shows a finding at its moment, with its client selected and the program's output beside it. */
 export function showMoment(timeline: Timeline, finding: ClientFinding): void {
   timeline.pause();
   seekTo(timeline, finding.atUs);
-  ui.change({ selectedClientId: finding.clientId, selectedNodeId: null });
+  uiStore.change({ selectedClientId: finding.clientId, selectedNodeId: null });
   showFindings(finding);
-  if (timeline.recording().view().output !== undefined) sheets.change({ tab: "output" });
+  if (timeline.recording().view().output !== undefined) openPanelsStore.change({ tab: "output" });
 }
 
 export function followLink(timeline: Timeline, name: string): void {

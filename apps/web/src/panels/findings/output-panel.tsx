@@ -1,11 +1,11 @@
 /** Shows what the program under test printed before and after the displayed moment. */
 import type { ClusterView } from "@raftarium/observer";
-import { createOpener } from "@raftarium/recording";
+import { createChunkLoader } from "@raftarium/recording";
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
 import { useServices, useTimeline } from "../../state/hooks.ts";
 import type { UiRecording } from "../../state/recording.ts";
 import { wait } from "../../state/wait.ts";
-import { MomentLine } from "../moment-line.tsx";
+import { SeekableEventLine } from "../moment-line.tsx";
 import "./findings.css";
 
 type Lines = NonNullable<ClusterView["output"]>;
@@ -25,7 +25,7 @@ async function readOutput(
   fromUs: number,
   signal: AbortSignal,
 ): Promise<Lines> {
-  const open = createOpener();
+  const open = createChunkLoader();
   const lines: Lines[number][] = [];
   for (const stored of recording.between(fromUs, fromUs + LOOKAHEAD_US)) {
     while (open(stored) === null && !signal.aborted) await wait(POLL_MS);
@@ -56,10 +56,10 @@ function useLaterLines(shownUs: number | null): Lines {
 function renderLines(lines: Lines, className: string) {
   return lines.map(({ atUs, stream, text }, at) => (
     // oxlint-disable-next-line react/no-array-index-key -- several lines can have the same time
-    <MomentLine key={at} atUs={atUs} className={className} tabIndex={-1}>
+    <SeekableEventLine key={at} atUs={atUs} className={className} tabIndex={-1}>
       {stream === "stderr" ? <span className="muted">stderr </span> : null}
       {text}
-    </MomentLine>
+    </SeekableEventLine>
   ));
 }
 

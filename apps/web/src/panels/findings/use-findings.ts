@@ -14,6 +14,6 @@ export function useFindings(): readonly ClientFinding[] {
 }
 
 /** Returns a key that stays the same when a finding is reported again. */
-export function keyOf({ kind, clientId, atUs, summary }: ClientFinding): string {
+export function clientFindingKey({ kind, clientId, atUs, summary }: ClientFinding): string {
   return `${kind} ${clientId} ${atUs} ${summary}`;
 }

@@ -9,7 +9,7 @@ import {
   type KeySpan,
   type OutageCause,
 } from "@raftarium/observer";
-import { FAULT_LABELS } from "@raftarium/scene/clients";
+import { CLIENT_FAULT_LABELS } from "@raftarium/scene/clients";
 import { formatDuration } from "../../ui/format.ts";
 
 function formatRange({ key, rangeEnd }: KeySpan): string {
@@ -57,7 +57,7 @@ export function formatErrors({ rejected }: ClientState): string[] {
 function formatCause(cause: OutageCause): string {
   switch (cause.kind) {
     case "fault":
-      return FAULT_LABELS[cause.fault];
+      return CLIENT_FAULT_LABELS[cause.fault];
     case "reset":
       return "connection reset";
     case "node":

@@ -1,12 +1,12 @@
 /** The inspector of a client: its name, endpoints, watches, leases, errors, outages and findings. */
 import { clientName } from "@raftarium/narration";
 import { clientById, clientLabel, type ClientState, type ClusterView } from "@raftarium/observer";
-import { FAULT_LABELS } from "@raftarium/scene/clients";
+import { CLIENT_FAULT_LABELS } from "@raftarium/scene/clients";
 import { useEffect, useRef, useState, type ReactNode } from "react";
 import ClientMenu, { NAME_FIELD_ID } from "../../stage/client-menu.tsx";
 import { useCommands, useServices, useThrottledView } from "../../state/hooks.ts";
 import { seekTo } from "../../state/seek.ts";
-import { ui } from "../../state/ui.ts";
+import { uiStore } from "../../state/ui.ts";
 import { Button, TextButton } from "../../ui/button.tsx";
 import { formatClock } from "../../ui/format.ts";
 import { MenuButton } from "../../ui/menu-button.tsx";
@@ -139,7 +139,7 @@ export default function ClientInspector({ clientId }: { readonly clientId: strin
       <ClientPicker view={view} client={client} />
       <TextButton
         aria-label="Close the inspector"
-        onClick={() => ui.change({ selectedClientId: null })}
+        onClick={() => uiStore.change({ selectedClientId: null })}
       >
         close
       </TextButton>
@@ -166,7 +166,9 @@ export default function ClientInspector({ clientId }: { readonly clientId: strin
           Restore
         </Button>
       </div>
-      {fault === undefined ? null : <p className="excluded">Fault: {FAULT_LABELS[fault]}.</p>}
+      {fault === undefined ? null : (
+        <p className="excluded">Fault: {CLIENT_FAULT_LABELS[fault]}.</p>
+      )}
       <Facts view={view} client={client} />
     </Panel>
   );

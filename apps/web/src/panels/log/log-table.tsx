@@ -15,14 +15,20 @@ import {
 import { Button } from "../../ui/button.tsx";
 import { isSlide } from "../../state/framed.ts";
 import { Tooltip } from "../../ui/tooltip.tsx";
-import { ui, type EntryRef } from "../../state/ui.ts";
-import { useThrottledView, useMedia, useSelector } from "../../state/hooks.ts";
+import { uiStore, type EntryRef } from "../../state/ui.ts";
+import { useThrottledView, useMediaQuery, useSelector } from "../../state/hooks.ts";
 import { describeEntry, logTableOf, SNAPSHOT_COLUMNS, type LogTable } from "./log-model.ts";
-import { ACTIVE_ID, HeaderRow, Row, TIP_ID, type VisibleRange } from "./log-row.tsx";
+import {
+  ACTIVE_CELL_ID,
+  HeaderRow,
+  LogTableRow,
+  CELL_TOOLTIP_ID,
+  type VisibleRange,
+} from "./log-row.tsx";
 import { cellWidthFor, hasLegend, logSizesFor, type LogSizes } from "./log-sizes.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
 import { useEarlierEntries } from "./use-earlier-entries.ts";
-import { NAME_WIDTH, scrollByWheel, useLogScrolling } from "./use-log-scrolling.ts";
+import { NAME_COLUMN_WIDTH, scrollByWheel, useLogScrolling } from "./use-log-scrolling.ts";
 
 function entryRefOf(target: EventTarget): EntryRef | null {
   const cell = target instanceof Element ? target.closest<HTMLElement>("[data-index]") : null;
@@ -86,7 +92,7 @@ function EntryTip({ view, entry: { nodeId, index }, scroller }: EntryTipProps) {
   };
   const lines = describeEntry(view, nodeId, index);
   return lines.length === 0 ? null : (
-    <Tooltip id={TIP_ID} lines={lines} positionFor={positionFor} />
+    <Tooltip id={CELL_TOOLTIP_ID} lines={lines} positionFor={positionFor} />
   );
 }
 
@@ -176,14 +182,14 @@ function printLayout({ firstIndex, lastIndex }: LogTable) {
     visibleRange: { from: firstIndex, to: lastIndex },
     columns,
     cellWidth,
-    nameWidth: NAME_WIDTH,
+    nameWidth: NAME_COLUMN_WIDTH,
   };
 }
 
 /** Tracks which cell of the log table is selected by keyboard, and which one shows its tooltip. */
 function useCellSelection(table: LogTable, reveal: (index: number) => void) {
   // Start with the entry that was selected in the time diagram, if any.
-  const [active, setActive] = useState(() => ui.get().selectedEntry);
+  const [active, setActive] = useState(() => uiStore.get().selectedEntry);
   const [hovered, setHovered] = useState(active);
   const hover = (cell: EntryRef | null) =>
     setHovered((before) => (isSameEntry(before, cell) ? before : cell));
@@ -194,7 +200,7 @@ function useCellSelection(table: LogTable, reveal: (index: number) => void) {
   };
   const begin = useEffectEvent(() => {
     if (active !== null) reveal(active.index);
-    ui.change({ selectedEntry: null });
+    uiStore.change({ selectedEntry: null });
   });
   useEffect(() => begin(), []);
   return {
@@ -208,7 +214,7 @@ function useCellSelection(table: LogTable, reveal: (index: number) => void) {
         event.preventDefault();
         select(next);
         if (event.key === "Home") reveal(Math.max(table.firstIndex, next.index - SNAPSHOT_COLUMNS));
-        ui.change({ selectedEntry: next });
+        uiStore.change({ selectedEntry: next });
       },
       onPointerOver: (event: PointerEvent) => hover(entryRefOf(event.target)),
       onPointerLeave: () => hover(null),
@@ -216,7 +222,7 @@ function useCellSelection(table: LogTable, reveal: (index: number) => void) {
         const cell = entryRefOf(event.target);
         if (cell === null) return;
         setActive(cell);
-        ui.change({ selectedEntry: cell });
+        uiStore.change({ selectedEntry: cell });
       },
       onFocus: () => (active === null ? select(newestOf(table)) : hover(active)),
       onBlur: () => hover(null),
@@ -226,12 +232,12 @@ function useCellSelection(table: LogTable, reveal: (index: number) => void) {
 
 /** Returns true if the table is shown in a bottom sheet, whose height follows the rows. */
 function useIsSheet(): boolean {
-  return useMedia("(max-width: 860px)") && !isSlide();
+  return useMediaQuery("(max-width: 860px)") && !isSlide();
 }
 
 export function LogGrid() {
   const { view, busy } = useThrottledView();
-  const printing = useSelector(ui, (state) => state.printing);
+  const printing = useSelector(uiStore, (state) => state.printing);
   const table = useMemo(() => {
     const whole = logTableOf(view);
     return printing ? printableTable(whole) : whole;
@@ -268,7 +274,7 @@ export function LogGrid() {
         aria-label="Logs of all nodes"
         aria-rowcount={table.rows.length + 1}
         aria-colcount={firstIndex + columns}
-        aria-activedescendant={isActiveVisible ? ACTIVE_ID : undefined}
+        aria-activedescendant={isActiveVisible ? ACTIVE_CELL_ID : undefined}
         onScroll={onScroll}
         onWheel={scrollByWheel}
         {...handlers}
@@ -288,7 +294,7 @@ export function LogGrid() {
             cellWidth={cellWidth}
           />
           {table.rows.map((row, at) => (
-            <Row
+            <LogTableRow
               key={row.node.nodeId}
               row={{ ...row, node: shown.nodes[at] ?? row.node }}
               rowIndex={at + 2}

@@ -3,20 +3,23 @@ import {
   REQUEST_DEFAULTS,
   COMMAND_SUCCEEDED,
   recordedCommands,
-  type Commands,
+  type ClusterCommands,
 } from "../../commands/types.ts";
 import type { ClusterAction } from "@raftarium/faults";
 import { expect, test } from "vitest";
 import { clusterOf, killed } from "@raftarium/observer/testing";
-import { nextAction } from "./autopilot.ts";
+import { nextAutopilotAction } from "./autopilot.ts";
 import { createActionRecorder, withRecording } from "../../commands/action-recorder.ts";
-import { replay } from "./replay.ts";
+import { replayRecordedActions } from "./replay.ts";
 
 const crash: ClusterAction = { kind: "crash", nodeId: 1 };
 const step: ClusterAction = { kind: "step", step: { what: "next" } };
 
 /** Returns fake commands that append each call to `done` and reject one kind of action. */
-function fakeCommands(done: string[], rejectedKind: ClusterAction["kind"] | null = null): Commands {
+function fakeCommands(
+  done: string[],
+  rejectedKind: ClusterAction["kind"] | null = null,
+): ClusterCommands {
   const note = (name: string) => {
     done.push(name);
     return Promise.resolve(COMMAND_SUCCEEDED);
@@ -58,7 +61,7 @@ test("replay runs actions in order and freezes the cluster around step actions",
     action,
   }));
   const pace = () => ({ speed: 1, frozen: false });
-  const rejections = await replay(
+  const rejections = await replayRecordedActions(
     actions,
     fakeCommands(done, "heal"),
     pace,
@@ -71,13 +74,13 @@ test("replay runs actions in order and freezes the cluster around step actions",
 test("the autopilot injects a fault only if a majority would remain, and repairs otherwise", () => {
   const nodes = [{ role: "leader", term: 1 } as const, {}, {}, {}, {}];
   const rng = () => 0.1;
-  expect(nextAction(clusterOf(nodes), rng)).toEqual({ kind: "crash", nodeId: 1 });
+  expect(nextAutopilotAction(clusterOf(nodes), rng)).toEqual({ kind: "crash", nodeId: 1 });
   const twoLeft = clusterOf(nodes, [
     [4, killed],
     [5, killed],
   ]);
   for (const sample of [0, 0.3, 0.6, 0.9]) {
-    expect(nextAction(twoLeft, () => sample)).toMatchObject({ kind: "restart" });
+    expect(nextAutopilotAction(twoLeft, () => sample)).toMatchObject({ kind: "restart" });
   }
 });
 
@@ -86,6 +89,6 @@ test("the autopilot treats a node with a full disk as faulty and repairs it", ()
   const nodes = [{ role: "leader", term: 1 } as const, {}, {}];
   const view = clusterOf(nodes, [[2, { kind: "disk-changed", disk }]]);
   for (const sample of [0, 0.3, 0.6, 0.9]) {
-    expect(nextAction(view, () => sample)).toMatchObject({ kind: "disk", nodeId: 2 });
+    expect(nextAutopilotAction(view, () => sample)).toMatchObject({ kind: "disk", nodeId: 2 });
   }
 });

@@ -6,10 +6,10 @@ import { Button, TextButton } from "../../ui/button.tsx";
 import { downloadFile } from "../../share/save.ts";
 import { showNotice, showError } from "../../state/ui.ts";
 import { useCommands, useServices, useStore } from "../../state/hooks.ts";
-import { nextAction, type Rng } from "./autopilot.ts";
+import { nextAutopilotAction, type Rng } from "./autopilot.ts";
 import { actionRecorder } from "../../commands/action-recorder.ts";
-import { Group } from "./fields.tsx";
-import { replay } from "./replay.ts";
+import { SettingsGroup } from "./fields.tsx";
+import { replayRecordedActions } from "./replay.ts";
 
 /** The interval between autopilot actions, long enough to watch the effect of each. */
 const PAUSE_MS = 4000;
@@ -21,7 +21,7 @@ function Autopilot() {
   const [isActive, setActive] = useState(false);
   const onTick = useEffectEvent((rng: Rng) => {
     const { view } = timeline.getState();
-    const action = view.frozen ? null : nextAction(view, rng);
+    const action = view.frozen ? null : nextAutopilotAction(view, rng);
     // Rejections are ignored, because the autopilot tries again on its next tick.
     if (action !== null) void commands.act(action);
   });
@@ -103,7 +103,7 @@ function RecordedActions() {
       const stop = new AbortController();
       replayController.current = stop;
       setReplaying(true);
-      const rejections = await replay(
+      const rejections = await replayRecordedActions(
         actions,
         commands,
         () => timeline.getState().view,
@@ -148,9 +148,9 @@ function RecordedActions() {
 
 export function AutomationGroup() {
   return (
-    <Group title="Autopilot and replay" categories={[]}>
+    <SettingsGroup title="Autopilot and replay" categories={[]}>
       <Autopilot />
       <RecordedActions />
-    </Group>
+    </SettingsGroup>
   );
 }

@@ -26,7 +26,7 @@ function repairAction(node: ClusterNode): ClusterAction | null {
 }
 
 /** Chooses the next fault or repair. The result is deterministic for a given view and RNG state. */
-export function nextAction(view: ClusterView, rng: Rng): ClusterAction | null {
+export function nextAutopilotAction(view: ClusterView, rng: Rng): ClusterAction | null {
   const broken = view.nodes.filter((node) => !isHealthy(node, view));
   const voters = votersOf(view);
   const healthyVoters = view.nodes.filter(

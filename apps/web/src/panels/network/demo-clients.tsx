@@ -3,9 +3,9 @@
  */
 import type { ClusterAction, LongLivedClient } from "@raftarium/faults";
 import { customMachineOf } from "@raftarium/observer";
-import { isSame, useTimeline } from "../../state/hooks.ts";
+import { isJsonEqual, useTimeline } from "../../state/hooks.ts";
 import { TextButton } from "../../ui/button.tsx";
-import { Group, useActions } from "./fields.tsx";
+import { SettingsGroup, useActions } from "./fields.tsx";
 
 const DEMO_NAME = /^(watcher|worker)-(\d+)$/u;
 
@@ -26,7 +26,7 @@ export function DemoClients() {
         const isRunning = connections.length > 0 || hasFault;
         return [{ id, number: Number(number), hasFault, isRunning }];
       }),
-    isSame,
+    isJsonEqual,
   );
   if (isCustom) return null;
   const next = Math.max(0, ...demos.map(({ number }) => number)) + 1;
@@ -38,7 +38,7 @@ export function DemoClients() {
     actionOf(id, "leave"),
   ]);
   return (
-    <Group title="Demo clients" categories={[]}>
+    <SettingsGroup title="Demo clients" categories={[]}>
       <p className="control-line">
         <TextButton
           title="Starts a client that watches the key fruit"
@@ -56,6 +56,6 @@ export function DemoClients() {
           stop them
         </TextButton>
       </p>
-    </Group>
+    </SettingsGroup>
   );
 }

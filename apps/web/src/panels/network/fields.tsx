@@ -20,7 +20,7 @@ interface GroupProps {
   readonly children: ReactNode;
 }
 
-export function Group({ title, categories, children }: GroupProps) {
+export function SettingsGroup({ title, categories, children }: GroupProps) {
   const { timeline } = useServices();
   const act = useActions();
   const changed = useTimeline(({ view }) =>

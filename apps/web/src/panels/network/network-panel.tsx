@@ -7,10 +7,10 @@ import { CloseButton, TextButton } from "../../ui/button.tsx";
 import { NumberSelect, formatDelay, formatRate } from "../../ui/number-select.tsx";
 import { Panel } from "../../ui/panel.tsx";
 import { useCommands, useServices, useTimeline } from "../../state/hooks.ts";
-import { sheets } from "../sheets.ts";
+import { openPanelsStore } from "../sheets.ts";
 import { AutomationGroup } from "./automation.tsx";
 import { DemoClients } from "./demo-clients.tsx";
-import { Group, useActions } from "./fields.tsx";
+import { SettingsGroup, useActions } from "./fields.tsx";
 import { timingOf } from "../../commands/reset-faults.ts";
 import {
   PARTITION_SHAPES,
@@ -47,7 +47,7 @@ function Network() {
   );
   const act = useActions();
   return (
-    <Group title="All links" categories={["network"]}>
+    <SettingsGroup title="All links" categories={["network"]}>
       <div className="control-row four">
         {LINK_SETTINGS.map(([setting, label, values, format]) => (
           <NumberSelect
@@ -72,7 +72,7 @@ function Network() {
           </TextButton>
         ))}
       </p>
-    </Group>
+    </SettingsGroup>
   );
 }
 
@@ -105,7 +105,7 @@ function DisksAndClocks() {
   const nodes = useTimeline((state) => state.view.nodes);
   const act = useActions();
   return (
-    <Group title="Disks and clocks" categories={["disks", "clocks"]}>
+    <SettingsGroup title="Disks and clocks" categories={["disks", "clocks"]}>
       <div className="control-row machine muted" aria-hidden="true">
         <span />
         <span>Disk</span>
@@ -132,7 +132,7 @@ function DisksAndClocks() {
           />
         </div>
       ))}
-    </Group>
+    </SettingsGroup>
   );
 }
 
@@ -152,7 +152,7 @@ function Timing() {
   const set = (change: Partial<RaftTiming>) =>
     act([{ kind: "timing", timing: { ...timing, ...change } }]);
   return (
-    <Group title="Timeouts" categories={["timing"]}>
+    <SettingsGroup title="Timeouts" categories={["timing"]}>
       <div className="control-row">
         <NumberSelect
           label="Heartbeat"
@@ -197,7 +197,7 @@ function Timing() {
       <p className="control-words" role="status">
         {describeStability(timing, latencyMs)}
       </p>
-    </Group>
+    </SettingsGroup>
   );
 }
 
@@ -209,7 +209,7 @@ function Load() {
   const act = useActions();
   const { requestsPerSecond = 0, answeredPerSecond = 0, failedPerSecond = 0 } = load ?? {};
   return (
-    <Group title="Load" categories={["load"]}>
+    <SettingsGroup title="Load" categories={["load"]}>
       <div className="control-row">
         <NumberSelect
           label="Writes"
@@ -225,7 +225,7 @@ function Load() {
               (failedPerSecond === 0 ? "." : `; ${failedPerSecond} failed.`)}
         </p>
       </div>
-    </Group>
+    </SettingsGroup>
   );
 }
 
@@ -235,7 +235,7 @@ export default function NetworkPanel() {
     <Panel
       name="network"
       title="Faults and settings"
-      headerExtra={<CloseButton onClick={() => sheets.change({ networkOpen: false })} />}
+      headerExtra={<CloseButton onClick={() => openPanelsStore.change({ networkOpen: false })} />}
     >
       {unavailable === null ? null : <p className="empty">{unavailable}</p>}
       <Network />

@@ -1,6 +1,6 @@
 /** Replays recorded actions at their original cluster times. */
 import type { TimedAction } from "@raftarium/faults";
-import type { Commands } from "../../commands/types.ts";
+import type { ClusterCommands } from "../../commands/types.ts";
 import { wait } from "../../state/wait.ts";
 
 /** The cluster's current speed and whether it is frozen. */
@@ -15,9 +15,9 @@ const POLL_MS = 20;
  * Replays actions until the list ends or `signal` aborts, and returns the messages of those that
  * were rejected. Step actions run with the cluster frozen, as when they were recorded.
  */
-export async function replay(
+export async function replayRecordedActions(
   actions: readonly TimedAction[],
-  commands: Commands,
+  commands: ClusterCommands,
   getSpeed: () => ClusterSpeed,
   signal: AbortSignal,
 ): Promise<readonly string[]> {

@@ -4,7 +4,7 @@ import {
   committed as commits,
   entry,
   killed,
-  observed,
+  stampObservations,
   viewOf,
   type ObservationSpec,
 } from "@raftarium/observer/testing";
@@ -14,7 +14,7 @@ import { requestLines } from "./request-lines.ts";
 const START = { requestId: "r", description: "fruit=pear", write: true } as const;
 
 const linesAfter = (...events: readonly ObservationSpec[]) =>
-  requestLines(viewOf(observed(events)));
+  requestLines(viewOf(stampObservations(events)));
 
 const committed = (nodeId: number, term: number): readonly ObservationSpec[] => [
   [nodeId, appended(entry(7, term))],

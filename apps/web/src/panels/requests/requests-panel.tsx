@@ -1,8 +1,8 @@
 /** The panel that lists the requests of all clients, with their paths and outcomes. */
 import { TextButton } from "../../ui/button.tsx";
 import { Panel } from "../../ui/panel.tsx";
-import { MomentLine } from "../moment-line.tsx";
-import { sheets } from "../sheets.ts";
+import { SeekableEventLine } from "../moment-line.tsx";
+import { openPanelsStore } from "../sheets.ts";
 import { requestLines } from "./request-lines.ts";
 import { useThrottledView } from "../../state/hooks.ts";
 
@@ -11,7 +11,9 @@ export default function RequestsPanel() {
   const lines = requestLines(view);
   const { omittedRequestCount: omitted } = view;
   const back = (
-    <TextButton onClick={() => sheets.change({ requestsOpen: false })}>What happened</TextButton>
+    <TextButton onClick={() => openPanelsStore.change({ requestsOpen: false })}>
+      What happened
+    </TextButton>
   );
   return (
     <Panel name="requests" className="feed" title="Requests" headerExtra={back}>
@@ -21,10 +23,14 @@ export default function RequestsPanel() {
         // oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls
         <ol className="scrolls" aria-labelledby="requests-title" tabIndex={0}>
           {lines.map(({ requestId, atUs, description, path, state, isPending }) => (
-            <MomentLine key={requestId} atUs={atUs} className={isPending ? "" : "past-request"}>
+            <SeekableEventLine
+              key={requestId}
+              atUs={atUs}
+              className={isPending ? "" : "past-request"}
+            >
               <b>{description}</b> <span className="muted">{path}</span>
               <span className="request-state">{state}</span>
-            </MomentLine>
+            </SeekableEventLine>
           ))}
           {omitted === 0 ? null : <li className="muted">{omitted} more were only counted.</li>}
         </ol>

@@ -2,7 +2,7 @@
 import { compareBytes } from "@raftarium/bytes";
 import type { KeyPage } from "@raftarium/faults";
 import { leaderOf, type ClusterView } from "@raftarium/observer";
-import type { Commands } from "../../commands/types.ts";
+import type { ClusterCommands } from "../../commands/types.ts";
 import { storeTableOf, type StoreTable } from "./store-model.ts";
 
 /**
@@ -70,7 +70,7 @@ export function storePageOf(
 /** Fetches one page from all running nodes in parallel, omitting those that do not respond. */
 export async function fetchPage(
   view: ClusterView,
-  { readKeys }: Pick<Commands, "readKeys">,
+  { readKeys }: Pick<ClusterCommands, "readKeys">,
   query: { readonly prefix: string; readonly cursor: PageCursor },
   signal: AbortSignal,
 ): Promise<StorePage> {

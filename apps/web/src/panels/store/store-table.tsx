@@ -2,7 +2,7 @@
 import { sanitizeForDisplay } from "@raftarium/bytes";
 import { ROWS_IN_VIEW_MAX, customMachineOf, hasProcess } from "@raftarium/observer";
 import { memo } from "react";
-import { isSame, useThrottledView } from "../../state/hooks.ts";
+import { isJsonEqual, useThrottledView } from "../../state/hooks.ts";
 import { nodeStatus } from "../log/log-model.ts";
 import { StoreSearchBar } from "./store-search-bar.tsx";
 import { storeTableOf, type StoreCell, type StoreRow, type StoreTable } from "./store-model.ts";
@@ -67,7 +67,7 @@ const Row = memo(function Row({ row, faint }: RowProps) {
       ))}
     </tr>
   );
-}, isSame);
+}, isJsonEqual);
 
 export function StoreGrid() {
   const { view } = useThrottledView();

@@ -4,7 +4,7 @@ import { scaleLinear } from "d3";
 import { createElement } from "react";
 import { renderToStaticMarkup } from "react-dom/server";
 import { expect, test } from "vitest";
-import { TapePainting } from "./tape-painting.tsx";
+import { TimelineBarDrawing } from "./tape-painting.tsx";
 
 test("an outage that ended before the displayed window is not drawn", () => {
   const model = { bands: [], writes: [], kills: [] } as unknown as TapeModel;
@@ -20,7 +20,7 @@ test("an outage that ended before the displayed window is not drawn", () => {
     { fromUs: 90, toUs: 130 },
   ].map((times) => ({ clientId: "a", cause: { kind: "reset" } as const, ...times }));
   const svg = renderToStaticMarkup(
-    createElement(TapePainting, { model, scale, cursor: 0, outages }),
+    createElement(TimelineBarDrawing, { model, scale, cursor: 0, outages }),
   );
   const bars = [...svg.matchAll(/class="outage" x="(\d+)" y="\d+" width="(\d+)"/g)];
   expect(bars.map(([, x, width]) => [x, width])).toEqual([["0", "30"]]);

@@ -5,7 +5,7 @@
 import type { LeaderBand, ClientOutage, CrashMarker, TapeModel } from "@raftarium/observer";
 import { hueOf } from "../../ui/rich-text.tsx";
 
-export interface TapeScale {
+export interface TimelineBarScale {
   readonly fromUs: number;
   readonly nowUs: number;
   readonly toUs: number;
@@ -32,7 +32,7 @@ function dropOverlapping<Mark>(
   });
 }
 
-function ticksPath({ x, fromUs }: TapeScale, writes: readonly number[]): string {
+function ticksPath({ x, fromUs }: TimelineBarScale, writes: readonly number[]): string {
   const shown = dropOverlapping(
     writes.filter((us) => us >= fromUs),
     2,
@@ -41,7 +41,13 @@ function ticksPath({ x, fromUs }: TapeScale, writes: readonly number[]): string 
   return shown.map((us) => `M${Math.round(x(us)) + 0.5} 23v5`).join("");
 }
 
-function BandMark({ band, scale }: { readonly band: LeaderBand; readonly scale: TapeScale }) {
+function BandMark({
+  band,
+  scale,
+}: {
+  readonly band: LeaderBand;
+  readonly scale: TimelineBarScale;
+}) {
   const from = scale.x(band.fromUs);
   const width = Math.max(1, scale.x(band.toUs ?? scale.nowUs) - from);
   return (
@@ -59,13 +65,13 @@ function BandMark({ band, scale }: { readonly band: LeaderBand; readonly scale: 
 
 interface TapePaintingProps {
   readonly model: TapeModel;
-  readonly scale: TapeScale;
+  readonly scale: TimelineBarScale;
   /** The position of the displayed time on the timeline bar, in pixels. */
   readonly cursor: number;
   readonly outages: readonly ClientOutage[];
 }
 
-export function TapePainting({ model, scale, cursor, outages }: TapePaintingProps) {
+export function TimelineBarDrawing({ model, scale, cursor, outages }: TapePaintingProps) {
   const { fromUs, x, width } = scale;
   const lengthOf = ({ fromUs: begunUs, toUs }: LeaderBand) => x(toUs ?? scale.nowUs) - x(begunUs);
   const shownOutages = outages.filter(({ toUs }) => toUs === null || toUs > fromUs);

@@ -3,7 +3,7 @@
  * it.
  */
 import { useRef, type KeyboardEvent, type PointerEvent } from "react";
-import { ui } from "../../state/ui.ts";
+import { uiStore } from "../../state/ui.ts";
 import { Button } from "../../ui/button.tsx";
 import { useSize } from "../../stage/measure.ts";
 import { isThirdPartyCluster } from "../../state/node-names.ts";
@@ -13,7 +13,7 @@ import { createStore } from "../../state/store.ts";
 import { formatClock } from "../../ui/format.ts";
 import { lazyComponent } from "../../ui/lazy-component.tsx";
 import { SheetBar } from "../sheet-bar.tsx";
-import { TapePainting, type TapeScale } from "./tape-painting.tsx";
+import { TimelineBarDrawing, type TimelineBarScale } from "./tape-painting.tsx";
 
 /**
  * The minimum time span of the timeline bar, so that the first few seconds of a run do not fill the
@@ -46,7 +46,7 @@ function useTape(width: number) {
   const toUs = Math.max(nowUs, fromUs + (recorded ? 1 : SPAN_US_MIN));
   // d3's scales would add 7 kB of color and number formatting to the first load.
   const x = (us: number) => width * clamp(toUs === fromUs ? 0.5 : (us - fromUs) / (toUs - fromUs));
-  const scale: TapeScale = { fromUs, nowUs, toUs, width, x };
+  const scale: TimelineBarScale = { fromUs, nowUs, toUs, width, x };
   const show = (us: number) => seekTo(timeline, us);
   const toggle = () => {
     if (live) return show(nowUs - 1);
@@ -116,7 +116,7 @@ function formatMoment({ live, recorded, shownUs, startUs, scale }: Tape): string
   return recorded ? `${clock} of ${formatClock(scale.nowUs - startUs)}` : `${clock}, in the past`;
 }
 
-export function TapePanel() {
+export function TimelineBar() {
   const track = useRef<HTMLDivElement>(null);
   const { width } = useSize(track);
   const tape = useTape(width);
@@ -125,7 +125,7 @@ export function TapePanel() {
     ({ branches }) => branches.length > 1,
   );
   const { recording, recorded, startUs, shownUs, scale, show, toggle } = tape;
-  const selectedId = useSelector(ui, (state) => state.selectedClientId);
+  const selectedId = useSelector(uiStore, (state) => state.selectedClientId);
   const outages = recording.view().outages?.filter(({ clientId }) => clientId === selectedId) ?? [];
 
   const onKeyDown = (event: KeyboardEvent) => {
@@ -171,7 +171,7 @@ export function TapePanel() {
             if (event.currentTarget.hasPointerCapture(event.pointerId)) scrub(event);
           }}
         >
-          <TapePainting
+          <TimelineBarDrawing
             model={recording.tape()}
             scale={scale}
             cursor={scale.x(shownUs)}

@@ -4,7 +4,7 @@
  */
 import { createStore } from "../../state/store.ts";
 
-export interface Annotations {
+export interface MessageAnnotations {
   /** Maps the key of a message to the letter that labels the message. */
   readonly letters: ReadonlyMap<string, string>;
   /**
@@ -16,4 +16,4 @@ export interface Annotations {
 }
 
 /** The current annotations, or null if no explanation is displayed. */
-export const annotations = createStore<Annotations | null>(null);
+export const messageAnnotationsStore = createStore<MessageAnnotations | null>(null);

@@ -5,7 +5,7 @@ import { spansToText, type FeedLine } from "@raftarium/narration";
 import { useEffect, useEffectEvent, useState } from "react";
 import { seekTo } from "../../state/seek.ts";
 import { useServices } from "../../state/hooks.ts";
-import type { Extent } from "./time-view.ts";
+import type { VisibleTimeExtent } from "./time-view.ts";
 
 const RENDER_MS = 250;
 /**
@@ -19,7 +19,7 @@ const MARKER_SPACING_MIN = 7;
  * Returns true if a line of the event feed is notable enough to get a marker above the time
  * diagram.
  */
-export function isChapter({ tone, routine }: FeedLine): boolean {
+export function hasEventMarker({ tone, routine }: FeedLine): boolean {
   return (tone === "plain" || tone === "broken") && routine !== true;
 }
 
@@ -31,11 +31,11 @@ interface Marker {
 
 function layOutMarkers(
   lines: readonly FeedLine[],
-  { window: { fromUs, toUs }, width }: Extent,
+  { window: { fromUs, toUs }, width }: VisibleTimeExtent,
 ): Marker[] {
   const spanUs = toUs - fromUs;
   const near = lines
-    .filter(isChapter)
+    .filter(hasEventMarker)
     .filter(({ atUs }) => atUs > fromUs - spanUs / 2 && atUs < toUs + spanUs / 2);
   const chapters: Marker[] = [];
   let nextUs = Infinity;
@@ -50,7 +50,11 @@ function layOutMarkers(
   return chapters.toReversed();
 }
 
-export function Chapters({ getExtent }: { readonly getExtent: () => Extent | null }) {
+export function EventMarkers({
+  getExtent,
+}: {
+  readonly getExtent: () => VisibleTimeExtent | null;
+}) {
   const { timeline } = useServices();
   const [shown, setShown] = useState<readonly Marker[]>([]);
   const updateMarkers = useEffectEvent(() => {

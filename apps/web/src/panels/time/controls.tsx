@@ -7,7 +7,7 @@ import { nodeById } from "@raftarium/observer";
 import { nodeName } from "../../state/node-names.ts";
 import { useTimeline } from "../../state/hooks.ts";
 
-export interface Filter {
+export interface TimeDiagramFilter {
   readonly families: ReadonlySet<MessageFamily>;
   readonly nodeId: number | null;
   /** The text in the search field. */
@@ -15,8 +15,8 @@ export interface Filter {
 }
 
 interface ControlsProps {
-  readonly filter: Filter;
-  readonly onFilter: (filter: Filter) => void;
+  readonly filter: TimeDiagramFilter;
+  readonly onFilter: (filter: TimeDiagramFilter) => void;
   readonly view: RefObject<TimeView | null>;
   /** Seeks to the next message that matches the search. */
   readonly onNext: () => void;
@@ -37,7 +37,7 @@ function toggled(
   return next;
 }
 
-export function Controls(props: ControlsProps) {
+export function TimeDiagramControls(props: ControlsProps) {
   const { filter, onFilter, view, onNext, searchPercent, tall, onTall } = props;
   return (
     <div className="time-controls">
@@ -98,8 +98,8 @@ export function Controls(props: ControlsProps) {
 
 interface LaneLabelsProps {
   readonly nodeIds: readonly number[];
-  readonly filter: Filter;
-  readonly onFilter: (filter: Filter) => void;
+  readonly filter: TimeDiagramFilter;
+  readonly onFilter: (filter: TimeDiagramFilter) => void;
 }
 
 function LaneLabel({ nodeId, filter, onFilter }: LaneLabelsProps & { readonly nodeId: number }) {

@@ -2,8 +2,12 @@
  * Builds and caches the time diagram's data for each recording chunk. The work is spread over
  * frames, so that no frame is delayed.
  */
-import { createOpener } from "@raftarium/recording";
-import { createSegment, type Segment, type SegmentBuilder } from "@raftarium/scene/time";
+import { createChunkLoader } from "@raftarium/recording";
+import {
+  createSegmentBuilder,
+  type DiagramSegment,
+  type SegmentBuilder,
+} from "@raftarium/scene/time";
 import type { UiRecording } from "../../state/recording.ts";
 
 interface CacheEntry {
@@ -13,7 +17,7 @@ interface CacheEntry {
 }
 
 export interface VisibleData {
-  readonly segments: readonly Segment[];
+  readonly segments: readonly DiagramSegment[];
   /** True while more data for the displayed time range is being decompressed or processed. */
   readonly isLoading: boolean;
   /** A counter that increases whenever data is added. */
@@ -36,7 +40,7 @@ const DEADLINE_CHECK_INTERVAL = 100;
 
 export function createDiagramCache() {
   let recording: UiRecording | null = null;
-  let open = createOpener();
+  let open = createChunkLoader();
   let cache = new Map<number, CacheEntry>();
   let version = 0;
 
@@ -50,7 +54,7 @@ export function createDiagramCache() {
     if (found !== undefined && found.processed >= count) return true;
     const chunk = performance.now() < untilMs ? open(stored) : null;
     if (chunk === null) return false;
-    const entry = found ?? { builder: createSegment(chunk.keyframe), processed: 0 };
+    const entry = found ?? { builder: createSegmentBuilder(chunk.keyframe), processed: 0 };
     cache.set(stored.fromCount, entry);
     while (entry.processed < chunk.observations.length) {
       if (entry.processed % DEADLINE_CHECK_INTERVAL === 0 && performance.now() > untilMs)
@@ -66,7 +70,7 @@ export function createDiagramCache() {
   return {
     between(source: UiRecording, fromUs: number, toUs: number): VisibleData {
       if (source !== recording) {
-        [recording, open, cache] = [source, createOpener(), new Map()];
+        [recording, open, cache] = [source, createChunkLoader(), new Map()];
         version += 1;
       }
       const chunks = source.between(fromUs, toUs).slice(-SEGMENTS_MAX);

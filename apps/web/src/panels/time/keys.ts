@@ -6,7 +6,7 @@ import type { FeedLine } from "@raftarium/narration";
 import type { Point } from "@raftarium/scene";
 import { nextEvent, seekTo } from "../../state/seek.ts";
 import type { Timeline } from "../../state/timeline.ts";
-import { isChapter } from "./chapters.tsx";
+import { hasEventMarker } from "./chapters.tsx";
 import type { TimeView } from "./time-view.ts";
 
 /**
@@ -25,7 +25,7 @@ const ZOOM = 1.5;
 const PAN = 0.2;
 
 function goToEvent(timeline: Timeline, forward: boolean): KeyEffect {
-  const line = nextEvent(timeline, timeline.recording().lines().filter(isChapter), forward);
+  const line = nextEvent(timeline, timeline.recording().lines().filter(hasEventMarker), forward);
   if (line === null) return NO_EFFECT;
   seekTo(timeline, line.atUs);
   return { line };
@@ -48,7 +48,7 @@ function goToMessage(view: TimeView, from: MessageFlight | null, forward: boolea
  * Handles a key press in the time diagram and returns its effect, or null if the key is not
  * handled.
  */
-export function handleKey(
+export function handleTimeDiagramKey(
   { key, shiftKey }: Pick<KeyboardEvent, "key" | "shiftKey">,
   view: TimeView,
   timeline: Timeline,

@@ -6,7 +6,7 @@ import { createUiRecording, type UiRecording } from "../../state/recording.ts";
 import { viewAt } from "../../state/seek.ts";
 import { createTimeline } from "../../state/timeline.ts";
 import { createDiagramCache } from "./diagram-cache.ts";
-import { searchFor } from "./search.ts";
+import { searchForMessage } from "./search.ts";
 
 /** The send and receive times of a message, in seconds. */
 interface Message {
@@ -47,7 +47,7 @@ function received(count: number): readonly Message[] {
 async function found(recording: UiRecording, terms: readonly number[], afterSeconds: number) {
   const isFound = ({ message }: { readonly message: { readonly term: number } }) =>
     terms.includes(message.term);
-  const search = searchFor(recording, isFound, afterSeconds * 1_000_000);
+  const search = searchForMessage(recording, isFound, afterSeconds * 1_000_000);
   for (;;) {
     const { done, value } = search.next();
     if (done)

@@ -1,7 +1,7 @@
 /** Tests for message search queries in the time diagram. */
 import type { MessageFlight } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { createMatcher, describeFlight } from "./message-search.ts";
+import { createMessageMatcher, describeFlight } from "./message-search.ts";
 
 const REPLY = {
   source: 2,
@@ -19,10 +19,10 @@ test.each([
   ["term 7", false],
   ["node 7", false],
 ])("the query '%s' matches an AppendEntries reply of term 30 for index 7: %s", (query, isFound) => {
-  expect(createMatcher(query)?.(REPLY), describeFlight(REPLY).join(" ")).toBe(isFound);
+  expect(createMessageMatcher(query)?.(REPLY), describeFlight(REPLY).join(" ")).toBe(isFound);
 });
 
 test.each(["pre-vote", "PreVote"])("the query '%s' matches a PreVote reply", (query) => {
   const flight = { ...REPLY, message: { ...REPLY.message, kind: "pre-vote" } } as MessageFlight;
-  expect(createMatcher(query)?.(flight)).toBe(true);
+  expect(createMessageMatcher(query)?.(flight)).toBe(true);
 });

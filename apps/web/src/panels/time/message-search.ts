@@ -66,7 +66,7 @@ function containsPhrase(text: string, phrase: string): boolean {
  * Returns a predicate for the messages whose description contains every phrase of the query, or
  * null for an empty query. The query `index 7` matches the messages that carried that entry.
  */
-export function createMatcher(query: string): ((flight: MessageFlight) => boolean) | null {
+export function createMessageMatcher(query: string): ((flight: MessageFlight) => boolean) | null {
   const [, index] = ENTRY_QUERY.exec(query.trim().toLowerCase()) ?? [];
   if (index !== undefined) return (flight) => carries(flight, Number(index));
   const phrases = query.toLowerCase().replaceAll(/\s+/g, " ").match(PHRASES);

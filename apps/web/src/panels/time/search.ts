@@ -3,8 +3,8 @@
  * delayed.
  */
 import type { MessageFlight } from "@raftarium/observer";
-import { createOpener, type StoredChunk } from "@raftarium/recording";
-import { MESSAGE_FAMILIES, createSegment } from "@raftarium/scene/time";
+import { createChunkLoader, type StoredChunk } from "@raftarium/recording";
+import { MESSAGE_FAMILIES, createSegmentBuilder } from "@raftarium/scene/time";
 import type { UiRecording } from "../../state/recording.ts";
 import type { Timeline } from "../../state/timeline.ts";
 
@@ -39,7 +39,7 @@ function retentionStart(chunks: readonly StoredChunk[]): number {
  * Finds the first matching message sent after `afterUs`, wrapping around to the start. Yields the
  * progress from 0 to 1.
  */
-export function* searchFor(
+export function* searchForMessage(
   recording: UiRecording,
   matches: MessageMatcher,
   afterUs: number,
@@ -54,7 +54,7 @@ export function* searchFor(
   const wrapUs = recording.lastUs();
   const orderOf = ({ sentAtUs }: MessageFlight) => sentAtUs + (sentAtUs > afterUs ? 0 : wrapUs);
   const retainedFromUs = retentionStart(chunks);
-  const open = createOpener();
+  const open = createChunkLoader();
   let flight: MessageFlight | null = null;
   let untilMs = performance.now() + SLICE_MS;
   const isLate = (done: number) =>
@@ -70,7 +70,7 @@ export function* searchFor(
     // Prefetch the next chunk, so that it is decompressed while this one is searched.
     const next = inOrder[at + 1];
     if (next !== undefined) open(next);
-    const segment = createSegment(chunk.keyframe);
+    const segment = createSegmentBuilder(chunk.keyframe);
     for (const [taken, observation] of chunk.observations.entries()) {
       if (isLate(taken)) yield* pause(progress);
       segment.take(observation);
@@ -107,7 +107,7 @@ export function createSearchRunner(timeline: Timeline) {
       afterUs: number,
       onStep: (step: IteratorResult<number, SearchResult>) => void,
     ) {
-      const search = searchFor(timeline.recording(), matches, afterUs);
+      const search = searchForMessage(timeline.recording(), matches, afterUs);
       advance = () => {
         const step = search.next();
         onStep(step);

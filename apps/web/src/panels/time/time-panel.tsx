@@ -6,28 +6,31 @@ import type { MessageFamily } from "@raftarium/scene/time";
 import { useEffect, useMemo, useRef, useState, type RefObject } from "react";
 import { Tooltip } from "../../ui/tooltip.tsx";
 import { usePalette } from "../../stage/scene-mark.tsx";
-import { ui } from "../../state/ui.ts";
+import { uiStore } from "../../state/ui.ts";
 import { useFrame, useSelector, useServices, useStore } from "../../state/hooks.ts";
-import { Chapters } from "./chapters.tsx";
-import { Controls, type Filter, LaneLabels } from "./controls.tsx";
-import { annotations } from "./annotations.ts";
+import { EventMarkers } from "./chapters.tsx";
+import { TimeDiagramControls, type TimeDiagramFilter, LaneLabels } from "./controls.tsx";
+import { messageAnnotationsStore } from "./annotations.ts";
 import { createTimeView, type DiagramOptions, type TimeView } from "./time-view.ts";
-import { entryQuery, createMatcher, describeFlight } from "./message-search.ts";
+import { entryQuery, createMessageMatcher, describeFlight } from "./message-search.ts";
 import { useMessageSelection, type HoveredMessage } from "./use-message-selection.ts";
 import "./time.css";
 
 const DEFAULT_FAMILIES: ReadonlySet<MessageFamily> = new Set(["votes", "entries"]);
 
 /** Returns the initial filter, which searches for the entry selected in the log table, if any. */
-function initialFilter(): Filter {
-  const { selectedEntry } = ui.get();
+function initialFilter(): TimeDiagramFilter {
+  const { selectedEntry } = uiStore.get();
   const query = selectedEntry === null ? "" : entryQuery(selectedEntry.index);
   return { families: DEFAULT_FAMILIES, nodeId: null, query };
 }
 
-function useTimeView(field: RefObject<HTMLElement | null>, { families, nodeId, query }: Filter) {
-  const chosenKey = useSelector(ui, (state) => state.markedMessage?.key ?? null);
-  const currentAnnotations = useStore(annotations);
+function useTimeView(
+  field: RefObject<HTMLElement | null>,
+  { families, nodeId, query }: TimeDiagramFilter,
+) {
+  const chosenKey = useSelector(uiStore, (state) => state.markedMessage?.key ?? null);
+  const currentAnnotations = useStore(messageAnnotationsStore);
   const { timeline } = useServices();
   const palette = usePalette();
   const view = useRef<TimeView | null>(null);
@@ -36,7 +39,7 @@ function useTimeView(field: RefObject<HTMLElement | null>, { families, nodeId, q
     (): DiagramOptions => ({
       families,
       nodeId,
-      isFound: createMatcher(query),
+      isFound: createMessageMatcher(query),
       chosenKey,
       annotations: currentAnnotations,
     }),
@@ -70,19 +73,19 @@ function tooltipPosition({ x, y }: HoveredMessage, { width, height }: DOMRect) {
 }
 
 export default function TimePanel() {
-  const [filter, setFilter] = useState<Filter>(initialFilter);
+  const [filter, setFilter] = useState<TimeDiagramFilter>(initialFilter);
   const [tall, setTall] = useState(false);
   const field = useRef<HTMLDivElement>(null);
   const { view, nodeIds } = useTimeView(field, filter);
   const selection = useMessageSelection(view, filter.query);
   const { hovered, announcement, searchPercent, handlers, goToNext, stopSearch } = selection;
-  const changeFilter = (next: Filter) => {
+  const changeFilter = (next: TimeDiagramFilter) => {
     if (next.query !== filter.query) stopSearch();
     setFilter(next);
   };
   return (
     <div className="time-diagram" data-tall={tall ? "" : undefined}>
-      <Controls
+      <TimeDiagramControls
         filter={filter}
         onFilter={changeFilter}
         view={view}
@@ -105,7 +108,7 @@ export default function TimePanel() {
         {...handlers}
       >
         <div className="time-chapters" aria-hidden="true">
-          <Chapters getExtent={() => view.current?.extent() ?? null} />
+          <EventMarkers getExtent={() => view.current?.extent() ?? null} />
         </div>
         <canvas aria-hidden="true" />
         <div className="time-axis" aria-hidden="true" />

@@ -13,12 +13,12 @@ import {
   type MessageFamily,
   type TimeWindow,
 } from "@raftarium/scene/time";
-import { contextOf, createCanvasPen } from "../../stage/canvas-pen.ts";
+import { canvasContextOf, createCanvasPen } from "../../stage/canvas-pen.ts";
 import { renderedScaleOf } from "../../stage/measure.ts";
-import type { Frame, Timeline } from "../../state/timeline.ts";
+import type { TimelineFrame, Timeline } from "../../state/timeline.ts";
 import { positionByTime, writeAxis } from "./axis.ts";
 import { createDiagramCache, type VisibleData } from "./diagram-cache.ts";
-import type { Annotations } from "./annotations.ts";
+import type { MessageAnnotations } from "./annotations.ts";
 import { createSearchRunner, type MessageMatcher } from "./search.ts";
 import { createViewport, type Viewport } from "./viewport.ts";
 
@@ -31,11 +31,11 @@ export interface DiagramOptions {
   /** The key of the highlighted message, or null if there is none. */
   readonly chosenKey: string | null;
   /** The annotations of the displayed explanation, or null if there is none. */
-  readonly annotations: Annotations | null;
+  readonly annotations: MessageAnnotations | null;
 }
 
 /** The visible time range and its width in pixels. */
-export interface Extent {
+export interface VisibleTimeExtent {
   readonly window: TimeWindow;
   readonly width: number;
 }
@@ -74,7 +74,7 @@ function createFollower(timeline: Timeline, viewport: Viewport) {
 }
 
 /** Returns the sorted ids of all nodes that exist now or appear in the visible range. */
-function nodeIdsOf({ segments }: VisibleData, { view }: Frame): readonly number[] {
+function nodeIdsOf({ segments }: VisibleData, { view }: TimelineFrame): readonly number[] {
   const ids = new Set(view.nodes.map(({ nodeId }) => nodeId));
   for (const { spans } of segments) for (const nodeId of spans.keys()) ids.add(nodeId);
   return [...ids].toSorted((a, b) => a - b);
@@ -98,7 +98,7 @@ type Parts = [
  */
 export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: number | null) {
   const [chapters, canvas, axis, playhead] = [...field.children] as Parts;
-  const context = contextOf(canvas);
+  const context = canvasContextOf(canvas);
   const pen = createCanvasPen(context);
   const cache = createDiagramCache();
   const viewport = createViewport(field, spanUs ?? spanOf(timeline.recording().flightUs()));
@@ -144,14 +144,15 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
     searchRunner,
     /** Returns the most recently drawn diagram, or null before the first frame. */
     diagram: () => diagram,
-    extent: (): Extent | null => (diagram === null ? null : { window, width: size.width }),
+    extent: (): VisibleTimeExtent | null =>
+      diagram === null ? null : { window, width: size.width },
     /** Returns the time at a horizontal pixel position. */
     momentAt: (x: number) => window.fromUs + (x / size.width) * (window.toUs - window.fromUs),
     /**
      * Draws one frame and returns true if the next frame will differ. Nothing moves while the
      * cluster is frozen.
      */
-    draw(frame: Frame, options: DiagramOptions, palette: Palette): boolean {
+    draw(frame: TimelineFrame, options: DiagramOptions, palette: Palette): boolean {
       if (size.width === 0 || size.height === 0) return false;
       const recording = timeline.recording();
       const isSearching = searchRunner.advance();

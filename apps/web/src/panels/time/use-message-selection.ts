@@ -5,11 +5,16 @@ import { arrowAt, type ArrowMark } from "@raftarium/scene/time";
 import { useEffect, useState, type KeyboardEvent, type MouseEvent, type RefObject } from "react";
 import { pointerPositionIn } from "../../stage/measure.ts";
 import { seekTo } from "../../state/seek.ts";
-import { showNotice, ui } from "../../state/ui.ts";
+import { showNotice, uiStore } from "../../state/ui.ts";
 import { useServices } from "../../state/hooks.ts";
-import { handleKey } from "./keys.ts";
+import { handleTimeDiagramKey } from "./keys.ts";
 import type { TimeView } from "./time-view.ts";
-import { lastCarriedEntry, createMatcher, describeFlight, noMatchText } from "./message-search.ts";
+import {
+  lastCarriedEntry,
+  createMessageMatcher,
+  describeFlight,
+  noMatchText,
+} from "./message-search.ts";
 
 export interface HoveredMessage {
   readonly flight: MessageFlight;
@@ -26,11 +31,11 @@ export function useMessageSelection(view: RefObject<TimeView | null>, query: str
   const [hovered, setHovered] = useState<HoveredMessage | null>(null);
   const mark = (next: HoveredMessage | null): void => {
     setHovered(next);
-    ui.change({ markedMessage: next?.flight ?? null });
+    uiStore.change({ markedMessage: next?.flight ?? null });
   };
   useEffect(() => {
-    ui.change({ selectedEntry: null });
-    return () => ui.change({ markedMessage: null });
+    uiStore.change({ selectedEntry: null });
+    return () => uiStore.change({ markedMessage: null });
   }, []);
   const arrowUnder = (event: MouseEvent): ArrowMark | null => {
     const diagram = view.current?.diagram() ?? null;
@@ -44,7 +49,7 @@ export function useMessageSelection(view: RefObject<TimeView | null>, query: str
   };
   const press = (event: MouseEvent) => {
     if (view.current === null) return;
-    ui.change({ selectedEntry: lastCarriedEntry(arrowUnder(event)?.flight ?? null) });
+    uiStore.change({ selectedEntry: lastCarriedEntry(arrowUnder(event)?.flight ?? null) });
     seekTo(
       timeline,
       view.current.momentAt(pointerPositionIn(view.current.canvas, event.nativeEvent).x),
@@ -52,7 +57,7 @@ export function useMessageSelection(view: RefObject<TimeView | null>, query: str
   };
   const onKeyDown = (event: KeyboardEvent<HTMLDivElement>) => {
     if (view.current === null || event.target !== event.currentTarget) return;
-    const effect = handleKey(event, view.current, timeline, hovered?.flight ?? null);
+    const effect = handleTimeDiagramKey(event, view.current, timeline, hovered?.flight ?? null);
     if (effect === null) return;
     event.preventDefault();
     if (effect.line !== undefined) setAnnouncement(spansToText(effect.line.words));
@@ -61,7 +66,7 @@ export function useMessageSelection(view: RefObject<TimeView | null>, query: str
     const { flight, at } = effect;
     if (flight === null) return mark(null);
     mark({ flight, x: left + (at?.x ?? 0), y: top + (at?.y ?? 0) });
-    ui.change({ selectedEntry: lastCarriedEntry(flight) });
+    uiStore.change({ selectedEntry: lastCarriedEntry(flight) });
     setAnnouncement(describeFlight(flight).join(". "));
   };
 
@@ -70,7 +75,7 @@ export function useMessageSelection(view: RefObject<TimeView | null>, query: str
     setSearchPercent(null);
   };
   const goToNext = () => {
-    const isFound = createMatcher(query);
+    const isFound = createMessageMatcher(query);
     const { seekUs, nowUs } = timeline.getState();
     if (isFound === null || searchPercent !== null) return;
     view.current?.searchRunner.begin(isFound, seekUs ?? nowUs, ({ done, value }) => {
@@ -80,7 +85,7 @@ export function useMessageSelection(view: RefObject<TimeView | null>, query: str
       if (flight === null)
         return showNotice(noMatchText(retainedFromUs - timeline.recording().startUs()));
       setAnnouncement(describeFlight(flight).join(". "));
-      ui.change({ markedMessage: flight });
+      uiStore.change({ markedMessage: flight });
       seekTo(timeline, flight.sentAtUs);
     });
   };
