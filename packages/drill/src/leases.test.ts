@@ -35,6 +35,29 @@ describe("a registration", () => {
     expect(finding.fix).toContain("`KeepAlive` channel");
   });
 
+  test("a key that the client puts again within two seconds of restoring it need not return", () => {
+    const script = registered();
+    script.revoke(OLD);
+    // The client abandons this attempt, because the response to its put comes too late.
+    script.register("services/orders/2", NEW);
+    script.renew(NEW);
+    script.wait(1);
+    script.register("services/orders/3", RIVAL);
+    script.renew(NEW, 0);
+    script.expire(NEW);
+    expect(script.kindsAfter(40)).toEqual([]);
+  });
+
+  test("two keys that the client first put in quick succession must both return", () => {
+    const script = new ScriptedCluster();
+    script.register("services/orders/1", OLD);
+    script.register("services/orders/2", NEW);
+    for (const leaseId of [OLD, NEW]) script.renew(leaseId);
+    for (const leaseId of [OLD, NEW]) script.revoke(leaseId);
+    script.register("services/orders/3", RIVAL);
+    expect(script.kindsAfter(40)).toEqual(["registration-lost"]);
+  });
+
   test("a key that expires during a fault is reported as lost 35 s after the fault ends", () => {
     const script = registered();
     script.setFault("cut");

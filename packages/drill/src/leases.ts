@@ -131,8 +131,10 @@ function lockOf({ key, leaseId }: KeyChange): KeySpan | null {
 /** Returns true if `next` replaces `old`. The keys may differ, for example by a new lease id. */
 function replaces(next: KeyRegistration, old: KeyRegistration): boolean {
   if (next.lease === old.lease) return false;
-  // Two keys that are put in quick succession are siblings, such as a service's two ports.
-  if (old.lost === null && next.putAtUs - old.putAtUs < SIBLING_US) return false;
+  // Two keys that are put in quick succession are siblings, such as a service's two ports. A recovery
+  // adds no sibling to the steady state, so there the second put is a retry of the first.
+  const isOriginal = old.lost === null && old.restoredAtUs === null;
+  if (isOriginal && next.putAtUs - old.putAtUs < SIBLING_US) return false;
   if (parentKeyPatternOf(next.key) === parentKeyPatternOf(old.key)) return true;
   return old.lock === null && next.lock === null && next.valueDigest === old.valueDigest;
 }
