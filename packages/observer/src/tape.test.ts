@@ -26,7 +26,10 @@ const health = (
  * Creates one observation per second: first those of three running followers, then those in `more`.
  */
 function observed(more: readonly fixtures.ObservationSpec[]): readonly Observation[] {
-  return fixtures.stampObservations([...fixtures.runningClusterObservations(3), ...more], 1_000_000);
+  return fixtures.stampObservations(
+    [...fixtures.runningClusterObservations(3), ...more],
+    1_000_000,
+  );
 }
 
 function tapeOf(...more: readonly fixtures.ObservationSpec[]): TapeModel {
