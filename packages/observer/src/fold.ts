@@ -199,8 +199,10 @@ export class Fold {
       this.#view.load = body.load;
     } else if (body.kind === "invariant-violated") {
       const { invariant, explanation } = body;
-      const violation = { invariant, explanation, atUs: observation.timeUs };
-      if (isKnownViolation(this.#view, explanation, violation.atUs)) return;
+      const { nodeId, incarnation, timeUs: atUs } = observation;
+      const reporter = nodeId === 0 ? {} : { reporter: { nodeId, incarnation } };
+      const violation = { invariant, explanation, atUs, ...reporter };
+      if (isKnownViolation(this.#view, explanation, atUs)) return;
       this.#view.violations = [...this.#view.violations, violation].slice(-VIOLATIONS_IN_VIEW_MAX);
     } else if (body.kind === "gap") {
       this.#view.lostCount += body.droppedCount;

@@ -211,7 +211,11 @@ export interface RequestView extends Omit<BodyOf<"request-started">, "kind"> {
 
 export type RequestAttemptView = Pick<RequestView, "nodeId" | "forwardedTo" | "outcome" | "detail">;
 
-export type ViolationView = Omit<BodyOf<"invariant-violated">, "kind"> & { readonly atUs: number };
+export interface ViolationView extends Omit<BodyOf<"invariant-violated">, "kind"> {
+  readonly atUs: number;
+  /** The process that reported its own divergence. Omitted for a violation by the cluster. */
+  readonly reporter?: Pick<Observation, "nodeId" | "incarnation">;
+}
 
 export interface ClusterView {
   /** The number of observations that have been folded into this view. */
@@ -370,6 +374,20 @@ export function committedIndex(view: ClusterView): LogIndex {
 export function entryAt({ entries }: ClusterNode, index: LogIndex): EntryView | undefined {
   const entry = entries[index - (entries[0]?.index ?? 0)];
   return entry?.index === index ? entry : undefined;
+}
+
+/**
+ * Returns the latest violation that still holds. A node's divergence ends when the node restarts or
+ * is removed, because a restarted node that still differs reports it again.
+ */
+export function currentViolationOf({ violations, nodes }: ClusterView): ViolationView | undefined {
+  return violations.findLast(
+    ({ reporter }) =>
+      reporter === undefined ||
+      nodes.some(
+        (node) => node.nodeId === reporter.nodeId && node.incarnation <= reporter.incarnation,
+      ),
+  );
 }
 
 /**

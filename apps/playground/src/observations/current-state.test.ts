@@ -1,18 +1,38 @@
 /** Tests the conversion of a cluster view to observations. */
-import type { ObservationBody } from "@raftarium/observer";
-import { clusterOf } from "@raftarium/observer/testing";
-import { createFeed } from "@raftarium/narration";
+import { fold, type ClusterView, type ObservationBody } from "@raftarium/observer";
+import { clusterOf, health, viewOf } from "@raftarium/observer/testing";
+import { createFeed, headlineOf, spansToText } from "@raftarium/narration";
 import { expect, test } from "vitest";
 import { stateAsObservations } from "./current-state.ts";
 
+const ofCluster = (body: ObservationBody) => {
+  return { nodeId: 0, incarnation: 1, sequence: 0, timeUs: 3, body };
+};
+
 test("a late subscriber's event feed summarizes the state of all nodes in one line", () => {
   const feed = createFeed();
-  const ofCluster = (body: ObservationBody) => {
-    return { nodeId: 0, incarnation: 1, sequence: 0, timeUs: 3, body };
-  };
   for (const observation of stateAsObservations(clusterOf(3), ofCluster, () => 1)) {
     feed.take(observation);
   }
   const lines = feed.lines().map(({ words }) => words.map(({ text }) => text).join(""));
   expect(lines).toEqual(["Nodes 1, 2 and 3 are up"]);
+});
+
+test("a node's divergence leaves the headline when that node restarts, also for a late subscriber", () => {
+  const after = (view: ClusterView, nodeId: number, incarnation: number, body: ObservationBody) =>
+    fold(view, { nodeId, incarnation, sequence: 0, timeUs: view.timeUs + 1, body });
+  const expectHeadline = (view: ClusterView, isViolation: boolean) => {
+    for (const each of [view, viewOf(stateAsObservations(view, ofCluster, () => 1))]) {
+      expect(spansToText(headlineOf(each)).startsWith("Invariant violated")).toBe(isViolation);
+      expect(each.violations).not.toEqual([]);
+    }
+  };
+  const report = { kind: "invariant-violated", invariant: "determinism", explanation: "" } as const;
+  const diverged = after(clusterOf(3), 3, 1, report);
+  expectHeadline(after(diverged, 2, 2, health("running")), true);
+  const restarted = after(diverged, 3, 2, health("running"));
+  expectHeadline(restarted, false);
+  expectHeadline(after(restarted, 3, 2, report), true);
+  // No restart repairs a violation by the cluster as a whole.
+  expectHeadline(after(after(diverged, 0, 1, report), 3, 2, health("running")), true);
 });

@@ -24,9 +24,9 @@ export function stateAsObservations(
   ];
   if (timing !== undefined) state.push(ofCluster({ kind: "timing-changed", timing }));
   if (load !== undefined) state.push(ofCluster({ kind: "load-changed", load }));
-  for (const { invariant, explanation, atUs } of view.violations) {
+  for (const { invariant, explanation, atUs, reporter } of view.violations) {
     const violation = ofCluster({ kind: "invariant-violated", invariant, explanation });
-    state.push({ ...violation, timeUs: atUs });
+    state.push({ ...violation, ...(reporter && { ...reporter, sequence: 0 }), timeUs: atUs });
   }
   for (const node of view.nodes) {
     const { nodeId, incarnation, health, pid, address, cause, lastWords } = node;

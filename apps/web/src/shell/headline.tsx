@@ -3,6 +3,7 @@
  * tap or focus.
  */
 import { headlineOf, clusterSummaryOf, spansToText } from "@raftarium/narration";
+import { currentViolationOf } from "@raftarium/observer";
 import { useRef, useState } from "react";
 import { useThrottledView, useServices, useTimeline } from "../state/hooks.ts";
 import { RichText } from "../ui/rich-text.tsx";
@@ -16,7 +17,7 @@ export function Headline() {
   const lost = useTimeline((state) =>
     state.connection.state === "lost" ? state.connection.detail : "",
   );
-  const broken = useTimeline((state) => state.view.violations.length > 0);
+  const broken = useTimeline((state) => currentViolationOf(state.view) !== undefined);
   const headline = useTimeline((state) => spansToText(headlineOf(state.view)));
   const { view } = useThrottledView();
   const spans = clusterSummaryOf(
