@@ -163,17 +163,26 @@ function commandOf({ commandName, stateMachine, upgradeFrom }: SimulateCommandOp
   return `${commandName} --state-machine ${shellQuote(stateMachine)}${upgrade}`;
 }
 
+/** Returns true if `--upgrade-from` was given, but every run ended before the version switch. */
+export function isUpgradeUnchecked(
+  { upgradeFrom }: SimulateCommandOptions,
+  { faults }: CampaignSummary,
+): boolean {
+  return upgradeFrom !== null && faults[COMMAND_COUNTER_NAMES.upgraded] === undefined;
+}
+
 /** Returns a warning if a user's state machine passed without being exercised, and otherwise null. */
 export function formatCoverageWarning(
-  { stateMachine, upgradeFrom }: SimulateCommandOptions,
-  { failed, faults }: CampaignSummary,
+  options: SimulateCommandOptions,
+  summary: CampaignSummary,
 ): string | null {
-  if (stateMachine === null || failed > 0) return null;
+  const { failed, faults } = summary;
+  if (options.stateMachine === null || failed > 0) return null;
+  if (isUpgradeUnchecked(options, summary)) {
+    return "incomplete: no run completed the upgrade, so the migration was not checked; raise --seconds or --seeds";
+  }
   if (faults[COMMAND_COUNTER_NAMES.accepted] === undefined) {
     return "warning: the state machine accepted no command; check that generateCommand returns commands on which apply does not throw";
-  }
-  if (upgradeFrom !== null && faults[COMMAND_COUNTER_NAMES.upgraded] === undefined) {
-    return "warning: no run completed the upgrade, so the migration was not checked; raise --seconds";
   }
   if (faults[COMMAND_COUNTER_NAMES.restored] !== undefined) return null;
   return "warning: no node restored a snapshot, so snapshots were not checked; run more seeds";

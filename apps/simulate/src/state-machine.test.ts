@@ -257,6 +257,7 @@ describe("a rolling upgrade", () => {
     ["has not raised its version", changed, "Raise the version"],
     ["has dropped the version in force", { ...changed, version: 2 }, "expected version 1"],
     ["migrates wrongly", { ...next, migrate: () => ({ sum: 0 }) }, "found no atMs"],
+    ["throws in migrate", { ...next, migrate: () => JSON.parse("") }, "at the switch to version 2"],
   ])("a release that %s is reported", (_name, spec, message) => {
     expect(upgradeTo(spec).violation?.explanation).toContain(message);
   });

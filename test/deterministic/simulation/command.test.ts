@@ -205,6 +205,17 @@ describe("--state-machine", () => {
     expect(replayed).toMatch(/node \d +appended \d+:\d+ 6( \(session .*)?$/m);
   });
 
+  test("simulate exits with 66 if no run completes the upgrade", () => {
+    const file = join(mkdtempSync(join(tmpdir(), "dice-")), "dice.ts");
+    writeFileSync(file, DICE.replace("Math.random()", "0"));
+    const args = `--state-machine ${file} --upgrade-from ${file} --seed 1`;
+    expect(run("", `${args} --seconds 1`)).toEqual({
+      exitCode: 66,
+      output: expect.stringContaining("raise --seconds"),
+    });
+    expect(run("", args).exitCode).toBe(0);
+  });
+
   test("a module that does not exist is a usage error", () => {
     expect(run("", "--state-machine /nowhere/machine.ts")).toEqual({
       exitCode: 64,

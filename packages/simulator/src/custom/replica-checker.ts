@@ -9,7 +9,7 @@ import type { FaultCounts } from "../base/fault-counts.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
 import { EPOCH_MS, formatThrownValue, type SimulatedStateMachine } from "./machine.ts";
-import { Replica, type ObservedState } from "./replica.ts";
+import { MigrationError, Replica, type ObservedState } from "./replica.ts";
 
 /** The names under which a run counts the commands that the machine accepted and rejected. */
 export const COMMAND_COUNTER_NAMES = {
@@ -172,7 +172,10 @@ export class ReplicaChecker {
     try {
       return run();
     } catch (error) {
-      const explanation = `the state machine throws ${place()}, which would crash the node: ${formatThrownValue(error)}`;
+      const explanation =
+        error instanceof MigrationError
+          ? error.message
+          : `the state machine throws ${place()}, which would crash the node: ${formatThrownValue(error)}`;
       this.#report("no crash of its own", nodeId, explanation);
       return null;
     }

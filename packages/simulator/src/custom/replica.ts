@@ -33,6 +33,16 @@ export interface UpgradeSchedule {
   readonly switchIndex: number;
 }
 
+/** Wraps an error of a migration, so that it is not attributed to the command that follows it. */
+export class MigrationError extends Error {
+  override readonly name = "MigrationError";
+
+  constructor(version: number, index: number, cause: unknown) {
+    const place = `at the switch to version ${version}, before log index ${index}`;
+    super(`the state machine throws ${place}: ${formatThrownValue(cause)}`, { cause });
+  }
+}
+
 export class Replica {
   machine: StateMachine;
   /** The module that created `machine`. */
@@ -123,8 +133,7 @@ export class Replica {
     const { index } = context;
     const applied = this.change(() => {
       this.upgradeFor(index);
-      const versions = this.release.versionsOf(this.machine);
-      if (index >= this.#upgrade.switchIndex) versions?.migrate(versions.latest);
+      if (index >= this.#upgrade.switchIndex) this.#migrate(index);
       const steps = this.machine.applyInSteps?.(command, index, context) ?? null;
       if (steps === null) return this.machine.apply(command, index, context);
       for (let step = steps.next(); ; step = steps.next())
@@ -172,6 +181,15 @@ export class Replica {
       const all = concatenateBytes(chunks);
       return { bytes: all.length, hash: fingerprintOf(all) };
     };
+  }
+
+  #migrate(index: number): void {
+    const versions = this.release.versionsOf(this.machine);
+    try {
+      versions?.migrate(versions.latest);
+    } catch (error) {
+      throw new MigrationError(versions!.latest, index, error);
+    }
   }
 
   #answer(query: Uint8Array): ObservedState["answer"] {
