@@ -127,7 +127,7 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     edit(join(src, "raft/raft_test.go"), "func TestCorrect", `${source}\nfunc TestCorrect`);
     const before = contentsOf(src);
     const { code, out } = see(join(src, "raft"), ["--", "go", "test", "-run", "Process"]);
-    expect(out).toMatch(/run result findings TestProcess passed $/);
+    expect(out).toMatch(/run result findings TestProcess passed no violation was found $/);
     expect(code).toBe(0);
     expect(contentsOf(src)).toEqual(before);
   });

@@ -31,14 +31,15 @@ async function see(input: string | Uint8Array, ...args: readonly string[]) {
 test("see --check copies its input to stdout, and its exit code reports whether an invariant was violated", async () => {
   const good = await see(GOOD, "--check");
   expect(good.out.startsWith(GOOD)).toBe(true);
-  expect(good.out).toMatch(/TestGood +passed/);
+  expect(good.out).toMatch(/TestGood +passed\nno violation was found\n$/);
   expect(good.code).toBe(0);
   const bad = await see(GOOD + BAD, "--check");
   expect(bad.out).toMatch(/TestBad +failed +election safety at 0.000 s\n +Nodes 0 and 1 both lead/);
+  expect(bad.out).not.toContain("no violation");
   expect(bad.code).toBe(1);
   const nothing = await see("ok  	raft	1.961s\n", "--check");
   expect(nothing).toMatchObject({ code: 64, out: "ok  	raft	1.961s\n" });
-  expect(nothing.err).toContain("go test -v");
+  expect(nothing.err).toContain("--helper LANGUAGE");
 });
 
 test("see rejects a binary file, even one of unbounded length", async () => {

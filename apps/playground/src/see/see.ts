@@ -259,8 +259,9 @@ function printWithoutEvents(line: string): void {
 }
 
 const NO_EVENTS_MESSAGE =
-  "expected Raft events in the input, found none. 'raftarium see --helper go' prints the code that logs\n" +
-  "them. (go test hides the output of passing tests: use go test -v.)";
+  "expected Raft events in the input, found none. 'raftarium see --helper LANGUAGE' prints the code\n" +
+  "that logs them. Files are read only once, so let the nodes run first. A test runner may hide the\n" +
+  "output of passing tests: use go test -v, pytest -v -s or cargo test -- --nocapture.";
 
 const NO_TESTS_MESSAGE =
   "expected the tests to start Raft nodes, but none started. Check the output above, and the pattern\n" +

@@ -111,7 +111,9 @@ function formatVerdict(runs: readonly Run[], { files }: TableOptions, paint: Pai
   if (runs.some((run) => run.countsFromZero && !isClean(run))) {
     lines.unshift(paint("dim", ZERO_BASED));
   }
-  if (verdictOf(runs) !== "inconclusive") return lines;
+  const verdict = verdictOf(runs);
+  if (verdict === "violation") return lines;
+  if (verdict === "no violation") return [...lines, "no violation was found"];
   const why =
     skipped.length > 0
       ? "no violation was found, but part of the output could not be checked"
