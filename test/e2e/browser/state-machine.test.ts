@@ -42,4 +42,5 @@ test("the client form proposes and queries JSON, and the log and the table show 
   await page.getByRole("tab", { name: "Store" }).click();
   await page.getByRole("row", { name: /stock\.bolt 41/ }).waitFor();
   expect(await clientForm().getByRole("button", { name: "Put" }).count()).toBe(0);
+  expect(await page.locator(".tape-hint").textContent()).toMatch(/^Propose a command/);
 });

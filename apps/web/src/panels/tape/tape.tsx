@@ -2,6 +2,7 @@
  * The timeline bar ("tape" in the code), a scrubber that summarizes the recording and seeks within
  * it.
  */
+import { customMachineOf } from "@raftarium/observer";
 import { useRef, type KeyboardEvent, type PointerEvent } from "react";
 import { uiStore } from "../../state/ui.ts";
 import { Button } from "../../ui/button.tsx";
@@ -125,6 +126,7 @@ export function TimelineBar() {
     ({ branches }) => branches.length > 1,
   );
   const { recording, recorded, startUs, shownUs, scale, show, toggle } = tape;
+  const isCustom = useTimeline(({ view }) => customMachineOf(view) !== undefined);
   const selectedId = useSelector(uiStore, (state) => state.selectedClientId);
   const outages = recording.view().outages?.filter(({ clientId }) => clientId === selectedId) ?? [];
 
@@ -146,7 +148,9 @@ export function TimelineBar() {
     <div className="tape">
       <SheetBar />
       {!isThirdPartyCluster() && (
-        <p className="tape-hint">Put a key or crash the leader, then replay it here.</p>
+        <p className="tape-hint">
+          {isCustom ? "Propose a command" : "Put a key"} or crash the leader, then replay it here.
+        </p>
       )}
       <div className="tape-line">
         <PlayButton {...tape} />
