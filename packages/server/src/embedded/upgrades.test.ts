@@ -257,6 +257,10 @@ test("a node that differs from the majority reports the first index, and a resta
       expect.stringContaining("diverged"),
     ]);
   }
+  for (const { address, id } of [cluster.node(2), odd]) {
+    const metrics = await (await fetch(`http://${address}/metrics`)).text();
+    expect(metrics).toContain(`\nraftarium_is_diverged ${Number(id === odd.id)}\n`);
+  }
   const backup = await fetch(`http://${odd.address}/v3/maintenance/snapshot`, { method: "POST" });
   expect(await backup.text()).toContain("node 3 has diverged");
   const repaired = await cluster.restart(3, { stateMachine: wallet({ bonus: 1 }) });

@@ -2,7 +2,7 @@
  * The data sources of the metrics, and helpers to register metrics that are read at each scrape.
  */
 import type { KvLimits, KvMachine } from "@raftarium/kv";
-import type { NodeApi } from "@raftarium/node";
+import type { NodeApi, Replica } from "@raftarium/node";
 import type { OpenedStorage } from "@raftarium/storage";
 import type { PeerTransport } from "@raftarium/transport";
 import { Counter, Gauge, type Registry } from "prom-client";
@@ -27,7 +27,7 @@ export interface MetricSources {
         readonly machine: Pick<KvMachine, "alarms" | "stats" | "usage">;
         readonly limits: KvLimits;
       }
-    | { readonly kind: "custom" };
+    | { readonly kind: "custom"; readonly replica: Pick<Replica, "divergedIndex"> };
 }
 
 /** Adds a gauge whose value is read at each scrape. */
