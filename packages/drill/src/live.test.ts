@@ -1,4 +1,4 @@
-/** Tests the findings for programs that people start themselves, and the choice of a fix. */
+/** Tests the findings for programs that the drill did not launch, and the fix for each language. */
 import { expect, test } from "vitest";
 import { suggestedFixFor, languageOf } from "./fixes.ts";
 import { createLiveFindings } from "./live.ts";

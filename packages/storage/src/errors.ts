@@ -85,7 +85,7 @@ export function snapshotGap(file: string, reason: string): StorageError {
   return { code: "SNAPSHOT_GAP", file, offset: null, message };
 }
 
-export function diskFailed(operation: string, file: string, error: DiskError): StorageError {
+export function diskFailureError(operation: string, file: string, error: DiskError): StorageError {
   const message =
     `cannot ${operation} ${file}: the disk returned ${error.code} (${error.message}); ` +
     `${REMEDIES[error.code] ?? "check the disk"}, then start the node again`;

@@ -116,7 +116,7 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     expect(code).toBe(2);
   });
 
-  test("nodes that run as processes are built with the overlay, outside the lab", () => {
+  test("a lab whose nodes run as processes is traced without changing the lab's directory", () => {
     const src = copyLab();
     writeFileSync(
       join(src, "raft/test.go"),

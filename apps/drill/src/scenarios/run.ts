@@ -426,7 +426,7 @@ export class ScenarioRun {
     return hasFailed || this.#doubts.length > 0;
   }
 
-  /** Returns what the program has yet to do to show that it works, or null if there is nothing. */
+  /** Describes the evidence of recovery that the drill still awaits, or returns null if there is none. */
   #awaited(sinceUs: number): string | null {
     const [concern] = this.#concerns;
     if (concern !== undefined)

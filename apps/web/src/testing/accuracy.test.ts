@@ -117,7 +117,7 @@ class Run {
     for (const line of this.#feed.lines().filter((each) => !this.#checkedLines.has(each))) {
       this.#checkedLines.add(line);
       const { nodeIds, words } = line;
-      // A line about nodes begins with their names and a space.
+      // Skip the node names and the space with which a feed line about nodes begins.
       const text = spansToText(nodeIds.length === 0 ? words : words.slice(2));
       for (const id of nodeIds.length === 0 ? [0] : nodeIds)
         check(EVENT_CLAIMS, text, id, "events");

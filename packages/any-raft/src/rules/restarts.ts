@@ -41,7 +41,7 @@ class Obligations {
    * The highest index that the node committed as a leader with a majority that needed its own copy.
    */
   countedIndex: LogIndex = 0;
-  /** The votes in the node's printed states, by term. */
+  /** The `votedFor` value that the node's output reported, by term. */
   readonly printedVotes = new Map<Term, NodeId>();
   /** The acknowledgments of the latest term that have not been received yet, oldest first. */
   undelivered: Acknowledgment[] = [];

@@ -96,7 +96,7 @@ describe("votes", () => {
     expect(raft.senderTo(2).misplaced).toBeUndefined();
   });
 
-  test("the real member is not excluded when a peer reports that it ignores a copy of that member", () => {
+  test("a node accepts a peer's report of a wrong address only if the expected address is not its own", () => {
     const { raft, receive } = createNode();
     receive(2, vote(1, false, true), { misplaced: true, targetAddress: "one:1" });
     expect(raft.status().expectedAt).toBeUndefined();

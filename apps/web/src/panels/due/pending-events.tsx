@@ -17,7 +17,7 @@ import { Panel } from "../../ui/panel.tsx";
 import { messageActionsFor } from "../../stage/message-popover.tsx";
 import { useCommands, useStore, useTimeline } from "../../state/hooks.ts";
 import { uiStore } from "../../state/ui.ts";
-import { runUntilStore } from "./step-button.tsx";
+import { activeRunUntilStore } from "./step-button.tsx";
 import { WhatIfButton } from "./what-if.tsx";
 
 const CONDITIONS: Record<StopCondition, string> = {
@@ -160,15 +160,15 @@ export default function PendingEvents() {
 /** Runs a frozen cluster until a condition holds, one such run at a time. */
 function useRunUntil() {
   const commands = useCommands();
-  const { run } = useStore(runUntilStore);
-  useEffect(() => () => runUntilStore.get().run?.abort(), []);
+  const { run } = useStore(activeRunUntilStore);
+  useEffect(() => () => activeRunUntilStore.get().run?.abort(), []);
   const runUntil = (condition: StopCondition) => {
-    if (runUntilStore.get().run !== null) return;
+    if (activeRunUntilStore.get().run !== null) return;
     const stop = new AbortController();
-    runUntilStore.change({ run: stop });
+    activeRunUntilStore.change({ run: stop });
     const result = commands.runUntil(condition, stop.signal);
     reportResult(result);
-    void result.finally(() => runUntilStore.change({ run: null }));
+    void result.finally(() => activeRunUntilStore.change({ run: null }));
   };
   return { run, runUntil };
 }

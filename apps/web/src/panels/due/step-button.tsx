@@ -8,7 +8,7 @@ import { reportResult } from "../../ui/notices.tsx";
 import { useShortcuts } from "../../ui/shortcuts.ts";
 
 /** Holds the controller of the 'Run until' operation while one is in progress. */
-export const runUntilStore = createStore<{ readonly run: AbortController | null }>({ run: null });
+export const activeRunUntilStore = createStore<{ readonly run: AbortController | null }>({ run: null });
 
 export function StepButton() {
   const commands = useCommands();
@@ -19,7 +19,7 @@ export function StepButton() {
 
   /** Processes the earliest pending event, unless a step or run is already in progress. */
   const next = () => {
-    if (isBusy.current || runUntilStore.get().run !== null) return;
+    if (isBusy.current || activeRunUntilStore.get().run !== null) return;
     isBusy.current = true;
     const stepped = commands.act({ kind: "step", step: { what: "next" } });
     reportResult(stepped);
