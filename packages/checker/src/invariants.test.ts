@@ -180,7 +180,7 @@ describe("durability", () => {
     checker.hardStateDurable(1, 2, 3);
     start(1, [1, 1, 2], 2);
     expect(violated()).toEqual(["recovery"]);
-    expect(checker.violations[0]!.explanation).toContain("term 2 and vote null");
+    expect(checker.violations[0]!.explanation).toContain("term 2 and no vote");
     start(1, [1], 2);
     expect(checker.violations[1]!.explanation).toBe(
       "node 1 restarted without index 2, but its storage had reported the entry of term 1 there as " +

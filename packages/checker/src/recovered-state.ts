@@ -8,14 +8,18 @@ import type { StartFact } from "./facts.ts";
 import { lastIndexOf, termAt } from "./log-mirror.ts";
 import type { NodeFacts } from "./node-facts.ts";
 
+export function formatTermAndVote(term: number, votedFor: number | null): string {
+  return `term ${term} and ${votedFor === null ? "no vote" : `a vote for node ${votedFor}`}`;
+}
+
 /** Describes durable state that is missing after the restart. */
 export function describeLostState(facts: NodeFacts, start: StartFact): string | null {
   const { durableTerm, durableVotedFor, durableIndex } = facts;
   const hasLostVote = durableVotedFor !== null && start.votedFor !== durableVotedFor;
   if (start.term < durableTerm || (start.term === durableTerm && hasLostVote)) {
     return (
-      `with term ${start.term} and vote ${start.votedFor}, ` +
-      `but its storage had reported term ${durableTerm} and vote ${durableVotedFor} as durable`
+      `with ${formatTermAndVote(start.term, start.votedFor)}, ` +
+      `but its storage had reported ${formatTermAndVote(durableTerm, durableVotedFor)} as durable`
     );
   }
   const found = new Map<number, number>();

@@ -79,7 +79,11 @@ const ACTIONS = {
     call: "setLinks",
     describe({ links }) {
       const what = links.every(({ cut }) => cut) ? "cut" : "change";
-      return `${what} ${links.length} ways between nodes`;
+      const isTwoWay = links.every(({ source, target }) =>
+        links.some((other) => other.source === target && other.target === source),
+      );
+      const count = isTwoWay ? links.length / 2 : links.length;
+      return `${what} ${count} ${isTwoWay ? "" : "one-way "}link${count === 1 ? "" : "s"}`;
     },
     check: ({ links }, nodeIds) => links.forEach((link) => validateLink(link, nodeIds)),
   },

@@ -13,7 +13,7 @@ export type AutoplayMove = LessonMove | { readonly kind: "restart" } | { readonl
 type Current = () => { readonly progress: LessonProgress; readonly view: ClusterView };
 
 const RESTARTS_MAX = 3;
-/** The number of `idle` moves after which an action is considered to have had no effect. */
+/** The number of waiting moves after which an action is considered to have had no effect. */
 const IDLE_MOVES_MAX = 300;
 
 /**
@@ -43,7 +43,10 @@ function* advance(current: Current): Generator<LessonMove, boolean> {
   if (obstacle?.wayOut === "restart") return false;
   if (obstacle !== null && obstacle.wayOut !== null) {
     yield* obstacle.wayOut.actions.map(act);
-    return yield* idleWhile(() => current().progress.attempt.obstacle?.text === obstacle.text);
+    return yield* repeatWhile(
+      "idle",
+      () => current().progress.attempt.obstacle?.text === obstacle.text,
+    );
   }
   const task = nextTaskOf(progress);
   if (task?.moves === undefined) {
@@ -51,13 +54,16 @@ function* advance(current: Current): Generator<LessonMove, boolean> {
     return true;
   }
   yield* task.moves({ view, names: progress.names, deliveries: progress.attempt.deliveries });
-  return yield* idleWhile(() => {
+  return yield* repeatWhile(task.needsTime === true && view.frozen ? "time" : "idle", () => {
     const now = current().progress;
     return nextTaskOf(now) === task && (now.attempt.obstacle?.wayOut ?? null) === null;
   });
 }
 
-function* idleWhile(isPending: () => boolean): Generator<LessonMove, boolean> {
-  for (let count = 0; count < IDLE_MOVES_MAX && isPending(); count += 1) yield { kind: "idle" };
+function* repeatWhile(
+  kind: "idle" | "time",
+  isPending: () => boolean,
+): Generator<LessonMove, boolean> {
+  for (let count = 0; count < IDLE_MOVES_MAX && isPending(); count += 1) yield { kind };
   return !isPending();
 }

@@ -99,6 +99,8 @@ export interface LessonQuestion extends LessonStep {
 
 /** Performs moves before a lesson starts, and then advances time until `until` holds. */
 export interface SetupAction {
+  /** The long-lived client that the action controls. */
+  readonly clientName?: string;
   readonly moves?: Task["moves"];
   readonly until?: Condition;
 }

@@ -1,13 +1,17 @@
 /** Tests that every lesson runs to completion in the simulator with several seeds. */
 import { describe, expect, test } from "vitest";
+import type { LeasesView } from "@raftarium/observer";
+import { hasLock } from "./conditions/clients.ts";
 import { leader } from "./conditions/nodes.ts";
 import { requestSucceeded } from "./conditions/requests.ts";
 import type { Lesson } from "./lesson.ts";
+import { consensusLesson } from "./lessons/consensus.ts";
+import { locksLesson } from "./lessons/expired-lock.ts";
 import { LESSONS } from "./lessons/index.ts";
 import { stepsOf } from "./progress.ts";
 import { crash } from "./tasks/faults.ts";
 import { put } from "./tasks/requests.ts";
-import { playLesson } from "./testing/index.ts";
+import { playLesson, Student } from "./testing/index.ts";
 
 /**
  * The number of seeds that are divided among the lessons. `pnpm lesson --seeds 100` runs every
@@ -28,6 +32,31 @@ describe("lessons", () => {
       }
     },
   );
+
+  test.each([consensusLesson, locksLesson])(
+    "lesson $name completes without a restart if the user freezes time before each step",
+    BUSY,
+    (lesson) => {
+      const student = new Student(lesson);
+      for (const at of stepsOf(lesson).keys()) {
+        if (at > 0) student.next();
+        student.perform({ kind: "freeze" });
+        student.doItForMe();
+      }
+      expect(student.restarts).toBe(0);
+    },
+  );
+
+  test("a lock's client is recognized by the user agent that it has on real processes", () => {
+    const { view } = new Student(locksLesson);
+    const json = JSON.stringify(view.leases);
+    const leases = JSON.parse(
+      json.replace('"agent":"Alice"', '"agent":"Alice raftarium-playground"'),
+    ) as LeasesView;
+    expect(leases).not.toEqual(view.leases);
+    const context = { view: { ...view, leases }, start: view, names: {} };
+    expect(hasLock("Alice", "job")(context)).not.toBeNull();
+  });
 
   test("the names in released links still open their lessons", () => {
     expect(LESSONS.map(({ name }) => name).join(" ")).toBe(

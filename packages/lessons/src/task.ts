@@ -58,6 +58,8 @@ export interface Task {
   readonly isLatched?: boolean;
   /** If true, the task is done only after the tasks before it, not counting optional ones. */
   readonly isOrdered?: boolean;
+  /** If true, the moves may take effect only as time passes, so a frozen cluster must be stepped. */
+  readonly needsTime?: boolean;
   /** Present if the task is a client request. */
   readonly request?: RequestCheck;
 }

@@ -49,6 +49,28 @@ function differs(node: ClusterNode, other: ClusterNode, from: LogIndex, to: LogI
   return index >= from && ours !== undefined && theirs !== undefined && ours !== theirs;
 }
 
+/**
+ * Says whether the entries that a node truncates were committed, and why it truncates them. Only a
+ * node with a bug truncates committed entries, or entries that match the leader's log.
+ */
+function formatTruncation(view: ClusterView, node: ClusterNode, fromIndex: LogIndex): string {
+  const first = entryAt(node, fromIndex);
+  const holders = view.nodes.filter(
+    (other) => first !== undefined && entryAt(other, fromIndex)?.term === first.term,
+  );
+  const { leaderId } = node;
+  const matchesLeader = holders.some(
+    ({ nodeId, term }) => nodeId === leaderId && term === node.term,
+  );
+  const status = holders.some(({ commitIndex }) => commitIndex >= fromIndex)
+    ? "including a committed entry"
+    : `${matchesLeader ? "not yet" : "never"} committed`;
+  if (leaderId === null) return status;
+  return matchesLeader
+    ? `${status}, although node ${leaderId}'s log matches there`
+    : `${status}: node ${leaderId}'s log differs there`;
+}
+
 function wasTruncated({ takenBack }: ClusterNode, from: LogIndex, to: LogIndex): boolean {
   return takenBack !== undefined && takenBack.fromIndex <= to && takenBack.throughIndex >= from;
 }
@@ -124,10 +146,9 @@ export const logDescribers: ObservationDescribers = {
   "log-truncated"({ nodeId, body: { fromIndex }, node, view }) {
     const last = Math.max(fromIndex, node?.lastIndex ?? fromIndex);
     const suffix = node === undefined ? [] : termSuffix(view, node, fromIndex, last);
-    const leaderId = node?.leaderId ?? null;
-    const cause = leaderId === null ? "" : `: node ${leaderId}'s log differs there`;
     const subject = strong(`truncated ${formatIndexRange(fromIndex, last)}`);
-    return feedEvent(nodeId, richText`${subject}${suffix}, never committed${cause}`);
+    const detail = node === undefined ? "never committed" : formatTruncation(view, node, fromIndex);
+    return feedEvent(nodeId, richText`${subject}${suffix}, ${detail}`);
   },
   "log-compacted": ({ nodeId, body }) =>
     sharedEvent(nodeId, richText`compacted the log through index ${body.throughIndex}`),
@@ -144,7 +165,7 @@ export const logDescribers: ObservationDescribers = {
     const words = richText`${verb} InstallSnapshot to node ${peerId}, through index ${snapshotIndex}`;
     return feedEvent(nodeId, words, { isBarrier: false });
   },
-  "read-confirmed"({ nodeId, body: { readCount, acknowledgedBy }, view }) {
+  "read-confirmed"({ nodeId, body: { readCount, acknowledgedBy }, node, view }) {
     if (isOnlyRenewing(view)) return null;
     const by = acknowledgedBy.length;
     const [voters = []] = voterSetsAt(view, Infinity);
@@ -154,8 +175,14 @@ export const logDescribers: ObservationDescribers = {
       : by === 0
         ? " by its leader lease, which relies on clocks"
         : ` with ${by} ${by === 1 ? "follower" : "followers"} (ReadIndex)`;
-    const words = (count: number) =>
-      richText`confirmed leadership for ${count === 1 ? "a linearizable read" : `${count} linearizable reads`}${because}`;
+    // A node with a bug may serve reads without holding a lease.
+    const isUnconfirmed = by === 0 && !isAlone && node?.bug !== undefined;
+    const words = (count: number) => {
+      const reads = count === 1 ? "a linearizable read" : `${count} linearizable reads`;
+      return isUnconfirmed
+        ? richText`served ${reads} without waiting for any follower`
+        : richText`confirmed leadership for ${reads}${because}`;
+    };
     return countedEvent(nodeId, `read ${nodeId} ${because}`, words, {
       tone: "quiet",
       count: readCount,

@@ -94,11 +94,11 @@ describe("elections", () => {
     emit(5, becameRole("follower", 2, { kind: "heard-leader", leaderId: 1 }, { leaderId: 1 }));
     expect(texts()).toEqual([
       "Node 5 abandoned its election: node 1 leads term 2",
-      "Node 5 was told to campaign; started PreVote for term 3",
+      "Node 5 was made to time out; started PreVote for term 3",
       "Node 4 lost the PreVote for term 3: a majority rejected it",
-      "Node 4 was told to campaign; started PreVote for term 3",
+      "Node 4 was made to time out; started PreVote for term 3",
       "Node 3 lost the election of term 2: a majority rejected it",
-      "Node 3 sent RequestVote for term 2: it was told to campaign",
+      "Node 3 sent RequestVote for term 2: it was made to time out",
     ]);
   });
 

@@ -21,6 +21,8 @@ function alignFollower(node: ClusterNode, leader: ClusterNode): ClusterNode {
   const { health, term, leaderId, lastIndex, commitIndex, exclusion } = node;
   const follows = health === "running" && term === leader.term && leaderId === leader.nodeId;
   if (!follows || node === leader || exclusion !== undefined) return node;
+  // The adjustments rely on the guarantees of correct Raft, and would hide the effects of a bug.
+  if (node.bug !== undefined || leader.bug !== undefined) return node;
   const progress = leader.progress.find(({ peerId }) => peerId === node.nodeId);
   const matchIndex = progress?.state === "replicate" ? progress.matchIndex : 0;
   const isInLeaderTerm = (index: number): boolean => entryAt(node, index)?.term === leader.term;

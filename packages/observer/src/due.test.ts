@@ -78,6 +78,10 @@ describe("run conditions", () => {
     expect(isStopConditionMet("leader", frozen(), frozen(leads(1, 4)))).toBe(true);
   });
 
+  test("the leader stop condition is met by a second leader in the same term", () => {
+    expect(isStopConditionMet("leader", frozen(), frozen(leads(2, 2)))).toBe(true);
+  });
+
   test("the commit stop condition is met by a new commit, and the log stop condition by an appended or replaced entry", () => {
     const appended = [2, fixtures.appended(fixtures.entry(1, 1))] as const;
     const start = frozen(appended);

@@ -33,7 +33,7 @@ export function reasonText(
     case "undecided":
       return "the election before was not decided in time";
     case "told-to-campaign":
-      return "was told to campaign";
+      return "was made to time out";
     case "leader-handed-over":
       return "the leader handed over to it";
     case "would-win":

@@ -1,5 +1,7 @@
 /** Plays every challenge on its variant of Raft and on correct Raft. */
 import { beforeAll, describe, expect, test } from "vitest";
+import { createFeed, spansToText } from "@raftarium/narration";
+import { alignWithLeader, createFold, type Observation } from "@raftarium/observer";
 import type { Sabotage } from "@raftarium/simulator/cluster";
 import { SessionDriver } from "@raftarium/simulator/testing";
 import { REMOVABLE_RULES, type RemovableRule } from "@raftarium/simulator/variants";
@@ -11,7 +13,7 @@ import {
   type RunWithEndTime,
 } from "../../../packages/lessons/src/challenges/index.ts";
 import { ObservedRun } from "../../../packages/lessons/src/challenges/observed-run.ts";
-import { createReferee } from "../../../packages/lessons/src/challenges/referee.ts";
+import { createReferee, trackGoal } from "../../../packages/lessons/src/challenges/referee.ts";
 import { ChallengeScript } from "../../../packages/lessons/src/challenges/script.ts";
 import { RuleTracer } from "../../../packages/lessons/src/rules/index.ts";
 import { loadVariant } from "../../../tools/mutants/load.ts";
@@ -98,6 +100,59 @@ test("a simulation session that plays the moves of a solution reproduces its run
   }
   expect(driver.view.frozen).toBe(true);
   expect(driver.moment()).toEqual(solution);
+});
+
+/** Returns the lines of the event feed for a run. */
+function eventsOf(end: RunWithEndTime): readonly string[] {
+  const [feed, fold] = [createFeed(), createFold()];
+  const take = (observation: Observation): void => {
+    feed.take(observation, () => fold.glance());
+    fold.apply(observation);
+  };
+  new ObservedRun(end.run, variants, { take }).replay(end);
+  return feed.lines().map(({ words }) => spansToText(words));
+}
+
+/** Opens a run in a frozen session that tracks a goal, as the web UI's worker does. */
+function openWithGoal({ run, atUs }: RunWithEndTime, goal: Goal): SessionDriver {
+  const driver = new SessionDriver();
+  for (const variant of variants) driver.variants.set(...variant);
+  trackGoal(driver.session, goal, 0, () => undefined);
+  driver.begin(run, atUs, { speed: 1, frozen: true });
+  return driver;
+}
+
+test("the view and the feed show that the eager eraser deleted a committed entry", () => {
+  const end = play(referee.start("eager-eraser"), (script) =>
+    script
+      .duplicate({ kind: "append", from: 1, to: 2 })
+      .deliver({ kind: "append", from: 1, to: 2, isNewest: true })
+      .deliver({ kind: "append", from: 2, to: 1, isReply: true, isNewest: true })
+      .deliver({ kind: "append", from: 1, to: 2 }),
+  );
+  const { nodes } = alignWithLeader(new ObservedRun(end.run, variants).replay(end).view);
+  expect(nodes[1]).toMatchObject({ lastIndex: 3, commitIndex: 2 });
+  expect(eventsOf(end)).toContain(
+    "Node 2 truncated indexes 3 to 4, including a committed entry, although node 1's log matches there",
+  );
+});
+
+test("the feed does not attribute the confident reader's read to a leader lease", () => {
+  expect(eventsOf(referee.solution("confident-reader"))).toContain(
+    "Node 1 served a linearizable read without waiting for any follower",
+  );
+});
+
+test.each(CHALLENGES)("a session reports a violation when $name is won", ({ name, goal }) => {
+  expect(openWithGoal(referee.solution(name), goal).view.violations).not.toEqual([]);
+});
+
+test("a session stops running toward a condition when the goal is reached", () => {
+  const end = play(referee.start("double-voter"), (script) => script.timeOut(1));
+  const driver = openWithGoal(end, { kind: "elect", nodeId: 1 });
+  driver.send({ kind: "run-until", id: 1, condition: "commit" });
+  while (driver.session.advance());
+  expect(driver.view.nodes[0]).toMatchObject({ role: "leader", commitIndex: 0 });
 });
 
 test("undo reverts one wait, reconnect or action at a time, but never the challenge's setup", () => {

@@ -18,7 +18,8 @@ export function PredictionPrompt({ question, options, onChoose }: PredictionProp
   return (
     <div className="prediction" role="group" aria-labelledby={id}>
       <p id={id}>
-        <b>Predict:</b> <RichText spans={question} />
+        <b>Predict:</b> <RichText spans={question} />{" "}
+        <span className="muted">(Next skips this.)</span>
       </p>
       {options.map((option, at) => (
         // oxlint-disable-next-line react/no-array-index-key -- options are identified only by their position

@@ -84,7 +84,8 @@ export async function replayLesson(
 }
 
 /**
- * Resets a cluster of real processes: clears faults, revives nodes and deletes the lesson's keys.
+ * Resets a cluster of real processes: clears faults, revives nodes, and removes the lesson's clients
+ * and keys.
  */
 async function resetCluster(cluster: LessonCluster, lesson: Lesson): Promise<void> {
   if (lesson.onlySimulated !== undefined) {
@@ -106,6 +107,10 @@ async function resetCluster(cluster: LessonCluster, lesson: Lesson): Promise<voi
   }
   await commands.thaw();
   for (const action of resetAllActions(view)) await commands.act(action);
+  for (const name of new Set(lesson.setUp?.flatMap(({ clientName }) => clientName ?? []))) {
+    // The playground rejects this action if the client does not exist, which is harmless.
+    await commands.act({ kind: "client", client: { name, does: "leave", key: "", nodeId: null } });
+  }
   for (const key of keysOf(lesson)) {
     const requestId = `lesson-without-${key}-${view.version}`;
     const request = { ...REQUEST_DEFAULTS, operation: "delete", key, requestId } as const;

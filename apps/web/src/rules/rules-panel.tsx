@@ -13,7 +13,7 @@ import { showError, uiStore } from "../state/ui.ts";
 import { TextButton } from "../ui/button.tsx";
 import { Panel } from "../ui/panel.tsx";
 import { changeMissingRule } from "./change-rule.ts";
-import { decisionsAbout, mainDecision, useDecisions } from "./use-decisions.ts";
+import { decisionsAbout, decisionsAt, mainDecision, useDecisions } from "./use-decisions.ts";
 
 const NAMES = Object.keys(RAFT_RULES) as readonly RuleName[];
 const GROUPS = [...new Set(NAMES.map((name) => RAFT_RULES[name].group))];
@@ -31,8 +31,7 @@ function useSelection(): { readonly caption: string; readonly selected: readonly
     const caption = `Selected: ${flight.source} → ${flight.target}, ${messageText(flight.message)}.`;
     return { caption, selected: decisionsAbout(flight, decisions) };
   }
-  const at = (us: number) => decisions.filter(({ fromUs, atUs }) => fromUs <= us && us <= atUs);
-  const exact = seekUs === null ? [] : at(seekUs);
+  const exact = seekUs === null ? [] : decisionsAt(seekUs, decisions);
   if (exact.length > 0) {
     return {
       caption: "Highlighted: the rules that decided the selected event.",
@@ -49,7 +48,7 @@ function useSelection(): { readonly caption: string; readonly selected: readonly
     seekUs === null
       ? "Highlighted: the latest decision. Select a message or an event to see its rule."
       : "No rule decided anything at this moment. Highlighted: the decision before it.";
-  return { caption, selected: at(latest.atUs).filter(isTelling) };
+  return { caption, selected: decisionsAt(latest.atUs, decisions).filter(isTelling) };
 }
 
 /** Returns the missing rule, and a function that changes it if the cluster allows that. */

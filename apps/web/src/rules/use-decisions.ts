@@ -59,6 +59,14 @@ export function decisionsAbout(
   return decisions.filter(({ messageKeys }) => messageKeys.includes(key));
 }
 
+/** Returns the decisions that were being made at a time. */
+export function decisionsAt(
+  us: number,
+  decisions: readonly RuleDecision[],
+): readonly RuleDecision[] {
+  return decisions.filter(({ fromUs, atUs }) => fromUs <= us && us <= atUs);
+}
+
 /**
  * Returns the decision to highlight: a violation, or else the last one that is not routine,
  * preferably one that involves several messages.

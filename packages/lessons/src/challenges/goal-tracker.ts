@@ -15,6 +15,7 @@ import {
   type KeyWrite,
   type Observation,
 } from "@raftarium/observer";
+import type { Session } from "@raftarium/simulator/cluster";
 import { isMajority, termAt } from "../rules/decision.ts";
 import { formatWrite, RetryDetector } from "../rules/retries.ts";
 import type { Goal } from "./goals.ts";
@@ -37,6 +38,9 @@ interface Committed {
 
 /** The maximum number of entries or reads that the tracker remembers. Bounds memory under load. */
 const REMEMBERED_MAX = 1000;
+
+/** The last sentence of a goal's description if the simulator's checkers miss the violation. */
+const NOT_LINEARIZABLE = " That violates linearizability.";
 
 function formatEntry({ kind, term, intent }: EntryView): string {
   const [write] = intent?.writes ?? [];
@@ -124,7 +128,7 @@ export class GoalTracker {
       case "applied": {
         const retry = goal.kind === "repeat-write" ? this.#retries.applied(body, before) : null;
         if (retry?.isExecuted !== true || retry.between === null) return null;
-        return `Node ${nodeId} executed ${formatWrite(retry.write)} twice, at indexes ${retry.firstIndex} and ${retry.index}. The second time, it overwrote ${formatWrite(retry.between)}. One request took effect twice, which violates linearizability.`;
+        return `Node ${nodeId} executed ${formatWrite(retry.write)} twice, at indexes ${retry.firstIndex} and ${retry.index}. The second time, it overwrote ${formatWrite(retry.between)}. One request took effect twice.${NOT_LINEARIZABLE}`;
       }
       default:
         return null;
@@ -178,7 +182,7 @@ export class GoalTracker {
     if (acknowledged === undefined || node.term >= inTerm) return null;
     const value = node.rows.find(({ key }) => key === acknowledged.key)?.value ?? null;
     if (value === acknowledged.value) return null;
-    return `Node ${node.nodeId} returned ${value ?? "nothing"} for ${acknowledged.key}, although ${formatWrite(acknowledged)} had been acknowledged before the read began. That violates linearizability.`;
+    return `Node ${node.nodeId} returned ${value ?? "nothing"} for ${acknowledged.key}, although ${formatWrite(acknowledged)} had been acknowledged before the read began.${NOT_LINEARIZABLE}`;
   }
 
   #findLoss({ nodes }: ClusterView): string | null {
@@ -209,4 +213,29 @@ export class GoalTracker {
       ? `All nodes have the log of node ${leader.nodeId}, committed up to index ${lastIndex}.`
       : null;
   }
+}
+
+/** Watches every branch that a session begins from now on for a goal, and stops a search there. */
+export function trackGoal(
+  session: Session,
+  goal: Goal,
+  fromUs: number,
+  onReached: (reached: GoalReached) => void,
+): void {
+  session.observeBranch = ({ reportViolation, stopSearch }) => {
+    const tracker = new GoalTracker(goal, fromUs);
+    let isReported = false;
+    return (observation) => {
+      tracker.take(observation);
+      const { reached } = tracker;
+      if (reached === null || isReported) return;
+      isReported = true;
+      const { text, atUs } = reached;
+      if (text.endsWith(NOT_LINEARIZABLE)) {
+        reportViolation("linearizability", text.slice(0, -NOT_LINEARIZABLE.length), atUs);
+      }
+      stopSearch();
+      onReached(reached);
+    };
+  };
 }

@@ -9,7 +9,7 @@ import type { Goal } from "./goals.ts";
 import { describeMoves, learnerMovesOf, withoutLastMove } from "./moves.ts";
 import { ObservedRun, type RunWithEndTime } from "./observed-run.ts";
 
-export { GoalTracker };
+export { trackGoal } from "./goal-tracker.ts";
 
 function challengeNamed(name: string): Challenge {
   const found = CHALLENGES.find((each) => each.name === name);

@@ -1,7 +1,12 @@
 /** Conditions on long-lived clients that watch keys or compete for a lock. */
-import { locksOf } from "@raftarium/observer";
+import { locksOf, type ClientView } from "@raftarium/observer";
 import { holds, bindName, type Condition, type ConditionContext } from "../condition.ts";
 import { resolveNodeId, type NodeRef } from "../names.ts";
+
+/** Returns true if a client has this name. On real processes, a suffix follows it in the user agent. */
+function isNamed(client: ClientView | undefined, name: string): boolean {
+  return client?.agent.split(" ")[0] === name;
+}
 
 /**
  * Holds if the client has a watch on a running node: on `at` if given, and on none of `not`. Binds
@@ -21,7 +26,7 @@ export function hasWatch(
         health === "running" &&
         (at === undefined || resolveNodeId(at, context) === nodeId) &&
         !not.some((other) => resolveNodeId(other, context) === nodeId) &&
-        watchers.some(({ client: { agent } }) => agent === client),
+        watchers.some((watcher) => isNamed(watcher.client, client)),
     );
     return bindName(found && { kind: "node", nodeId: found.nodeId }, as);
   };
@@ -34,7 +39,7 @@ export function hasWatch(
 export function receivedEvent(client: string, key: string, value: string, as?: string): Condition {
   return ({ view: { notified = [] } }) => {
     const found = notified.findLast(
-      (event) => event.client.agent === client && event.description === `${key}=${value}`,
+      (event) => isNamed(event.client, client) && event.description === `${key}=${value}`,
     );
     return bindName(found && { kind: "node", nodeId: found.nodeId }, as);
   };
@@ -46,7 +51,7 @@ export function receivedEvent(client: string, key: string, value: string, as?: s
  */
 function queuePositionOf(client: string, lock: string, { view }: ConditionContext): number {
   const found = locksOf(view.leases?.leases ?? []).find(({ name }) => name === lock);
-  return found?.positions.findIndex(({ lease }) => lease.client?.agent === client) ?? -1;
+  return found?.positions.findIndex(({ lease }) => isNamed(lease.client, client)) ?? -1;
 }
 
 export function hasLock(client: string, lock: string): Condition {
@@ -61,7 +66,7 @@ export function waitsForLock(client: string, lock: string): Condition {
 export function hasFencingToken(client: string, lock: string, as: string): Condition {
   return ({ view }) => {
     const found = locksOf(view.leases?.leases ?? []).find(({ name }) => name === lock);
-    const key = found?.positions.find(({ lease }) => lease.client?.agent === client)?.key;
+    const key = found?.positions.find(({ lease }) => isNamed(lease.client, client))?.key;
     return bindName(key && { kind: "token", key: key.key, revision: key.revision }, as);
   };
 }

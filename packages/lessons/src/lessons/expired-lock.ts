@@ -22,6 +22,8 @@ export const locksLesson: Lesson = {
   frozen: true,
   speed: 1,
   setUp: [
+    // On real processes, the clients of an earlier attempt may not have left the queue yet.
+    { until: not(any(...["Alice", "Bob"].map((name) => hasFencingToken(name, "job", "token")))) },
     clientSetupAction("Alice", "lock", { key: "job", to: "a", until: hasLock("Alice", "job") }),
     clientSetupAction("Bob", "lock", { key: "job", to: "b", until: waitsForLock("Bob", "job") }),
     clientSetupAction("Alice", "pause"),

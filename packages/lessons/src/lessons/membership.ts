@@ -118,9 +118,10 @@ export const membershipLesson: Lesson = {
       ],
       until: requestSucceeded("pear"),
       result:
-        "Node {heir} committed the pear, but the tea is stuck. The leader's entry holds both " +
-        "configurations, C-old,new. During this **joint consensus**, every decision needs a " +
-        "quorum of each, and its side has only one of the three old voters.",
+        "Node {heir} still counts nodes {a} and {b} as learners, and committed the pear. The tea " +
+        "is stuck, because node {leader}'s entry holds both configurations, C-old,new. During " +
+        "this **joint consensus**, every decision needs a quorum of each, and its side has only " +
+        "one of the three old voters.",
     },
     {
       title: "Finish the change",

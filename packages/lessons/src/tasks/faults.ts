@@ -144,6 +144,8 @@ export function addNode(count: number): Task {
     }),
     moves: () => [act({ kind: "add-node" })],
     control: () => ({ kind: "button", name: "Add node" }),
+    // The leader accepts the change only after the previous one is committed.
+    needsTime: true,
     isLatched: true,
     isOrdered: true,
   };

@@ -233,6 +233,7 @@ export function fencedPut(client: string, key: string, value: string, token: str
       return [act({ kind: "request", request: { ...requestOf(expected, context), fence } })];
     },
     control: () => ({ kind: "lesson", name: button }),
+    needsTime: true,
     request: {
       operation: "put",
       key,

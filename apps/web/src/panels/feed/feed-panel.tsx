@@ -13,12 +13,15 @@ import { openPanelsStore } from "../sheets.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
 
 const FailoverOffer = lazyComponent(() => import("./failover-offer.tsx"));
+const EventRule = lazyComponent(() => import("../../rules/event-rule.tsx"));
 
-const Line = memo(function Line({ line }: { readonly line: FeedLine }) {
+const Line = memo(function Line(props: Readonly<{ line: FeedLine; showsRule: boolean }>) {
+  const { line, showsRule } = props;
   return (
     <SeekableEventLine atUs={line.atUs} className={line.tone} tabIndex={-1}>
       <RichText spans={line.words} glossary="pointer" />
       {line.count > 1 ? <span className="times"> × {line.count}</span> : null}
+      {showsRule ? <EventRule atUs={line.atUs} /> : null}
     </SeekableEventLine>
   );
 });
@@ -87,6 +90,9 @@ export function FeedPanel() {
   const shown = isBrief
     ? past.filter((line) => line.tone !== "quiet" && isMilestone(line, view)).slice(0, BRIEF_LINES)
     : past.slice(0, all ? undefined : INITIAL_LINES);
+  const isRulesOpen = useSelector(openPanelsStore, (state) => state.rulesOpen);
+  const seekUs = useTimeline((state) => (isRulesOpen && !state.playing ? state.seekUs : null));
+  const selected = shown.find(({ atUs }) => atUs === seekUs);
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key !== "ArrowUp" && event.key !== "ArrowDown") return;
     event.preventDefault();
@@ -118,7 +124,7 @@ export function FeedPanel() {
           onKeyDown={onKeyDown}
         >
           {shown.map((line) => (
-            <Line key={line.id} line={line} />
+            <Line key={line.id} line={line} showsRule={line === selected} />
           ))}
           {!isBrief && shown.length < past.length ? (
             <li>
