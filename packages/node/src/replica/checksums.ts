@@ -25,7 +25,10 @@ function differ(left: number, right: number): boolean {
 
 /** Returns the position of the first entry that had different effects, or -1 if there is none. */
 export function firstDifference(left: readonly number[], right: readonly number[]): number {
-  return left.findIndex((own, at) => differ(own, right[at] ?? UNKNOWN_CHECKSUM));
+  for (let at = 0; at < left.length; at += 1) {
+    if (differ(left[at]!, right[at] ?? UNKNOWN_CHECKSUM)) return at;
+  }
+  return -1;
 }
 
 /**
@@ -75,6 +78,10 @@ export class PendingChecksums {
   /** Returns `count` checksums, with `UNKNOWN_CHECKSUM` for the indexes that are not pending. */
   slice(firstIndex: number, count: number): number[] {
     const offset = firstIndex - this.#firstIndex;
+    // Fast path: usually all of them are pending, and one copy is far cheaper than many pushes.
+    if (offset >= 0 && offset + count <= this.#checksums.length) {
+      return this.#checksums.slice(offset, offset + count);
+    }
     const checksums: number[] = [];
     for (let at = 0; at < count; at += 1)
       checksums.push(this.#checksums[offset + at] ?? UNKNOWN_CHECKSUM);
