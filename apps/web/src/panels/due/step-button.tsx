@@ -8,7 +8,9 @@ import { reportResult } from "../../ui/notices.tsx";
 import { useShortcuts } from "../../ui/shortcuts.ts";
 
 /** Holds the controller of the 'Run until' operation while one is in progress. */
-export const activeRunUntilStore = createStore<{ readonly run: AbortController | null }>({ run: null });
+export const activeRunUntilStore = createStore<{ readonly run: AbortController | null }>({
+  run: null,
+});
 
 export function StepButton() {
   const commands = useCommands();
