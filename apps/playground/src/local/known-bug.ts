@@ -25,8 +25,8 @@ interface KnownBug {
 }
 
 interface BugCatalog {
-  readonly SHOWN_NAMES: readonly string[];
-  readonly shownBug: (name: string) => KnownBug | null;
+  readonly DEMO_BUG_NAMES: readonly string[];
+  readonly findDemoBug: (name: string) => KnownBug | null;
 }
 
 /** The node that runs with the bug. */
@@ -42,11 +42,11 @@ export function addBugOption(command: Command): void {
 /** Looks up a known bug by name. Rejects with the list of valid names if there is none. */
 export async function findBug(root: string, name: string): Promise<KnownBug> {
   const file = pathToFileURL(join(root, "tools/mutants/shown.ts")).href;
-  const { shownBug, SHOWN_NAMES } = (await import(file)) as BugCatalog;
-  const found = shownBug(name);
+  const { findDemoBug, DEMO_BUG_NAMES } = (await import(file)) as BugCatalog;
+  const found = findDemoBug(name);
   if (found !== null) return found;
   throw new UsageError(
-    `cannot start with a bug: expected --bug ${SHOWN_NAMES.join(" | ")}, got ${name}`,
+    `cannot start with a bug: expected --bug ${DEMO_BUG_NAMES.join(" | ")}, got ${name}`,
   );
 }
 
