@@ -58,6 +58,7 @@ export function attachNodes({ addresses, stream, ...options }: AttachNodesOption
     attached: {
       processes: (onChange) => (processes = new AttachedProcesses(onChange, options)),
       linkOptionsOf: (nodeId) => monitor.linkOptionsOf(nodeId),
+      refusesControl: (nodeId) => processes.refusesControl(nodeId),
       requireControl(operation, nodeIds) {
         if (monitor.isEtcd)
           throw failedPrecondition(`cannot ${operation}: etcd does not support this`);

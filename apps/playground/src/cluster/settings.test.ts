@@ -41,3 +41,21 @@ test("a disk failure is accepted if it crashes the node before the node responds
   const disk = { ...NO_DISK_FAULT, fail: true };
   await expect(settings.setHostFault({ kind: "disk", nodeId: 1, disk })).resolves.toBeUndefined();
 });
+
+test("an attached node that does not allow remote control receives no settings", async () => {
+  const configuredIds: number[] = [];
+  const linkTo = (nodeId: number) => ({
+    control: { configure: async () => void configuredIds.push(nodeId) },
+  });
+  const stream = { onChange: () => {}, emit: () => {} } as unknown as ObservationStream;
+  const attached = { requireControl: () => {}, refusesControl: (nodeId: number) => nodeId === 2 };
+  const settings = createClusterSettings(
+    { views: () => [{ nodeId: 1 }] } as unknown as Supervisor,
+    { to: linkTo } as unknown as NodeConnections,
+    { stream, speed: 1, leaseReads: false, attached },
+  );
+  await settings.heal();
+  // Node 2 joins after the first change.
+  await settings.configure(2);
+  expect(configuredIds).toEqual([1]);
+});

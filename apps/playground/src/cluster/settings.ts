@@ -32,7 +32,7 @@ const EXIT_POLL_MS = 20;
 
 export interface ClusterSettingsOptions extends TimeOptions {
   /** Set for attached nodes, which receive no settings until the user first changes one. */
-  readonly attached?: Pick<AttachedHooks, "requireControl">;
+  readonly attached?: Pick<AttachedHooks, "requireControl" | "refusesControl">;
 }
 
 /** Creates the cluster's settings. Each change resolves once all running nodes have received it. */
@@ -45,10 +45,10 @@ export function createClusterSettings(
   const nodeIds = () => supervisor.views().map(({ nodeId }) => nodeId);
   const links = createLinkTable(nodeIds);
   const hostFaults = createHostFaults(supervisor, stream);
-  const { isUsed, requireControl } = createControl(options, nodeIds);
+  const { takesSettings, requireControl } = createControl(options, nodeIds);
 
   const configure = createConfigSync({
-    linkTo: (nodeId) => (isUsed() ? connections.to(nodeId) : undefined),
+    linkTo: (nodeId) => (takesSettings(nodeId) ? connections.to(nodeId) : undefined),
     send(nodeId, link): Promise<void> {
       const timing = time.timing();
       return sendSettings(link, {
@@ -189,12 +189,12 @@ async function hasExited(
 
 /**
  * Tracks whether settings are sent to the nodes. For attached nodes, sending starts with the first
- * change.
+ * change, and skips a node that joins later without allowing remote control.
  */
 function createControl({ attached }: ClusterSettingsOptions, nodeIds: () => readonly number[]) {
   let isUsed = attached === undefined;
   return {
-    isUsed: () => isUsed,
+    takesSettings: (nodeId: number): boolean => isUsed && attached?.refusesControl(nodeId) !== true,
     /** Throws unless the nodes allow remote control. Must be called before any setting changes. */
     requireControl: (operation: string, some: readonly number[] = nodeIds()): void => {
       attached?.requireControl(operation, some);
