@@ -96,12 +96,12 @@ export function collectConsoleErrors(page: Page): readonly string[] {
 export const ACTION_TIMEOUT_MS = 120_000;
 
 /**
- * Limits animations to 15 frames per second. Without a GPU, drawing a running cluster at the full
+ * Limits animations to 10 frames per second. Without a GPU, drawing a running cluster at the full
  * rate takes more CPU time than the cluster itself.
  */
 export async function limitFrameRate(context: BrowserContext): Promise<void> {
   await context.addInitScript(`
-    window.requestAnimationFrame = (draw) => setTimeout(() => draw(performance.now()), 1000 / 15);
+    window.requestAnimationFrame = (draw) => setTimeout(() => draw(performance.now()), 1000 / 10);
     window.cancelAnimationFrame = (id) => clearTimeout(id);
   `);
 }

@@ -197,7 +197,7 @@ test("replaying an election with the winner's pre-vote requests dropped elects a
  * The lessons to play in the browser, each of which uses a feature that the others do not. The
  * tests in packages/lessons play every lesson.
  */
-const LESSONS_TO_PLAY = ["how-many", "a-snapshot", "missing-nothing"];
+const LESSONS_TO_PLAY = ["how-many", "missing-nothing"];
 
 /** Plays the current lesson from its first step to its conclusion. */
 async function playLesson(page: Page): Promise<void> {

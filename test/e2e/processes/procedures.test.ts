@@ -77,8 +77,8 @@ test("nodes change their addresses in each documented way, and a stale copy that
     // A leader cannot change its own address.
     await cluster.client("move-leader", "1");
     const update = ["client", "--endpoints", founded[1]!, "member", "update", "3", moved[3]!];
-    await cluster.raftarium(...update).catch(() => undefined);
-    return (await cluster.members())[3] === moved[3];
+    // Node 3 cannot list the members from now on, so read the list that the command prints.
+    return (await cluster.raftarium(...update)).includes(moved[3]!);
   });
   await cluster.stop("node-3");
   await cluster.start({ id: 3, address: moved[3]!, name: "node-3", peers });
