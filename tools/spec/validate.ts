@@ -45,19 +45,19 @@ export function validateSeed(
   function createValidated(options: RaftOptions): Raft {
     const raft = createCore(options);
     const trace = new CoreTrace(spec, raft, options);
-    const judge = (input: Input | null, mismatch: SpecMismatch | null): void => {
+    const recordStep = (input: Input | null, mismatch: SpecMismatch | null): void => {
       stepCount += 1;
       if (mismatch === null) return onStep?.(trace);
       rejection ??= { ...mismatch, step: stepCount, nodeId: options.id, input };
       // The simulator ends a run in which a node throws.
       throw new Error("the specification does not allow this step");
     };
-    judge(null, trace.checkStart());
+    recordStep(null, trace.checkStart());
     return {
       ...raft,
       step(input) {
         const effects = raft.step(input);
-        judge(input, trace.checkStep(input, effects));
+        recordStep(input, trace.checkStep(input, effects));
         return effects;
       },
     };
