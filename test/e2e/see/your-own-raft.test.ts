@@ -6,7 +6,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createReader, type Finding } from "@raftarium/any-raft";
+import { createReader, mainFinding, type Finding } from "@raftarium/any-raft";
 import { beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { skipIfMissing } from "../../support/requirements.ts";
 
@@ -24,8 +24,8 @@ interface Program {
 }
 
 /**
- * Runs the program until the checker reports a finding. Returns null if the program ends without
- * one.
+ * Runs the program until a finished run has a violation. If none has, returns the first finding that
+ * remains at the end of the output, or null.
  */
 async function firstFinding({ command, args, env }: Program): Promise<Finding | null> {
   const child = spawn(command, args, {
@@ -33,20 +33,19 @@ async function firstFinding({ command, args, env }: Program): Promise<Finding | 
     stdio: ["ignore", "pipe", "inherit"],
   });
   const reader = createReader();
-  const find = () => reader.runs().flatMap(({ findings }) => findings)[0];
-  let runCount = 0;
+  const findings = () => reader.runs().flatMap((run) => (run.isOver && mainFinding(run)) || []);
   for await (const text of child.stdout.setEncoding("utf8")) {
     reader.read(text as string);
-    const found = find();
-    if (found !== undefined) {
+    // A liveness problem is withdrawn when its test passes, and Go prints the outcomes last.
+    const violation = findings().find(({ kind }) => kind === "promise");
+    if (violation !== undefined) {
       child.kill();
-      return found;
+      return violation;
     }
-    runCount = reader.runs().length;
   }
   reader.end();
-  expect(runCount).toBeGreaterThan(100);
-  return find() ?? null;
+  expect(reader.runs().length).toBeGreaterThan(100);
+  return findings()[0] ?? null;
 }
 
 /** Each injectable bug, with the diagnostic hint that its finding must contain. */
