@@ -14,6 +14,7 @@ import type { Call, Caller, ClientCertificate } from "./call.ts";
 import { connectionIdentityOf, type ConnectionIdentity } from "./connection.ts";
 import { parseDeadline } from "./deadline.ts";
 import { DECOMPRESSORS, type Decompressor } from "./decoding/compression.ts";
+import { RequestDecoder } from "./decoding/decoder.ts";
 import { undecodedRequestError } from "./decoding/limits.ts";
 import {
   MESSAGE_PREFIX_BYTES,
@@ -42,8 +43,9 @@ export function serveUnaryFastPath(
   methods: ReadonlyMap<string, UnaryMethod>,
   messageBytesMax: number,
   budget: RequestBudget,
+  decoder = new RequestDecoder(),
 ): () => number {
-  const limits = { messageBytesMax, budget };
+  const limits = { messageBytesMax, budget, decoder };
   let openCount = 0;
   const take = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders): boolean => {
     const method = methods.get(headers[":path"] ?? "");
@@ -73,6 +75,7 @@ export function serveUnaryFastPath(
 interface Limits {
   readonly messageBytesMax: number;
   readonly budget: RequestBudget;
+  readonly decoder: RequestDecoder;
 }
 
 const ignore = (): void => undefined;
@@ -193,9 +196,10 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
 
   /** Reserves the decompressed size of a request, and decompresses it once the budget allows. */
   #admitCompressed(compressed: Buffer, decompressor: Decompressor): void {
-    const { messageBytesMax } = this.#limits;
+    const { messageBytesMax, decoder } = this.#limits;
     const maxOutputLength = Math.min(messageBytesMax, decompressor.bytesMaxOf(compressed) + 1);
-    this.#serveCompressed = () => {
+    const serve = (): void => {
+      if (this.responded || this.cancelled) return;
       let message: Buffer;
       try {
         message = decompressor.decompress(compressed, { maxOutputLength });
@@ -214,6 +218,7 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
       }
       this.#serve(message);
     };
+    this.#serveCompressed = () => decoder.scheduleDecompression(maxOutputLength, serve);
     // The reservation is larger than the body, which must not make the body look incomplete.
     this.receivedBytes = Infinity;
     if (maxOutputLength >= BUDGETED_BYTES_MIN) this.#reserve(maxOutputLength);

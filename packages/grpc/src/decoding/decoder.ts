@@ -2,7 +2,8 @@
  * Bounds the cost of decoding requests, for every method and every transport:
  *
  * 1. A scan rejects a request that is too wide, too deep or too large before anything is decoded.
- * 2. Requests with many fields wait in a queue, and only a few are decoded per turn of the event loop.
+ * 2. Requests with many fields and large compressed requests wait in a queue, and only a few are decoded
+ *    per turn of the event loop.
  */
 import type { DescMessage } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
@@ -19,6 +20,8 @@ export const EAGER_DECODE_FIELDS_MAX = 128;
  * wait for the next turn.
  */
 const FIELDS_PER_TURN = 2048;
+/** Decompressing this many bytes takes about as long as decoding one field. */
+const DECOMPRESSED_BYTES_PER_FIELD = 512;
 /** The limit on the total size of the queued requests. */
 export const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -92,6 +95,17 @@ export class RequestDecoder {
   decodeOrDefer(fields: number, bytes: number, decode: () => object): object {
     if (fields <= EAGER_DECODE_FIELDS_MAX) return decode();
     return new DeferredRequest(decode, (serve) => this.#enqueue({ fields, bytes, serve }));
+  }
+
+  /**
+   * Calls `decompress` now if the request expands to few bytes, and otherwise in its turn. A single
+   * read from a socket can deliver enough compressed requests to stall a leader until it is deposed.
+   */
+  scheduleDecompression(decompressedBytesMax: number, decompress: () => void): void {
+    const fields = decompressedBytesMax / DECOMPRESSED_BYTES_PER_FIELD;
+    if (fields <= EAGER_DECODE_FIELDS_MAX) return decompress();
+    // The caller has reserved the bytes in the request budget, so the queue never rejects them.
+    this.#enqueue({ fields, bytes: 0, serve: decompress });
   }
 
   #enqueue(request: QueuedRequest): StatusError | null {
