@@ -26,7 +26,8 @@ import {
 } from "./concern.ts";
 import { suggestedFixFor, languageOf, type Language } from "./fixes.ts";
 import { isLockQueueKey } from "./keys.ts";
-import { LeaseTracker, renewalIntervalUs, type KeyRegistration } from "./leases.ts";
+import { renewalIntervalUs, type KeyRegistration } from "./lease-records.ts";
+import { LeaseTracker } from "./leases.ts";
 import { LoopDetector } from "./loops.ts";
 import { SpinDetector } from "./process.ts";
 import { REGULAR_PAUSE_US_MAX, TrafficTracker } from "./traffic.ts";

@@ -12,7 +12,7 @@ import {
 import { ClientModel } from "./client.ts";
 import { ClusterState } from "./cluster-state.ts";
 import type { Moment } from "./concern.ts";
-import type { KeyRegistration } from "./leases.ts";
+import type { KeyRegistration } from "./lease-records.ts";
 import type { CommittedChange } from "./watches.ts";
 
 const CLIENTS_MAX = 64;

@@ -18,7 +18,7 @@ export {
   rangesOverlap,
   rangeText,
 } from "./keys.ts";
-export { renewalIntervalUs, type Lease } from "./leases.ts";
+export { renewalIntervalUs, type Lease } from "./lease-records.ts";
 export { createLiveFindings } from "./live.ts";
 export { busyLoopPauseUsMax } from "./loops.ts";
 export { exitDefect } from "./process.ts";

@@ -14,13 +14,7 @@ import {
   RECOVERY_TIMEOUT_US,
   SECOND_US,
   STARTUP_PERIOD_US,
-  formatCountWithNoun,
-  missingObservations,
-  recoveryTimeoutFor,
-  formatUsAsSeconds,
-  availableUsSince,
   type Concern,
-  type InconclusiveReason,
   type Moment,
   type ClientSituation,
 } from "./concern.ts";
@@ -32,68 +26,14 @@ import {
   prefixRange,
   singleKey,
 } from "./keys.ts";
-
-/** How a lease ended. A failed renewal does not tell why. */
-type LeaseEnd = "expired" | "was revoked" | "was revoked by the program" | "ended";
-
-export interface Lease {
-  readonly leaseId: string;
-  readonly ttlUs: number;
-  readonly grantedAtUs: number;
-  renewalCount: number;
-  /** The time of the last successful renewal, or of the grant. */
-  renewedAtUs: number;
-  /** The longest time between two renewals outside of failures, or 0 if it is unknown. */
-  intervalUs: number;
-  /** True once a key was attached to the lease. */
-  isUsed: boolean;
-  /**
-   * The leader that last listed the lease. A different leader may not have applied its grant yet.
-   */
-  listedBy: string;
-  /** True once a renewal told the client that the lease does not exist. */
-  isReportedLost: boolean;
-  end: (Moment & { readonly how: LeaseEnd }) | null;
-}
-
-/** A key that the client attached to a lease: a service's registration, or a lock's key. */
-export interface KeyRegistration {
-  readonly key: string;
-  readonly valueDigest: string;
-  readonly lease: Lease;
-  readonly putAtUs: number;
-  /** The keys of all contenders for the lock, or null if the key is not a lock. */
-  lock: KeySpan | null;
-  /**
-   * True if the put was conditional on the key. The key then counts as a lock once another client
-   * fails to put it.
-   */
-  readonly isExclusive: boolean;
-  /** True while the client waits for another contender to release the lock. */
-  isWaiting: boolean;
-  /** The moment at which the client lost or released the key, or null while it owns the key. */
-  lost: Moment | null;
-  /** True once the client has given the key up. */
-  isReleased: boolean;
-  /** True if the client need not put the key again, because another client has taken its place. */
-  isOptional: boolean;
-  /** The time at which this key was put to replace one that was lost in a failure, or null. */
-  readonly restoredAtUs: number | null;
-  /** The number of times in a row that the key was restored and then expired without a renewal. */
-  readonly relapseCount: number;
-}
+import { lostKeyConcern, lostSessionConcern, type KeyLossFacts } from "./lease-concerns.ts";
+import { isRenewalOverdue } from "./lease-records.ts";
+import type { KeyRegistration, Lease, LeaseEnd, LostSession } from "./lease-records.ts";
 
 const LEASES_MAX = 128;
 const REGISTRATIONS_MAX = 128;
 const FIRST_RENEWALS_US = 2 * SECOND_US;
 const SIBLING_US = 2 * SECOND_US;
-/**
- * The normal recovery timeout covers renewal intervals up to this length. Longer ones extend it.
- */
-const USUAL_INTERVAL_US = 5 * SECOND_US;
-const TTL_WAITED_US_MAX = 120 * SECOND_US;
-/** A client keeps using a lost lease if its calls are rejected in this many separate seconds. */
-const REJECTED_SECONDS_MIN = 3;
 /**
  * A key is reported without further waiting once it has expired unrenewed this many times in a row.
  */
@@ -106,19 +46,6 @@ const EXPIRY_TTLS_MAX = 4;
 const EXPIRY_LAG_US = 0.5 * SECOND_US;
 /** A single-key lock is written just like many registrations, so it is recognized by its name. */
 const LOCK_NAME = /lock|leader|elect|master|mutex|primary/iu;
-
-/** Returns the expected time between a lease's renewals. */
-export function renewalIntervalUs({ intervalUs, ttlUs }: Lease): number {
-  return intervalUs > 0 ? Math.min(intervalUs, ttlUs) : ttlUs / 2;
-}
-
-/** Returns true if the lease is so close to its expiry that its client may consider it lost. */
-export function isRenewalOverdue(
-  { renewalCount, renewedAtUs, ttlUs }: Lease,
-  atUs: number,
-): boolean {
-  return renewalCount > 0 && atUs - renewedAtUs > (ttlUs * 2) / 3;
-}
 
 /**
  * Returns the range of the lock that this key would represent if its put were conditional, or null.
@@ -158,12 +85,7 @@ export class LeaseTracker {
   /** The patterns of the keys that the client put when it started. */
   readonly #startupPatterns = new Set<string>();
   readonly #locks = new Map<string, KeySpan>();
-  /**
-   * A lease that was lost while it had no keys, such as a client's session between two uses of a
-   * lock.
-   */
-  #lostSession: { readonly lease: Lease; rejectedSeconds: number; rejectedAtUs: number } | null =
-    null;
+  #lostSession: LostSession | null = null;
   #gapAtUs = -Infinity;
   #failedReleaseAtUs = -Infinity;
   readonly #startedAtUs: number;
@@ -468,99 +390,28 @@ export class LeaseTracker {
       // released.
       if (isAbandoned || isWaiting || isOver) this.#registrations.delete(key);
       else if (!registration.isOptional)
-        concerns.push(this.#keyConcern(registration, lost, situation));
+        concerns.push(lostKeyConcern(registration, lost, this.#lossFacts(registration), situation));
     }
-    const session = this.#sessionConcern(situation);
-    return session === null ? concerns : [...concerns, session];
-  }
-
-  #keyConcern(lost: KeyRegistration, end: Moment, situation: ClientSituation): Concern {
-    const { key, lease, lock, putAtUs, restoredAtUs } = lost;
-    const id = `registration-lost ${parentKeyPatternOf(key)}`;
-    const waitedUs = availableUsSince(end, situation);
-    const [name, waited] = [keyText(key), formatUsAsSeconds(waitedUs)];
-    const hasNewLease = this.leases().some(({ grantedAtUs }) => grantedAtUs > lease.renewedAtUs);
-    const verb = lock === null ? "registered" : "acquired";
-    let doubt: InconclusiveReason | null = null;
-    if (this.#gapAtUs >= putAtUs) doubt = missingObservations("writes and leases");
-    else if (this.#temporary.has(parentKeyPatternOf(key))) {
-      doubt = { about: "intent", reason: `the program also removes keys like ${name} by itself` };
-    } else if (lost.isReleased && !this.#isPermanent(lost)) {
-      // A leader that steps down should campaign again, but a job that has ended need not.
-      const reason = `the program released the lost ${name} and did not take it again within ${waited}; check whether it should`;
-      doubt = { about: "intent", reason };
-    } else if (!this.#isPermanent(lost) && this.#failedReleaseAtUs >= lease.renewedAtUs) {
-      doubt = { about: "intent", reason: `the program may have tried to release ${name}` };
-    } else if (lock !== null && this.#hasUnusedLeaseSince(lease.renewedAtUs)) {
-      doubt = { about: "intent", reason: `the program may be waiting for the lock ${name}` };
-    }
-    const fate = lost.isReleased
-      ? "was given up"
-      : lease.end?.how === "expired"
-        ? "expired"
-        : "lost its lease";
-    const isFlapping = lost.relapseCount + Number(this.#hasRelapsed(lost)) >= RELAPSES_MAX;
-    return {
-      id,
-      kind: "registration-lost",
-      awaited: `${name} to be ${verb} again`,
-      summary: isFlapping
-        ? `${name} keeps expiring, because its new leases are not renewed`
-        : `${name} ${fate} and was not ${verb} again within ${waited}`,
-      evidence: [
-        ...(restoredAtUs === null || end.atUs - restoredAtUs > 2 * lease.ttlUs
-          ? []
-          : [
-              `The program had restored the key after a failure, but kept it for only ${formatUsAsSeconds(end.atUs - restoredAtUs)}.`,
-            ]),
-        ...leaseEvidence(lease, `${name} was attached to`),
-        isFlapping
-          ? "The key's previous lease had expired in the same way."
-          : `For ${waited} while the cluster was available, the program kept running and ` +
-            (hasNewLease
-              ? "had a new lease, but put no equivalent key."
-              : "requested no new lease."),
-      ],
-      atUs: end.atUs,
-      waitedUs,
-      timeoutUs: isFlapping ? 0 : leaseTimeoutUs(id, lease, situation),
-      doubt,
-      dismiss: () => void this.#registrations.delete(key),
-    };
-  }
-
-  #sessionConcern(situation: ClientSituation): Concern | null {
     const session = this.#lostSession;
-    const end = session?.lease.end ?? null;
-    if (session === null || end === null) return null;
-    const { lease, rejectedSeconds, rejectedAtUs } = session;
-    const id = "registration-lost session";
-    const waitedUs = availableUsSince(end, situation);
-    const isStillUsed =
-      rejectedSeconds >= REJECTED_SECONDS_MIN && situation.now.atUs - rejectedAtUs < waitedUs / 2;
-    const unneeded: InconclusiveReason = {
-      about: "intent",
-      reason: "the lease that the program lost had no keys",
-    };
-    return {
-      id,
-      kind: "registration-lost",
-      awaited: "the program to request a new lease",
-      summary: `the program kept using a lost lease for ${formatUsAsSeconds(waitedUs)}`,
-      evidence: [
-        ...leaseEvidence(lease, "The program used"),
-        `Its calls were rejected with NOT_FOUND in ${rejectedSeconds} separate seconds, and it requested no new lease.`,
-      ],
-      atUs: end.atUs,
-      waitedUs,
-      timeoutUs: leaseTimeoutUs(id, lease, situation),
-      doubt:
-        this.#gapAtUs >= lease.renewedAtUs
-          ? missingObservations("leases")
-          : isStillUsed
-            ? null
-            : unneeded,
+    if (session === null || session.lease.end === null) return concerns;
+    const facts = {
+      hasGap: this.#gapAtUs >= session.lease.renewedAtUs,
       dismiss: () => void (this.#lostSession = null),
+    };
+    return [...concerns, lostSessionConcern(session, session.lease.end, facts, situation)];
+  }
+
+  #lossFacts(lost: KeyRegistration): KeyLossFacts {
+    const { key, lease, putAtUs } = lost;
+    return {
+      hasGap: this.#gapAtUs >= putAtUs,
+      isTemporary: this.#temporary.has(parentKeyPatternOf(key)),
+      isPermanent: this.#isPermanent(lost),
+      hasFailedRelease: this.#failedReleaseAtUs >= lease.renewedAtUs,
+      hasNewLease: this.leases().some(({ grantedAtUs }) => grantedAtUs > lease.renewedAtUs),
+      hasUnusedLease: this.#hasUnusedLeaseSince(lease.renewedAtUs),
+      isFlapping: lost.relapseCount + Number(this.#hasRelapsed(lost)) >= RELAPSES_MAX,
+      dismiss: () => void this.#registrations.delete(key),
     };
   }
 
@@ -677,27 +528,4 @@ export class LeaseTracker {
       if (each.lease === lease) this.#registrations.delete(each.key);
     }
   }
-}
-
-/**
- * Returns the recovery timeout for a lost lease. It is extended because a client may notice the
- * loss only at its next renewal, or when the TTL has passed.
- */
-function leaseTimeoutUs(id: string, lease: Lease, situation: ClientSituation): number {
-  const noticeUs = Math.max(0, renewalIntervalUs(lease) - USUAL_INTERVAL_US);
-  const ttlUs = Math.min(lease.ttlUs, TTL_WAITED_US_MAX) + USUAL_INTERVAL_US;
-  return Math.max(
-    recoveryTimeoutFor(id, situation) + noticeUs,
-    situation.known.has(id) ? 0 : ttlUs,
-  );
-}
-
-function leaseEvidence(lease: Lease, subject: string): string[] {
-  const { leaseId, ttlUs, renewalCount, end, isReportedLost } = lease;
-  return [
-    `${subject} lease ${leaseId} (TTL ${formatUsAsSeconds(ttlUs)}), which was renewed ${formatCountWithNoun(renewalCount, "time")}.`,
-    end === null
-      ? "The program deleted the key during a failure or soon after it."
-      : `The lease ${end.how}${isReportedLost ? ", and a renewal told the program so" : ""}.`,
-  ];
 }

@@ -1,6 +1,7 @@
 /** Checks a client's exit and CPU time, which only the program that started it can observe. */
 import { formatUsAsSeconds, type Defect } from "./concern.ts";
-import { isRenewalOverdue, type LeaseTracker } from "./leases.ts";
+import { isRenewalOverdue } from "./lease-records.ts";
+import type { LeaseTracker } from "./leases.ts";
 
 export interface ClientExit {
   /** How the process ended, such as "exit code 1". */

@@ -2,7 +2,7 @@
 import { dropOldest, type ClientEventOf } from "@raftarium/observer";
 import { SECOND_US, formatUsAsSeconds, type Defect, type Moment } from "./concern.ts";
 import { rangeContainsKey, keyText, rangesOverlap, parentKeyPatternOf, rangeText } from "./keys.ts";
-import type { KeyRegistration } from "./leases.ts";
+import type { KeyRegistration } from "./lease-records.ts";
 
 type Write = ClientEventOf<"write">;
 
