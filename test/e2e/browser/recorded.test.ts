@@ -278,10 +278,9 @@ test("a glossary term shows its definition and source on hover, on focus and on 
 });
 
 describe("keyboard control", () => {
-  test("a node's menu opens with Enter, moves with the arrow keys and restores focus on Escape", async () => {
+  test("a node's menu opens with C and Enter, moves with the arrow keys and restores focus on Escape", async () => {
     await withScenario(crashedAndPaused, DESKTOP, async (page) => {
-      const node = page.getByRole("button", { name: /^Node 1,/ });
-      await node.focus();
+      await page.keyboard.press("c");
       await page.keyboard.press("Enter");
       const items = page.getByRole("menuitem");
       for (const name of ["Crash", "Restart", "Pause", "Resume", "Isolate", "Time out now"]) {

@@ -15,6 +15,7 @@ import {
 } from "react";
 import { reportResult } from "../ui/notices.tsx";
 import { lazyComponent } from "../ui/lazy-component.tsx";
+import { useShortcuts } from "../ui/shortcuts.ts";
 import { inspectClient, openPanelsStore } from "../panels/sheets.ts";
 import { uiStore } from "../state/ui.ts";
 import {
@@ -160,6 +161,13 @@ export function Stage() {
   const marks = useStage(stageFor, size);
   const painter = usePainter(canvas, stageFor, size, palette);
   const { open, show, close } = usePopup();
+
+  // From the side panels, the Tab key reaches the nodes only after dozens of other controls.
+  useShortcuts(({ key }) => {
+    if (key !== "c" && key !== "C") return false;
+    element.current?.querySelector<HTMLElement>(".node-button")?.focus();
+    return true;
+  });
 
   const cutting = useDragToCutLinks(element, marks.links, (crossed) => {
     const links = crossed.flatMap(({ a, b }) => cutBetween(a, b));
