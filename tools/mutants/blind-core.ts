@@ -5,12 +5,6 @@
  */
 import type { Mutant } from "./mutant.ts";
 
-/** Substrings of the descriptions of the bugs that seeds 1 to 1,000 never trigger. */
-export const UNTRIGGERED_BUGS = [
-  "resets a moved member's progress only",
-  "leaves joint consensus only in",
-];
-
 export const BLIND_CORE_MUTANTS: readonly Mutant[] = [
   // --- membership and identity ---
 

@@ -4,7 +4,7 @@
  * of them.
  */
 import type { Mutant } from "./mutant.ts";
-import { BLIND_CORE_MUTANTS, UNTRIGGERED_BUGS } from "./blind-core.ts";
+import { BLIND_CORE_MUTANTS } from "./blind-core.ts";
 import { CORNER_CASE_MUTANTS } from "./corner-cases.ts";
 import { ELECTION_AND_REPLICATION_MUTANTS } from "./election-and-replication.ts";
 import { LEADER_MUTANTS } from "./leaders.ts";
@@ -28,6 +28,6 @@ export const MUTANTS: readonly Mutant[] = [
   ...LATE_VOTE_MUTANTS,
   ...REQUEST_MUTANTS,
   ...WATCH_LEASE_LOCK_MUTANTS,
-  ...BLIND_CORE_MUTANTS.filter(({ bug }) => !UNTRIGGERED_BUGS.some((part) => bug.includes(part))),
+  ...BLIND_CORE_MUTANTS,
   ...REGRESSION_MUTANTS,
 ];

@@ -29,6 +29,7 @@ export const PROBES_BY_AREA = {
   membership: [
     "a leader starts a membership change",
     "a leader enters joint consensus",
+    "a follower's joint configuration is committed",
     "a leader commits entries after removing itself",
     "a truncation reverts a membership change",
     "a node restarts with an uncommitted configuration",

@@ -146,6 +146,8 @@ export interface Swarm extends NodeSettings {
   readonly triggers: readonly FaultTrigger[];
   /** Maximum number of concurrent, uncoordinated membership change requests. */
   readonly operators: number;
+  /** Time from a request to add a node until the operator may promote it. Defaults to 0. */
+  readonly promotionDelayUs?: number;
   /** If true, the run ends with a disaster recovery from one node instead of the liveness phase. */
   readonly recovers?: boolean;
   readonly clientCount: number;

@@ -55,6 +55,10 @@ export class ReplicationChecks {
       const isLeading = step.roleBefore === "leader" && core.term === step.termBefore;
       if (isLeading) this.#onCommit();
       else this.#checkCommitIsKnown(clusterCommitIndex);
+      const isJoint = core.configuration.votersOutgoing.length > 0;
+      if (isJoint && core.role !== "leader" && core.configurationIndex <= core.commitIndex) {
+        this.#monitor.reach("a follower's joint configuration is committed");
+      }
     }
     if (step.roleBefore !== "leader" || core.configuration !== step.configurationBefore) {
       this.#leadsSinceTick = step.ticks;

@@ -10,6 +10,8 @@ import type { RunContext } from "./run-context.ts";
 
 interface Task {
   readonly request: MembershipRequest;
+  /** The time until which the joining nodes stay learners. */
+  readonly promoteAtUs: number;
   /**
    * The change to the full member list, computed on the first attempt. The same change is retried
    * until it is applied or permanently rejected, even if other changes make it stale.
@@ -54,6 +56,7 @@ export function createMembershipOperator(run: Omit<RunContext, "rng">) {
       retireLeavers(task.request);
       return true;
     }
+    if (change.kind === "promote" && timeline.nowUs() < task.promoteAtUs) return false;
     if (change.kind === "replace") task.pinnedChange = change;
     leader.changeMembers(change, (result) => onResult(result, change, task));
     return false;
@@ -90,14 +93,15 @@ export function createMembershipOperator(run: Omit<RunContext, "rng">) {
     },
     requestChange(request: MembershipRequest): void {
       for (const nodeId of request.joining) fleet.join(nodeId).start();
-      tasks.push({ request, pinnedChange: null });
+      const promoteAtUs = timeline.nowUs() + (swarm.promotionDelayUs ?? 0);
+      tasks.push({ request, promoteAtUs, pinnedChange: null });
       if (tasks.length === 1) timeline.after(1, work);
     },
     /** Replaces the pending request to add a node with a request to remove it. */
     cancelJoin(nodeId: number): void {
       const at = tasks.findIndex(({ request }) => request.joining.includes(nodeId));
       const request = { joining: [], leaving: [nodeId], atOnce: false };
-      if (at >= 0) tasks[at] = { request, pinnedChange: null };
+      if (at >= 0) tasks[at] = { request, promoteAtUs: 0, pinnedChange: null };
     },
     /** Permanently stops the operator. */
     stop(): void {

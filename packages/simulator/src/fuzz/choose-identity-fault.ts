@@ -33,7 +33,7 @@ export function chooseLostDirectory({ fleet, chain }: FaultTargets, rng: Rng): F
 /** Chooses a fault that starts a copy of a node, or moves nodes to new addresses. */
 export function chooseMove(
   kind: "copy" | "move",
-  { fleet }: FaultTargets,
+  { fleet, chain }: FaultTargets,
   rng: Rng,
 ): FaultAction | null {
   const nodeIds = fleet.all.map(({ nodeId }) => nodeId).filter((nodeId) => fleet.isUsable(nodeId));
@@ -42,8 +42,11 @@ export function chooseMove(
     rng.pick(nodeIds),
     rng.pick(nodeIds),
   ]);
+  // Most runs have a learner only briefly, so a uniform choice would almost never hit one.
+  const learnerIds = chain.committed.configuration.learners.filter((id) => nodeIds.includes(id));
+  const victimIds = learnerIds.length > 0 && rng.happens(0.5) ? learnerIds : nodeIds;
   if (kind === "copy") {
-    const nodeId = rng.pick(nodeIds);
+    const nodeId = rng.pick(victimIds);
     // A copy of the only voter is a quorum by itself, which no protocol can prevent.
     if (fleet.find(nodeId)!.configuration.configuration.voters.join() === `${nodeId}`) return null;
     const stopsOriginal = rng.happens(0.5);
@@ -51,6 +54,6 @@ export function chooseMove(
     return { kind, nodeId, laterUs, stopsOriginal, laterEdits };
   }
   const corrected = rng.pick(["own", "own", "own", "theirs", "all"] as const);
-  const count = corrected === "own" ? 1 : rng.integer(1, nodeIds.length);
-  return { kind, nodeIds: rng.shuffled(nodeIds).slice(0, count), corrected, laterEdits };
+  const count = corrected === "own" ? 1 : rng.integer(1, victimIds.length);
+  return { kind, nodeIds: rng.shuffled(victimIds).slice(0, count), corrected, laterEdits };
 }

@@ -142,7 +142,11 @@ const LEADER_KINDS: readonly FaultKind[] = ["isolate leader", "transfer", "crash
 /** Members join and leave while leaders change. Concurrent operators use stale member lists. */
 const membership: ApplyFocus = (swarm, rng) => {
   const operators = rng.pick([1, 3]);
+  // The leader fails between the two phases of joint consensus, so its successor must finish them.
+  const probe = "a follower's joint configuration is committed";
+  const triggers = rng.happens(0.5) ? [triggerOf(swarm, probe, "isolate leader", 3)] : [];
   return {
+    triggers,
     ...(rng.happens(0.4) && { network: slowNetwork(swarm, rng) }),
     operators,
     clientCount: rng.integer(1, 2),
@@ -161,7 +165,9 @@ const membership: ApplyFocus = (swarm, rng) => {
 /** Nodes move, lose their data directory, or compete with a copy or with another cluster's founder. */
 const identities: ApplyFocus = (swarm, rng) => {
   const kind = rng.pick([...IDENTITY_KINDS, "move", "copy"] as const);
+  const keepsLearners = rng.happens(0.3);
   return {
+    ...(keepsLearners && { promotionDelayUs: 10 * electionTimeoutUsOf(swarm) }),
     clientCount: 1,
     recovers: rng.happens(0.2),
     // A node that catches up entry by entry passes through every earlier configuration.
@@ -173,6 +179,7 @@ const identities: ApplyFocus = (swarm, rng) => {
         share: kind === "move" ? 0.5 : 0.25,
         every: 4,
       }),
+      ...sampleFaultPlans(swarm, rng, ["add member"], { share: Number(keepsLearners), every: 2 }),
       // A node that is down for long misses moves and membership changes.
       ...sampleFaultPlans(swarm, rng, ["crash"], { share: 0.5, every: 8, lasts: [4, 10] }),
       ...sampleFaultPlans(swarm, rng, LEADER_KINDS, { share: 0.6, every: kind === "copy" ? 2 : 4 }),
