@@ -50,6 +50,14 @@ jobs:
           persist-credentials: false
       - run: npx --yes pnpm@12 spec --seed "$FIRST_SEED" --seeds 20000
       - run: npx --yes pnpm@12 spec --search --seed "$FIRST_SEED" --seeds 20000
+  model-checking:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v7.0.0
+        with:
+          persist-credentials: false
+      - run: npx --yes pnpm@12 test:nightly
   summary:
     needs: part
     if: ${{ !cancelled() }}

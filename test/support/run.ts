@@ -21,7 +21,7 @@ pnpm test runs the static checks and the tests of every package, and pnpm test:s
 To run one folder or file, use pnpm exec vitest run PATH.
 `;
 
-const LEFT_OUT = `Left out: planted bugs, deep model checking, most process and browser tests, parity with etcd, network
+const LEFT_OUT = `Left out: planted bugs, model checking, most process and browser tests, parity with etcd, network
 faults, packaging, the docs' commands and other Node.js versions. To run them: npx --yes pnpm@12 test:slow`;
 
 const CORES = availableParallelism();

@@ -1,6 +1,6 @@
 /**
  * Bounded model checking of the real core, and tests that the model checker detects injected bugs.
- * `pnpm explore` uses larger bounds, with millions of states.
+ * deep.nightly.test.ts has the longer searches, and `pnpm explore` covers millions of states.
  */
 import { describe, expect, test } from "vitest";
 import type { Patch } from "../../../tools/mutants/mutant.ts";
@@ -8,7 +8,6 @@ import { MUTANTS } from "../../../tools/mutants/mutants.ts";
 import { ELECTIONS_ONLY } from "./bounds.ts";
 import type { SearchBounds } from "./bounds.ts";
 import { explore } from "./explore.ts";
-import { findViolation } from "./find-violation.ts";
 import { readOptions } from "./options.ts";
 import { loadInspectableCore } from "./inspectable-core.ts";
 import {
@@ -35,89 +34,7 @@ const TIMEOUT_MS = 300_000;
 const create = await loadInspectableCore();
 
 /**
- * The smallest search bounds that reach the scenario in Figure 8 of the Raft paper, which needs
- * seven dropped messages.
- */
-const FIGURE_8: SearchBounds = { ...ELECTIONS_PRESET.bounds, drops: 7 };
-
-describe("model checking of the correct core", () => {
-  test.each([
-    ["enough elections for Figure 8", FIGURE_8, 450_000],
-    ["all kinds of fault", { ...EVERYTHING_PRESET.bounds, requests: 1, drops: 1 }, 90_000],
-  ] as const)(
-    "an exhaustive search with %s finds no violation",
-    { timeout: TIMEOUT_MS },
-    (_name, bounds, statesMin) => {
-      const { trace, isExhausted, states, findAmbiguity } = explore(create, bounds, {
-        statesMax: ALL,
-      });
-      expect(findAmbiguity()).toBeNull();
-      expect(trace).toEqual([]);
-      expect(isExhausted).toBe(true);
-      expect(states).toBeGreaterThan(statesMin);
-    },
-  );
-
-  test(
-    "the model checker finds no violation in the first 100,000 states with reads enabled",
-    { timeout: TIMEOUT_MS },
-    () => {
-      const bounds: SearchBounds = {
-        ...ELECTIONS_ONLY,
-        terms: 2,
-        requests: 1,
-        reads: 1,
-        heartbeats: 1,
-      };
-      expect(explore(create, bounds, { statesMax: 100_000 }).trace).toEqual([]);
-    },
-  );
-});
-
-/** Pairs of a mutant, given by part of its description, and the invariant that it violates. */
-const KILLED: readonly (readonly [bug: string, invariant: string])[] = [
-  ["a vote is not on disk", "internal state"],
-  ["a new term is not written", "persist before promise"],
-  ["acknowledgements are sent before", "persist before promise"],
-  ["without looking at the candidate's log", "leader completeness"],
-  ["votes for two candidates", "internal state"],
-  ["votes of an earlier election", "election safety"],
-  ["truncates on every append", "committed is durable"],
-  ["keeps its own entry", "committed is durable"],
-  ["prevLogTerm is not", "log matching"],
-  ["commits beyond the last entry", "rules of Figure 2"],
-  ["acknowledges its whole log", "rules of Figure 2"],
-  ["reads without confirming its leadership", "read quorum"],
-  ["reads before it has committed", "read quorum"],
-];
-
-describe("model checking of a core with an injected bug", () => {
-  test.each(KILLED)(
-    "the model checker finds the bug '%s' as a violation of %s",
-    { timeout: TIMEOUT_MS },
-    async (bug, invariant) => {
-      const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
-      const { found } = findViolation(await loadInspectableCore(mutant.patches), 200_000);
-      expect(found?.found?.violation.invariant).toBe(invariant);
-    },
-  );
-
-  test("the model checker prints the complete trace of the Figure 8 bug", async () => {
-    const mutant = MUTANTS.find(({ bug }) => bug.includes("earlier terms by counting replicas"))!;
-    const broken = await loadInspectableCore(mutant.patches);
-    const { trace } = explore(broken, FIGURE_8, { statesMax: ALL, outcomesOnly: true });
-    const text = trace.join("\n");
-    expect(trace[0]).toMatch(/^ {3}1 {2}node 1 times out$/);
-    expect(text).toContain("leader of term 1");
-    expect(text).toMatch(/commits up to index 1[^]*leader of term 4/);
-    expect(text).toMatch(
-      /leader completeness: node \d leads term 4 without 1- at index 1, which was committed in term/,
-    );
-  });
-});
-
-/**
- * Reduced search bounds, with which each search takes a second or two. `pnpm explore` uses the full
+ * Reduced search bounds, with which each search takes a few seconds. `pnpm explore` uses the full
  * bounds of each preset.
  */
 const SMALLER: readonly (readonly [
@@ -125,6 +42,7 @@ const SMALLER: readonly (readonly [
   bounds: Partial<SearchBounds>,
   states: number,
 ])[] = [
+  [EVERYTHING_PRESET, { requests: 1, drops: 1 }, 90_000],
   [MEMBERS_PRESET, { changes: 1, drops: 1 }, 30_000],
   [REMOVALS_PRESET, { terms: 2 }, 8_000],
   [TRUNCATION_PRESET, { drops: 2 }, 12_000],
