@@ -14,7 +14,7 @@ export class LivenessObligations {
   readonly #host: CoreHost;
   /** The tick at which the transfer in progress began. */
   #transferTick = 0;
-  /** The snapshot chunk that storage was last asked to read for each peer. */
+  /** The snapshot chunk that the core is waiting to read for each peer. */
   readonly #chunkReads = new Map<NodeId, { snapshotIndex: number; offset: number }>();
 
   constructor(core: CoreView, step: CoreStep, host: CoreHost) {
@@ -86,11 +86,17 @@ export class LivenessObligations {
 
   #checkSnapshotReads(effects: readonly Effect[]): void {
     const { input } = this.#step;
-    if (input.kind === "snapshot-chunk" && input.data === null) {
-      const { to, snapshotIndex, offset } = input;
+    if (input.kind === "snapshot-chunk") {
+      const { to, snapshotIndex, offset, data } = input;
       const read = this.#chunkReads.get(to);
-      const isLatest = read?.snapshotIndex === snapshotIndex && read.offset === offset;
-      if (isLatest && this.#core.peers.get(to)?.snapshot?.metadata.index === snapshotIndex) {
+      const isAwaited = read?.snapshotIndex === snapshotIndex && read.offset === offset;
+      // A slow disk may complete a read twice, because the core repeats it after a timeout.
+      if (isAwaited) this.#chunkReads.delete(to);
+      if (
+        isAwaited &&
+        data === null &&
+        this.#core.peers.get(to)?.snapshot?.metadata.index === snapshotIndex
+      ) {
         this.#fail(
           `keeps sending node ${to} the snapshot at index ${snapshotIndex}, which is gone`,
         );
