@@ -82,7 +82,9 @@ export class AddressBook {
     if (move === undefined) return undefined;
     if (nodeId === this.#id) return this.isUnlisted ? move.to : undefined;
     const isInitial = this.#core.activeConfiguration().configurationIndex === 0;
-    return isInitial || move.from === this.loggedAddressOf(nodeId) ? move.to : undefined;
+    const logged = this.loggedAddressOf(nodeId);
+    // The move stays declared until its entry is committed, because the member may lack that entry.
+    return isInitial || logged === move.from || logged === move.to ? move.to : undefined;
   }
 
   /** Returns the address to dial for a member, or undefined if it is unknown. */

@@ -208,6 +208,23 @@ describe("moves", () => {
     expect(raft.status().configuration.votersOutgoing).toEqual(votersOutgoing);
   });
 
+  test.each([
+    ["is uncommitted", 1, [granted]],
+    ["is committed, which ends the declaration", 2, []],
+  ])(
+    "the response to a declared candidate that lacks the entry of its own move, if that entry %s",
+    (_, leaderCommit, responses) => {
+      const { receive } = createNode({ namedAddresses: { 2: "new:1" } });
+      const data = encodeConfiguration({
+        ...CONFIGURATION,
+        addresses: { ...ADDRESSES, 2: "new:1" },
+      });
+      const entries = [{ index: 2, term: 2, kind: "configuration", data } as const];
+      receive(2, { ...append(2, [1, 1]), entries, leaderCommit }, MOVED);
+      expect(receive(2, requestVote(4, [2, 3]), MOVED)).toMatchObject(responses);
+    },
+  );
+
   test("the option `namedAddresses` declares a move, which the leader writes to the log", () => {
     const { raft, receive } = createLeader({ namedAddresses: { 2: "new:1" }, addressHints: {} });
     expect(raft.status().namedAddresses).toEqual({ 2: "new:1" });
