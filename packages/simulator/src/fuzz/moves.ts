@@ -34,8 +34,7 @@ export function moveNodes(
 /**
  * Writes the current addresses of `members` to the configuration files of `editors`. Writing an
  * address that is not in the log declares a move, so the operator first deletes the other copies of
- * that member's data directory. Returns the members whose addresses were written, which excludes
- * those that a copy is replacing.
+ * that member's data directory. A member that a copy is replacing is skipped.
  *
  * @param isRepeated true to make unchanged entries declare their moves again
  */
@@ -44,7 +43,7 @@ export function editConfigurationFiles(
   editors: readonly VirtualProcess[],
   members: readonly VirtualProcess[],
   isRepeated = false,
-): readonly VirtualProcess[] {
+): void {
   const { fleet, chain } = cluster;
   const declared = members.filter((member) => !isBeingReplaced(member, cluster));
   for (const { nodeId, address } of declared) {
@@ -54,7 +53,6 @@ export function editConfigurationFiles(
   }
   const entries = Object.fromEntries(declared.map(({ nodeId, address }) => [nodeId, address]));
   for (const editor of editors) editor.editFile(entries, isRepeated);
-  return declared;
 }
 
 /**
@@ -71,7 +69,8 @@ function isBeingReplaced({ nodeId, serverId }: VirtualProcess, { fleet, chain }:
 
 /**
  * Declares all moves if too few healed nodes are at their logged addresses to elect a leader.
- * Otherwise no file is edited. Returns false if the healed nodes lack a majority even after that.
+ * Otherwise no file is edited. Returns false if the healed nodes lack a majority even after that, or
+ * if a declaration would be false.
  */
 export function declareMovesIfNeeded(cluster: Cluster, healed: readonly VirtualProcess[]): boolean {
   const { fleet, chain } = cluster;
@@ -90,8 +89,12 @@ export function declareMovesIfNeeded(cluster: Cluster, healed: readonly VirtualP
     }),
   );
   if (containsVoterMajority(placed, required)) return true;
-  const declared = editConfigurationFiles(cluster, healed, healed, true);
-  return containsVoterMajority([...new Set([...placed, ...declared])], required);
+  // Every entry of the files declares a move again, so all of them must be current. That is
+  // impossible for a member that a copy is replacing.
+  const members = fleet.all.filter(({ retired, isImpostor }) => !retired && !isImpostor);
+  if (members.some((member) => isBeingReplaced(member, cluster))) return false;
+  editConfigurationFiles(cluster, healed, members, true);
+  return containsVoterMajority(healed, required);
 }
 
 /**
