@@ -25,11 +25,17 @@ export function declareMoves(
   before: AddressRecord | null,
   recovered: RecoveredState,
 ): AddressRecord {
-  const { hardState, entries } = recovered;
+  const { hardState, entries, snapshot } = recovered;
   const moves: Record<NodeId, DeclaredMove> = {};
   const committedEntries = entries.filter(({ index }) => index <= hardState.commitIndex);
   const active = loggedState(recovered).configuration?.addresses;
-  const committed = loggedState({ ...recovered, entries: committedEntries }).configuration;
+  // A snapshot from before the first configuration entry has only a copy of this node's own file.
+  const base = snapshot?.configurationIndex === 0 ? null : snapshot;
+  const committed = loggedState({
+    hardState,
+    snapshot: base,
+    entries: committedEntries,
+  }).configuration;
   for (const [key, to] of Object.entries(file)) {
     const nodeId = Number(key);
     // An uncommitted entry with the new address may still be truncated.

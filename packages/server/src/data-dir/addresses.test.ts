@@ -18,14 +18,14 @@ function createConfig() {
 }
 
 /** Returns a recovered state whose committed configuration lists node 1 at `address`. */
-function listing(address: string) {
+function listing(address: string, configurationIndex = 1) {
   const configuration = {
     voters: [1],
     votersOutgoing: [],
     learners: [],
     addresses: { 1: address },
   };
-  return { ...EMPTY, snapshot: { index: 5, term: 1, configuration, configurationIndex: 1 } };
+  return { ...EMPTY, snapshot: { index: 5, term: 1, configuration, configurationIndex } };
 }
 
 const MOVE = { 1: { from: "old:1", to: "new:1" } };
@@ -45,6 +45,12 @@ test("a changed `peers` entry counts as an address change across restarts, until
   expect(loadDeclaredMoves(config, listing("old:1"), false)).toEqual(MOVE);
   createMoveTracker(config)({});
   expect(loadDeclaredMoves(config, listing("old:1"), false)).toEqual({});
+});
+
+test("an entry declares a move even if a snapshot has copied it into the initial configuration", () => {
+  const moves = loadDeclaredMoves(createConfig(), listing("new:1", 0), false);
+  expect(moves).toEqual({ 1: { from: "", to: "new:1" } });
+  expect(loadDeclaredMoves(createConfig(), listing("new:1"), false)).toEqual({});
 });
 
 test.each([
