@@ -1,7 +1,7 @@
 /**
  * Thirty bugs of the core, which a model wrote without seeing a test, a check or the specification.
- * Each comment says what harm the bug does. Some checks were added because of these bugs, so a new
- * estimate of the detection rate needs a new set.
+ * Each comment says what harm the bug does. Some checks and faults were added because of these bugs,
+ * so a new estimate of the detection rate needs a new set.
  */
 import type { Mutant } from "./mutant.ts";
 

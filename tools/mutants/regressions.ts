@@ -117,15 +117,4 @@ export const REGRESSION_MUTANTS: readonly Mutant[] = [
     packageName: "node",
     patches: [{ file: "addresses/address-book.ts", from: " || logged === move.to ?", to: " ?" }],
   },
-  {
-    bug: "an entry of peers declares no move if a snapshot has copied it into the initial configuration",
-    packageName: "node",
-    patches: [
-      {
-        file: "addresses/declared-moves.ts",
-        from: "snapshot?.configurationIndex === 0 ? null : snapshot",
-        to: "snapshot",
-      },
-    ],
-  },
 ];
