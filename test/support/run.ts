@@ -10,7 +10,7 @@ import { ensureWebUiBuilt } from "../../apps/playground/src/web-ui/build.ts";
 import { installBrowser, findBrowser } from "../e2e/browser/find-browser.ts";
 import { buildSiteIn } from "../e2e/browser/static-site.ts";
 import { runCommand } from "./command.ts";
-import { VERSION_TESTS, installNodeVersions } from "./node-versions.ts";
+import { VERSION_TESTS, installNodeVersions, type NodeVersion } from "./node-versions.ts";
 import { REPORTS_DIRECTORY } from "./reports.ts";
 import { TestRun, type TestGroup } from "./test-run.ts";
 
@@ -67,22 +67,21 @@ async function runSlowTests(): Promise<number> {
   const runRealTime = async (): Promise<void> => {
     await Promise.all([prepareBrowserTests(), prepareStaticSite()]);
     await run.runGroup(realTime("e2e", projects("e2e:slow")));
+    await Promise.all((await nodeVersions).map((node) => runOnNodeVersion(run, node)));
   };
-  const runCpuBound = async (): Promise<void> => {
-    await run.runGroup({ ...cpuBound("sim", projects("sim:slow")), workers: Math.ceil(CORES / 2) });
-    for (const node of await nodeVersions) {
-      if ("problem" in node) {
-        if (process.env["CI"] === "true")
-          run.addFailure({ name: `Node.js ${node.line}`, message: node.problem });
-        else run.addSkip(node.problem);
-      } else if (node.version !== process.version) {
-        const env = { PATH: `${node.path}:${process.env["PATH"]}` };
-        await run.runGroup({ ...realTime(`node-${node.version}`, VERSION_TESTS), workers: 1, env });
-      }
-    }
-  };
-  await Promise.all([runRealTime(), runCpuBound()]);
+  const sim = { ...cpuBound("sim", projects("sim:slow")), workers: Math.ceil(CORES / 2) };
+  await Promise.all([runRealTime(), run.runGroup(sim)]);
   return run.finish("Left out: the static checks and the tests that `pnpm test` runs.");
+}
+
+async function runOnNodeVersion(run: TestRun, node: NodeVersion): Promise<void> {
+  if ("problem" in node) {
+    if (process.env["CI"] !== "true") run.addSkip(node.problem);
+    else run.addFailure({ name: `Node.js ${node.line}`, message: node.problem });
+  } else if (node.version !== process.version) {
+    const env = { PATH: `${node.path}:${process.env["PATH"]}` };
+    await run.runGroup({ ...realTime(`node-${node.version}`, VERSION_TESTS), workers: 1, env });
+  }
 }
 
 /**

@@ -9,7 +9,7 @@ export interface WriterStore {
 }
 
 /** The delay between two writes of one writer. */
-const WRITE_DELAY_MS = 25;
+const WRITE_DELAY_MS = 50;
 
 /** The number of concurrent readers that verify the acknowledged writes at the end. */
 const READER_COUNT = 8;

@@ -16,6 +16,8 @@ const example = join(root, "examples/your-own-raft");
 const GO_MINOR_MIN = 25;
 const { stdout: goVersion } = spawnSync("go", ["version"], { encoding: "utf8" });
 const hasGo = Number(/go1\.(\d+)/.exec(goVersion ?? "")?.[1] ?? 0) >= GO_MINOR_MIN;
+/** The rarest bug shows in one of six runs, so this many runs miss it with a probability of 1e-8. */
+const RUN_COUNT = 100;
 
 interface Program {
   readonly command: string;
@@ -44,7 +46,7 @@ async function firstFinding({ command, args, env }: Program): Promise<Finding | 
     }
   }
   reader.end();
-  expect(reader.runs().length).toBeGreaterThan(100);
+  expect(reader.runs().length).toBeGreaterThanOrEqual(RUN_COUNT);
   return findings()[0] ?? null;
 }
 
@@ -71,7 +73,7 @@ describe("in TypeScript", () => {
   const program = join(example, "typescript/run.ts");
   const runs = (...options: string[]): Program => ({
     command: process.execPath,
-    args: [program, "--runs", "200", ...options],
+    args: [program, "--runs", `${RUN_COUNT}`, ...options],
   });
 
   test("the checker reports nothing for the correct TypeScript implementation", async () => {
@@ -103,7 +105,7 @@ describe("in Go", () => {
   const runs = (bug: string): Program => ({
     command: join(directory, "raft"),
     args: ["-test.v"],
-    env: { RUNS: "200", BUG: bug },
+    env: { RUNS: `${RUN_COUNT}`, BUG: bug },
   });
 
   test("the checker reports nothing for the correct Go implementation", async () => {
