@@ -79,7 +79,9 @@ test("the playground reports an invariant violation when a majority loses acknow
     const violations = await playground.violations();
     return violations.length > 0 ? violations : undefined;
   });
-  // Either of two invariants can be violated, depending on the term in which one of the wiped nodes
-  // is elected.
-  expect(reported.join("\n")).toMatch(/^(election safety|leader completeness): /);
+  // The first violation depends on whether a wiped node is elected in the old leader's term, in a
+  // later one, or in an earlier one that had no leader.
+  expect(reported.join("\n")).toMatch(
+    /^(election safety|leader completeness|state-machine safety): /,
+  );
 });
