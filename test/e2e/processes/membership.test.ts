@@ -20,9 +20,17 @@ async function start(...args: string[]): Promise<Playground> {
   return playground;
 }
 
-/** Calls a membership RPC with a timeout that is long enough for a loaded host. */
-function changeMembership(playground: Playground, method: string, body: object = {}) {
-  return playground.call<{ nodeId: string }>(method, body, 60_000);
+/**
+ * Calls a membership RPC with a timeout that is long enough for a loaded host. Repeats the call only
+ * if the playground rejects it, without effect, because an election is in progress.
+ */
+async function changeMembership(playground: Playground, method: string, body: object = {}) {
+  const { response } = await eventually(`a leader for ${method}`, async () => {
+    const call = playground.call<{ nodeId: string }>(method, body, 60_000);
+    const message = await rejectionMessage(call);
+    return message.includes("expected a leader that a majority") ? undefined : { response: call };
+  });
+  return response;
 }
 
 async function ids(playground: Playground): Promise<string[]> {
@@ -117,12 +125,9 @@ test("the playground rejects membership changes that would lose the quorum, and 
     return followers.length === 2 ? followers.map(({ id }) => id) : undefined;
   });
   await playground.call("CrashNode", { nodeId: follower });
-  const rejection = await eventually("a leader rejects the removal", async () => {
-    const message = await rejectionMessage(
-      changeMembership(playground, "RemoveNode", { nodeId: other }),
-    );
-    return message.includes("expected a leader") ? undefined : message;
-  });
+  const rejection = await rejectionMessage(
+    changeMembership(playground, "RemoveNode", { nodeId: other }),
+  );
   expect(rejection).toMatch(
     /cannot remove node \d: expected a majority of the remaining voters \(\d and \d\) to be running, found 1 of 2/,
   );
@@ -293,8 +298,9 @@ async function expectReplaced(playground: Playground, { address }: NodeStatus): 
   await eventually("node 4 to replace node 2 as a voter", async () => {
     const nodes = await playground.nodes();
     const successor = nodes.find(({ id }) => id === "4");
-    const votes = successor?.role === "ROLE_FOLLOWER" && Number(successor.leaderId) > 0;
-    return nodes.length === 3 && votes && successor.address === address;
+    const follows = successor?.role === "ROLE_FOLLOWER" && Number(successor.leaderId) > 0;
+    const votes = follows || successor?.role === "ROLE_LEADER";
+    return nodes.length === 3 && votes && successor?.address === address;
   });
   expect(await ids(playground)).toEqual(["1", "3", "4"]);
   expect(await playground.get("kept", "4")).toBe("yes");

@@ -77,9 +77,17 @@ test("a command that the state machine rejects returns a normal result and chang
 test("observers see a custom state machine's own descriptions of its commands and state", async () => {
   const leader = await cluster.leader();
   await propose(leader, "add pears 7");
+  // If leadership has moved, only a linearizable query makes this node wait for the command.
+  await query(leader, "pears");
   const view = await viewOf(leader);
   expect(view.rows.map(({ key, value }) => [key, value])).toContainEqual(["pears", "7"]);
-  expect(view.entries.map(({ description }) => description)).toContain("add pears 7");
+  // A command that triggers a snapshot is compacted at once, and the next one stays in the log.
+  await expect
+    .poll(async () => {
+      await propose(leader, "add pears 0");
+      return (await viewOf(leader)).entries.map(({ description }) => description);
+    })
+    .toContain("add pears 0");
 });
 
 test("the KV API returns UNIMPLEMENTED on a cluster with a custom state machine", async () => {

@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { openSession } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
 import { bytesOf } from "@raftarium/kv";
 import { build } from "esbuild";
@@ -91,9 +92,13 @@ goTest(
 );
 
 pythonTest("watch.py sees every put once while each node is killed in turn", async () => {
-  const { client, close } = connectNodes(cluster.addresses);
+  const { client, close } = connectNodes(cluster.addresses, { timeoutMs: 60_000 });
+  // Without a session, a put that is sent or forwarded to the killed node has an unknown outcome.
+  const opened = await openSession(client);
+  if (opened.outcome !== "ok") throw new Error(opened.message);
+  const session = opened.value;
   const put = async (value: string) =>
-    expect(await client.put({ key: bytesOf("seen"), value: bytesOf(value) })).toMatchObject({
+    expect(await session.put({ key: bytesOf("seen"), value: bytesOf(value) })).toMatchObject({
       outcome: "ok",
     });
   await put("1");
