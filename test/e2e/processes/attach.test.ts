@@ -114,7 +114,8 @@ test("an attached web UI discovers all nodes from one address and reports the sa
     const all = await webUi.recorded();
     const led = all.flatMap(({ nodeId, body }) => {
       const state = body.kind === "node-view" ? body.view : body;
-      const leads = "role" in state && state.role === "leader";
+      // The recording may begin in an earlier term than the test.
+      const leads = "role" in state && state.role === "leader" && state.term >= Number(term);
       return leads ? [`node ${nodeId} leads term ${state.term}`] : [];
     });
     const seen = [...new Set(led)].toSorted();

@@ -121,6 +121,10 @@ describe("raft-client", () => {
 
   test("without a quorum raft-client fails writes and linearizable reads, but serves serializable reads", async () => {
     const [first, second] = cluster.members.map(({ id }) => id);
+    // The surviving node may have just restarted. A linearizable read waits until it has caught up.
+    await expect
+      .poll(() => raftClient("--endpoints", cluster.member(3).address, "get", "before"))
+      .toEqual({ exitCode: 0, output: "1\n" });
     await cluster.kill(first as number);
     await cluster.kill(second as number);
     const put = await raftClient("--timeout", "3s", "put", "lonely", "1");
@@ -167,8 +171,10 @@ describe("raft-client", () => {
         return attempt.exitCode === 0 ? attempt : undefined;
       });
       expect(promoted.output).toMatch(/^4 +node-4 +http:\S+ +voter$/m);
-      const status = await raftClient("--endpoints", address, "status");
-      expect(status.output).toMatch(/ 4 +(follower|leader) /);
+      // The other three voters can commit the promotion before node 4 receives it.
+      await expect
+        .poll(async () => (await raftClient("--endpoints", address, "status")).output)
+        .toMatch(/ 4 +(follower|leader) /);
       const removed = await raftClient("member", "remove", "4");
       expect([removed.exitCode, removed.output]).toEqual([0, expect.not.stringMatching(/^4 /m)]);
     } finally {
@@ -233,10 +239,10 @@ describe("raft-client", () => {
       return exitCode === 0;
     });
     const other = (await cluster.leader()).id === alive ? dead : alive;
-    expect(await raftClient("move-leader", `${other}`)).toEqual({
-      exitCode: 0,
-      output: `Node ${other} leads.\n`,
-    });
+    // The leader aborts a transfer if the target stalls for an election timeout.
+    await expect
+      .poll(() => raftClient("move-leader", `${other}`))
+      .toEqual({ exitCode: 0, output: `Node ${other} leads.\n` });
   });
 });
 
@@ -268,11 +274,15 @@ describe("etcdctl", () => {
     }[];
     expect(rows).toHaveLength(2);
     expect(await etcdctl(["endpoint", "health"])).toMatch(/(is healthy[^]*){3}/);
-    const leader = await cluster.leader();
-    const target = cluster.members.find(({ id }) => id !== leader.id)?.id ?? 0;
-    expect(await etcdctl(["move-leader", String(target)])).toBe(
-      `Leadership transferred from ${leader.id} to ${target}\n`,
-    );
-    expect((await cluster.leader()).id).toBe(target);
+    // An election can replace the leader while etcdctl starts, or abort the transfer.
+    await eventually("etcdctl transfers leadership from the current leader", async () => {
+      const leader = await cluster.leader();
+      const target = cluster.members.find(({ id }) => id !== leader.id)?.id ?? 0;
+      expect(await etcdctl(["move-leader", String(target)])).toBe(
+        `Leadership transferred from ${leader.id} to ${target}\n`,
+      );
+      expect((await cluster.leader()).id).toBe(target);
+      return true;
+    });
   });
 });

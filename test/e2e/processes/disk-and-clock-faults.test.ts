@@ -109,7 +109,14 @@ test("the cluster rejects writes while all disks are full and accepts them once 
 
 test("doubling a node's clock rate halves the tick duration of its election timer, even after a restart", async () => {
   const { id } = await follower();
-  const tickUs = async () => (await observedNode(id)).timer?.tickUs;
+  const tickUs = async () => {
+    const { role, timer } = await observedNode(id);
+    // A leader has no election timer, and the node with the fast clock tends to win any election.
+    if (role === "leader") {
+      await playground.call("TransferLeadership", { nodeId: id === "1" ? "2" : "1" });
+    }
+    return timer?.tickUs;
+  };
   const normalTickUs = await eventually("the election timer runs", tickUs);
   await playground.call("SetClock", { nodeId: id, rate: 2 });
   await waitForNode(id, ({ clockRate }) => clockRate === 2);
