@@ -15,16 +15,28 @@ import {
   clientResult,
   useLivePage,
 } from "./live-page.ts";
+import { ACTION_TIMEOUT_MS } from "./recorded-page.ts";
 
 useLivePage(["--speed", "0.5"], { width: 1280, height: 720 });
 
 const LEADER = /^Node \d+, leader, term \d+, running$/;
 
+/** Puts a key, and sends the request again if an election interrupts it. */
 async function put(key: string, value: string): Promise<void> {
   await clientForm().getByLabel("Key", { exact: true }).fill(key);
   await clientForm().getByLabel("Value", { exact: true }).fill(value);
-  await clientForm().getByRole("button", { name: "Put" }).click();
-  await clientResult().getByText("revision").waitFor();
+  const send = () => clientForm().getByRole("button", { name: "Put" }).click();
+  await send();
+  await expect
+    .poll(
+      async () => {
+        const result = (await clientResult().textContent()) ?? "";
+        if (/(failed|unknown): /.test(result)) await send();
+        return result;
+      },
+      { timeout: ACTION_TIMEOUT_MS },
+    )
+    .toContain("revision");
 }
 
 /** Sends one get request and returns the displayed result or error. */

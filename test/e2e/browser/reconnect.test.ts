@@ -39,9 +39,20 @@ const put = () =>
 const result = () => page.getByRole("region", { name: "Result" }).textContent();
 const statusLine = () => page.locator(".sentence").textContent();
 
-test("the web UI reports that the playground is unreachable and rejects actions", async () => {
+/** Clicks Put, and clicks it again if an election interrupts the request. */
+async function putUntilCommitted(): Promise<void> {
   await put();
-  await expect.poll(result).toMatch(/revision \d+/);
+  await expect
+    .poll(async () => {
+      const text = (await result()) ?? "";
+      if (/(failed|unknown): /.test(text)) await put();
+      return text;
+    })
+    .toMatch(/revision \d+/);
+}
+
+test("the web UI reports that the playground is unreachable and rejects actions", async () => {
+  await putUntilCommitted();
   await playground.close();
   await expect.poll(statusLine).toContain("The playground does not answer");
   await put();
@@ -56,8 +67,7 @@ test("the web UI reconnects to a new playground on the same port and discards th
   await expect.poll(statusLine).toMatch(/^Node \d leads term \d+\. All 3 running/);
   const feed = page.getByRole("region", { name: "What happened" });
   expect(await feed.textContent()).not.toContain("put fruit = pear");
-  await put();
-  await expect.poll(result).toMatch(/revision \d+/);
+  await putUntilCommitted();
   await expect.poll(() => feed.textContent()).toContain("put fruit = pear");
   expect(errors).toEqual([]);
 });

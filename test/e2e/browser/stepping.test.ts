@@ -53,10 +53,30 @@ async function actOnPendingEvent(line: string, choice: string): Promise<void> {
   await choices.getByRole("button", { name: choice, exact: true }).click();
 }
 
+/**
+ * Calls `freeze` and returns the leader that all frozen nodes follow. Thaws and repeats if an
+ * election began before time stopped.
+ */
+function freezeWithLeader(freeze: () => Promise<unknown>) {
+  return eventually("all nodes to follow one leader while time is frozen", async () => {
+    const leader = await playground.leader();
+    await freeze();
+    const nodes = await playground.nodes();
+    if (nodes.every(({ leaderId, term }) => leaderId === leader.id && term === leader.term)) {
+      return leader;
+    }
+    await playground.call("Thaw");
+    await button(/^Freeze/).waitFor();
+    return undefined;
+  });
+}
+
 test("dropping the winning vote while stepping through an election lets another node become leader", async () => {
-  const oldLeader = await playground.leader();
-  await button("Freeze").click();
-  await pendingPanel().waitFor();
+  await button("Freeze").waitFor();
+  const oldLeader = await freezeWithLeader(async () => {
+    await button("Freeze").click();
+    await pendingPanel().waitFor();
+  });
   await playground.call("CrashNode", { nodeId: oldLeader.id });
   await nodeButton(oldLeader.id, "crashed").waitFor();
 
@@ -144,10 +164,9 @@ test("two nodes that campaign simultaneously after a leader crash become candida
   await expect
     .poll(async () => (await playground.nodes()).every(({ health }) => health === "HEALTH_RUNNING"))
     .toBe(true);
-  const oldLeader = await playground.leader();
+  const oldLeader = await freezeWithLeader(() => playground.call("Freeze"));
   const others = (await playground.nodes()).map(({ id }) => id).filter((id) => id !== oldLeader.id);
   for (const id of others) await nodeButton(id, "follower, .*running").waitFor();
-  await playground.call("Freeze");
   await playground.call("CrashNode", { nodeId: oldLeader.id });
   await nodeButton(oldLeader.id, "crashed").waitFor();
   for (const id of others) await playground.call("Campaign", { nodeId: id });
