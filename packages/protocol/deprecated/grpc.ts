@@ -18,3 +18,7 @@ export const encodeAnswer = grpc.encodeResponse;
 export const callBothWays = grpc.callBidiStream;
 /** @deprecated Use `serveUnaryFastPath` from `@raftarium/grpc`. */
 export const servePlainCalls = grpc.serveUnaryFastPath;
+export {
+  /** @deprecated Use `grpcJsUnaryHandler`. */
+  grpcJsUnaryHandler as unary,
+} from "../../grpc/src/index.ts";

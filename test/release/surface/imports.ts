@@ -6,7 +6,7 @@ import type { NodeApi } from "@raftarium/node";
 
 export { decodeFrame, encodeFrame, observationFromWire } from "@raftarium/protocol";
 export { KV } from "@raftarium/protocol/etcd";
-export { addService, callUnary, grpcJsUnaryHandler } from "@raftarium/protocol/grpc";
+export { addService, callUnary, unary } from "@raftarium/protocol/grpc";
 export {
   flipSwapped,
   generateHistory,
@@ -17,7 +17,7 @@ export {
   playCrowd,
   readFromNowhere,
   readStale,
-  resurrectValue,
+  reappear,
   reorderReads,
   swapReads,
   WRONGS,

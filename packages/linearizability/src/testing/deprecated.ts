@@ -2,7 +2,7 @@
 import { isLinearizableByBruteForce } from "./brute-force.ts";
 import { generateContendedHistory, GENERIC_CORRUPTIONS } from "./contention.ts";
 import type { ContentionShape, GenericCorruption } from "./contention.ts";
-import { HISTORY_GENERATORS, readUnwritten } from "./corruptions.ts";
+import { HISTORY_GENERATORS, readUnwritten, resurrectValue } from "./corruptions.ts";
 import type { Corruption, HistoryGenerator } from "./corruptions.ts";
 import type { Rng } from "./histories.ts";
 import { DEFAULT_SHAPE } from "./histories.ts";
@@ -29,3 +29,5 @@ export const readFromNowhere = readUnwritten;
 export type Spoil = Corruption;
 /** @deprecated Use `HistoryGenerator`. */
 export type MakeHistory = HistoryGenerator;
+/** @deprecated Use `resurrectValue`. */
+export const reappear = resurrectValue;

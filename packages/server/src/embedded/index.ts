@@ -4,7 +4,7 @@
  */
 import type { StateMachineDefinition } from "@raftarium/node/machine";
 import type { ByteNode, ByteStateMachine, ClusterOptions, EmbeddedNode } from "./api.ts";
-import type { KvNode, NodeOptions, TestCluster } from "./api.ts";
+import type { KvNode, StartOptions, TestCluster } from "./api.ts";
 
 export type * from "./api.ts";
 export { RaftError, type RaftErrorCode } from "./errors.ts";
@@ -35,23 +35,23 @@ function checkRuntime(): void {
  * in use.
  */
 export function startNode<State extends object, Command, Result, Query, Answer>(
-  options: NodeOptions & {
+  options: StartOptions & {
     readonly stateMachine: StateMachineDefinition<State, Command, Result, Query, Answer>;
   },
 ): Promise<EmbeddedNode<Command, Result, Query, Answer>>;
 /** Starts a node of a byte-level state machine. */
 export function startNode(
-  options: NodeOptions & { readonly stateMachine: ByteStateMachine },
+  options: StartOptions & { readonly stateMachine: ByteStateMachine },
 ): Promise<ByteNode>;
 /** Starts a node of the key-value store, which serves etcd's API. */
 export function startNode(
-  options: NodeOptions & { readonly stateMachine?: "kv" | undefined },
+  options: StartOptions & { readonly stateMachine?: "kv" | undefined },
 ): Promise<KvNode>;
 /** Starts a node of the state machine that the module at this path exports. */
 export function startNode(
-  options: NodeOptions & { readonly stateMachine: string },
+  options: StartOptions & { readonly stateMachine: string },
 ): Promise<EmbeddedNode>;
-export async function startNode(options: NodeOptions): Promise<unknown> {
+export async function startNode(options: StartOptions): Promise<unknown> {
   checkRuntime();
   const { HostedNode } = await import("./node.ts");
   return HostedNode.start(options);
