@@ -105,7 +105,7 @@ export function createDrillCommand(): Command {
     .option("--load <command>", "run this shell command repeatedly while the program runs")
     .option("--no-probes", "do not write keys to test the program's watches; rely on --load")
     .option("--probe-value <text>", "value of a key that the drill creates to test a watch")
-    .option("--tls", "serve TLS, with certificates that are generated with openssl", false)
+    .option("--tls", "serve TLS, with generated certificates", false)
     .option("--user <name:password>", "enable auth, and give this user full access", parseUser)
     .option("--connect-timeout <seconds>", "time for the program to connect", seconds, 30)
     .option("--wait <seconds>", "time for the program to recover after a fault", seconds, 35)

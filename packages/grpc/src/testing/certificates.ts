@@ -1,89 +1,55 @@
-/** Generates test certificates at run time with openssl. */
-import { execFileSync } from "node:child_process";
+/** A certificate authority for tests. */
+import { createPrivateKey, generateKeyPairSync } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { join, parse } from "node:path";
+import { issueCertificate } from "../tls/issue-certificate.ts";
+import type { CertificateKeyPair, CertificateProfile, Subject } from "../tls/issue-certificate.ts";
 
-export interface CertificateKeyPair {
-  readonly certFile: string;
-  readonly keyFile: string;
-}
+export type { CertificateKeyPair };
 
 export interface TestAuthority {
   readonly file: string;
   /** Issues a node certificate. `node` and `client` follow the instructions in docs/guides/tls-and-auth.md. */
-  node(name: string, names?: string): CertificateKeyPair;
+  node(name: string): CertificateKeyPair;
   client(name: string): CertificateKeyPair;
-  /** Issues a certificate with exactly these extensions, in OpenSSL's syntax. */
-  issue(name: string, extensions: readonly string[]): CertificateKeyPair;
+  issue(name: string, profile: CertificateProfile): CertificateKeyPair;
   /** Creates an intermediate CA below this one. Its `file` holds only its own certificate. */
-  intermediate(name: string, extensions?: readonly string[]): TestAuthority;
+  intermediate(name: string, profile?: CertificateProfile): TestAuthority;
   /** Issues an expired certificate with the same name and key as the given one. */
   expire(certificate: CertificateKeyPair): CertificateKeyPair;
 }
 
-const KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-noenc"];
+/** Creates a root CA that writes its files to `directory`. */
+export function createAuthority(directory: string, name = "ca"): TestAuthority {
+  const root = createSubject(name);
+  return authorityOf(directory, root, root, {});
+}
 
-/**
- * Creates a CA that writes its files to `directory`.
- *
- * @param signing further arguments of `openssl req` for the CA's own certificate; by default it is
- *   self-signed
- */
-export function createAuthority(
+function createSubject(commonName: string): Subject {
+  return { commonName, privateKey: generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey };
+}
+
+function authorityOf(
   directory: string,
-  authority = "ca",
-  signing: readonly string[] = [],
+  own: Subject,
+  parent: Subject,
+  ownProfile: CertificateProfile,
 ): TestAuthority {
-  const openssl = (...args: readonly string[]): void => {
-    execFileSync("openssl", args, { cwd: directory, stdio: "pipe" });
-  };
-  const files = (name: string): CertificateKeyPair => ({
-    certFile: join(directory, `${name}.crt`),
-    keyFile: join(directory, `${name}.key`),
-  });
-  const own = files(authority);
-  const issue = (name: string, extensions: readonly string[]): CertificateKeyPair => {
-    const { certFile, keyFile } = files(name);
-    const all = ["basicConstraints=critical,CA:FALSE", ...extensions];
-    const added = all.flatMap((extension) => ["-addext", extension]);
-    const signed = ["-CA", own.certFile, "-CAkey", own.keyFile, "-subj", `/CN=${name}`];
-    openssl("req", "-x509", ...signed, ...KEY, ...added, "-keyout", keyFile, "-out", certFile);
-    return { certFile, keyFile };
-  };
-  const self = ["-subj", `/CN=${authority}`, "-keyout", own.keyFile, "-out", own.certFile];
-  openssl("req", "-x509", ...KEY, ...self, ...signing);
+  const path = join(directory, own.commonName);
+  const issue = (name: string, profile: CertificateProfile): CertificateKeyPair =>
+    issueCertificate(join(directory, name), createSubject(name), own, profile);
   return {
-    file: own.certFile,
+    file: issueCertificate(path, own, parent, { ...ownProfile, isAuthority: true }).certFile,
     issue,
-    intermediate(name, extensions = []) {
-      const all = ["basicConstraints=critical,CA:TRUE", "keyUsage=keyCertSign", ...extensions];
-      const added = all.flatMap((extension) => ["-addext", extension]);
-      return createAuthority(directory, name, [
-        "-CA",
-        own.certFile,
-        "-CAkey",
-        own.keyFile,
-        ...added,
-      ]);
-    },
-    node: (name, names = "IP:127.0.0.1,DNS:localhost") =>
-      issue(name, [`subjectAltName=${names}`, "extendedKeyUsage=serverAuth,clientAuth"]),
-    client: (name) => issue(name, ["extendedKeyUsage=clientAuth"]),
+    intermediate: (name, profile = {}) => authorityOf(directory, createSubject(name), own, profile),
+    node: (name) =>
+      issue(name, { hosts: ["127.0.0.1", "localhost"], usages: ["serverAuth", "clientAuth"] }),
+    client: (name) => issue(name, { usages: ["clientAuth"] }),
     expire({ certFile, keyFile }) {
-      const expired = `${certFile}-expired`;
-      const request = `${certFile}-request`;
-      openssl(
-        "req",
-        "-new",
-        "-key",
-        keyFile,
-        "-subj",
-        `/CN=${parse(certFile).name}`,
-        "-out",
-        request,
-      );
-      const signed = ["-CA", own.certFile, "-CAkey", own.keyFile];
-      openssl("x509", "-req", "-in", request, ...signed, "-days", "-1", "-out", expired);
-      return { certFile: expired, keyFile };
+      const { name } = parse(certFile);
+      const subject = { commonName: name, privateKey: createPrivateKey(readFileSync(keyFile)) };
+      const notBefore = new Date("2020-01-01");
+      return issueCertificate(join(directory, `${name}-expired`), subject, own, { notBefore });
     },
   };
 }

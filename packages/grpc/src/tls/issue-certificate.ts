@@ -1,0 +1,115 @@
+/** Issues short-lived X.509 certificates (RFC 5280) for drills and tests. */
+import { createHash, createPublicKey, randomBytes, sign, X509Certificate } from "node:crypto";
+import type { KeyObject } from "node:crypto";
+import { writeFileSync } from "node:fs";
+import { isIP } from "node:net";
+import { AsnConvert, OctetString } from "@peculiar/asn1-schema";
+import * as x509 from "@peculiar/asn1-x509";
+
+export interface CertificateKeyPair {
+  readonly certFile: string;
+  readonly keyFile: string;
+}
+
+export interface Subject {
+  readonly commonName: string;
+  /** An RSA or EC key. */
+  readonly privateKey: KeyObject;
+}
+
+export interface CertificateProfile {
+  readonly isAuthority?: boolean;
+  /** The IP addresses and DNS names of subjectAltName. */
+  readonly hosts?: readonly string[];
+  /** The purposes of extendedKeyUsage. */
+  readonly usages?: readonly ("serverAuth" | "clientAuth")[];
+  /** The start of the validity period, which lasts 30 days. The default is the current time. */
+  readonly notBefore?: Date;
+}
+
+const VALIDITY_MS = 30 * 24 * 60 * 60 * 1000;
+const COMMON_NAME = "2.5.4.3";
+const SHA256_WITH_RSA = { algorithm: "1.2.840.113549.1.1.11", parameters: null };
+const ECDSA_WITH_SHA256 = { algorithm: "1.2.840.10045.4.3.2" };
+const USAGES = { serverAuth: x509.id_kp_serverAuth, clientAuth: x509.id_kp_clientAuth };
+
+/** Writes a certificate to `PATH.crt`, and its key in PKCS #8 to `PATH.key`. */
+export function issueCertificate(
+  path: string,
+  subject: Subject,
+  issuer: Subject,
+  profile: CertificateProfile,
+): CertificateKeyPair {
+  const { notBefore = new Date() } = profile;
+  const signatureAlgorithm = new x509.AlgorithmIdentifier(
+    issuer.privateKey.asymmetricKeyType === "rsa" ? SHA256_WITH_RSA : ECDSA_WITH_SHA256,
+  );
+  const tbsCertificate = new x509.TBSCertificate({
+    version: x509.Version.v3,
+    // The first byte keeps the number positive and its encoding minimal.
+    serialNumber: Uint8Array.of(1, ...randomBytes(15)).buffer,
+    signature: signatureAlgorithm,
+    issuer: nameOf(issuer),
+    validity: new x509.Validity({
+      notBefore,
+      notAfter: new Date(notBefore.getTime() + VALIDITY_MS),
+    }),
+    subject: nameOf(subject),
+    subjectPublicKeyInfo: AsnConvert.parse(publicKeyOf(subject), x509.SubjectPublicKeyInfo),
+    extensions: extensionsOf(subject, issuer, profile),
+  });
+  const signature = sign("sha256", derOf(tbsCertificate), issuer.privateKey);
+  const signatureValue = Uint8Array.from(signature).buffer;
+  const certificate = new x509.Certificate({ tbsCertificate, signatureAlgorithm, signatureValue });
+
+  const [certFile, keyFile] = [`${path}.crt`, `${path}.key`];
+  writeFileSync(certFile, new X509Certificate(derOf(certificate)).toString());
+  const key = subject.privateKey.export({ type: "pkcs8", format: "pem" });
+  writeFileSync(keyFile, key, { mode: 0o600 });
+  return { certFile, keyFile };
+}
+
+function extensionsOf(
+  subject: Subject,
+  issuer: Subject,
+  { isAuthority = false, hosts = [], usages = [] }: CertificateProfile,
+): x509.Extensions {
+  const extensions = new x509.Extensions();
+  const add = (extnID: string, value: object, { critical = false } = {}): void => {
+    const extnValue = new OctetString(derOf(value));
+    extensions.push(new x509.Extension({ extnID, critical, extnValue }));
+  };
+  const constraints = new x509.BasicConstraints({ cA: isAuthority });
+  add(x509.id_ce_basicConstraints, constraints, { critical: true });
+  // Strict verifiers, such as Python's, require the key identifiers and a CA's key usage.
+  add(x509.id_ce_subjectKeyIdentifier, new x509.SubjectKeyIdentifier(keyIdOf(subject)));
+  const keyIdentifier = new x509.KeyIdentifier(keyIdOf(issuer));
+  add(x509.id_ce_authorityKeyIdentifier, new x509.AuthorityKeyIdentifier({ keyIdentifier }));
+  if (isAuthority) {
+    add(x509.id_ce_keyUsage, new x509.KeyUsage(x509.KeyUsageFlags.keyCertSign), { critical: true });
+  }
+  if (hosts.length > 0) {
+    const names = hosts.map(
+      (host) => new x509.GeneralName(isIP(host) === 0 ? { dNSName: host } : { iPAddress: host }),
+    );
+    add(x509.id_ce_subjectAltName, new x509.SubjectAlternativeName(names));
+  }
+  if (usages.length > 0) {
+    add(x509.id_ce_extKeyUsage, new x509.ExtendedKeyUsage(usages.map((usage) => USAGES[usage])));
+  }
+  return extensions;
+}
+
+function nameOf({ commonName }: Subject): x509.Name {
+  const value = new x509.AttributeValue({ utf8String: commonName });
+  const attribute = new x509.AttributeTypeAndValue({ type: COMMON_NAME, value });
+  return new x509.Name([new x509.RelativeDistinguishedName([attribute])]);
+}
+
+const derOf = (value: object): Uint8Array => new Uint8Array(AsnConvert.serialize(value));
+
+const publicKeyOf = ({ privateKey }: Subject): Uint8Array =>
+  createPublicKey(privateKey).export({ type: "spki", format: "der" });
+
+const keyIdOf = (subject: Subject): Uint8Array =>
+  createHash("sha256").update(publicKeyOf(subject)).digest();
