@@ -13,7 +13,7 @@ import {
 import { ROOT, openPage, saveScreenshot } from "./screenshot.ts";
 
 const DRILL = join(ROOT, "apps/drill/src/main.ts");
-const SEE = join(ROOT, "apps/playground/src/see/main.ts");
+const SEE = join(ROOT, "apps/see/src/main.ts");
 
 /** Opens the first link that a command prints, saves a screenshot once `text` shows, and ends the command. */
 async function takeLinkedPicture(

@@ -27,7 +27,7 @@ export async function buildPackage(root: string, outDir: string): Promise<void> 
   for (const name of readdirSync(assets)) {
     if (name.endsWith(".gz") && !FIRST_SCREEN.test(name)) rmSync(join(assets, name));
   }
-  const helpers = join(root, "apps/playground/helpers");
+  const helpers = join(root, "apps/see/helpers");
   if (existsSync(helpers)) cpSync(helpers, join(outDir, "helpers"), { recursive: true });
   const bundled = [programs, ...libraries].flatMap(({ inputs }) =>
     Object.keys(inputs).map((path) => join(root, path)),

@@ -13,7 +13,7 @@ const runProgram = createSubcommandRunners({
   attach: () => import("@raftarium/app-playground/attach-main"),
   agent: () => import("@raftarium/app-playground/agent/main"),
   drill: () => import("@raftarium/app-drill/main"),
-  see: () => import("@raftarium/app-playground/see/main"),
+  see: () => import("@raftarium/app-see/main"),
 });
 
 const invocation = selectCommand(process.argv.slice(2), VERSION);

@@ -11,7 +11,7 @@ import { parseAgentOptions } from "@raftarium/app-playground/agent/options";
 import { parseAttachOptions } from "@raftarium/app-playground/attached/options";
 import { parsePlaygroundOptions as parseStart } from "@raftarium/app-playground/base/options";
 import { parseDrillOptions } from "@raftarium/app-drill/options";
-import { parseSeeOptions as parseSee } from "@raftarium/app-playground/see/options";
+import { parseSeeOptions as parseSee } from "@raftarium/app-see/options";
 import { parseSimulateOptions as parseSimulate } from "@raftarium/app-simulate/options";
 import { parseArguments } from "@raftarium/system/command-line";
 import { COMMANDS, type CommandName } from "./commands.ts";

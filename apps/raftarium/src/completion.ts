@@ -11,7 +11,7 @@ import { createAgentCommand } from "@raftarium/app-playground/agent/options";
 import { createAttachCommand } from "@raftarium/app-playground/attached/options";
 import { createStartCommand } from "@raftarium/app-playground/base/options";
 import { createDrillCommand } from "@raftarium/app-drill/options";
-import { createCommand as createSeeCommand } from "@raftarium/app-playground/see/options";
+import { createCommand as createSeeCommand } from "@raftarium/app-see/options";
 import { createSimulateCommand } from "@raftarium/app-simulate/options";
 import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";
 import { COMMANDS, type CommandName } from "./commands.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
 
-const program = join(import.meta.dirname, "../../../apps/playground/src/see/main.ts");
+const program = join(import.meta.dirname, "../../../apps/see/src/main.ts");
 const LAB = join(import.meta.dirname, "lab/src");
 const missingGo = missingCommand("go", "version");
 /** The first test compiles the instrumenting program, and parts of the standard library. */

@@ -50,7 +50,7 @@ test("the guide's interceptors print each Raft RPC at both ends, with grpc and g
   const cwd = mkdtempSync(join(tmpdir(), "raftarium-grpc-"));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   copyFileSync(join(root, "examples/your-own-raft/python/see_grpc.py"), join(cwd, "see_grpc.py"));
-  copyFileSync(join(root, "apps/playground/helpers/see.py"), join(cwd, "see.py"));
+  copyFileSync(join(root, "apps/see/helpers/see.py"), join(cwd, "see.py"));
   const { status, stdout, stderr } = spawnSync("python3", ["-c", PROGRAM], {
     cwd,
     encoding: "utf8",

@@ -11,7 +11,7 @@ import { createFold, type MessageSummary } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
 
-const HELPERS = join(import.meta.dirname, "../../../apps/playground/helpers");
+const HELPERS = join(import.meta.dirname, "../../../apps/see/helpers");
 
 interface Language {
   readonly helper: string;

@@ -11,7 +11,7 @@ import { gzipSync } from "node:zlib";
 import { expect, onTestFinished, test } from "vitest";
 import { stopChildProcess, eventually, startChildProcess } from "../processes/spawn.ts";
 
-const program = join(import.meta.dirname, "../../../apps/playground/src/see/main.ts");
+const program = join(import.meta.dirname, "../../../apps/see/src/main.ts");
 const directory = mkdtempSync(join(tmpdir(), "raftarium-see-"));
 
 const leaderEvent = (node: number, term: number): string =>

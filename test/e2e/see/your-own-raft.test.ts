@@ -65,7 +65,7 @@ const BUGS = Object.entries({
 test.each(["go", "ts"])("the example's see.%s is identical to the shipped helper", (extension) => {
   const folder = extension === "go" ? "go" : "typescript";
   expect(readFileSync(join(example, folder, `see.${extension}`), "utf8")).toBe(
-    readFileSync(join(root, `apps/playground/helpers/see.${extension}`), "utf8"),
+    readFileSync(join(root, `apps/see/helpers/see.${extension}`), "utf8"),
   );
 });
 

@@ -1,18 +1,5 @@
-/** Entry point of `pnpm see`. Rebuilds the web UI if it is stale. */
-import { fileURLToPath } from "node:url";
-import { enableCodeCache } from "@raftarium/system";
-
-enableCodeCache();
-const root = fileURLToPath(new URL("../../../..", import.meta.url));
-const [{ see }, { ensureWebUiBuilt }, { staticWebUi }] = await Promise.all([
-  import("./see.ts"),
-  import("../web-ui/build.ts"),
-  import("../web-ui/static-server.ts"),
-]);
-const report = (text: string): void => void process.stderr.write(`${text}\n`);
-process.exit(
-  await see(process.argv.slice(2), {
-    page: async () => staticWebUi(await ensureWebUiBuilt(root, null, report)),
-    helpers: fileURLToPath(new URL("../../helpers", import.meta.url)),
-  }),
-);
+/**
+ * Keeps the released path of `pnpm see` working for scripts that run it from a lab's folder. The
+ * import is a URL because `apps/see` depends on this package.
+ */
+await import(new URL("../../../see/src/main.ts", import.meta.url).href);

@@ -2,9 +2,9 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { pipeline } from "node:stream";
 import { formatMappings, type NameMappings } from "@raftarium/any-raft";
-import { checkOrigin } from "../http/origin-guard.ts";
-import { listenOnLocalhost } from "../http/localhost.ts";
-import type { WebUi } from "../gateway.ts";
+import { checkOrigin } from "@raftarium/app-playground/http/origin-guard";
+import { listenOnLocalhost } from "@raftarium/app-playground/http/localhost";
+import type { WebUi } from "@raftarium/app-playground/gateway";
 import { readBytes } from "./input.ts";
 import type { OutputBuffer } from "./output-buffer.ts";
 
