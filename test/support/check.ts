@@ -2,8 +2,8 @@
  * `pnpm check`: runs all static checks. Each step prints one line, and a failing step also prints
  * its output and a hint. The exit code is 0 only if all steps pass.
  */
-import { spawnSync } from "node:child_process";
 import { pathToFileURL } from "node:url";
+import { releaseRecords } from "../../tools/release/records.ts";
 import { runToEnd } from "./subprocess.ts";
 import { print } from "./command.ts";
 
@@ -28,24 +28,12 @@ const steps: readonly CheckStep[] = [
     command: ["vitest", "run", "--project", "repo"],
     hint: "see ARCHITECTURE.md and CONTRIBUTING.md",
   },
-  ...breakingChangeSteps(),
+  {
+    name: "buf breaking",
+    command: ["buf", "breaking", "--against", releaseRecords()[0]!.path("protos.binpb.gz")],
+    hint: "keep the field numbers and names of the latest release, which needs a record",
+  },
 ];
-
-/**
- * Returns a step that checks the protos against origin/main, or none if this clone lacks that
- * branch.
- */
-function breakingChangeSteps(): CheckStep[] {
-  const known = spawnSync("git", ["rev-parse", "--verify", "--quiet", "origin/main:buf.yaml"]);
-  if (known.status !== 0) return [];
-  return [
-    {
-      name: "buf breaking",
-      command: ["buf", "breaking", "--against", ".git#ref=origin/main"],
-      hint: "keep the field numbers and names that were published",
-    },
-  ];
-}
 
 export interface StepResult {
   readonly name: string;

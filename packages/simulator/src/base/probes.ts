@@ -78,7 +78,10 @@ export const PROBES_BY_AREA = {
 } as const;
 
 export type ProbeArea = keyof typeof PROBES_BY_AREA;
-export type Probe = (typeof PROBES_BY_AREA)[ProbeArea][number];
+export type Probe = (typeof PROBES_BY_AREA)[ProbeArea][number] | RetiredProbe;
+
+/** Coverage points that no run can reach, but that programs written for a release may name. */
+type RetiredProbe = "a candidate wins after its election timed out";
 
 export const PROBES: readonly Probe[] = Object.values(PROBES_BY_AREA).flat();
 

@@ -1,0 +1,48 @@
+/** Opens the links that earlier releases wrote, with the functions that the web UI uses. */
+import { momentOf, type Sabotage } from "@raftarium/simulator/cluster";
+import type { RemovableRule } from "@raftarium/simulator/variants";
+import { describe, expect, test } from "vitest";
+import { CHALLENGES } from "../../../packages/lessons/src/challenges/index.ts";
+import { createReferee } from "../../../packages/lessons/src/challenges/referee.ts";
+import { loadVariant } from "../../../tools/mutants/load.ts";
+import { WORKING_TREE } from "../../../tools/release/checkout.ts";
+import { loadLinkCodec, type RecordedLinks } from "../../../tools/release/links.ts";
+import { releaseRecords } from "../../../tools/release/records.ts";
+
+const codec = await loadLinkCodec(WORKING_TREE);
+const variants = new Map<RemovableRule, Sabotage>();
+const referee = createReferee(variants);
+
+const solutionOf = (url: string): string => new URL(url).searchParams.get("solution")!;
+
+describe.each(releaseRecords())("a link of $version", (record) => {
+  const { shares, solutions } = record.json("links.json") as RecordedLinks;
+
+  // A seed's run may change. The web UI says so, for which it needs the link's trace hash.
+  test.each(shares)(
+    "to a moment of seed $moment.run.seed opens with its actions and trace hash",
+    async ({ url, moment }) => {
+      const opened = await codec.decodeRunUrl(new URL(url).searchParams);
+      expect(opened).toMatchObject(moment);
+      expect(() => momentOf(opened.run, opened.atUs)).not.toThrow();
+    },
+  );
+
+  test.each(solutions)(
+    "to the solution of $name reaches the goal, also as an exercise",
+    async ({ name, challengeUrl, exerciseUrl }) => {
+      const { goal, missingRule } = CHALLENGES.find((each) => each.name === name)!;
+      if (!variants.has(missingRule)) variants.set(missingRule, await loadVariant(missingRule));
+      const start = referee.start(name);
+      const end = await codec.decodeSolution(solutionOf(challengeUrl), start);
+      expect(referee.checkGoal(end, goal, start.atUs), "the challenge").not.toBeNull();
+
+      const copy = await codec.decodeExercise(new URL(exerciseUrl).searchParams);
+      const copyEnd = await codec.decodeSolution(solutionOf(exerciseUrl), copy.start);
+      expect(
+        referee.checkGoal(copyEnd, copy.exercise.goal, copy.start.atUs),
+        "the exercise",
+      ).not.toBeNull();
+    },
+  );
+});

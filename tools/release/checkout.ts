@@ -1,0 +1,52 @@
+/** Gives the same access to the sources of a release and to those of the working tree. */
+import { execFileSync } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+
+export class Checkout {
+  readonly root: string;
+  #sources: ReadonlyMap<string, string> | undefined;
+
+  /** @param root a checkout in which `pnpm install` has run */
+  constructor(root: string) {
+    this.root = root;
+  }
+
+  path(file: string): string {
+    return join(this.root, file);
+  }
+
+  read(file: string): string {
+    return readFileSync(this.path(file), "utf8");
+  }
+
+  find(pattern: string): string[] {
+    return globSync(pattern, { cwd: this.root }).toSorted();
+  }
+
+  /** Maps the path of each source file of the product to its text. */
+  get sources(): ReadonlyMap<string, string> {
+    return (this.#sources ??= new Map(
+      this.find("{apps,packages}/*/src/**/*.{ts,tsx}")
+        .filter((file) => !/\.test\.|\/(testing|gen)\//.test(file))
+        .map((file) => [file, this.read(file)]),
+    ));
+  }
+
+  get manifest(): { readonly version: string; readonly scripts: Readonly<Record<string, string>> } {
+    return JSON.parse(this.read("package.json")) as Checkout["manifest"];
+  }
+
+  /** Imports a module. The caller names its type, because the compiler cannot see a release. */
+  load<Module>(file: string): Promise<Module> {
+    return import(pathToFileURL(this.path(file)).href) as Promise<Module>;
+  }
+
+  /** Runs a program in the root, and returns its standard output. */
+  run(program: string, ...args: readonly string[]): string {
+    return execFileSync(program, args, { cwd: this.root, encoding: "utf8" }).trim();
+  }
+}
+
+export const WORKING_TREE = new Checkout(join(import.meta.dirname, "../.."));

@@ -1,0 +1,150 @@
+/** Lets a release write share links, exercise links and the solution links of its challenges. */
+import type { ClusterAction } from "@raftarium/faults";
+import type * as Simulator from "@raftarium/simulator/cluster";
+import type { RemovableRule } from "@raftarium/simulator/variants";
+import type * as Challenges from "../../packages/lessons/src/challenges/index.ts";
+import type * as Referee from "../../packages/lessons/src/challenges/referee.ts";
+import type * as Mutants from "../mutants/load.ts";
+import type { Checkout } from "./checkout.ts";
+
+type Run = Challenges.RunWithEndTime;
+
+/** The functions of the web UI that write and read links. They belong to another TypeScript project. */
+interface LinkCodec {
+  encodeRunUrl(moment: Simulator.Moment, base: string): Promise<string>;
+  decodeRunUrl(parameters: URLSearchParams): Promise<Simulator.Moment>;
+  encodeExercise(exercise: Challenges.Exercise, start: Run): Promise<string>;
+  decodeExercise(
+    parameters: URLSearchParams,
+  ): Promise<{ exercise: Challenges.Exercise; start: Run }>;
+  encodeSolution(start: Run, end: Run): Promise<string>;
+  decodeSolution(text: string, start: Run): Promise<Run>;
+}
+
+export interface RecordedLinks {
+  readonly shares: readonly { readonly url: string; readonly moment: Simulator.Moment }[];
+  /** Each challenge's solution, and the same solution for an exercise that copies the challenge. */
+  readonly solutions: readonly {
+    readonly name: string;
+    readonly challengeUrl: string;
+    readonly exerciseUrl: string;
+  }[];
+}
+
+const BASE = "http://localhost:7100/";
+const CHALLENGE_LINKS = "apps/web/src/challenges/links.ts";
+
+const LINK = {
+  source: 1,
+  target: 2,
+  cut: false,
+  delayMs: 5,
+  jitterMs: 2,
+  dropRate: 0.1,
+  duplicateRate: 0.1,
+  messageKinds: [],
+};
+const REQUEST = {
+  key: "fruit",
+  value: "pear",
+  nodeId: null,
+  serializable: false,
+  once: true,
+  requestId: "a",
+  timeoutMs: 5000,
+};
+const ACTIONS: readonly ClusterAction[] = [
+  { kind: "request", request: { ...REQUEST, operation: "put" } },
+  { kind: "client", client: { name: "ann", does: "watch", key: "fruit", nodeId: 1 } },
+  { kind: "client-fault", clientId: "ann", fault: "reset" },
+  { kind: "load", requestsPerSecond: 2 },
+  { kind: "crash", nodeId: 1 },
+  { kind: "restart", nodeId: 1 },
+  { kind: "pause", nodeId: 2 },
+  { kind: "resume", nodeId: 2 },
+  { kind: "link", link: LINK },
+  { kind: "links", links: [{ ...LINK, cut: true }] },
+  { kind: "partition", groups: [[1], [2, 3]] },
+  { kind: "heal" },
+  { kind: "disk", nodeId: 3, disk: { delayMs: 10, fail: false, full: false } },
+  { kind: "clock", nodeId: 3, clock: { rate: 1.2 } },
+  {
+    kind: "timing",
+    timing: { heartbeatMs: 50, electionTimeoutMinMs: 200, electionTimeoutMaxMs: 400 },
+  },
+  { kind: "campaign", nodeId: 2 },
+  { kind: "compact", revision: 0 },
+  { kind: "add-node" },
+  { kind: "set-voters", nodeIds: [1, 2, 3] },
+  { kind: "step", step: { what: "fire-timer", nodeId: 1 } },
+];
+
+export async function loadLinkCodec(checkout: Checkout): Promise<LinkCodec> {
+  return {
+    ...(await checkout.load<LinkCodec>("apps/web/src/sources/simulation-url.ts")),
+    ...(checkout.sources.has(CHALLENGE_LINKS) && (await checkout.load<object>(CHALLENGE_LINKS))),
+  };
+}
+
+/** The web UI builds a link from the address of the open page. */
+function openPage(url: string): void {
+  Object.assign(globalThis, { location: new URL(url) });
+}
+
+async function recordSolutions(
+  checkout: Checkout,
+  codec: LinkCodec,
+): Promise<RecordedLinks["solutions"]> {
+  const { CHALLENGES } = await checkout.load<typeof Challenges>(
+    "packages/lessons/src/challenges/index.ts",
+  );
+  const { createReferee } = await checkout.load<typeof Referee>(
+    "packages/lessons/src/challenges/referee.ts",
+  );
+  const { loadVariant } = await checkout.load<typeof Mutants>("tools/mutants/load.ts");
+  const variants = new Map<RemovableRule, Simulator.Sabotage>();
+  const referee = createReferee(variants);
+  const solutions = [];
+  for (const { name, title, goal, missingRule } of CHALLENGES) {
+    variants.set(missingRule, await loadVariant(missingRule));
+    const [start, end] = [referee.start(name), referee.solution(name)];
+    openPage(`${BASE}?challenge=${name}`);
+    const challengeUrl = await codec.encodeSolution(start, end);
+    openPage(
+      await codec.encodeExercise(
+        { title, text: "Reach the goal.", goal, hints: ["A hint."] },
+        start,
+      ),
+    );
+    solutions.push({ name, challengeUrl, exerciseUrl: await codec.encodeSolution(start, end) });
+  }
+  Reflect.deleteProperty(globalThis, "location");
+  return solutions;
+}
+
+export async function recordLinks(checkout: Checkout): Promise<RecordedLinks> {
+  const codec = await loadLinkCodec(checkout);
+  const { momentOf } = await checkout.load<typeof Simulator>(
+    "packages/simulator/src/interactive/index.ts",
+  );
+  // The options of a run were released together with the challenges.
+  const hasChallenges = checkout.sources.has(CHALLENGE_LINKS);
+  const actions = ACTIONS.map((action, position) => ({
+    atUs: 1_000_000 + position * 200_000,
+    action,
+  }));
+  const options = { basicElections: true, entriesPerAppendMax: 1, logs: [[1, 1, 3], [1, 2], []] };
+  const moments = [
+    momentOf({ seed: 42, nodeCount: 5, actions: [] }, 1_250_000),
+    momentOf({ seed: 7, nodeCount: 3, actions }, 6_000_000),
+    ...(hasChallenges
+      ? [momentOf({ seed: 1, nodeCount: 3, actions: [], ...options }, 1_000_000)]
+      : []),
+  ];
+  return {
+    shares: await Promise.all(
+      moments.map(async (moment) => ({ url: await codec.encodeRunUrl(moment, BASE), moment })),
+    ),
+    solutions: hasChallenges ? await recordSolutions(checkout, codec) : [],
+  };
+}

@@ -1,0 +1,63 @@
+/** `pnpm release:record`: writes the record of a release, by reading and running that release's code. */
+import { mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";
+import { Checkout, WORKING_TREE } from "./checkout.ts";
+import { recordLinks } from "./links.ts";
+import { listNames } from "./names.ts";
+import { formatJson, formatLines, ReleaseRecord, type Files } from "./records.ts";
+import { TypeGraph } from "./type-graph.ts";
+import { listTypes } from "./types.ts";
+
+function install(commit: string, directory: string): Checkout {
+  WORKING_TREE.run("git", "clone", "--quiet", "--shared", "--no-checkout", ".", directory);
+  const checkout = new Checkout(realpathSync(directory));
+  checkout.run("git", "checkout", "--quiet", "--detach", commit);
+  checkout.run("npx", "--yes", "pnpm@12", "install", "--frozen-lockfile");
+  return checkout;
+}
+
+async function generate(checkout: Checkout, scratch: string): Promise<Files> {
+  using graph = new TypeGraph(checkout);
+  const protos = join(scratch, "protos.binpb.gz");
+  checkout.run("buf", "build", "--exclude-source-info", "--output", protos);
+  return {
+    "names.txt": formatLines(await listNames(checkout)),
+    "types.txt": formatLines(listTypes(graph)),
+    "protos.binpb.gz": readFileSync(protos),
+    "links.json": formatJson(await recordLinks(checkout)),
+  };
+}
+
+process.exitCode = await runCommand(async () => {
+  const command = defineCommand("pnpm release:record")
+    .description(
+      "Install a release in a temporary folder, and write its record to test/release/records.",
+    )
+    .argument("<commit>", "the release's tag or commit");
+  parseArguments(command, process.argv.slice(2));
+  const [name] = command.args;
+  const commit = WORKING_TREE.run("git", "rev-parse", "--revs-only", `${name}^{commit}`);
+  if (commit === "")
+    command.error(
+      `expected a tag or a commit, got ${name}; in a shallow clone, run git fetch --unshallow --tags`,
+    );
+  const scratch = mkdtempSync(join(tmpdir(), "raftarium-record-"));
+  try {
+    const checkout = install(commit, join(scratch, "checkout"));
+    const { version } = checkout.manifest;
+    // A later commit has the same version, and would replace the record of the real release.
+    const [, section] = /^## (\S+)/m.exec(checkout.read("CHANGELOG.md")) ?? [];
+    if (section !== version)
+      command.error(
+        `expected the changelog of ${name} to begin with ${version}, got ${section}; name a release's commit`,
+      );
+    const record = new ReleaseRecord(version);
+    record.write(commit, await generate(checkout, scratch));
+    process.stdout.write(`wrote ${record.path()}\n`);
+    return 0;
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
+});
