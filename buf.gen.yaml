@@ -1,7 +1,8 @@
 version: v2
 clean: true
 plugins:
-  - local: protoc-gen-es
+  # A globally installed buf does not have node_modules/.bin on its PATH.
+  - local: [node, node_modules/@bufbuild/protoc-gen-es/bin/protoc-gen-es]
     out: packages/protocol/src/gen
     opt:
       - target=ts

@@ -5,14 +5,20 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import { expect, test } from "vitest";
 
 const root = join(import.meta.dirname, "../..");
 
+/** The PATH of a globally installed buf, which lacks the programs of our dependencies. */
+const PATH = [dirname(process.execPath), ...process.env["PATH"]!.split(delimiter)]
+  .filter((folder) => !folder.endsWith(".bin"))
+  .join(delimiter);
+
 function expectSuccess(program: string, ...args: string[]): void {
   const { status, stdout, stderr, error } = spawnSync(program, args, {
     cwd: root,
+    env: { ...process.env, PATH },
     encoding: "utf8",
   });
   expect(status, `${stdout}${stderr}${error?.message ?? ""}`).toBe(0);
@@ -23,7 +29,7 @@ function expectUpToDate(folder: string): void {
 }
 
 test("the code generated from the protos is up to date (if not, run `pnpm generate`)", () => {
-  expectSuccess("buf", "generate", "--output", tmpdir());
+  expectSuccess(join(root, "node_modules/.bin/buf"), "generate", "--output", tmpdir());
   expectUpToDate("packages/protocol/src/gen");
 });
 
