@@ -114,6 +114,8 @@ const CHARACTERS_MAX = 64;
  * Formats bytes for display. Valid UTF-8 without control or invisible characters is shown as text,
  * with line breaks and tabs escaped as `\n` and `\t`. Anything else is shown as `0x…`. Text is
  * truncated with `…` after `charactersMax` characters, and hex after 32 bytes.
+ *
+ * Different bytes may give the same text, so the result must not identify a key or a value.
  */
 export function textOf(bytes: Uint8Array, charactersMax = CHARACTERS_MAX): string {
   let text = "";
@@ -141,7 +143,7 @@ function hexOf(bytes: Uint8Array): string {
 }
 
 /** Decodes the code point at `at`. Returns -1 if the UTF-8 there is invalid or overlong. */
-function codePointAt(bytes: Uint8Array, at: number): number {
+export function codePointAt(bytes: Uint8Array, at: number): number {
   const lead = bytes[at] as number;
   if (lead < 0x80) return lead;
   const length = lead < 0xc2 ? 0 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : lead < 0xf5 ? 4 : 0;

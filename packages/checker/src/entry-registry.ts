@@ -6,6 +6,8 @@ export interface RegisteredEntry {
   readonly previousTerm: number;
   /** Hash of the entry's content, or null if only its index and term were observed. */
   fingerprint: number | null;
+  /** See `EntryFact.checksum`. */
+  checksum?: number | undefined;
   /** True for a command. Other kinds of entries do not reach the state machine. */
   isCommand: boolean;
 }

@@ -6,6 +6,8 @@ export interface EntryFact {
   readonly isCommand: boolean;
   /** A hash of the entry's content. */
   readonly fingerprint: number;
+  /** A second hash that only some nodes report. It is compared if both entries have one. */
+  readonly checksum?: number | undefined;
 }
 
 export interface StartFact {

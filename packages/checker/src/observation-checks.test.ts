@@ -65,6 +65,13 @@ test.each<[title: string, invariant: string, ...lines: Line[]]>([
     [2, appended(entry(1, 1, "a=2"))],
   ],
   [
+    "entries that differ only in bytes that their description omits",
+    "log matching",
+    [1, appended(entry(1, 1, "a=1…"))],
+    [2, appended({ ...entry(1, 1, "a=1…"), checksum: 1 })],
+    [3, appended({ ...entry(1, 1, "a=1…"), checksum: 2 })],
+  ],
+  [
     "the same entry after different predecessors",
     "log matching",
     [1, appended(entry(1, 1), entry(2, 3))],
@@ -143,6 +150,12 @@ test.each<[title: string, invariant: string, ...lines: Line[]]>([
 const [from, far] = [{ direction: "receiving", peerId: 1 } as const, 2 ** 33];
 
 test.each<[title: string, ...lines: Line[]]>([
+  [
+    "an entry whose checksum only some nodes report",
+    [1, appended(entry(1, 1, "a=1…"))],
+    [2, appended({ ...entry(1, 1, "a=1…"), checksum: 1 })],
+    [3, appended(entry(1, 1, "a=1…"))],
+  ],
   [
     "a leader change that discards an uncommitted entry",
     [1, role("leader", 1, 1)],

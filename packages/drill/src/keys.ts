@@ -1,5 +1,5 @@
 /** Compares and displays keys and key ranges. A key is a string with one character per byte. */
-import { nameOf, prefixEnd, textOf } from "@raftarium/bytes";
+import { nameOf, prefixEnd, labelOf } from "@raftarium/bytes";
 import type { KeySpan } from "@raftarium/observer";
 
 const UNBOUNDED = "\0";
@@ -38,7 +38,7 @@ export function rangeId({ key, rangeEnd }: KeySpan): string {
 }
 
 export function keyText(key: string): string {
-  return textOf(keyBytes(key));
+  return labelOf(keyBytes(key));
 }
 
 /** Describes a range, such as `config` or `orders/*`. */

@@ -1,5 +1,5 @@
 /** Types and helpers for listing the keys in a node's local store, one page at a time. */
-import { bytesOf, prefixEnd, textOf } from "@raftarium/bytes";
+import { bytesOf, prefixEnd, labelOf } from "@raftarium/bytes";
 
 export interface KeyPageRequest {
   /** Only keys with this prefix are listed. */
@@ -40,5 +40,5 @@ export function toKeyRow(keyValue: {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 }): KeyRow {
-  return { bytes: keyValue.key, key: textOf(keyValue.key), value: textOf(keyValue.value) };
+  return { bytes: keyValue.key, key: labelOf(keyValue.key), value: labelOf(keyValue.value) };
 }

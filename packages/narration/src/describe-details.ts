@@ -1,5 +1,5 @@
 /** Describes low-level steps that appear only in traces. The feed reports their results instead. */
-import { formatList } from "@raftarium/observer";
+import { commandLabelOf, formatList } from "@raftarium/observer";
 import { traceOnlyEvent, type ObservationDescribers } from "./feed-event.ts";
 import { formatEntryCount } from "./format.ts";
 import { richText, strongTerm } from "./spans.ts";
@@ -17,8 +17,8 @@ export const detailDescribers: ObservationDescribers = {
   /** Lists entries as index:term, so 7:3 is the entry at index 7 of term 3. */
   "log-appended"({ nodeId, body: { entries } }) {
     const list = entries.map(
-      ({ index, term, kind, description }) =>
-        `${index}:${term} ${kind === "no-op" ? "no-op" : description}`,
+      (entry) =>
+        `${entry.index}:${entry.term} ${entry.kind === "no-op" ? "no-op" : commandLabelOf(entry)}`,
     );
     return traceOnlyEvent(nodeId, richText`appended ${list.join(", ")}`);
   },

@@ -1,6 +1,6 @@
 /** Describes client requests and their responses. */
 import { sanitizeForDisplay } from "@raftarium/bytes";
-import { staleReadOf, type RequestView } from "@raftarium/observer";
+import { commandLabelOf, staleReadOf, type RequestView } from "@raftarium/observer";
 import { countedEvent, feedEvent, formatDuration } from "./feed-event.ts";
 import type { FeedEvent, ObservationDescribers, ObservationInContext } from "./feed-event.ts";
 import { richText, strong, type TextSpan } from "./spans.ts";
@@ -26,7 +26,8 @@ export function commandText(description: string): string {
   return sanitizeForDisplay(isRevoke ? description.replace("end", "revoke") : description);
 }
 
-function textOf({ description, intent }: RequestSummary): string {
+function textOf(request: RequestSummary): string {
+  const [{ intent }, description] = [request, commandLabelOf(request)];
   const [write, ...more] = intent?.writes ?? [];
   if (write === undefined || more.length > 0 || intent?.conditional === true) return description;
   const { key, scope, deletes, value } = write;

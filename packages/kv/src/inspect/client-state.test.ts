@@ -1,5 +1,5 @@
 /** Tests how watches and leases are reported to observers. */
-import type { ObservationBody } from "@raftarium/observer";
+import { locksOf, type ObservationBody } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import {
   Lessor,
@@ -145,4 +145,19 @@ test("a lease with a negative id is reported, and so is its expiry", () => {
   after(11_000);
   apply(encodeCommand({ kind: "lease-revoke", id: -0xabcn }));
   expect(after(100)).toMatchObject([{ leases: [], expired: ["-abc"] }]);
+});
+
+test("contenders are grouped by the whole name of their lock, however long it is", () => {
+  const { apply, after } = setUp();
+  for (const [id, name] of [
+    [1n, "a"],
+    [0x222n, "a"],
+    [3n, "b"],
+  ] as const) {
+    const key = bytesOf(`${"x".repeat(70)}${name}${"x".repeat(70)}/${id.toString(16)}`);
+    apply(encodeCommand({ kind: "lease-grant", id, ttl: 10 }));
+    apply(encodeCommand({ kind: "put", key, value: bytesOf(""), lease: id }));
+  }
+  const { leases } = after(100).find((body) => body.kind === "leases-changed")!;
+  expect(locksOf(leases).map(({ positions }) => positions.length)).toEqual([2, 1]);
 });

@@ -1,36 +1,40 @@
 /** Formats commands as short descriptions for the log table. */
-import { bytesOf, textOf } from "@raftarium/bytes";
+import { bytesOf, labelOf, textOf } from "@raftarium/bytes";
 import { decodeCommand } from "../codec/command.ts";
 import { isUnbounded, isPrefixRange, isWholeStore } from "../key-range.ts";
 import type { Command, Compare, KeyRange, Operation, TxnRequest, UsersRequest } from "../types.ts";
 
 const TEXT_LENGTH_MAX = 96;
 
+export type Format = (bytes: Uint8Array) => string;
+
 /**
  * Describes an encoded command in at most about 100 characters, such as `fruit=pear` or `del
- * fruit`.
+ * fruit`. The text must never change, because observers compare it between nodes of different
+ * releases.
  */
 export function describeCommand(bytes: Uint8Array): string {
   const command = decodeCommand(bytes);
   if ("ok" in command) return `unreadable command, ${bytes.length} bytes`;
-  return describeRequest(command);
+  return shorten(describe(command, textOf));
 }
 
-/** Describes a decoded request in at most about 100 characters, such as `get fruit`. */
+/** Describes a decoded request with the labels of its keys and values, such as `get fruit`. */
 export function describeRequest(request: Command | Operation): string {
-  return shorten(describe(request));
+  const text = describe(request, labelOf);
+  return request.kind === "txn" ? shorten(text) : text;
 }
 
-function describe(command: Command | Operation): string {
+function describe(command: Command | Operation, format: Format): string {
   switch (command.kind) {
     case "put": {
-      const value = command.ignoreValue === true ? "(same)" : textOf(command.value);
-      return `${textOf(command.key)}=${value}`;
+      const value = command.ignoreValue === true ? "(same)" : format(command.value);
+      return `${format(command.key)}=${value}`;
     }
     case "delete-range":
-      return `del ${describeRange(command)}`;
+      return `del ${describeRange(command, format)}`;
     case "range":
-      return `get ${describeRange(command)}`;
+      return `get ${describeRange(command, format)}`;
     case "compact":
       return `compact ${command.revision}`;
     case "lease-grant":
@@ -38,20 +42,20 @@ function describe(command: Command | Operation): string {
     case "lease-revoke":
       return `end lease ${command.id.toString(16)}`;
     case "users":
-      return describeUsers(command);
+      return describeUsers(command, format);
     case "alarm":
       return `${command.action} the ${command.type} alarm of node ${command.memberId}`;
     case "txn":
-      return describeTxn(command);
+      return describeTxn(command, format);
   }
 }
 
 /** Describes an auth command without its password hash or signing key. */
-function describeUsers(request: UsersRequest): string {
+function describeUsers(request: UsersRequest, format: Format): string {
   const { action, permission } = request;
-  const user = textOf(bytesOf(request.user ?? ""));
-  const role = textOf(bytesOf(request.role ?? ""));
-  const keys = permission === undefined ? "" : describeRange(permission);
+  const user = format(bytesOf(request.user ?? ""));
+  const role = format(bytesOf(request.role ?? ""));
+  const keys = permission === undefined ? "" : describeRange(permission, format);
   switch (action) {
     case "enable":
       return "enable auth";
@@ -72,10 +76,10 @@ function describeUsers(request: UsersRequest): string {
 
 const ACCESS_LABELS = { read: "read", write: "write", readwrite: "read and write" } as const;
 
-function describeTxn({ compare, success, failure }: TxnRequest): string {
-  const condition = joinTruncated(compare, describeCompare, " & ");
-  const then = joinTruncated(success, describe, ", ");
-  const otherwise = joinTruncated(failure, describe, ", ");
+function describeTxn({ compare, success, failure }: TxnRequest, format: Format): string {
+  const condition = joinTruncated(compare, (each) => describeCompare(each, format), " & ");
+  const then = joinTruncated(success, (each) => describe(each, format), ", ");
+  const otherwise = joinTruncated(failure, (each) => describe(each, format), ", ");
   if (condition === "") return `txn ${then}`;
   return `txn if ${condition}: ${then || "·"}${otherwise === "" ? "" : `; else ${otherwise}`}`;
 }
@@ -100,24 +104,24 @@ function joinTruncated<Item>(
 
 const SIGNS = { equal: "=", greater: ">", less: "<", "not-equal": "≠" } as const;
 
-function describeCompare(compare: Compare): string {
-  const keys = describeRange(compare);
+function describeCompare(compare: Compare, format: Format): string {
+  const keys = describeRange(compare, format);
   const sign = SIGNS[compare.result];
-  if (compare.target === "value") return `${keys}${sign}${textOf(compare.operand)}`;
+  if (compare.target === "value") return `${keys}${sign}${format(compare.operand)}`;
   return `${compare.target}(${keys})${sign}${compare.operand}`;
 }
 
-/** Describes a key range in at most about 100 characters, such as `fruit` or `order/*`. */
+/** Describes a key range, such as `fruit` or `order/*`. */
 export function describeKeys(range: KeyRange): string {
-  return shorten(describeRange(range));
+  return describeRange(range, labelOf);
 }
 
-function describeRange(range: KeyRange): string {
+function describeRange(range: KeyRange, format: Format): string {
   const { key, rangeEnd } = range;
-  if (rangeEnd === undefined || rangeEnd.length === 0) return textOf(key);
+  if (rangeEnd === undefined || rangeEnd.length === 0) return format(key);
   if (isWholeStore(range)) return "all keys";
-  if (isUnbounded(rangeEnd)) return `${textOf(key)} and after`;
-  return isPrefixRange(range) ? `${textOf(key)}*` : `${textOf(key)} to ${textOf(rangeEnd)}`;
+  if (isUnbounded(rangeEnd)) return `${format(key)} and after`;
+  return isPrefixRange(range) ? `${format(key)}*` : `${format(key)} to ${format(rangeEnd)}`;
 }
 
 function shorten(text: string): string {

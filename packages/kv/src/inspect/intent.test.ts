@@ -1,7 +1,8 @@
 /** Tests `intentOf` and `intentOfCommand`, which summarize what a command is meant to do. */
 import { expect, test } from "vitest";
-import { bytesOf, encodeCommand, prefixEnd } from "../index.ts";
+import { bytesOf, encodeCommand, encodePut, prefixEnd } from "../index.ts";
 import type { Command, Compare, Operation } from "../index.ts";
+import { describeCommand } from "./describe.ts";
 import { intentOf, intentOfCommand } from "./intent.ts";
 
 const put = (key: string, value: string, ignoreValue = false): Operation => ({
@@ -80,4 +81,10 @@ test("intentOfCommand returns undefined for a malformed command, and no writes f
   expect(intentOfCommand(Uint8Array.of(255))).toBe(undefined);
   const compact: Command = { kind: "compact", revision: 7 };
   expect(intentOfCommand(encodeCommand(compact))).toEqual({ writes: [], conditional: false });
+});
+
+test("a put of a long key keeps its released description, and its intent has the label", () => {
+  const command = encodePut(bytesOf(`${"k".repeat(90)}1`), bytesOf("a\\b"));
+  expect(describeCommand(command)).toBe(`${"k".repeat(64)}…=a\\b`);
+  expect(intentOfCommand(command)?.label).toMatch(/^k+…#\w{8}…k+1=a\\\\b$/u);
 });

@@ -2,11 +2,12 @@
  * Extracts the intent of a command: the writes it would make, as structured data for the web UI and
  * the checkers.
  */
-import { textOf } from "@raftarium/bytes";
+import { labelOf } from "@raftarium/bytes";
 import type { CommandIntent, KeyWrite } from "@raftarium/observer";
 import { decodeCommand } from "../codec/command.ts";
 import { isPrefixRange, isWholeStore } from "../key-range.ts";
 import type { Command, KeyRange, Operation } from "../types.ts";
+import { describeCommand, describeRequest, type Format } from "./describe.ts";
 
 /** A txn with more writes than this gets no intent (a summary of its writes). */
 const WRITES_MAX = 16;
@@ -17,16 +18,23 @@ const WRITES_MAX = 16;
  */
 export function intentOfCommand(bytes: Uint8Array): CommandIntent | undefined {
   const command = decodeCommand(bytes);
-  return "ok" in command ? undefined : intentOf(command);
+  if ("ok" in command) return undefined;
+  const [intent, label] = [intentOf(command), describeRequest(command)];
+  // Fast path: both formats agree on short text without escapes.
+  const isSame = /^[^\\]{0,64}$/u.test(label) || label === describeCommand(bytes);
+  return intent === undefined || isSame ? intent : { ...intent, label };
 }
 
 /**
  * Returns a summary of the writes that a decoded request would make, or undefined if it has too
  * many writes.
  */
-export function intentOf(request: Command | Operation): CommandIntent | undefined {
+export function intentOf(
+  request: Command | Operation,
+  format: Format = labelOf,
+): CommandIntent | undefined {
   if (writeCount(request) > WRITES_MAX) return undefined;
-  const intent = { writes: writesOf(request), conditional: isConditional(request) };
+  const intent = { writes: writesOf(request, format), conditional: isConditional(request) };
   const lease = leaseOf(request);
   return lease === undefined ? intent : { ...intent, leaseId: lease.toString(16) };
 }
@@ -56,16 +64,16 @@ function writeCount(request: Command | Operation): number {
   );
 }
 
-function writesOf(request: Command | Operation): readonly KeyWrite[] {
+function writesOf(request: Command | Operation, format: Format): readonly KeyWrite[] {
   switch (request.kind) {
     case "put": {
-      const value = request.ignoreValue === true ? null : textOf(request.value);
-      return [{ key: textOf(request.key), scope: "one", deletes: false, value }];
+      const value = request.ignoreValue === true ? null : format(request.value);
+      return [{ key: format(request.key), scope: "one", deletes: false, value }];
     }
     case "delete-range":
-      return [{ ...scopeOf(request), deletes: true, value: null }];
+      return [{ ...scopeOf(request, format), deletes: true, value: null }];
     case "txn":
-      return [...request.success, ...request.failure].flatMap(writesOf);
+      return [...request.success, ...request.failure].flatMap((each) => writesOf(each, format));
     case "range":
     case "compact":
     case "users":
@@ -83,10 +91,10 @@ function isConditional(request: Command | Operation): boolean {
   return request.compare.length > 0 || request.success.some(isConditional);
 }
 
-function scopeOf(range: KeyRange): Pick<KeyWrite, "key" | "scope"> {
+function scopeOf(range: KeyRange, format: Format): Pick<KeyWrite, "key" | "scope"> {
   if (range.rangeEnd === undefined || range.rangeEnd.length === 0) {
-    return { key: textOf(range.key), scope: "one" };
+    return { key: format(range.key), scope: "one" };
   }
   if (isWholeStore(range)) return { key: "", scope: "prefix" };
-  return { key: textOf(range.key), scope: isPrefixRange(range) ? "prefix" : "range" };
+  return { key: format(range.key), scope: isPrefixRange(range) ? "prefix" : "range" };
 }

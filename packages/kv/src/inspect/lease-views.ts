@@ -1,5 +1,5 @@
 /** Builds the views of leases and their keys that observers display. */
-import { textOf } from "@raftarium/bytes";
+import { labelOf } from "@raftarium/bytes";
 import type { BodyOf, LeasedKey, LeaseView } from "@raftarium/observer";
 import type { Lease } from "../lease/leases.ts";
 import type { Lessor } from "../lease/lessor.ts";
@@ -57,7 +57,8 @@ export function leaseViews(store: Store, lessor: Lessor): LeaseViews {
   return { leases, otherCount: store.leases.size - leases.length };
 }
 
-function keysOf(store: Store, { keys }: Lease): readonly LeasedKey[] {
+function keysOf(store: Store, { id, keys }: Lease): readonly LeasedKey[] {
+  const suffix = `/${id.toString(16)}`;
   const views: LeasedKey[] = [];
   for (const name of keys) {
     if (views.length === KEYS_MAX) break;
@@ -65,7 +66,11 @@ function keysOf(store: Store, { keys }: Lease): readonly LeasedKey[] {
     const version = entry === undefined ? null : store.at(entry, store.revision);
     if (version === null) continue;
     const { key, value, createRevision } = version;
-    views.push({ key: textOf(key), value: textOf(value), revision: createRevision });
+    // The name of a lock is labeled separately, so that it is the same for all contenders.
+    const label = name.endsWith(suffix)
+      ? labelOf(key.subarray(0, -suffix.length)) + suffix
+      : labelOf(key);
+    views.push({ key: label, value: labelOf(value), revision: createRevision });
   }
   return views;
 }

@@ -1,5 +1,5 @@
 /** Formats the commands and the state of a defined state machine for the web UI and for reports. */
-import { escapeControlCharacters, textOf } from "@raftarium/bytes";
+import { bytesOf, escapeControlCharacters, labelOf, textOf } from "@raftarium/bytes";
 import type { StateRow } from "../ports.ts";
 import { isObject, objectKindOrNull, type PlainObject } from "./values.ts";
 
@@ -63,7 +63,7 @@ export function stateRowsOf(state: object, rowsMax: number): StateRow[] {
   const rows = new Map<string, string>();
   const fields: Iterator<readonly [string, unknown], undefined>[] = [];
   for (const [key, value] of entriesOf(state)) {
-    if (fields.push(fieldRows(labelOf(key), value)) >= rowsMax) break;
+    if (fields.push(fieldRows(keyLabelOf(key), value)) >= rowsMax) break;
   }
   for (const field of fields) {
     if (rows.size >= rowsMax) break;
@@ -82,13 +82,14 @@ function* fieldRows(
   let isEmpty = true;
   for (const [key, item] of isObject(value) ? entriesOf(value) : []) {
     isEmpty = false;
-    yield [typeof key === "string" ? `${name}.${labelOf(key)}` : `${name}[${labelOf(key)}]`, item];
+    yield [
+      typeof key === "string" ? `${name}.${keyLabelOf(key)}` : `${name}[${keyLabelOf(key)}]`,
+      item,
+    ];
   }
   if (isEmpty) yield [name, value];
 }
 
-function labelOf(key: unknown): string {
-  return typeof key === "string"
-    ? escapeControlCharacters(key.slice(0, CHARACTERS_MAX))
-    : formatValue(key);
+function keyLabelOf(key: unknown): string {
+  return typeof key === "string" ? labelOf(bytesOf(key), CHARACTERS_MAX) : formatValue(key);
 }

@@ -1,4 +1,5 @@
 /** Tests that compare the rows reported by `RowWindow` with the actual first rows of a state. */
+import { labelOf } from "@raftarium/bytes";
 import { ROWS_IN_VIEW_MAX, createFold, type RowView } from "@raftarium/observer";
 import { expect, test } from "vitest";
 import type { StateRow } from "../ports.ts";
@@ -21,7 +22,7 @@ function setUp(keyCount: number) {
     [...state]
       .toSorted(([left], [right]) => (left < right ? -1 : 1))
       .slice(0, ROWS_IN_VIEW_MAX)
-      .map(([key, value]) => ({ key, value }));
+      .map(([key, value]) => ({ key: labelOf(bytes(key)), value: labelOf(bytes(value)) }));
   const set = (key: string, value: string | null): void => {
     if (value === null) state.delete(key);
     else state.set(key, value);
@@ -40,6 +41,7 @@ function setUp(keyCount: number) {
   window.reset([]);
   for (let at = 0; at < keyCount; at += 1) set(keyOf(at), "0");
   take();
+  reloadCount = 0;
   return {
     set,
     take,
@@ -70,8 +72,8 @@ test("when a visible row is deleted, RowWindow reports the row that takes its pl
   const { set, take } = setUp(500);
   set(keyOf(7), null);
   expect(take()).toEqual([
-    { key: keyOf(7), value: null },
     { key: keyOf(ROWS_IN_VIEW_MAX), value: "0" },
+    { key: keyOf(7), value: null },
   ]);
 });
 
@@ -103,4 +105,20 @@ test("the row window reports all rows again after an incomplete change list", ()
     { key: keyOf(2), value: null },
   ]);
   expect(window.take(() => rows)).toEqual([]);
+});
+
+test("an observer sees the first rows in byte order if labels are shortened or escaped", () => {
+  const random = createRandom(7);
+  const { set, take, first, shown } = setUp(0);
+  const pick = <Item>(items: Item[]): Item => items[random.integer(0, items.length - 1)]!;
+  const stems = ["\n", "A", "B".repeat(90), "C", "\x7f"];
+  const texts = (rows: readonly RowView[] = []) =>
+    rows.map(({ key, value }) => `${key}=${value}`).toSorted();
+  for (let round = 0; round < 400; round += 1) {
+    const value = pick([null, `${round}`, `${round}`, `${"v".repeat(90)}${round}`]);
+    set(pick(stems) + random.integer(0, 40), value);
+    take();
+    expect(texts(shown())).toEqual(texts(first()));
+  }
+  expect(shown()).toHaveLength(ROWS_IN_VIEW_MAX);
 });

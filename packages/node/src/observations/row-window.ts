@@ -1,22 +1,38 @@
 /**
- * Tracks the state machine rows that observers see, and their changes since the last observation. A
- * change to any other row costs only a key comparison.
+ * Tracks the state machine rows that observers see, and their changes since the last observation.
+ * The state machine decides how rows are labeled and ordered. Only a change in plain text, which is
+ * its own label and sorts like its bytes, is reported without asking the machine for its rows.
  */
 import { ROWS_IN_VIEW_MAX, type RowView } from "@raftarium/observer";
 import type { Change, StateRow } from "../ports.ts";
-import { textOf } from "@raftarium/bytes";
+import { nameOf } from "@raftarium/bytes";
+
+const PLAIN_LENGTH_MAX = 64;
+/** Printable ASCII without a backslash, and without a space at either end. */
+const PLAIN = /^(?! )[ -[\]-~]*(?<! )$/u;
+
+function plainTextOf(bytes: Uint8Array): string | undefined {
+  if (bytes.length > PLAIN_LENGTH_MAX) return undefined;
+  const text = nameOf(bytes);
+  return PLAIN.test(text) ? text : undefined;
+}
 
 export class RowWindow {
-  /** The visible keys as of the last observation, sorted by UTF-16 code units. */
-  #keys: string[] = [];
+  /** The visible rows as of the last observation. */
+  #rows = new Map<string, string | null>();
+  /** The last visible key, if the window is full and that key is plain text. */
+  #lastKey: string | undefined;
   /** The latest unreported value of each changed key, or null if the key was deleted. */
-  #pending = new Map<string, Uint8Array | null>();
-  /** True if a change list was incomplete, so that all visible rows must be reloaded. */
+  #pending = new Map<string, string | null>();
+  /** True if `#pending` lacks a change, so that all visible rows must be reloaded. */
   #isStale = false;
 
   /** Replaces the visible rows and discards pending changes. */
   reset(rows: readonly RowView[]): void {
-    this.#keys = rows.map(({ key }) => key);
+    this.#rows = new Map(rows.map(({ key, value }) => [key, value]));
+    const last = rows[ROWS_IN_VIEW_MAX - 1]?.key;
+    const isLast = last !== undefined && PLAIN.test(last) && rows.every(({ key }) => key <= last);
+    this.#lastKey = isLast ? last : undefined;
     this.#pending.clear();
     this.#isStale = false;
   }
@@ -27,11 +43,14 @@ export class RowWindow {
 
   record(changes: readonly Change[], isPartial = false): void {
     this.#isStale ||= isPartial;
-    if (this.#isStale) return;
-    const last = this.#keys.length < ROWS_IN_VIEW_MAX ? undefined : this.#keys.at(-1);
-    for (const { key, value } of changes) {
-      const text = textOf(key);
-      if (last === undefined || text <= last) this.#pending.set(text, value);
+    const last = this.#lastKey;
+    for (const change of changes) {
+      if (this.#isStale) return;
+      if (last !== undefined && nameOf(change.key.subarray(0, last.length + 1)) > last) continue;
+      const key = plainTextOf(change.key);
+      const value = change.value && plainTextOf(change.value);
+      if (key === undefined || value === undefined) this.#isStale = true;
+      else this.#pending.set(key, value);
     }
   }
 
@@ -39,41 +58,31 @@ export class RowWindow {
    * Returns the rows that changed since the last call.
    *
    * @param firstRows returns the state machine's first rows. It is called only if the window is
-   *   stale or must be refilled after deletes.
+   *   stale, or if keys may enter or leave a full window.
    */
   take(firstRows: () => readonly StateRow[]): readonly RowView[] {
-    if (this.#isStale) return this.#reload(firstRows());
-    if (this.#pending.size === 0) return [];
-    const rows: RowView[] = [];
-    const keys = new Set(this.#keys);
-    const wasFull = keys.size === ROWS_IN_VIEW_MAX;
-    for (const [key, value] of this.#pending) {
-      rows.push({ key, value: value === null ? null : textOf(value) });
-      if (value === null) keys.delete(key);
-      else keys.add(key);
+    const changed = Array.from(this.#pending, ([key, value]) => ({ key, value }));
+    const moved = changed.filter(({ key, value }) => value === null || !this.#rows.has(key)).length;
+    const mayShift = moved > 0 && this.#rows.size + moved >= ROWS_IN_VIEW_MAX;
+    if (this.#isStale || mayShift) return this.#reload(firstRows());
+    for (const { key, value } of changed) {
+      if (value === null) this.#rows.delete(key);
+      else this.#rows.set(key, value);
     }
     this.#pending.clear();
-    if (wasFull && keys.size < ROWS_IN_VIEW_MAX) {
-      for (const row of firstRows()) {
-        if (keys.has(row.key)) continue;
-        rows.push(row);
-        keys.add(row.key);
-      }
-    }
-    this.#keys = [...keys].toSorted().slice(0, ROWS_IN_VIEW_MAX);
-    return rows;
+    return changed;
   }
 
   /**
-   * Resets the window and returns all current rows, plus a deletion for each key that is no longer
-   * visible.
+   * Resets the window and returns the rows that differ, plus a deletion for each key that is no
+   * longer visible.
    */
   #reload(rows: readonly StateRow[]): readonly RowView[] {
-    const present = new Set(rows.map(({ key }) => key));
-    const removed = this.#keys
-      .filter((key) => !present.has(key))
-      .map((key) => ({ key, value: null }));
+    const before = this.#rows;
     this.reset(rows);
-    return [...rows, ...removed];
+    const removed = [...before.keys()]
+      .filter((key) => !this.#rows.has(key))
+      .map((key) => ({ key, value: null }));
+    return [...rows.filter(({ key, value }) => before.get(key) !== value), ...removed];
   }
 }

@@ -10,7 +10,7 @@ import {
   encodePut,
   isReadOnly,
   putsDeletedKey,
-  textOf,
+  labelOf,
   validate,
 } from "@raftarium/kv";
 import type {
@@ -149,7 +149,7 @@ class KvRange {
   }
 
   key(): string | undefined {
-    return isSingleKey(this.permission) ? textOf(this.permission.key) : undefined;
+    return isSingleKey(this.permission) ? labelOf(this.permission.key) : undefined;
   }
 
   execute() {

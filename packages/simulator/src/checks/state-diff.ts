@@ -1,5 +1,5 @@
 /** Describes how two state machine snapshots differ. */
-import { createKv, textOf } from "@raftarium/kv";
+import { createKv, labelOf } from "@raftarium/kv";
 import type { KvMachine } from "@raftarium/kv";
 
 const HEADER_BYTES = 8;
@@ -93,7 +93,7 @@ function rowsAt(kv: KvMachine, revision: number): string {
   if (!result.ok) return result.message;
   const rows = result.response.kvs.map(
     ({ key, value, version, createRevision, modRevision }) =>
-      `${textOf(key)}=${textOf(value)} (version ${version}, created ${createRevision}, modified ${modRevision})`,
+      `${labelOf(key)}=${labelOf(value)} (version ${version}, created ${createRevision}, modified ${modRevision})`,
   );
   return rows.join(", ") || "nothing";
 }

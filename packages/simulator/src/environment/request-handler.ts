@@ -2,6 +2,7 @@
  * Handles direct and forwarded client requests on a virtual node, using the real request logic from
  * packages/node.
  */
+import { labelOf } from "@raftarium/bytes";
 import { describeRequest, REJECTION_MESSAGES as TEXT, ADVICE_BY_ERROR } from "@raftarium/kv";
 import type { KvResult, RangeRequest } from "@raftarium/kv";
 import {
@@ -10,7 +11,6 @@ import {
   LongReadLimiter,
   OpenRequest,
   RequestTracker,
-  textOf,
 } from "@raftarium/node";
 import type {
   RequestDispatcher,
@@ -333,7 +333,7 @@ export class RequestHandler extends RequestTracker<NodeRejection> {
       return { description: `renew lease ${leaseId}`, write: true, intent };
     }
     if (command === null) {
-      const key = textOf(range!.key);
+      const key = labelOf(range!.key);
       return { description: describeRequest(range!), write: false, serializable, key };
     }
     const { machine } = this.#served;

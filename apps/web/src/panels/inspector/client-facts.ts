@@ -1,5 +1,5 @@
 /** Formats what the nodes know about a client, for the inspector. */
-import { fromBinaryString, nameOf, prefixEnd, textOf } from "@raftarium/bytes";
+import { fromBinaryString, nameOf, prefixEnd, labelOf } from "@raftarium/bytes";
 import {
   formatList,
   leaseLeftMs,
@@ -13,11 +13,11 @@ import { CLIENT_FAULT_LABELS } from "@raftarium/scene/clients";
 import { formatDuration } from "../../ui/format.ts";
 
 function formatRange({ key, rangeEnd }: KeySpan): string {
-  const from = textOf(fromBinaryString(key));
+  const from = labelOf(fromBinaryString(key));
   if (rangeEnd === "") return from;
   if (rangeEnd === "\0") return key === "\0" || key === "" ? "all keys" : `${from} and after`;
   const isPrefix = rangeEnd === nameOf(prefixEnd(fromBinaryString(key)));
-  return isPrefix ? `${from}*` : `${from} to ${textOf(fromBinaryString(rangeEnd))}`;
+  return isPrefix ? `${from}*` : `${from} to ${labelOf(fromBinaryString(rangeEnd))}`;
 }
 
 export function formatEndpoints(view: ClusterView, { connections }: ClientState): string[] {
