@@ -1,4 +1,5 @@
 /** A state machine whose state is a SQLite file, so it may be larger than the memory. */
+import { createHash } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
 
 const COLUMNS = "(key TEXT PRIMARY KEY, text TEXT NOT NULL, revision INTEGER NOT NULL)";
@@ -57,6 +58,20 @@ function open(file) {
       return chunks;
     },
 
+    // The replicas compare this hash. Each yield lets the node do other work.
+    *stateHash() {
+      const hash = createHash("sha256");
+      let bytes = 0;
+      for (const row of this.snapshot()) {
+        hash.update(row);
+        bytes += row.length;
+        if (bytes < 16_384) continue;
+        bytes = 0;
+        yield;
+      }
+      return hash.digest();
+    },
+
     // The rows go to a second table, which replaces the first in one transaction.
     restore(index) {
       db.exec(`DROP TABLE IF EXISTS incoming; CREATE TABLE incoming ${COLUMNS}`);
@@ -91,7 +106,7 @@ function* readRows(file) {
   try {
     reader.exec("BEGIN; SELECT * FROM raft");
     yield;
-    const select = reader.prepare("SELECT * FROM documents");
+    const select = reader.prepare("SELECT * FROM documents ORDER BY key");
     for (const row of select.iterate()) yield Buffer.from(`${JSON.stringify(row)}\n`);
   } finally {
     reader.close();

@@ -256,7 +256,13 @@ describe("a rolling upgrade", () => {
   test.each([
     ["has not raised its version", changed, "Raise the version"],
     ["has dropped the version in force", { ...changed, version: 2 }, "expected version 1"],
-    ["migrates wrongly", { ...next, migrate: () => ({ sum: 0 }) }, "found no atMs"],
+    ["migrates wrongly", { ...next, migrate: () => ({ sum: 1 }) }, "found no atMs"],
+    ["resets a field", { ...next, migrate: first.initial }, "to keep the data in sum"],
+    [
+      "reads the clock in migrate",
+      { ...next, migrate: (state: object) => ({ ...state, atMs: Date.now() }) },
+      "it calls Date.now()",
+    ],
     ["throws in migrate", { ...next, migrate: () => JSON.parse("") }, "at the switch to version 2"],
   ])("a release that %s is reported", (_name, spec, message) => {
     expect(upgradeTo(spec).violation?.explanation).toContain(message);

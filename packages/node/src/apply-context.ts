@@ -1,4 +1,5 @@
 /** The values that `apply` gets besides the command. They are the same on every replica. */
+import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "./cluster-version.ts";
 import { createRandom } from "./random.ts";
 
 /** A seeded random number generator. It is not cryptographically secure. */
@@ -20,7 +21,7 @@ export interface ApplyContext {
   readonly term: number;
   /**
    * The leader's clock when it appended the command, in milliseconds since the Unix epoch. It never
-   * decreases. It is 0 for a command that an earlier release of Raftarium could have appended.
+   * decreases, unless the operator resets it. It is 0 while a member runs Raftarium 0.2.0.
    */
   readonly timeMs: number;
   /** Returns the same numbers for this command on every replica and in every replay. */
@@ -29,6 +30,7 @@ export interface ApplyContext {
 
 const FRACTION_STEPS = 2 ** 48;
 
+/** State machines can copy the public fields, so adding one would change how old logs are applied. */
 export class EntryContext implements ApplyContext {
   readonly index: number;
   readonly term: number;
@@ -36,15 +38,28 @@ export class EntryContext implements ApplyContext {
   /** True if the log records that the cluster rejected this command, which must then change nothing. */
   readonly wasRejected: boolean;
   readonly #seed: number;
+  readonly #clusterVersion: number;
   #random: SeededRandom | null = null;
 
   /** @param seed the cluster's seed, an integer below 2^48 */
-  constructor(index: number, term = 0, timeMs = 0, seed = 0, wasRejected = false) {
+  constructor(
+    index: number,
+    term = 0,
+    timeMs = 0,
+    seed = 0,
+    wasRejected = false,
+    clusterVersion = timeMs === 0 ? CLUSTER_VERSION.plain : LATEST_CLUSTER_VERSION,
+  ) {
     this.index = index;
     this.term = term;
     this.timeMs = timeMs;
     this.wasRejected = wasRejected;
     this.#seed = seed;
+    this.#clusterVersion = clusterVersion;
+  }
+
+  get clusterVersion(): number {
+    return this.#clusterVersion;
   }
 
   get random(): SeededRandom {
@@ -59,8 +74,9 @@ export class EntryContext implements ApplyContext {
 
 /** Logged commands depend on these numbers, so no release may change how they are derived. */
 function seededRandom(seed: number): SeededRandom {
-  const source = createRandom(seed);
-  const integer = (min: number, max: number): number => source.integer(min, max);
+  let source: ReturnType<typeof createRandom> | undefined;
+  const integer = (min: number, max: number): number =>
+    (source ??= createRandom(seed)).integer(min, max);
   const fraction = (): number => integer(0, FRACTION_STEPS - 1) / FRACTION_STEPS;
   return {
     integer,

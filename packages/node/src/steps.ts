@@ -5,3 +5,8 @@
  * should take about a millisecond.
  */
 export type Steps<Result> = Generator<undefined, Result, undefined>;
+
+/** Runs all steps at once. */
+export function runSteps<Result>(steps: Steps<Result>): Result {
+  for (let step = steps.next(); ; step = steps.next()) if (step.done === true) return step.value;
+}

@@ -18,13 +18,9 @@ function replicaOf<State extends object>(initial: () => State) {
   }).create();
   return {
     machine,
-    apply(command: (state: State) => unknown): CommandOutcome {
+    apply(command: (state: State) => unknown, context?: EntryContext): CommandOutcome {
       work = command;
-      return decodeOutcome(machine.apply(encodeValue(null), 1).result);
-    },
-    checksum(command: (state: State) => unknown): number | undefined {
-      work = (state) => void command(state);
-      return machine.apply(encodeValue(null), 1).checksum;
+      return decodeOutcome(machine.apply(encodeValue(null), 1, context).result);
     },
     query(query: (state: State) => unknown = (state) => state): unknown {
       work = query;
@@ -219,9 +215,10 @@ describe("commands", () => {
     ["freezes the state", (state) => Object.freeze(state)],
     ["makes a huge array", (state) => ((state["list"] as number[])[4e9] = 1)],
     ["writes through __proto__", (state) => ((state["__proto__"] as { x: number }).x = 1)],
-  ])("a command that %s is rejected and changes nothing", (_, command) => {
+  ])("a command that %s is rejected in cluster version 1, and changes nothing", (_, command) => {
+    const context = new EntryContext(1, 1, 1, 0, false, 1);
     const replica = replicaOf((): Record<string, unknown> => ({ a: 0, list: [] }));
-    expect(replica.apply((state) => ((state["a"] = 1), command(state)))).toHaveProperty(
+    expect(replica.apply((state) => ((state["a"] = 1), command(state)), context)).toHaveProperty(
       "rejection",
     );
     expect(replica.query()).toEqual({ a: 0, list: [] });
@@ -265,75 +262,9 @@ describe("commands", () => {
     expect(replica.apply((state) => original(state.settings))).toEqual({ value: { limit: 1 } });
   });
 
-  test("a command that an earlier release may have applied drops unsupported data instead of failing", () => {
-    const apply = (state: { found: unknown }) => void (state.found = /a/.exec("a"));
-    const machine = defineStateMachine({
-      name: "a",
-      initial: () => ({ found: null as unknown }),
-      apply,
-    }).create();
-    machine.apply(encodeValue(null), 1, new EntryContext(1));
-    expect(decodeValue(machine.query(encodeValue(undefined)))).toEqual({ found: ["a"] });
-  });
-
-  test("commands that lead to different values have different checksums", () => {
-    const outcomeOf = (steps: readonly (readonly [number, number])[]) => {
-      const replica = replicaOf(initial);
-      const checksum = replica.checksum((state) =>
-        steps.forEach(([at, n]) => operations[at]!(state, n)),
-      );
-      return { checksum, state: encodeValue(replica.query()).join() };
-    };
-    const singles = operations.flatMap((_, at) => [0, 1, 2, 3].map((n) => [[at, n] as const]));
-    // These change a list in place, and then replace it.
-    const replacing = [
-      [
-        [3, 3],
-        [7, 3],
-      ],
-      [
-        [3, 3],
-        [7, 0],
-      ],
-      [
-        [0, 3],
-        [7, 3],
-      ],
-      [
-        [4, 0],
-        [7, 2],
-        [1, 0],
-      ],
-      [
-        [5, 0],
-        [7, 0],
-      ],
-    ] as const;
-    const states = new Map<number | undefined, string>();
-    for (const steps of [...singles, ...replacing]) {
-      const { checksum, state } = outcomeOf(steps);
-      expect(states.get(checksum) ?? state, JSON.stringify(steps)).toBe(state);
-      states.set(checksum, state);
-    }
-  });
-
-  test("checksums are the same in every release, and for equivalent writes", () => {
-    const checksumOf = (command: (state: State) => unknown) => replicaOf(initial).checksum(command);
-    const inPlace = checksumOf((state) => [(state.fields["1"]!.n = 9), state.set.add("a")]);
-    expect(checksumOf((state) => [state.set.add("a"), (state.fields["1"] = { n: 9 })])).toBe(
-      inPlace,
-    );
-    const values = [1.5, 2n, null, "text", new Date(1), Uint8Array.of(1), new Map([[1, [true]]])];
-    const stored = checksumOf((state) => state.set.add(values).delete(1));
+  test("the random numbers of a command are the same in every release", () => {
     const { random } = new EntryContext(7, 1, 1, 42);
-    expect([inPlace, stored, random.integer(0, 999), random.fraction()]).toMatchInlineSnapshot(`
-      [
-        3632553056,
-        2669035415,
-        829,
-        0.7063743921154781,
-      ]
-    `);
+    expect([random.integer(0, 999), random.fraction()]).toEqual([829, 0.7063743921154781]);
   });
 });
 

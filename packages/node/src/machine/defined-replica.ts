@@ -3,14 +3,26 @@
  * cluster's current version of it.
  */
 import { EntryContext, type ApplyContext } from "../apply-context.ts";
+import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import type { Applied, StateMachine } from "../ports.ts";
-import { REJECTED_CHECKSUM, UNCHANGED_CHECKSUM, checksumOf } from "../replica/checksums.ts";
-import { missingVersionError, type StateMachineVersions } from "../replica/versions.ts";
-import { ChangeHash } from "./change-hash.ts";
+import { CHANGED_CHECKSUM, REJECTED_CHECKSUM, UNCHANGED_CHECKSUM } from "../replica/checksums.ts";
+import {
+  missingVersionError,
+  type StateMachineVersions,
+  type VersionedMachine,
+} from "../replica/versions.ts";
+import type { Steps } from "../steps.ts";
 import type { StateMachineSpec } from "./define.ts";
 import { formatValue, stateRowsOf } from "./display.ts";
-import { decodeValue, encodeRejection, encodeValue, type CommandRejection } from "./encoding.ts";
+import {
+  decodeValue,
+  encodeRejection,
+  encodeValue,
+  isRejection,
+  type CommandRejection,
+} from "./encoding.ts";
 import { SnapshotReader, SnapshotWriter } from "./snapshots.ts";
+import { StateHasher } from "./state-hash.ts";
 import { TransactionRunner } from "./transaction.ts";
 import {
   assertLosslessCopy,
@@ -31,12 +43,15 @@ export interface DefinedStateMachine extends StateMachine {
 type Spec = StateMachineSpec<object, unknown, unknown, unknown, unknown, object>;
 
 interface Change {
-  /**
-   * True if the command fails when it stores data that the state cannot hold. False for a command
-   * that an earlier release may have applied, because those releases silently drop such data.
-   */
+  /** True if the command fails when the state would hold a converted value, such as a getter's result. */
   readonly isStrict: boolean;
 }
+
+/**
+ * The key under which a definition's `migrate` names its version. It tells a migration that a later
+ * version has inherited through a spread from one that the version has chosen.
+ */
+export const MIGRATES_TO = Symbol.for("raftarium.migratesTo");
 
 const NO_CHANGES: Applied<never>["changes"] = [];
 const MESSAGE_CHARACTERS_MAX = 1000;
@@ -50,7 +65,8 @@ class VersionedState implements StateMachineVersions {
   readonly #specs = new Map<number, Spec>();
   #initialFields: readonly string[];
   readonly #transactions = new TransactionRunner();
-  readonly #snapshots = new Set<SnapshotWriter>();
+  /** The snapshots and hashes in progress, which read an earlier state. */
+  readonly #readers = new Set<SnapshotWriter | StateHasher>();
 
   constructor(latest: Spec) {
     for (let each: Spec | undefined = latest; each; each = each.previous as Spec | undefined) {
@@ -71,12 +87,32 @@ class VersionedState implements StateMachineVersions {
     if (version !== this.current()) this.replace(version, initialState(this.#specs.get(version)!));
   }
 
-  migrate(version: number, isTrial = false): void {
-    let migrated = this.state;
-    for (let next = this.current() + 1; next <= version; next += 1) {
-      migrated = migrateTo(this.#specs.get(next)!, migrated);
-    }
+  migrate(version: number, isTrial = false, context: ApplyContext = new EntryContext(0)): void {
+    const migrated = this.#migrated(this.state, this.current(), version, context);
     if (!isTrial && version > this.current()) this.replace(version, migrated);
+  }
+
+  prepareTrial(version: number, context: ApplyContext): () => Steps<number> {
+    const [state, from] = [deepCopy(this.state), this.current()];
+    return () => new StateHasher().hash(this.#migrated(state, from, version, context));
+  }
+
+  #migrated(state: object, from: number, to: number, context: ApplyContext): object {
+    let migrated = state;
+    for (let next = from + 1; next <= to; next += 1) {
+      migrated = migrateTo(this.#specs.get(next)!, migrated, context);
+    }
+    return migrated;
+  }
+
+  *hash(): Steps<number> {
+    const hasher = new StateHasher();
+    this.#readers.add(hasher);
+    try {
+      return yield* hasher.hash([this.current(), this.state]);
+    } finally {
+      this.#readers.delete(hasher);
+    }
   }
 
   missingFields(): readonly string[] {
@@ -91,19 +127,19 @@ class VersionedState implements StateMachineVersions {
   }
 
   snapshot(): SnapshotWriter {
-    const onEnd = (): boolean => this.#snapshots.delete(snapshot);
+    const onEnd = (): boolean => this.#readers.delete(snapshot);
     const snapshot: SnapshotWriter = new SnapshotWriter(this.state, this.current(), onEnd);
-    this.#snapshots.add(snapshot);
+    this.#readers.add(snapshot);
     return snapshot;
   }
 
   /**
    * Runs `work` on a draft of the state. If `work` fails because `structuredClone` refuses proxies,
-   * it is run again. Returns its value, and the hash of its changes or null if none were kept.
+   * it is run again. Returns its value, and whether it wrote to the state.
    *
    * @param change null to discard the changes
    */
-  run<Value>(work: (view: object) => Value, change: Change | null): [Value, number | null] {
+  run<Value>(work: (view: object) => Value, change: Change | null): [Value, boolean] {
     try {
       return this.#runOnDrafts(work, change);
     } catch (error) {
@@ -118,52 +154,49 @@ class VersionedState implements StateMachineVersions {
     // help. Run `work` on a full copy of the state instead.
     const copy = deepCopy(this.state);
     const value = work(copy);
-    if (change === null) return [value, null];
-    const next = deepCopy(copy, undefined, change.isStrict ? assertLosslessCopy : undefined);
-    const hash = new ChangeHash(
-      () => undefined,
-      () => false,
-    );
-    hash.add(0, this.state, next);
-    this.state = next;
-    return [value, hash.sum];
+    if (change === null) return [value, false];
+    this.state = deepCopy(copy, undefined, change.isStrict ? assertLosslessCopy : undefined);
+    return [value, true];
   }
 
-  #runOnDrafts<Value>(
-    work: (view: object) => Value,
-    change: Change | null,
-  ): [Value, number | null] {
+  #runOnDrafts<Value>(work: (view: object) => Value, change: Change | null): [Value, boolean] {
     try {
       const value = work(this.#transactions.begin(this.state));
-      return [value, change && this.#transactions.commit(this.#preserve, change.isStrict)];
+      return [value, change !== null && this.#transactions.commit(this.#preserve, change.isStrict)];
     } finally {
       this.#transactions.end();
     }
   }
 
   readonly #preserve = (object: object): void => {
-    for (const snapshot of this.#snapshots) snapshot.preserve(object);
+    for (const reader of this.#readers) reader.preserve(object);
   };
 }
 
-export function createReplica(latest: Spec): DefinedStateMachine {
+export function createReplica(latest: Spec): DefinedStateMachine & VersionedMachine {
   const current = new VersionedState(latest);
   return {
     versions: current,
+    isRejection,
+    prepareTrial: (version, context) => current.prepareTrial(version, context),
+    stateHash: () => current.hash(),
     apply(bytes, index, given?: ApplyContext) {
       const context = given ?? new EntryContext(index);
       // Avoid `instanceof`, because the context's class may come from another bundle.
       const entry = context as Partial<EntryContext>;
       const work = (view: object): Uint8Array => {
-        entry.rewind?.();
-        const result = encodeReturned(current.spec.apply(view, decodeValue(bytes), context));
+        const result = encodeReturned(
+          current.spec.apply(view, decodeValue(bytes), contextFor(context)),
+        );
         if (entry.wasRejected !== true) return result;
         throw new Error("an earlier release of the state machine rejected this command");
       };
       try {
-        const [result, hash] = current.run(work, { isStrict: given?.timeMs !== 0 });
-        const checksum = hash === null || hash === 0 ? UNCHANGED_CHECKSUM : checksumOf(hash);
-        return { result, changes: NO_CHANGES, isPartial: hash !== null, checksum };
+        const isStrict =
+          entry.clusterVersion === CLUSTER_VERSION.timestamps && context.timeMs !== 0;
+        const [result, hasWritten] = current.run(work, { isStrict });
+        const checksum = hasWritten ? CHANGED_CHECKSUM : UNCHANGED_CHECKSUM;
+        return { result, changes: NO_CHANGES, isPartial: hasWritten, checksum };
       } catch (error) {
         const result = encodeRejection(rejectionOf(error));
         return { result, changes: NO_CHANGES, checksum: REJECTED_CHECKSUM };
@@ -205,6 +238,21 @@ export function createReplica(latest: Spec): DefinedStateMachine {
       }
     },
   };
+}
+
+/**
+ * Returns the context as the application sees it, with its random numbers at their start. Only its
+ * enumerable fields are stored with it, and they depend on the cluster version.
+ */
+function contextFor(context: ApplyContext & Partial<EntryContext>): ApplyContext {
+  context.rewind?.();
+  const { index, term, timeMs, random, clusterVersion = LATEST_CLUSTER_VERSION } = context;
+  if (clusterVersion === CLUSTER_VERSION.timestamps) return context;
+  const plain = Object.defineProperty({ index, term, timeMs }, "random", { value: random });
+  if (clusterVersion === CLUSTER_VERSION.plain) {
+    Object.defineProperties(plain, { term: { enumerable: false }, timeMs: { enumerable: false } });
+  }
+  return plain as ApplyContext;
 }
 
 const versionOf = ({ version = 1 }: Spec): number => version;
@@ -257,13 +305,26 @@ function initialState(spec: Spec): object {
 }
 
 /** Returns the migrated state, and leaves `state` as it is, because a snapshot may be reading it. */
-function migrateTo(spec: Spec, state: object): object {
+function migrateTo(
+  spec: Spec,
+  state: object,
+  context: ApplyContext & Partial<EntryContext>,
+): object {
+  // Raftarium 0.3.0 repeats an inherited migration, passes no context, and converts no values.
+  const isLegacy = context.clusterVersion === CLUSTER_VERSION.timestamps;
+  const target: unknown =
+    spec.migrate && (Reflect.get(spec.migrate, MIGRATES_TO) ?? versionOf(spec));
+  const migrates = spec.migrate !== undefined && (isLegacy || target === versionOf(spec));
   try {
-    const migrated: unknown = spec.migrate === undefined ? state : spec.migrate(deepCopy(state));
+    const rest = (isLegacy ? [] : [contextFor(context)]) as [ApplyContext];
+    const migrated: unknown = migrates ? spec.migrate(deepCopy(state), ...rest) : state;
     if (!isObject(migrated)) {
       throw new TypeError(`expected migrate to return the state, got ${formatValue(migrated)}`);
     }
-    const next = migrated === state ? state : deepCopy(migrated, undefined, assertLosslessCopy);
+    const next =
+      migrated === state
+        ? state
+        : deepCopy(migrated, undefined, isLegacy ? assertLosslessCopy : undefined);
     const missing = fieldsOf(spec.initial()).filter((field) => !Object.hasOwn(next, field));
     if (missing.length === 0) return next;
     throw new TypeError(

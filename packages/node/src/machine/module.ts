@@ -6,6 +6,7 @@ import {
   isStateMachineName,
   type StateMachineDefinition,
 } from "./define.ts";
+import { createReplica } from "./defined-replica.ts";
 import { formatValue } from "./display.ts";
 import { encodeValue, toUtf8 } from "./encoding.ts";
 
@@ -68,13 +69,19 @@ function encodeBytes(value: unknown): Uint8Array {
   );
 }
 
+/** The module may import an earlier release of the library, which lacks this release's rules. */
+function createDefined(definition: StateMachineDefinition): StateMachine {
+  const machine = definition.create();
+  return "prepareTrial" in machine ? machine : createReplica(definition);
+}
+
 function readMachine(
   exports: Readonly<Record<string, unknown>>,
   file: string,
 ): Pick<StateMachineModule, "name" | "definition" | "create"> {
   const { default: exported, stateMachineName: name } = exports;
   if (isStateMachineDefinition(exported)) {
-    return { name: exported.name, definition: exported, create: () => exported.create() };
+    return { name: exported.name, definition: exported, create: () => createDefined(exported) };
   }
   if (typeof exported !== "function") {
     throw new Error(

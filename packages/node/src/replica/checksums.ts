@@ -1,7 +1,9 @@
 /**
  * Keeps the checksum of each applied entry until it has been compared with a checkpoint, the log
- * entry that records the checksums on which the replicas agree.
+ * entry that records the checksums on which a majority agrees. A byte-level state machine may supply
+ * checksums. Those of a defined one only say whether it rejected the command.
  */
+import { ByteWriter, crc32c } from "@raftarium/bytes";
 import type { ChecksumRange } from "./entries.ts";
 
 /**
@@ -11,47 +13,35 @@ import type { ChecksumRange } from "./entries.ts";
 export const UNKNOWN_CHECKSUM = 0;
 export const REJECTED_CHECKSUM = 1;
 export const UNCHANGED_CHECKSUM = 2;
-
-/** Converts a 32-bit hash to a checksum that is none of the reserved values. */
-export function checksumOf(hash: number): number {
-  return Math.max(hash >>> 0, UNCHANGED_CHECKSUM + 1);
-}
-
-function differ(left: number, right: number): boolean {
-  if (left === right || left === UNKNOWN_CHECKSUM || right === UNKNOWN_CHECKSUM) return false;
-  // A command that was rejected and one that changed nothing leave the same state.
-  return Math.max(left, right) > UNCHANGED_CHECKSUM;
-}
-
-/** Returns the position of the first entry that had different effects, or -1 if there is none. */
-export function firstDifference(left: readonly number[], right: readonly number[]): number {
-  for (let at = 0; at < left.length; at += 1) {
-    if (differ(left[at]!, right[at] ?? UNKNOWN_CHECKSUM)) return at;
-  }
-  return -1;
-}
+/** The command wrote to the state. It may have written an equal value. */
+export const CHANGED_CHECKSUM = 0xffff_ffff;
 
 /**
- * Returns the majority's checksum for each entry. A replica that is outvoted at one entry has no
- * vote on later entries. A tie goes to the first list, which is the leader's, because clients have
- * received the leader's results.
+ * Converts a state machine's hash or checksum to a 32-bit number that is none of the reserved values.
+ *
+ * @throws TypeError for a value that would not tell states apart
  */
-export function majorityChecksums(lists: readonly (readonly number[])[]): readonly number[] {
-  let remaining = lists;
-  return lists[0]!.map((_, at) => {
-    let winner = UNKNOWN_CHECKSUM;
-    let winnerVotes = 0;
-    for (const list of remaining) {
-      const checksum = list[at]!;
-      if (checksum === UNKNOWN_CHECKSUM) continue;
-      let votes = 0;
-      for (const other of remaining) if (!differ(checksum, other[at]!)) votes += 1;
-      if (votes === remaining.length) return checksum;
-      if (votes > winnerVotes) [winner, winnerVotes] = [checksum, votes];
-    }
-    remaining = remaining.filter((list) => !differ(winner, list[at]!));
-    return winner;
-  });
+export function checksumOf(hash: unknown): number {
+  let bytes: Uint8Array;
+  if (ArrayBuffer.isView(hash))
+    bytes = new Uint8Array(hash.buffer, hash.byteOffset, hash.byteLength);
+  else if (typeof hash === "number" || typeof hash === "bigint" || typeof hash === "string") {
+    bytes = new ByteWriter().text(String(hash)).view();
+  } else {
+    throw new TypeError(
+      `expected a hash to be a number, a string or a Uint8Array, got ${typeof hash}`,
+    );
+  }
+  return Math.min(Math.max(crc32c(bytes) >>> 0, UNCHANGED_CHECKSUM + 1), CHANGED_CHECKSUM - 1);
+}
+
+/** Returns true if two checksums show that an entry had different effects. */
+export function differ(left: number, right: number): boolean {
+  if (left === right || left === UNKNOWN_CHECKSUM || right === UNKNOWN_CHECKSUM) return false;
+  const higher = Math.max(left, right);
+  if (higher === CHANGED_CHECKSUM) return Math.min(left, right) === REJECTED_CHECKSUM;
+  // A command that was rejected and one that changed nothing leave the same state.
+  return higher > UNCHANGED_CHECKSUM;
 }
 
 export class PendingChecksums {
@@ -88,12 +78,25 @@ export class PendingChecksums {
     return checksums;
   }
 
-  /** Drops the checksums that a checkpoint covers. Returns the first index that differs, or null. */
-  settle({ firstIndex, checksums }: ChecksumRange): number | null {
-    const at = firstDifference(checksums, this.slice(firstIndex, checksums.length));
+  /**
+   * Drops the checksums that a checkpoint covers. Returns the first index that differs and the last
+   * rejection that it does not confirm, each 0 if there is none.
+   */
+  settle({ firstIndex, checksums }: ChecksumRange): {
+    differingIndex: number;
+    unconfirmedIndex: number;
+  } {
     const covered = Math.max(0, firstIndex + checksums.length - this.#firstIndex);
+    let [differingIndex, unconfirmedIndex] = [0, 0];
+    for (let at = 0; at < Math.min(covered, this.count); at += 1) {
+      const index = this.#firstIndex + at;
+      const own = this.#checksums[at]!;
+      const recorded = checksums[index - firstIndex] ?? UNKNOWN_CHECKSUM;
+      if (differ(own, recorded)) differingIndex ||= index;
+      if (own === REJECTED_CHECKSUM && recorded !== own) unconfirmedIndex = index;
+    }
     this.#checksums = this.#checksums.slice(covered);
     this.#firstIndex += covered;
-    return at < 0 ? null : firstIndex + at;
+    return { differingIndex, unconfirmedIndex };
   }
 }

@@ -2,13 +2,24 @@
  * The log encoding of the entries that only a custom state machine's cluster has. The type codes
  * continue those of sessions/commands.ts:
  *
- *     0 5  time  entry               a command or a session entry, with the leader's clock
- *     0 6  version  seed             a switch to a version of the state machine
- *     0 7  first index  checksums    a checkpoint, with the agreed checksum of consecutive entries
+ *     0 5   time  entry               a command or a session entry, with the leader's clock
+ *     0 6   versions  seed  time      a switch to a cluster version and a state machine version
+ *     0 7   first index  checksums    a checkpoint of cluster version 1
+ *     0 8   seven numbers  checksums  a checkpoint (see `Checkpoint`)
+ *     0 9   node  disputed index      the operator names the node whose state all others copy
+ *     0 10  time                      the operator resets the time
  *
  * Numbers take eight bytes and checksums four (little-endian).
  */
 import { EMPTY, ON_HEAP_BYTES_MAX, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
+import { CLUSTER_VERSION } from "../cluster-version.ts";
+import { packVersions, unpackVersions, type Versions } from "./versions.ts";
+
+/** Consecutive log entries, including both ends. */
+export interface IndexRange {
+  readonly firstIndex: number;
+  readonly lastIndex: number;
+}
 
 /** The checksums of consecutive log entries. */
 export interface ChecksumRange {
@@ -16,15 +27,47 @@ export interface ChecksumRange {
   readonly checksums: readonly number[];
 }
 
+/** The results on which a majority of the voters agrees. */
+export interface Checkpoint extends ChecksumRange {
+  /** The index of the state whose hash is confirmed, or 0. */
+  readonly hashIndex: number;
+  readonly hash: number;
+  /** If true, every node hashes the state that it has at this entry. */
+  readonly startsHash: boolean;
+  /** The new value of `ReplicaState.tiedIndex`. */
+  readonly tiedIndex: number;
+  /** Commands that a differing replica has acknowledged. */
+  readonly disputed: IndexRange | null;
+}
+
+export const EMPTY_CHECKPOINT: Checkpoint = {
+  firstIndex: 0,
+  checksums: [],
+  hashIndex: 0,
+  hash: 0,
+  startsHash: false,
+  tiedIndex: 0,
+  disputed: null,
+};
+
+export interface VersionSwitch extends Versions {
+  readonly seed: number;
+  readonly timeMs: number;
+}
+
 export type ReplicaEntry =
   /** `timeMs` is 0 for an entry without a timestamp. */
   | { readonly kind: "command"; readonly timeMs: number; readonly bytes: Uint8Array }
-  | { readonly kind: "switch"; readonly version: number; readonly seed: number }
-  | ({ readonly kind: "checkpoint" } & ChecksumRange);
+  | ({ readonly kind: "switch" } & VersionSwitch)
+  | ({ readonly kind: "checkpoint" } & Checkpoint)
+  /** `disputedIndex` is the index from which the source had diverged, or 0. */
+  | { readonly kind: "source"; readonly sourceId: number; readonly disputedIndex: number }
+  | { readonly kind: "time-reset"; readonly timeMs: number };
 
-const [STAMPED, SWITCH, CHECKPOINT] = [5, 6, 7] as const;
-/** The size of the type code and the first number. */
-const HEAD_BYTES = 10;
+const [STAMPED, SWITCH, CHECKSUMS, CHECKPOINT, SOURCE, TIME_RESET] = [5, 6, 7, 8, 9, 10] as const;
+
+/** Returns the offset of a number, which follows the two bytes of the type code. */
+const offsetOf = (position: number): number => 2 + 8 * position;
 
 /** Small entries share buffers, as Node.js's Buffers do, because allocating one costs a microsecond. */
 const POOL_BYTES = 16 * 1024;
@@ -37,28 +80,38 @@ function allocate(length: number): Uint8Array {
   return pool.subarray(poolOffset, (poolOffset += length));
 }
 
-function entryOf(type: number, first: number, restBytes: number): Uint8Array {
-  const bytes = allocate(HEAD_BYTES + restBytes);
-  bytes[1] = type;
-  putU64(bytes, 2, first);
-  return bytes;
-}
-
 export function timestampedEntry(timeMs: number, entry: Uint8Array): Uint8Array {
-  const bytes = entryOf(STAMPED, timeMs, entry.length);
-  bytes.set(entry, HEAD_BYTES);
-  return bytes;
+  return entryOfNumbers(STAMPED, [timeMs], entry);
 }
 
-export function versionSwitchEntry(version: number, seed: number): Uint8Array {
-  const bytes = entryOf(SWITCH, version, 8);
-  putU64(bytes, HEAD_BYTES, seed);
-  return bytes;
+export function versionSwitchEntry(versions: Versions, seed: number, timeMs: number): Uint8Array {
+  return entryOfNumbers(SWITCH, [packVersions(versions), seed, timeMs]);
 }
 
-export function checkpointEntry({ firstIndex, checksums }: ChecksumRange): Uint8Array {
-  const bytes = entryOf(CHECKPOINT, firstIndex, 4 * checksums.length);
-  bytes.set(encodeChecksums(checksums), HEAD_BYTES);
+export function checkpointEntry(checkpoint: Checkpoint, clusterVersion: number): Uint8Array {
+  const checksums = encodeChecksums(checkpoint.checksums);
+  if (clusterVersion < CLUSTER_VERSION.stateHashes) {
+    return entryOfNumbers(CHECKSUMS, [checkpoint.firstIndex], checksums);
+  }
+  const { firstIndex, hashIndex, hash, startsHash, tiedIndex, disputed } = checkpoint;
+  const numbers = [firstIndex, hashIndex, hash, Number(startsHash), tiedIndex];
+  numbers.push(disputed?.firstIndex ?? 0, disputed?.lastIndex ?? 0);
+  return entryOfNumbers(CHECKPOINT, numbers, checksums);
+}
+
+export function sourceEntry(sourceId: number, disputedIndex: number): Uint8Array {
+  return entryOfNumbers(SOURCE, [sourceId, disputedIndex]);
+}
+
+export function timeResetEntry(timeMs: number): Uint8Array {
+  return entryOfNumbers(TIME_RESET, [timeMs]);
+}
+
+function entryOfNumbers(type: number, numbers: number[], rest: Uint8Array = EMPTY): Uint8Array {
+  const bytes = allocate(offsetOf(numbers.length) + rest.length);
+  bytes[1] = type;
+  for (let at = 0; at < numbers.length; at += 1) putU64(bytes, offsetOf(at), numbers[at]!);
+  bytes.set(rest, offsetOf(numbers.length));
   return bytes;
 }
 
@@ -74,21 +127,40 @@ export function decodeChecksums(bytes: Uint8Array): number[] {
   return checksums;
 }
 
-export function isVersionSwitch(bytes: Uint8Array): boolean {
-  return bytes[0] === 0 && bytes[1] === SWITCH;
+export function isCheckpoint(bytes: Uint8Array): boolean {
+  return bytes[0] === 0 && (bytes[1] === CHECKPOINT || bytes[1] === CHECKSUMS);
 }
 
 /** Decodes a log entry. Clients cannot forge these types, because their commands are escaped. */
 export function readReplicaEntry(bytes: Uint8Array): ReplicaEntry {
+  const number = (at: number): number => getU64(bytes, offsetOf(at));
   switch (bytes[0] === 0 ? bytes[1] : null) {
     case STAMPED:
-      return { kind: "command", timeMs: getU64(bytes, 2), bytes: bytes.subarray(HEAD_BYTES) };
-    case SWITCH:
-      return { kind: "switch", version: getU64(bytes, 2), seed: getU64(bytes, HEAD_BYTES) };
-    case CHECKPOINT: {
-      const checksums = decodeChecksums(bytes.subarray(HEAD_BYTES));
-      return { kind: "checkpoint", firstIndex: getU64(bytes, 2), checksums };
+      return { kind: "command", timeMs: number(0), bytes: bytes.subarray(offsetOf(1)) };
+    case SWITCH: {
+      const versions = unpackVersions(number(0));
+      const timeMs = versions.clusterVersion < CLUSTER_VERSION.stateHashes ? 0 : number(2);
+      return { kind: "switch", ...versions, seed: number(1), timeMs };
     }
+    case CHECKSUMS: {
+      const checksums = decodeChecksums(bytes.subarray(offsetOf(1)));
+      return { kind: "checkpoint", ...EMPTY_CHECKPOINT, firstIndex: number(0), checksums };
+    }
+    case CHECKPOINT:
+      return {
+        kind: "checkpoint",
+        firstIndex: number(0),
+        hashIndex: number(1),
+        hash: number(2),
+        startsHash: number(3) === 1,
+        tiedIndex: number(4),
+        disputed: number(5) === 0 ? null : { firstIndex: number(5), lastIndex: number(6) },
+        checksums: decodeChecksums(bytes.subarray(offsetOf(7))),
+      };
+    case SOURCE:
+      return { kind: "source", sourceId: number(0), disputedIndex: number(1) };
+    case TIME_RESET:
+      return { kind: "time-reset", timeMs: number(0) };
     case null:
     case undefined:
     default:

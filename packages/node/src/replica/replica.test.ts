@@ -1,17 +1,17 @@
 /** Tests the replica of a custom state machine without a node: formats, checkpoints and state on disk. */
 import { describe, expect, test, vi } from "vitest";
 import type { RecoveredState } from "@raftarium/raft";
-import { defineStateMachine } from "../machine/define.ts";
 import type { StateMachine } from "../ports.ts";
 import { loggedCommand, openSession } from "../sessions/commands.ts";
 import { withSessions } from "../sessions/with-sessions.ts";
+import { REJECTED_CHECKSUM } from "./checksums.ts";
 import {
-  REJECTED_CHECKSUM,
-  UNCHANGED_CHECKSUM,
-  UNKNOWN_CHECKSUM,
-  majorityChecksums,
-} from "./checksums.ts";
-import { checkpointEntry, timestampedEntry, versionSwitchEntry } from "./entries.ts";
+  EMPTY_CHECKPOINT,
+  checkpointEntry,
+  timestampedEntry,
+  versionSwitchEntry,
+  type Checkpoint,
+} from "./entries.ts";
 import { Replica } from "./replica.ts";
 
 /**
@@ -21,7 +21,11 @@ import { Replica } from "./replica.ts";
 function replicaOf(overrides: Partial<StateMachine> = {}, start = 0) {
   const state = { sum: start };
   const machine: StateMachine = {
-    apply: ([add]) => ({ result: Uint8Array.of((state.sum += add!)), changes: [] }),
+    apply: ([add]) => ({
+      result: Uint8Array.of((state.sum += add!)),
+      changes: [],
+      checksum: state.sum,
+    }),
     query: () => Uint8Array.of(state.sum),
     snapshot: () => [Uint8Array.of(state.sum)].values(),
     restore: () => ({ write: ([sum]) => void (state.sum = sum!), end() {} }),
@@ -29,7 +33,7 @@ function replicaOf(overrides: Partial<StateMachine> = {}, start = 0) {
     rows: () => [],
     ...overrides,
   };
-  const replica = new Replica(machine, false);
+  const replica = new Replica(machine, { nodeId: 1, isDefined: false, monotonicMs: () => 0 });
   const { replicated } = replica;
   return {
     machine,
@@ -41,18 +45,19 @@ function replicaOf(overrides: Partial<StateMachine> = {}, start = 0) {
   };
 }
 
+const SWITCH = versionSwitchEntry({ clusterVersion: 2, version: 1 }, 9, 0);
+const checkpointOf = (fields: Partial<Checkpoint>) =>
+  checkpointEntry({ ...EMPTY_CHECKPOINT, ...fields }, 2);
+const outcomesOf = ({ verifier: { pending } }: Replica) => ({
+  firstIndex: pending.firstIndex,
+  checksums: pending.slice(pending.firstIndex, pending.count),
+});
 const add = (amount: number, sequence: number): Uint8Array =>
   timestampedEntry(
     5,
     loggedCommand(Uint8Array.of(amount), { session: 2, sequence, answeredThrough: 0 }),
   );
-const LOG = [
-  versionSwitchEntry(1, 9),
-  timestampedEntry(5, openSession()),
-  add(1, 1),
-  add(2, 2),
-  add(2, 2),
-];
+const LOG = [SWITCH, timestampedEntry(5, openSession()), add(1, 1), add(2, 2), add(2, 2)];
 
 function restore(target: Pick<StateMachine<unknown>, "restore">, bytes: Uint8Array, index: number) {
   const restoring = target.restore(index);
@@ -69,7 +74,7 @@ test("earlier releases can restore a snapshot only if it was taken before the fi
   const earlier = withSessions(machine, { encode: (bytes) => bytes, decode: (bytes) => bytes });
   apply(Uint8Array.of(3), 1);
   expect(Buffer.concat([...snapshot()])).toEqual(Buffer.concat([...earlier.snapshot()]));
-  apply(versionSwitchEntry(1, 9), 2);
+  apply(SWITCH, 2);
   expect(() => restore(earlier, Buffer.concat([...snapshot()]), 2)).toThrow("a different version");
 });
 
@@ -82,12 +87,12 @@ test("a checkpoint confirms the entries whose checksums match, and identifies th
     expect(done).not.toHaveBeenCalled();
     return done;
   });
-  const checkpoint = checkpointEntry(leader.replica.unsettled(100)!);
+  const checkpoint = checkpointOf(outcomesOf(leader.replica));
   for (const { apply } of [leader, odd]) apply(checkpoint, 6);
   expect(outcomes.map((done) => done.mock.calls)).toEqual([[[true]], [[false]]]);
-  expect([odd.replica.divergedIndex, odd.replica.maySnapshot(6)]).toEqual([3, false]);
-  restore(odd, Buffer.concat([...leader.snapshot()]), 6);
-  expect([odd.replica.divergedIndex, odd.state.sum]).toEqual([null, 3]);
+  expect([odd.replica.verifier.divergedIndex, odd.replica.maySnapshot(6)]).toEqual([3, false]);
+  restore(odd, Buffer.concat([...leader.snapshot()]), 7);
+  expect([odd.replica.verifier.divergedIndex, odd.state.sum]).toEqual([null, 3]);
 });
 
 test("a replica has diverged if it skips a command because its larger results filled the session's cache", () => {
@@ -97,10 +102,12 @@ test("a replica has diverged if it skips a command because its larger results fi
   const log = [...LOG.slice(0, 2), add(1, 2), add(1, 3), add(1, 1)];
   for (const { apply } of [small, large])
     for (const [at, entry] of log.entries()) apply(entry, at + 1);
-  const [ofSmall, ofLarge] = [small, large].map(({ replica }) => replica.unsettled(100)!);
-  large.apply(checkpointEntry(ofSmall!), 6);
-  small.apply(checkpointEntry(ofLarge!), 6);
-  expect([small.replica.divergedIndex, large.replica.divergedIndex]).toEqual([5, 5]);
+  const [ofSmall, ofLarge] = [small, large].map(({ replica }) => outcomesOf(replica));
+  large.apply(checkpointOf(ofSmall!), 6);
+  small.apply(checkpointOf(ofLarge!), 6);
+  expect([small.replica.verifier.divergedIndex, large.replica.verifier.divergedIndex]).toEqual([
+    5, 5,
+  ]);
 });
 
 test("if two leaders' checkpoints overlap, a replay uses the first one, as the original run did", () => {
@@ -108,12 +115,12 @@ test("if two leaders' checkpoints overlap, a replay uses the first one, as the o
   const restarted = replicaOf({ apply });
   const log = [
     ...LOG.slice(0, 4),
-    checkpointEntry({ firstIndex: 3, checksums: [7] }),
-    checkpointEntry({ firstIndex: 3, checksums: [REJECTED_CHECKSUM, REJECTED_CHECKSUM] }),
+    checkpointOf({ firstIndex: 3, checksums: [7] }),
+    checkpointOf({ firstIndex: 3, checksums: [REJECTED_CHECKSUM, REJECTED_CHECKSUM] }),
   ];
   const entries = log.map((data, at) => ({ kind: "command", index: at + 1, data }));
   const recovered = { snapshot: null, entries, hardState: { commitIndex: 6 } };
-  restarted.replica.inspect(recovered as unknown as RecoveredState);
+  restarted.replica.inspect(recovered as unknown as RecoveredState, null);
   for (const { data, index } of entries) restarted.apply(data, index);
   expect(apply.mock.calls.map(([, , context]) => context)).toMatchObject([
     { index: 3, wasRejected: false },
@@ -121,48 +128,39 @@ test("if two leaders' checkpoints overlap, a replay uses the first one, as the o
   ]);
 });
 
-test.each([
-  ["the majority of those that know them", [[7], [UNKNOWN_CHECKSUM], [8], [8], [8]], [8]],
-  [
-    "one replica, although each differs somewhere",
-    [
-      [9, 7, 7],
-      [7, 9, 7],
-      [7, 7, 9],
-    ],
-    [7, 9, 7],
-  ],
-  ["the majority", [[7], [8], [8]], [8]],
-  ["the leader, in a tie", [[7], [8], [9]], [7]],
-  [
-    "any replica that knows them",
-    [
-      [UNKNOWN_CHECKSUM, 7],
-      [8, 7],
-    ],
-    [8, 7],
-  ],
-  [
-    "the leader, if the others changed nothing either",
-    [[REJECTED_CHECKSUM], [UNCHANGED_CHECKSUM], [UNCHANGED_CHECKSUM]],
-    [REJECTED_CHECKSUM],
-  ],
-])("the checksums of %s prevail", (_, lists, expected) => {
-  expect(majorityChecksums(lists)).toEqual(expected);
+test("a wrong state that was saved on a full disk is found after a restart", () => {
+  const hashing = (start: number) => {
+    const each = replicaOf({}, start);
+    each.machine.stateHash = () => each.state.sum;
+    return each;
+  };
+  const [right, wrong, restarted] = [hashing(0), hashing(1), hashing(0)];
+  for (const { apply } of [right, wrong]) {
+    for (const [at, entry] of [...LOG, checkpointOf({ startsHash: true })].entries())
+      apply(entry, at + 1);
+  }
+  const done = vi.fn();
+  wrong.replica.whenSettled(6, done, true);
+  expect(done).toHaveBeenCalledWith(true);
+  restore(restarted, Buffer.concat([...wrong.snapshot()]), 6);
+  const confirmation = checkpointOf({ hashIndex: 6, hash: right.replica.verifier.own.hash });
+  for (const { apply } of [right, restarted]) apply(confirmation, 7);
+  expect(right.replica.verifier).toMatchObject({ divergedIndex: null, verifiedIndex: 6 });
+  expect(restarted.replica.verifier).toMatchObject({ divergedIndex: 6, verifiedIndex: 0 });
 });
 
-test("the checksum of a version switch is the same in every release, because logs store it", () => {
-  const shared = { at: new Date(1), bytes: Uint8Array.of(1), tags: new Set([2n, null]) };
-  // The state fills several chunks of a snapshot.
-  const rows = new Map(Array.from({ length: 3000 }, (_, id) => [`row ${id}`, [id / 2, shared]]));
-  const definition = defineStateMachine({ name: "rows", initial: () => ({ rows }), apply() {} });
-  const replica = new Replica(definition.create(), true);
-  replica.replicated.apply(versionSwitchEntry(1, 9), 1);
-  expect(replica.checksums(1, 1)).toMatchInlineSnapshot(`
-    [
-      3577129402,
-    ]
-  `);
+test("a snapshot keeps every disputed index, even if there are more ranges than it has room for", () => {
+  const [first, second] = [replicaOf(), replicaOf()];
+  first.apply(SWITCH, 1);
+  for (let at = 1; at <= 9; at += 1) {
+    first.apply(
+      checkpointOf({ disputed: { firstIndex: 10 * at, lastIndex: 10 * at + 1 } }),
+      100 + at,
+    );
+  }
+  restore(second, Buffer.concat([...first.snapshot()]), 110);
+  expect(second.replica.state).toEqual(first.replica.state);
+  expect(second.replica.state.disputes[0]).toEqual({ firstIndex: 10, lastIndex: 21 });
 });
 
 test("a state machine whose apply returns a promise causes an error", () => {
@@ -203,7 +201,7 @@ describe("a state machine on disk", () => {
 
   test("stored state is refused on a new data directory, whose commands it would skip", () => {
     const empty = { snapshot: null, entries: [] } as unknown as RecoveredState;
-    expect(() => replicaOf({ storedIndex: () => 4 }).replica.inspect(empty)).toThrow(
+    expect(() => replicaOf({ storedIndex: () => 4 }).replica.inspect(empty, null)).toThrow(
       "has applied index 4",
     );
   });

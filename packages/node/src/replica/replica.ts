@@ -1,42 +1,51 @@
 /**
  * Hosts a custom state machine on one node. It adds sessions, and applies the entries of entries.ts:
- * it switches versions, passes the leader's clock to commands, and compares this node's checksums
- * with the checkpoints in the log.
- *
- * Before the first switch, the log and the snapshots have the format of earlier releases, and nothing
- * is compared. The server's `ReplicaCoordinator` proposes the switches and the checkpoints.
+ * it switches versions, passes the leader's clock to commands, and hands checkpoints to its `Verifier`.
+ * The leader's `ReplicaCoordinator` proposes those entries.
  */
-import { ByteWriter, crc32c } from "@raftarium/bytes";
-import type { LogIndex, RecoveredState } from "@raftarium/raft";
+import { ByteWriter } from "@raftarium/bytes";
+import type { Entry, LogIndex, NodeId, RecoveredState } from "@raftarium/raft";
 import { EntryContext, type ApplyContext } from "../apply-context.ts";
+import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import type { Applied, Restore, SnapshotGate, StateMachine } from "../ports.ts";
 import type { ResultCodec, SessionNotice } from "../sessions/deduplication.ts";
 import { SESSION_LIMITS, type SessionLimits } from "../sessions/table.ts";
 import { prependChunk, withSessions } from "../sessions/with-sessions.ts";
-import type { Steps } from "../steps.ts";
-import {
-  PendingChecksums,
-  REJECTED_CHECKSUM,
-  UNCHANGED_CHECKSUM,
-  UNKNOWN_CHECKSUM,
-  checksumOf,
-} from "./checksums.ts";
-import { isVersionSwitch, readReplicaEntry, type ChecksumRange } from "./entries.ts";
-import { decodeReplicaHeader, encodeReplicaHeader, headerBytesIn } from "./snapshot-header.ts";
-import { FIRST_VERSION_ONLY, missingVersionError, type StateMachineVersions } from "./versions.ts";
+import { runSteps, type Steps } from "../steps.ts";
+import { CHANGED_CHECKSUM, REJECTED_CHECKSUM, UNCHANGED_CHECKSUM } from "./checksums.ts";
+import { UNKNOWN_CHECKSUM, checksumOf } from "./checksums.ts";
+import { isCheckpoint, readReplicaEntry, type VersionSwitch } from "./entries.ts";
+import { INITIAL_REPLICA_STATE, type ReplicaState } from "./snapshot-header.ts";
+import { decodeReplicaHeader, encodeReplicaHeader, snapshotHeaderSize } from "./snapshot-header.ts";
+import { Verifier, type VerifierListener } from "./verifier.ts";
+import { FIRST_VERSION_ONLY, requireVersions } from "./versions.ts";
+import type { StateMachineVersions, VersionedMachine, Versions } from "./versions.ts";
 
 type Result = Uint8Array | SessionNotice;
 
-export interface ReplicaListener {
+export interface ReplicaOptions {
+  readonly nodeId: NodeId;
+  /** True if `defineStateMachine` made the machine. */
+  readonly isDefined: boolean;
+  /** Measures the cost of hashes. */
+  readonly monotonicMs: () => number;
+}
+
+export interface ReplicaListener extends VerifierListener {
   /** A command has reached the state machine. Duplicates and skipped commands are not reported. */
   onCommand?(index: LogIndex, command: Uint8Array, result: Uint8Array): void;
-  onRestored?(): void;
+  onRestored?(index: LogIndex): void;
+  /** The state machine version or the cluster version has changed. */
   onSwitched?(version: number, index: LogIndex): void;
-  onDiverged?(index: LogIndex): void;
+  /** A switch had no effect, because its migration threw. */
+  onMigrationFailed?(version: number, error: Error): void;
 }
 
 /** The outcome of the entries that no client waits for, and of commands that are skipped. */
 const NOTHING: Applied<Uint8Array> = { result: new Uint8Array(0), changes: [] };
+
+/** The versions of a log that begins without a switch. */
+const FIRST_VERSIONS: Versions = { clusterVersion: CLUSTER_VERSION.plain, version: 1 };
 
 const BYTES_CODEC: ResultCodec<Uint8Array> = {
   encode: (result) => result,
@@ -65,38 +74,48 @@ export class Replica implements SnapshotGate {
   readonly replicated: StateMachine<Result>;
   readonly versions: StateMachineVersions;
   readonly listeners = new Set<ReplicaListener>();
-  readonly isOnDisk: boolean;
-  /** The index that a state machine on disk had applied at startup, or 0. */
-  readonly startIndex: LogIndex;
-  /** The first index at which this node differs from a checkpoint, or null. */
-  divergedIndex: LogIndex | null = null;
-  /** If false, a node that has diverged continues as if it had not. */
-  stopsOnDivergence = true;
+  readonly state: ReplicaState = { ...INITIAL_REPLICA_STATE };
+  readonly verifier: Verifier;
+  /** The index that a state machine on disk had applied at startup. It is 0 after a repair. */
+  startIndex: LogIndex;
+  /** The index of the last snapshot or entry that this replica got. Raft's own entries bypass it. */
+  appliedIndex: LogIndex = 0;
+  /** The index of the state that the last repair gave this node, or 0. */
+  repairedIndex: LogIndex = 0;
+  /** True if the operator has named another node as the source, whose state this node must copy. */
+  needsRepair = false;
   /** True until a command or a snapshot arrives. An empty cluster may begin at any version. */
   isEmpty = true;
+  /** True while a repair keeps the node from applying entries. */
+  isPaused = false;
+  /** True once a byte-level state machine has returned a checksum. */
+  hasChecksums = false;
 
+  readonly #nodeId: NodeId;
   readonly #machine: StateMachine;
+  readonly #defined: VersionedMachine | null;
   readonly #sessions: StateMachine<Result>;
-  readonly #state = { version: 0, seed: 0, timeMs: 0, commandIndex: 0 };
-  #pending = new PendingChecksums();
-  #waiters: { readonly index: LogIndex; readonly done: (agrees: boolean) => void }[] = [];
-  /** The commands that the checkpoints in the recovered log record as rejected. */
-  readonly #rejected = new Set<LogIndex>();
+  /** The stage of the snapshot that makes a repair durable. */
+  #repairSnapshot: "none" | "needed" | "requested" = "none";
   /** False while the snapshot being restored is older than the state on disk. */
   #restoresMachine = true;
   /** Null unless a restore is in progress. */
   #abortRestore: (() => void) | null = null;
+  #onResume: (() => void) | null = null;
+  #isMidEntry = false;
   #isClosed = false;
 
-  constructor(
-    machine: StateMachine & { readonly versions?: StateMachineVersions },
-    isDefined: boolean,
-  ) {
+  constructor(machine: StateMachine, { nodeId, isDefined, monotonicMs }: ReplicaOptions) {
+    this.#nodeId = nodeId;
     this.#machine = machine;
-    this.versions = (isDefined ? machine.versions : undefined) ?? FIRST_VERSION_ONLY;
+    this.#defined = isDefined ? (machine as VersionedMachine) : null;
+    this.versions = this.#defined?.versions ?? FIRST_VERSION_ONLY;
     this.startIndex = startIndexOf(machine);
-    this.isOnDisk = machine.storedIndex !== undefined;
-    const sessions = this.isOnDisk
+    this.verifier = new Verifier(machine, this.state, this.listeners, monotonicMs);
+    this.verifier.storedIndex = this.startIndex;
+    this.listeners.add({ onRepaired: () => (this.needsRepair = false) });
+    const isOnDisk = machine.storedIndex !== undefined;
+    const sessions = isOnDisk
       ? withSessions(this.#adapter(), ON_DISK_CODEC, ON_DISK_LIMITS)
       : withSessions(this.#adapter(), BYTES_CODEC);
     this.#sessions = sessions;
@@ -105,10 +124,10 @@ export class Replica implements SnapshotGate {
       apply: (bytes, index, context) => this.#apply(bytes, index, context),
       applyInSteps: (bytes, index, context) => this.#applyInSteps(bytes, index, context),
       snapshot: () =>
-        this.#state.version === 0
+        this.state.version === 0
           ? sessions.snapshot()
-          : prependChunk(encodeReplicaHeader(this.#state), sessions.snapshot()),
-      restore: (index = 0) => this.#restore(index),
+          : prependChunk(encodeReplicaHeader(this.state), sessions.snapshot()),
+      restore: (index = 0) => this.#restore(index, false),
       describe: (bytes) => this.#describe(bytes),
       intent(bytes) {
         const command = commandOf(bytes);
@@ -123,14 +142,9 @@ export class Replica implements SnapshotGate {
     };
   }
 
-  /** The state machine version that is in use, or 0 before the first version switch. */
-  get version(): number {
-    return this.#state.version;
-  }
-
-  /** True if this node must serve neither queries nor proposals. */
-  get isQuarantined(): boolean {
-    return this.divergedIndex !== null && this.stopsOnDivergence;
+  /** True if neither an entry nor a snapshot is partially applied. */
+  get isAtRest(): boolean {
+    return !this.#isMidEntry && this.#abortRestore === null;
   }
 
   /**
@@ -138,108 +152,137 @@ export class Replica implements SnapshotGate {
    * does the same.
    */
   adoptBackup(seed: number): void {
-    Object.assign(this.#state, { version: this.versions.current(), seed, commandIndex: 1 });
+    const versions = { clusterVersion: LATEST_CLUSTER_VERSION, version: this.versions.current() };
+    Object.assign(this.state, { ...versions, seed, commandIndex: 1 });
   }
 
   /**
    * Reads ahead in the recovered log. Call it before the first entry is applied.
    *
+   * @param divergedIndex the index from which the node had diverged when it stopped, or null
    * @throws Error if the state machine cannot apply this log
    */
-  inspect({ snapshot, entries, hardState }: RecoveredState): void {
+  inspect({ snapshot, entries, hardState }: RecoveredState, divergedIndex: LogIndex | null): void {
     if (this.startIndex > 0 && snapshot === null && entries.length === 0) {
       throw new Error(
         `cannot start: expected a new data directory to have an empty state machine, found one ` +
           `that has applied index ${this.startIndex}; delete its files, or restore the data directory`,
       );
     }
+    const snapshotIndex = snapshot?.index ?? 0;
+    this.appended(entries);
     let isFirst = snapshot === null;
-    let unsettledIndex = 0;
     for (const { kind, index, data } of entries) {
-      if (kind !== "command" || index <= (snapshot?.index ?? 0)) continue;
+      if (kind !== "command" || index <= snapshotIndex || index > hardState.commitIndex) continue;
       const entry = readReplicaEntry(data);
-      if (entry.kind === "checkpoint") {
-        // If two leaders' checkpoints overlap, the first one counts.
-        const { firstIndex, checksums } = entry;
-        for (; unsettledIndex < firstIndex + checksums.length; unsettledIndex += 1) {
-          unsettledIndex = Math.max(unsettledIndex, firstIndex);
-          if (checksums[unsettledIndex - firstIndex] === REJECTED_CHECKSUM)
-            this.#rejected.add(unsettledIndex);
-        }
-      } else if (index <= hardState.commitIndex && (isFirst || entry.kind === "switch")) {
-        this.#require(entry.kind === "switch" ? entry.version : 1, index);
-      }
+      const needed = entry.kind === "switch" ? entry : isFirst ? FIRST_VERSIONS : null;
+      if (needed !== null && !this.verifier.wasRejected(index))
+        requireVersions(needed, index, this.versions);
       isFirst = false;
+    }
+    // A divergence after the stored state is found again by the replay, unless its cause is gone.
+    const storedIndex = Math.max(this.startIndex, snapshotIndex);
+    this.appliedIndex = snapshotIndex;
+    if (divergedIndex !== null && divergedIndex <= storedIndex) {
+      this.verifier.markDiverged(divergedIndex, storedIndex);
     }
   }
 
-  /** Returns the oldest checksums that await a checkpoint, or null if there are none. */
-  unsettled(countMax: number): ChecksumRange | null {
-    const { firstIndex, count } = this.#pending;
-    if (count === 0) return null;
-    return { firstIndex, checksums: this.checksums(firstIndex, Math.min(count, countMax)) };
-  }
-
-  checksums(firstIndex: LogIndex, count: number): number[] {
-    return this.#pending.slice(firstIndex, count);
-  }
-
-  /** Returns true if a checkpoint has confirmed this node's outcome of an applied entry. */
-  isConfirmed(index: LogIndex): boolean {
-    const agrees = index < (this.divergedIndex ?? Infinity);
-    return this.#state.version > 0 && index < this.#pending.firstIndex && agrees;
-  }
-
-  /** True if something waits for the next checkpoint. */
-  get hasWaiters(): boolean {
-    return this.#waiters.length > 0;
-  }
-
   /**
-   * Calls `done` once checkpoints cover all entries through `index`, with false if this node is
-   * quarantined.
+   * Checks a state on disk against the cluster's log. If it is ahead, it belongs to another cluster.
+   *
+   * @param readIndex the applied index after a linearizable read
    */
-  whenSettled(index: LogIndex, done: (agrees: boolean) => void): void {
-    if (index < this.#pending.firstIndex) done(!this.isQuarantined);
-    else this.#waiters.push({ index, done });
+  checkStartIndex(readIndex: LogIndex): void {
+    if (readIndex < this.startIndex) this.verifier.markDiverged(Math.max(1, readIndex), readIndex);
+  }
+
+  isRejection(result: Result): boolean {
+    return result instanceof Uint8Array && this.#defined?.isRejection(result) === true;
+  }
+
+  prepareTrial(version: number): () => Steps<number> {
+    return this.#defined!.prepareTrial(version, this.#contextOf(this.appliedIndex + 1));
+  }
+
+  appended(entries: readonly Entry[]): void {
+    this.verifier.readAhead(entries);
   }
 
   maySnapshot(index: LogIndex): boolean {
     // An empty state belongs to no version yet.
-    return !this.isQuarantined && !this.isEmpty && index >= this.startIndex;
+    if (this.isEmpty || this.isPaused || this.needsRepair) return false;
+    return !this.verifier.isQuarantined && index >= this.verifier.storedIndex;
   }
 
-  /** Abandons a restore in progress, and closes the state machine. */
+  whenSettled(index: LogIndex, done: (agrees: boolean) => void, isSpaceLow = false): void {
+    if (index < this.repairedIndex) return done(false);
+    // Too few voters may be healthy to confirm a repaired state, until the others are repaired too.
+    const isTrusted = this.#repairSnapshot !== "none";
+    this.#repairSnapshot = "none";
+    // On a full disk, the checkpoint may not fit. A later hash still finds a wrong state.
+    if (isTrusted || isSpaceLow) done(!this.verifier.isQuarantined);
+    else this.verifier.whenCompared(index, done);
+  }
+
+  /** Returns true once after each repair, when the node can save the new state. */
+  takeSnapshotRequest(appliedIndex: LogIndex): boolean {
+    const isDue = this.#repairSnapshot === "needed" && appliedIndex >= this.repairedIndex;
+    if (isDue) this.#repairSnapshot = "requested";
+    return isDue;
+  }
+
+  holds(resume: () => void): boolean {
+    if (this.isPaused) this.#onResume = resume;
+    return this.isPaused;
+  }
+
+  /** Must be called only while the replica is at rest. */
+  pause(): void {
+    this.isPaused = true;
+  }
+
+  resume(): void {
+    const onResume = this.#onResume;
+    [this.isPaused, this.#onResume] = [false, null];
+    onResume?.();
+  }
+
+  /** Restores another member's snapshot while the replica is paused. It may be ahead of this node. */
+  replaceState(index: LogIndex): Restore {
+    return this.#restore(index, true);
+  }
+
+  /** Abandons a restore or a hash in progress, and closes the state machine. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#abortRestore?.();
+    this.verifier.abortHash();
     this.#machine.close?.();
   }
 
-  markDiverged(index: LogIndex): void {
-    if (this.divergedIndex !== null) return;
-    this.divergedIndex = index;
-    for (const listener of this.listeners) listener.onDiverged?.(index);
-  }
-
   #apply(bytes: Uint8Array, index: LogIndex, context?: ApplyContext): Applied<Result> {
+    this.appliedIndex = index;
+    if (index <= this.repairedIndex) return NOTHING;
     const entry = readReplicaEntry(bytes);
     switch (entry.kind) {
       case "command": {
         const entered = this.#enter(entry.timeMs, index, context);
         return this.#leave(index, this.#sessions.apply(entry.bytes, index, entered));
       }
-      case "switch": {
-        const steps = this.#switch(entry.version, entry.seed, index);
-        for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
-      }
-      case "checkpoint": {
-        const differing = this.#pending.settle(entry);
-        if (differing !== null) this.markDiverged(differing);
-        this.#wakeWaiters();
+      case "switch":
+        this.#switch(entry, index, context?.term);
+        return { ...NOTHING, isPartial: true };
+      case "checkpoint":
+        runSteps(this.verifier.applyCheckpoint(entry, index));
         return NOTHING;
-      }
+      case "source":
+        this.#adoptSource(entry.sourceId, entry.disputedIndex, index);
+        return NOTHING;
+      case "time-reset":
+        this.state.timeMs = entry.timeMs;
+        return NOTHING;
     }
   }
 
@@ -248,73 +291,113 @@ export class Replica implements SnapshotGate {
     index: LogIndex,
     context?: ApplyContext,
   ): Steps<Applied<Result>> | null {
-    // Fast path: only a switch takes steps, unless the state machine has its own.
-    if (this.#machine.applyInSteps === undefined && !isVersionSwitch(bytes)) return null;
+    // Fast path: only a checkpoint takes steps, unless the state machine has its own.
+    if (this.#machine.applyInSteps === undefined && !isCheckpoint(bytes)) return null;
+    if (index <= this.repairedIndex) return null;
     const entry = readReplicaEntry(bytes);
-    if (entry.kind === "switch") return this.#switch(entry.version, entry.seed, index);
-    if (entry.kind === "checkpoint") return null;
+    if (entry.kind === "checkpoint") {
+      return this.#inSteps(index, this.verifier.applyCheckpoint(entry, index), () => NOTHING);
+    }
+    if (entry.kind !== "command") return null;
     const entered = this.#enter(entry.timeMs, index, context);
     const steps = this.#sessions.applyInSteps!(entry.bytes, index, entered);
-    return steps && afterSteps(steps, (applied) => this.#leave(index, applied));
+    return steps && this.#inSteps(index, steps, (applied) => this.#leave(index, applied));
+  }
+
+  *#inSteps<Value>(
+    index: LogIndex,
+    steps: Steps<Value>,
+    finish: (value: Value) => Applied<Result>,
+  ): Steps<Applied<Result>> {
+    this.#isMidEntry = true;
+    const applied = finish(yield* steps);
+    [this.#isMidEntry, this.appliedIndex] = [false, index];
+    return applied;
   }
 
   /** Prepares for a command or a session entry, and returns its context. It may be called twice. */
   #enter(stampMs: number, index: LogIndex, context?: ApplyContext): ApplyContext {
-    const state = this.#state;
+    const { state } = this;
     if (state.version === 0 && stampMs > 0) {
       throw new Error(
         `cannot apply entry ${index}: expected a switch of versions before it, found none, so an ` +
           "earlier release of Raftarium has skipped entries on this node; replace the node",
       );
     }
-    if (this.isEmpty) this.#begin(1, index);
+    if (this.isEmpty) this.#begin(FIRST_VERSIONS, index);
     state.timeMs = Math.max(state.timeMs, stampMs);
-    const wasRejected = this.#rejected.size > 0 && this.#rejected.has(index);
-    return new EntryContext(index, context?.term, state.timeMs, state.seed, wasRejected);
+    return this.#contextOf(index, context?.term);
+  }
+
+  #contextOf(index: LogIndex, term?: number): EntryContext {
+    const { timeMs, seed, clusterVersion } = this.state;
+    const wasRejected = this.verifier.wasRejected(index);
+    return new EntryContext(index, term, timeMs, seed, wasRejected, clusterVersion);
   }
 
   /**
-   * Records a checksum for an entry that the session layer handled without the state machine.
-   * Another replica may have applied the entry, which must be detected as a divergence.
+   * Records a checksum for an entry that the session layer handled without the state machine. Another
+   * replica may have applied the entry, or may have cached another outcome for it.
    */
   #leave(index: LogIndex, applied: Applied<Result>): Applied<Result> {
-    const { version, commandIndex } = this.#state;
-    if (version > 0 && commandIndex !== index) this.#pending.add(index, UNCHANGED_CHECKSUM);
+    const { version, commandIndex } = this.state;
+    if (version > 0 && commandIndex !== index) {
+      const isRejected = this.isRejection(applied.result);
+      this.verifier.pending.add(index, isRejected ? REJECTED_CHECKSUM : UNCHANGED_CHECKSUM);
+    }
     return applied;
   }
 
-  #begin(version: number, index: LogIndex): void {
-    this.#require(version, index);
-    this.versions.begin(version);
+  #begin(versions: Versions, index: LogIndex): void {
+    requireVersions(versions, index, this.versions);
+    this.versions.begin(versions.version);
     this.isEmpty = false;
   }
 
-  #require(version: number, index: LogIndex): void {
-    const { oldest, latest } = this.versions;
-    if (version < oldest || version > latest) {
-      throw missingVersionError(`apply entry ${index}`, version, this.versions);
+  #switch(entry: VersionSwitch, index: LogIndex, term?: number): void {
+    const { state, verifier } = this;
+    // Two leaders may each have proposed the switch.
+    if (entry.version <= state.version && entry.clusterVersion <= state.clusterVersion) return;
+    if (this.isEmpty) this.#begin(entry, index);
+    state.clusterVersion = Math.max(state.clusterVersion, entry.clusterVersion);
+    state.timeMs = Math.max(state.timeMs, entry.timeMs);
+    state.seed = entry.seed;
+    const isMigrated = !verifier.wasRejected(index) && this.#migrate(entry, index, term);
+    verifier.pending.add(index, isMigrated ? CHANGED_CHECKSUM : REJECTED_CHECKSUM);
+    verifier.recordChange(index);
+    if (state.clusterVersion >= CLUSTER_VERSION.stateHashes) verifier.startComparison(index);
+    if (!isMigrated) return;
+    state.version = this.versions.current();
+    for (const listener of this.listeners) listener.onSwitched?.(state.version, index);
+  }
+
+  /** Returns false if the migration throws. The switch then has no effect, like a rejected command. */
+  #migrate(entry: VersionSwitch, index: LogIndex, term?: number): boolean {
+    requireVersions(entry, index, this.versions);
+    try {
+      this.versions.migrate(entry.version, false, this.#contextOf(index, term));
+      return true;
+    } catch (error) {
+      if (entry.clusterVersion < CLUSTER_VERSION.stateHashes) throw error;
+      for (const listener of this.listeners)
+        listener.onMigrationFailed?.(entry.version, error as Error);
+      return false;
     }
   }
 
-  *#switch(version: number, seed: number, index: LogIndex): Steps<Applied<Result>> {
-    // Two leaders may each have proposed the switch.
-    if (version <= this.#state.version) return NOTHING;
-    if (this.isEmpty) this.#begin(version, index);
-    this.#require(version, index);
-    this.versions.migrate(version);
-    // Hash the whole state, which covers migrations, `initial` and all earlier commands. Skip a
-    // byte-level state machine, because it may write different snapshots of the same state.
-    let hash = version;
-    if (this.versions !== FIRST_VERSION_ONLY) {
-      for (const chunk of this.#machine.snapshot()) {
-        hash = crc32c(chunk, 0, chunk.length, hash);
-        yield;
-      }
+  /** Makes the state of one node the cluster's. All other nodes differ until they have copied it. */
+  #adoptSource(sourceId: NodeId, disputedIndex: LogIndex, index: LogIndex): void {
+    const { verifier } = this;
+    Object.assign(this.state, { hashIndex: 0, tiedIndex: 0 });
+    if (disputedIndex > 0) verifier.recordDispute({ firstIndex: disputedIndex, lastIndex: index });
+    verifier.reset(index);
+    if (sourceId !== this.#nodeId) {
+      this.needsRepair = true;
+      verifier.markDiverged(index, index);
+    } else if ((verifier.divergedIndex ?? 0) <= index) {
+      [this.repairedIndex, this.#repairSnapshot] = [index, "needed"];
+      verifier.markRepaired();
     }
-    Object.assign(this.#state, { version, seed });
-    this.#pending.add(index, checksumOf(hash));
-    for (const listener of this.listeners) listener.onSwitched?.(version, index);
-    return { ...NOTHING, isPartial: true };
   }
 
   /** Returns the state machine as the session layer sees it. */
@@ -347,35 +430,29 @@ export class Replica implements SnapshotGate {
 
   #record(command: Uint8Array, index: LogIndex, applied: Applied<Uint8Array>): Applied<Uint8Array> {
     refusePromise(applied);
-    this.#state.commandIndex = index;
+    this.state.commandIndex = index;
     const isSkipped = applied === NOTHING;
-    if (this.#state.version > 0) {
-      this.#pending.add(index, isSkipped ? UNKNOWN_CHECKSUM : this.#checksumOf(applied));
+    if (this.state.version > 0) {
+      this.verifier.recordChange(index);
+      this.verifier.pending.add(index, isSkipped ? UNKNOWN_CHECKSUM : this.#checksumOf(applied));
     }
     if (isSkipped) return applied;
     for (const listener of this.listeners) listener.onCommand?.(index, command, applied.result);
     return applied;
   }
 
-  #checksumOf({ checksum, result, changes }: Applied<Uint8Array>): number {
-    if (checksum !== undefined) {
-      return this.versions === FIRST_VERSION_ONLY ? checksumOf(checksum) : checksum;
-    }
-    let hash = hashBytes(0, result);
-    // JavaScript lets a state machine omit its changes.
-    for (const { key, value } of changes ?? []) hash = hashBytes(hashBytes(hash, key), value);
-    return checksumOf(hash);
+  #checksumOf({ checksum }: Applied<Uint8Array>): number {
+    if (checksum === undefined || checksum === null) return UNKNOWN_CHECKSUM;
+    if (this.#defined !== null) return checksum;
+    this.hasChecksums = true;
+    if (this.state.clusterVersion >= CLUSTER_VERSION.stateHashes) return checksumOf(checksum);
+    return Math.max(checksum >>> 0, UNCHANGED_CHECKSUM + 1);
   }
 
-  #wakeWaiters(): void {
-    const waiters = this.#waiters;
-    this.#waiters = [];
-    for (const { index, done } of waiters) this.whenSettled(index, done);
-  }
-
-  #restore(index: LogIndex): Restore {
+  #restore(index: LogIndex, isRepair: boolean): Restore {
+    const { verifier } = this;
     const start = new ByteWriter();
-    let state = { version: 0, seed: 0, timeMs: 0, commandIndex: index };
+    let state = { ...INITIAL_REPLICA_STATE, commandIndex: index };
     let restoring: Restore | null = null;
     const abort = (): void => {
       this.#abortRestore = null;
@@ -388,24 +465,30 @@ export class Replica implements SnapshotGate {
         const header = decodeReplicaHeader(start.raw(chunk).view());
         if (header === undefined) return;
         state = header ?? state;
-        if (header !== null) this.#require(header.version, index);
-        this.#restoresMachine = this.startIndex === 0 || this.startIndex < state.commandIndex;
+        if (header !== null) requireVersions(header, index, this.versions);
+        this.#restoresMachine =
+          isRepair || this.startIndex === 0 || this.startIndex < state.commandIndex;
+        verifier.abortHash();
         restoring = this.#sessions.restore(index);
-        restoring.write(start.view().subarray(headerBytesIn(start.view())));
+        restoring.write(start.view().subarray(snapshotHeaderSize(start.view())));
       },
       isComplete: () => restoring?.isComplete?.() === true,
       abort,
       end: () => {
         (restoring ?? this.#sessions.restore(index)).end();
         this.#abortRestore = null;
-        Object.assign(this.#state, state);
+        Object.assign(this.state, state);
         this.isEmpty = false;
-        // Only confirmed states are saved, so a snapshot repairs a node that has diverged.
-        if (this.#restoresMachine) this.divergedIndex = null;
-        this.#pending = new PendingChecksums();
-        // The outcomes that this node computed can no longer be compared.
-        for (const { done } of this.#waiters.splice(0)) done(false);
-        for (const listener of this.listeners) listener.onRestored?.();
+        // At startup, the node restores its own snapshot, which repairs nothing.
+        const isReplaced = this.#restoresMachine && (isRepair || index > this.appliedIndex);
+        if (isRepair) this.startIndex = 0;
+        else this.appliedIndex = index;
+        this.repairedIndex = isRepair ? index : 0;
+        this.#repairSnapshot = isRepair ? "needed" : "none";
+        verifier.storedIndex = Math.max(this.startIndex, this.repairedIndex);
+        verifier.reset(index);
+        if (isReplaced) verifier.markRepaired();
+        for (const listener of this.listeners) listener.onRestored?.(index);
       },
     };
   }
@@ -414,6 +497,9 @@ export class Replica implements SnapshotGate {
     const entry = readReplicaEntry(bytes);
     if (entry.kind === "command") return this.#sessions.describe(entry.bytes);
     if (entry.kind === "switch") return `switch to version ${entry.version}`;
+    if (entry.kind === "source") return `repair from node ${entry.sourceId}`;
+    if (entry.kind === "time-reset") return "reset the time";
+    if (entry.checksums.length === 0) return "compare the states";
     return `checksums through ${entry.firstIndex + entry.checksums.length - 1}`;
   }
 }
@@ -434,10 +520,6 @@ function startIndexOf(machine: StateMachine): LogIndex {
   const index: unknown = machine.storedIndex === undefined ? 0 : machine.storedIndex();
   if (Number.isSafeInteger(index) && (index as number) >= 0) return index as number;
   throw new TypeError(`expected storedIndex() to return an index from 0 up, got ${String(index)}`);
-}
-
-function hashBytes(hash: number, bytes: Uint8Array | null): number {
-  return ArrayBuffer.isView(bytes) ? crc32c(bytes, 0, bytes.length, hash) : hash;
 }
 
 function refusePromise(applied: unknown): void {

@@ -1,4 +1,38 @@
 /** The versions of a state machine that one node can run. */
+import type { ApplyContext } from "../apply-context.ts";
+import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
+import type { StateMachine } from "../ports.ts";
+import type { Steps } from "../steps.ts";
+
+export interface Versions {
+  readonly clusterVersion: number;
+  /** The version of the state machine. */
+  readonly version: number;
+}
+
+/**
+ * Switches and snapshots store both versions in one number. Raftarium 0.3.0 reads it as a state machine
+ * version that it lacks, so it stops instead of applying later entries by its own rules.
+ */
+const CLUSTER_VERSION_UNIT = 1e10;
+
+export function packVersions({ clusterVersion, version }: Versions): number {
+  if (clusterVersion <= CLUSTER_VERSION.timestamps) return version;
+  return clusterVersion * CLUSTER_VERSION_UNIT + version;
+}
+
+export function unpackVersions(packed: number): Versions {
+  const clusterVersion = Math.floor(packed / CLUSTER_VERSION_UNIT) || CLUSTER_VERSION.timestamps;
+  return { clusterVersion, version: packed % CLUSTER_VERSION_UNIT };
+}
+
+/** The members that a machine of `defineStateMachine` has in addition to those of any other. */
+export interface VersionedMachine extends StateMachine {
+  readonly versions: StateMachineVersions;
+  isRejection(result: Uint8Array): boolean;
+  /** Copies the state. Returns a function that migrates the copy anew, and hashes the outcome. */
+  prepareTrial(version: number, context: ApplyContext): () => Steps<number>;
+}
 
 export interface StateMachineVersions {
   /** The node supports every version from `oldest` to `latest`. */
@@ -14,7 +48,7 @@ export interface StateMachineVersions {
    * @param isTrial true to discard the migrated state
    * @throws Error if a migration throws, in which case the state is unchanged
    */
-  migrate(version: number, isTrial?: boolean): void;
+  migrate(version: number, isTrial?: boolean, context?: ApplyContext): void;
   /** Returns the fields of the current version's initial state that the state lacks. */
   missingFields(): readonly string[];
 }
@@ -49,4 +83,19 @@ export function missingVersionError(
       `${advice}. The data directory is intact`,
   );
   return Object.assign(error, { name: "MissingVersionError" });
+}
+
+/** @throws Error if this node cannot apply the entries from `index` on, which have these versions */
+export function requireVersions(needed: Versions, index: number, own: StateMachineVersions): void {
+  const { clusterVersion, version } = needed;
+  if (clusterVersion > LATEST_CLUSTER_VERSION) {
+    const error = new Error(
+      `cannot apply entry ${index}: expected a cluster version up to ${LATEST_CLUSTER_VERSION}, found ` +
+        `${clusterVersion}; run the later release of Raftarium. The data directory is intact`,
+    );
+    throw Object.assign(error, { name: "MissingVersionError" });
+  }
+  if (version < own.oldest || version > own.latest) {
+    throw missingVersionError(`apply entry ${index}`, version, own);
+  }
 }

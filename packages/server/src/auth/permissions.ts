@@ -122,7 +122,13 @@ define(SessionService, { openSession: "user", closeSession: "user" });
 define(MembershipService, { setVoters: "root" });
 // This service exists only with a custom state machine, and such a cluster has no users.
 define(StateMachineService, { propose: "root", query: "root" });
-define(ReplicaService, { getReplica: "root" });
+define(ReplicaService, {
+  getReplica: "root",
+  readState: "root",
+  override: "root",
+  repair: "root",
+  resetTime: "root",
+});
 // Observations reveal every key and value.
 define(ObserverService, { observe: "root", getProcess: "root" });
 define(NodeControlService, {

@@ -14,6 +14,8 @@ import { RaftError, withoutEtcdPrefix } from "./errors.ts";
 
 const CONNECT_MS = 2000;
 
+const withoutScheme = (url: string): string => url.replace(/^\w+:\/\//, "");
+
 /**
  * Resolves once the cluster lists this node as a member, which it may have done before.
  *
@@ -21,7 +23,7 @@ const CONNECT_MS = 2000;
  */
 export async function joinAsLearner(
   { id, cluster, peers, listen, timing }: NodeConfig,
-  { address, transport }: RunningServer,
+  { address, node, transport }: RunningServer,
   contact: string,
 ): Promise<void> {
   const action = `join the cluster at ${contact}`;
@@ -66,8 +68,15 @@ export async function joinAsLearner(
       if (list.header?.clusterId !== clusterIdOf(cluster)) {
         throw refusal(`expected the cluster "${cluster}", found another; set the option cluster`);
       }
+      // The node must be able to send requests to the leader before it has received the membership.
+      if (node.configuration().voters.length === 0) {
+        const addressOf = (urls: string[]): string => urls.map(withoutScheme).join();
+        transport.setPeers(
+          new Map(list.members.map(({ ID, peerURLs }) => [Number(ID), addressOf(peerURLs)])),
+        );
+      }
       const urls = list.members.find(({ ID }) => ID === BigInt(id))?.peerURLs;
-      if (urls?.some((url) => endpoints.includes(url.replace(/^\w+:\/\//, ""))) === true) return;
+      if (urls?.some((url) => endpoints.includes(withoutScheme(url))) === true) return;
       if (urls !== undefined)
         throw refusal(`expected an unused id, found node ${id} at ${urls.join()}`);
       const peerURLs = endpoints.map((endpoint) => `http://${endpoint}`);

@@ -90,8 +90,12 @@ function readMachine(given: unknown): CustomMachine {
         `byte-level state machine, got ${typeof given === "function" ? "a function" : formatValue(given)}`,
     );
   }
-  const module = readStateMachineModule({ default: create.bind(given) }, `"${name}"`);
-  return { create: module.create, name, isDefined: isStateMachineDefinition(given) };
+  const isDefined = isStateMachineDefinition(given);
+  const module = readStateMachineModule(
+    { default: isDefined ? given : create.bind(given) },
+    `"${name}"`,
+  );
+  return { create: module.create, name, isDefined };
 }
 
 const LEVELS = ["trace", "debug", "info", "warn", "error", "silent"];

@@ -116,6 +116,9 @@ describe("versions", () => {
     await expect
       .poll(() => logger.error.mock.calls, EXPECT_POLL_OPTIONS)
       .toEqual([logged("found no cents")]);
+    await expect
+      .poll(() => node.status().switchObstacle, EXPECT_POLL_OPTIONS)
+      .toContain("found no cents");
     expect(await node.propose("deposit")).toBe(2);
   });
 
@@ -222,7 +225,7 @@ describe("a release that has not raised its version", () => {
   });
 });
 
-test("a node that differs from the majority reports the first index, and a restart repairs it", async () => {
+test("a node that differs from the majority reports the first unverified command, and a restart repairs it", async () => {
   const logger = silent();
   const limits = { snapshotEntries: 2 };
   await using cluster = await startCluster({
@@ -233,11 +236,11 @@ test("a node that differs from the majority reports the first index, and a resta
   });
   await cluster.node(1).propose("deposit");
   const odd = await cluster.restart(3, { stateMachine: wallet({ bonus: 2 }) });
-  await odd.query();
+  await expect.poll(() => odd.status().verifiedIndex, EXPECT_POLL_OPTIONS).not.toBeNull();
   const indexes: number[] = [];
   cluster.node(2).on("applied", ({ index, command }) => command === "bonus" && indexes.push(index));
   const diverged = new Promise((resolve) => odd.once("diverged", resolve));
-  await Promise.all(["deposit", "bonus", "deposit"].map((type) => cluster.node(2).propose(type)));
+  for (const type of ["bonus", "deposit", "deposit"]) await cluster.node(2).propose(type);
   const event = await diverged;
   expect(await cluster.node(2).query()).toBe(4);
   expect(event).toMatchObject({ index: indexes[0] });
@@ -267,12 +270,104 @@ test("a node that differs from the majority reports the first index, and a resta
   expect(await repaired.query()).toBe(4);
 });
 
+describe("a repair", () => {
+  test("a diverged node copies a healthy member's state, keeps its own, and stays repaired", async () => {
+    const logger = silent();
+    await using cluster = await startCluster({
+      stateMachine: wallet({ bonus: 1 }),
+      timing: SLOW_HOST_TIMING,
+      logger,
+    });
+    const odd = await cluster.restart(3, { stateMachine: wallet({ bonus: 70 }) });
+    await cluster.node(1).propose("bonus");
+    await expect.poll(() => odd.status().divergedIndex, EXPECT_POLL_OPTIONS).not.toBeNull();
+    await odd.repair();
+    expect(await odd.query()).toBe(1);
+    const [, kept] = /saved this node's state in (.*?);/.exec(logger.warn.mock.calls.join())!;
+    expect(readFileSync(kept!, "utf8")).toContain('"balance",70');
+    expect(await (await cluster.restart(3)).query()).toBe(1);
+  });
+
+  test("a tie stops nobody, and ends when the operator names a source", async () => {
+    await using cluster = await startCluster({
+      nodes: 2,
+      stateMachine: wallet({ bonus: 1 }),
+      timing: SLOW_HOST_TIMING,
+    });
+    const other = await cluster.restart(2, { stateMachine: wallet({ bonus: 70 }) });
+    const applied = new Promise<{ index: number }>((resolve) => other.once("applied", resolve));
+    await other.propose("bonus");
+    const { index } = await applied;
+    const answers = () => Promise.all(cluster.nodes.map((node) => node.query()));
+    await expect.poll(() => other.status().tiedIndex, EXPECT_POLL_OPTIONS).not.toBeNull();
+    expect(await answers()).toEqual([1, 70]);
+    await expect(other.repair()).rejects.toThrow("found a tie");
+    await cluster.node(1).repair({ from: 2 });
+    expect(await answers()).toEqual([70, 70]);
+    expect(other.status()).toMatchObject({
+      tiedIndex: null,
+      disputes: [{ firstIndex: index, lastIndex: index }],
+    });
+  });
+
+  test("resetTime lowers a time that the only voter's clock has frozen", async () => {
+    const stateMachine = defineStateMachine({
+      name: "clock",
+      initial: () => ({}),
+      apply: (_state, _: null, { timeMs }) => timeMs,
+    });
+    await using node = await startNode({ ...singleNodeOptions(), stateMachine });
+    const futureMs = Date.now() + 1e10;
+    using clock = vi.spyOn(Date, "now").mockReturnValue(futureMs);
+    await node.propose(null);
+    clock.mockRestore();
+    expect(await node.propose(null)).toBe(futureMs);
+    await node.resetTime();
+    expect(await node.propose(null)).toBeLessThanOrEqual(Date.now());
+  });
+});
+
+test("a node that waits to be added refuses a backup", async () => {
+  await using node = await startNode({
+    ...singleNodeOptions(),
+    stateMachine: wallet(),
+    join: true,
+  });
+  const backup = await fetch(`http://${node.address}/v3/maintenance/snapshot`, { method: "POST" });
+  expect(await backup.text()).toContain("has not caught up");
+});
+
+test("a joining node becomes a voter without waiting for an election timeout", async () => {
+  const timing = {
+    ...SLOW_HOST_TIMING,
+    electionTimeoutMinMs: 500_000,
+    electionTimeoutMaxMs: 600_000,
+  };
+  await using cluster = await startCluster({
+    nodes: 1,
+    stateMachine: wallet(),
+    timing,
+    cluster: "join",
+  });
+  await cluster.node(1).propose("deposit");
+  await cluster.node(1).snapshot();
+  const { listen, dataDir } = singleNodeOptions();
+  const own = { id: 2, listen, dataDir, join: cluster.endpoints[0], cluster: "join" };
+  await using node = await startNode({
+    ...own,
+    stateMachine: wallet(),
+    timing,
+  });
+  await expect.poll(() => node.status().members[1]?.isLearner, EXPECT_POLL_OPTIONS).toBe(false);
+});
+
 describe("a state machine on disk", () => {
   /** Returns a sum whose `disk` outlives the node. Each command adds `step`. */
   const sumOn = (disk: { sum: number; index: number }, step = 1) => ({
     name: "sum",
     create: () => ({
       storedIndex: () => disk.index,
+      stateHash: () => disk.sum,
       apply(_command: Uint8Array, index: number) {
         Object.assign(disk, { sum: disk.sum + step, index });
         return { result: Uint8Array.of(disk.sum), changes: [] };

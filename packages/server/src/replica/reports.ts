@@ -1,18 +1,34 @@
 /** Tells the operator what happens to a custom state machine: switches, missing fields and divergence. */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import type { NodeApi, NodeId, RecoveredState, Replica } from "@raftarium/node";
+import type { IndexRange, NodeApi, NodeId, RecoveredState, Replica } from "@raftarium/node";
 import { readNumberFile, writeDurably } from "../base/durable-file.ts";
 import type { Log } from "../base/logger.ts";
 import type { NodeConfig } from "../config/load.ts";
 import type { ServiceHost } from "../rpc/host.ts";
 
+const GUIDE = "(docs/guides/upgrade-a-state-machine.md#divergence)";
+
 export function divergenceText(nodeId: NodeId, index: number): string {
   return (
-    `node ${nodeId} has diverged: expected log entry ${index} to have the effect that the cluster ` +
-    "recorded, found another. Either apply is not deterministic, or the state machine was changed " +
-    "without raising its version; correct that and restart the node " +
-    "(docs/guides/upgrade-a-state-machine.md#divergence)"
+    `node ${nodeId} has diverged: expected the state that the cluster recorded, found a difference ` +
+    `at or after log entry ${index}. Either apply is not deterministic, or the state machine was ` +
+    `changed without raising its version; correct that, and then restart or repair the node ${GUIDE}`
+  );
+}
+
+export function tieText(index: number): string {
+  return (
+    `the replicas differ at or after log entry ${index}: expected a majority of the voters to agree, ` +
+    "found a tie. All nodes keep serving, but save no snapshots; start the missing voters, or " +
+    `correct the cause and repair the cluster from a node of your choice ${GUIDE}`
+  );
+}
+
+export function disputeText({ firstIndex, lastIndex }: IndexRange): string {
+  return (
+    `the results of the commands in log entries ${firstIndex} to ${lastIndex} came from a replica ` +
+    `that differs from others, so they may be undone; check their effects ${GUIDE}`
   );
 }
 
@@ -28,16 +44,43 @@ export function superviseReplica(
   recovered: RecoveredState,
   log: Log,
 ): void {
-  replica.inspect(recovered);
+  // The file remembers a divergence that the stored state includes, which a replay would not find.
+  const file = join(dataDir, "diverged");
+  const forget = (): void => rmSync(file, { force: true });
+  const recorded = readNumberFile(file);
   logReplica(replica, id, log);
-  if (replica.isOnDisk) persistDivergence(replica, dataDir);
+  replica.inspect(recovered, typeof recorded === "number" ? recorded : null);
+  if (replica.verifier.divergedIndex === null) forget();
+  replica.listeners.add({
+    onDiverged(index) {
+      try {
+        writeDurably(file, `${index}\n`);
+      } catch (error) {
+        // A full disk does not stop a node. After a restart, the next hash finds the divergence.
+        if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
+      }
+    },
+    onRepaired: forget,
+  });
 }
 
 function logReplica(replica: Replica, nodeId: NodeId, log: Log): void {
+  let disputedIndex = 0;
   replica.listeners.add({
     onSwitched: (version, index) =>
-      log.info({ version, index }, `switched to version ${version} of the state machine`),
+      log.info(
+        { version, clusterVersion: replica.state.clusterVersion, index },
+        `switched to version ${version} of the state machine`,
+      ),
     onDiverged: (index) => log.error({ index }, divergenceText(nodeId, index)),
+    onRepaired: () => log.info("this node has the cluster's state again"),
+    onTied: (index) => log.error({ index }, tieText(index)),
+    onDisputed(range) {
+      // During a tie, the same range grows with every checkpoint.
+      const isGrowing = range.firstIndex === disputedIndex && replica.state.tiedIndex > 0;
+      disputedIndex = range.firstIndex;
+      if (!isGrowing) log.error({ ...range }, disputeText(range));
+    },
     onRestored() {
       const missing = replica.versions.missingFields();
       if (missing.length === 0) return;
@@ -46,23 +89,6 @@ function logReplica(replica: Replica, nodeId: NodeId, log: Log): void {
           "initial() applies only to a new cluster, so raise the version and add the fields in migrate",
       );
     },
-  });
-}
-
-/**
- * Remembers a divergence across restarts for a state machine on disk, which does not find it again by
- * replaying the log. The record lapses once the state on disk is deleted or replaced by a snapshot.
- */
-function persistDivergence(replica: Replica, dataDir: string): void {
-  const file = join(dataDir, "diverged");
-  const forget = (): void => rmSync(file, { force: true });
-  const recorded = readNumberFile(file);
-  const isValid = typeof recorded === "number" && recorded <= replica.startIndex;
-  if (isValid && replica.stopsOnDivergence) replica.markDiverged(recorded);
-  else forget();
-  replica.listeners.add({
-    onDiverged: (index) => writeDurably(file, `${index}\n`),
-    onRestored: () => replica.divergedIndex === null && forget(),
   });
 }
 
@@ -75,9 +101,10 @@ export function observeDivergence(
   let reportedViews = 0;
   return host.onTimeAdvance(() => {
     const views = host.viewsSent?.() ?? 0;
-    if (replica.divergedIndex === null || views === reportedViews) return;
+    const { divergedIndex } = replica.verifier;
+    if (divergedIndex === null || views === reportedViews) return;
     reportedViews = views;
-    const explanation = divergenceText(host.nodeId, replica.divergedIndex);
+    const explanation = divergenceText(host.nodeId, divergedIndex);
     node.observe({ kind: "invariant-violated", invariant: "determinism", explanation });
   });
 }

@@ -35,6 +35,7 @@ export interface HostedCustom {
   readonly replica: Replica;
   readonly node: NodeApi<Uint8Array | SessionNotice>;
   readonly commandBytesMax: number;
+  readonly dataDir: string;
 }
 
 export type HostedStateMachine = HostedKv | HostedCustom;

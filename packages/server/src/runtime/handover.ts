@@ -1,5 +1,11 @@
 /** Transfers leadership to the best successor before a node shuts down. */
-import type { NodeApi, NodeId, PeerProgress, RaftStatus } from "@raftarium/node";
+import type {
+  NodeApi,
+  NodeId,
+  PeerProgress,
+  RaftStatus,
+  ReplicaCoordinator,
+} from "@raftarium/node";
 import { waitUntil } from "../base/clock.ts";
 
 /** The time allowed for the leadership transfer. After it, the node shuts down regardless. */
@@ -11,11 +17,15 @@ const TRANSFER_TIMEOUT_MS = 1500;
  */
 export async function handOverLeadership(
   node: Pick<NodeApi<never>, "status" | "transferLeadership">,
+  coordinator?: ReplicaCoordinator | null,
 ): Promise<void> {
+  const startMs = performance.now();
+  // Only this process knows which of the commands that it has acknowledged are not yet verified.
+  if (coordinator) await waitUntil(coordinator.settle(), startMs + TRANSFER_TIMEOUT_MS / 2);
   const successor = successorOf(node.status());
   if (successor === undefined) return;
   node.transferLeadership(successor);
-  await waitUntil(() => node.status().role !== "leader", performance.now() + TRANSFER_TIMEOUT_MS);
+  await waitUntil(() => node.status().role !== "leader", startMs + TRANSFER_TIMEOUT_MS);
 }
 
 /** Returns the best next leader, or undefined if this node does not lead or no voter is active. */

@@ -6,8 +6,8 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import type { SnapshotRequest, SnapshotResponseSchema } from "@raftarium/protocol/etcd";
 import { headerToWire } from "@raftarium/protocol/kv";
-import type { ServerStreamCall } from "@raftarium/grpc";
-import { backupOf } from "../data-dir/backup-file.ts";
+import type { ServerStreamCall, StatusError } from "@raftarium/grpc";
+import { backupOf, type BackupMetadata } from "../data-dir/backup-file.ts";
 import { failed } from "../base/errors.ts";
 import { divergenceText } from "../replica/reports.ts";
 import type { HostedStateMachine } from "../rpc/host.ts";
@@ -42,8 +42,11 @@ export function snapshotHandler(source: SnapshotSource): (call: SnapshotCall) =>
       if (active.size >= SNAPSHOT_STREAMS_MAX) return;
       waiting.delete(call);
       active.add(call);
-      source.hosted.node.atRest(() => {
-        if (!call.cancelled) send(call, source, () => finish(call));
+      whenCurrent(source.hosted, (refusal) => {
+        if (call.cancelled) return;
+        if (refusal === null) return send(call, source, () => finish(call));
+        call.end(refusal);
+        finish(call);
       });
     }
   };
@@ -59,30 +62,57 @@ export function snapshotHandler(source: SnapshotSource): (call: SnapshotCall) =>
   };
 }
 
+/**
+ * Calls `done` when the node has the cluster's data, or with the reason why it lacks them. A backup
+ * needs no quorum, so without a leader the node serves all that it knows to be committed.
+ */
+function whenCurrent(
+  hosted: HostedStateMachine,
+  done: (refusal: StatusError | null) => void,
+): void {
+  const { node } = hosted;
+  const hasAllItKnows = (): boolean => {
+    const { id, leaderId, appliedIndex, commitIndex } = node.basicStatus();
+    return (leaderId ?? id) === id && appliedIndex >= Math.max(1, commitIndex);
+  };
+  const check = (hasRead: boolean): void => {
+    const { id, appliedIndex } = node.basicStatus();
+    if (hosted.kind === "custom") {
+      if (hasRead) hosted.replica.checkStartIndex(appliedIndex);
+      const { isQuarantined, divergedIndex } = hosted.replica.verifier;
+      if (isQuarantined) return done(failed(Status.DATA_LOSS, divergenceText(id, divergedIndex!)));
+    }
+    if (hasRead || hasAllItKnows()) return done(null);
+    const text =
+      `cannot take a backup: expected node ${id} to have the cluster's data, found that it has ` +
+      "not caught up; try again, or use another endpoint";
+    done(failed(Status.UNAVAILABLE, text));
+  };
+  if (node.basicStatus().leaderId === null || hasAllItKnows()) node.atRest(() => check(false));
+  else node.read(({ kind }) => node.atRest(() => check(kind === "ready")));
+}
+
+export function backupMetadataOf(cluster: string, hosted: HostedStateMachine): BackupMetadata {
+  const { kind } = hosted;
+  return {
+    cluster,
+    stateMachine: kind,
+    ...(kind === "custom" && hosted.name !== undefined && { stateMachineName: hosted.name }),
+    ...(kind === "kv" && { revision: hosted.machine.stats().revision }),
+    takenAt: new Date().toISOString(),
+  };
+}
+
 function send(
   call: SnapshotCall,
   { clusterName, hosted, headers, version }: SnapshotSource,
   onDone: () => void,
 ): void {
-  const { kind, machine } = hosted;
-  if (kind === "custom" && hosted.replica.isQuarantined) {
-    const text = divergenceText(hosted.node.basicStatus().id, hosted.replica.divergedIndex!);
-    call.end(failed(Status.DATA_LOSS, text));
-    return onDone();
-  }
-  const revision = kind === "kv" ? machine.stats().revision : 0;
-  const header = headerToWire(revision, headers.now());
+  const { machine } = hosted;
+  const metadata = backupMetadataOf(clusterName, hosted);
+  const header = headerToWire(metadata.revision ?? 0, headers.now());
   let leftBytes = machine.snapshotBytes?.() ?? 0;
-  const chunks = backupOf(
-    {
-      cluster: clusterName,
-      stateMachine: kind,
-      ...(kind === "custom" && hosted.name !== undefined && { stateMachineName: hosted.name }),
-      ...(kind === "kv" && { revision }),
-      takenAt: new Date().toISOString(),
-    },
-    machine.snapshot(),
-  );
+  const chunks = backupOf(metadata, machine.snapshot());
   let idleTimer: NodeJS.Timeout | undefined;
   const next = (): void => {
     clearTimeout(idleTimer);

@@ -34,7 +34,11 @@ function query(question: Uint8Array, serializable: boolean): unknown {
     read: (done) => done({ kind: "ready", index: 1 }),
     basicStatus: () => ({ appliedIndex: 1 }),
   } as NodeApi<Uint8Array | SessionNotice>;
-  const replica = new Replica(throwingMachine, false);
+  const replica = new Replica(throwingMachine, {
+    nodeId: 1,
+    isDefined: false,
+    monotonicMs: () => 0,
+  });
   const hosted = {
     kind: "custom",
     machine: throwingMachine,

@@ -46,7 +46,7 @@ export function stateMachineService(
       result,
       index: BigInt(index),
       term: BigInt(term),
-      isConfirmed: replica.isConfirmed(index),
+      isConfirmed: replica.verifier.isConfirmed(index),
     }),
   });
   return {
@@ -63,8 +63,9 @@ export function stateMachineService(
       const { question, serializable } = call.request;
       const describe = (): string => describeQuery(question, isDefined);
       const execute = function* (): Steps<{ answer: Uint8Array } | StatusError> {
-        if (replica.isQuarantined) {
-          const text = divergenceText(node.basicStatus().id, replica.divergedIndex!);
+        if (!serializable) replica.checkStartIndex(node.basicStatus().appliedIndex);
+        if (replica.verifier.isQuarantined) {
+          const text = divergenceText(node.basicStatus().id, replica.verifier.divergedIndex!);
           return failed(Status.DATA_LOSS, text);
         }
         try {

@@ -27,7 +27,7 @@ export interface MetricSources {
         readonly machine: Pick<KvMachine, "alarms" | "stats" | "usage">;
         readonly limits: KvLimits;
       }
-    | { readonly kind: "custom"; readonly replica: Pick<Replica, "divergedIndex"> };
+    | { readonly kind: "custom"; readonly replica: Pick<Replica, "verifier" | "state"> };
 }
 
 /** Adds a gauge whose value is read at each scrape. */

@@ -1,6 +1,6 @@
 /**
- * Runs the workload for a user's state machine. Each client proposes one generated command at a
- * time, using the real client's retry logic. `ReplicaChecker` checks the results.
+ * Runs the workload for a custom state machine. Each client proposes one generated command at a
+ * time, using the real client's retry logic. The scenario checks the results.
  */
 import {
   loggedCommand,
@@ -12,8 +12,8 @@ import {
 import type { RunContext } from "../clients/run-context.ts";
 import { VirtualClient, createLinkLatency, type ClientCall } from "../clients/virtual-client.ts";
 import type { NodeReply } from "../environment/requests.ts";
-import { createVirtualHost, formatThrownValue } from "./machine.ts";
-import type { ReplicaChecker } from "./replica-checker.ts";
+import { formatThrownValue } from "./machine.ts";
+import type { MachineScenario } from "./hosted-machine.ts";
 
 interface Worker {
   readonly number: number;
@@ -32,15 +32,15 @@ export class CommandClients {
   operationCount = 0;
   acknowledgedCount = 0;
   readonly #run: RunContext;
-  readonly #replicas: ReplicaChecker;
+  readonly #scenario: MachineScenario;
   readonly #client: VirtualClient;
   #stopped = false;
   #paused = false;
 
-  constructor(run: RunContext, replicas: ReplicaChecker) {
+  constructor(run: RunContext, scenario: MachineScenario) {
     const { timeline, fleet, rng, swarm } = run;
     this.#run = run;
-    this.#replicas = replicas;
+    this.#scenario = scenario;
     this.#client = new VirtualClient({ timeline, fleet, linkUs: createLinkLatency(rng), Retries });
     for (let number = 1; number <= swarm.clientCount; number += 1) {
       this.#scheduleNext({ number, sessions: new SessionPool(1), operationCount: 0 }, 0);
@@ -49,7 +49,6 @@ export class CommandClients {
 
   stop(): void {
     this.#stopped = true;
-    this.#replicas.checkHostCalls();
   }
 
   setPaused(paused: boolean): void {
@@ -112,7 +111,7 @@ export class CommandClients {
     this.#call(loggedCommand(command, slot), call, (reply) => {
       if (reply.outcome === "ok") this.acknowledgedCount += 1;
       this.#run.log?.(
-        `client ${number} proposes ${this.#replicas.describe(command)}: ${reply.outcome}`,
+        `client ${number} proposes ${this.#scenario.describe(command)}: ${reply.outcome}`,
       );
       done(reply);
     });
@@ -120,13 +119,9 @@ export class CommandClients {
 
   /** Returns a new command, or null after reporting that the generator threw. */
   #generate(): Uint8Array | null {
-    const { rng, timeline, checker } = this.#run;
-    const { custom } = this.#replicas;
-    // Use a virtual clock and RNG, so that a generator that calls `Math.random()` or `Date.now()`
-    // is reproducible.
-    const host = createVirtualHost(rng, () => timeline.nowUs());
+    const { rng, checker } = this.#run;
     try {
-      return custom.runOn(host, () => this.#replicas.generateCommand(rng));
+      return this.#scenario.generateCommand(rng);
     } catch (error) {
       const explanation = `generateCommand throws: ${formatThrownValue(error)}`;
       checker.report({ invariant: "no crash of its own", explanation, nodeIds: [] });

@@ -1,111 +1,159 @@
 /**
- * Runs a user's state machine on a simulated node. The node's request handler and services are
- * written for the key-value store, so the machine takes over the replicated methods of a store that
- * otherwise stays empty. The log and the snapshots contain the user's own bytes.
+ * Runs the real `Replica` and `ReplicaCoordinator` on the simulated nodes, with virtual clocks and
+ * peers. A scenario supplies the state machine, acts as the operator, and checks the outcome.
  */
-import { getU64, putU64 } from "@raftarium/bytes";
-import type { KvMachine } from "@raftarium/kv";
-import { EntryContext } from "@raftarium/node";
-import { concatenateBytes } from "../checks/divergence.ts";
-import { EPOCH_MS } from "./machine.ts";
-import type { ReplicaChecker } from "./replica-checker.ts";
-import type { Replica } from "./replica.ts";
+import { PEER_TIMEOUT_MS, Replica, ReplicaCoordinator, isSessionNotice } from "@raftarium/node";
+import type { ReplicaNode, ReplicaPeer, Reply, StateMachine } from "@raftarium/node";
+import type { CustomMachineHost, HostedCoordinator, HostedMachine } from "../base/environment.ts";
+import type { Rng } from "../base/rng.ts";
+import type { RunContext } from "../clients/run-context.ts";
+import type { VirtualProcess } from "../environment/process.ts";
 
-/**
- * Size of the snapshot header. It holds the index of the last command, so that a restore can be
- * checked.
- */
-const HEADER_BYTES = 8;
-/**
- * Number of chunks into which a snapshot is split for a restore. As on a real node, their
- * boundaries differ from those with which the snapshot was written.
- */
-const RESTORE_CHUNK_COUNT = 3;
+/** The real server ticks its coordinator about once per heartbeat. */
+const TICKS_PER_STEP = 4;
 
-/** @param nodeId the node, or null if it follows another cluster's log and is not checked. */
-export function hostCustomMachine(
-  store: KvMachine,
-  checker: ReplicaChecker,
-  nodeId: number | null,
-): KvMachine {
-  const replica = checker.createReplica();
-  let snapshotBytes = 0;
-  return {
-    ...store,
-    apply(command, index) {
-      if (nodeId === null) replica.apply(command, new EntryContext(index, 0, EPOCH_MS));
-      else checker.apply(nodeId, replica, command, index);
-      // The checker has compared the result, so the client gets only an acknowledgment.
-      const response = { kind: "put", revision: index, prevKv: null } as const;
-      return { result: { ok: true, response }, changes: [], isPartial: true };
-    },
-    applyInSteps: () => null,
-    snapshot: () => snapshotOf(replica, (bytes) => (snapshotBytes = bytes)),
-    restore() {
-      const chunks: Uint8Array[] = [];
-      return {
-        write: (chunk) => void chunks.push(new Uint8Array(chunk)),
-        end() {
-          const bytes = concatenateBytes(chunks);
-          const index = getU64(bytes, 0);
-          const restore = (): void => restoreFrom(replica, index, bytes.subarray(HEADER_BYTES));
-          if (nodeId === null) restore();
-          else checker.restore(nodeId, replica, index, restore);
-        },
+/** One incarnation of a node. */
+export interface ReplicaProcess extends CustomMachineHost {
+  readonly machine: StateMachine;
+  readonly replica: Replica;
+  readonly node: ReplicaNode;
+  readonly coordinator: ReplicaCoordinator;
+}
+
+export interface HealedMembers {
+  members(): readonly VirtualProcess[];
+  /** Runs the simulation until a condition holds. Returns false if it does not in time. */
+  expect(description: string, isMet: () => boolean, extraUs: number): boolean;
+}
+
+export interface MachineScenario {
+  /** Schedules the operator's actions. */
+  start(run: RunContext, hosts: ReplicaHosts): void;
+  createMachine(host: CustomMachineHost): { machine: StateMachine; isDefined: boolean };
+  onStarted(process: ReplicaProcess): void;
+  /** Is called when a leader gives a client the result of a command. */
+  onResult?(process: ReplicaProcess, command: Uint8Array, index: number, result: Uint8Array): void;
+  wallMs(nodeId: number): number;
+  generateCommand(rng: Rng): Uint8Array;
+  describe(command: Uint8Array): string;
+  /** Ends the operator's deployments and faults. */
+  stop(): void;
+  /** Repairs their effects on the nodes that were healed. Returns false if that fails. */
+  heal?(healed: HealedMembers): boolean;
+  /** Runs the final checks, after the healed members have applied all commands. */
+  finish(): void;
+}
+
+export class ReplicaHosts {
+  readonly scenario: MachineScenario;
+  readonly #runOf: () => RunContext;
+  readonly #rng: Rng;
+  readonly #processes = new WeakMap<object, ReplicaProcess>();
+  /** The content of each server's `diverged` file. */
+  readonly #divergedIndexes = new Map<number, number>();
+
+  constructor(scenario: MachineScenario, rng: Rng, runOf: () => RunContext) {
+    this.scenario = scenario;
+    this.#rng = rng;
+    this.#runOf = runOf;
+  }
+
+  /** Returns the current incarnation of a process, unless it is stopped. */
+  find(process: VirtualProcess | undefined): ReplicaProcess | undefined {
+    return process?.running ? this.#processes.get(process.running.node) : undefined;
+  }
+
+  readonly host = (host: CustomMachineHost): HostedMachine => {
+    const { nodeId, serverId, recovered } = host;
+    const { machine, isDefined } = this.scenario.createMachine(host);
+    const replica = new Replica(machine, { nodeId, isDefined, monotonicMs: this.#nowMs });
+    const files = this.#divergedIndexes;
+    replica.inspect(recovered, files.get(serverId) ?? null);
+    if (replica.verifier.divergedIndex === null) files.delete(serverId);
+    replica.listeners.add({
+      onDiverged: (index) => files.set(serverId, index),
+      onRepaired: () => files.delete(serverId),
+    });
+    return { replica, connect: (node) => this.#connect({ ...host, machine, replica, node }) };
+  };
+
+  readonly #nowMs = (): number => this.#runOf().timeline.nowUs() / 1000;
+
+  #connect(parts: Omit<ReplicaProcess, "coordinator">): HostedCoordinator {
+    const { timeline, log } = this.#runOf();
+    const { nodeId, node, replica, enter } = parts;
+    const rng = this.#rng;
+    const coordinator = new ReplicaCoordinator(node, replica, {
+      stateChunkBytes: rng.pick([500, 4000, 1 << 18]),
+      peer: (peerId) => this.#clientOf(process, peerId),
+      clusterMs: this.#nowMs,
+      monotonicMs: this.#nowMs,
+      wallMs: () => this.scenario.wallMs(nodeId),
+      randomSeed: () => rng.integer(0, 2 ** 47 - 1),
+      defer: (task) => timeline.after(rng.tail(100), () => enter(task)),
+      keepState: (_index, done) => timeline.after(rng.tail(10_000), () => enter(() => done(null))),
+      log: (_level, message) => log?.(`node ${nodeId} logs: ${message}`),
+    });
+    const process: ReplicaProcess = { ...parts, coordinator };
+    this.#processes.set(node, process);
+    if (!process.isImpostor) this.scenario.onStarted(process);
+    let tickCount = 0;
+    return {
+      tick: () => void ((tickCount += 1) % TICKS_PER_STEP === 0 && coordinator.tick()),
+      propose: (command, done, onAccepted) =>
+        coordinator.propose(
+          command,
+          (outcome) => {
+            if (outcome.kind !== "applied") return done(outcome);
+            const { index, result } = outcome;
+            if (isSessionNotice(result)) return done({ ...outcome, result });
+            this.scenario.onResult?.(process, command, index, result);
+            // The request handler is written for the key-value store, and only acknowledges the write.
+            const response = { kind: "put", revision: index, prevKv: null } as const;
+            done({ ...outcome, result: { ok: true, response } });
+          },
+          onAccepted,
+        ),
+    };
+  }
+
+  #clientOf({ nodeId, node, enter }: ReplicaProcess, peerId: number): ReplicaPeer {
+    const { timeline, network, fleet } = this.#runOf();
+    const address = node.addressOf(peerId);
+    const target = fleet.processes.find(
+      (each) => each.nodeId === peerId && each.address === address,
+    );
+    const call = <Value>(
+      serve: (peer: ReplicaPeer, reply: Reply<Value>) => void,
+      reply: Reply<Value>,
+    ): void => {
+      let isOpen = true;
+      const finish = (result: Value | Error = NO_RESPONSE): void => {
+        if (isOpen) enter(() => reply(result));
+        isOpen = false;
+        disconnect?.();
       };
-    },
-    describe: (command) => checker.describe(command),
-    intent: (command) => replica.machine.intent?.(command),
-    rows: (rowsMax) => replica.read(() => replica.machine.rows(rowsMax)),
-    maintenance: () => replica.read(() => replica.machine.maintenance?.() ?? null),
-    snapshotBytes: () => replica.machine.snapshotBytes?.() ?? snapshotBytes,
-    freesSpace: (command) => replica.machine.freesSpace?.(command) ?? false,
-  };
+      const peer = this.find(target);
+      const disconnect = target?.connect(() => timeline.soon(finish));
+      timeline.after(disconnect ? 1000 * PEER_TIMEOUT_MS : 0, finish);
+      if (!disconnect || peer === undefined) return;
+      const respond: Reply<Value> = (result) => network.pass(peerId, nodeId, () => finish(result));
+      network.pass(nodeId, peerId, () => peer.enter(() => serve(peer.coordinator, respond)));
+    };
+    return {
+      poll: (request, reply) => call((peer, respond) => peer.poll(request, respond), reply),
+      readState: (request, reply) =>
+        call((peer, respond) => peer.readState(request, respond), reply),
+      override: (request, reply) => call((peer, respond) => peer.override(request, respond), reply),
+    };
+  }
 }
 
-/** Begins a snapshot. The node reads its chunks later, while it applies further commands. */
-function snapshotOf(
-  replica: Replica,
-  onComplete: (bytes: number) => void,
-): IterableIterator<Uint8Array> {
-  const header = new Uint8Array(HEADER_BYTES);
-  putU64(header, 0, replica.index);
-  const chunks = replica.read(() => replica.machine.snapshot());
-  replica.openSnapshotCount += 1;
-  let isOpen = true;
-  let bytes = 0;
-  const close = (): IteratorResult<Uint8Array> => {
-    if (isOpen) replica.openSnapshotCount -= 1;
-    isOpen = false;
-    return { done: true, value: undefined };
-  };
-  const iterator: IterableIterator<Uint8Array> = {
-    [Symbol.iterator]: () => iterator,
-    next() {
-      const step = bytes === 0 ? { value: header } : replica.read(() => chunks.next());
-      if ("done" in step && step.done) {
-        onComplete(bytes);
-        return close();
-      }
-      bytes += step.value.length;
-      return step;
-    },
-    return() {
-      chunks.return?.();
-      return close();
-    },
-  };
-  return iterator;
-}
+const NO_RESPONSE = new Error("the node did not respond");
 
-function restoreFrom(replica: Replica, index: number, bytes: Uint8Array): void {
-  replica.change(() => {
-    replica.upgradeFor(index);
-    const restoring = replica.machine.restore(index);
-    const size = Math.ceil(bytes.length / RESTORE_CHUNK_COUNT);
-    for (let at = 0; at < bytes.length; at += size) restoring.write(bytes.slice(at, at + size));
-    restoring.end();
-  });
-  replica.index = index;
-  replica.restoredIndex = index;
+/** Restarts a process, as a deployment does. A stopped one gets the new release when it starts. */
+export function redeploy(process: VirtualProcess): void {
+  if (process.health === "crashed") return;
+  process.kill();
+  process.start();
 }

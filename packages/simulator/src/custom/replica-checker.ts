@@ -4,12 +4,12 @@
  * restore, so a report names the first command at which replicas differ.
  */
 import type { Invariant, InvariantChecker } from "@raftarium/checker";
-import { EntryContext, type Applied, type StateRow } from "@raftarium/node";
+import type { Applied, ApplyContext, StateRow } from "@raftarium/node";
 import type { FaultCounts } from "../base/fault-counts.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
-import { EPOCH_MS, formatThrownValue, type SimulatedStateMachine } from "./machine.ts";
-import { MigrationError, Replica, type ObservedState } from "./replica.ts";
+import { formatThrownValue, type SimulatedStateMachine } from "./machine.ts";
+import { ObservedMachine, type ObservedState } from "./observed-machine.ts";
 
 /** The names under which a run counts the commands that the machine accepted and rejected. */
 export const COMMAND_COUNTER_NAMES = {
@@ -23,12 +23,6 @@ export const COMMAND_COUNTER_NAMES = {
 
 /** The label of the RNG for the replicas' clocks and random numbers. */
 const HOSTS_LABEL = -1;
-/** The label of the RNG for the leader's clock and the schedule of an upgrade. */
-const CLUSTER_LABEL = -2;
-/** The leader's clock sometimes jumps by up to 10^8 ms (a day), so that long timeouts expire too. */
-const JUMP_EXPONENT_MAX = 8;
-const JUMP_PROBABILITY = 0.05;
-const SWITCH_INDEXES = [5, 60] as const;
 /** The number of distinct errors that one run counts. */
 const ERRORS_MAX = 20;
 
@@ -41,14 +35,15 @@ interface Step extends ObservedState {
 }
 
 interface ReferenceStep extends Step {
-  /** The command, or null for the initial state. */
-  readonly command: Uint8Array | null;
-  readonly number: number;
+  /** The name of the command, the migration or the initial state. */
+  readonly name: string;
+  readonly release: SimulatedStateMachine;
   readonly hasCalledHost: boolean;
-  readonly timeMs: number;
+  /** Repeats the step on another replica, and returns its result. */
+  readonly run: (replica: ObservedMachine) => Uint8Array | null;
 }
 
-interface Ports {
+export interface ReplicaCheckerPorts {
   readonly seed: number;
   readonly checker: InvariantChecker;
   readonly counts: FaultCounts;
@@ -57,29 +52,23 @@ interface Ports {
 
 export class ReplicaChecker {
   readonly custom: SimulatedStateMachine;
-  readonly #ports: Ports;
+  readonly #ports: ReplicaCheckerPorts;
   readonly #rng: Rng;
-  readonly #reference: Replica;
+  readonly #reference: ObservedMachine;
   /** The reference replica's steps by log index, in log order. */
   readonly #steps = new Map<number, ReferenceStep>();
-  readonly #clusterRng: Rng;
-  /** The index from which the new release's version is in force, or 0 without an upgrade. */
-  readonly #switchIndex: number;
-  #jumpedMs = 0;
-  #isVersionRaised: boolean | null = null;
+  commandCount = 0;
   readonly #errors = new Set<string>();
 
-  constructor(custom: SimulatedStateMachine, ports: Ports) {
+  constructor(custom: SimulatedStateMachine, ports: ReplicaCheckerPorts) {
     this.custom = custom;
     this.#ports = ports;
     this.#rng = createRng(ports.seed, HOSTS_LABEL);
-    this.#clusterRng = createRng(ports.seed, CLUSTER_LABEL);
-    this.#switchIndex = custom.upgradeFrom ? this.#clusterRng.integer(...SWITCH_INDEXES) : 0;
-    this.#reference = this.createReplica(this.#switchIndex);
-    this.#guard(
+    this.#reference = this.createReplica(custom.upgradeFrom ?? custom);
+    this.guard(
       null,
       () => "in its initial state",
-      () => this.#recordReference(null, null, EPOCH_MS),
+      () => this.#recordReference("the initial state", null, () => null),
     );
   }
 
@@ -92,35 +81,45 @@ export class ReplicaChecker {
     }
   }
 
-  /** @param restartIndex the index at which the replica is upgraded; by default, a random one */
-  createReplica(restartIndex = this.#randomRestartIndex()): Replica {
-    const upgrade = { restartIndex, switchIndex: this.#switchIndex };
-    return new Replica(
-      this.custom,
-      this.#ports.seed,
-      this.#rng.fork(0),
-      this.#ports.nowUs,
-      upgrade,
+  /** The release that the reference replica runs. */
+  get release(): SimulatedStateMachine {
+    return this.#reference.release;
+  }
+
+  createReplica(release: SimulatedStateMachine): ObservedMachine {
+    return new ObservedMachine(release, this.#ports.seed, this.#rng.fork(0), this.#ports.nowUs);
+  }
+
+  /** Gives the reference replica the new release, because the cluster has completed the upgrade. */
+  completeUpgrade(): void {
+    if (this.release === this.custom) return;
+    const place = "when the new release restores the earlier one's state";
+    this.guard(
+      null,
+      () => place,
+      () => this.#reference.changeRelease(this.custom),
     );
+    this.#ports.counts.add(COMMAND_COUNTER_NAMES.upgraded);
   }
 
-  #randomRestartIndex(): number {
-    const rng = this.#clusterRng;
-    return this.#switchIndex === 0 || rng.happens(0.3) ? 0 : rng.integer(0, this.#switchIndex);
-  }
-
-  /**
-   * Generates a command. While the reference replica runs the earlier release, commands of the new
-   * release are generated only if the upgrade does not raise the state machine's version.
-   */
-  generateCommand(rng: Rng): Uint8Array {
-    const { custom } = this;
-    const { release, machine } = this.#reference;
-    if (release === custom) return custom.generateCommand(rng);
-    this.#isVersionRaised ??=
-      (custom.versionsOf(custom.create())?.latest ?? 1) >
-      (release.versionsOf(machine)?.latest ?? 1);
-    return (this.#isVersionRaised || rng.happens(0.5) ? release : custom).generateCommand(rng);
+  /** Migrates a node's replica at a switch, and checks the outcome. */
+  migrate(nodeId: number, replica: ObservedMachine, version: number, context: ApplyContext): void {
+    const name = `the switch to version ${version} (log index ${context.index})`;
+    const run = (each: ObservedMachine): null => {
+      each.migrate(version, context);
+      return null;
+    };
+    this.guard(
+      nodeId,
+      () => `at ${name}`,
+      () => {
+        if (!this.#steps.has(context.index)) {
+          this.completeUpgrade();
+          this.#recordReference(name, run(this.#reference), run);
+        }
+        this.#compare(nodeId, replica, { result: run(replica), ...replica.observe() });
+      },
+    );
   }
 
   /**
@@ -137,19 +136,20 @@ export class ReplicaChecker {
     this.#report("determinism", null, explanation);
   }
 
-  #contextAt(index: number, timeMs = this.#steps.get(index)!.timeMs): EntryContext {
-    const { checker, seed } = this.#ports;
-    return new EntryContext(index, checker.committedTerm(index), timeMs, Math.abs(seed) % 2 ** 47);
-  }
-
   /** Applies a committed command to a node's replica, and checks the outcome. */
-  apply(nodeId: number, replica: Replica, command: Uint8Array, index: number): Applied<Uint8Array> {
-    const applied = this.#guard(
+  apply(
+    nodeId: number,
+    replica: ObservedMachine,
+    command: Uint8Array,
+    context: ApplyContext,
+  ): Applied<Uint8Array> {
+    const { index } = context;
+    const applied = this.guard(
       nodeId,
       () => `at ${this.#nameOf(index, command)}`,
       () => {
-        if (!this.#steps.has(index)) this.#applyToReference(command, index);
-        const outcome = replica.apply(command, this.#contextAt(index));
+        if (!this.#steps.has(index)) this.#applyToReference(command, context);
+        const outcome = replica.apply(command, context);
         this.#compare(nodeId, replica, { ...replica.observe(), result: outcome.result });
         return outcome;
       },
@@ -158,66 +158,59 @@ export class ReplicaChecker {
   }
 
   /** Restores the snapshot of the state at `index` on a node's replica, and checks the outcome. */
-  restore(nodeId: number, replica: Replica, index: number, restore: () => void): void {
+  restore(
+    nodeId: number,
+    replica: ObservedMachine,
+    snapshotIndex: number,
+    bytes: Uint8Array,
+  ): void {
+    const index = [...this.#steps.keys()].findLast((each) => each <= snapshotIndex)!;
     this.#ports.counts.add(COMMAND_COUNTER_NAMES.restored);
     const place = (): string => `when it restores the snapshot taken after ${this.#nameOf(index)}`;
-    this.#guard(nodeId, place, () => {
-      restore();
+    this.guard(nodeId, place, () => {
+      replica.restore(bytes, snapshotIndex);
+      [replica.index, replica.restoredIndex] = [index, index];
       this.#compare(nodeId, replica, { ...replica.observe(), result: null });
     });
   }
 
   /** Reports an exception in the user's code as a violation, and then returns null. */
-  #guard<Value>(nodeId: number | null, place: () => string, run: () => Value) {
+  guard<Value>(nodeId: number | null, place: () => string, run: () => Value): Value | null {
     try {
       return run();
     } catch (error) {
-      const explanation =
-        error instanceof MigrationError
-          ? error.message
-          : `the state machine throws ${place()}, which would crash the node: ${formatThrownValue(error)}`;
+      const explanation = `the state machine throws ${place()}: ${formatThrownValue(error)}`;
       this.#report("no crash of its own", nodeId, explanation);
       return null;
     }
   }
 
   /** Applies a command while a snapshot is open, which must not change that snapshot. */
-  #applyToReference(command: Uint8Array, index: number): void {
+  #applyToReference(command: Uint8Array, context: ApplyContext): void {
+    const { index } = context;
     const reference = this.#reference;
-    const before = this.#steps.get(reference.index)!.snapshot!;
+    const before = reference.read(() => reference.beginSnapshot()());
     const finishSnapshot = reference.read(() => reference.beginSnapshot());
-    const rng = this.#clusterRng;
-    if (rng.happens(JUMP_PROBABILITY))
-      this.#jumpedMs += Number(`1e${rng.integer(1, JUMP_EXPONENT_MAX)}`);
-    const timeMs = EPOCH_MS + Math.floor(this.#ports.nowUs() / 1000) + this.#jumpedMs;
-    const { release } = reference;
-    const { result } = reference.apply(command, this.#contextAt(index, timeMs));
-    if (release !== reference.release) this.#ports.counts.add(COMMAND_COUNTER_NAMES.upgraded);
+    const run = (each: ObservedMachine): Uint8Array => each.apply(command, context).result;
+    const result = run(reference);
     if (reference.read(finishSnapshot).hash !== before.hash) {
       const explanation =
         `a snapshot that was begun before ${this.#nameOf(index, command)} changes when that ` +
         "command is applied. A node reads the chunks later, so copy the state when the snapshot begins";
       this.#report("snapshot completeness", null, explanation);
     }
-    this.#recordReference(command, result, timeMs);
+    this.#recordReference(this.#nameOf(index, command), result, run);
+    this.commandCount += 1;
   }
 
-  #recordReference(command: Uint8Array | null, result: Uint8Array | null, timeMs: number): void {
+  #recordReference(name: string, result: Uint8Array | null, run: ReferenceStep["run"]): void {
     const reference = this.#reference;
-    const { index, hasJustCalledHost: hasCalledHost } = reference;
-    const number = this.#steps.size;
-    this.#steps.set(index, {
-      ...reference.observe(),
-      result,
-      command,
-      number,
-      hasCalledHost,
-      timeMs,
-    });
+    const { index, release, hasJustCalledHost: hasCalledHost } = reference;
+    this.#steps.set(index, { ...reference.observe(), result, name, release, hasCalledHost, run });
     if (result !== null) this.#countOutcome(index, result);
     const violation = reference.read(() => reference.release.checkInvariant(reference.machine));
     if (violation === null) return;
-    const place = command === null ? "in the initial state" : `after ${this.#nameOf(index)}`;
+    const place = index === 0 ? `in ${name}` : `after ${name}`;
     this.#report("application invariant", null, `the invariant fails ${place}: ${violation}`);
   }
 
@@ -241,12 +234,15 @@ export class ReplicaChecker {
     this.#report("no crash of its own", null, explanation);
   }
 
-  #compare(nodeId: number, replica: Replica, found: Step): void {
+  #compare(nodeId: number, replica: ObservedMachine, found: Step): void {
     const { index, restoredIndex } = replica;
     const expected = this.#steps.get(index)!;
     // Two releases may return different command results and query answers, as long as their states
     // are the same.
-    const isMixed = replica.release === this.custom && index < this.#switchIndex;
+    const isMixed = replica.release !== expected.release;
+    // After an upgrade, equal states may also differ in the order of their fields.
+    const isEqual = found.stateHash !== null && found.stateHash === expected.stateHash;
+    if (isEqual && this.custom.upgradeFrom !== undefined) return;
     const { result, query, answer } = expected;
     const compared = isMixed ? { ...found, result: found.result && result, query, answer } : found;
     const difference = this.#differenceOf(compared, expected);
@@ -277,11 +273,12 @@ export class ReplicaChecker {
 
   /** Returns true if a new replica reaches the reference's state at `index` without a snapshot. */
   #isRepeatable(index: number): boolean {
-    const replica = this.createReplica(this.#switchIndex);
+    const replica = this.createReplica(this.#steps.get(0)!.release);
     let result: Uint8Array | null = null;
-    for (const [at, { command }] of this.#steps) {
-      if (command !== null && at <= index)
-        ({ result } = replica.apply(command, this.#contextAt(at)));
+    for (const [at, { release, run }] of this.#steps) {
+      if (at > index) break;
+      replica.changeRelease(release);
+      result = run(replica);
     }
     return this.#differenceOf({ ...replica.observe(), result }, this.#steps.get(index)!) === null;
   }
@@ -301,15 +298,21 @@ export class ReplicaChecker {
       const query = found.query.length === 0 ? "the empty query" : format(found.query);
       return contrast(`the answer to ${query}`, format(found.answer), format(expected.answer));
     }
+    if (found.stateHash !== null && expected.stateHash !== null) {
+      const isEqual = found.stateHash === expected.stateHash;
+      return isEqual ? null : contrast("the state's hash", found.stateHash, expected.stateHash);
+    }
     if (found.snapshot === null || found.snapshot.hash === expected.snapshot!.hash) return null;
     return contrast("the snapshot", formatDigest(found), formatDigest(expected));
   }
 
   /** Names a command by its number, its log index and its description. */
-  #nameOf(index: number, command = this.#steps.get(index)?.command ?? null): string {
-    if (command === null) return "the initial state";
-    const number = this.#steps.get(index)?.number ?? this.#steps.size;
-    return `command ${number} (log index ${index}), \`${this.describe(command)}\``;
+  #nameOf(index: number, command?: Uint8Array): string {
+    const known = this.#steps.get(index)?.name;
+    return (
+      known ??
+      `command ${this.commandCount + 1} (log index ${index}), \`${this.describe(command!)}\``
+    );
   }
 
   #report(invariant: Invariant, nodeId: number | null, explanation: string): void {

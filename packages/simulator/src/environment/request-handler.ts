@@ -277,7 +277,8 @@ export class RequestHandler extends RequestTracker<NodeRejection> {
       request.mayTakeEffect = outcome.kind === "applied" || outcome.kind === "unknown";
       done(outcome);
     };
-    this.#served.node.propose(command, onOutcome, (index, term) => {
+    const { node, coordinator } = this.#served;
+    (coordinator ?? node).propose(command, onOutcome, (index, term) => {
       if (request.forwardedBy !== null)
         this.#ports.monitor?.reach("a leader appends a forwarded write");
       request.proposed(index, term);

@@ -57,6 +57,8 @@ export interface NodeRejection {
 }
 
 export interface ServedNode {
+  /** Takes the proposals of a custom state machine in place of the node. */
+  readonly coordinator?: Pick<ServedNode["node"], "propose"> | undefined;
   readonly node: NodeApi<KvResult | SessionNotice>;
   readonly kv: KvMachine;
   /** The state machine, with the index of the last command that it applied. */

@@ -1,5 +1,6 @@
 /** One instance of a user's state machine, and what can be observed of its state from outside. */
 import type { Applied, ApplyContext, StateMachine, StateRow } from "@raftarium/node";
+import { runSteps, type EntryContext, type Steps } from "@raftarium/node";
 import { concatenateBytes } from "../checks/divergence.ts";
 import { createRng, type Rng } from "../base/rng.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
@@ -7,6 +8,7 @@ import { createVirtualHost, formatThrownValue } from "./machine.ts";
 import type { SimulatedStateMachine, VirtualHost } from "./machine.ts";
 
 const ROWS_MAX = 200;
+const RESTORE_CHUNK_COUNT = 3;
 /** The clocks of replicas are wrong by up to 10^10 ms (four months), so coarse times differ too. */
 const SKEW_EXPONENT_MAX = 10;
 
@@ -18,6 +20,8 @@ export interface ObservedState {
   readonly answer: Uint8Array | string;
   /** Null if no snapshot could be taken. */
   readonly snapshot: SnapshotDigest | null;
+  /** The machine's own hash of its state, or null if it has none. */
+  readonly stateHash: string | null;
 }
 
 interface SnapshotDigest {
@@ -25,53 +29,25 @@ interface SnapshotDigest {
   readonly hash: number;
 }
 
-/** The schedule of a rolling upgrade on one replica. */
-export interface UpgradeSchedule {
-  /** The replica restarts with the new release before it applies this index. */
-  readonly restartIndex: number;
-  /** All replicas switch to the new release's version before they apply this index. */
-  readonly switchIndex: number;
-}
-
-/** Wraps an error of a migration, so that it is not attributed to the command that follows it. */
-export class MigrationError extends Error {
-  override readonly name = "MigrationError";
-
-  constructor(version: number, index: number, cause: unknown) {
-    const place = `at the switch to version ${version}, before log index ${index}`;
-    super(`the state machine throws ${place}: ${formatThrownValue(cause)}`, { cause });
-  }
-}
-
-export class Replica {
+export class ObservedMachine {
   machine: StateMachine;
   /** The module that created `machine`. */
   release: SimulatedStateMachine;
-  /** The index of the last command that the state reflects. */
+  /** The index of the last command or migration that the state reflects. */
   index = 0;
   /** The index of the snapshot that the replica restored last, or null if it restored none. */
   restoredIndex: number | null = null;
-  /** The number of snapshots that the node is still reading. */
-  openSnapshotCount = 0;
+  /** The snapshots that the node is still reading. */
+  readonly openSnapshots = new Set<object>();
   /** The clock and random number functions that the machine has ever called to change its state. */
   readonly hostCalls = new Set<string>();
   /** True if the most recent change of state called such a function. */
   hasJustCalledHost = false;
-  readonly #custom: SimulatedStateMachine;
   readonly #seed: number;
   readonly #host: VirtualHost;
-  readonly #upgrade: UpgradeSchedule;
 
-  constructor(
-    custom: SimulatedStateMachine,
-    seed: number,
-    rng: Rng,
-    nowUs: () => number,
-    upgrade: UpgradeSchedule,
-  ) {
-    this.#upgrade = upgrade;
-    this.release = custom.upgradeFrom ?? custom;
-    this.#custom = custom;
+  constructor(release: SimulatedStateMachine, seed: number, rng: Rng, nowUs: () => number) {
+    this.release = release;
     this.#seed = seed;
     let skewMs = rng.integer(-9, 9);
     for (let count = rng.integer(0, SKEW_EXPONENT_MAX - 1); count > 0; count -= 1) skewMs *= 10;
@@ -86,35 +62,66 @@ export class Replica {
     this.machine = this.change(() => this.release.create());
   }
 
-  /**
-   * Restarts the replica with the new release if its upgrade is scheduled at or before `index`.
-   * Must be called inside `change`.
-   */
-  upgradeFor(index: number): void {
-    const custom = this.#custom;
-    if (this.release === custom || index < this.#upgrade.restartIndex) return;
-    const next = custom.create();
-    const versions = custom.versionsOf(next);
-    const version = this.release.versionsOf(this.machine)?.current() ?? 1;
-    if (
-      this.index === 0 &&
-      version >= (versions?.oldest ?? 1) &&
-      version <= (versions?.latest ?? 1)
-    ) {
-      // A node without a snapshot begins with the new release's initial state.
-      versions?.begin(version);
-    } else {
+  /** Moves the state to another release. The nodes restart instead, so only a reference needs this. */
+  changeRelease(release: SimulatedStateMachine): void {
+    if (this.release === release) return;
+    const next = this.change(() => release.create());
+    this.change(() => {
       const restoring = next.restore(this.index);
       for (const chunk of this.machine.snapshot()) restoring.write(chunk);
       restoring.end();
-    }
-    [this.machine, this.release] = [next, custom];
+    });
+    [this.machine, this.release] = [next, release];
+  }
+
+  migrate(version: number, context: ApplyContext): void {
+    this.change(() => this.release.versionsOf(this.machine)?.migrate(version, false, context));
+    this.index = context.index;
+  }
+
+  /** Returns the machine's own hash, or null if it has none. */
+  stateHash(): string | null {
+    return this.read(() => {
+      const hash = this.machine.stateHash?.() ?? null;
+      const isSteps = typeof hash === "object" && hash !== null && "next" in hash;
+      const value = isSteps ? runSteps(hash as Steps<number | Uint8Array>) : hash;
+      return value instanceof Uint8Array ? value.join() : (value?.toString() ?? null);
+    });
+  }
+
+  /** Begins a snapshot for a node, which reads its chunks while it applies further commands. */
+  openSnapshot(): IterableIterator<Uint8Array> {
+    const chunks = this.read(() => this.machine.snapshot());
+    this.openSnapshots.add(chunks);
+    const iterator: IterableIterator<Uint8Array> = {
+      [Symbol.iterator]: () => iterator,
+      next: () => {
+        const step = this.read(() => chunks.next());
+        if (step.done === true) this.openSnapshots.delete(chunks);
+        return step;
+      },
+      return: () => {
+        this.openSnapshots.delete(chunks);
+        return chunks.return?.() ?? { done: true, value: undefined };
+      },
+    };
+    return iterator;
+  }
+
+  /** Restores a snapshot. As on a real node, its chunks differ from those that were written. */
+  restore(bytes: Uint8Array, snapshotIndex: number): void {
+    this.change(() => {
+      const restoring = this.machine.restore(snapshotIndex);
+      const size = Math.ceil(bytes.length / RESTORE_CHUNK_COUNT);
+      for (let at = 0; at < bytes.length; at += size) restoring.write(bytes.slice(at, at + size));
+      restoring.end();
+    });
   }
 
   /** Runs code that may change the state, with this replica's own clock and random numbers. */
   change<Value>(run: () => Value): Value {
     this.hasJustCalledHost = false;
-    return this.#custom.runOn(this.#host, run);
+    return this.release.runOn(this.#host, run);
   }
 
   /**
@@ -123,7 +130,7 @@ export class Replica {
    */
   read<Value>(run: (rng: Rng) => Value): Value {
     const rng = createRng(this.#seed, this.index);
-    return this.#custom.runOn(
+    return this.release.runOn(
       createVirtualHost(rng, () => 0),
       () => run(rng),
     );
@@ -131,13 +138,11 @@ export class Replica {
 
   apply(command: Uint8Array, context: ApplyContext): Applied<Uint8Array> {
     const { index } = context;
+    // Several replicas get the same context, and each must get the same random numbers.
+    (context as EntryContext).rewind();
     const applied = this.change(() => {
-      this.upgradeFor(index);
-      if (index >= this.#upgrade.switchIndex) this.#migrate(index);
       const steps = this.machine.applyInSteps?.(command, index, context) ?? null;
-      if (steps === null) return this.machine.apply(command, index, context);
-      for (let step = steps.next(); ; step = steps.next())
-        if (step.done === true) return step.value;
+      return steps === null ? this.machine.apply(command, index, context) : runSteps(steps);
     });
     if (!((applied as Partial<typeof applied> | undefined)?.result instanceof Uint8Array)) {
       const found =
@@ -158,8 +163,9 @@ export class Replica {
         rows: this.machine.rows(ROWS_MAX).map(({ key, value }) => ({ key, value })),
         query,
         answer: this.#answer(query),
+        stateHash: this.stateHash(),
         // A machine need not support two snapshots at the same time.
-        snapshot: this.openSnapshotCount > 0 ? null : this.beginSnapshot()(),
+        snapshot: this.openSnapshots.size > 0 ? null : this.beginSnapshot()(),
       };
     });
   }
@@ -181,15 +187,6 @@ export class Replica {
       const all = concatenateBytes(chunks);
       return { bytes: all.length, hash: fingerprintOf(all) };
     };
-  }
-
-  #migrate(index: number): void {
-    const versions = this.release.versionsOf(this.machine);
-    try {
-      versions?.migrate(versions.latest);
-    } catch (error) {
-      throw new MigrationError(versions!.latest, index, error);
-    }
   }
 
   #answer(query: Uint8Array): ObservedState["answer"] {

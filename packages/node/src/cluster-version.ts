@@ -1,0 +1,17 @@
+/**
+ * The cluster version names the rules by which the log of a custom state machine is applied. It is
+ * part of the replicated state, so every release applies an entry as the release that acknowledged it
+ * did. The leader raises it with a switch entry once every member supports the next one.
+ *
+ * To change how an entry is applied, add a version here, and keep the old behavior below it.
+ */
+export const CLUSTER_VERSION = {
+  /** Raftarium 0.2.0. The context of `apply` is the plain object `{ index }`. */
+  plain: 0,
+  /** Raftarium 0.3.0. Commands have timestamps, and fail if a stored value would be converted. */
+  timestamps: 1,
+  /** Raftarium 0.4.0. Stored values are converted, and replicas compare hashes of their states. */
+  stateHashes: 2,
+} as const;
+
+export const LATEST_CLUSTER_VERSION: number = CLUSTER_VERSION.stateHashes;

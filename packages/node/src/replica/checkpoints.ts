@@ -1,0 +1,97 @@
+/** Decides from the members' reports what the leader's next checkpoint records. */
+import type { Configuration, NodeId } from "@raftarium/raft";
+import { CLUSTER_VERSION } from "../cluster-version.ts";
+import { UNKNOWN_CHECKSUM } from "./checksums.ts";
+import type { Checkpoint, IndexRange } from "./entries.ts";
+import { isQuorum, votersOf, type Poll, type Report } from "./ports.ts";
+import type { Replica } from "./replica.ts";
+import { spanOf } from "./verifier.ts";
+import { tally } from "./votes.ts";
+
+/** The leader's knowledge of the members, including itself. */
+export interface Survey {
+  readonly configuration: Configuration;
+  readonly poll: Poll;
+  /** The responses to `poll`. */
+  readonly reports: ReadonlyMap<NodeId, Report>;
+  /** The latest report of each reachable member, which may be for an earlier poll. */
+  readonly latest: ReadonlyMap<NodeId, Report>;
+  /** The reachable members that have not responded to `poll` yet. */
+  readonly awaited: readonly NodeId[];
+}
+
+/** Returns null if there is nothing to record, or if votes that matter are still to come. */
+export function decideCheckpoint(
+  { state, verifier }: Replica,
+  { configuration, poll, reports, latest, awaited }: Survey,
+  isHashDue: boolean,
+): Checkpoint | null {
+  if (!isQuorum(configuration, [...reports.keys()])) return null;
+  const voters = votersOf(configuration);
+  // Nodes that have diverged in the same way must not outvote the others.
+  const healthy = [...reports].filter(([id, report]) => voters.includes(id) && !report.isDiverged);
+  const outcomes = tally(
+    configuration,
+    healthy.map(([id, { checksums }]) => [id, checksums]),
+    poll.count,
+  );
+  const hashers = healthy.filter(
+    ([, { hashIndex }]) => hashIndex > 0 && hashIndex === state.hashIndex,
+  );
+  const hashes = tally(
+    configuration,
+    hashers.map(([id, { hash }]) => [id, [hash]]),
+    Number(hashers.length > 0),
+  );
+  if (!(outcomes.isFinal && hashes.isFinal) && awaited.some((id) => voters.includes(id)))
+    return null;
+
+  // The leader could apply nothing behind the checkpoint until its own hash is complete.
+  const isOwnPending = verifier.own.index > 0 && verifier.own.hash === 0;
+  const hash = isOwnPending ? UNKNOWN_CHECKSUM : (hashes.values[0] ?? UNKNOWN_CHECKSUM);
+  const isConfirmed = hash !== UNKNOWN_CHECKSUM;
+  const isHashing = isOwnPending || (!isConfirmed && hashers.some(([, each]) => each.hash === 0));
+  const startsHash =
+    isHashDue && !isHashing && [...reports.values()].some((each) => each.needsHash);
+
+  const canRecordTies = state.clusterVersion >= CLUSTER_VERSION.stateHashes;
+  let { tiedIndex } = state;
+  let checksums = outcomes.values;
+  if (hashes.tiedAt >= 0 && !isHashing) tiedIndex ||= verifier.unverifiedIndex || state.hashIndex;
+  else if (outcomes.tiedAt >= 0 && canRecordTies) {
+    tiedIndex ||= poll.firstIndex + outcomes.tiedAt;
+    // Without a hash, these checksums are the only evidence, so they wait for the missing voters.
+    if (!verifier.canHash && verifier.stopsOnDivergence)
+      checksums = checksums.slice(0, outcomes.tiedAt);
+  } else if (verifier.canHash ? isConfirmed : poll.count > 0) tiedIndex = 0;
+
+  const disputed = canRecordTies
+    ? newDispute(latest.values(), tiedIndex > 0, state.disputes)
+    : null;
+  const isNews = isConfirmed || startsHash || tiedIndex !== state.tiedIndex || disputed !== null;
+  if (!isNews && checksums.length === 0) return null;
+  const hashIndex = isConfirmed ? state.hashIndex : 0;
+  return {
+    firstIndex: poll.firstIndex,
+    checksums,
+    hashIndex,
+    hash,
+    startsHash,
+    tiedIndex,
+    disputed,
+  };
+}
+
+/** Returns the commands that a differing member has acknowledged, unless the log already names them. */
+function newDispute(
+  reports: Iterable<Report>,
+  isTied: boolean,
+  known: readonly IndexRange[],
+): IndexRange | null {
+  const isKnown = ({ firstIndex, lastIndex }: IndexRange): boolean =>
+    known.some((range) => range.firstIndex <= firstIndex && lastIndex <= range.lastIndex);
+  const ranges = [...reports]
+    .flatMap((report) => (isTied || report.divergedIndex > 0 ? (report.acknowledged ?? []) : []))
+    .filter((range) => !isKnown(range));
+  return ranges.length === 0 ? null : spanOf(ranges);
+}

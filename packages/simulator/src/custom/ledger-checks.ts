@@ -1,0 +1,138 @@
+/** Checks a ledger's replicas against the guarantees for state machines in docs/internals/safety.md. */
+import { readCommand, readReplicaEntry, runSteps, type Steps } from "@raftarium/node";
+import { decodeOutcome, decodeValue } from "@raftarium/node/machine";
+import type { StateMachine } from "@raftarium/node";
+import type { RunContext } from "../clients/run-context.ts";
+import type { ReplicaProcess } from "./hosted-machine.ts";
+import { ledgerText, readLedger, type LedgerCommand } from "./ledger.ts";
+
+interface Response {
+  readonly id: number;
+  readonly index: number;
+  /** The amount that was booked, or null if the command definitely failed. */
+  readonly amount: number | null;
+  readonly leader: ReplicaProcess;
+}
+
+export class LedgerChecks {
+  /** False as long as every release that has run gives the same states. */
+  mayDiffer = false;
+  readonly #run: RunContext;
+  readonly #hashes = new Map<string, unknown>();
+  readonly #states = new Map<unknown, string>();
+  /** The nodes that had each state, by the index of a comparison. */
+  readonly #holders = new Map<number, Map<string, Set<number>>>();
+  readonly #responses: Response[] = [];
+
+  constructor(run: RunContext) {
+    this.#run = run;
+  }
+
+  fail(explanation: string, ...nodeIds: number[]): void {
+    this.#run.checker.report({ invariant: "state-machine safety", explanation, nodeIds });
+  }
+
+  watch({ nodeId, machine, replica, node }: ReplicaProcess): void {
+    const { counts, log, rng } = this.#run;
+    const stateHash = machine.stateHash!.bind(machine) as () => Steps<number>;
+    machine.stateHash = () => {
+      const hash = runSteps(stateHash());
+      this.#recordHash(nodeId, replica.verifier.own.index, machine, hash);
+      return afterSteps(rng.happens(0.2) ? rng.integer(1, 50) : 0, hash);
+    };
+    const onDifference = (kind: string) => (index: number) => {
+      counts.add(`replicas: ${kind}`);
+      log?.(`node ${nodeId} reports a ${kind} from index ${index}`);
+      if (!this.mayDiffer) this.fail(`node ${nodeId} reports a ${kind} of equal states`, nodeId);
+    };
+    replica.listeners.add({
+      onDiverged: onDifference("divergence"),
+      onTied: onDifference("tie"),
+      onRepaired: () => counts.add("replicas: repair"),
+      onDisputed: () => counts.add("replicas: disputed commands"),
+      onMigrationFailed: () => counts.add("replicas: migration failed at the switch"),
+      onSwitched: (version) => version > 1 && counts.add("replicas: switch to a later version"),
+    });
+    const propose = node.propose.bind(node);
+    node.propose = (bytes, ...callbacks) => {
+      const entry = readReplicaEntry(bytes);
+      if (entry.kind === "checkpoint" && entry.hashIndex > 0) {
+        this.#checkMajority(nodeId, entry.hashIndex, node.configuration().voters);
+      }
+      propose(bytes, ...callbacks);
+    };
+  }
+
+  recordResult(
+    leader: ReplicaProcess,
+    logged: Uint8Array,
+    index: number,
+    result: Uint8Array,
+  ): void {
+    const { id } = decodeValue(
+      (readCommand(logged) as { command: Uint8Array }).command,
+    ) as LedgerCommand;
+    const outcome = decodeOutcome(result);
+    const amount = "value" in outcome ? (outcome.value as number) : null;
+    if (amount !== null || leader.replica.verifier.isConfirmed(index)) {
+      this.#responses.push({ id, index, amount, leader });
+    }
+  }
+
+  /** Checks the final state against everything that clients were told. */
+  checkResponses(
+    { nodeId, machine, replica }: ReplicaProcess,
+    running: readonly ReplicaProcess[],
+  ): void {
+    const { bookings, migrationCount } = readLedger(machine);
+    if (migrationCount > 1)
+      this.fail(`node ${nodeId} ran one migration ${migrationCount} times`, nodeId);
+    for (const { id, index, amount, leader } of this.#responses) {
+      const found = bookings.get(id)?.amount ?? null;
+      if (found === amount) continue;
+      const { acknowledged } = leader.replica.verifier;
+      // The fault model excludes a faulty leader that is lost before it has reported its commands.
+      const isLost = amount !== null && this.mayDiffer && !running.includes(leader);
+      const excused = [
+        ...replica.state.disputes,
+        ...(isLost && acknowledged ? [acknowledged] : []),
+      ];
+      if (excused.some((range) => range.firstIndex <= index && index <= range.lastIndex)) continue;
+      return this.fail(
+        `node ${leader.nodeId} reported command ${id} at index ${index} as ${amount ?? "failed"}, ` +
+          `but node ${nodeId} has ${found ?? "no booking"}, and reports no dispute for it`,
+        nodeId,
+      );
+    }
+  }
+
+  #recordHash(nodeId: number, index: number, machine: StateMachine, hash: number): void {
+    const text = ledgerText(machine);
+    // States at different indexes are never compared, so their 32-bit hashes may collide.
+    const key = `${index} ${hash}`;
+    if ((this.#hashes.get(text) ?? hash) !== hash)
+      this.fail("equal states have different hashes", nodeId);
+    if ((this.#states.get(key) ?? text) !== text)
+      this.fail("different states have equal hashes", nodeId);
+    this.#hashes.set(text, hash);
+    this.#states.set(key, text);
+    const holders = this.#holders.get(index) ?? new Map<string, Set<number>>();
+    this.#holders.set(
+      index,
+      holders.set(text, (holders.get(text) ?? new Set<number>()).add(nodeId)),
+    );
+  }
+
+  #checkMajority(leaderId: number, index: number, voters: readonly number[]): void {
+    const groups = [...(this.#holders.get(index)?.values() ?? [])];
+    if (groups.some((group) => 2 * voters.filter((id) => group.has(id)).length > voters.length))
+      return;
+    this.fail(`node ${leaderId} confirms a state at index ${index} that no majority had`, leaderId);
+  }
+}
+
+/** Delays a hash, as a large state would. */
+function* afterSteps(count: number, hash: number): Steps<number> {
+  for (let left = count; left > 0; left -= 1) yield;
+  return hash;
+}

@@ -1,0 +1,278 @@
+/**
+ * The operator of a ledger. It deploys upgrades, rollbacks, refactorings, broken migrations and faulty
+ * releases, sets one clock wrong, and repairs nodes. In the end it follows the upgrade guide.
+ */
+import { readReplicaEntry } from "@raftarium/node";
+import { decodeValue, encodeValue, formatValue } from "@raftarium/node/machine";
+import type { CustomMachineHost } from "../base/environment.ts";
+import type { Rng } from "../base/rng.ts";
+import type { RunContext } from "../clients/run-context.ts";
+import type { VirtualProcess } from "../environment/process.ts";
+import {
+  redeploy,
+  type HealedMembers,
+  type MachineScenario,
+  type ReplicaHosts,
+  type ReplicaProcess,
+} from "./hosted-machine.ts";
+import { LedgerChecks } from "./ledger-checks.ts";
+import { createLedger, ledgerText, type LedgerRelease } from "./ledger.ts";
+import { EPOCH_MS } from "./machine.ts";
+
+const DAY_MS = 86_400_000;
+const ACTION_US = 1_000_000;
+/** The time for a repair or a comparison, in which several requests to lost peers may time out. */
+const PATIENCE_US = 30_000_000;
+const FIRST_RELEASE: LedgerRelease = {
+  version: 1,
+  isRefactored: false,
+  bug: null,
+  migration: "works",
+};
+
+export class LedgerScenario implements MachineScenario {
+  readonly #rng: Rng;
+  #run!: RunContext;
+  #hosts!: ReplicaHosts;
+  #checks!: LedgerChecks;
+  readonly #releases = new Map<number, LedgerRelease>();
+  /** The release of the nodes that got no other one. */
+  readonly #base: LedgerRelease;
+  /** The nodes that may get a faulty release. */
+  readonly #faultyIds: readonly number[];
+  /** The highest version that a leader has proposed. No rollback goes below it. */
+  #versionMin = 1;
+  #targetVersion = 1;
+  readonly #clock: { readonly nodeId: number; skewMs: number; wasUnchecked: boolean };
+  /** The highest version that each server can run now, and that each node could ever run. */
+  readonly #usable = new Map<number, number>();
+  readonly #offered = new Map<number, number>();
+  readonly #repairing = new Set<ReplicaProcess>();
+  #isStopped = false;
+  #commandCount = 0;
+  #healed: HealedMembers | null = null;
+
+  constructor(rng: Rng) {
+    this.#rng = rng;
+    this.#base = {
+      ...FIRST_RELEASE,
+      migration: rng.happens(0.3) ? "throws for some states" : "works",
+    };
+    this.#faultyIds = rng.pick([[], [1], [2], [1, 2, 3, 4, 5]]);
+    this.#clock = { nodeId: rng.integer(1, 3), skewMs: 0, wasUnchecked: false };
+  }
+
+  start(run: RunContext, hosts: ReplicaHosts): void {
+    [this.#run, this.#hosts, this.#checks] = [
+      run,
+      hosts,
+      new LedgerChecks({ ...run, rng: this.#rng }),
+    ];
+    const act = (): void => {
+      if (this.#isStopped) return;
+      this.#act(this.#rng.pick(run.fleet.all));
+      run.timeline.after(this.#rng.integer(0, 1.5 * ACTION_US), act);
+    };
+    run.timeline.after(ACTION_US, act);
+  }
+
+  createMachine({
+    nodeId,
+    serverId,
+  }: CustomMachineHost): ReturnType<MachineScenario["createMachine"]> {
+    const release = this.#releases.get(nodeId) ?? this.#base;
+    const version = Math.max(release.version, this.#versionMin);
+    // A node that lacks a working migration cannot follow a switch, so the operator corrects it.
+    const { migration } = this.#versionMin > 1 ? this.#base : release;
+    this.#checks.mayDiffer ||= release.bug !== null;
+    const usable = migration === "throws" ? 1 : version;
+    this.#usable.set(serverId, usable);
+    this.#offered.set(nodeId, Math.max(usable, this.#offered.get(nodeId) ?? 1));
+    return { machine: createLedger({ ...release, version, migration }), isDefined: true };
+  }
+
+  onStarted(process: ReplicaProcess): void {
+    this.#checks.watch(process);
+    const { node } = process;
+    const propose = node.propose.bind(node);
+    node.propose = (bytes, ...callbacks) => {
+      const entry = readReplicaEntry(bytes);
+      if (entry.kind === "switch") this.#beforeSwitch(process, entry.version);
+      if (entry.kind === "command") this.#checkTimestamp(process, entry.timeMs);
+      propose(bytes, ...callbacks);
+    };
+  }
+
+  readonly onResult: LedgerChecks["recordResult"] = (...result) =>
+    this.#checks.recordResult(...result);
+
+  wallMs(nodeId: number): number {
+    const skewMs = nodeId === this.#clock.nodeId ? this.#clock.skewMs : 0;
+    return EPOCH_MS + Math.floor(this.#run.timeline.nowUs() / 1000) + skewMs;
+  }
+
+  generateCommand(rng: Rng): Uint8Array {
+    return encodeValue({ id: (this.#commandCount += 1), amount: rng.integer(-1, 3) });
+  }
+
+  describe(command: Uint8Array): string {
+    return formatValue(decodeValue(command));
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#clock.skewMs = 0;
+    for (const [nodeId, { bug }] of this.#releases)
+      if (bug !== null) this.#deploy(nodeId, { bug: null });
+  }
+
+  heal(healed: HealedMembers): boolean {
+    this.#healed = healed;
+    if (!this.#checks.mayDiffer) return true;
+    // A difference that is found later, once enough members have caught up, is repaired then.
+    const repair = (): void => {
+      this.#repairAll(healed.members());
+      this.#run.timeline.after(ACTION_US, repair);
+    };
+    repair();
+    const startIndex = this.#run.checker.commitIndex;
+    return this.#waitFor("be verified after a repair", (each) => isVerified(each, startIndex));
+  }
+
+  finish(): void {
+    const { checker } = this.#run;
+    if (!this.#waitFor("be verified", (each) => isVerified(each, checker.commitIndex))) return;
+    const members = this.#members();
+    if (new Set(members.map(({ machine }) => ledgerText(machine))).size > 1) {
+      this.#checks.fail("all healed members are verified, but their states differ");
+    }
+    const [first] = members;
+    if (first === undefined) return;
+    this.#checks.checkResponses(first, members);
+    if (!this.#isFrozen(first)) return;
+    this.#run.counts.add("replicas: time reset");
+    this.#waitFor("reset the time", (each) => {
+      if (this.#isFrozen(each) && !this.#repairing.has(each)) {
+        this.#repairing.add(each);
+        each.enter(() => each.coordinator.resetTime(() => this.#repairing.delete(each)));
+      }
+      return !this.#isFrozen(each);
+    });
+  }
+
+  #act({ nodeId }: VirtualProcess): void {
+    const rng = this.#rng;
+    const action = rng.pick([
+      "roll out",
+      "roll back",
+      "refactor",
+      "break",
+      "break",
+      "clock",
+      "repair",
+    ] as const);
+    if (action === "roll out") {
+      this.#targetVersion = Math.min(3, this.#versionMin + 1);
+      for (const each of this.#run.fleet.all) {
+        const migration = rng.happens(0.1) ? "throws" : this.#base.migration;
+        const deploy = (): void => {
+          if (!this.#isStopped)
+            this.#deploy(each.nodeId, { version: this.#targetVersion, migration });
+        };
+        this.#run.timeline.after(rng.integer(0, ACTION_US), deploy);
+      }
+    } else if (action === "roll back") this.#deploy(nodeId, { version: 1, bug: null });
+    else if (action === "refactor") this.#deploy(nodeId, { isRefactored: rng.happens(0.7) });
+    else if (action === "clock") this.#clock.skewMs = rng.pick([0, -DAY_MS, 365 * DAY_MS]);
+    else if (action === "repair") this.#repairAll(this.#run.fleet.all);
+    else if (this.#faultyIds.length > 0) {
+      const bug = rng.pick(["other amount", "accepts refunds", "rejects payments"] as const);
+      this.#deploy(rng.pick(this.#faultyIds), { bug });
+    }
+  }
+
+  #deploy(nodeId: number, change: Partial<LedgerRelease>): void {
+    const { fleet, log } = this.#run;
+    log?.(`node ${nodeId} gets the release ${formatValue(change)}`);
+    this.#releases.set(nodeId, { ...(this.#releases.get(nodeId) ?? this.#base), ...change });
+    for (const process of fleet.processes) if (process.nodeId === nodeId) redeploy(process);
+  }
+
+  /**
+   * Upgrades the processes that a switch would stop: those that are no members yet, and those that were
+   * rolled back after their last report. Each member must have offered the version.
+   */
+  #beforeSwitch(leader: ReplicaProcess, version: number): void {
+    const { fleet, timeline } = this.#run;
+    const { voters } = leader.node.configuration();
+    const unready = voters.find((id) => (this.#offered.get(id) ?? 1) < version);
+    if (unready !== undefined && !leader.replica.isEmpty) {
+      this.#checks.fail(
+        `node ${leader.nodeId} switches to version ${version}, which node ${unready} never could run`,
+      );
+    }
+    this.#versionMin = Math.max(this.#versionMin, version);
+    for (const process of fleet.processes) {
+      if ((this.#usable.get(process.serverId) ?? version) < version)
+        timeline.soon(() => redeploy(process));
+    }
+  }
+
+  #checkTimestamp({ nodeId, node }: ReplicaProcess, timeMs: number): void {
+    // Nobody can check the clock of the only voter.
+    this.#clock.wasUnchecked ||= node.configuration().voters.length === 1;
+    if (timeMs <= this.wallMs(0) + DAY_MS || this.#clock.wasUnchecked) return;
+    this.#checks.fail(`node ${nodeId} gives a command the time of the one wrong clock`, nodeId);
+  }
+
+  #isFrozen({ replica }: ReplicaProcess): boolean {
+    return replica.state.timeMs > this.wallMs(0) + DAY_MS;
+  }
+
+  #members(processes = this.#healed!.members()): ReplicaProcess[] {
+    return processes.flatMap((process) => this.#hosts.find(process) ?? []);
+  }
+
+  /** Repairs each member that has diverged, and names a source if there is a tie or no healthy member. */
+  #repairAll(processes: readonly VirtualProcess[]): void {
+    const members = this.#members(processes);
+    const healthy = members.filter(({ replica }) => replica.verifier.divergedIndex === null);
+    const leader = members.find(({ node }) => node.basicStatus().role === "leader");
+    if (leader === undefined || members.some((each) => this.#repairing.has(each))) return;
+    if (healthy.length === 0 || leader.replica.state.tiedIndex > 0) {
+      this.#run.counts.add("replicas: source named");
+      return this.#repair(leader, this.#rng.pick(healthy.length > 0 ? healthy : members).nodeId);
+    }
+    for (const each of members) if (!healthy.includes(each)) this.#repair(each, null);
+  }
+
+  #repair(process: ReplicaProcess, sourceId: number | null): void {
+    this.#repairing.add(process);
+    process.enter(() =>
+      process.coordinator.repair(sourceId, (result) => {
+        this.#repairing.delete(process);
+        this.#run.log?.(
+          `the repair of node ${process.nodeId} from ${sourceId ?? "any"} ends: ${String(result)}`,
+        );
+      }),
+    );
+  }
+
+  /** Runs the simulation until all healed members meet a condition. Returns false if they never do. */
+  #waitFor(goal: string, isMet: (process: ReplicaProcess) => boolean): boolean {
+    const healed = this.#healed!;
+    const areAllMet = (): boolean =>
+      this.#members().filter(isMet).length === healed.members().length;
+    return healed.expect(`every healed member to ${goal}`, areAllMet, PATIENCE_US);
+  }
+}
+
+/** Returns true if a majority has confirmed the node's state, including all commands through `index`. */
+function isVerified(
+  { node, replica: { verifier, state } }: ReplicaProcess,
+  index: number,
+): boolean {
+  const isCovered = verifier.verifiedIndex >= Math.max(1, Math.min(index, state.commandIndex));
+  const isHealthy = verifier.divergedIndex === null && state.tiedIndex === 0;
+  return isCovered && isHealthy && node.basicStatus().appliedIndex >= index;
+}

@@ -1,0 +1,81 @@
+/** The state machine of the seeds that test upgrades and divergence, in all its releases. */
+import { decodeValue, defineStateMachine, type DefinedStateMachine } from "@raftarium/node/machine";
+import type { ApplyContext, StateMachine } from "@raftarium/node";
+
+export interface LedgerRelease {
+  /** Version 2 has a migration, which version 3 inherits through a spread. */
+  readonly version: number;
+  /** If true, `apply` reaches the same states in another way, and words its errors differently. */
+  readonly isRefactored: boolean;
+  /** A change of `apply` without a new version. */
+  readonly bug: "other amount" | "accepts refunds" | "rejects payments" | null;
+  readonly migration: "works" | "throws" | "throws for some states";
+}
+
+/** A negative amount is a refund, which a correct release rejects. */
+export interface LedgerCommand {
+  readonly id: number;
+  readonly amount: number;
+}
+
+interface Booking {
+  readonly amount: number;
+  readonly atMs: number;
+}
+
+export interface Ledger {
+  bookings: Map<number, Booking>;
+  last: Booking | null;
+  migrationCount: number;
+}
+
+const initial = (): Ledger => ({ bookings: new Map(), last: null, migrationCount: 0 });
+
+export function createLedger({
+  version,
+  isRefactored,
+  bug,
+  migration,
+}: LedgerRelease): DefinedStateMachine {
+  const apply = (
+    state: Ledger,
+    { id, amount: given }: LedgerCommand,
+    { timeMs: atMs }: ApplyContext,
+  ): number => {
+    const isRefused =
+      given < 0 ? bug !== "accepts refunds" : bug === "rejects payments" && given === 1;
+    if (isRefused) throw new Error(isRefactored ? "refused" : "invalid amount");
+    const amount = bug === "other amount" && given === 1 ? 100 : given;
+    if (isRefactored) {
+      state.last = { atMs, amount };
+      if (id % 8 === 0) state.bookings = new Map(state.bookings);
+      state.bookings.set(id, { ...state.last });
+    } else {
+      state.bookings.set(id, (state.last = { amount, atMs }));
+    }
+    return amount;
+  };
+  const migrate = (state: Ledger): Ledger => {
+    const fails =
+      migration === "throws for some states"
+        ? state.bookings.size % 2 === 1
+        : migration === "throws";
+    if (fails) throw new Error("cannot convert a booking");
+    return { ...state, migrationCount: state.migrationCount + 1 };
+  };
+  const first = defineStateMachine({ name: "ledger", initial, apply });
+  const second = defineStateMachine({ ...first, version: 2, previous: first, migrate });
+  const third = defineStateMachine({ ...second, version: 3, previous: second });
+  return [first, second, third][version - 1]!.create();
+}
+
+export function readLedger(machine: StateMachine): Ledger {
+  return decodeValue(machine.query(new Uint8Array())) as Ledger;
+}
+
+/** Returns a text that is equal for equal states, without using the hash that is under test. */
+export function ledgerText(machine: StateMachine): string {
+  const { bookings, migrationCount } = readLedger(machine);
+  const rows = Array.from(bookings, ([id, { amount, atMs }]) => `${id} ${amount} ${atMs}`);
+  return [(machine as DefinedStateMachine).versions.current(), migrationCount, ...rows].join();
+}

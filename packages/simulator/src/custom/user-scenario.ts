@@ -1,0 +1,183 @@
+/** Runs a user's state machine under a `ReplicaChecker`, with a rolling upgrade if there are two releases. */
+import { runSteps, type StateMachine, type VersionedMachine } from "@raftarium/node";
+import type { CustomMachineHost } from "../base/environment.ts";
+import type { Rng } from "../base/rng.ts";
+import { concatenateBytes } from "../checks/divergence.ts";
+import type { RunContext } from "../clients/run-context.ts";
+import { redeploy, type MachineScenario, type ReplicaProcess } from "./hosted-machine.ts";
+import { EPOCH_MS, createVirtualHost, type SimulatedStateMachine } from "./machine.ts";
+import type { ObservedMachine } from "./observed-machine.ts";
+import { ReplicaChecker, type ReplicaCheckerPorts } from "./replica-checker.ts";
+
+/** All clocks sometimes jump by up to 10^8 ms (a day), so that long timeouts expire too. */
+const JUMP_EXPONENT_MAX = 8;
+const JUMP_PROBABILITY = 0.05;
+/** The number of commands before an upgrade begins. */
+const UPGRADE_COMMANDS = [3, 30] as const;
+const RESTART_INTERVAL_US_MAX = 500_000;
+
+export class UserScenario implements MachineScenario {
+  readonly #custom: SimulatedStateMachine;
+  readonly #checker: ReplicaChecker;
+  readonly #ports: ReplicaCheckerPorts;
+  readonly #rng: Rng;
+  /** The nodes that still run the earlier release, or null until the upgrade begins. */
+  #outdatedIds: number[] | null = null;
+  #isVersionRaised = false;
+  #isStopped = false;
+  #jumpedMs = 0;
+
+  constructor(custom: SimulatedStateMachine, ports: ReplicaCheckerPorts, rng: Rng) {
+    this.#custom = custom;
+    this.#checker = new ReplicaChecker(custom, ports);
+    this.#ports = ports;
+    this.#rng = rng;
+  }
+
+  start({ timeline, fleet, log }: RunContext): void {
+    const { upgradeFrom } = this.#custom;
+    if (upgradeFrom === undefined) return;
+    this.#isVersionRaised = latestVersionOf(this.#custom) > latestVersionOf(upgradeFrom);
+    const commandCount = this.#rng.integer(...UPGRADE_COMMANDS);
+    const upgradeNext = (): void => {
+      if (this.#isStopped) return;
+      if (this.#checker.commandCount >= commandCount) {
+        const nodeId = (this.#outdatedIds ??= this.#rng.shuffled(
+          fleet.all.map((each) => each.nodeId),
+        )).pop();
+        if (nodeId === undefined)
+          return this.#isVersionRaised ? undefined : this.#checker.completeUpgrade();
+        log?.(`node ${nodeId} gets the new release`);
+        for (const process of fleet.processes) if (process.nodeId === nodeId) redeploy(process);
+      }
+      timeline.after(this.#rng.integer(1, RESTART_INTERVAL_US_MAX), upgradeNext);
+    };
+    upgradeNext();
+  }
+
+  createMachine({
+    nodeId,
+    serverId,
+    isImpostor,
+  }: CustomMachineHost): ReturnType<MachineScenario["createMachine"]> {
+    const custom = this.#custom;
+    const isOutdated = this.#outdatedIds?.includes(nodeId) ?? true;
+    const observed = this.#checker.createReplica(
+      isOutdated ? (custom.upgradeFrom ?? custom) : custom,
+    );
+    // An impostor may follow another cluster's log, so it is not checked.
+    const machine = this.#checked(observed, isImpostor ? null : serverId);
+    const isDefined = "prepareTrial" in observed.machine;
+    return {
+      machine: isDefined ? { ...machine, ...this.#versioned(observed, serverId) } : machine,
+      isDefined,
+    };
+  }
+
+  onStarted({ nodeId, replica }: ReplicaProcess): void {
+    const report = (index: number): void => {
+      const explanation = `node ${nodeId} finds that the replicas' hashes or checksums differ from index ${index}`;
+      this.#ports.checker.report({ invariant: "determinism", explanation, nodeIds: [nodeId] });
+    };
+    replica.listeners.add({ onDiverged: report, onTied: report });
+  }
+
+  wallMs(): number {
+    return EPOCH_MS + Math.floor(this.#ports.nowUs() / 1000) + this.#jumpedMs;
+  }
+
+  /** Until the upgrade is complete, the new release's commands are sent only if it keeps the version. */
+  generateCommand(rng: Rng): Uint8Array {
+    if (!this.#isStopped && rng.happens(JUMP_PROBABILITY)) {
+      this.#jumpedMs += Number(`1e${rng.integer(1, JUMP_EXPONENT_MAX)}`);
+    }
+    const release =
+      this.#isVersionRaised || rng.happens(0.5) ? this.#checker.release : this.#custom;
+    // With a virtual host, a generator that calls `Math.random()` or `Date.now()` is reproducible.
+    return release.runOn(createVirtualHost(rng, this.#ports.nowUs), () =>
+      release.generateCommand(rng),
+    );
+  }
+
+  describe(command: Uint8Array): string {
+    return this.#checker.describe(command);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#checker.checkHostCalls();
+  }
+
+  finish(): void {
+    this.#checker.checkHostCalls();
+  }
+
+  /** Returns the machine as its `Replica` sees it. Each restart begins with a new instance. */
+  #checked(observed: ObservedMachine, nodeId: number | null): StateMachine {
+    const { machine } = observed;
+    const checker = this.#checker;
+    return {
+      apply: (command, _index, context) =>
+        nodeId === null
+          ? observed.apply(command, context!)
+          : checker.apply(nodeId, observed, command, context!),
+      query: (query) => machine.query(query),
+      snapshot: () => observed.openSnapshot(),
+      restore(index = 0) {
+        const chunks: Uint8Array[] = [];
+        return {
+          write: (chunk) => void chunks.push(new Uint8Array(chunk)),
+          end() {
+            if (nodeId === null) observed.restore(concatenateBytes(chunks), index);
+            else checker.restore(nodeId, observed, index, concatenateBytes(chunks));
+          },
+        };
+      },
+      ...(machine.stateHash !== undefined && { stateHash: () => observed.stateHash()! }),
+      describe: (command) => checker.describe(command),
+      intent: (command) => machine.intent?.(command),
+      rows: (rowsMax) => observed.read(() => machine.rows(rowsMax)),
+      maintenance: () => observed.read(() => machine.maintenance?.() ?? null),
+      snapshotBytes: () => machine.snapshotBytes?.() ?? Number.MAX_SAFE_INTEGER,
+      freesSpace: (command) => machine.freesSpace?.(command) ?? false,
+    };
+  }
+
+  #versioned(
+    observed: ObservedMachine,
+    nodeId: number,
+  ): Omit<VersionedMachine, keyof StateMachine> {
+    const machine = observed.machine as VersionedMachine;
+    const { versions } = machine;
+    const checker = this.#checker;
+    return {
+      isRejection: (result) => machine.isRejection(result),
+      versions: {
+        oldest: versions.oldest,
+        latest: versions.latest,
+        current: () => versions.current(),
+        missingFields: () => versions.missingFields(),
+        begin: (version) => observed.change(() => versions.begin(version)),
+        migrate(version, _isTrial, context) {
+          if (version > versions.current()) checker.migrate(nodeId, observed, version, context!);
+        },
+      },
+      prepareTrial(version, context) {
+        const migrateAndHash = machine.prepareTrial(version, context);
+        const place = (): string => `at the switch to version ${version}, in a trial`;
+        const hash = checker.guard(nodeId, place, () =>
+          observed.change(() => runSteps(migrateAndHash())),
+        );
+        // Both runs get this hash. The checker then explains a non-deterministic migration at the switch.
+        return function* () {
+          yield;
+          return hash ?? 0;
+        };
+      },
+    };
+  }
+}
+
+function latestVersionOf(release: SimulatedStateMachine): number {
+  return release.versionsOf(release.create())?.latest ?? 1;
+}
