@@ -86,7 +86,10 @@ export class StateHasher {
   }
 
   #enter(object: object, path: number): Frame {
-    const { hash, values, work } = this.#preserved.get(object) ?? this.#copy(object);
+    const contents = this.#preserved.get(object) ?? this.#copy(object);
+    const { hash, values, work } = contents;
+    // A later write to a large object must not copy it again.
+    if (work >= STEP_WORK) this.#preserved.set(object, contents);
     const startWork = this.#work;
     const frame = { object, values, path, startWork, position: 0, hash, isKnown: false };
     this.#work += work;
@@ -119,7 +122,12 @@ export class StateHasher {
       case "map": {
         // V8 copies the keys and the values of a Map many times faster than its entries.
         const map = object as Map<unknown, unknown>;
-        return { hash, values: [[...map.keys()], [...map.values()]], work: map.size };
+        const lists = [[...map.keys()], [...map.values()]];
+        // These lists never change, so large ones serve as their own copies.
+        for (const values of map.size >= STEP_WORK ? lists : []) {
+          this.#preserved.set(values, { hash: mixText(0, "array"), values, work: map.size });
+        }
+        return { hash, values: lists, work: map.size };
       }
       case "array":
       case "set": {
