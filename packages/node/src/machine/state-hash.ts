@@ -1,7 +1,7 @@
 /**
  * Hashes the value of a state, in short steps. The order of the entries of an array, a Map or a Set is
  * part of the value. The order of an object's fields is not, and neither is it whether two equal
- * objects are the same object, unless they contain a cycle.
+ * objects are the same object, unless the state contains a cycle.
  *
  * The log stores these hashes, so a change to this function needs a new cluster version.
  */

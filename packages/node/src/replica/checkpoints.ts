@@ -5,7 +5,7 @@ import { UNKNOWN_CHECKSUM } from "./checksums.ts";
 import type { Checkpoint, IndexRange } from "./entries.ts";
 import { isQuorum, votersOf, type Poll, type Report } from "./ports.ts";
 import type { Replica } from "./replica.ts";
-import { spanOf } from "./verifier.ts";
+import { isCovered, spanOf } from "./verifier.ts";
 import { tally } from "./votes.ts";
 
 /** The leader's knowledge of the members, including itself. */
@@ -28,16 +28,15 @@ export function decideCheckpoint(
 ): Checkpoint | null {
   if (!isQuorum(configuration, [...reports.keys()])) return null;
   const voters = votersOf(configuration);
+  const voting = [...reports].filter(([id]) => voters.includes(id));
   // Nodes that have diverged in the same way must not outvote the others.
-  const healthy = [...reports].filter(([id, report]) => voters.includes(id) && !report.isDiverged);
+  const healthy = voting.filter(([, report]) => !report.isDiverged);
   const outcomes = tally(
     configuration,
     healthy.map(([id, { checksums }]) => [id, checksums]),
     poll.count,
   );
-  const hashers = healthy.filter(
-    ([, { hashIndex }]) => hashIndex > 0 && hashIndex === state.hashIndex,
-  );
+  const hashers = hashVotersOf(voting, state.hashIndex);
   const hashes = tally(
     configuration,
     hashers.map(([id, { hash }]) => [id, [hash]]),
@@ -65,8 +64,10 @@ export function decideCheckpoint(
       checksums = checksums.slice(0, outcomes.tiedAt);
   } else if (verifier.canHash ? isConfirmed : poll.count > 0) tiedIndex = 0;
 
+  const mayConfirm = isQuorum(configuration, [...healthy.map(([id]) => id), ...awaited]);
+  const isUndecidable = tiedIndex > 0 || !(mayConfirm || isConfirmed);
   const disputed = canRecordTies
-    ? newDispute(latest.values(), tiedIndex > 0, state.disputes)
+    ? newDispute(latest.values(), isUndecidable, state.disputes)
     : null;
   const isNews = isConfirmed || startsHash || tiedIndex !== state.tiedIndex || disputed !== null;
   if (!isNews && checksums.length === 0) return null;
@@ -82,16 +83,24 @@ export function decideCheckpoint(
   };
 }
 
-/** Returns the commands that a differing member has acknowledged, unless the log already names them. */
+/** Returns the voters that hash the state at `index`. A diverged one counts if all others agree with it. */
+function hashVotersOf(voting: [NodeId, Report][], index: number): [NodeId, Report][] {
+  const all = voting.filter(([, { hashIndex }]) => hashIndex > 0 && hashIndex === index);
+  const healthyHashes = new Set(all.flatMap(([, each]) => (each.isDiverged ? [] : each.hash)));
+  return all.filter(
+    ([, each]) => !each.isDiverged || (healthyHashes.size === 1 && healthyHashes.has(each.hash)),
+  );
+}
+
+/** Returns the acknowledged commands that no majority can confirm, unless the log already names them. */
 function newDispute(
   reports: Iterable<Report>,
-  isTied: boolean,
+  isUndecidable: boolean,
   known: readonly IndexRange[],
 ): IndexRange | null {
-  const isKnown = ({ firstIndex, lastIndex }: IndexRange): boolean =>
-    known.some((range) => range.firstIndex <= firstIndex && lastIndex <= range.lastIndex);
   const ranges = [...reports]
-    .flatMap((report) => (isTied || report.divergedIndex > 0 ? (report.acknowledged ?? []) : []))
-    .filter((range) => !isKnown(range));
+    .filter((report) => isUndecidable || report.divergedIndex > 0 || report.isUnverifiable)
+    .flatMap((report) => report.acknowledged ?? [])
+    .filter((range) => !isCovered(range, known));
   return ranges.length === 0 ? null : spanOf(ranges);
 }

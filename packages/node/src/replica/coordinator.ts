@@ -11,7 +11,7 @@ import { CLOCK_TOLERANCE_MS } from "./clock.ts";
 import { timestampedEntry } from "./entries.ts";
 import { ReplicaLeader } from "./leader.ts";
 import { INTERVAL_MS } from "./polls.ts";
-import { PEER_TIMEOUT_MS, membersOf } from "./ports.ts";
+import { PEER_TIMEOUT_MS, Refusal, membersOf } from "./ports.ts";
 import type { CoordinatorPorts, Override, Poll, ReplicaNode, ReplicaPeer } from "./ports.ts";
 import type { Reply, Report, StateChunk, StateRequest } from "./ports.ts";
 import { StateSender, fetchState } from "./repair.ts";
@@ -132,7 +132,7 @@ export class ReplicaCoordinator implements ReplicaPeer {
 
   override(request: Override, reply: Reply<LogIndex>): void {
     const leader = this.#currentLeader();
-    if (leader === null) reply(new Error("the leader has changed"));
+    if (leader === null) reply(new Refusal("the leader has changed"));
     else leader.override(request, reply);
   }
 
@@ -143,10 +143,16 @@ export class ReplicaCoordinator implements ReplicaPeer {
    * @param reply receives the applied index once this node has saved the right state
    */
   repair(sourceId: NodeId | null, reply: Reply<LogIndex>): void {
-    if (sourceId === null) return this.#afterRead(reply, () => this.#repairSelf(reply));
+    // Without hashes, a node may differ although it has not noticed that.
+    const { verifier } = this.#replica;
+    if (sourceId === null)
+      return this.#afterRead(reply, () => this.#repairSelf(reply, !verifier.canHash));
     this.#askLeader({ kind: "source", sourceId }, (index) => {
-      if (index instanceof Error) reply(index);
-      else this.#repairSelf(reply);
+      if (index instanceof Error) return reply(index);
+      const done = `node ${sourceId} is the source, but this node has not copied it yet`;
+      this.#repairSelf((end) =>
+        reply(end instanceof Error ? new Error(`${done}: ${end.message}`) : end),
+      );
     });
   }
 
@@ -269,6 +275,8 @@ export class ReplicaCoordinator implements ReplicaPeer {
       needsHash:
         verifier.needsHash && !this.#replica.isPaused && this.#appliedIndex >= verifier.storedIndex,
       acknowledged: verifier.acknowledged,
+      isUnverifiable: verifier.isUnverifiable,
+      isAheadOfLog: this.#appliedIndex < this.#replica.startIndex,
     };
   };
 
@@ -329,13 +337,15 @@ export class ReplicaCoordinator implements ReplicaPeer {
     });
   }
 
-  #repairSelf(reply: Reply<LogIndex>): void {
+  #repairSelf(reply: Reply<LogIndex>, alwaysCopies = false): void {
     const [node, replica] = [this.#node, this.#replica];
     const { verifier, state } = replica;
     if (this.#repairing !== null) return void this.#repairing.push(reply);
-    if (verifier.divergedIndex === null && state.tiedIndex > 0) {
+    if (state.tiedIndex > 0) {
       const advice = "name the node whose state the cluster should keep as the source";
-      return reply(new Error(`expected a majority of the voters to agree, found a tie; ${advice}`));
+      return reply(
+        new Refusal(`expected a majority of the voters to agree, found a tie; ${advice}`),
+      );
     }
     const callers = (this.#repairing = [reply]);
     const finish: Reply<LogIndex> = (result) => {
@@ -350,7 +360,7 @@ export class ReplicaCoordinator implements ReplicaPeer {
       this.#when(() => isSaved() || hasDiverged(), finish, end, Infinity);
     };
     const fetch = (): void => {
-      if (verifier.divergedIndex === null) return awaitSnapshot();
+      if (!hasDiverged() && !alwaysCopies) return awaitSnapshot();
       replica.pause();
       fetchState(node, replica, this.#ports, (index) => {
         replica.resume();

@@ -8,7 +8,7 @@ import { decideCheckpoint, type Survey } from "./checkpoints.ts";
 import { CLOCK_TOLERANCE_MS, agreedOffsetOf, clockOffsetOf } from "./clock.ts";
 import { checkpointEntry, sourceEntry, timeResetEntry, versionSwitchEntry } from "./entries.ts";
 import { INTERVAL_MS, Polls } from "./polls.ts";
-import { isQuorum, membersOf, votersOf } from "./ports.ts";
+import { Refusal, isQuorum, membersOf, votersOf } from "./ports.ts";
 import type { CoordinatorPorts, Override, Poll, ReplicaNode, Reply, Report } from "./ports.ts";
 import type { Replica } from "./replica.ts";
 import { planFirstSwitch, planSwitch } from "./switches.ts";
@@ -86,7 +86,7 @@ export class ReplicaLeader {
   }
 
   close(): void {
-    for (const { reply } of this.#overrides.splice(0)) reply(new Error("the leader has changed"));
+    for (const { reply } of this.#overrides.splice(0)) reply(new Refusal("the leader has changed"));
   }
 
   /** @param hasProposals true if proposals are waiting */
@@ -198,16 +198,17 @@ export class ReplicaLeader {
     if (request.kind === "source" && awaited.includes(request.sourceId)) return;
     this.#overrides.shift();
     if (this.#host.replica.state.clusterVersion < CLUSTER_VERSION.stateHashes) {
-      return reply(new Error(this.#poll.switchObstacle));
+      return reply(new Refusal(this.#poll.switchObstacle));
     }
     if (request.kind === "time-reset") return this.#append(timeResetEntry(timeMs), reply);
     const { sourceId } = request;
     const source = reports.get(sourceId);
-    if (source !== undefined)
+    if (source?.isAheadOfLog === false)
       return this.#append(sourceEntry(sourceId, source.divergedIndex), reply);
+    const found = source === undefined ? "no response" : "a state on disk that is ahead of the log";
     reply(
-      new Error(
-        `expected the source to be a running member, got no response from node ${sourceId}`,
+      new Refusal(
+        `expected node ${sourceId} to be a running member with this cluster's data, got ${found}; name another source`,
       ),
     );
   }

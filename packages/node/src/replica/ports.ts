@@ -28,6 +28,8 @@ export interface Report {
   readonly hash: number;
   readonly needsHash: boolean;
   readonly acknowledged: IndexRange | null;
+  readonly isUnverifiable: boolean;
+  readonly isAheadOfLog: boolean;
 }
 
 export interface StateRequest {
@@ -47,6 +49,9 @@ export interface StateChunk {
 export type Override =
   | { readonly kind: "source"; readonly sourceId: NodeId }
   | { readonly kind: "time-reset" };
+
+/** The error for a request that definitely had no effect. */
+export class Refusal extends Error {}
 
 /** Receives a result, or the reason why there is none. */
 export type Reply<Value> = (result: Value | Error) => void;

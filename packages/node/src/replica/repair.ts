@@ -6,7 +6,7 @@
 import { ByteWriter, EMPTY } from "@raftarium/bytes";
 import type { LogIndex, NodeId } from "@raftarium/raft";
 import type { Restore } from "../ports.ts";
-import { PEER_TIMEOUT_MS, membersOf } from "./ports.ts";
+import { PEER_TIMEOUT_MS, Refusal, membersOf } from "./ports.ts";
 import type { CoordinatorPorts, ReplicaNode, Reply, StateChunk, StateRequest } from "./ports.ts";
 import type { Replica } from "./replica.ts";
 
@@ -37,6 +37,8 @@ export class StateSender {
     const replica = this.#replica;
     if (replica.verifier.divergedIndex !== null) return new Error("it has diverged");
     if (sequence === 0) {
+      // A copy would decide the tie, which only the missing voters or the operator may do.
+      if (replica.state.tiedIndex > 0) return new Error("it is part of a tie");
       if (!replica.maySnapshot(appliedIndex)) return new Error("it has not caught up");
       this.#end(nodeId);
       const chunks = replica.replicated.snapshot();
@@ -106,7 +108,9 @@ export function fetchState(
     if (sourceId !== undefined) return read(sourceId, 0, null);
     const found = problems.length === 0 ? "none" : `none (${problems.join("; ")})`;
     const advice = "start one, or name the node whose state the cluster should keep as the source";
-    reply(new Error(`expected a healthy member to copy the state from, found ${found}; ${advice}`));
+    reply(
+      new Refusal(`expected a healthy member to copy the state from, found ${found}; ${advice}`),
+    );
   };
   const read = (sourceId: NodeId, sequence: number, started: Restore | null): void =>
     ports.peer(sourceId).readState({ nodeId, transferId, appliedIndex, sequence }, (chunk) => {
@@ -121,7 +125,7 @@ export function fetchState(
       restoring.end();
       reply(chunk.index);
     });
-  ports.keepState(replica.verifier.divergedIndex!, (error) =>
+  ports.keepState(replica.verifier.divergedIndex ?? appliedIndex, (error) =>
     error === null ? tryNextSource() : reply(error),
   );
 }

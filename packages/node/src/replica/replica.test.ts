@@ -149,6 +149,20 @@ test("a wrong state that was saved on a full disk is found after a restart", () 
   expect(restarted.replica.verifier).toMatchObject({ divergedIndex: 6, verifiedIndex: 0 });
 });
 
+test("a hash after a restore does not confirm the commands that the replaced state acknowledged", () => {
+  const { apply, replica, ...node } = replicaOf({ stateHash: () => 1 });
+  for (const [at, entry] of LOG.slice(0, 3).entries()) apply(entry, at + 1);
+  replica.verifier.recordAcknowledgment(3);
+  restore(node, Buffer.concat([...node.snapshot()]), 9);
+  apply(checkpointOf({ startsHash: true }), 10);
+  apply(checkpointOf({ hashIndex: 10, hash: replica.verifier.own.hash }), 11);
+  expect(replica.verifier).toMatchObject({
+    verifiedIndex: 10,
+    isUnverifiable: true,
+    acknowledged: { firstIndex: 3, lastIndex: 3 },
+  });
+});
+
 test("a snapshot keeps every disputed index, even if there are more ranges than it has room for", () => {
   const [first, second] = [replicaOf(), replicaOf()];
   first.apply(SWITCH, 1);

@@ -42,6 +42,8 @@ export class Verifier {
   own = { index: 0, hash: 0 };
   /** The time that the latest hash has taken. */
   hashCostMs = 0;
+  /** True if the state that gave the results in `acknowledged` was replaced before a comparison. */
+  isUnverifiable = false;
 
   readonly #machine: Pick<StateMachine, "stateHash">;
   readonly #state: ReplicaState;
@@ -295,8 +297,17 @@ export class Verifier {
 
   #confirmAcknowledged(index: LogIndex): void {
     const range = this.#acknowledged;
+    this.isUnverifiable &&= !isCovered(range, this.#state.disputes);
+    if (this.isUnverifiable) return;
     range.firstIndex = range.lastIndex > index ? Math.max(range.firstIndex, index + 1) : 0;
   }
+}
+
+export function isCovered(
+  { firstIndex, lastIndex }: IndexRange,
+  ranges: readonly IndexRange[],
+): boolean {
+  return ranges.some((range) => range.firstIndex <= firstIndex && lastIndex <= range.lastIndex);
 }
 
 /** Returns the smallest range that contains all the given ones. */

@@ -28,7 +28,7 @@ export function tieText(index: number): string {
 export function disputeText({ firstIndex, lastIndex }: IndexRange): string {
   return (
     `the results of the commands in log entries ${firstIndex} to ${lastIndex} came from a replica ` +
-    `that differs from others, so they may be undone; check their effects ${GUIDE}`
+    `that differs or could not be compared, so they may be undone; check their effects ${GUIDE}`
   );
 }
 
@@ -76,8 +76,8 @@ function logReplica(replica: Replica, nodeId: NodeId, log: Log): void {
     onRepaired: () => log.info("this node has the cluster's state again"),
     onTied: (index) => log.error({ index }, tieText(index)),
     onDisputed(range) {
-      // During a tie, the same range grows with every checkpoint.
-      const isGrowing = range.firstIndex === disputedIndex && replica.state.tiedIndex > 0;
+      // Without a majority, the same range grows with every checkpoint.
+      const isGrowing = range.firstIndex === disputedIndex;
       disputedIndex = range.firstIndex;
       if (!isGrowing) log.error({ ...range }, disputeText(range));
     },

@@ -8,7 +8,7 @@ import type {
 } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import type { Respond, ServiceHandlers } from "@raftarium/grpc";
-import { CHECKSUMS_MAX, CLUSTER_VERSION, PEER_TIMEOUT_MS } from "@raftarium/node";
+import { CHECKSUMS_MAX, CLUSTER_VERSION, PEER_TIMEOUT_MS, Refusal } from "@raftarium/node";
 import { decodeChecksums, encodeChecksums } from "@raftarium/node";
 import type { NodeId, ReplicaCoordinator, ReplicaPeer, Reply, Report } from "@raftarium/node";
 import { ReplicaService, type GetReplicaResponse } from "@raftarium/protocol/machine";
@@ -61,10 +61,11 @@ function replyTo<Value, Response>(
   done: Respond<Response>,
   toWire: (value: Value) => NoInfer<Response>,
 ): Reply<Value> {
-  return (result) =>
-    result instanceof Error
-      ? done(unknown(result.message, Status.FAILED_PRECONDITION))
-      : done(null, toWire(result));
+  return (result) => {
+    if (result instanceof Refusal) done(failed(Status.FAILED_PRECONDITION, result.message));
+    else if (result instanceof Error) done(unknown(result.message, Status.ABORTED));
+    else done(null, toWire(result));
+  };
 }
 
 /** Returns a client that sends its requests on the peer stream. */
@@ -96,11 +97,13 @@ export function replicaClient(
       host.isCut?.(nodeId) !== true &&
       host.sendToPeer?.(nodeId, request, (response) => {
         if (response === null) return finish();
-        const { code } = response;
+        const code = Status[response.code];
         // Raftarium 0.2.0 lacks the service, so its empty response reports version 0.
-        const isEarlier = Status[code] === "UNIMPLEMENTED" && method.name === getReplica.name;
-        if (Status[code] !== "OK" && !isEarlier) return finish(new Error(response.details));
-        finish(fromWire(fromBinary(method.output, response.message)));
+        if (code === "OK" || (code === "UNIMPLEMENTED" && method.name === getReplica.name)) {
+          finish(fromWire(fromBinary(method.output, response.message)));
+        } else if (code === "UNIMPLEMENTED") {
+          finish(new Refusal(`node ${nodeId} runs an earlier release of Raftarium; upgrade it`));
+        } else finish(new (code === "FAILED_PRECONDITION" ? Refusal : Error)(response.details));
       });
     if (isSent !== true) setImmediate(finish);
   }
