@@ -16,6 +16,8 @@ export interface PlaygroundAssets {
    * given.
    */
   readonly buggyNode?: () => Promise<BuggyNode>;
+  /** Updates the node programs in place before a node restarts. Never rejects. */
+  readonly rebuild?: () => Promise<unknown>;
   /** Returns the web UI, given the port of the gateway that will serve it. */
   readonly page: (port: number) => Promise<WebUi>;
 }

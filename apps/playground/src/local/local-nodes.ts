@@ -48,7 +48,7 @@ export async function prepareLocalNodes(
     path: directory.path,
     create(stream) {
       const nodes = directory.nodes().map(specOf);
-      const cluster = createClusterController({
+      const controller = createClusterController({
         nodes,
         stream,
         speed,
@@ -58,6 +58,11 @@ export async function prepareLocalNodes(
         isUnattended: options.isUnattended,
         buggy,
       });
+      const restart = async (nodeId: number): Promise<void> => {
+        if (assets.rebuild !== undefined) await assets.rebuild();
+        await controller.restart(nodeId);
+      };
+      const cluster = { ...controller, restart };
       const membership = createMembershipManager({ cluster, stream, directory, specOf });
       const known = stream.when((view) => {
         return view.nodes.filter((node) => node.known).length === nodes.length;

@@ -18,10 +18,22 @@ export function isStale(root: string, file: string, sources: readonly string[]):
   return sources.some((source) => hasNewer(join(root, source), builtMs));
 }
 
+/** Whether a source file in the directory `source` was modified after `timeMs`. */
+export function isEditedSince(root: string, source: string, timeMs: number): boolean {
+  try {
+    return hasNewer(join(root, source), timeMs);
+  } catch (error) {
+    // Editors and generators delete files while the directory is being read.
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
+    throw error;
+  }
+}
+
 function hasNewer(directory: string, builtMs: number): boolean {
   return readdirSync(directory, { withFileTypes: true }).some((entry) => {
     const path = join(directory, entry.name);
     if (entry.isDirectory()) return !NOT_SOURCES.has(entry.name) && hasNewer(path, builtMs);
-    return !entry.name.includes(".test.") && statSync(path).mtimeMs > builtMs;
+    // A hidden file is an editor's swap file or lock.
+    return !/^\.|\.test\./u.test(entry.name) && statSync(path).mtimeMs > builtMs;
   });
 }
