@@ -2,6 +2,7 @@
  * Defines the RPC name, description and validation of each action. Actions that take only a node id
  * are listed in node-actions.ts.
  */
+import { bytesOf, labelOf } from "@raftarium/bytes";
 import type { NodeId } from "@raftarium/raft";
 import type {
   ActionKind,
@@ -148,7 +149,7 @@ const ACTIONS = {
   },
   request: {
     describe: ({ request: { operation, key, value } }) =>
-      operation === "put" ? `put ${key} = ${value}` : `${operation} ${key}`,
+      `${operation} ${labelOf(bytesOf(key))}${operation === "put" ? ` = ${labelOf(bytesOf(value))}` : ""}`,
     check: ({ request }, nodeIds) => validateRequest(request, nodeIds),
   },
   client: {

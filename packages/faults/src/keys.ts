@@ -3,14 +3,17 @@ import { bytesOf, prefixEnd, labelOf } from "@raftarium/bytes";
 
 export interface KeyPageRequest {
   /** Only keys with this prefix are listed. */
-  readonly prefix: string;
+  readonly prefix: string | Uint8Array;
+  /** The maximum number of keys, by default `KEYS_PER_PAGE_MAX`. */
+  readonly limit?: number;
   /** The page starts after this key, or at the first key if null. */
   readonly after: Uint8Array | null;
 }
 
 export interface KeyRow {
   readonly bytes: Uint8Array;
-  /** The key as display text. */
+  readonly valueBytes?: Uint8Array;
+  /** The labels of the key and the value. */
   readonly key: string;
   readonly value: string;
 }
@@ -29,9 +32,9 @@ export const KEYS_PER_PAGE_MAX = 100;
 
 /** Converts a page request to the `key` and `rangeEnd` of an etcd Range request. */
 export function keyRangeOf({ prefix, after }: KeyPageRequest) {
-  const begin = bytesOf(prefix);
+  const begin = typeof prefix === "string" ? bytesOf(prefix) : prefix;
   // Appending a zero byte gives the smallest key that sorts after `after`.
-  const key = after === null ? begin : Uint8Array.of(...after, 0);
+  const key = after === null ? begin : Uint8Array.from([...after, 0]);
   return { key: key.length === 0 ? new Uint8Array(1) : key, rangeEnd: prefixEnd(begin) };
 }
 
@@ -40,5 +43,6 @@ export function toKeyRow(keyValue: {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 }): KeyRow {
-  return { bytes: keyValue.key, key: labelOf(keyValue.key), value: labelOf(keyValue.value) };
+  const { key, value } = keyValue;
+  return { bytes: key, valueBytes: value, key: labelOf(key), value: labelOf(value) };
 }

@@ -1,5 +1,5 @@
 /** Tests the web UI's panels: client, inspector, event feed, logs, stores and timeline. */
-import type { Browser, Page } from "playwright-core";
+import type { Browser, Locator, Page } from "playwright-core";
 import { beforeAll, describe, expect, test } from "vitest";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
 import { busy, evening } from "../../support/fixtures/scenarios.ts";
@@ -74,7 +74,36 @@ describe("panels on a real cluster", () => {
     // Set the value directly, because typing two million characters is slow.
     await page.evaluate("document.querySelector('[name=value]').value = 'v'.repeat(2 * 1024 ** 2)");
     await clientForm().getByRole("button", { name: "Put", exact: true }).click();
-    await expectResult(/1\.5 MiB together; these have 2\.0 MiB/);
+    await expectResult(/1\.5 MiB together\. Shorten them by 524,293 bytes/);
+  });
+
+  test("documents under two long keys are stored, found, shown and copied in full", async () => {
+    const keyOf = (name: string) => `${"/segment".repeat(8)}/${name}${"/segment".repeat(4)}`;
+    const yaml = `items:\n${"  - path: C:\\new 🍐\n".repeat(8)}`;
+    const dialog = page.getByRole("dialog");
+    const copyFrom = async (parent: Locator): Promise<unknown> => {
+      await parent.getByRole("button", { name: "…#" }).click();
+      await dialog.getByRole("button", { name: "Copy" }).click();
+      await dialog.getByText("Copied.").waitFor();
+      await page.keyboard.press("Escape");
+      return page.evaluate("navigator.clipboard.readText()");
+    };
+    await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+    await page.getByRole("tab", { name: "Store" }).click();
+    const rows = page.getByRole("row", { name: /^\/segment/ });
+    for (const name of ["a", "b"]) {
+      await sendRequest("Put", keyOf(name), yaml + name);
+      await expectResult(new RegExp(`n${name} ?revision`));
+    }
+    await expect.poll(() => rows.count()).toBe(2);
+    expect(await copyFrom(rows.locator(".value > span", { hasText: /na$/ }))).toBe(`${yaml}a`);
+    await page.getByRole("searchbox", { name: "Find keys" }).fill(keyOf("b"));
+    await expect.poll(() => rows.count()).toBe(1);
+    expect(await copyFrom(rows.getByRole("rowheader"))).toBe(keyOf("b"));
+    await sendRequest("Get", keyOf("b"));
+    expect(await copyFrom(clientResult())).toBe(`${yaml}b`);
+    await page.getByRole("searchbox", { name: "Find keys" }).clear();
+    await page.getByRole("tab", { name: "Log" }).click();
   });
 
   test("HTML in keys and values is rendered as text", async () => {

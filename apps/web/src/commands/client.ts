@@ -38,7 +38,7 @@ export interface RequestProtocol<Reply> {
   ): Promise<Outcome<Reply>>;
   /** Returns the reason if the reply says that the write was not applied, or else null. */
   rejectionOf?(reply: Reply): string | null;
-  summarize(reply: Reply): Pick<ClientResponse, "revision" | "value" | "count">;
+  summarize(reply: Reply): Pick<ClientResponse, "revision" | "value" | "valueBytes" | "count">;
 }
 
 export const KV_PROTOCOL: RequestProtocol<
@@ -65,6 +65,7 @@ export const KV_PROTOCOL: RequestProtocol<
     return {
       revision: reply.header === undefined ? null : Number(reply.header.revision),
       value: found === undefined ? null : decoder.decode(found.value),
+      valueBytes: found?.value,
       count: "kvs" in reply ? reply.kvs.length : "deleted" in reply ? Number(reply.deleted) : 0,
     };
   },

@@ -15,7 +15,11 @@ export function createKeyReader(transport: Transport): ClusterCommands["readKeys
   return async (nodeId, query, callerSignal) => {
     const signal = AbortSignal.any([callerSignal, AbortSignal.timeout(TIMEOUT_MS)]);
     const headers = { [NODE_ID_HEADER]: String(nodeId), [REQUEST_ID_HEADER]: nextRequestId() };
-    const range = { ...keyRangeOf(query), limit: BigInt(KEYS_PER_PAGE_MAX), serializable: true };
+    const range = {
+      ...keyRangeOf(query),
+      limit: BigInt(query.limit ?? KEYS_PER_PAGE_MAX),
+      serializable: true,
+    };
     try {
       const response = await withConcurrencyLimit(
         () => kv.range(range, { signal, headers }),

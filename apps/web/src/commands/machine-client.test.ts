@@ -22,7 +22,7 @@ test.each([
   ["", true, "undefined"],
   ['{"$error":{"name":"Error","message":"no"}}', true, "rejected, nothing changed: Error: no"],
   ['{"$error":null,"b":2}', true, '{"$error":null,"b":2}'],
-  ["\u0000\u0001", false, "0x0001"],
+  ['{"$error":', false, '{"$error":'],
 ])("the result %j (JSON: %s) is shown as %s", (text, usesJson, shown) => {
   expect(formatMachineResult(new TextEncoder().encode(text), { usesJson })).toBe(shown);
 });

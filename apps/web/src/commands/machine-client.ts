@@ -1,13 +1,11 @@
 /** Sends the client form's commands and queries to a custom state machine in the live cluster. */
 import { createGrpcWebTransport } from "@connectrpc/connect-web";
-import { parseJson, textOf } from "@raftarium/bytes";
+import { decodedText, parseJson } from "@raftarium/bytes";
 import type { StateMachineView } from "@raftarium/observer";
 import { createRequestSender, type RequestProtocol } from "./client.ts";
 import type { ClusterCommands } from "./types.ts";
 
 type Encoding = Pick<StateMachineView, "usesJson">;
-
-const RESULT_CHARACTERS_MAX = 2000;
 
 /**
  * Creates a sender for which a `put` is a proposal and a `get` is a query. The request's `key` holds
@@ -21,11 +19,11 @@ export function createMachineSender(encoding: Encoding): ClusterCommands["sendRe
     read: (client, { key, serializable }, options) =>
       client.query({ question: encoder.encode(key), serializable }, options),
     write: (writer, { key }, options) => writer.propose({ command: encoder.encode(key) }, options),
-    summarize: (reply) => ({
-      revision: null,
-      value: formatMachineResult("result" in reply ? reply.result : reply.answer, encoding),
-      count: 0,
-    }),
+    summarize(reply) {
+      const bytes = "result" in reply ? reply.result : reply.answer;
+      const valueBytes = encoding.usesJson ? undefined : bytes;
+      return { revision: null, value: formatMachineResult(bytes, encoding), valueBytes, count: 0 };
+    },
   };
   return createRequestSender(createGrpcWebTransport({ baseUrl: location.origin }), protocol);
 }
@@ -48,9 +46,8 @@ export function validateMachineInput(
 /** Formats the result of a command, or the answer to a query. */
 export function formatMachineResult(bytes: Uint8Array, { usesJson }: Encoding): string {
   if (bytes.length === 0) return usesJson ? "undefined" : "(empty)";
-  if (!usesJson) return textOf(bytes, RESULT_CHARACTERS_MAX);
-  const text = new TextDecoder().decode(bytes);
-  if (!text.startsWith('{"$error":')) return text;
+  const text = decodedText(bytes);
+  if (!usesJson || !text.startsWith('{"$error":')) return text;
   const { $error, ...others } = JSON.parse(text) as { $error: { name: string; message: string } };
   if (Object.keys(others).length > 0) return text;
   return `rejected, nothing changed: ${$error.name}: ${$error.message}`;

@@ -26,7 +26,7 @@ export function useClientFormHandler(
   const onSubmit = useEffectEvent((request: ClientRequest) => {
     for (const name of ["key", "value"] as const) {
       const field = form.current?.elements.namedItem(name);
-      if (request[name] !== "" && field instanceof HTMLInputElement) field.value = request[name];
+      if (request[name] !== "" && field instanceof HTMLTextAreaElement) field.value = request[name];
     }
     submit(request);
   });

@@ -40,6 +40,11 @@ export function formatBytes(bytes: number): string {
   return `${shown} ${units[unit]}`;
 }
 
+/** Formats a size without rounding, such as "1,024 bytes". */
+export function formatExactBytes(bytes: number): string {
+  return `${bytes.toLocaleString("en")} ${bytes === 1 ? "byte" : "bytes"}`;
+}
+
 /** Formats an fsync latency, such as "0.6 ms" or "12 ms". */
 export function formatFsyncLatency(us: number): string {
   if (us <= 0) return "none yet";

@@ -10,7 +10,7 @@ import {
   wasSentBy,
   formatEmptyResponse,
   admitRequest,
-  formatValue,
+  returnedBytesOf,
   formatResponseDetails,
   validateRequest,
   formatStaleRead,
@@ -97,7 +97,7 @@ describe("request validation", () => {
   test("a request above the size limit is invalid, measured in UTF-8 bytes", () => {
     const valueBytesMax = REQUEST_BYTES_MAX - 2 - 1;
     expect(validateRequest("put", "k", "v".repeat(valueBytesMax))).toBe(null);
-    expect(validateRequest("put", "k", "v".repeat(valueBytesMax + 1))).toContain("1.5 MiB");
+    expect(validateRequest("put", "k", "v".repeat(valueBytesMax + 1))).toContain("by 1 byte.");
     expect(validateRequest("put", "k", "ü".repeat(valueBytesMax / 2 + 1))).toContain("1.5 MiB");
     expect(validateRequest("get", "k", "v".repeat(valueBytesMax + 1))).toBe(null);
   });
@@ -144,19 +144,21 @@ test("requests, values and missing keys are formatted for the client panel", () 
   expect(formatRequest({ ...tracked, operation: "get" })).toBe("get fruit");
   const get: TrackedRequest = { ...tracked, operation: "get" };
   expect(formatRequest({ ...get, serializable: true })).toBe("get fruit, serializable");
-  expect(formatValue(get, { ...response, value: "pear" })).toBe("pear");
+  expect(returnedBytesOf(get, { ...response, value: "pear" })).toEqual(
+    new TextEncoder().encode("pear"),
+  );
   expect(formatEmptyResponse(get, { ...response, value: "pear" })).toBe("");
-  expect(formatValue(get, response)).toBe(null);
+  expect(returnedBytesOf(get, response)).toBe(null);
   expect(formatEmptyResponse(get, response)).toBe("no such key");
   const del: TrackedRequest = { ...tracked, operation: "delete" };
   expect(formatEmptyResponse(del, response)).toBe("no such key");
   expect(formatEmptyResponse(del, { ...response, count: 1 })).toBe("deleted");
 });
 
-test("a long value is truncated and shown with its full length", () => {
+test("a long value is shortened to its label", () => {
   const text = formatRequest({ ...tracked, value: "v".repeat(5000) });
   expect(text.length).toBeLessThan(250);
-  expect(text).toMatch(/v… \(5000 characters\)$/);
+  expect(text).toMatch(/v…#[\da-f]{8}…v+$/);
 });
 
 test("response details list the revision, durable copies, request path, session and duration", () => {

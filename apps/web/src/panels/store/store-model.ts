@@ -1,4 +1,5 @@
 /** The pure model of the store table, which has one row per key and one column per node. */
+import { bytesOf, labelStartsWith, nameOf, parseLabel } from "@raftarium/bytes";
 import {
   ROWS_IN_VIEW_MAX,
   leaderOf,
@@ -50,7 +51,13 @@ function unappliedWrites({ entries, appliedIndex }: ClusterNode): readonly KeyWr
   });
 }
 
-/** Builds the store table for the keys that start with `prefix`. */
+/** Returns a string that sorts like the bytes of a key, as far as its label shows them. */
+function orderOf(label: string): string {
+  const { head, tail } = parseLabel(label);
+  return nameOf(head) + (tail === null ? "" : tail + label);
+}
+
+/** Builds the store table for the keys that start with `prefix`, or may do so if they are shortened. */
 export function storeTableOf(
   view: ClusterView,
   prefix = "",
@@ -74,10 +81,11 @@ export function storeTableOf(
     ]),
   );
   const rows = [...keys]
-    .filter((key) => key.startsWith(prefix))
-    .toSorted((a, b) => (a < b ? -1 : 1))
+    .filter((key) => prefix === "" || labelStartsWith(key, bytesOf(prefix)) !== "no")
+    .map((key) => ({ key, order: orderOf(key) }))
+    .toSorted((a, b) => (a.order < b.order ? -1 : 1))
     .slice(0, rowsMax)
-    .map((key): StoreRow => {
+    .map(({ key }): StoreRow => {
       const expected = reference.rows.find((row) => row.key === key)?.value ?? null;
       const cells = stores.map(({ node, values, pending }): StoreCell => {
         const value = values.get(key) ?? null;

@@ -28,7 +28,7 @@ export function StoreSearchBar({ isTruncated, ...search }: Props) {
   return (
     <div className="store-find">
       <span role="status">{statusText(search, isTruncated)}</span>
-      {!isTruncated || !canFetch ? null : page === null ? (
+      {(!isTruncated && page === null) || !canFetch ? null : page === null ? (
         <TextButton onClick={refresh}>all keys</TextButton>
       ) : (
         <>

@@ -1,7 +1,7 @@
 /** Fetches pages of keys from the nodes, for stores that hold more keys than are observed. */
-import { compareBytes } from "@raftarium/bytes";
-import type { KeyPage } from "@raftarium/faults";
-import { leaderOf, type ClusterView } from "@raftarium/observer";
+import { compareBytes, parseLabel } from "@raftarium/bytes";
+import type { KeyPage, KeyRow } from "@raftarium/faults";
+import { leaderOf, type ClusterView, type RowView } from "@raftarium/observer";
 import type { ClusterCommands } from "../../commands/types.ts";
 import { storeTableOf, type StoreTable } from "./store-model.ts";
 
@@ -18,6 +18,8 @@ export const FIRST_PAGE: PageCursor = { after: null, before: 0 };
 
 export interface StorePage {
   readonly table: StoreTable;
+  /** The rows of all responses, with their bytes. */
+  readonly fetched: readonly KeyRow[];
   /** The total number of matching keys on the node with the highest revision. */
   readonly count: number;
   /** The cursor of the next page, or null on the last page. */
@@ -61,6 +63,7 @@ export function storePageOf(
   const found = nodes.find(({ nodeId }) => nodeId === furthest?.[0])?.rows.length ?? 0;
   return {
     table: { ...table, nodes: view.nodes.filter(({ nodeId }) => responses.has(nodeId)) },
+    fetched: nodes.flatMap(({ rows }) => rows),
     count: cursor.before + (furthest?.[1].count ?? 0),
     next: end === null ? null : { after: end, before: cursor.before + found },
     unresponsive: view.nodes.map(({ nodeId }) => nodeId).filter((nodeId) => !responses.has(nodeId)),
@@ -82,4 +85,27 @@ export async function fetchPage(
       return found === null ? [] : [[nodeId, found] as const];
     });
   return storePageOf(view, new Map((await Promise.all(requests)).flat()), cursor);
+}
+
+/**
+ * Returns the bytes of a shortened key, or of its value if that is given. Returns null if neither
+ * the fetched page nor a running node has them.
+ */
+export async function findBytes(
+  view: ClusterView,
+  { readKeys }: Pick<ClusterCommands, "readKeys">,
+  page: StorePage | null,
+  { key, value }: { readonly key: string; readonly value?: string | undefined },
+): Promise<Uint8Array | null> {
+  const matches = (row: RowView): boolean =>
+    row.key === key && (value === undefined || row.value === value);
+  let found = page?.fetched.find(matches);
+  const node = view.nodes.find(({ health, rows }) => health === "running" && rows.some(matches));
+  if (found === undefined && node !== undefined) {
+    // An observed key is among the node's first keys, so it is on the first page of any prefix.
+    const { head, tail } = parseLabel(key);
+    const query = { prefix: head, after: null, ...(tail === null && { limit: 1 }) };
+    found = (await readKeys(node.nodeId, query, new AbortController().signal))?.rows.find(matches);
+  }
+  return (value === undefined ? found?.bytes : found?.valueBytes) ?? null;
 }

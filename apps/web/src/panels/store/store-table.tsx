@@ -1,26 +1,51 @@
 /** A table that shows the key-value stores of all nodes side by side. */
 import { sanitizeForDisplay } from "@raftarium/bytes";
 import { ROWS_IN_VIEW_MAX, customMachineOf, hasProcess } from "@raftarium/observer";
-import { memo } from "react";
-import { isJsonEqual, useThrottledView } from "../../state/hooks.ts";
+import { createContext, memo, use } from "react";
+import {
+  isJsonEqual,
+  useCommands,
+  useServices,
+  useTimeline,
+  useThrottledView,
+} from "../../state/hooks.ts";
 import { nodeStatus } from "../log/log-model.ts";
+import { BytesLabel } from "./bytes-label.tsx";
+import { findBytes, type StorePage } from "./store-search.ts";
 import { StoreSearchBar } from "./store-search-bar.tsx";
 import { storeTableOf, type StoreCell, type StoreRow, type StoreTable } from "./store-model.ts";
 import { NoClusterData } from "../no-cluster-data.tsx";
 import { useStoreSearch } from "./use-store-search.ts";
+
+const FetchedPage = createContext<StorePage | null>(null);
+
+/** Renders the key of a row, or one of its values. */
+function Stored({ row: { key }, value }: { readonly row: StoreRow; readonly value?: string }) {
+  const [{ timeline }, commands, page] = [useServices(), useCommands(), use(FetchedPage)];
+  // A custom state machine formats its rows itself, so they are not labels.
+  const isCustom = useTimeline(({ view }) => customMachineOf(view) !== undefined);
+  if (isCustom) return sanitizeForDisplay(value ?? key);
+  const load = () => findBytes(timeline.getState().view, commands, page, { key, value });
+  return (
+    <BytesLabel name={value === undefined ? "Key" : "Value"} label={value ?? key} load={load} />
+  );
+}
 
 function PendingValue({ value }: { readonly value: string | null }) {
   return <em>{value === null ? "to be deleted" : `→ ${sanitizeForDisplay(value)}`}</em>;
 }
 
 /** Renders a key's value on the node with the highest applied index. */
-function Value({ value, pending }: Pick<StoreRow, "value" | "pending">) {
+function Value({ row }: { readonly row: StoreRow }) {
+  const { value, pending } = row;
   return (
     <td className="value">
       {value === null ? (
         <span className="absent">–</span>
       ) : (
-        <span className={pending === null ? "going" : ""}>{sanitizeForDisplay(value)}</span>
+        <span className={pending === null ? "going" : ""}>
+          <Stored row={row} value={value} />
+        </span>
       )}
       {pending === undefined ? null : <PendingValue value={pending} />}
     </td>
@@ -38,7 +63,11 @@ function NodeCell({ cell: { value, state, pending }, row, faint }: NodeCellProps
   const showsPending = pending !== undefined && (state !== "same" || pending !== row.pending);
   return (
     <td className={`${state}${faint ? " faint" : ""}`}>
-      {value === null ? null : <span>{sanitizeForDisplay(value)}</span>}
+      {value === null ? null : (
+        <span>
+          {state === "same" ? sanitizeForDisplay(value) : <Stored row={row} value={value} />}
+        </span>
+      )}
       {value === null && state === "same" ? <span className="absent">–</span> : null}
       {state === "same" ? null : (
         <>
@@ -60,8 +89,10 @@ interface RowProps {
 const Row = memo(function Row({ row, faint }: RowProps) {
   return (
     <tr>
-      <th scope="row">{sanitizeForDisplay(row.key)}</th>
-      <Value value={row.value} pending={row.pending} />
+      <th scope="row">
+        <Stored row={row} />
+      </th>
+      <Value row={row} />
       {row.cells.map((cell, at) => (
         <NodeCell key={cell.nodeId} cell={cell} row={row} faint={faint[at] === true} />
       ))}
@@ -86,10 +117,10 @@ export function StoreGrid() {
     );
   }
   return (
-    <>
+    <FetchedPage value={search.page}>
       <StoreSearchBar {...search} isTruncated={isTruncated} />
       <Stores {...table} />
-    </>
+    </FetchedPage>
   );
 }
 

@@ -2,6 +2,7 @@
  * Search and pagination state of the store table. Observations contain the first 100 keys. Further
  * keys are fetched once per page, so a fetched page does not update live.
  */
+import { bytesOf, labelStartsWith } from "@raftarium/bytes";
 import { customMachineOf, type ClusterView } from "@raftarium/observer";
 import { useEffect, useEffectEvent, useState } from "react";
 import { useCommands } from "../../state/hooks.ts";
@@ -47,7 +48,13 @@ export function useStoreSearch(view: ClusterView, isTruncated: boolean): StoreSe
   const [found, setFound] = useState<{ query: Query; page: ShownPage } | null>(null);
   const { prefix, cursors } = query;
   const canFetch = commands.unavailable === null && customMachineOf(view) === undefined;
-  const usesObservedKeys = !isTruncated || !canFetch || query === INITIAL_QUERY;
+  // Only the nodes can match a prefix that reaches into the omitted part of a key.
+  const isUndecided =
+    prefix !== "" &&
+    view.nodes.some(({ rows }) =>
+      rows.some(({ key }) => labelStartsWith(key, bytesOf(prefix)) === "perhaps"),
+    );
+  const usesObservedKeys = !(isTruncated || isUndecided) || !canFetch || query === INITIAL_QUERY;
   const load = useEffectEvent(async (requested: Query, signal: AbortSignal) => {
     const cursor = requested.cursors.at(-1) ?? FIRST_PAGE;
     const page = await fetchPage(view, commands, { prefix: requested.prefix, cursor }, signal);
