@@ -194,16 +194,12 @@ export class TypeGraph implements Disposable {
 
   #callsOf(type: Type, kind: SignatureKind, prefix: string): Edge[] {
     const checker = this.#checker;
-    return checker
-      .getSignaturesOfType(type, kind)
-      .flatMap((signature) => [
-        { step: `${prefix}()`, type: checker.getReturnTypeOfSignature(signature) },
-        ...signature
-          .getParameters()
-          .map((parameter, position) => ({
-            step: `${prefix}(${position})`,
-            type: checker.getTypeOfSymbol(parameter),
-          })),
-      ]);
+    return checker.getSignaturesOfType(type, kind).flatMap((signature) => [
+      { step: `${prefix}()`, type: checker.getReturnTypeOfSignature(signature) },
+      ...signature.getParameters().map((parameter, position) => ({
+        step: `${prefix}(${position})`,
+        type: checker.getTypeOfSymbol(parameter),
+      })),
+    ]);
   }
 }
