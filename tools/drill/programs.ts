@@ -29,6 +29,10 @@ export const PROVOKING_SCENARIOS: Readonly<Record<string, string>> = {
   "stuck-on-frozen-node": "frozen-node",
   "write-without-lock": "lease-revoked",
   "write-repeated": "lost-response",
+  "resource-duplicated": "disconnect",
+  "resource-leak": "disconnect,cluster-restart",
+  "startup-not-retried": "down-at-startup",
+  "key-not-restored": "key-deleted",
   exited: "disconnect",
 };
 
@@ -87,7 +91,13 @@ export const PROGRAMS: readonly CampaignProgram[] = [
   },
   {
     name: "python",
-    ...withSwitch("watch-not-resumed", "compaction-ignored", "events-skipped", "no-failover"),
+    ...withSwitch(
+      "watch-not-resumed",
+      "compaction-ignored",
+      "events-skipped",
+      "no-failover",
+      "startup-not-retried",
+    ),
     build: async () => ["python3", join(SOURCES, "python/service.py")],
   },
   {
@@ -100,7 +110,13 @@ export const PROGRAMS: readonly CampaignProgram[] = [
   },
   {
     name: "java",
-    ...withSwitch("watch-not-resumed", "compaction-ignored", "exited"),
+    ...withSwitch(
+      "watch-not-resumed",
+      "compaction-ignored",
+      "resource-duplicated",
+      "resource-leak",
+      "exited",
+    ),
     async build(directory) {
       await buildCopy(
         "java",
@@ -116,7 +132,7 @@ export const PROGRAMS: readonly CampaignProgram[] = [
   {
     name: "tutorial",
     correct: ["--fixed"],
-    bugs: { "registration-lost": [] },
+    bugs: { "registration-lost": [], "key-not-restored": [] },
     build: async () => [process.execPath, TUTORIAL],
   },
   {

@@ -32,12 +32,24 @@ test.each([
   ["--allow busy -- ./orders", "Expected one of registration-lost,"],
   ["--user orders -- ./orders", "Expected a name and a password"],
   ["--no-probes --probe-value x -- ./orders", "expected --probe-value or --no-probes"],
+  ["--only pause --skip pause -- ./orders", "--skip names all of them"],
+  ["--no-probes --probe-key a -- ./orders", "expected --probe-key or --no-probes"],
   ["--port 65534 -- ./orders", "at most 65532"],
 ])("%s is a usage error: %s", (line, message) => {
   const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   onTestFinished(() => write.mockRestore());
   expect(() => parse(line)).toThrow(expect.objectContaining({ exitCode: 64 }));
   expect(write).toHaveBeenCalledWith(expect.stringContaining(message));
+});
+
+test("--skip removes scenarios from the default run", () => {
+  const { scenarios } = parse("--skip leader-crash,node-down -- ./orders");
+  expect(scenarios).toEqual(SCENARIOS.slice(2));
+});
+
+test("--strict fails for a deleted key only if its scenario was named", () => {
+  expect(parse("--strict -- ./orders").allow).toEqual(["key-not-restored"]);
+  expect(parse("--strict --only key-deleted -- ./orders").allow).toEqual([]);
 });
 
 test("the reference lists the scenarios in the order in which they run", () => {

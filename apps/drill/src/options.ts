@@ -25,7 +25,9 @@ export interface DrillOptions {
   readonly setup?: string;
   readonly load?: string;
   readonly ready?: string;
+  readonly check?: string;
   readonly probes: boolean;
+  readonly probeKey?: readonly string[];
   readonly probeValue?: string;
   readonly tls: boolean;
   readonly user?: UserCredentials;
@@ -85,6 +87,7 @@ export function createDrillCommand(): Command {
     .argument("[command...]", "the program and its arguments")
     .passThroughOptions()
     .option("--only <scenarios...>", "run only these scenarios", addScenarios)
+    .option("--skip <scenarios...>", "do not run these scenarios", addScenarios)
     .option("--list", "list the scenarios", false)
     .option(
       "--repeat <count>",
@@ -103,7 +106,9 @@ export function createDrillCommand(): Command {
     .option("--setup <command>", "run this shell command once, before the program starts")
     .option("--ready <command>", "inject no fault until this shell command succeeds")
     .option("--load <command>", "run this shell command repeatedly while the program runs")
+    .option("--check <command>", "fail unless this shell command succeeds after each recovery")
     .option("--no-probes", "do not write keys to test the program's watches; rely on --load")
+    .option("--probe-key <key>", "key to write to test a watch; may be repeated", addKey)
     .option("--probe-value <text>", "value of a key that the drill creates to test a watch")
     .option("--tls", "serve TLS, with generated certificates", false)
     .option("--user <name:password>", "enable auth, and give this user full access", parseUser)
@@ -148,18 +153,27 @@ function addKinds(text: string, earlier: readonly string[] = []): readonly strin
   throw new InvalidArgumentError(`Expected one of ${known.join(", ")}, got '${unknown}'.`);
 }
 
+function addKey(key: string, earlier: readonly string[] = []): readonly string[] {
+  if (key === "") throw new InvalidArgumentError("Expected a key, such as config/flags.");
+  return [...earlier, key];
+}
+
 function parseUser(text: string): UserCredentials {
   const [, name, password] = /^([^:]+):(.+)$/s.exec(text) ?? [];
   if (name !== undefined && password !== undefined) return { name, password };
   throw new InvalidArgumentError("Expected a name and a password, such as orders:secret.");
 }
 
-type Flags = Omit<DrillOptions, "command" | "scenarios"> & { readonly only?: readonly Scenario[] };
+type Flags = Omit<DrillOptions, "command" | "scenarios"> &
+  Partial<Record<"only" | "skip", readonly Scenario[]>>;
 
 /** @throws CommanderError after printing the help text or a usage error. */
 export function parseDrillOptions(args: readonly string[]): DrillOptions {
   const command = createDrillCommand();
-  const { only = SCENARIOS, ...flags } = parseArguments<Flags>(command, args);
+  const { only = SCENARIOS, skip = [], ...flags } = parseArguments<Flags>(command, args);
+  const scenarios = only.filter((scenario) => !skip.includes(scenario));
+  if (scenarios.length === 0)
+    command.error("error: expected a scenario to run, but --skip names all of them");
   const runsProgram = !flags.list && flags.open === undefined;
   if (runsProgram && (command.args[0] ?? "") === "") {
     command.error("error: expected a program to test, such as: raftarium drill -- ./my-service");
@@ -175,11 +189,17 @@ export function parseDrillOptions(args: readonly string[]): DrillOptions {
   if (!flags.probes && flags.probeValue !== undefined) {
     command.error("error: expected --probe-value or --no-probes, got both");
   }
+  if (!flags.probes && flags.probeKey !== undefined) {
+    command.error("error: expected --probe-key or --no-probes, got both");
+  }
   const files = [flags.json, flags.junit, flags.recording].filter((file) => file !== undefined);
   if (new Set(files).size < files.length) {
     command.error("error: expected different files for --json, --junit and --recording");
   }
   if (flags.recording === STDOUT_FILE_NAME)
     command.error("error: expected a file for --recording, got -");
-  return { ...flags, command: command.args, scenarios: only };
+  // Most programs accept the deletion of their key, so that fails a strict drill only on request.
+  const tolerated = flags.strict && only === SCENARIOS ? ["key-not-restored"] : [];
+  const allow = [...(flags.allow ?? []), ...tolerated];
+  return { ...flags, allow, command: command.args, scenarios };
 }

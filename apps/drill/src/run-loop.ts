@@ -1,5 +1,5 @@
 /** Runs the scenarios against the program, and restarts the program where one of them broke it. */
-import { MALFORMED_CALL, type RejectedCalls } from "@raftarium/observer";
+import { MALFORMED_CALL, type ClientIdentity, type RejectedCalls } from "@raftarium/observer";
 import { lastOutputLines, type DrillProblem } from "./process/hooks.ts";
 import type { OutputLog } from "./process/output-log.ts";
 import type { ProgramInstances } from "./process/instances.ts";
@@ -97,7 +97,7 @@ async function startProgram(context: RunLoopContext, results: DrillResults): Pro
       ? `${subject} ended during startup (${startup.exit}). The drill needs a program that keeps running.`
       : startup.rejected !== undefined
         ? `${subject} was never served. ${rejectionText(startup.rejected)}`
-        : `${subject} sent no request within ${context.connectTimeoutMs / 1000} s. ${isFirst ? CONNECTION_ADVICE : ""}`;
+        : `${subject}${startup.outsider ? "'s own processes" : ""} sent no request within ${context.connectTimeoutMs / 1000} s. ${isFirst ? outsiderText(startup.outsider) + CONNECTION_ADVICE : ""}`;
   results.problems.push({
     message: message.trim(),
     output: lastOutputLines(context.output, startedUs),
@@ -106,9 +106,17 @@ async function startProgram(context: RunLoopContext, results: DrillResults): Pro
 }
 
 const CONNECTION_ADVICE =
-  "It must connect, without TLS unless you give --tls, to the addresses in ETCD_ENDPOINTS, or to those that replace " +
+  "The program must connect, without TLS unless you give --tls, to the addresses in ETCD_ENDPOINTS, or to those that replace " +
   "{endpoints} or {urls} in its arguments. Use --port if its addresses are fixed (--port 2378 puts " +
   "node 1 at 127.0.0.1:2379), --connect-timeout if it starts slowly, or --load if it connects on demand.";
+
+function outsiderText(outsider: ClientIdentity | null): string {
+  if (outsider === null) return "";
+  return (
+    `The nodes received requests from a process that is not its child (${outsider.command || outsider.agent}, pid ${outsider.pid}). ` +
+    "If that is the program, run it directly, because the drill cannot test a container or a service that a daemon starts. "
+  );
+}
 
 function rejectionText({ method, code }: RejectedCalls): string {
   if (method !== MALFORMED_CALL) return `The nodes rejected its ${method} calls with ${code}.`;

@@ -13,7 +13,7 @@ import { currentHostLoad, startHostLoadSampling } from "./host-load.ts";
 import type { DrillOptions } from "./options.ts";
 import { environmentFor, expandPlaceholders, type ClusterAccess } from "./process/environment.ts";
 import {
-  awaitReady,
+  awaitSuccess,
   runSetup,
   startLoadCommand,
   type LoadCommand,
@@ -185,15 +185,15 @@ async function drillProgram(
     return new ProgramProcess(launcher, argv, environmentFor(each), sink, onRestart);
   });
   const program = new ProgramInstances(processes);
-  const { ready, connectTimeout } = options;
-  async function awaitInstances(command: string, stop: AbortSignal): Promise<DrillProblem | null> {
+  const seconds = { ready: Math.max(READY_SECONDS, options.connectTimeout), check: options.wait };
+  async function awaitHook(option: "ready" | "check", stop = signal): Promise<DrillProblem | null> {
+    const command = options[option];
+    if (command === undefined) return null;
+    progress.status(`waiting for the --${option} command to succeed`);
     for (const each of accesses) {
       const context = { launcher, env: environmentFor(each), signal: stop };
-      const problem = await awaitReady(
-        expandPlaceholders(command, each),
-        context,
-        Math.max(READY_SECONDS, connectTimeout),
-      );
+      const expanded = expandPlaceholders(command, each);
+      const problem = await awaitSuccess(option, expanded, context, seconds[option]);
       if (problem !== null) return problem;
     }
     return null;
@@ -203,11 +203,12 @@ async function drillProgram(
     program,
     progress: (text) => progress.status(text),
     signal,
-    awaitReady: ready === undefined ? undefined : (stop) => awaitInstances(ready, stop),
+    awaitHook,
     hostLoad: currentHostLoad,
     recoveryMs: options.wait * 1000,
     outageMs: options.outage && options.outage * 1000,
     writesProbes: options.probes,
+    probeKeys: options.probeKey?.map((key) => Buffer.from(key).toString("latin1")),
     probeValue: options.probeValue,
     user: options.user,
   });

@@ -24,13 +24,14 @@ import {
   type WaitPolicy,
   type ClientSituation,
 } from "./concern.ts";
-import { suggestedFixFor, languageOf, type Language } from "./fixes.ts";
+import { impactOf, suggestedFixFor, languageOf, type Language } from "./fixes.ts";
 import { isLockQueueKey } from "./keys.ts";
 import { renewalIntervalUs, type KeyRegistration } from "./lease-records.ts";
 import { LeaseTracker } from "./leases.ts";
 import { LoopDetector } from "./loops.ts";
 import { SpinDetector } from "./process.ts";
-import { REGULAR_PAUSE_US_MAX, TrafficTracker } from "./traffic.ts";
+import { CallSeries, REGULAR_PAUSE_US_MAX, RegularCalls } from "./regular-calls.ts";
+import { TrafficTracker } from "./traffic.ts";
 import { WatchTracker, type CommittedChange, type NodeIncarnation } from "./watches.ts";
 import { WriteTracker } from "./writes.ts";
 
@@ -45,6 +46,10 @@ const BACKOFF_FRACTION = 0.75;
 const BACKOFF_US_MAX = 144 * SECOND_US;
 const FAULT_IDS_MAX = 16;
 const ROLES_MAX = 128;
+const REJECTION_CAUSES: Readonly<Record<string, string>> = {
+  UNAUTHENTICATED: "because its auth token was invalid",
+  REFUSED: "at their creation, which usually means that the stream's auth token has expired",
+};
 
 /** Whether a client holds or waits for a lock that another client also contends for. */
 interface Role {
@@ -65,6 +70,9 @@ export class ClientModel {
   readonly writes = new WriteTracker((subject, defect) => this.#record(subject, defect));
   readonly traffic = new TrafficTracker((subject, defect) => this.#record(subject, defect));
   readonly loops = new LoopDetector((subject, defect) => this.#record(subject, defect));
+  /** The successful reads, writes and lease calls. */
+  readonly calls = new CallSeries();
+  readonly polls = [new RegularCalls("read"), new RegularCalls("write")];
   /** True once a call of the client has succeeded. */
   wasServed = false;
   readonly #cluster: ClusterState;
@@ -76,6 +84,8 @@ export class ClientModel {
   readonly #incidents = new Map<string, Defect>();
   /** For each watch in a lock's wait queue, the key of the predecessor that it watches. */
   readonly #queueWatches = new Map<string, string>();
+  /** The last rejection of each method, which may explain why the client has not recovered. */
+  readonly #rejections = new Map<string, { readonly code: string; readonly atUs: number }>();
   #disturbedAtUs = -Infinity;
   /** The last period in which the cluster was not available to the client. */
   #outage: { readonly from: Moment; readonly to: Moment };
@@ -91,7 +101,9 @@ export class ClientModel {
     this.#cluster = cluster;
     this.#history = () => history().filter(({ clientId }) => clientId !== id);
     this.leases = new LeaseTracker(now.atUs, () => this.#disturbedAtUs);
-    this.watches = new WatchTracker(now.atUs);
+    this.watches = new WatchTracker(now.atUs, () =>
+      Math.max(this.#disturbedAtUs, this.leases.lostAtUs),
+    );
     this.#faultIds = new Set([id]);
     this.#outage = { from: now, to: now };
   }
@@ -103,6 +115,11 @@ export class ClientModel {
   /** True if the client has a watch, or renews a lease. */
   get hasStreams(): boolean {
     return this.watches.subscriptions().length + this.leases.maintained().length > 0;
+  }
+
+  /** True if regular reads or writes are part of the client's steady state. */
+  get isPoller(): boolean {
+    return this.polls.some(({ isExpected }) => isExpected);
   }
 
   /** True if other clients hold all the locks for which this one contends. */
@@ -133,10 +150,12 @@ export class ClientModel {
     this.wasServed ||=
       event.kind === "calls" ? event.okCount > 0 : isCall && event.kind !== "connected";
     if (["read", "write", "lease-granted", "lease-renewed"].includes(event.kind)) {
-      traffic.served(now, this.#disturbedAtUs + REACTION_WINDOW_US);
+      this.calls.add(now, this.#disturbedAtUs);
     }
-    if (this.hasStreams) traffic.endPolling();
-    else if (event.kind === "read" || event.kind === "write") traffic.polled(now);
+    for (const poll of this.polls) {
+      if (poll.kind === event.kind)
+        poll.add(now, this.#disturbedAtUs, watches.notifiedAtUs, this.hasStreams);
+    }
     switch (event.kind) {
       case "connected":
         this.identity = event.client;
@@ -182,6 +201,9 @@ export class ClientModel {
         return leases.released(event.key, now);
       case "calls":
         leases.rejected(event, now);
+        for (const { method, code } of event.rejected)
+          this.#rejections.set(method, { code, ...now });
+        dropOldest(this.#rejections, INCIDENTS_MAX);
         // UNAVAILABLE shows that the client is retrying and that its outage has not ended, whatever
         // the cluster's state suggests.
         if (event.rejected.some(({ code }) => code === "UNAVAILABLE")) this.#extendOutage(now);
@@ -227,8 +249,8 @@ export class ClientModel {
     return (
       this.watches.subscriptions().length > 0 ||
       this.leases.maintained().some((lease) => renewalIntervalUs(lease) <= REGULAR_PAUSE_US_MAX) ||
-      this.traffic.isRegular(nowUs) ||
-      this.traffic.isPoller
+      this.calls.isRegular(nowUs) ||
+      this.isPoller
     );
   }
 
@@ -246,6 +268,14 @@ export class ClientModel {
     if (this.isSuspended) this.spin.suspend();
     this.watches.advance(now);
     this.writes.advance(now);
+    // The calls of a lock's holder may end with the lock.
+    const lostKeys = this.leases.registrations().filter(({ lost }) => lost !== null);
+    const hasLostLock = lostKeys.some(({ lock }) => lock !== null);
+    const isStreaming = this.hasStreams && lostKeys.length + this.watches.unwatched().length === 0;
+    for (const poll of this.polls) {
+      if (hasLostLock) poll.reset();
+      else poll.setStreaming(isStreaming);
+    }
   }
 
   /**
@@ -258,6 +288,7 @@ export class ClientModel {
     const situation: ClientSituation = {
       ...waitPolicy,
       now: cluster.now,
+      isServing: cluster.isServing,
       availableSinceUs: to.clockUs,
       backoffUs: this.traffic.heardAtUs > to.atUs ? 0 : backoffUs,
       isolatedUs: (nodeId) => (this.fault === undefined ? cluster.isolatedUs(nodeId) : 0),
@@ -268,26 +299,24 @@ export class ClientModel {
       return { ...defect, id, awaited: "", timeoutUs: 0, doubt: null, dismiss };
     });
     const { leases, watches, traffic } = this;
-    const rejected = this.loops.rejections();
-    const rejections =
-      rejected === undefined
-        ? []
-        : [`Its last ${rejected.method} calls failed with ${rejected.code}.`];
     // Only clients without a watch need this check. A stuck watch is detected by its missed
     // changes.
     const mustCall =
-      traffic.isPoller ||
+      this.isPoller ||
       leases
         .registrations()
         .some(
           ({ lease }) => lease.renewalCount > 0 && renewalIntervalUs(lease) <= REGULAR_PAUSE_US_MAX,
         );
+    // A holder that has abandoned its lock cannot work again until the old lease has expired.
+    const lockTtls = leases.registrations().map(({ lock, lease }) => (lock ? lease.ttlUs : 0));
+    const patient = { ...situation, backoffUs: backoffUs + Math.max(0, ...lockTtls) };
     return [
       ...incidents,
       ...leases.concerns(situation, this.isStandby),
       ...watches.concerns(situation),
       ...traffic.failover(situation, (nodeId) => cluster.downUs(nodeId)),
-      ...traffic.silence(situation, this.#disturbedAtUs, rejections),
+      ...this.polls.flatMap((poll) => poll.concern(patient, this.#disturbedAtUs) ?? []),
       ...(mustCall && watches.subscriptions().length === 0 ? traffic.stuck(situation) : []),
     ];
   }
@@ -302,16 +331,24 @@ export class ClientModel {
     // While a node is still impaired, one successful call since `sinceUs` is enough to confirm
     // recovery.
     const isSilent = isServing
-      ? this.traffic.isUnconfirmed(this.#disturbedAtUs)
-      : this.traffic.isPoller && this.traffic.servedAtUs < sinceUs;
+      ? this.polls.some((poll) => poll.isUnconfirmed(this.#disturbedAtUs))
+      : this.isPoller && this.calls.last.atUs < sinceUs;
     if (isSilent) return "the program's next request";
     return this.leases.unconfirmed(sinceUs, now) ?? this.watches.unconfirmed(sinceUs, now);
   }
 
+  /** Completes a defect. The last sentence of the evidence says why the defect matters. */
   findingOf({ kind, summary, evidence, waitedUs, atUs }: Defect): ClientFinding {
     const [severity, fix] = [SEVERITIES[kind], suggestedFixFor(kind, [...this.agents])];
     const times = { waitedUs: Math.round(waitedUs), atUs: Math.round(atUs) };
-    return { kind, severity, clientId: this.id, summary, evidence, fix, ...times };
+    const rejections = [...this.#rejections]
+      .filter(([, last]) => last.atUs >= atUs && last.code !== "UNAVAILABLE")
+      .map(
+        ([method, { code }]) =>
+          `The nodes rejected its ${method} calls ${REJECTION_CAUSES[code] ?? `with ${code}`}.`,
+      );
+    const facts = [...evidence, ...rejections, impactOf(kind)];
+    return { kind, severity, clientId: this.id, summary, evidence: facts, fix, ...times };
   }
 
   /** A holder and a standby do different work, so a change of role starts a new steady state. */
@@ -321,10 +358,10 @@ export class ClientModel {
     if (before?.isHolder === isHolder) return;
     this.#roles.set(lock.key, { isHolder, sinceUs: holder.putAtUs });
     dropOldest(this.#roles, ROLES_MAX);
+    for (const poll of this.polls) poll.reset();
     if (before === undefined) return;
     this.leases.roleEnded(before.sinceUs);
     this.watches.roleEnded();
-    this.traffic.endPolling();
   }
 
   #isDisturbed(now: Moment): boolean {

@@ -26,6 +26,11 @@ export const SEVERITIES = {
   "calls-not-resumed": "failure",
   "busy-loop": "failure",
   "no-failover": "failure",
+  "resource-leak": "failure",
+  "startup-not-retried": "failure",
+  "check-failed": "failure",
+  "resource-duplicated": "warning",
+  "key-not-restored": "warning",
   "stale-on-isolated-node": "warning",
   "stuck-on-frozen-node": "warning",
   "write-without-lock": "warning",
@@ -78,11 +83,14 @@ export interface WaitPolicy {
   readonly recoveryUs: number;
   /** The ids of concerns that were findings before, for which a shorter wait suffices. */
   readonly known: ReadonlySet<string>;
+  /** Keys that the client is known to depend on, even if it never reads them. */
+  readonly usedKeys?: readonly string[] | undefined;
 }
 
 /** The availability of the cluster to one client, against which its concerns are assessed. */
 export interface ClientSituation extends WaitPolicy {
   readonly now: Moment;
+  readonly isServing: boolean;
   /**
    * The time, on the detector's clock, since which the cluster has been available to the client.
    */

@@ -1,6 +1,6 @@
 /**
- * The usual fix for each kind of finding. The advice for a language names its common library:
- * clientv3 (Go), jetcd (Java), and the two packages named etcd3 (Python and Node.js).
+ * The impact and the usual fix of each kind of finding. The advice for a language is for its common
+ * library: clientv3 (Go), jetcd (Java), and the two packages named etcd3 (Python and Node.js).
  */
 import type { FindingKind } from "./concern.ts";
 
@@ -29,33 +29,50 @@ function usesLibrary(agents: readonly string[]): boolean {
   return SIGNS.some(([, grpc]) => agents.some((agent) => grpc.test(agent)));
 }
 
-interface Fix extends Readonly<Record<Language, string>> {
+interface Fix extends Readonly<Partial<Record<Language, string>>> {
+  readonly impact: string;
   readonly general: string;
   /** Advice for a client of the JSON API, or of an unknown library. */
-  readonly protocol: string;
+  readonly protocol?: string;
 }
+
+const DUPLICATE_FIX: Fix = {
+  impact:
+    "Each extra watch repeats every event, and each extra lease loads etcd and may register the instance twice.",
+  general:
+    "Close the old watch, or revoke the old lease, before you replace it, and replace it in one place only.",
+  Go: "clientv3 resumes watches and renewals by itself until their context is canceled.",
+  Java: "jetcd may resume a watcher or a `keepAlive` after `onError`, until you `close()` it.",
+  "Node.js": "A watcher reconnects by itself after `disconnected`, until you `cancel()` it.",
+};
+const LIBRARY_ADVICE =
+  "If a library or framework makes these calls, check whether a newer version fixes this.";
 
 const FIXES: Readonly<Record<FindingKind, Fix>> = {
   "registration-lost": {
+    impact: "Other programs can no longer tell from the key whether this instance is alive.",
     general:
       "When the lease is lost, grant a new one, put the key again and renew it. Retry indefinitely, with backoff.",
     protocol:
       "Renewing a lost lease is not an error: the response has a TTL of 0, or none in JSON.",
     Go: "The lease is lost when the `KeepAlive` channel or `Session.Done()` closes.",
-    Java: "Do this in both `onError` and `onCompleted` of the `keepAlive` observer.",
+    Java: "Do this at the first `onError` or `onCompleted` of the `keepAlive` observer, and `close()` the old `keepAlive` first, because jetcd may resume it.",
     Python: "The lease is lost when `refresh()` raises an exception or returns a TTL of 0.",
     "Node.js": "Do this in a handler for the lease's `lost` event.",
   },
   "watch-not-resumed": {
-    general: "Watch in a loop, and resume after the last revision that was received.",
+    impact: "The program works with outdated data until it is restarted.",
+    general:
+      "Watch in a loop, and resume after the last revision that was received. If the auth token was rejected, log in again and open a new stream.",
     protocol: "The watch has ended when its stream fails or closes, or a response has `canceled`.",
     Go: "When the watch channel closes, call `Watch` again with `WithRev(last + 1)`.",
-    Java: "In the listener's `onError` and `onCompleted`, watch again with `withRevision(last + 1)`.",
+    Java: "jetcd resumes a watcher after some errors, so after `onError`, `close()` the old watcher before you watch again with `withRevision(last + 1)`. Do not also watch again in `onCompleted`, which `close()` calls.",
     Python: "Catch the exception, and watch again with `start_revision=last + 1`.",
     "Node.js":
       "The watcher reconnects by itself, but not after an `error` event: create a new one.",
   },
   "compaction-ignored": {
+    impact: "The program keeps values that have since been changed or deleted.",
     general:
       "After a compaction, read the range again, replace the cache, and watch from the read's revision plus one.",
     protocol: "A compacted watch receives a response with `canceled` and `compact_revision`.",
@@ -65,6 +82,7 @@ const FIXES: Readonly<Record<FindingKind, Fix>> = {
     "Node.js": "The watcher emits an `error` event.",
   },
   "events-skipped": {
+    impact: "The program keeps an outdated value until that key changes again.",
     general:
       "Start each watch one revision after the last read or event, or read the range after the watch was created.",
     protocol: "Set `start_revision` in the request; the read's revision is in its response header.",
@@ -74,6 +92,7 @@ const FIXES: Readonly<Record<FindingKind, Fix>> = {
     "Node.js": "Call `startRevision()` on the watch builder.",
   },
   "calls-not-resumed": {
+    impact: "The process looks alive, but this part of its work has stopped.",
     general:
       "Handle errors inside the loop that makes the calls, and retry indefinitely, with backoff.",
     protocol: "Give each request a timeout, and log in again when a token is rejected.",
@@ -83,6 +102,7 @@ const FIXES: Readonly<Record<FindingKind, Fix>> = {
     "Node.js": "Schedule the next call in a `finally` block, and give each call a `deadline`.",
   },
   "busy-loop": {
+    impact: "The loop wastes CPU time, and can overload etcd while it recovers.",
     general: "Wait between attempts, with exponential backoff and jitter.",
     protocol:
       "A node without a leader can reject a call at once, so a timeout does not slow a loop.",
@@ -92,6 +112,7 @@ const FIXES: Readonly<Record<FindingKind, Fix>> = {
     "Node.js": "Await a timer in the `catch` branch or the `error` handler.",
   },
   "no-failover": {
+    impact: "The loss of one node stops the program, although the cluster still works.",
     general:
       "Give the client the addresses of all nodes, unless a load balancer is in front of them.",
     protocol: "Try the next address when a connection fails.",
@@ -100,25 +121,44 @@ const FIXES: Readonly<Record<FindingKind, Fix>> = {
     Python: "Create a client for the next address when a call fails.",
     "Node.js": "List them in the `hosts` option.",
   },
+  "resource-leak": DUPLICATE_FIX,
+  "resource-duplicated": DUPLICATE_FIX,
+  "startup-not-retried": {
+    impact: "An instance that starts during an outage looks alive, but never does this work.",
+    general: "Retry the first calls with backoff, or exit so that a supervisor starts it again.",
+  },
+  "key-not-restored": {
+    impact: "Callers cannot find this instance, although it still renews its lease.",
+    general: "Unless a deletion is meant to drain the instance, watch the key and put it again.",
+  },
+  "check-failed": {
+    impact: "The program's calls to etcd have recovered, but your own assertion no longer holds.",
+    general: "Look for state that the program does not rebuild after this failure.",
+  },
   "stale-on-isolated-node": {
+    impact: "The program uses outdated data, without an error, until the partition ends.",
     general: "Make the watch fail when its node has no leader, and then watch at another node.",
     protocol:
       "Send the metadata `hasleader: true` (in JSON, the header `Grpc-Metadata-Hasleader`), or read the range periodically with a deadline.",
     Go: "Watch with `clientv3.WithRequireLeader(ctx)`, and set `DialKeepAliveTime`.",
     Java: "Use `withRequireLeader(true)` in the `WatchOption`, and set `keepaliveTime`.",
-    Python: "Send the metadata `hasleader: true`, or read the range periodically with a timeout.",
+    Python:
+      "etcd3's watches have no option to require a leader, so read the range periodically with a timeout.",
     "Node.js":
-      "Send the metadata `hasleader: true`, or read the range periodically with a deadline.",
+      "etcd3's watches have no option to require a leader, so read the range periodically with a deadline.",
   },
   "stuck-on-frozen-node": {
+    impact: "One unresponsive node stalls the program, although the cluster still works.",
     general: "Detect a connection that is open but silent, and then use another node.",
     protocol: "Enable HTTP/2 pings, or give each request and each watch a timeout.",
     Go: "Set `DialKeepAliveTime` and `DialKeepAliveTimeout` in `clientv3.Config`.",
     Java: "Set `keepaliveTime` and `keepaliveTimeout` in `Client.builder()`.",
-    Python: "Pass `timeout`, and `grpc.keepalive_time_ms` in `grpc_options`.",
+    Python:
+      "Pass `timeout`. In `grpc_options`, set `grpc.keepalive_time_ms` and `grpc.http2.ping_timeout_ms`, and set `grpc.http2.max_pings_without_data` to 0.",
     "Node.js": "Set `grpc.keepalive_time_ms` in `grpcOptions`.",
   },
   "write-without-lock": {
+    impact: "A former holder of the lock can overwrite the work of the current one.",
     general:
       "If the lock protects this key, write it in a transaction that compares the create revision of the lock's key.",
     protocol: "Pass that revision to other systems as a fencing token.",
@@ -128,6 +168,7 @@ const FIXES: Readonly<Record<FindingKind, Fix>> = {
     "Node.js": 'Use `client.if(key, "Create", "==", revision)`.',
   },
   "write-repeated": {
+    impact: "An operation can take effect twice, or be reported as failed after it succeeded.",
     general:
       "Treat a write without a response as having an unknown outcome. Include a unique id, and read it back before you retry.",
     protocol: "Also check whether the HTTP or gRPC library retries by itself.",
@@ -137,6 +178,7 @@ const FIXES: Readonly<Record<FindingKind, Fix>> = {
     "Node.js": "The default `faultHandling.global` policy retries writes, so replace it.",
   },
   exited: {
+    impact: "A short failure of etcd stops the program until something restarts it.",
     general: "Unless a supervisor restarts the program, retry transient errors with backoff.",
     protocol: "They are UNAVAILABLE (HTTP 503), timeouts and broken connections.",
     Go: "Do not call `log.Fatal` for `codes.Unavailable`, `ErrNoLeader` or an exceeded deadline.",
@@ -150,5 +192,11 @@ const FIXES: Readonly<Record<FindingKind, Fix>> = {
 export function suggestedFixFor(kind: FindingKind, agents: readonly string[]): string {
   const fix = FIXES[kind];
   const language = usesLibrary(agents) ? languageOf(agents, "") : null;
-  return `${fix.general} ${language === null ? fix.protocol : `${language}: ${fix[language]}`}`;
+  const specific = language && fix[language] ? `${language}: ${fix[language]}` : fix.protocol;
+  return [fix.general, specific, LIBRARY_ADVICE].filter(Boolean).join(" ");
+}
+
+/** Returns one sentence that says why a finding matters. */
+export function impactOf(kind: FindingKind): string {
+  return FIXES[kind].impact;
 }

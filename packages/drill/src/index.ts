@@ -18,6 +18,7 @@ export {
   rangesOverlap,
   rangeText,
 } from "./keys.ts";
+export { impactOf } from "./fixes.ts";
 export { renewalIntervalUs, type Lease } from "./lease-records.ts";
 export { createLiveFindings } from "./live.ts";
 export { busyLoopPauseUsMax } from "./loops.ts";

@@ -49,9 +49,10 @@ export function lostKeyConcern(
   facts: KeyLossFacts,
   situation: ClientSituation,
 ): Concern {
-  const { key, lease, lock, restoredAtUs } = lost;
+  const { key, lease, lock, restoredAtUs, anomaly } = lost;
   const { isPermanent, hasNewLease, isFlapping, dismiss } = facts;
-  const id = `registration-lost ${parentKeyPatternOf(key)}`;
+  const kind = anomaly === "deleted" ? "key-not-restored" : "registration-lost";
+  const id = `${kind} ${parentKeyPatternOf(key)}`;
   const waitedUs = availableUsSince(end, situation);
   const [name, waited] = [keyText(key), formatUsAsSeconds(waitedUs)];
   const verb = lock === null ? "registered" : "acquired";
@@ -68,29 +69,34 @@ export function lostKeyConcern(
   } else if (lock !== null && facts.hasUnusedLease) {
     doubt = { about: "intent", reason: `the program may be waiting for the lock ${name}` };
   }
-  const fate = lost.isReleased
-    ? "was given up"
-    : lease.end?.how === "expired"
-      ? "expired"
-      : "lost its lease";
+  const ending = lease.end?.how === "expired" ? "expired" : "lost its lease";
+  const fate = anomaly === "deleted" ? "was deleted" : lost.isReleased ? "was given up" : ending;
+  const outcome =
+    anomaly === "unleased"
+      ? "was put again without a lease"
+      : `was not ${verb} again within ${waited}`;
   return {
     id,
-    kind: "registration-lost",
+    kind,
     awaited: `${name} to be ${verb} again`,
     summary: isFlapping
       ? `${name} keeps expiring, because its new leases are not renewed`
-      : `${name} ${fate} and was not ${verb} again within ${waited}`,
+      : `${name} ${fate} and ${outcome}`,
     evidence: [
       ...(restoredAtUs === null || end.atUs - restoredAtUs > 2 * lease.ttlUs
         ? []
         : [
             `The program had restored the key after a failure, but kept it for only ${formatUsAsSeconds(end.atUs - restoredAtUs)}.`,
           ]),
-      ...leaseEvidence(lease, `${name} was attached to`),
+      ...leaseEvidence(lease, `${name} was attached to`, lost.isReleased),
       isFlapping
         ? "The key's previous lease had expired in the same way."
         : `For ${waited} while the cluster was available, the program kept running and ` +
-          (hasNewLease ? "had a new lease, but put no equivalent key." : "requested no new lease."),
+          (hasNewLease
+            ? "had a new lease, but put no equivalent key on it."
+            : lease.end === null
+              ? "did not put the key again."
+              : "requested no new lease."),
     ],
     atUs: end.atUs,
     waitedUs,
@@ -145,12 +151,12 @@ function leaseTimeoutUs(id: string, lease: Lease, situation: ClientSituation): n
   );
 }
 
-function leaseEvidence(lease: Lease, subject: string): string[] {
+function leaseEvidence(lease: Lease, subject: string, isReleased = false): string[] {
   const { leaseId, ttlUs, renewalCount, end, isReportedLost } = lease;
   return [
     `${subject} lease ${leaseId} (TTL ${formatUsAsSeconds(ttlUs)}), which was renewed ${formatCountWithNoun(renewalCount, "time")}.`,
     end === null
-      ? "The program deleted the key during a failure or soon after it."
+      ? `The ${isReleased ? "program, in reaction to a failure," : "drill"} deleted the key while the lease was alive.`
       : `The lease ${end.how}${isReportedLost ? ", and a renewal told the program so" : ""}.`,
   ];
 }

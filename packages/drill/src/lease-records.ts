@@ -1,5 +1,6 @@
 /** The records that `LeaseTracker` keeps of a client's leases and their keys. */
 import type { KeySpan } from "@raftarium/observer";
+import type { CensusGroup } from "./census.ts";
 import type { Moment } from "./concern.ts";
 
 /** How a lease ended. A failed renewal does not tell why. */
@@ -16,6 +17,10 @@ export interface Lease {
   intervalUs: number;
   /** True once a key was attached to the lease. */
   isUsed: boolean;
+  /** The leases that were used for the same registration, or null if this one never had a key. */
+  group: CensusGroup | null;
+  /** True if the client may have taken the lease in reaction to a failure. */
+  isReaction: boolean;
   /**
    * The leader that last listed the lease. A different leader may not have applied its grant yet.
    */
@@ -25,9 +30,16 @@ export interface Lease {
   end: (Moment & { readonly how: LeaseEnd }) | null;
 }
 
+/** A set of interchangeable keys, such as those whose names differ only in a lease id. */
+export interface KeyKind {
+  /** The number of such keys that the client keeps alive in its steady state. */
+  steadyCount: number;
+}
+
 /** A key that the client attached to a lease: a service's registration, or a lock's key. */
 export interface KeyRegistration {
   readonly key: string;
+  readonly kind: KeyKind;
   readonly valueDigest: string;
   readonly lease: Lease;
   readonly putAtUs: number;
@@ -42,6 +54,8 @@ export interface KeyRegistration {
   isWaiting: boolean;
   /** The moment at which the client lost or released the key, or null while it owns the key. */
   lost: Moment | null;
+  /** Set if the drill deleted the key, or if the client put the lost key again without a lease. */
+  anomaly?: "deleted" | "unleased";
   /** True once the client has given the key up. */
   isReleased: boolean;
   /** True if the client need not put the key again, because another client has taken its place. */

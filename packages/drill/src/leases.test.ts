@@ -35,7 +35,7 @@ describe("a registration", () => {
     expect(finding.fix).toContain("`KeepAlive` channel");
   });
 
-  test("a key that the client puts again within two seconds of restoring it need not return", () => {
+  test("a key from an abandoned attempt to register again need not return", () => {
     const script = registered();
     script.revoke(OLD);
     // The client abandons this attempt, because the response to its put comes too late.
@@ -48,7 +48,7 @@ describe("a registration", () => {
     expect(script.kindsAfter(40)).toEqual([]);
   });
 
-  test("two keys that the client first put in quick succession must both return", () => {
+  test("two keys that the client renews side by side must both return", () => {
     const script = new ScriptedCluster();
     script.register("services/orders/1", OLD);
     script.register("services/orders/2", NEW);

@@ -1,6 +1,6 @@
 /**
- * Tracks a client's leases and their keys, and checks one rule: a lost key whose lease was being
- * renewed must be put again, unless the client removed it on purpose (see `#isSteady`).
+ * Tracks a client's leases and their keys, and checks that it keeps as many keys of each kind as it
+ * had before a failure, unless it removes one on purpose (see `#isSteady`).
  */
 import {
   dropOldest,
@@ -9,6 +9,7 @@ import {
   type KeyChange,
   type KeySpan,
 } from "@raftarium/observer";
+import { Census } from "./census.ts";
 import {
   REACTION_WINDOW_US,
   RECOVERY_TIMEOUT_US,
@@ -28,12 +29,11 @@ import {
 } from "./keys.ts";
 import { lostKeyConcern, lostSessionConcern, type KeyLossFacts } from "./lease-concerns.ts";
 import { isRenewalOverdue } from "./lease-records.ts";
-import type { KeyRegistration, Lease, LeaseEnd, LostSession } from "./lease-records.ts";
+import type { KeyKind, KeyRegistration, Lease, LeaseEnd, LostSession } from "./lease-records.ts";
 
 const LEASES_MAX = 128;
 const REGISTRATIONS_MAX = 128;
 const FIRST_RENEWALS_US = 2 * SECOND_US;
-const SIBLING_US = 2 * SECOND_US;
 /**
  * A key is reported without further waiting once it has expired unrenewed this many times in a row.
  */
@@ -55,15 +55,9 @@ function lockOf({ key, leaseId }: KeyChange): KeySpan | null {
   return LOCK_NAME.test(key) ? singleKey(key) : null;
 }
 
-/** Returns true if `next` replaces `old`. The keys may differ, for example by a new lease id. */
-function replaces(next: KeyRegistration, old: KeyRegistration): boolean {
-  if (next.lease === old.lease) return false;
-  // Two keys that are put in quick succession are siblings, such as a service's two ports. A recovery
-  // adds no sibling to the steady state, so there the second put is a retry of the first.
-  const isOriginal = old.lost === null && old.restoredAtUs === null;
-  if (isOriginal && next.putAtUs - old.putAtUs < SIBLING_US) return false;
-  if (parentKeyPatternOf(next.key) === parentKeyPatternOf(old.key)) return true;
-  return old.lock === null && next.lock === null && next.valueDigest === old.valueDigest;
+/** A key whose lease was never renewed is meant to expire, unless it restores a lost one. */
+function isMeantToLast({ lease, restoredAtUs }: KeyRegistration): boolean {
+  return lease.renewalCount > 0 || restoredAtUs !== null;
 }
 
 export class LeaseTracker {
@@ -76,6 +70,7 @@ export class LeaseTracker {
    * `isRenewalOverdue`).
    */
   overdueAtUs = -Infinity;
+  readonly #census = new Census(() => Math.max(this.#disturbedAtUs(), this.lostAtUs));
   readonly #leases = new Map<string, Lease>();
   readonly #registrations = new Map<string, KeyRegistration>();
   /** The patterns of the keys that the client has deliberately deleted or let expire. */
@@ -142,6 +137,8 @@ export class LeaseTracker {
       renewedAtUs: now.atUs,
       intervalUs: 0,
       isUsed: false,
+      group: null,
+      isReaction: false,
       listedBy: "",
       isReportedLost: false,
       end: null,
@@ -172,6 +169,8 @@ export class LeaseTracker {
     if (isRenewalOverdue(lease, now.atUs)) this.overdueAtUs = now.atUs;
     lease.renewalCount += 1;
     lease.renewedAtUs = now.atUs;
+    this.#countLeases(lease, now);
+    this.#countKeys(lease);
   }
 
   /** Records that the client itself revoked a lease. */
@@ -188,6 +187,7 @@ export class LeaseTracker {
     if (known !== undefined) known.end ??= { ...now, how: "was revoked by the program" };
     if (this.#lostSession?.lease.leaseId === leaseId) this.#lostSession = null;
     this.#leases.delete(leaseId);
+    if (known !== undefined) this.#countLeases(known, now, this.#isCalm(now.atUs));
   }
 
   ended(leaseId: string, how: LeaseEnd, now: Moment): void {
@@ -197,11 +197,11 @@ export class LeaseTracker {
     lease.end = { ...now, how };
     const keys = this.registrations().filter((each) => each.lease === lease);
     for (const registration of keys) {
-      // A lease that was never renewed is meant to expire, unless its key restores a lost one.
-      const isMeantToLast = lease.renewalCount > 0 || registration.restoredAtUs !== null;
-      if (isMeantToLast) registration.lost ??= now;
+      if (isMeantToLast(registration)) registration.lost ??= now;
       else this.#registrations.delete(registration.key);
     }
+    this.#countLeases(lease, now);
+    this.#countKeys(lease);
     if (lease.renewalCount === 0 || !lease.isUsed) return;
     this.lostAtUs = now.atUs;
     const isReplaced = this.leases().some((other) => other.grantedAtUs > lease.renewedAtUs);
@@ -257,6 +257,12 @@ export class LeaseTracker {
     if (registration !== undefined) this.#release(registration, now);
   }
 
+  /** Records that the drill deleted a key without ending its lease. */
+  deleted(key: string, now: Moment): void {
+    const known = this.#registrations.get(key);
+    if (known?.lost === null) [known.lost, known.anomaly] = [now, "deleted"];
+  }
+
   /** Records that another client wrote or deleted a key, which is then no longer this client's. */
   takenOver(range: KeySpan, now: Moment): void {
     for (const registration of this.registrations()) {
@@ -286,6 +292,7 @@ export class LeaseTracker {
    * role, so they need not be restored.
    */
   roleEnded(sinceUs: number): void {
+    this.#census.clear();
     for (const each of this.#registrations.values()) {
       if (each.lock === null && each.putAtUs >= sinceUs) each.isOptional = true;
     }
@@ -371,7 +378,7 @@ export class LeaseTracker {
 
   /** @param isStandby true if other clients hold the locks for which this one contends. */
   concerns(situation: ClientSituation, isStandby: boolean): Concern[] {
-    const concerns: Concern[] = [];
+    const concerns = this.#census.concerns(situation);
     for (const registration of this.registrations()) {
       const { key, lease, lock, lost, isWaiting } = registration;
       if (lost === null) continue;
@@ -420,43 +427,93 @@ export class LeaseTracker {
     const [known, lease] = [this.#registrations.get(key), this.#leases.get(leaseId)];
     const lock = (isExclusive ? (claimed ?? this.#locks.get(key)) : null) ?? known?.lock ?? null;
     if (known !== undefined && known.lease === lease && known.lost === null) {
-      this.#registrations.set(key, { ...known, valueDigest, lock });
+      Object.assign(known, { valueDigest, lock });
       return;
     }
     if (lease === undefined) {
-      if (known !== undefined) this.#retire(known, now);
+      // A put that names no lease may keep the lease of an existing key, but not of a lost one.
+      if (known?.lost && leaseId === "") known.anomaly = "unleased";
+      else if (known !== undefined) this.#retire(known);
       return;
     }
+    const pattern = parentKeyPatternOf(key);
+    const all = this.registrations();
+    const isAtRisk = ({ lost, lease: own }: KeyRegistration): boolean =>
+      lost !== null || (own !== lease && own.renewalCount > 0 && !this.#isCalm(own.renewedAtUs));
+    // A key with a random name is recognized by its value.
+    const relative =
+      all.find((each) => parentKeyPatternOf(each.key) === pattern) ??
+      all.find((each) => !lock && !each.lock && each.valueDigest === valueDigest && isAtRisk(each));
+    const kind = relative?.kind ?? { steadyCount: 1 };
+    const peers = this.#temporary.has(pattern) ? [] : this.#keysOf(kind);
+    const relapses = peers
+      .filter((each) => this.#hasRelapsed(each))
+      .map((it) => it.relapseCount + 1);
+    const unsteady = peers.find((each) => !this.#isSteady(each));
+    const restoredAtUs = peers.some(isAtRisk) ? now.atUs : (unsteady?.restoredAtUs ?? null);
+    if (all.some((each) => each.kind === kind && each.lost !== null)) this.restoredAtUs = now.atUs;
+    // A new contender ends the period in which writes are checked against the lost lock.
+    for (const each of all)
+      if (each === known || (each.kind === kind && each.isOptional && each.lost))
+        this.#retire(each);
     const flags = { isExclusive, isWaiting: false, isReleased: false, isOptional: false };
-    const fresh = { lost: null, restoredAtUs: null, relapseCount: 0, putAtUs: now.atUs };
-    const next = { key, valueDigest, lease, lock, ...flags, ...fresh };
-    const others = this.registrations().filter((each) => replaces(next, each));
-    const old = known ?? others.find(({ lost }) => lost !== null) ?? others[0];
-    this.#registrations.delete(key);
-    if (old !== undefined) this.#retire(old, now);
+    const history = { putAtUs: now.atUs, restoredAtUs, relapseCount: Math.max(0, ...relapses) };
+    const registration = { key, kind, valueDigest, lease, lock, lost: null, ...flags, ...history };
+    this.#registrations.set(key, registration);
+    if (lease.group === null) {
+      const name = `renewed leases for keys like ${keyText(key)}`;
+      lease.group = known?.lease.group ?? { id: `${lock?.key ?? pattern} ${valueDigest}`, name };
+      lease.isReaction = this.#census.isRecovering(lease.group, now);
+    }
     lease.isUsed = true;
-    this.#registrations.set(key, { ...next, ...(old && this.#inheritanceOf(old, now)) });
+    this.#countKeys(lease);
     if (lock === null) this.#reserved.set(key, singleKey(key));
     else this.#addLock(lock);
-    if (now.atUs - this.#startedAtUs < STARTUP_PERIOD_US)
-      this.#startupPatterns.add(parentKeyPatternOf(key));
+    if (now.atUs - this.#startedAtUs < STARTUP_PERIOD_US) this.#startupPatterns.add(pattern);
     for (const each of [this.#registrations, this.#reserved, this.#startupPatterns]) {
       dropOldest(each, REGISTRATIONS_MAX);
     }
   }
 
-  /**
-   * Returns the restoration time and relapse count that a new key inherits from the key it
-   * replaces.
-   */
-  #inheritanceOf(old: KeyRegistration, now: Moment): Partial<KeyRegistration> {
-    if (old.isOptional || this.#temporary.has(parentKeyPatternOf(old.key))) return {};
-    const isRestored = old.lost !== null || (old.lease.renewalCount > 0 && !this.#isSteady(old));
-    if (!isRestored) return old.lease.renewalCount === 0 ? { restoredAtUs: old.restoredAtUs } : {};
-    return {
-      restoredAtUs: now.atUs,
-      relapseCount: this.#hasRelapsed(old) ? old.relapseCount + 1 : 0,
-    };
+  /** Returns the keys of a kind that the client must keep, in the order of their puts. */
+  #keysOf(kind: KeyKind): readonly KeyRegistration[] {
+    return this.registrations().filter((each) => each.kind === kind && !each.isOptional);
+  }
+
+  /** Counts the kinds of a lease's keys, and forgets the lost keys that they no longer lack. */
+  #countKeys(lease: Lease): void {
+    const own = this.registrations().filter((each) => each.lease === lease && !each.isOptional);
+    for (const kind of new Set(own.map((each) => each.kind))) {
+      const keys = this.#keysOf(kind);
+      const live = keys.filter((each) => each.lost === null);
+      const newest = keys.at(-1)!;
+      // Only renewals show that the client wants older leases' keys in addition to the newest key.
+      const kept = live.filter(
+        (it) => it.lease === newest.lease || it.lease.renewedAtUs > newest.putAtUs,
+      );
+      kind.steadyCount = Math.min(kind.steadyCount, keys.length);
+      if (newest.restoredAtUs === null) kind.steadyCount = Math.max(kind.steadyCount, kept.length);
+      const isTemporary = this.#temporary.has(parentKeyPatternOf(newest.key));
+      const successors = isTemporary ? live : live.filter(isMeantToLast);
+      const missingCount = Math.max(0, kind.steadyCount - successors.length);
+      const lost = keys.filter((each) => each.lost !== null).toReversed();
+      for (const each of lost.slice(missingCount)) this.#retire(each);
+    }
+  }
+
+  /** Counts the leases of a group, except those that the client has left to expire. */
+  #countLeases({ group }: Lease, now: Moment, isReleased = false): void {
+    if (group === null) return;
+    const alike = this.leases().filter((it) => it.group?.id === group.id && it.renewalCount > 0);
+    const kept = alike.filter(
+      (each, at) =>
+        each.renewedAtUs > (alike[at + 1]?.grantedAtUs ?? 0) && !isRenewalOverdue(each, now.atUs),
+    );
+    this.#census.record(group, kept.length, isReleased || alike.at(-1)?.isReaction === false, now);
+  }
+
+  #isCalm(atUs: number): boolean {
+    return atUs - this.#disturbedAtUs() >= REACTION_WINDOW_US;
   }
 
   #hasRelapsed({ lease: { end, renewalCount, grantedAtUs } }: KeyRegistration): boolean {
@@ -469,9 +526,8 @@ export class LeaseTracker {
   }
 
   /** Forgets a key that another one replaces. Its lease may still expire, which harms nothing. */
-  #retire({ key, lease, lost }: KeyRegistration, now: Moment): void {
+  #retire({ key, lease }: KeyRegistration): void {
     this.#registrations.delete(key);
-    if (lost !== null) this.restoredAtUs = now.atUs;
     lease.isUsed = this.registrations().some((each) => each.lease === lease);
   }
 
@@ -485,16 +541,17 @@ export class LeaseTracker {
    * holds.
    */
   #release(registration: KeyRegistration, now: Moment): void {
-    const { key, lease, lock, lost, restoredAtUs } = registration;
-    const isCalm = now.atUs - this.#disturbedAtUs() >= REACTION_WINDOW_US;
-    if (lost === null && isCalm && this.#isSteady(registration)) this.#markTemporary(key);
+    const { key, lease, lock, lost } = registration;
+    if (lost === null && this.#isCalm(now.atUs) && this.#isSteady(registration))
+      this.#markTemporary(key);
     const wasMaintained =
-      (lease.renewalCount > 0 || restoredAtUs !== null) &&
+      isMeantToLast(registration) &&
       (lock !== null || this.#isPermanent(registration)) &&
       !this.#temporary.has(parentKeyPatternOf(key));
     if (lost === null && !wasMaintained) this.#registrations.delete(key);
     registration.lost ??= now;
     registration.isReleased = true;
+    this.#countKeys(lease);
   }
 
   /** Records that the client tried to give up an unknown key, presumably one that it had lost. */

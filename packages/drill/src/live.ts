@@ -27,8 +27,10 @@ export function createLiveFindings(
   function isPresent({ identity, traffic }: ClientModel, { kind, atUs }: Concern): boolean {
     const pid = identity?.pid ?? 0;
     if (pid !== 0) return isRunning(pid);
-    // The read and the watch that seem to leave a gap may come from two separate commands.
-    return kind !== "events-skipped" && traffic.isConnectedSince(atUs);
+    // A gap between a read and a watch, or a second watch, may come from two separate commands.
+    return (
+      kind !== "events-skipped" && !kind.startsWith("resource-") && traffic.isConnectedSince(atUs)
+    );
   }
 
   function findingsOf(client: ClientModel): ClientFinding[] {

@@ -3,6 +3,7 @@
  * or in a later read.
  */
 import { dropOldest, type ClientEventOf, type KeySpan, type WatchRef } from "@raftarium/observer";
+import { Census, type CensusGroup } from "./census.ts";
 import {
   SECOND_US,
   STARTUP_PERIOD_US,
@@ -133,11 +134,17 @@ function subscriptionKey({ range, noPut, noDelete }: WatchedRange): string {
   return `${noPut} ${noDelete} ${rangeId(range)}`;
 }
 
+function groupOf(watched: WatchedRange): CensusGroup {
+  return { id: subscriptionKey(watched), name: `watches on ${rangeText(watched.range)}` };
+}
+
 export class WatchTracker {
   /** The number of changes in the client's watched ranges that it was expected to receive. */
   changeCount = 0;
   /** The time at which a probe write or a delayed change last reached the client. */
   deliveredAtUs = 0;
+  /** The time at which any watch was last sent an event. */
+  notifiedAtUs = -Infinity;
   compactionCount = 0;
   /** The largest number of watches that were open at once. */
   openCountMax = 0;
@@ -155,8 +162,10 @@ export class WatchTracker {
   #watchGapAtUs = -Infinity;
   #readGapAtUs = -Infinity;
   readonly #startedAtUs: number;
+  readonly #census: Census;
 
-  constructor(startedAtUs: number) {
+  constructor(startedAtUs: number, failedAtUs: () => number) {
+    this.#census = new Census(failedAtUs);
     this.#startedAtUs = startedAtUs;
   }
 
@@ -187,6 +196,13 @@ export class WatchTracker {
     );
   }
 
+  /** Returns the parts of a range that the client reads, or none if it also reads the whole range. */
+  readPartsOf(range: KeySpan): readonly KeySpan[] {
+    if (this.lastReadOf(range) !== undefined) return [];
+    const reads = [...this.#reads.values()].filter(({ partial }) => !partial);
+    return reads.map((read) => read.range).filter((part) => rangeEncloses(range, part));
+  }
+
   /** @param history the recent changes by other clients, which may be reported before the watch. */
   created(
     node: NodeIncarnation,
@@ -206,6 +222,7 @@ export class WatchTracker {
     this.#forgetOldWatches();
     const openCount = [...this.#watches.values()].filter(({ end }) => end === null).length;
     this.openCountMax = Math.max(this.openCountMax, openCount);
+    this.#count(watch, !this.#census.isRecovering(groupOf(watch), now), now);
     const known = this.#subscriptions.get(subscriptionKey(watched));
     if (known?.closed === null) {
       known.watch = watch;
@@ -239,7 +256,7 @@ export class WatchTracker {
     const watch = this.#watches.get(watchKey(node, event));
     if (watch === undefined) return;
     watch.sentRevision = Math.max(watch.sentRevision, event.revision);
-    if (event.eventCount > 0) watch.sentAtUs = now.atUs;
+    if (event.eventCount > 0) this.notifiedAtUs = watch.sentAtUs = now.atUs;
     this.#deliver(now, (change) => wasSent(watch, change));
   }
 
@@ -259,13 +276,15 @@ export class WatchTracker {
       compacted: `the revisions before ${compactRevision} had been compacted`,
       server: `the node ended it${reason === "" ? "" : ` (${reason})`}`,
     }[cause];
+    const isDeliberate = reason === "stream" || (reason !== "reset" && !isDisturbed);
+    const isByClient = cause === "client" || (cause === "closed" && isDeliberate);
+    this.#count(watch, isByClient && (!isDisturbed || wasSatisfied(watch, now)), now);
     const subscription = this.#subscriptions.get(subscriptionKey(watch));
     if (subscription?.watch !== watch) return;
-    const isDeliberate = reason === "stream" || (reason !== "reset" && !isDisturbed);
     if (cause === "compacted") {
       this.compactionCount += 1;
       subscription.compaction = { revision: compactRevision, atUs: now.atUs };
-    } else if (cause === "client" || (cause === "closed" && isDeliberate)) {
+    } else if (isByClient) {
       this.#close(subscription, now, isDisturbed);
     }
   }
@@ -285,6 +304,7 @@ export class WatchTracker {
 
   /** Records the end of a role, such as leader, to which the current watches may have belonged. */
   roleEnded(): void {
+    this.#census.clear();
     for (const subscription of this.#subscriptions.values()) subscription.isOptional = true;
   }
 
@@ -314,8 +334,7 @@ export class WatchTracker {
       closed?.isDisturbed === true &&
       since.atUs - this.#startedAtUs < STARTUP_PERIOD_US &&
       !this.#temporary.has(keyPatternOf(range.key)) &&
-      // A watch that is closed right after an event was only waiting for that event.
-      closed.atUs - watch.sentAtUs > SECOND_US
+      !wasSatisfied(watch, closed)
     );
   }
 
@@ -350,7 +369,9 @@ export class WatchTracker {
   nodeExited(node: NodeIncarnation, now: Moment): void {
     for (const watch of this.#watches.values()) {
       if (watch.nodeId !== node.nodeId || watch.incarnation > node.incarnation) continue;
-      watch.end ??= `node ${node.nodeId} went down`;
+      if (watch.end !== null) continue;
+      watch.end = `node ${node.nodeId} went down`;
+      this.#count(watch, false, now);
     }
     if (this.#crashesAtUs.includes(now.atUs)) return;
     this.#crashesAtUs = [...this.#crashesAtUs.slice(-7), now.atUs];
@@ -363,15 +384,28 @@ export class WatchTracker {
   gap(eventClass: "watch" | "read", now: Moment): void {
     if (eventClass === "watch") this.#watchGapAtUs = now.atUs;
     else this.#readGapAtUs = now.atUs;
+    if (eventClass === "watch") this.#census.clear();
   }
 
   concerns(situation: ClientSituation): Concern[] {
     const isOverdue = ({ watch, missed: [oldest] }: Subscription): boolean =>
       oldest !== undefined && (watch.end !== null || isNoticeable(oldest, situation.now));
-    return [...this.#subscriptions.values()].filter(isOverdue).map((subscription) => {
+    const missed = [...this.#subscriptions.values()].filter(isOverdue).map((subscription) => {
       const concern = this.#concernOf(subscription, situation);
       return subscription.closed === null ? concern : { ...concern, timeoutUs: Infinity };
     });
+    return [...missed, ...this.#census.concerns(situation, (id) => this.#subscriptions.has(id))];
+  }
+
+  #openWatchesOn(watched: WatchedRange): readonly Watch[] {
+    const id = subscriptionKey(watched);
+    return [...this.#watches.values()].filter(
+      (it) => it.end === null && it.range.key === watched.range.key && subscriptionKey(it) === id,
+    );
+  }
+
+  #count(watched: WatchedRange, isDeliberate: boolean, now: Moment): void {
+    this.#census.record(groupOf(watched), this.#openWatchesOn(watched).length, isDeliberate, now);
   }
 
   #concernOf(subscription: Subscription, situation: ClientSituation): Concern {
@@ -389,7 +423,7 @@ export class WatchTracker {
       const staleUs = watch.end === null && !watch.requireLeader ? STALE_US : STALE_AFTER_END_US;
       return {
         ...common,
-        ...(isFrozen ? frozenDefect : staleDefect)(subscription, waitedUs),
+        ...staleDefect(subscription, waitedUs, isFrozen),
         id: `${isFrozen ? "frozen" : "stale"} ${rangeId(range)}`,
         timeoutUs: isFrozen ? situation.recoveryUs : staleUs,
         doubt: this.#missingObservations(subscription),
@@ -398,7 +432,8 @@ export class WatchTracker {
     const since = oldest.clockUs > subscription.since.clockUs ? oldest : subscription.since;
     const defect = missedDefect(subscription, availableUsSince(since, situation));
     const id = `${defect.kind} ${keyPatternOf(range.key)}`;
-    const doubt = this.#missingObservations(subscription) ?? this.#doubtAbout(subscription, defect);
+    const doubt =
+      this.#missingObservations(subscription) ?? this.#doubtAbout(subscription, defect, situation);
     return { ...common, ...defect, id, timeoutUs: recoveryTimeoutFor(id, situation), doubt };
   }
 
@@ -410,11 +445,22 @@ export class WatchTracker {
       : null;
   }
 
-  #doubtAbout({ range, watch, missed }: Subscription, { kind }: Defect): InconclusiveReason | null {
+  #doubtAbout(
+    { range, watch, missed }: Subscription,
+    { kind }: Defect,
+    { usedKeys }: ClientSituation,
+  ): InconclusiveReason | null {
     const name = rangeText(range);
     if (watch.end === null && missed[0]!.revision >= watch.fromRevision) {
       const reason = `node ${watch.nodeId} did not send a change to the open watch on ${name}`;
       return { about: "facts", reason };
+    }
+    const parts = this.readPartsOf(range);
+    const isUsed = ({ key }: CommittedChange): boolean =>
+      usedKeys?.includes(key) === true || parts.some((part) => rangeContainsKey(part, key));
+    if (watch.end === null && parts.length > 0 && !missed.some(isUsed)) {
+      const reason = `the program missed only changes to keys of ${name} that it never reads; name a key that it uses with --probe-key`;
+      return { about: "intent", reason };
     }
     if (kind !== "watch-not-resumed" || !this.#temporary.has(keyPatternOf(range.key))) return null;
     const reason = `the program did not watch ${name} again, but it also ends that watch by itself`;
@@ -449,9 +495,7 @@ export class WatchTracker {
 
   /** Closes a subscription, unless the client has another open watch on the same range. */
   #close(subscription: Subscription, now: Moment, isDisturbed: boolean): void {
-    const id = subscriptionKey(subscription);
-    const watches = [...this.#watches.values()];
-    const other = watches.findLast((watch) => watch.end === null && subscriptionKey(watch) === id);
+    const other = this.#openWatchesOn(subscription).at(-1);
     if (other !== undefined) {
       subscription.watch = other;
       return;
@@ -487,6 +531,11 @@ function isNoticeable({ clientId, atUs }: CommittedChange, now: Moment): boolean
   return clientId === null || now.atUs - atUs > SECOND_US;
 }
 
+/** A watch that is closed right after an event was only waiting for that event. */
+function wasSatisfied({ sentAtUs }: Watch, closed: Moment): boolean {
+  return closed.atUs - sentAtUs <= SECOND_US;
+}
+
 function wasSent(watch: Watch, change: CommittedChange): boolean {
   const { revision } = change;
   return revision >= watch.fromRevision && revision <= watch.sentRevision && reports(watch, change);
@@ -500,34 +549,18 @@ function changeText({ key, revision, deletes }: CommittedChange): string {
   return `${keyText(key)} was ${deletes ? "deleted" : "written"} at revision ${revision}`;
 }
 
-function staleDefect({ range, watch, missed }: Subscription, waitedUs: number): Defect {
+function staleDefect(subscription: Subscription, waitedUs: number, isFrozen: boolean): Defect {
+  const { range, watch, missed } = subscription;
   const { nodeId, requireLeader, end } = watch;
   const waited = formatUsAsSeconds(waitedUs);
   return {
-    kind: "stale-on-isolated-node",
-    summary: `the watch on ${rangeText(range)} was stale for ${waited} on isolated node ${nodeId}`,
+    kind: isFrozen ? "stuck-on-frozen-node" : "stale-on-isolated-node",
+    summary: `the watch on ${rangeText(range)} was stale for ${waited} on ${isFrozen ? "frozen" : "isolated"} node ${nodeId}`,
     evidence: [
-      `Node ${nodeId} served the watch and lost contact with the other nodes.`,
+      `Node ${nodeId} served the watch and ${isFrozen ? "stopped responding, while its connections stayed open" : "lost contact with the other nodes"}.`,
       end === null
-        ? `The watch stayed open${requireLeader ? "" : ", and it does not require a leader"}.`
+        ? `The watch stayed open${requireLeader || isFrozen ? "" : ", and it does not require a leader"}.`
         : `The watch ended because ${end}, and the program did not move it to another node.`,
-      `${changeText(missed[0]!)}, and the program had not learned of it after ${waited}.`,
-    ],
-    atUs: missed[0]!.atUs,
-    waitedUs,
-  };
-}
-
-function frozenDefect(
-  { range, watch: { nodeId }, missed }: Subscription,
-  waitedUs: number,
-): Defect {
-  const waited = formatUsAsSeconds(waitedUs);
-  return {
-    kind: "stuck-on-frozen-node",
-    summary: `the watch on ${rangeText(range)} stayed on frozen node ${nodeId} for ${waited}`,
-    evidence: [
-      `Node ${nodeId} served the watch and stopped responding, while its connections stayed open.`,
       `${changeText(missed[0]!)}, and the program had not learned of it after ${waited}.`,
     ],
     atUs: missed[0]!.atUs,
@@ -577,7 +610,7 @@ function missedDefect(subscription: Subscription, waitedUs: number): Defect {
     evidence: [
       `The watch on ${name} at node ${watch.nodeId} ended because ${watch.end ?? "of a failure"}.`,
       changed,
-      `The program neither watched nor read the key for ${waited} while the cluster was available.`,
+      `No watch or read of the key succeeded for ${waited} while the cluster was available.`,
     ],
     atUs: oldest.atUs,
     waitedUs,

@@ -1,4 +1,4 @@
-/** Runs the shell commands of `--setup`, `--ready` and `--load`. */
+/** Runs the shell commands of `--setup`, `--ready`, `--check` and `--load`. */
 import { setTimeout } from "node:timers/promises";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import type { CommandLauncher } from "./launcher.ts";
@@ -46,8 +46,9 @@ export async function runSetup(
   return { message, output: lastOutputLines(output) };
 }
 
-/** Runs the readiness command until it succeeds or `context.signal` aborts. Returns null on success. */
-export async function awaitReady(
+/** Runs a command until it succeeds or `context.signal` aborts. Returns null on success. */
+export async function awaitSuccess(
+  option: "ready" | "check",
   command: string,
   context: HookContext,
   seconds: number,
@@ -66,7 +67,9 @@ export async function awaitReady(
     signal.throwIfAborted();
     if (exit?.code === 0) return null;
     if (performance.now() >= deadlineMs) {
-      const message = `The --ready command did not succeed within ${seconds} s (${exit?.cause ?? "it was still running"}). Raise --connect-timeout if the program starts slowly.`;
+      const advice =
+        option === "ready" ? " Raise --connect-timeout if the program starts slowly." : "";
+      const message = `The --${option} command did not succeed within ${seconds} s (${exit?.cause ?? "it was still running"}).${advice}`;
       return { message, output: lastOutputLines(output) };
     }
     await setTimeout(RETRY_PAUSE_MS, null, { signal });

@@ -6,7 +6,7 @@ import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { OPERATOR_VARIABLE } from "@raftarium/protocol/headers";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import { environmentFor, expandPlaceholders, requireExecutable } from "./environment.ts";
-import { awaitReady, runSetup, startLoadCommand } from "./hooks.ts";
+import { awaitSuccess, runSetup, startLoadCommand } from "./hooks.ts";
 import { createCommandLauncher } from "./launcher.ts";
 import { OutputLog } from "./output-log.ts";
 import { ProcessTree } from "./process-tree.ts";
@@ -178,8 +178,8 @@ test.each([
 });
 
 test("a --ready command that never succeeds is reported as a problem", async () => {
-  expect(await awaitReady("true", createContext(), 60)).toBeNull();
-  expect(await awaitReady("exit 7", createContext(), 0)).toMatchObject({
+  expect(await awaitSuccess("ready", "true", createContext(), 60)).toBeNull();
+  expect(await awaitSuccess("ready", "exit 7", createContext(), 0)).toMatchObject({
     message: expect.stringContaining("The --ready command did not succeed"),
   });
 });

@@ -18,6 +18,7 @@ const FINDING: ReportedFinding = {
   summary: "a/1 expired",
   evidence: ["The lease expired.", "No key returned."],
   waitedMs: 35_000,
+  impact: "Callers cannot find it.",
   fix: "Register again.",
   allowed: false,
   scenario: "cut-off",
@@ -101,6 +102,7 @@ test("a repeated finding is printed once with its frequency, and control charact
       evidence  The lease expired.
                 No key returned.
       waited    35.0 s
+      impact    Callers cannot find it.
       fix       Register again.
       output    12.5 s  <b>\\u{1b}[2J\\u{0}&
       link      http://localhost:7099/?recording=r&finding=1
@@ -122,6 +124,7 @@ test("JUnit XML escapes markup and omits the characters that XML forbids", () =>
       evidence  The lease expired.
                 No key returned.
       waited    35.0 s
+      impact    Callers cannot find it.
       fix       Register again.
       output    12.5 s  &lt;b&gt;\\u{1b}[2J\\u{0}&amp;
       link      http://localhost:7099/?recording=r&amp;finding=1</failure></testcase>

@@ -75,7 +75,7 @@ export function formatProfile(profile: UsageProfile, style: TextStyle): string {
     return `${owner} (TTL ${ttlMs / 1000} s${isRenewed ? "" : ", not renewed"})`;
   });
   const fields = {
-    client: listed(profile.agents.map((agent) => agent || "no user agent")),
+    client: profile.agents.length === 0 ? "no user agent" : listed(profile.agents),
     watches: listed(profile.watches),
     leases: listed(leases),
     locks: listed(profile.locks),
@@ -172,6 +172,7 @@ export function formatFinding(finding: ReportedFinding, style: TextStyle, seen =
     ...field("scenario", [`${finding.scenario}${seen}, at ${finding.atSeconds.toFixed(1)} s`]),
     ...field("evidence", sentences(...finding.evidence)),
     ...field("waited", finding.waitedMs > 0 ? [formatSeconds(finding.waitedMs)] : []),
+    ...field("impact", sentences(finding.impact)),
     ...field("fix", sentences(finding.fix)),
     ...field("output", output),
     ...field("link", [finding.url]),

@@ -1,10 +1,11 @@
-/** Enables auth for `--user`, and defines the scenario in which the program's tokens expire. */
+/** Enables auth for `--user`, and defines the scenarios in which the program's tokens expire. */
 import { randomUUID } from "node:crypto";
 import { createClient } from "@connectrpc/connect";
 import type { ClusterController } from "@raftarium/app-playground/cluster/cluster";
 import { Auth } from "@raftarium/protocol/etcd";
 import { requireActivity } from "./cluster-failures.ts";
-import { NotExercisedError, type ScenarioScript } from "./run.ts";
+import { revokeRemaining, testableLeases } from "./lease-failures.ts";
+import { NotExercisedError, type ScenarioRun, type ScenarioScript } from "./run.ts";
 import type { UserCredentials } from "./scenario.ts";
 
 const ROOT = "root";
@@ -24,20 +25,40 @@ export async function enableAuth(cluster: ClusterController, user: UserCredentia
   await auth.authEnable({}, CALL_OPTIONS);
 }
 
+async function expireTokens(run: ScenarioRun): Promise<void> {
+  const { user } = run.settings;
+  if (user === undefined) throw new NotExercisedError("auth is not enabled; use --user");
+  await requireActivity(run);
+  run.beginFault();
+  run.disturb();
+  // Setting the same password again makes the nodes reject older tokens as they reject expired ones.
+  await authOf(run.cluster).userChangePassword(user, CALL_OPTIONS);
+  run.disturb();
+}
+
 export const TOKEN_EXPIRED_SCENARIO: ScenarioScript = {
   name: "token-expired",
   title: "its auth token expires",
   description: "Invalidates the program's auth tokens, and resets its connections. Needs --user.",
   async play(run) {
-    const { user } = run.settings;
-    if (user === undefined) throw new NotExercisedError("auth is not enabled; use --user");
-    await requireActivity(run);
-    run.beginFault();
-    // Setting the same password again makes the nodes reject older tokens as they reject expired ones.
-    await authOf(run.cluster).userChangePassword(user, CALL_OPTIONS);
+    await expireTokens(run);
     // An open stream outlives its token, so the program meets the expiry when it reconnects.
     await run.setFault("reset");
     await run.probe();
+    await run.recover();
+  },
+};
+
+export const TOKEN_EXPIRED_CONNECTED_SCENARIO: ScenarioScript = {
+  name: "token-expired-connected",
+  title: "token expires while connected",
+  description: "Invalidates the tokens on open connections, and revokes the leases. Needs --user.",
+  async play(run) {
+    const hasCalls = testableLeases(run).length > 0 || run.models.some(({ isPoller }) => isPoller);
+    if (!hasCalls) throw new NotExercisedError("the program has no lease and no regular calls");
+    await expireTokens(run);
+    // To register again, the program must make calls and create watches on its old streams.
+    await revokeRemaining(run, testableLeases(run));
     await run.recover();
   },
 };

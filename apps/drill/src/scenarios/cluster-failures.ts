@@ -143,18 +143,18 @@ export const NO_QUORUM_SCENARIO: ScenarioScript = {
   play: (run) => loseQuorum(run, NO_QUORUM_US),
 };
 
+/** Keeps all nodes down for a time, and waits for the program to recover. */
+export async function stopCluster(run: ScenarioRun, durationUs: number): Promise<void> {
+  await requireActivity(run);
+  run.beginFault();
+  await run.withoutNodes(() => run.hold("all nodes are down", durationUs));
+  await run.probe();
+  await run.recover();
+}
+
 export const CLUSTER_RESTART_SCENARIO: ScenarioScript = {
   name: "cluster-restart",
   title: "the cluster restarts",
   description: "Kills all nodes and starts them again.",
-  async play(run) {
-    await requireActivity(run);
-    run.beginFault();
-    await Promise.all(run.nodeIds().map((nodeId) => run.crash(nodeId)));
-    await run.hold("all nodes are down", SECOND_US);
-    await Promise.all(run.nodeIds().map((nodeId) => run.restart(nodeId)));
-    await run.awaitQuorum();
-    await run.probe();
-    await run.recover();
-  },
+  play: (run) => stopCluster(run, SECOND_US),
 };

@@ -78,7 +78,12 @@ export const WRITE_BEFORE_WATCH_SCENARIO: ScenarioScript = {
     );
     if (ranges.length === 0)
       throw new NotExercisedError("the program does not read what it watches");
-    await run.restartProgram("hold-watches");
+    await run.restartProgram();
+    // Suspend the program, so that the fault is in place from its first call.
+    run.pauseProgram();
+    await Promise.all([run.setFault("hold-watches"), run.revokeFormerLeases()]);
+    run.resumeProgram();
+    await run.require("the restarted program to connect", () => run.models.length > 0);
     const isHeld = (): boolean => run.models.some(({ watches }) => watches.heldCount > 0);
     const wasHeld = await run.until("waiting for a watch request", isHeld, WATCH_REQUEST_US_MAX);
     // Wait briefly, because the program's other watch requests and reads usually follow at once.

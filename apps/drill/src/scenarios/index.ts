@@ -1,6 +1,6 @@
 /** The drill's scenarios, and the object that runs them. */
 import { nowUs } from "@raftarium/app-playground/base/clock";
-import { TOKEN_EXPIRED_SCENARIO } from "./auth.ts";
+import { TOKEN_EXPIRED_CONNECTED_SCENARIO, TOKEN_EXPIRED_SCENARIO } from "./auth.ts";
 import {
   CLUSTER_RESTART_SCENARIO,
   FROZEN_NODE_SCENARIO,
@@ -15,8 +15,11 @@ import {
   LOST_RESPONSE_SCENARIO,
   WRITE_BEFORE_WATCH_SCENARIO,
 } from "./connection-failures.ts";
+import { DOWN_AT_STARTUP_SCENARIO, startupCensusOf } from "./down-at-startup.ts";
 import {
   CUT_OFF_SCENARIO,
+  KEY_DELETED_SCENARIO,
+  LONG_NO_QUORUM_SCENARIO,
   LEASE_REVOKED_SCENARIO,
   LONG_OUTAGE_SCENARIO,
   PAUSE_SCENARIO,
@@ -24,7 +27,7 @@ import {
 import { ProbeWriter } from "./probes.ts";
 import { ScenarioRun, type DrillState, type ScenarioScript } from "./run.ts";
 import type { Drill, DrillContext, Scenario } from "./scenario.ts";
-import { waitUntilSteady } from "./startup.ts";
+import { checkOptions, waitUntilSteady } from "./startup.ts";
 import { ProgramUnderTest } from "./subject.ts";
 
 export { enableAuth } from "./auth.ts";
@@ -41,11 +44,15 @@ const SCRIPTS: readonly ScenarioScript[] = [
   COMPACTION_SCENARIO,
   LOST_RESPONSE_SCENARIO,
   TOKEN_EXPIRED_SCENARIO,
+  TOKEN_EXPIRED_CONNECTED_SCENARIO,
   LEASE_REVOKED_SCENARIO,
   CUT_OFF_SCENARIO,
   PAUSE_SCENARIO,
   WRITE_BEFORE_WATCH_SCENARIO,
   LONG_OUTAGE_SCENARIO,
+  LONG_NO_QUORUM_SCENARIO,
+  DOWN_AT_STARTUP_SCENARIO,
+  KEY_DELETED_SCENARIO,
 ];
 
 /** All scenarios, in the order of a default run. */
@@ -55,13 +62,18 @@ export function createDrill(context: DrillContext): Drill {
   const { playground } = context;
   playground.stopLiveFindings();
   const subject = new ProgramUnderTest(context);
-  const prober = new ProbeWriter(
-    () => playground.cluster.route(null).transport,
-    context.probeValue,
-  );
+  const prober = new ProbeWriter(() => playground.cluster.route(null).transport, context);
   const state: DrillState = { ...context, subject, prober, known: new Set(), hasGivenUp: false };
   return {
-    waitUntilSteady: (connectTimeoutMs) => waitUntilSteady(context, subject, connectTimeoutMs),
+    async waitUntilSteady(connectTimeoutMs) {
+      const startedUs = nowUs();
+      const startup = await waitUntilSteady(context, subject, connectTimeoutMs);
+      if (startup.state !== "steady" || state.firstStart !== undefined) return startup;
+      const [connectUs, steadyUs] = [subject.connectedAtUs - startedUs, nowUs() - startedUs];
+      state.firstStart = { census: startupCensusOf(subject.models()), connectUs, steadyUs };
+      const problem = await checkOptions(context, subject.models());
+      return problem === null ? startup : { state: "not-ready", problem };
+    },
     async run({ name }) {
       const script = SCRIPTS.find((each) => each.name === name);
       if (script === undefined) throw new Error(`expected the name of a scenario, got ${name}`);

@@ -1,7 +1,7 @@
 /** The scenarios in which the program loses its leases. */
 import { SECOND_US, renewalIntervalUs, formatUsAsSeconds, type Lease } from "@raftarium/drill";
 import { nowUs } from "@raftarium/app-playground/base/clock";
-import { loseQuorum, requireActivity } from "./cluster-failures.ts";
+import { loseQuorum, requireActivity, stopCluster } from "./cluster-failures.ts";
 import { NotExercisedError, type ScenarioRun, type ScenarioScript } from "./run.ts";
 
 /** The drill lets a lease with at most this TTL expire, and revokes a longer one. */
@@ -25,7 +25,7 @@ const registrationsOf = (run: ScenarioRun) =>
 const maintainedOf = (run: ScenarioRun) => run.models.flatMap(({ leases }) => leases.maintained());
 
 /** Returns the leases whose loss the program can be expected to notice and repair. */
-function testableLeases(run: ScenarioRun): readonly Lease[] {
+export function testableLeases(run: ScenarioRun): readonly Lease[] {
   const intervalUsMax = Math.max(INTERVAL_US_MAX, run.recoveryUs);
   return (run.active() ?? run.models)
     .flatMap(({ leases }) => leases.maintained())
@@ -73,7 +73,7 @@ function expiredTtlUs(leases: readonly Lease[]): number {
   return ttls.length === 0 ? DEFAULT_TTL_US : Math.max(...ttls);
 }
 
-async function revokeRemaining(run: ScenarioRun, leases: readonly Lease[]): Promise<void> {
+export async function revokeRemaining(run: ScenarioRun, leases: readonly Lease[]): Promise<void> {
   for (const { leaseId, end } of leases) if (end === null) await run.revoke(leaseId);
 }
 
@@ -142,7 +142,7 @@ export const PAUSE_SCENARIO: ScenarioScript = {
 export const LONG_OUTAGE_SCENARIO: ScenarioScript = {
   name: "long-outage",
   title: "a long outage",
-  description: "Leaves the cluster without a quorum for long enough to exhaust limited retries.",
+  description: "Keeps all nodes down for long enough to exhaust limited retries.",
   async play(run) {
     const { outageMs, hasGivenUp } = run.settings;
     if (hasGivenUp && outageMs === undefined) {
@@ -152,7 +152,32 @@ export const LONG_OUTAGE_SCENARIO: ScenarioScript = {
       outageMs === undefined
         ? expiredTtlUs(testableLeases(run)) + LONG_PAST_TTL_US
         : outageMs * 1000;
-    run.title = `no quorum for ${formatUsAsSeconds(durationUs)}`;
-    await loseQuorum(run, durationUs);
+    run.title = `etcd is down for ${formatUsAsSeconds(durationUs)}`;
+    await stopCluster(run, durationUs);
+  },
+};
+
+export const LONG_NO_QUORUM_SCENARIO: ScenarioScript = {
+  name: "long-no-quorum",
+  title: "a long loss of the quorum",
+  description: "Cuts all links between the nodes, which keep their clients. Needs --outage.",
+  async play(run) {
+    const { outageMs } = run.settings;
+    if (outageMs === undefined) throw new NotExercisedError("give its length with --outage");
+    await loseQuorum(run, outageMs * 1000);
+  },
+};
+
+export const KEY_DELETED_SCENARIO: ScenarioScript = {
+  name: "key-deleted",
+  title: "its key is deleted",
+  description: "Deletes the keys that the program has registered, and leaves their leases alive.",
+  async play(run) {
+    const leases = await requireLeases(run);
+    const keys = registrationsOf(run).filter(({ lock, lease }) => !lock && leases.includes(lease));
+    if (keys.length === 0) throw new NotExercisedError("the program's only leased keys are locks");
+    run.beginFault();
+    for (const { key } of keys) await run.deleteKey(key);
+    await run.recover();
   },
 };

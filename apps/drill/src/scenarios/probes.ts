@@ -13,6 +13,7 @@ import {
 } from "@raftarium/drill";
 import type { KeySpan } from "@raftarium/observer";
 import { KV } from "@raftarium/protocol/etcd";
+import type { DrillSettings } from "./scenario.ts";
 
 export interface ProbeWrite {
   readonly key: string;
@@ -77,15 +78,36 @@ export class ProbeWriter {
   /** For each range, the value of a rewritten key. A key that is created there copies it. */
   readonly #values = new Map<string, Uint8Array>();
   readonly #value: Uint8Array | undefined;
+  readonly #keys: readonly string[];
 
-  /** @param value the value for created keys. By default it is taken from a key in the range. */
-  constructor(transport: () => Transport, value?: string) {
-    this.#value = value === undefined ? undefined : Buffer.from(value);
+  constructor(transport: () => Transport, { probeValue, probeKeys = [] }: DrillSettings) {
+    this.#value = probeValue === undefined ? undefined : Buffer.from(probeValue);
+    this.#keys = probeKeys;
     this.#transport = transport;
   }
 
-  /** Makes a change that a watch on the range reports. Returns no probe if that is not safe. */
-  async probe(watched: WatchedRange, avoided: ProtectedKeys): Promise<readonly ProbeWrite[]> {
+  /**
+   * Makes a change that a watch on the range reports. Returns no probe if that is not safe.
+   *
+   * @param readParts the parts of the range that the program reads. Their keys are preferred.
+   */
+  async probe(
+    watched: WatchedRange,
+    avoided: ProtectedKeys,
+    readParts: readonly KeySpan[],
+  ): Promise<readonly ProbeWrite[]> {
+    const key = this.#keys.find((each) => rangeContainsKey(watched.range, each));
+    if (key !== undefined)
+      return this.#change({ ...watched, range: { key, rangeEnd: "" } }, avoided);
+    for (const range of readParts.slice(0, CANDIDATES_MAX)) {
+      // Create no key there, because its absence may mean something to the program.
+      const probes = await this.#change({ ...watched, range }, { ...avoided, reserved: [range] });
+      if (probes.length > 0) return probes;
+    }
+    return this.#change(watched, avoided);
+  }
+
+  async #change(watched: WatchedRange, avoided: ProtectedKeys): Promise<readonly ProbeWrite[]> {
     const { range, noPut, noDelete } = watched;
     if (noPut && noDelete) return [];
     const kv = createClient(KV, this.#transport());
@@ -115,6 +137,10 @@ export class ProbeWriter {
     return deleted === 0n
       ? [put]
       : [put, { key, revision: Number(header!.revision), deletes: true }];
+  }
+
+  async delete(key: string): Promise<void> {
+    await createClient(KV, this.#transport()).deleteRange({ key: keyBytes(key) }, CALL_OPTIONS);
   }
 
   /** Returns the write's revision, or null if the key appeared or vanished in the meantime. */

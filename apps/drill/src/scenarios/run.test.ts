@@ -6,7 +6,12 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { nowUs } from "@raftarium/app-playground/base/clock";
 import type { ObservationStream } from "@raftarium/app-playground/observations/observation-stream";
 import type { Playground } from "@raftarium/app-playground/playground";
-import { createDrill, type ProgramController, type ScenarioResult } from "./index.ts";
+import {
+  createDrill,
+  type DrillContext,
+  type ProgramController,
+  type ScenarioResult,
+} from "./index.ts";
 
 const [PID, DAEMON_PID, OTHER_PID] = [70, 71, 99];
 const LEASE_ID = "1f";
@@ -44,11 +49,13 @@ function drillOf(pid = PID, load = 0) {
     ...signals,
   };
   const { signal } = new AbortController();
+  const awaitHook = vi.fn<DrillContext["awaitHook"]>(async () => null);
   const drill = createDrill({
     playground,
     program,
     progress() {},
     signal,
+    awaitHook,
     writesProbes: false,
     hostLoad: () => load,
   });
@@ -97,7 +104,19 @@ function drillOf(pid = PID, load = 0) {
     await vi.advanceTimersByTimeAsync(120_000);
     return result;
   }
-  return { run, cluster, emitted, exit, isRunning, connect, report, register, watch, change };
+  return {
+    run,
+    awaitHook,
+    cluster,
+    emitted,
+    exit,
+    isRunning,
+    connect,
+    report,
+    register,
+    watch,
+    change,
+  };
 }
 
 test("a scenario ends as soon as the program has recovered, and reports the outage", async () => {
@@ -106,6 +125,16 @@ test("a scenario ends as soon as the program has recovered, and reports the outa
   expect(cluster.revokeLease).toHaveBeenCalledWith(LEASE_ID);
   expect(result).toMatchObject({ status: "ok", outageMs: 1000, needsRestart: false });
   expect(result.durationMs).toBeLessThan(2000);
+});
+
+test("a failing --check command is a finding after a recovery, and does not run without one", async () => {
+  const { run, register, awaitHook } = drillOf();
+  awaitHook.mockResolvedValue({ message: "It failed.", output: ["503"] });
+  expect(await run("compaction")).toMatchObject({ status: "not-exercised" });
+  expect(await run("lease-revoked", () => register("2f"))).toMatchObject({
+    status: "fail",
+    findings: [{ kind: "check-failed", evidence: ["It failed.", "It printed: 503"] }],
+  });
 });
 
 test("a failure finding is emitted with the client id of the program's daemon, and the program needs a restart", async () => {

@@ -4,6 +4,7 @@ import {
   SECOND_US,
   SEVERITIES,
   exitDefect,
+  impactOf,
   isDue,
   rangeText,
   formatUsAsSeconds,
@@ -45,6 +46,8 @@ export interface DrillState extends DrillContext {
   readonly known: Set<string>;
   /** True once the program has exited or stayed unregistered because it lost a lease. */
   hasGivenUp: boolean;
+  /** The census after the program's first start, and the times that it took to get there. */
+  firstStart?: { census: ReadonlyMap<string, number>; connectUs: number; steadyUs: number };
 }
 
 /** Ends a scenario that does not apply to the program. */
@@ -83,24 +86,26 @@ export class ScenarioRun {
   #faultAtUs = this.#startedUs;
   #outageUs: number | null = null;
   #sampledAtUs = 0;
+  #hasRecovered = false;
   #responsiveAtUs = this.#startedUs;
   #quorumAtUs = this.#startedUs;
-  /** True while the program is being restarted on purpose. */
-  #isRestarting = false;
+  /** The process to which a finding is attributed if the restarted program has made no call. */
+  readonly #firstModel: ClientModel;
 
   constructor(state: DrillState, title: string) {
     this.#state = state;
     this.title = title;
     this.cluster = state.playground.cluster;
     for (const { loops } of this.models) loops.shortestPauseUs = Infinity;
+    this.#firstModel = this.models[0]!;
     this.#canary = new StallCanary(this.cluster);
     this.#changeCount = this.changeCount();
     const recoveryUs =
       state.recoveryMs === undefined ? RECOVERY_TIMEOUT_US : state.recoveryMs * 1000;
     // Copy `known`, so that a defect found in this scenario does not shorten its other waits.
-    this.#waitPolicy = { recoveryUs, known: new Set(state.known) };
+    this.#waitPolicy = { recoveryUs, known: new Set(state.known), usedKeys: state.probeKeys };
     this.#scheduled = this.models.filter(
-      ({ leases, traffic }) => traffic.isPoller || leases.maintained().length > 0,
+      ({ leases, isPoller }) => isPoller || leases.maintained().length > 0,
     );
   }
 
@@ -109,7 +114,7 @@ export class ScenarioRun {
     return this.#state.subject.models();
   }
 
-  get settings(): DrillSettings & Pick<DrillState, "hasGivenUp"> {
+  get settings(): DrillSettings & Pick<DrillState, "hasGivenUp" | "firstStart"> {
     return this.#state;
   }
 
@@ -146,7 +151,17 @@ export class ScenarioRun {
   /** Marks the start of a failure, from which its outage is measured. */
   beginFault(atUs = nowUs()): void {
     this.#faultAtUs = atUs;
-    for (const { traffic } of this.models) traffic.longestPauseUs = 0;
+    for (const { calls } of this.models) calls.longestPauseUs = 0;
+  }
+
+  /** Tells the detector of a fault that no observation shows. */
+  disturb(): void {
+    for (const model of this.models) model.disturb(this.#state.subject.detector.cluster.now);
+  }
+
+  /** Reports a defect of the whole program. */
+  report(defect: Defect): void {
+    this.#report(this.models[0] ?? this.#firstModel, defect.kind, defect);
   }
 
   /** Discards the measured outage, for a scenario in which nothing fails. */
@@ -164,6 +179,14 @@ export class ScenarioRun {
     await this.#reservations.get(nodeId)?.();
     this.#reservations.delete(nodeId);
     await this.cluster.restart(nodeId);
+  }
+
+  /** Kills all nodes, runs `step`, and then restarts them and waits for a leader. */
+  async withoutNodes(step: () => Promise<void>): Promise<void> {
+    await Promise.all(this.nodeIds().map((nodeId) => this.crash(nodeId)));
+    await step();
+    await Promise.all(this.nodeIds().map((nodeId) => this.restart(nodeId)));
+    await this.awaitQuorum();
   }
 
   /**
@@ -191,18 +214,20 @@ export class ScenarioRun {
     for (const model of this.models) model.isSuspended = false;
   }
 
-  /** Restarts the program with a fault in place from its first call. */
-  async restartProgram(fault: ClientFaultAction): Promise<void> {
-    const { program, subject } = this.#state;
-    this.#isRestarting = true;
-    await program.restart();
-    program.pause();
-    await Promise.all([subject.setFault(fault), subject.revokeFormerLeases()]);
-    program.resume();
-    const isConnected = (): boolean => this.models.length > 0;
-    await this.require("the restarted program to connect", isConnected);
+  async restartProgram(): Promise<void> {
+    await this.#state.program.restart();
     this.#changeCount = 0;
-    this.#isRestarting = false;
+  }
+
+  revokeFormerLeases(): Promise<void> {
+    return this.#state.subject.revokeFormerLeases();
+  }
+
+  async deleteKey(key: string): Promise<void> {
+    const { prober, subject } = this.#state;
+    // Record the loss first, because the program may restore the key before the call returns.
+    for (const { leases } of this.models) leases.deleted(key, subject.detector.cluster.now);
+    await prober.delete(key);
   }
 
   async revoke(leaseId: string): Promise<void> {
@@ -216,12 +241,14 @@ export class ScenarioRun {
    * Waits until `condition` holds, and collects the findings that become due meanwhile.
    *
    * @param activity the progress text, or a function that returns it.
+   * @param blamesProgram true if a timeout is a finding, so that slow nodes must stop the clock.
    * @returns false if `limitUs` passed first, on the detector's clock.
    */
   async until(
     activity: string | (() => string),
     condition: () => boolean,
     limitUs: number,
+    blamesProgram = false,
   ): Promise<boolean> {
     const { subject, progress, signal, playground } = this.#state;
     const { cluster } = subject.detector;
@@ -231,7 +258,7 @@ export class ScenarioRun {
     const wallDeadlineUs = nowUs() + SLOWDOWN_MAX * limitUs + CLUSTER_US_MAX;
     for (; ; await sleep(POLL_MS)) {
       signal.throwIfAborted();
-      this.#assess();
+      this.#assess(blamesProgram);
       if (condition()) return true;
       if (cluster.now.clockUs >= deadlineUs) return false;
       if (nowUs() > wallDeadlineUs || nowUs() - this.#responsiveAtUs > CLUSTER_US_MAX) {
@@ -263,6 +290,7 @@ export class ScenarioRun {
 
   /** Waits for a restarted program to finish its startup. */
   async awaitSteady(): Promise<void> {
+    this.#state.subject.detector.cluster.isOverloaded = false;
     const startup = await waitUntilSteady(this.#state, this.#state.subject, 0);
     if (startup.state === "not-ready") throw new Error(startup.problem.message);
     this.#assess();
@@ -285,10 +313,11 @@ export class ScenarioRun {
     let count = 0;
     for (const watched of [...distinct.values()].slice(0, PROBED_RANGES_MAX)) {
       const sentUs = nowUs();
-      const probes = await prober.probe(watched, avoided).catch(async () => {
+      const parts = models.flatMap(({ watches }) => watches.readPartsOf(watched.range));
+      const probes = await prober.probe(watched, avoided, parts).catch(async () => {
         // A leader change can fail the first attempt.
         await this.awaitQuorum();
-        return prober.probe(watched, avoided);
+        return prober.probe(watched, avoided, parts);
       });
       for (const { key, revision, deletes } of probes) {
         subject.detector.probed(key, revision, deletes, sentUs);
@@ -351,11 +380,14 @@ export class ScenarioRun {
     if (!this.#isDamaged() && (await this.probe()) > 0)
       await this.settle(undefined, Infinity, sinceUs);
     this.#outageUs = outageUs;
-    const unwatched = this.models.flatMap(({ watches }) => watches.unwatched())[0];
+    this.#hasRecovered = !this.#isDamaged();
+    const unwatched = this.models.flatMap(({ watches }) =>
+      watches.unwatched().filter((range) => (watches.lastReadOf(range)?.atUs ?? 0) > sinceUs),
+    )[0];
     if (unwatched !== undefined)
       this.remark = `the program no longer watches ${rangeText(unwatched)}, but its reads find the changes`;
     if (this.changeCount() > this.#changeCount) return;
-    if (this.models.every(({ traffic }) => traffic.servedAtUs < this.#startedUs)) {
+    if (this.models.every(({ calls }) => calls.last.atUs < this.#startedUs)) {
       throw new NotExercisedError(
         "no watched key changed, and the program made no call; try --load",
       );
@@ -378,6 +410,7 @@ export class ScenarioRun {
     if (program.exit() !== null) await this.#checkExit();
     try {
       await this.#removeFaults();
+      if (this.#hasRecovered && program.exit() === null) await this.#runCheck();
     } catch (error) {
       signal.throwIfAborted();
       stop = error;
@@ -385,7 +418,7 @@ export class ScenarioRun {
     const findings = [...this.#findings.values()];
     this.#state.hasGivenUp ||= this.has("registration-lost");
     const verdict = this.#verdict(findings, stop);
-    const isMeasured = verdict.status === "ok" || verdict.status === "warn";
+    const isMeasured = ["ok", "warn"].includes(verdict.status) && !this.has("key-not-restored");
     return {
       ...verdict,
       title: this.title,
@@ -396,6 +429,15 @@ export class ScenarioRun {
       startedUs: this.#startedUs,
       durationMs: (nowUs() - this.#startedUs) / 1000,
     };
+  }
+
+  async #runCheck(): Promise<void> {
+    const atUs = nowUs();
+    const problem = await this.#state.awaitHook("check");
+    if (problem === null) return;
+    const summary = "the --check command did not succeed after the recovery";
+    const evidence = [problem.message, ...problem.output.map((line) => `It printed: ${line}`)];
+    this.report({ kind: "check-failed", summary, evidence, atUs, waitedUs: nowUs() - atUs });
   }
 
   #verdict(
@@ -423,7 +465,7 @@ export class ScenarioRun {
 
   #isDamaged(): boolean {
     const hasFailed = [...this.#findings.values()].some(({ severity }) => severity === "failure");
-    return hasFailed || this.#doubts.length > 0;
+    return hasFailed || this.has("key-not-restored") || this.#doubts.length > 0;
   }
 
   /** Describes the evidence of recovery that the drill still awaits, or returns null if there is none. */
@@ -441,12 +483,11 @@ export class ScenarioRun {
    * Turns suspected defects whose deadline has passed into findings. Throws if the program has
    * exited.
    */
-  #assess(): void {
+  #assess(blamesProgram = false): void {
     const { subject, program } = this.#state;
     subject.advance();
     if (subject.detector.cluster.hasQuorum) this.#quorumAtUs = nowUs();
     if (program.exit() !== null) throw new ProgramExited();
-    if (this.#isRestarting) return;
     this.#concerns = this.models.flatMap((model) => {
       const concerns = model.concerns(this.#waitPolicy);
       for (const concern of concerns.filter(isDue)) this.#decide(model, concern);
@@ -455,7 +496,8 @@ export class ScenarioRun {
     this.#sampleCpu();
     const { cluster } = subject.detector;
     const isWaiting =
-      cluster.isServing && this.#concerns.some(({ waitedUs }) => waitedUs > SECOND_US);
+      cluster.isServing &&
+      (blamesProgram || this.#concerns.some(({ waitedUs }) => waitedUs > SECOND_US));
     cluster.isOverloaded = isWaiting && this.#canary.isSlow();
     if (!cluster.isOverloaded) this.#responsiveAtUs = nowUs();
   }
@@ -504,7 +546,9 @@ export class ScenarioRun {
     const finding = { ...model.findingOf(defect), clientId: subject.identityOf(model).id };
     playground.stream.emit(0, 1, { kind: "client-finding", finding });
     const { clientId: client, waitedUs, ...rest } = finding;
-    this.#findings.set(id, { ...rest, kind: defect.kind, client, waitedMs: waitedUs / 1000 });
+    const [kind, impact] = [defect.kind, impactOf(defect.kind)];
+    const evidence = finding.evidence.filter((sentence) => sentence !== impact);
+    this.#findings.set(id, { ...rest, kind, evidence, impact, client, waitedMs: waitedUs / 1000 });
     if (["stale-on-isolated-node", "stuck-on-frozen-node"].includes(defect.kind))
       this.#outageUs = waitedUs;
   }
@@ -531,20 +575,20 @@ export class ScenarioRun {
       this.#state.hasGivenUp = true;
       this.remark = `the program exited (${cause}) after it lost its lease, which needs a supervisor`;
     } else if (models.length > 0) this.#report(models[0]!, "exited", defects[0]!);
-    else this.#doubts.push({ about: "facts", reason: `the restarted program ended (${cause})` });
+    else if (this.#faultAtUs > this.#startedUs) {
+      this.remark = `the program exited (${cause}) instead of waiting for etcd, which needs a supervisor`;
+    } else this.#doubts.push({ about: "facts", reason: `the restarted program ended (${cause})` });
   }
 
   #measureOutage(): void {
     for (const model of this.models) {
-      const { watches, leases, traffic } = model;
+      const { watches, leases, calls } = model;
       const recoveredUs = Math.max(watches.deliveredAtUs, leases.restoredAtUs) - this.#faultAtUs;
-      const { usualPauseUs, longestPauseUs } = traffic;
+      const { usualPauseUs, longestPauseUs } = calls;
       // A pause between calls is an outage only for a program that polls or renews leases.
       const isUnusual =
         this.#scheduled.includes(model) && usualPauseUs > 0 && longestPauseUs > 1.5 * usualPauseUs;
-      const pauseUs = isUnusual
-        ? Math.min(longestPauseUs, traffic.servedAtUs - this.#faultAtUs)
-        : 0;
+      const pauseUs = isUnusual ? Math.min(longestPauseUs, calls.last.atUs - this.#faultAtUs) : 0;
       const outageUs = Math.max(recoveredUs, pauseUs, this.#outageUs ?? 0);
       if (outageUs > 0) this.#outageUs = outageUs;
     }

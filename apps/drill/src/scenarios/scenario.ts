@@ -1,7 +1,7 @@
 /** The contract between the drill's run loop and its scenarios. */
 import type { FindingKind } from "@raftarium/drill";
 import type { Playground } from "@raftarium/app-playground/playground";
-import type { RejectedCalls } from "@raftarium/observer";
+import type { ClientIdentity, RejectedCalls } from "@raftarium/observer";
 import type { DrillProblem } from "../process/hooks.ts";
 
 /** The program under test. The run loop owns its process. */
@@ -38,6 +38,8 @@ export interface DrillSettings {
   readonly outageMs?: number | undefined;
   /** False if the drill must not write keys, so that all changes come from `--load`. */
   readonly writesProbes?: boolean | undefined;
+  /** The keys that probes write in the ranges that contain them, with one character per byte. */
+  readonly probeKeys?: readonly string[] | undefined;
   /** The value of a key that a probe creates. */
   readonly probeValue?: string | undefined;
   /** The program's user, if auth is enabled. */
@@ -52,10 +54,11 @@ export interface DrillContext extends DrillSettings {
   readonly progress: (text: string) => void;
   /** Aborts the drill. Pending calls then reject with the signal's reason. */
   readonly signal: AbortSignal;
-  /**
-   * Waits until the program reports readiness or `signal` aborts. Resolves to null if it is ready.
-   */
-  readonly awaitReady?: ((signal: AbortSignal) => Promise<DrillProblem | null>) | undefined;
+  /** Repeats the `--ready` or `--check` command. Resolves to null on success, or if there is none. */
+  readonly awaitHook: (
+    option: "ready" | "check",
+    stop?: AbortSignal,
+  ) => Promise<DrillProblem | null>;
   /** Returns the host's load average per CPU core. */
   readonly hostLoad?: () => number;
 }
@@ -86,7 +89,11 @@ export type StartupResult =
   | { readonly state: "exited"; readonly exit: string }
   | { readonly state: "not-ready"; readonly problem: DrillProblem }
   /** If the program made calls but none succeeded, `rejected` is the most frequent failure. */
-  | { readonly state: "not-connected"; readonly rejected: RejectedCalls | undefined };
+  | {
+      readonly state: "not-connected";
+      readonly rejected: RejectedCalls | undefined;
+      readonly outsider: ClientIdentity | null;
+    };
 
 export type { FindingKind };
 
@@ -101,6 +108,8 @@ export interface DrillFinding {
   readonly evidence: readonly string[];
   /** How long the program was given to react. */
   readonly waitedMs: number;
+  /** One sentence that says why the finding matters. */
+  readonly impact: string;
   /** The usual fix, in the program's language if that is known. */
   readonly fix: string;
   /** The time at which the problem is visible, on the same clock as the observations. */

@@ -1,6 +1,7 @@
 /** Waits until a program that was just started has connected and has settled. */
-import { SECOND_US, type ClientModel } from "@raftarium/drill";
+import { SECOND_US, keyText, rangeContainsKey, type ClientModel } from "@raftarium/drill";
 import { sleep } from "@raftarium/app-playground/base/clock";
+import type { DrillProblem } from "../process/hooks.ts";
 import type { DrillContext, StartupResult } from "./scenario.ts";
 import { usageProfileOf, type ProgramUnderTest } from "./subject.ts";
 
@@ -25,7 +26,7 @@ const SHORT_TTL_US = 15 * SECOND_US;
  */
 function shapeOf({ watches, leases, hasStreams }: ClientModel): string {
   if (!hasStreams) return `${watches.touchedRangeCount()} ranges`;
-  return `${watches.subscriptions().length} ${leases.registrations().length} ${leases.locks().length}`;
+  return `${watches.subscriptions().length} ${watches.openCountMax} ${leases.registrations().length} ${leases.locks().length}`;
 }
 
 function awaitsRenewal({ leases }: ClientModel, nowUs: number): boolean {
@@ -43,17 +44,31 @@ export async function waitUntilSteady(
   return (await waitUntilReady(context)) ?? learn(context, subject, connectTimeoutMs);
 }
 
+/** Checks `--probe-key` and `--check` on the healthy program, so that a typo is not a finding. */
+export async function checkOptions(
+  { probeKeys, awaitHook }: DrillContext,
+  models: readonly ClientModel[],
+): Promise<DrillProblem | null> {
+  const watched = models.flatMap(({ watches }) => watches.subscriptions());
+  const stray = probeKeys?.find(
+    (key) => !watched.some(({ range }) => rangeContainsKey(range, key)),
+  );
+  if (stray !== undefined) {
+    const message = `Expected a --probe-key that the program watches, got ${keyText(stray)}. It watches ${usageProfileOf(models).watches.join(", ") || "nothing"}.`;
+    return { message, output: [] };
+  }
+  const problem = await awaitHook("check");
+  return problem && { ...problem, message: `No fault has been injected yet. ${problem.message}` };
+}
+
 /** Returns null once the program is ready, or at once if there is no `--ready` command. */
 async function waitUntilReady({
-  awaitReady,
+  awaitHook,
   program,
-  progress,
   signal,
 }: DrillContext): Promise<StartupResult | null> {
-  if (awaitReady === undefined) return null;
-  progress("waiting for the --ready command to succeed");
   const ended = new AbortController();
-  const ready = awaitReady(AbortSignal.any([signal, ended.signal]));
+  const ready = awaitHook("ready", AbortSignal.any([signal, ended.signal]));
   try {
     for (;;) {
       const problem = await Promise.race([ready, sleep(POLL_MS)]);
@@ -88,7 +103,7 @@ async function learn(
     const isServed = models.some(({ wasServed }) => wasServed);
     const isLate = clockUs - startedUs >= connectTimeoutMs * 1000;
     if (!isServed && (models.length === 0 || rejected !== undefined)) {
-      if (isLate) return { state: "not-connected", rejected };
+      if (isLate) return { state: "not-connected", rejected, outsider: subject.outsider };
       progress("waiting for the program to connect");
       continue;
     }
@@ -102,6 +117,7 @@ async function learn(
       clockUs - changedUs >= quietUs &&
       (isLate || models.length >= program.rootPids().length) &&
       models.some((model) => model.needsCluster(atUs)) &&
+      !models.some(({ polls }) => polls.some((poll) => poll.isEmerging(atUs))) &&
       !models.some((model) => awaitsRenewal(model, atUs));
     if (isSteady || clockUs - changedUs >= IDLE_US || clockUs - connectedUs >= STARTUP_US_MAX) {
       return { state: "steady", profile: usageProfileOf(models) };

@@ -26,6 +26,10 @@ interface Member {
 
 export class ProgramUnderTest {
   readonly detector = new ClientDefectDetector();
+  /** The last client outside the program's process tree, such as a process in a container. */
+  outsider: ClientIdentity | null = null;
+  /** The time at which the program first connected. */
+  connectedAtUs = Infinity;
   readonly #context: Pick<DrillContext, "playground" | "program">;
   /** The root pids of the program instances to which `#members` belong. */
   #rootPids: readonly number[] = [];
@@ -119,12 +123,12 @@ export class ProgramUnderTest {
     const { body, timeUs } = observation;
     if (body.kind !== "client-event") return observation;
     const [{ clientId, event }, members] = [body, this.#currentMembers()];
-    if (
-      event.kind === "connected" &&
-      !this.#byClientId.has(clientId) &&
-      this.#isProgram(event.client)
-    ) {
-      this.#byClientId.set(clientId, this.#memberFor(event.client));
+    if (event.kind === "connected" && !this.#byClientId.has(clientId)) {
+      const { client } = event;
+      if (this.#isProgram(client)) {
+        this.#byClientId.set(clientId, this.#memberFor(client));
+        this.connectedAtUs = Math.min(this.connectedAtUs, timeUs);
+      } else if (client.pid !== 0 && client.programPid === undefined) this.outsider = client;
       dropOldest(this.#byClientId, CLIENTS_MAX);
     }
     const member = this.#byClientId.get(clientId);

@@ -79,6 +79,11 @@ public class Service {
             error -> {
               if (!isIgnored(error)) ended.complete(error);
             });
+    if (bug.startsWith("resource-")) {
+      // jetcd resumes this watcher beside its replacement, because it is never closed.
+      client.getWatchClient().watch(prefix, option, listener);
+      return ended.get();
+    }
     try (Watch.Watcher watcher = client.getWatchClient().watch(prefix, option, listener)) {
       Object reason = ended.get();
       if (bug.equals("exited")) System.exit(1);

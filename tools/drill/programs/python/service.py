@@ -101,6 +101,8 @@ def cache() -> None:
         except ERRORS as error:
             if BUG == "watch-not-resumed" and not isinstance(error, TimeoutError):
                 raise
+            if BUG == "startup-not-retried" and revision is None:
+                raise
             client.fail_over(error)
 
 
