@@ -97,8 +97,17 @@ export async function instrumentLab(options: LabOptions): Promise<InstrumentedLa
   const mode = source.includes('"../labrpc"')
     ? { GO111MODULE: "off" }
     : source.includes('"labrpc"') && { GO111MODULE: "off", GOPATH };
-  const plain = { cwd: folder, env: { ...process.env, ...mode }, signal };
+  // The overlay's keys are physical paths, and Go would prefer a PWD that contains a symlink.
+  const plain = { cwd: folder, env: { ...process.env, ...mode, PWD: process.cwd() }, signal };
   const flags = await go(["env", "GOFLAGS"], plain, "expected Go to work in the lab, got");
+  const cover = /(?<=^|[\s=])--?cover(?:mode|pkg|profile)?\b(?!=false)/.exec(
+    [...command, flags].join(" "),
+  );
+  if (cover !== null) {
+    throw new UnreadableInputError(
+      `expected a command without coverage, got ${cover[0]}. Go's coverage tool cannot read the instrumented files, so measure coverage without raftarium.`,
+    );
+  }
   const tool = ["run", ...(await goFilesIn(toolFolder)), workFolder, join(toolFolder, "tracer")];
   const output = await go([...tool, ...bindings], plain, "expected Go 1.16 or newer to run, got");
   const { error, mapping, hasOverlay, hasDaemons } = JSON.parse(output) as Report;

@@ -104,6 +104,11 @@ export class EventTranslator {
         return this.#follow(node, event);
       case "voted":
         return this.#vote(node, event);
+      // Only the progress analysis reads these events.
+      case "tick":
+      case "blocked":
+      case "unblocked":
+        return null;
       default:
         return SKIP_REASONS.unknownKind;
     }

@@ -9,6 +9,11 @@ export function mainFinding({ findings }: Run): Finding | null {
   return findings.find(({ kind }) => kind === "promise") ?? findings[0] ?? null;
 }
 
+/** Returns true if a test failed, and neither a finding nor unreadable output accounts for that. */
+export function isUnexplained({ outcome, findings, skipped }: Run): boolean {
+  return outcome === "failed" && findings.length + skipped.length === 0;
+}
+
 export type Verdict = "violation" | "inconclusive" | "no violation";
 
 /** Returns the verdict on a set of runs. They pass only if all of their events were checked. */

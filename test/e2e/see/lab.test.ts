@@ -1,6 +1,15 @@
 /** Tests `raftarium see -- go test` on the small lab in ./lab, in the layouts of several years. */
-import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import {
+  cpSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
@@ -77,6 +86,8 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     expect(row("TestDeposedLeader")).toContain(
       `The message comes from ${lineOf("send")} (called from raft_test.go:`,
     );
+    expect(row("TestDeposedLeader")).toContain(`with a request built at ${lineOf("build")}`);
+    expect(row("TestPanic")).toContain("failed not explained");
     expect(row("TestAppliedTwice")).toContain(
       `applies index 3 after index 3. The entry is sent to applyCh at ${lineOf("apply")}`,
     );
@@ -114,6 +125,52 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     expect(out).toContain("RequestVote.success reply.Flag UNCERTAIN");
     expect(out).toContain("TestBlindVote passed inconclusive");
     expect(code).toBe(2);
+  });
+
+  test("an uncertain field affects only the tests that send it, and a misspelled term is inferred", () => {
+    const src = copyLab();
+    edit(join(src, "raft/raft.go"), "PrevEpoch", "PrevEpcoh");
+    edit(join(src, "raft/raft.go"), "Committed", "Upto");
+    const { out } = see(join(src, "raft"), [
+      "--bind",
+      "commit=rf.safe",
+      "--",
+      "go",
+      "test",
+      "-run",
+      "Correct|Election",
+    ]);
+    expect(out).toContain("prevLogTerm=args.PrevEpcoh");
+    expect(out).toContain("TestCorrect passed inconclusive TestElection passed skipped:");
+  });
+
+  test("a hanging test is announced, and Ctrl-C names the deadlock, also in a symlinked folder", async () => {
+    const src = copyLab();
+    const cwd = join(src, "../link");
+    symlinkSync(src, cwd);
+    const command = ["go", "test", "./raft", "-run", "Deadlock"];
+    const child = spawn(process.execPath, [program, "--check", "--", ...command], {
+      cwd,
+      env: { ...process.env, PWD: cwd },
+    });
+    onTestFinished(() => void child.kill());
+    let out = "";
+    child.stdout.setEncoding("utf8").on("data", (text: string) => {
+      out += text;
+      if (out.includes("press Ctrl-C") && !child.killed) child.kill("SIGINT");
+    });
+    await once(child, "close");
+    expect(out.replaceAll(/\s+/g, " ")).toMatch(
+      new RegExp(
+        `deadlock .* took it at ${lineOf("hold")} .*waits to send on a channel at ${lineOf("apply")}. .* 1 at ${lineOf("wait")} `,
+      ),
+    );
+  });
+
+  test("coverage is rejected with the reason", () => {
+    const { code, err } = see(join(LAB, "raft"), ["--", "go", "test", "-coverprofile=c.out"]);
+    expect(err).toContain("expected a command without coverage, got -coverprofile");
+    expect(code).toBe(64);
   });
 
   test("a lab whose nodes run as processes is traced without changing the lab's directory", () => {

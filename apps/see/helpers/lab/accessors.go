@@ -43,18 +43,24 @@ func guard(pointers []string) string {
 func generateAccessors(m *mapping) []byte {
 	g := &generator{mapping: m}
 	g.line("package %s", m.pkg.Name())
-	var uncertain []string
+	uncertain := map[string][]string{}
 	usesAtomic := false
 	for _, each := range m.bindings {
 		usesAtomic = usesAtomic || strings.Contains(each.Expression, "atomic.Load")
 		if each.IsUncertain {
-			uncertain = append(uncertain, each.Name)
+			function := "Make"
+			if dot := strings.Index(each.Name, "."); dot >= 0 {
+				function = each.Name[:dot]
+			} else if each.Name == "offset" {
+				function = "Snapshot"
+			}
+			uncertain[function] = append(uncertain[function], each.Name)
 		}
 	}
 	if usesAtomic {
 		g.line(`import "sync/atomic"`)
 	}
-	g.line("const raftariumUncertain = %q", strings.Join(uncertain, ", "))
+	g.line("var raftariumUncertain = %#v", uncertain)
 	for _, name := range []string{"vote", "commit", "log", "first", "entryCommand"} {
 		g.line("const raftariumHas%s = %t", strings.ToUpper(name[:1])+name[1:], m.get(name) != "")
 	}

@@ -15,7 +15,7 @@ type binding struct {
 	// Expression is Go code, or empty if nothing was found.
 	Expression string `json:"expression"`
 	Evidence   string `json:"evidence"`
-	// IsUncertain makes every run inconclusive.
+	// IsUncertain makes the runs inconclusive that depend on the binding.
 	IsUncertain bool `json:"isUncertain"`
 	// field is the field that the expression reads. Its Var is nil if there is none.
 	field field

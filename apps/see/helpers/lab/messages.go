@@ -111,13 +111,15 @@ func (m *mapping) inferMessages(r *rpc) {
 	indexes := filter(positions, func(f field) bool { return !f.isNamed(`term|epoch`) })
 	terms := filter(positions, func(f field) bool { return f.isNamed(`term|epoch`) })
 	exact := strings.ToLower(prefix)
-	// No message can confirm these fields, so only their names can.
+	// No message can confirm these fields, so their names must.
 	weight := 1
 	if hasPositionNames {
 		weight = certainScore
 	}
 	bind(optional(best(r.name(prefix+"Index"), indexes, named(weight, `ind|idx|id$`), named(2, exact[:3]), named(2, `^`+exact+`index$`)), isBare))
-	bind(optional(best(r.name(prefix+"Term"), terms, named(weight, `term|epoch`), named(2, exact[:3]), named(2, `^`+exact+`term$`)), isBare))
+	// The term of the position may be misspelled, but it is still copied from a log entry.
+	copiesEntryTerm := clue{certainScore, "copied from an entry's term", func(f field) bool { return len(terms) == 0 && m.copiesEntryTerm(f) }}
+	bind(optional(best(r.name(prefix+"Term"), append(filter(integers, copiesEntryTerm.holds), terms...), copiesEntryTerm, named(weight, `term|epoch`), named(2, exact[:3]), named(2, `^`+exact+`term$`)), isBare))
 	switch r.kind {
 	case "AppendEntries":
 		lists := filter(r.argsFields, isEntryList)
@@ -140,6 +142,17 @@ func (m *mapping) inferMessages(r *rpc) {
 		}
 		bind(success)
 	}
+}
+
+func (m *mapping) copiesEntryTerm(f field) bool {
+	for _, list := range filter(m.state, isEntryList) {
+		for _, inner := range m.fieldsOf("entry", elementOf(list.Type())) {
+			if inner.isNamed(`term|epoch`) && m.sources(f.Var)[inner.Var] {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // inferStatus finds the constant that means success in a reply that has a status instead of a flag.

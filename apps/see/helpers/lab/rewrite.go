@@ -146,7 +146,7 @@ func (r *rewriter) hookFunctions() {
 
 func (r *rewriter) isRequest(t types.Type) bool {
 	for _, each := range r.rpcs {
-		if t != nil && structOf(t) == structOf(each.args) {
+		if t != nil && structOf(t) == structOf(each.args) && each.args.Obj().Pkg() == r.pkg {
 			return true
 		}
 	}
@@ -176,10 +176,14 @@ func (r *rewriter) hookNode(node ast.Node) {
 			r.insert(n.Fields.Opening+1, senderField+" int;")
 		}
 	case *ast.CompositeLit:
-		if len(n.Elts) > 0 && r.isRequest(r.info.TypeOf(n)) {
-			if _, isKeyed := n.Elts[0].(*ast.KeyValueExpr); !isKeyed {
-				r.insert(n.Lbrace+1, "0,")
+		if r.isRequest(r.info.TypeOf(n)) {
+			key := senderField + ":"
+			if len(n.Elts) > 0 {
+				if _, isKeyed := n.Elts[0].(*ast.KeyValueExpr); !isKeyed {
+					key = ""
+				}
 			}
+			r.insert(n.Lbrace+1, key+"raftariumBuilt(),")
 		}
 	}
 }
@@ -227,6 +231,10 @@ func (r *rewriter) hookStatements(statements []ast.Stmt) {
 		case *ast.SendStmt:
 			if r.isApplyChannel(s.Chan) {
 				r.insert(s.Pos(), "raftariumWrites("+types.ExprString(s.Chan)+");")
+			}
+		case *ast.RangeStmt:
+			if r.isApplyChannel(s.X) {
+				r.insert(s.Pos(), "raftariumReads();")
 			}
 		case *ast.ExprStmt:
 			if call, ok := s.X.(*ast.CallExpr); ok {

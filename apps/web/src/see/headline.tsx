@@ -2,7 +2,7 @@
  * The headline of the displayed run. A violation is shown in red, and its suspected cause in the
  * normal text color.
  */
-import { mainFinding, type Run } from "@raftarium/any-raft";
+import { isUnexplained, mainFinding, type Run } from "@raftarium/any-raft";
 import { spansToText } from "@raftarium/narration";
 import { RichText } from "../ui/rich-text.tsx";
 import { useOutput } from "./context.ts";
@@ -41,6 +41,9 @@ function headlineWithoutFinding(runCount: number, isReading: boolean, run?: Run)
   }
   if (run?.isChecked === false && !isReading) {
     return `Inconclusive${where}. No node printed a state event, so nothing was checked.`;
+  }
+  if (run !== undefined && isUnexplained(run)) {
+    return `No Raft invariant was violated${where}, and the failure is not explained. ${run.ending}`;
   }
   return `No Raft invariant was violated${where}${isReading ? " so far" : ""}.`;
 }

@@ -201,9 +201,16 @@ const DEFAULT_SPAN_US = 300_000;
 function useLetters(finding: Finding | null, hasClients: boolean): void {
   useEffect(() => {
     const spanUs = finding === null ? DEFAULT_SPAN_US : findingTimeSpanUs(finding);
+    const labels = finding?.steps.flatMap(({ messageId, label }) =>
+      messageId === undefined || label === undefined
+        ? []
+        : [[messageKey(messageId), label] as const],
+    );
     messageAnnotationsStore.set({
+      labels: new Map(labels),
       letters: assignMessageLetters(finding?.steps ?? []),
       spanUs,
+      atUs: finding?.atUs ?? null,
       hasClients,
     });
     return () => messageAnnotationsStore.set(null);

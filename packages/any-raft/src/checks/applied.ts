@@ -4,6 +4,7 @@ import type { LogIndex, NodeId } from "@raftarium/raft";
 import { richText } from "@raftarium/narration";
 import type { ViolationExplanation } from "../explain/causes.ts";
 import type { NodeFormatter } from "../explain/format.ts";
+import type { Finding } from "../run.ts";
 
 export interface AppliedCommand {
   readonly nodeId: NodeId;
@@ -11,7 +12,15 @@ export interface AppliedCommand {
   readonly index: LogIndex;
   /** Null if the command was not printed. */
   readonly command: string | null;
+  readonly isSnapshot: boolean;
+  readonly source: Finding["source"];
 }
+
+export type ApplyProblem = ViolationExplanation &
+  Pick<Finding, "kind" | "nodeIds" | "source"> & { readonly isIndirect?: boolean };
+
+/** Matches the complaint of MIT's tester, whose last number is the index that it did not expect. */
+const OUT_OF_ORDER = /(?:apply out of order|apply error: expected index)\b.*\b(\d+)\s*$/;
 
 /**
  * Number of applied log indexes that are kept for comparison between nodes. The oldest are evicted.
@@ -21,30 +30,62 @@ const REMEMBERED_MAX = 100_000;
 const CAUSE = {
   section: "5.3",
   cause:
-    "Does each node apply log[lastApplied + 1] up to commitIndex, each entry once, and nothing else?",
+    "Does each node apply log[lastApplied + 1] up to commitIndex, each entry once, and nothing else? Does the same goroutine or thread deliver snapshots, in order with the entries, and are they persisted?",
   lessonId: "a-write",
 };
 
+function problemOf(
+  { nodeId, source }: AppliedCommand,
+  sentence: Finding["sentence"],
+): ApplyProblem {
+  return { kind: "promise", nodeIds: [nodeId], source, sentence, steps: [], ...CAUSE };
+}
+
 export class AppliedCommands {
   readonly #byIndex = new Map<LogIndex, AppliedCommand>();
-  readonly #last = new Map<NodeId, AppliedCommand>();
+  readonly #last = new Map<NodeId, AppliedCommand & { readonly highest: LogIndex }>();
+  /** The unexpected indexes that the events alone do not prove wrong. */
+  readonly #suspicions = new Map<LogIndex, ApplyProblem>();
 
-  /** Records that a node has loaded a snapshot, after which it may apply later entries again. */
-  restore(nodeId: NodeId, index: LogIndex): void {
-    const last = this.#last.get(nodeId);
-    if (last !== undefined && index < last.index) this.#last.set(nodeId, { ...last, index });
+  /** Returns the violation that a line of the tester's output confirms, or null. */
+  confirm(text: string): ApplyProblem | null {
+    const index = Number(OUT_OF_ORDER.exec(text.slice(0, 500))?.[1]);
+    const problem = this.#suspicions.get(index) ?? null;
+    this.#suspicions.delete(index);
+    return problem;
   }
 
-  /** Records an applied command. Returns the violation that it causes, or null. */
-  take(applied: AppliedCommand, naming: NodeFormatter): ViolationExplanation | null {
-    const { nodeId, incarnation, index, command } = applied;
-    const last = this.#last.get(nodeId);
+  /**
+   * Records an applied command or snapshot. Returns the problem that it shows, or null.
+   *
+   * @param isTraced true if every message on applyCh is printed. Otherwise entries may be left out.
+   */
+  take(applied: AppliedCommand, isTraced: boolean, naming: NodeFormatter): ApplyProblem | null {
+    const { nodeId, incarnation, index, isSnapshot } = applied;
+    const known = this.#last.get(nodeId);
     // Compare only within one incarnation, because a restarted state machine may replay the log.
-    if (last?.incarnation === incarnation && index <= last.index) {
-      const sentence = richText`${naming.Node(nodeId)} applies index ${index} after index ${last.index}.`;
-      return { sentence, steps: [], ...CAUSE };
-    }
-    this.#last.set(nodeId, applied);
+    const last = known?.incarnation === incarnation ? known : undefined;
+    this.#last.set(nodeId, { ...applied, highest: Math.max(index, last?.highest ?? 0) });
+    if (isSnapshot) return null;
+    const expected = (last?.index ?? 0) + 1;
+    const conflict = this.#compare(applied, naming);
+    if (index === expected) return conflict;
+    const after = `after ${last?.isSnapshot === true ? "a snapshot through " : ""}index ${last?.index}`;
+    const problem = problemOf(
+      applied,
+      richText`${naming.Node(nodeId)} applies index ${index} ${last === undefined ? "first, without a snapshot" : after}.`,
+    );
+    // In the lab of 2021, CondInstallSnapshot may refuse a snapshot that was sent on applyCh.
+    const isOld = index < expected && !(isTraced && last?.isSnapshot === true);
+    if (last !== undefined && (isOld || (isTraced && index > last.highest + 1))) return problem;
+    this.#suspicions.set(index, problem);
+    dropOldest(this.#suspicions, REMEMBERED_MAX);
+    const skipsCommand = !isTraced && last !== undefined && this.#byIndex.has(expected);
+    return conflict ?? (skipsCommand ? { ...problem, kind: "trouble" } : null);
+  }
+
+  #compare(applied: AppliedCommand, naming: NodeFormatter): ApplyProblem | null {
+    const { nodeId, index, command } = applied;
     if (command === null) return null;
     const before = this.#byIndex.get(index);
     if (before === undefined) {
@@ -55,6 +96,6 @@ export class AppliedCommands {
     if (before.command === command) return null;
     const other = naming.node(before.nodeId);
     const sentence = richText`${naming.Node(nodeId)} applies ${command} at index ${index}, where ${other} has applied ${before.command ?? ""}.`;
-    return { sentence, steps: [], ...CAUSE };
+    return { ...problemOf(applied, sentence), isIndirect: true };
   }
 }

@@ -36,3 +36,43 @@ test("a stale read violates linearizability", () => {
     'linearizability: x = "1" was read after it had been overwritten.',
   ]);
 });
+
+test.each([
+  { isTraced: true, snapshot: false, index: 5, isProven: true },
+  // A program need not print every entry.
+  { isTraced: false, snapshot: false, index: 5, isProven: false },
+  { isTraced: false, snapshot: true, index: 2, isProven: true },
+  // CondInstallSnapshot may have refused the snapshot.
+  { isTraced: true, snapshot: true, index: 2, isProven: false },
+])(
+  "an index out of order is a violation if it is proven or confirmed: %j",
+  ({ isTraced, snapshot, index, isProven }) => {
+    const cluster = new PrintedCluster();
+    cluster.lines.unshift("=== RUN   TestApply");
+    if (isTraced) cluster.print("tick", 0, {});
+    cluster.print("applied", 0, { index: 3, snapshot });
+    cluster.print("applied", 0, { index });
+    const expected = [expect.stringMatching(`applies index ${index} after .*index 3`)];
+    expect(findings(cluster)).toEqual(isProven ? expected : []);
+    cluster.lines.push(
+      `apply error: server 0 apply out of order, expected index 4, got ${index}`,
+      "FAIL\tlab/raft\t0.5s",
+    );
+    expect(findings(cluster)).toEqual(expected);
+    expect(cluster.runs[0]?.outcome).toBe("failed");
+  },
+);
+
+test("a node's own mistake is not called a consequence of an earlier violation", () => {
+  const cluster = new PrintedCluster();
+  for (const term of [2, 1]) cluster.state(1, { term });
+  for (const index of [1, 1]) cluster.print("applied", 0, { index });
+  expect(cluster.runs[0]?.findings[1]?.cause).toMatch(/^Does each node apply/);
+});
+
+test("an old entry that the tester of 2021 ignores does not make the next one a gap", () => {
+  const cluster = new PrintedCluster();
+  cluster.print("tick", 0, {});
+  for (const index of [9, 8, 10]) cluster.print("applied", 0, { index, snapshot: index === 9 });
+  expect(findings(cluster)).toEqual([]);
+});

@@ -1,230 +1,207 @@
-/** Detects repeated failed elections while a majority of the nodes is responding. */
-import type { BodyOf, MessageSummary, Observation } from "@raftarium/observer";
-import type { NodeId, Term } from "@raftarium/raft";
-import { richText } from "@raftarium/narration";
+/** The links that lead to a leader: a timeout, vote requests, granted votes, and their count. */
 import { isUpToDate } from "../explain/timeline.ts";
-import { LEADER_LIVENESS_STATEMENT, formatDuration, formatTerms } from "./detector.ts";
-import type { DetectedProblem, DetectorContext, LivenessDetector } from "./detector.ts";
+import { REPEATS, isReplication, type Period } from "./period.ts";
+import type { MessageRecord, StateRecord } from "./recorder.ts";
+import { formatDuration, type Stall } from "./stall.ts";
 
-/**
- * The number of consecutive failed elections that counts as a problem. If one election in three
- * ends in a split vote, the chance of this many in a row is below 1 in 100,000.
- */
-const CONSECUTIVE_FAILURES = 11;
-
-/** Candidacies count as simultaneous within this multiple of the average message latency. */
-const SIMULTANEOUS_LATENCY_FACTOR = 3;
-
-type RejectionReason = "later-term" | "has-voted" | "longer-log" | "no-reason";
-
-interface Rejection {
-  readonly voterId: NodeId;
-  readonly candidateId: NodeId;
-  readonly reason: RejectionReason;
+/** The first state of a node in a role and a term. */
+export interface Tenure extends StateRecord {
+  readonly next: StateRecord | undefined;
+  readonly untilUs: number;
 }
 
-interface Attempt {
-  readonly term: Term;
-  /** The time at which each candidate started its election. */
-  readonly candidates: Map<NodeId, number>;
-  readonly voters: Set<NodeId>;
-  readonly rejections: Rejection[];
+/** Only this many of a node's latest tenures are examined, which bounds the cost. */
+const TENURES_MAX = 40;
+/** Correct nodes split a vote by chance, but hardly this many times in a row. */
+const SPLITS_MIN = 8;
+
+/** Returns the tenures in a role that reach into the period, oldest first. */
+export function tenures(period: Period, role: StateRecord["role"]): readonly Tenure[] {
+  const all = period.running.flatMap(({ nodeId }) =>
+    period
+      .states(nodeId)
+      .filter(
+        (each, at, list) => each.role !== list[at - 1]?.role || each.term !== list[at - 1]?.term,
+      )
+      .map((each, at, list) => ({
+        ...each,
+        next: list[at + 1],
+        untilUs: list[at + 1]?.atUs ?? period.toUs,
+      }))
+      .filter((each) => each.role === role && each.untilUs > period.fromUs)
+      .slice(-TENURES_MAX),
+  );
+  return all.toSorted((a, b) => a.atUs - b.atUs);
 }
 
-interface VoterState {
-  term: Term;
-  votedFor: NodeId | null;
-  lastAppendUs: number;
+export function* failedElections(period: Period): Generator<Stall> {
+  const { messages, graceUs, connected, naming } = period;
+  const highest = Math.max(...connected.map(({ term }) => term));
+  if (connected.some(({ role, term }) => role === "leader" && term === highest)) return;
+  const heard = messages.findLast(
+    (each) =>
+      isReplication(each) &&
+      each.isSent &&
+      each.summary.reply &&
+      each.request?.summary.term === each.term,
+  );
+  const ledUs = Math.max(
+    period.fromUs,
+    heard?.atUs ?? 0,
+    tenures(period, "leader").at(-1)?.atUs ?? 0,
+  );
+  if (period.runningUs(ledUs) < graceUs) return;
+  const attempts = tenures(period, "candidate").filter(({ atUs }) => atUs >= ledUs);
+  const votes = messages.filter(({ rpc, atUs }) => rpc === "vote" && atUs >= ledUs);
+  // The attempt that got furthest shows which links hold, so the count is examined first.
+  yield* uncountedVotes(period, attempts, votes);
+  yield* missingRequests(period, attempts, votes);
+  yield* refusedVotes(period, votes);
+  const hasty = attempts.filter(
+    ({ next, atUs, untilUs }) =>
+      next?.role === "candidate" && untilUs - atUs < shortTimeoutUs(period) / 3,
+  );
+  if (hasty.length >= Math.max(SPLITS_MIN, attempts.length / 2)) {
+    const { nodeId, atUs, untilUs } = hasty.at(-1)!;
+    const sentence = `${naming.Node(nodeId)} starts its next election after only ${formatDuration(untilUs - atUs)}. At least ${hasty.length} elections were abandoned as quickly, and none was won.`;
+    yield { name: "runaway term", sentence, evidence: hasty.slice(-REPEATS) };
+  }
+  yield* splitVotes(period, votes);
+  yield* missingTimeouts(period, ledUs);
 }
 
-export class FailedElections implements LivenessDetector {
-  readonly #context: DetectorContext;
-  /** Elections since the last leader was elected, oldest first. */
-  #attempts: Attempt[] = [];
-  readonly #voterStates = new Map<NodeId, VoterState>();
-  readonly #voteRequests = new Map<string, MessageSummary>();
-  /** Moving average of the message latency. */
-  #delayUs = 0;
+/** Returns a time that is too short for an election timeout. The paper's shortest is 150 ms. */
+export function shortTimeoutUs({ recorder: { isTraced, timeoutUs } }: Period): number {
+  return isTraced ? 150_000 : (timeoutUs ?? 0) / REPEATS;
+}
 
-  constructor(context: DetectorContext) {
-    this.#context = context;
-  }
+type Votes = readonly MessageRecord[];
 
-  take({ nodeId, timeUs, body }: Observation): DetectedProblem | null {
-    switch (body.kind) {
-      case "node-view":
-        this.#updateVoter(nodeId, { term: body.view.term, votedFor: body.view.votedFor });
-        return null;
-      case "role-changed":
-        this.#updateVoter(nodeId, { term: body.term, votedFor: body.votedFor });
-        if (body.role === "leader") this.#attempts = [];
-        return body.role === "candidate" ? this.#onCandidacy(nodeId, body.term, timeUs) : null;
-      case "message-received": {
-        const { kind, reply } = body.message;
-        this.#delayUs += (timeUs - body.sentAtUs - this.#delayUs) / 16;
-        if (kind === "vote" && !reply)
-          this.#voteRequests.set(`${body.id.source}>${nodeId}`, body.message);
-        if (!reply && (kind === "append" || kind === "heartbeat")) {
-          this.#updateVoter(nodeId, { lastAppendUs: timeUs });
-        }
-        return null;
-      }
-      case "message-sent":
-        if (body.message.kind === "vote" && body.message.reply)
-          this.#onVoteResponse(nodeId, body, timeUs);
-        return null;
-      default:
-        return null;
-    }
-  }
+function* uncountedVotes(
+  period: Period,
+  attempts: readonly Tenure[],
+  votes: Votes,
+): Generator<Stall> {
+  const grants = votes.filter(({ isSent, summary }) => !isSent && summary.success);
+  const won = attempts.flatMap((attempt) => {
+    const { nodeId, term, untilUs } = attempt;
+    const own = grants.filter((each) => each.nodeId === nodeId && each.summary.term === term);
+    const distinct = [...new Map(own.map((each) => [each.peerId, each])).values()];
+    const waitedUs = period.runningUs(distinct[period.quorum - 2]?.atUs ?? untilUs, untilUs);
+    return waitedUs > period.graceUs / 10 ? [{ attempt, distinct, waitedUs }] : [];
+  });
+  if (won.reduce((sum, { waitedUs }) => sum + waitedUs, 0) < period.graceUs) return;
+  const { attempt, distinct } = won.at(-1)!;
+  const request = votes.findLast(
+    (each) =>
+      each.nodeId === attempt.nodeId &&
+      each.isSent &&
+      !each.summary.reply &&
+      each.term === attempt.term,
+  );
+  const sentence = `${period.naming.Node(attempt.nodeId)} received a vote from ${period.naming.nodes(distinct.map(({ peerId }) => peerId))} in term ${attempt.term}. With its own, that is a majority, but it never became leader.`;
+  yield { name: "uncounted votes", sentence, evidence: [attempt, request, ...distinct] };
+}
 
-  #updateVoter(nodeId: NodeId, change: Partial<VoterState>): void {
-    const known = this.#voterStates.get(nodeId) ?? {
-      term: 0,
-      votedFor: null,
-      lastAppendUs: -Infinity,
-    };
-    this.#voterStates.set(nodeId, { ...known, ...change });
-  }
-
-  #onCandidacy(nodeId: NodeId, term: Term, atUs: number): DetectedProblem | null {
-    const same = this.#attempts.find((attempt) => attempt.term === term);
-    if (same !== undefined) {
-      if (!same.candidates.has(nodeId)) same.candidates.set(nodeId, atUs);
-      return null;
-    }
-    const found = this.#diagnose();
-    const candidates = new Map([[nodeId, atUs]]);
-    this.#attempts.push({ term, candidates, voters: new Set(), rejections: [] });
-    if (this.#attempts.length > 2 * CONSECUTIVE_FAILURES) this.#attempts.shift();
-    return found;
-  }
-
-  #onVoteResponse(
-    voterId: NodeId,
-    { target, message }: BodyOf<"message-sent">,
-    atUs: number,
-  ): void {
-    const request = this.#voteRequests.get(`${target}>${voterId}`);
-    const attempt = this.#attempts.find(({ term }) => term === request?.term);
-    if (request === undefined || attempt === undefined) return;
-    attempt.voters.add(voterId);
-    if (message.success) return;
-    const reason = this.#rejectionReason(voterId, target, request, message.term);
-    const hasLeader = reason === "no-reason" && this.#hasRecentLeader(voterId, atUs);
-    if (reason !== null && !hasLeader)
-      attempt.rejections.push({ voterId, candidateId: target, reason });
-  }
-
-  /**
-   * Returns true if the voter had a leader recently, which justifies rejecting a vote (section 6).
-   */
-  #hasRecentLeader(voterId: NodeId, atUs: number): boolean {
-    return (this.#voterStates.get(voterId)?.lastAppendUs ?? -Infinity) > atUs - 1_000_000;
-  }
-
-  #rejectionReason(
-    voterId: NodeId,
-    candidateId: NodeId,
-    request: MessageSummary,
-    term: Term,
-  ): RejectionReason | null {
-    if (term > request.term) return "later-term";
-    const known = this.#voterStates.get(voterId);
-    const { votedFor } = known ?? { votedFor: null };
-    if (known?.term === request.term && votedFor !== null && votedFor !== candidateId) {
-      return "has-voted";
-    }
-    const end = this.#context.endOf(voterId);
-    const theirs = { index: request.prevLogIndex, term: request.prevLogTerm };
-    if (end === null || (end.index > 0 && end.term === 0)) return null;
-    return isUpToDate(theirs, end) ? "no-reason" : "longer-log";
-  }
-
-  #diagnose(): DetectedProblem | null {
-    const last = this.#attempts.slice(-CONSECUTIVE_FAILURES);
-    if (last.length < CONSECUTIVE_FAILURES) return null;
-    const majority = Math.floor(this.#context.nodeCount() / 2) + 1;
-    const hasMajority = last.every(
-      ({ candidates, voters }) => new Set([...candidates.keys(), ...voters]).size >= majority,
+function* missingRequests(
+  period: Period,
+  attempts: readonly Tenure[],
+  votes: Votes,
+): Generator<Stall> {
+  const { naming, running, connected, recorder, graceUs } = period;
+  const requests = votes.filter(({ isSent, summary }) => isSent && !summary.reply);
+  if (!recorder.isTraced && requests.length === 0) return;
+  const peerIds = (connected.length > 0 ? connected : running).map(({ nodeId }) => nodeId);
+  const long = attempts.filter(
+    ({ nodeId, atUs, untilUs }) =>
+      peerIds.includes(nodeId) && period.runningUs(atUs, untilUs) > graceUs / 10,
+  );
+  const partial = long.flatMap((attempt) => {
+    const own = requests.filter(
+      (each) =>
+        each.nodeId === attempt.nodeId &&
+        each.summary.term === attempt.term &&
+        (each.term === attempt.term || each.role !== "candidate"),
     );
-    if (!hasMajority) return null;
-    const gaps = last.map(gapOf);
-    // Candidacies count as a split vote only if they are nearly simultaneous, because a node that
-    // receives a RequestVote in time grants it instead of becoming a candidate.
-    const isSplit = gaps.every(
-      (gapUs) => gapUs < 1000 + SIMULTANEOUS_LATENCY_FACTOR * this.#delayUs,
-    );
-    return isSplit ? this.#splitVotes(last, gaps) : this.#rejectedVotes(last);
-  }
-
-  #splitVotes(last: readonly Attempt[], gaps: readonly number[]): DetectedProblem {
-    const apart = formatDuration(Math.max(...gaps));
-    const [first, final] = [last[0]!.term, last.at(-1)!.term];
-    const nodeIds = [...new Set(last.flatMap(({ candidates }) => [...candidates.keys()]))];
-    return {
-      name: "split votes",
-      nodeIds,
-      sentence: richText`No candidate wins in ${formatTerms(first, final)}: several nodes start each election at once and split the votes. They time out within ${apart} of each other.`,
-      section: "5.2",
-      cause:
-        "Is the election timeout randomized again for each election, over a range much wider than the message latency?",
-      lessonId: "split-vote",
-      promise: LEADER_LIVENESS_STATEMENT,
-    };
-  }
-
-  #rejectedVotes(last: readonly Attempt[]): DetectedProblem | null {
-    const found = last[0]?.rejections.find(({ voterId, reason }) =>
-      last.every(({ rejections }) =>
-        rejections.some((other) => other.voterId === voterId && other.reason === reason),
-      ),
-    );
-    if (found === undefined) return null;
-    const { voterId, reason } = found;
-    const terms = formatTerms(last[0]!.term, last.at(-1)!.term);
-    const { naming } = this.#context;
-    const { because, ...cause } = REASONS[reason];
-    const sentence = richText`${naming.Node(voterId)} rejects vote requests in ${terms}, ${because}. No leader is elected.`;
-    const nodeIds = [voterId, found.candidateId];
-    return {
-      name: "refused votes",
-      nodeIds,
-      sentence,
-      lessonId: null,
-      promise: LEADER_LIVENESS_STATEMENT,
-      ...cause,
-    };
-  }
+    const askedIds = new Set([attempt.nodeId, ...own.map(({ peerId }) => peerId)]);
+    const unasked = peerIds.filter((nodeId) => !askedIds.has(nodeId));
+    return unasked.length === 0 ? [] : [{ attempt, own, unasked }];
+  });
+  const lostUs = partial.reduce(
+    (sum, { attempt }) => sum + period.promptUs(attempt.atUs, attempt.untilUs),
+    0,
+  );
+  if (lostUs < graceUs || partial.length < long.length / 2) return;
+  if (!period.isOverdue(partial[0]!.attempt.atUs, REPEATS)) return;
+  const { attempt, own, unasked } = partial.at(-1)!;
+  const sentence = `${naming.Node(attempt.nodeId)} was a candidate in term ${attempt.term} for ${formatDuration(attempt.untilUs - attempt.atUs)}, but sent ${naming.nodes(unasked)} no RequestVote for that term.`;
+  yield { name: "missing vote requests", sentence, evidence: [attempt, ...own.slice(-REPEATS)] };
 }
 
-/** Returns the time between the first two candidacies, or Infinity if there was only one. */
-function gapOf({ candidates }: Attempt): number {
-  const [first = 0, second = Infinity] = [...candidates.values()].toSorted((a, b) => a - b);
-  return second - first;
+function* refusedVotes(period: Period, votes: Votes): Generator<Stall> {
+  const grants = votes.filter(({ isSent, summary }) => isSent && summary.reply === summary.success);
+  const cast = new Set([
+    ...period.running
+      .flatMap(({ nodeId }) => period.states(nodeId))
+      .filter(({ role }) => role !== "follower")
+      .map(({ nodeId, term }) => `${nodeId} ${term}`),
+    ...grants.map(
+      ({ nodeId, request, summary }) => `${nodeId} ${(request?.summary ?? summary).term}`,
+    ),
+  ]);
+  const refusals = votes.filter(({ nodeId, term, end, summary, request }) => {
+    if (request?.hasPosition !== true || end === null || (end.index > 0 && end.term === 0))
+      return false;
+    const { term: asked, prevLogIndex, prevLogTerm } = request.summary;
+    const isFree = Math.max(term, summary.term) <= asked && !cast.has(`${nodeId} ${asked}`);
+    return isFree && isUpToDate({ index: prevLogIndex, term: prevLogTerm }, end);
+  });
+  // Concurrent replies may be paired with the wrong requests, so a few exceptions prove nothing.
+  const replyCount = votes.filter(({ request }) => request !== undefined).length;
+  if (!period.persists(refusals) || refusals.length < replyCount / 5) return;
+  const { nodeId, peerId, request } = refusals.at(-1)!;
+  const sentence = `${period.naming.Node(nodeId)} refuses ${period.naming.node(peerId)} its vote in term ${request!.summary.term}, although it has not voted in that term and its log is not more up to date. ${refusals.length} votes were refused like this, and no leader was elected.`;
+  yield { name: "refused votes", sentence, evidence: period.exchanges(refusals.slice(-REPEATS)) };
 }
 
-const REASONS = {
-  "later-term": {
-    because: "because it is in a later term each time",
-    section: "5.1",
-    cause: "Does a candidate adopt the higher term of a rejection?",
-  },
-  "has-voted": {
-    because: "because it has already voted for another node each time",
-    section: "5.2",
-    cause:
-      "Does a node vote for itself when it receives RequestVote, or keep its vote when the term increases?",
-  },
-  "longer-log": {
-    because: "because its own log is more up to date each time",
-    section: "5.2",
-    cause:
-      "Why does that node not start an election itself? Only a message from the leader or granting a vote resets the election timer; rejecting a vote does not.",
-  },
-  "no-reason": {
-    because: "although it has not voted in those terms and its log is not more up to date",
-    section: "5.2",
-    cause: "Is votedFor cleared whenever the term increases?",
-  },
-} as const;
+function* splitVotes(period: Period, votes: Votes): Generator<Stall> {
+  const requests = votes.filter(({ isSent, summary }) => !isSent && !summary.reply);
+  // A pause of the host makes timers expire together, however random they are.
+  const clashes = requests.filter(
+    ({ role, term, summary, atUs }) =>
+      role === "candidate" &&
+      term === summary.term &&
+      period.isSteady(atUs - period.graceUs / 10, atUs),
+  );
+  const [split = 0, all = 0] = [clashes, requests].map(
+    (list) => new Set(list.map(({ summary }) => summary.term)).size,
+  );
+  // Without the tracer, pauses are unknown, so every term must be split.
+  const least = period.recorder.isTraced ? (all * 2) / 3 : Math.max(all, SPLITS_MIN + REPEATS);
+  if (split < Math.max(SPLITS_MIN, least) || !period.persists(clashes)) return;
+  const sentence = `No candidate wins in terms ${clashes[0]!.term} to ${clashes.at(-1)!.term}. In ${split} of them, several nodes time out at once and split the votes.`;
+  const rivals = tenures(period, "candidate").filter(({ term }) => term === clashes.at(-1)!.term);
+  yield { name: "split votes", sentence, evidence: [...clashes.slice(-REPEATS), ...rivals] };
+}
+
+function* missingTimeouts(period: Period, ledUs: number): Generator<Stall> {
+  const { connected, running, quorum, naming, recorder, messages } = period;
+  // Without the replies to heartbeats, followers that have a leader would look idle.
+  if (!recorder.isTraced && running.some(({ role }) => role === "leader")) return;
+  const nodes = connected.length > 0 ? connected : running.filter(({ role }) => role !== "leader");
+  const canWin = ({ end }: StateRecord): boolean =>
+    nodes.filter((voter) =>
+      !end?.term || voter.end === null
+        ? (end?.index ?? 0) >= (voter.end?.index ?? 0)
+        : isUpToDate(end, voter.end),
+    ).length >= quorum;
+  const idle = nodes.filter(canWin);
+  const idleIds = idle.map(({ nodeId }) => nodeId);
+  const own = messages.filter(({ nodeId, isSent }) => isSent && idleIds.includes(nodeId));
+  const reset = own.findLast(({ summary }) => !summary.reply || summary.success);
+  const attempt = tenures(period, "candidate").findLast(({ nodeId }) => idleIds.includes(nodeId));
+  const sinceUs = Math.max(ledUs, reset?.atUs ?? 0, attempt?.atUs ?? 0);
+  if (idle.length === 0 || !period.isOverdue(sinceUs, REPEATS)) return;
+  const sentence = `For the last ${formatDuration(period.toUs - sinceUs)}, ${naming.nodes(idleIds)} heard from no leader and could have won an election, but did not start one.`;
+  yield { name: "no timeout", sentence, evidence: [...idle, ...own.slice(-REPEATS)] };
+}

@@ -24,6 +24,8 @@ export interface Delivery extends SentMessage {
   readonly isMatched: boolean;
 }
 
+const GUESSES_MAX = 16;
+
 export class RpcTracker {
   readonly #conventions: IndexConventions;
   readonly #inFlight = new InFlightMessages();
@@ -37,6 +39,11 @@ export class RpcTracker {
   readonly #senders = new Set<NodeId>();
   /** The last request that each node sent to each peer. */
   readonly #lastRequests = new Map<string, Rpc>();
+  /**
+   * For a pending vote request, the concurrent ones that were assumed to be answered. If that guess
+   * was wrong, a later reply belongs to one of them.
+   */
+  readonly #guesses = new WeakMap<InboxRequest, readonly InboxRequest[]>();
 
   constructor(conventions: IndexConventions) {
     this.#conventions = conventions;
@@ -50,9 +57,14 @@ export class RpcTracker {
       this.#lastRequests.set(`${node.nodeId}>${target.nodeId}`, rpc);
       this.#verifyNumbering(node, rpc, message);
     }
-    const candidates = isReply ? pending : [];
-    const sameRpc = candidates.filter((request) => request.rpc === rpc);
-    const request = node.inbox.answer(sameRpc, message.success === true);
+    const open = isReply ? pending.filter((request) => request.rpc === rpc) : [];
+    const guessed = [...new Set(open.flatMap((other) => this.#guesses.get(other) ?? []))];
+    const candidates = isReply ? [...pending, ...guessed] : [];
+    const sameRpc = [...open, ...guessed];
+    const request = node.inbox.answer(open, message.success === true);
+    if (rpc === "vote" && request !== undefined) {
+      for (const other of open) this.#guesses.set(other, [...guessed.slice(-GUESSES_MAX), request]);
+    }
     const summary = this.#summarize(message, rpc, isReply, request);
     const isUnambiguous = sameRpc.every((other) => other.summary.term === request?.summary.term);
     const requestTerm = isUnambiguous ? (request?.summary.term ?? null) : null;

@@ -6,7 +6,7 @@ import { entriesStoredStep } from "../explain/commits.ts";
 import type { NodeState } from "../node-state.ts";
 import type { FindingStep } from "../run.ts";
 import { describeRule, type BrokenRule, type RuleCheck, type RuleContext } from "./rule.ts";
-import type { StateChangeStep, NodeStep } from "../step.ts";
+import type { ReceiveStep, StateChangeStep, NodeStep } from "../step.ts";
 import { leaderElectedSteps, mergeStepsByTime } from "./steps.ts";
 
 /** A commit that was reported, and may yet be refuted by lines that arrive out of order. */
@@ -33,6 +33,8 @@ export class CommitRules implements RuleCheck {
   readonly #reported: ReportedCommit[] = [];
   /** The highest leaderCommit that each node has received. */
   readonly #learned = new Map<NodeId, LogIndex>();
+  /** The last reply to AppendEntries that has arrived from each node. */
+  readonly #replies = new Map<NodeId, ReceiveStep & { readonly atUs: number }>();
 
   constructor(context: CommitContext) {
     this.#context = context;
@@ -43,6 +45,8 @@ export class CommitRules implements RuleCheck {
     const learned = this.#learned.get(node.nodeId) ?? 0;
     if (step.kind === "received") {
       this.#learned.set(node.nodeId, Math.max(learned, step.summary.leaderCommit));
+      if (step.rpc === "append" && step.summary.reply)
+        this.#replies.set(step.peer.nodeId, { ...step, atUs: this.#context.nowUs() });
     }
     if (step.kind !== "changed") return null;
     const { history, printedUs, skewUs } = this.#context;
@@ -78,7 +82,7 @@ export class CommitRules implements RuleCheck {
       ...describeRule("commit without a majority"),
       nodeIds: [nodeId],
       sentence: richText`${naming.Node(nodeId)} commits index ${index} in ${plainTerm(node.term)}, which only ${only}: ${holders.length} of ${membership.size} nodes is not a majority.`,
-      steps: this.#stepsOf(node, membership.voters),
+      steps: mergeStepsByTime(this.#stepsOf(node, membership.voters), this.#replySteps(node)),
       ...(node.role === "follower" ? LIKELY_CAUSES.beyondAppend : LIKELY_CAUSES.majority),
       isRefuted: () =>
         lacking.size < reported && !membership.hasNoMajorityWithout((other) => lacking.has(other)),
@@ -105,6 +109,21 @@ export class CommitRules implements RuleCheck {
       steps: this.#stepsOf(node, holders),
       ...LIKELY_CAUSES.earlierTerm,
     };
+  }
+
+  /** Lists the replies from which a leader has counted its replicas. */
+  #replySteps(leader: NodeState): readonly FindingStep[] {
+    const { naming } = this.#context;
+    const replies = [...this.#replies.values()].filter(
+      ({ node }) => node === leader && node.role === "leader",
+    );
+    return replies.map(({ atUs, id, summary: { success, matchIndex, term } }) => {
+      const result = success
+        ? `a success${matchIndex > 0 ? ` through index ${matchIndex}` : ""}`
+        : "a rejection";
+      const words = richText`${naming.Node(leader.nodeId)} receives ${result} from ${naming.node(id.source)}, sent in ${plainTerm(term)}.`;
+      return { atUs, nodeId: leader.nodeId, words, messageId: id };
+    });
   }
 
   /**

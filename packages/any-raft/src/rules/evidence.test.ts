@@ -206,3 +206,16 @@ describe("doubts", () => {
     expect(cluster.runs[0]?.skipped[0]?.reason).toContain("sends messages to itself");
   });
 });
+
+test("a vote is not attributed to a concurrent request of an earlier term", () => {
+  const cluster = new PrintedCluster();
+  cluster.state(1, { role: "Candidate", term: 3, vote: 1 });
+  cluster.send(1, 0, { Term: 3, LastLogIndex: 0, LastLogTerm: 0 });
+  for (const term of [3, 4]) {
+    cluster.state(2, { role: "Candidate", term, vote: 2 });
+    cluster.send(2, 1, { Term: term, LastLogIndex: 0, LastLogTerm: 0 });
+  }
+  cluster.state(1, { role: "Follower", term: 4, vote: 2 });
+  for (const VoteGranted of [false, true]) cluster.send(1, 2, { Term: 4, VoteGranted });
+  expect(cluster.runs[0]?.findings).toEqual([]);
+});

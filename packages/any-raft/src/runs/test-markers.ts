@@ -34,6 +34,8 @@ const RULES: readonly Rule[] = [
   { substring: "=== ", does: "in", pattern: /^=== (?:CONT|NAME) +(\S+)/ },
   { substring: "--- ", does: "end", pattern: /^\s*--- (PASS|FAIL|SKIP): (?<name>\S+)/ },
   { substring: "panic: test timed out", does: "end", pattern: /^(panic): test timed out/ },
+  // After log.Fatal or a panic in another goroutine, only the package has a result.
+  { substring: "FAIL\t", does: "result", pattern: /^(FAIL)\t\S+\t[\d.]+s$/ },
   // Lines printed by the test harness of the MIT 6.5840 course.
   { substring: "Test (", does: "name", pattern: /^Test (\([^)]*\): .*?) ?\.\.\.$/ },
   { substring: "... Passed", does: "passed", pattern: /^\s*\.\.\. (Passed)/ },
@@ -98,6 +100,12 @@ export function parseTestMarker(text: string): TestMarker | null {
   const captures = (found ?? []).slice(1).filter((group) => group !== undefined && group !== name);
   const outcome = FAILED.test(captures[0] ?? "") ? "failed" : "passed";
   return does === "end" ? { does, name: name ?? null, outcome } : { does, outcome };
+}
+
+/** Returns the timeout that Go reports when it ends a test binary, or null for another line. */
+export function parseTimeoutUs(line: string): number | null {
+  const found = /^panic: test timed out after (?:(\d+)m)?(\d+)s/.exec(line);
+  return found === null ? null : (Number(found[1] ?? 0) * 60 + Number(found[2])) * 1_000_000;
 }
 
 /** Compares test names, which a runner may spell differently in its results and its output. */

@@ -212,7 +212,8 @@ function requestMarks(requests: readonly RequestView[], frame: Frame): readonly 
 }
 
 export function diagramOf(input: DiagramInput): Diagram {
-  const { size, window, nodeIds, families, segments } = input;
+  const { size, window, nodeIds, families, segments, pinned } = input;
+  const isPinned = ({ key }: MessageFlight): boolean => pinned?.has(key) === true;
   const lanes = timelinePositionsOf(nodeIds, size.height, input.hasClients);
   const ys = new Map(lanes.map(({ nodeId, y }) => [nodeId, y]));
   const frame: Frame = { ...input, lanes, ys, x: (us) => timeToX(window, size.width, us) };
@@ -237,6 +238,10 @@ export function diagramOf(input: DiagramInput): Diagram {
       }
       continue;
     }
+    for (const each of pinned?.size ? flown : []) {
+      const visible = each.flights.slice(...rangeOf(each, window, each.longestUs));
+      visible.filter(isPinned).forEach(add(family));
+    }
     for (const { nodeId, y } of lanes) {
       const arrivals = flown.map((each) => each.arrivals.get(nodeId) ?? []);
       ticks.push(...ticksOf(arrivals, identity, { family, y }, frame));
@@ -245,7 +250,7 @@ export function diagramOf(input: DiagramInput): Diagram {
   // Add the messages that are in flight at the end of the last visible segment.
   for (const flight of segments.at(-1)?.inFlight().messages.values() ?? []) {
     const family = messageFamilyOf(flight);
-    if (flight.end === null && drawn.has(family)) add(family)(flight);
+    if (flight.end === null && (drawn.has(family) || isPinned(flight))) add(family)(flight);
   }
   const visible = visibleRequests(frame);
   if (visible === null) {

@@ -12,6 +12,8 @@ export interface TimeWindow {
 }
 
 export interface DiagramInput {
+  /** The messages, by key, that get an arrow even if their family is hidden. */
+  readonly pinned?: ReadonlyMap<string, unknown> | undefined;
   /** The visible segments of the run, in chronological order. */
   readonly segments: readonly DiagramSegment[];
   /** The leaders' terms. Nothing else is drawn for the time before the first segment. */

@@ -35,7 +35,7 @@ func (n *raftariumNode) checkRequest(m raftariumMessage) string {
 		return fmt.Sprintf("node %d sent %s in term %d, but its term was %d", n.id, m.kind, term, n.state.term)
 	}
 	if commit, _ := m.request["leaderCommit"].(int); raftariumHasCommit && commit > n.commitMax {
-		return fmt.Sprintf("node %d sent leaderCommit %d, but its commit index was %d", n.id, commit, n.commitMax)
+		return fmt.Sprintf("node %d sent leaderCommit %d, but its commit index was %d: the mapping's line `commit` must count from the start of the whole log", n.id, commit, n.commitMax)
 	}
 	index, hasIndex := m.request["prevLogIndex"].(int)
 	count, _ := m.request["entries"].(int)

@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"sort"
 	"strings"
+	"sync/atomic"
 )
 
 // raftariumDescribe returns a short text for a command that is equal on all nodes.
@@ -47,6 +48,8 @@ func raftariumFormat(value reflect.Value, depth int) string {
 	}
 	return "{" + strings.Join(parts, " ") + "}"
 }
+
+func raftariumReads() { atomic.StoreInt32(&raftariumHasReader, 1) }
 
 func raftariumApplied(channel, message interface{}) {
 	site := raftariumSiteOf(channel)

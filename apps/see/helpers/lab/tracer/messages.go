@@ -33,6 +33,9 @@ func raftariumTarget(value interface{}) reflect.Value {
 	return target
 }
 
+// raftariumBuilt encodes the line that builds a request, because another goroutine may send it.
+func raftariumBuilt() int { return -int(raftariumCallers()[0]) }
+
 func (e raftariumEnd) Call(method string, args, reply interface{}) bool {
 	original := reflect.Indirect(raftariumTarget(args))
 	if e.node == nil || !original.IsValid() {
@@ -42,12 +45,17 @@ func (e raftariumEnd) Call(method string, args, reply interface{}) bool {
 	request := reflect.New(original.Type())
 	request.Elem().Set(original)
 	name := strings.TrimPrefix(method, "Raft.")
+	e.node.dependOn(name)
 	m := raftariumDecode(name, request.Interface(), nil)
 	if m.kind == "" {
 		return e.caller.Call(method, args, reply)
 	}
+	lines := raftariumLines(raftariumCallers())
+	if *m.sender < 0 {
+		lines += ", with a request built at " + raftariumLines([2]uintptr{uintptr(-*m.sender)})
+	}
 	*m.sender = e.node.id + 1
-	e.node.print("send", raftariumFields{"to": e.peer, "message": m.printedRequest(), "at": raftariumLines(raftariumCallers())})
+	e.node.print("send", raftariumFields{"to": e.peer, "message": m.printedRequest(), "at": lines})
 	e.node.claim(func() string { return e.node.checkRequest(m) })
 	if !e.caller.Call(method, request.Interface(), reply) {
 		return false
@@ -70,7 +78,7 @@ func (m raftariumMessage) printedReply() raftariumFields {
 // handle prints a request, and returns the function that prints its reply.
 func (n *raftariumNode) handle(method string, args, reply interface{}) func() {
 	m := raftariumDecode(method, args, reply)
-	if n == nil || m.kind == "" || *m.sender == 0 {
+	if n == nil || m.kind == "" || *m.sender <= 0 {
 		return func() {}
 	}
 	peer := *m.sender - 1
@@ -83,6 +91,9 @@ func (n *raftariumNode) handle(method string, args, reply interface{}) func() {
 		answered := raftariumDecode(method, args, reply)
 		event := raftariumFields{"to": peer, "message": answered.printedReply()}
 		n.locally(func() { event["at"] = raftariumLines(site.callers...) })
+		if event["at"] == "" {
+			event["at"] = raftariumLines(raftariumCallers())
+		}
 		n.print("send", event)
 		if term, ok := m.request["term"].(int); ok && m.kind == "RequestVote" && answered.reply["success"] == true {
 			n.claim(func() string { return n.checkVote(term, peer) })

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"reflect"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -34,7 +35,7 @@ type raftariumMessage struct {
 	// kind is empty for an RPC that is not traced.
 	kind           string
 	request, reply raftariumFields
-	// sender points to the sender's id plus one, which is 0 in a direct call of the handler.
+	// sender points to the sender's id plus one. Until the request is sent, it is 0 or raftariumBuilt's result.
 	sender *int
 	// success points to the field with the result, and firstCommand is that of the first entry.
 	success, firstCommand interface{}
@@ -64,6 +65,11 @@ type raftariumNode struct {
 	// claims are compared with the next state, because a message may be sent before the unlock.
 	claims  []func() string
 	doubted map[string]bool
+	// holder and the keys of waiters are the goroutines that have called Lock on the node's mutex.
+	holder      string
+	waiters     map[string][2]uintptr
+	lockedAt    [2]uintptr
+	lockChanged time.Time
 }
 
 // A raftariumSite records the lines that have assigned to a field.
@@ -77,6 +83,8 @@ type raftariumSite struct {
 var (
 	raftariumFolder = os.Getenv("RAFTARIUM_LAB")
 	raftariumStarts int64
+	// raftariumHasReader is 1 once an instrumented loop reads applyCh.
+	raftariumHasReader int32
 	// The keys of raftariumNodes are each *Raft and its mutex.
 	raftariumNodes, raftariumEnds, raftariumSites, raftariumMeasured sync.Map
 )
@@ -88,7 +96,7 @@ func raftariumStart(peers interface{}, id int, applyCh interface{}) *raftariumNo
 	n := &raftariumNode{
 		id: id, life: fmt.Sprint(os.Getpid(), "-", atomic.AddInt64(&raftariumStarts, 1)), first: 1,
 		sites: map[string]*raftariumSite{}, snapshotIndexes: map[int]bool{}, ledTerms: map[int]bool{},
-		votes: map[[2]int]bool{}, doubted: map[string]bool{},
+		votes: map[[2]int]bool{}, doubted: map[string]bool{}, waiters: map[string][2]uintptr{}, lockChanged: time.Now(),
 	}
 	ends := reflect.ValueOf(peers)
 	for peer := 0; peer < ends.Len(); peer++ {
@@ -99,10 +107,17 @@ func raftariumStart(peers interface{}, id int, applyCh interface{}) *raftariumNo
 	}
 	raftariumSites.Store(raftariumKey(applyCh), &raftariumSite{node: n})
 	n.print("start", raftariumFields{"peers": ends.Len()})
-	if raftariumUncertain != "" {
-		n.doubt("mapping", "the mapping is uncertain about "+raftariumUncertain)
-	}
+	n.dependOn("Make")
+	n.printTick(0)
+	go n.watchdog()
 	return n
+}
+
+// dependOn doubts the run if the mapping is uncertain about a function that the test uses.
+func (n *raftariumNode) dependOn(function string) {
+	if names := raftariumUncertain[function]; names != nil {
+		n.locally(func() { n.doubt("mapping", "the mapping is uncertain about "+strings.Join(names, ", ")) })
+	}
 }
 
 // attach runs when Make returns, because only then has the persistent state been restored.
@@ -160,4 +175,5 @@ func (n *raftariumNode) stop() {
 
 func (n *raftariumNode) snapshot(index int) {
 	n.locally(func() { n.snapshotIndexes[index] = true })
+	n.dependOn("Snapshot")
 }

@@ -17,6 +17,7 @@ import { useMessageSelection, type HoveredMessage } from "./use-message-selectio
 import "./time.css";
 
 const DEFAULT_FAMILIES: ReadonlySet<MessageFamily> = new Set(["votes", "entries"]);
+const NO_FAMILIES: ReadonlySet<MessageFamily> = new Set();
 
 /** Returns the initial filter, which searches for the entry selected in the log table, if any. */
 function initialFilter(): TimeDiagramFilter {
@@ -73,7 +74,12 @@ function tooltipPosition({ x, y }: HoveredMessage, { width, height }: DOMRect) {
 }
 
 export default function TimePanel() {
-  const [filter, setFilter] = useState<TimeDiagramFilter>(initialFilter);
+  const [chosen, setFilter] = useState<TimeDiagramFilter>(initialFilter);
+  const hasLabels = (useStore(messageAnnotationsStore)?.labels.size ?? 0) > 0;
+  const filter =
+    hasLabels && chosen.families === DEFAULT_FAMILIES
+      ? { ...chosen, families: NO_FAMILIES }
+      : chosen;
   const [tall, setTall] = useState(false);
   const field = useRef<HTMLDivElement>(null);
   const { view, nodeIds } = useTimeView(field, filter);

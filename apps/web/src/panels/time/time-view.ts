@@ -134,7 +134,8 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
     if (chosen !== undefined) drawHighlightedArrow(pen, chosen, palette);
     for (const arrow of options.annotations?.letters.size ? diagram.arrows : []) {
       const letter = options.annotations?.letters.get(arrow.flight.key);
-      if (letter !== undefined) drawLetteredArrow(pen, arrow, letter, palette);
+      const label = options.annotations?.labels.get(arrow.flight.key) ?? "";
+      if (letter !== undefined) drawLetteredArrow(pen, arrow, `${letter} ${label}`.trim(), palette);
     }
   }
 
@@ -180,7 +181,11 @@ export function createTimeView(field: HTMLElement, timeline: Timeline, spanUs: n
       const { bands } = recording.tape();
       const hasClients = options.annotations?.hasClients !== false;
       const input = { segments, bands, window, nowUs: untilUs, size, nodeIds };
-      paint({ ...input, ...options, hasClients }, options, palette);
+      paint(
+        { ...input, ...options, hasClients, pinned: options.annotations?.labels },
+        options,
+        palette,
+      );
       return isWaiting || !live || !frame.view.frozen;
     },
     stop(): void {

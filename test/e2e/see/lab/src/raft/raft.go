@@ -73,7 +73,7 @@ func Make(peers []*labrpc.ClientEnd, me int, disk *Disk, out chan ApplyMsg) *Raf
 func (rf *Raft) Kill() {}
 
 func (rf *Raft) GetState() (int, bool) {
-	rf.Lock()
+	rf.Lock() // line: wait
 	defer rf.Unlock()
 	return rf.era, rf.mode == ruling
 }
@@ -176,7 +176,7 @@ func (rf *Raft) AppendEntries(args *Batch, reply *Answer) {
 // replicate sends the entries after an index, and commits them if a majority accepts them.
 func (rf *Raft) replicate(after int) {
 	rf.Lock()
-	args := &Batch{rf.era, after, rf.journal.epochAt(after), rf.safe, rf.journal.records[after-rf.journal.cut:]}
+	args := &Batch{rf.era, after, rf.journal.epochAt(after), rf.safe, rf.journal.records[after-rf.journal.cut:]} // line: build
 	rf.Unlock()
 	copies := 1
 	for peer := range rf.peers {
@@ -185,7 +185,7 @@ func (rf *Raft) replicate(after int) {
 			copies++
 		}
 	}
-	rf.Lock()
+	rf.Lock() // line: hold
 	defer rf.Unlock()
 	if copies*2 > len(rf.peers) {
 		rf.safe = rf.journal.end()

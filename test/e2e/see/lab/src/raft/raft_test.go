@@ -46,6 +46,10 @@ func TestAppliedTwice(t *testing.T) {
 	c.commit(0, 4)
 }
 
+func TestElection(t *testing.T) {
+	newCluster("").nodes[0].campaign()
+}
+
 func TestUnlockedChange(t *testing.T) {
 	c := led("")
 	c.nodes[1].observe(2)
@@ -54,4 +58,15 @@ func TestUnlockedChange(t *testing.T) {
 
 func TestPanic(t *testing.T) {
 	led("").nodes[0].Start(nil)
+}
+
+// TestDeadlock never ends. It runs only when it is selected, because TestPanic ends the process.
+func TestDeadlock(t *testing.T) {
+	rf := led("").nodes[0]
+	rf.out = make(chan ApplyMsg)
+	rf.Start(4)
+	rf.Start(5)
+	go rf.replicate(3)
+	<-rf.out
+	rf.GetState()
 }

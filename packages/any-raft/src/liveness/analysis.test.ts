@@ -1,0 +1,197 @@
+/** Tests that the progress analysis names the link that broke, and that it blames no delay. */
+import { spansToText } from "@raftarium/narration";
+import { describe, expect, test } from "vitest";
+import type { LivenessProblem, Run } from "../run.ts";
+import { PrintedCluster, runsOf } from "../testing/cluster.ts";
+
+/** Prints one round of a run. Rounds count from 1. */
+type Round = (cluster: PrintedCluster, round: number) => void;
+
+const ROUND_US = 250_000;
+const ENTRY = [1, "x"] as const;
+
+function print(each: Round, { rounds = 16, lateUs = 0 } = {}): string {
+  const cluster = new PrintedCluster();
+  for (let round = 1; round <= rounds; round += 1) {
+    each(cluster, round);
+    cluster.wait(ROUND_US);
+    cluster.print("tick", 0, { lateUs, applies: true });
+  }
+  return cluster.text;
+}
+
+function runOf(text: string, end = "--- FAIL: TestOne (4s)"): Run {
+  return runsOf(`=== RUN   TestOne\n${text}${end}\n`)[0]!;
+}
+
+function namesIn(text: string, end?: string): readonly string[] {
+  return runOf(text, end).findings.map(({ name }) => name);
+}
+
+function campaign(cluster: PrintedCluster, node: number, term: number): void {
+  cluster.state(node, { role: "Candidate", term, vote: node });
+}
+
+function askForVotes(cluster: PrintedCluster, Term: number, VoteGranted: boolean): void {
+  for (const voter of [1, 2]) {
+    cluster.send(0, voter, { Term, LastLogIndex: 0, LastLogTerm: 0 });
+    cluster.state(voter, { term: Term, ...(VoteGranted && { vote: 0 }) });
+    cluster.send(voter, 0, { Term, VoteGranted });
+  }
+}
+
+/** Prints an AppendEntries from node 0 to node 1, and the reply unless `Success` is null. */
+function append(
+  cluster: PrintedCluster,
+  PrevLogIndex: number,
+  Success: boolean | null,
+  { Term = 1, LeaderCommit = 0, replyTerm = 0 } = {},
+): void {
+  const message = {
+    Term,
+    PrevLogIndex,
+    PrevLogTerm: Math.min(1, PrevLogIndex),
+    Entries: [],
+    LeaderCommit,
+  };
+  cluster.print("send", 0, { to: 1, message, at: "raft.go:7" });
+  cluster.print("got", 1, { from: 0, message });
+  if (Success !== null) cluster.send(1, 0, { Term: replyTerm || Term, Success });
+}
+
+/** Elects node 0 first, and gives nodes 0 and 1 logs of these lengths. */
+function led(lengths: readonly number[], each: Round): Round {
+  return (cluster, round) => {
+    if (round === 1) cluster.elect(0, 1, [1, 2]);
+    for (const [node, length] of lengths.entries())
+      cluster.state(node, { log: Array.from({ length }, () => ENTRY) });
+    each(cluster, round);
+  };
+}
+
+function block(holder: string): Round {
+  const lines = { at: "raft.go:1", holderAt: "raft.go:2", waiters: { "raft.go:3": 2 } };
+  return (cluster, round) => {
+    if (round === 1) cluster.print("blocked", 1, { heldUs: 0, holder, ...lines });
+  };
+}
+
+const STALLS: Readonly<Record<LivenessProblem, Round>> = {
+  deadlock: block("chan send"),
+  "lock held": block("rpc"),
+  "silent node": led([], (cluster) => append(cluster, 0, null)),
+  "no timeout": () => {},
+  "runaway term": (cluster, round) => {
+    for (let step = 0; step < 4; step += 1) campaign(cluster, 0, round * 4 + step);
+    for (const voter of [1, 2])
+      cluster.send(0, voter, { Term: round * 4 + 3, LastLogIndex: 0, LastLogTerm: 0 }, false);
+  },
+  "missing vote requests": (cluster, round) => campaign(cluster, 0, round),
+  "refused votes": (cluster, round) => {
+    campaign(cluster, 0, round);
+    askForVotes(cluster, round, false);
+  },
+  "split votes": (cluster, Term) => {
+    for (const node of [0, 1, 2]) campaign(cluster, node, Term);
+    for (const node of [0, 1, 2]) {
+      for (const voter of [(node + 1) % 3, (node + 2) % 3]) {
+        cluster.send(node, voter, { Term, LastLogIndex: 0, LastLogTerm: 0 });
+        cluster.send(voter, node, { Term, VoteGranted: false });
+      }
+    }
+  },
+  "uncounted votes": (cluster, round) => {
+    campaign(cluster, 0, round);
+    askForVotes(cluster, round, true);
+  },
+  "stale leader": led([], (cluster) => {
+    cluster.state(1, { term: 2, vote: -1 });
+    append(cluster, 0, false, { replyTerm: 2 });
+  }),
+  "stale term": (cluster, round) => {
+    if (round === 1) cluster.elect(0, 1, [2]);
+    append(cluster, 0, false);
+  },
+  "silent leader": (cluster, round) => cluster.elect(round % 2, round, [1 - (round % 2), 2]),
+  "needless election": (cluster, round) => {
+    const [node, leader, Term] = [round % 2, 1 - (round % 2), round - 1];
+    for (let beat = 0; beat < (round === 1 ? 0 : 2); beat += 1) {
+      cluster.send(leader, node, { Term, PrevLogIndex: 0, PrevLogTerm: 0, Entries: [] });
+      cluster.send(node, leader, { Term, Success: true });
+    }
+    cluster.elect(node, round, [leader, 2]);
+  },
+  "needless step-down": (cluster, Term) => {
+    if (Term > 1) append(cluster, 0, true, { Term: Term - 1 });
+    cluster.elect(0, Term, [1, 2]);
+  },
+  "refused entries": led([2, 1], (cluster) => append(cluster, 1, false)),
+  "left behind": led([5], (cluster) => append(cluster, 5, false)),
+  "slow backtracking": led([50], (cluster, round) => append(cluster, 50 - round, false)),
+  "repeated snapshot": led([9], (cluster) => {
+    cluster.send(0, 1, { Term: 1, LastIncludedIndex: 9, LastIncludedTerm: 1 });
+    cluster.send(1, 0, { Term: 1 });
+  }),
+  "unsent entries": led([1], (cluster) => append(cluster, 0, true)),
+  "missing commit": led([1, 1], (cluster) => append(cluster, 1, true)),
+  "commit not propagated": led([1, 1], (cluster) => {
+    cluster.state(0, { commit: 1 });
+    append(cluster, 1, true, { LeaderCommit: 1 });
+  }),
+  "missing apply": led([1, 1], (cluster) => {
+    append(cluster, 1, true, { LeaderCommit: 1 });
+    for (const node of [0, 1]) cluster.state(node, { commit: 1 });
+  }),
+};
+
+describe.each(Object.entries(STALLS))("%s", (name, round) => {
+  test("is the only explanation of a failed test, and is not reported for a passed one", () => {
+    expect(namesIn(print(round))).toEqual([name]);
+    expect(namesIn(print(round), "--- PASS: TestOne (4s)")).toEqual([]);
+  });
+
+  test("is not reported if it was brief, or if the host was paused", () => {
+    expect(namesIn(print(round, { rounds: 2 }))).toEqual([]);
+    const paused = runOf(print(round, { lateUs: 2 * ROUND_US }));
+    expect(paused.findings).toEqual([]);
+    expect(paused.ending).toContain("The host delayed the test");
+  });
+});
+
+test("a deadlock names the holder's lines and the waiters", () => {
+  expect(spansToText(runOf(print(STALLS.deadlock)).findings[0]!.sentence)).toBe(
+    "Node 1 has held its lock for the last 4.0 s. The goroutine that took it at raft.go:1 waits to send on a channel at raft.go:2. Goroutines that wait for it: 2 at raft.go:3.",
+  );
+});
+
+test("the steps of slow backtracking show nextIndex falling, and the line that sends it", () => {
+  const [finding] = runOf(print(STALLS["slow backtracking"])).findings;
+  expect(finding?.steps.slice(-3).map(({ label }) => label)).toEqual(["36", "35", "no"]);
+  expect(finding?.source?.lines).toBe("raft.go:7");
+});
+
+test("fast backtracking that has not finished is not explained", () => {
+  const run = runOf(
+    print(led([200], (cluster, round) => append(cluster, 200 - 10 * round, false))),
+  );
+  expect(run.findings).toEqual([]);
+  expect(run.ending).toBe("At the end, nodes 0 and 1 were connected, and node 0 led term 1.");
+});
+
+test("a leader is not blamed for acknowledgments that never arrived", () => {
+  const lost = print(STALLS["missing commit"]).replaceAll(/^.*"got".*"Success".*\n/gm, "");
+  expect(namesIn(lost)).toEqual([]);
+});
+
+const withoutTracer = (text: string): string => text.replaceAll(/^.*"tick".*\n/gm, "");
+
+test("without timestamps, repeated rejections are still explained", () => {
+  const text = withoutTracer(print(STALLS["left behind"], { rounds: 25 }));
+  expect(namesIn(text.replaceAll(/"us":\d+,/g, ""))).toEqual(["left behind"]);
+});
+
+test("without the tracer, a long silence before the test's timeout is a deadlock", () => {
+  const text = withoutTracer(print(led([], (cluster) => append(cluster, 0, true))));
+  expect(namesIn(text, "panic: test timed out after 10m0s")).toEqual(["deadlock"]);
+  expect(namesIn(text, "panic: test timed out after 4s")).toEqual([]);
+});

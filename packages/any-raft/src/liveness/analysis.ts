@@ -1,0 +1,89 @@
+/**
+ * Explains a run that made no progress. It follows the chain that progress needs through the run's
+ * last period, and returns the first link that broke.
+ */
+import type { NodeFormatter } from "../explain/format.ts";
+import { failedElections, tenures } from "./elections.ts";
+import { deposedLeaders } from "./heartbeats.ts";
+import { Period } from "./period.ts";
+import type { ProgressRecorder } from "./recorder.ts";
+import { missingApplies, stalledReplication } from "./replication.ts";
+import { heldLocks, ignoredTerms, silentNodes } from "./responses.ts";
+import { formatDuration, type Stall } from "./stall.ts";
+
+export interface RunEnd {
+  readonly nodeCount: number;
+  readonly lastUs: number;
+  /** How long the run had certainly been silent when its test timed out, or 0. */
+  readonly silentUs: number;
+}
+
+/** The nodes that stop within this time of the last one are stopped by the test's cleanup. */
+const CLEANUP_US = 500_000;
+/** Matches the problems whose evidence is a duration rather than a repeated message. */
+const NEEDS_TIME = /^(?:no timeout|runaway|needless|silent|missing (?:vote|apply)|uncounted)/;
+
+function* brokenLinks(period: Period): Generator<Stall> {
+  const { recorder, naming, quorum, running } = period;
+  yield* heldLocks(period);
+  yield* silentNodes(period, "received");
+  yield* ignoredTerms(period);
+  yield* failedElections(period);
+  yield* deposedLeaders(period);
+  // A leader that was elected just before the end proves nothing, but its predecessor may.
+  const commitIndex = Math.max(...running.map((state) => state.commitIndex));
+  for (const { nodeId, term, untilUs, next } of tenures(period, "leader")
+    .toSorted((a, b) => b.term - a.term)
+    .slice(0, 2)) {
+    if (
+      next !== undefined &&
+      (next.commitIndex < commitIndex || period.toUs - untilUs > 2 * period.graceUs)
+    )
+      break;
+    const led = next === undefined ? period : new Period(recorder, naming, quorum, untilUs - 1);
+    const leader = led.connected.find((state) => state.nodeId === nodeId && state.term === term);
+    if (leader !== undefined) yield* stalledReplication(led, leader);
+  }
+  yield* missingApplies(period);
+  // This evidence is the weakest, because the test may have killed the node.
+  yield* silentNodes(period, "was sent");
+}
+
+/** Returns the stall, or else a description of how the run ended. */
+export function analyzeProgress(
+  recorder: ProgressRecorder,
+  naming: NodeFormatter,
+  end: RunEnd,
+): Stall | string {
+  const quorum = Math.floor(end.nodeCount / 2) + 1;
+  const stops = [...recorder.nodes.values()].map(({ stopUs }) => Math.min(stopUs, end.lastUs));
+  const toUs = Math.min(end.lastUs, ...stops.filter((us) => us > Math.max(...stops) - CLEANUP_US));
+  const period = new Period(recorder, naming, quorum, toUs);
+  const { messages, running, connected, fromUs } = period;
+  if (
+    end.silentUs > 0 &&
+    recorder.hasTime &&
+    !recorder.isTraced &&
+    messages.length > 0 &&
+    toUs === end.lastUs
+  ) {
+    const sentence = `All nodes fell silent about ${formatDuration(end.silentUs)} before the test timed out. Go's stacks show where they wait.`;
+    return { name: "deadlock", sentence, evidence: messages.slice(-running.length) };
+  }
+  for (const stall of brokenLinks(period)) {
+    if (recorder.hasTime || !NEEDS_TIME.test(stall.name)) return stall;
+  }
+  const leader = connected.find(({ role }) => role === "leader");
+  const led =
+    leader === undefined
+      ? "had no leader"
+      : `${naming.node(leader.nodeId)} led term ${leader.term}`;
+  const state =
+    connected.length === 0
+      ? "the output shows no connected majority"
+      : `${naming.nodes(connected.map(({ nodeId }) => nodeId))} were connected, and ${led}`;
+  const load = period.isSteady(fromUs, toUs)
+    ? ""
+    : ` The host delayed the test for ${formatDuration(toUs - fromUs - period.promptUs(fromUs, toUs))} of the last ${formatDuration(toUs - fromUs)}, so run it again with less load.`;
+  return `At the end, ${state}.${load}`;
+}
