@@ -165,3 +165,10 @@ test("an event in the dropped middle of an overlong line makes the result inconc
   reader.end();
   expect(verdictOf(reader.runs())).toBe("inconclusive");
 });
+
+test("a leader of term 0 after a huge commit index does not make the reader loop", () => {
+  const cluster = new PrintedCluster();
+  cluster.print("state", 1, { role: "leader", term: 2, commit: 2 ** 40, first: 2 ** 41 });
+  cluster.print("state", 1, { term: 0 });
+  expect(verdictOf(cluster.runs)).toBe("violation");
+});

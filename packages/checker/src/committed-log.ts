@@ -53,7 +53,8 @@ export class CommittedLog {
   /** Checks Leader Completeness: a leader must have every entry committed in an earlier term. */
   checkLeader(facts: NodeFacts): void {
     let { index } = this;
-    while (index > 0 && this.#committedInAt(index) >= facts.leaderTerm) index -= 1;
+    // An unknown entry has term 0, and must end the search even for a leader of term 0.
+    while (this.#committedInAt(index) >= Math.max(1, facts.leaderTerm)) index -= 1;
     this.#checkLeaderHolds(facts, index);
   }
 
