@@ -1,10 +1,23 @@
 /** Checks the working tree against the records in test/release/records. */
 import { spawnSync } from "node:child_process";
-import { join } from "node:path";
 import { expect, test } from "vitest";
+import { WORKING_TREE } from "../../tools/release/checkout.ts";
+import { releaseRecords } from "../../tools/release/records.ts";
 
 test("every released type, member, command, flag, configuration key and URL parameter still exists (if not, restore it or add an alias)", () => {
-  const check = join(import.meta.dirname, "../../tools/release/check.ts");
+  const check = WORKING_TREE.path("tools/release/check.ts");
   const { status, stderr } = spawnSync(process.execPath, [check], { encoding: "utf8" });
   expect(status, stderr).toBe(0);
 });
+
+test.each(releaseRecords())(
+  "buf breaking accepts the changes to the protos since $version",
+  (record) => {
+    const args = ["breaking", "--against", record.path("protos.binpb.gz")];
+    const { status, stdout, stderr } = spawnSync(WORKING_TREE.path("node_modules/.bin/buf"), args, {
+      cwd: WORKING_TREE.root,
+      encoding: "utf8",
+    });
+    expect(status, stdout + stderr).toBe(0);
+  },
+);

@@ -3,7 +3,6 @@
  * its output and a hint. The exit code is 0 only if all steps pass.
  */
 import { pathToFileURL } from "node:url";
-import { releaseRecords } from "../../tools/release/records.ts";
 import { runToEnd } from "./subprocess.ts";
 import { print } from "./command.ts";
 
@@ -24,14 +23,9 @@ const steps: readonly CheckStep[] = [
     hint: "run pnpm format",
   },
   {
-    name: "conventions and generated files",
+    name: "conventions, generated files and the released API",
     command: ["vitest", "run", "--project", "repo"],
     hint: "see ARCHITECTURE.md and CONTRIBUTING.md",
-  },
-  {
-    name: "buf breaking",
-    command: ["buf", "breaking", "--against", releaseRecords()[0]!.path("protos.binpb.gz")],
-    hint: "keep the field numbers and names of the latest release, which needs a record",
   },
 ];
 

@@ -3,10 +3,15 @@ import { mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { defineCommand, parseArguments, runCommand } from "@raftarium/system/command-line";
+import { packFolder } from "./archive.ts";
 import { Checkout, WORKING_TREE } from "./checkout.ts";
 import { recordLinks } from "./links.ts";
+import { recordMachines } from "./machine-data.ts";
 import { listNames } from "./names.ts";
+import { listOutputs, RECORDINGS, startOneNodePlayground, summarizeRecording } from "./outputs.ts";
+import { recordPrograms } from "./programs.ts";
 import { formatJson, formatLines, ReleaseRecord, type Files } from "./records.ts";
+import { recordStore } from "./store-data.ts";
 import { TypeGraph } from "./type-graph.ts";
 import { listTypes } from "./types.ts";
 
@@ -18,15 +23,34 @@ function install(commit: string, directory: string): Checkout {
   return checkout;
 }
 
+async function recordOutputs(checkout: Checkout, scratch: string): Promise<Files> {
+  const playground = await startOneNodePlayground(checkout, join(scratch, "playground"));
+  await using _running = { [Symbol.asyncDispose]: () => playground.close() };
+  const outputs = await listOutputs(checkout, playground, scratch);
+  const files: Files = { "outputs.txt": formatLines(outputs) };
+  const summaries: Record<string, object> = {};
+  for (const name of RECORDINGS) {
+    files[name] = readFileSync(join(scratch, name));
+    summaries[name] = await summarizeRecording(checkout, join(scratch, name));
+  }
+  return { ...files, "recordings.json": formatJson(summaries) };
+}
+
 async function generate(checkout: Checkout, scratch: string): Promise<Files> {
   using graph = new TypeGraph(checkout);
   const protos = join(scratch, "protos.binpb.gz");
   checkout.run("buf", "build", "--exclude-source-info", "--output", protos);
   return {
+    ...(await recordOutputs(checkout, scratch)),
     "names.txt": formatLines(await listNames(checkout)),
     "types.txt": formatLines(listTypes(graph)),
     "protos.binpb.gz": readFileSync(protos),
     "links.json": formatJson(await recordLinks(checkout)),
+    "programs.archive.gz": await recordPrograms(checkout, join(scratch, "programs")),
+    "store.json": formatJson(await recordStore(checkout, join(scratch, "store"))),
+    "store.archive.gz": packFolder(join(scratch, "store")),
+    "machines.json": formatJson(await recordMachines(checkout, join(scratch, "machines"))),
+    "machines.archive.gz": packFolder(join(scratch, "machines")),
   };
 }
 

@@ -1,0 +1,106 @@
+/** Checks that today's commands print what earlier releases printed, and read what they wrote. */
+import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Observation } from "@raftarium/observer";
+import { freePorts } from "@raftarium/supervisor";
+import { expect, onTestFinished, test } from "vitest";
+import { WORKING_TREE } from "../../../tools/release/checkout.ts";
+import {
+  argumentsOfScript,
+  listOutputs,
+  startOneNodePlayground,
+  summarizeRecording,
+} from "../../../tools/release/outputs.ts";
+import { releaseRecords } from "../../../tools/release/records.ts";
+import { eventually, startChildProcess, stopChildProcess } from "../processes/spawn.ts";
+
+const surface = WORKING_TREE.path("test/release/surface");
+const directory = mkdtempSync(join(tmpdir(), "raftarium-surface-"));
+
+test("the client, a node and the playground still provide the released JSON fields, metrics and files", async () => {
+  const playground = await startOneNodePlayground(WORKING_TREE, directory);
+  onTestFinished(() => playground.close());
+  const nodeFields =
+    "address appliedIndex commitIndex health id incarnation lastIndex leaderId pid role term";
+  await eventually("a leader that reports every field", async () => {
+    const leader = await playground.leader();
+    return nodeFields.split(" ").every((field) => field in leader);
+  });
+  const outputs = new Set(await listOutputs(WORKING_TREE, playground, tmpdir()));
+  for (const record of releaseRecords()) {
+    expect(
+      record.lines("outputs.txt").filter((line) => !outputs.has(line)),
+      `missing outputs of ${record.version}`,
+    ).toEqual([]);
+  }
+
+  const recording = await (await fetch(`${playground.url}/recording.jsonl`)).text();
+  const observations = recording
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line) as Observation);
+  for (const field of ["nodeId", "incarnation", "sequence", "timeUs", "body"]) {
+    expect(
+      observations.every((observation) => field in observation),
+      field,
+    ).toBe(true);
+  }
+  const fieldsByKind = {
+    "role-changed": "leaderId reason role term votedFor",
+    "message-received": "id message sentAtUs target",
+    "health-changed": "address cause health lastWords pid",
+    "log-appended": "entries",
+    "commit-advanced": "commitIndex",
+    "request-started": "description requestId write",
+    "request-finished": "detail durationUs outcome requestId",
+    "speed-changed": "frozen speed",
+  };
+  for (const [kind, fields] of Object.entries(fieldsByKind)) {
+    const body = observations.find((each) => each.body.kind === kind)?.body;
+    for (const field of fields.split(" ")) expect(body, kind).toHaveProperty(field);
+  }
+  const page = await fetch(`${playground.url}/history.html`);
+  expect(page.headers.get("content-type")).toContain("text/html");
+  expect((await fetch(`${playground.url}/history.jsonl`)).status).toBe(200);
+  const files = ["members.json", "node-1.yaml", "node-1.log", "node-1/incarnation"];
+  expect(files.filter((file) => !existsSync(join(directory, file)))).toEqual([]);
+});
+
+test("a node still starts with the configuration keys of 0.1.0 and a custom state machine", async () => {
+  const [port] = await freePorts(1);
+  const file = join(directory, "released.yaml");
+  const text = readFileSync(join(surface, "node.yaml"), "utf8")
+    .replaceAll("PORT", String(port))
+    .replace("DIRECTORY", directory)
+    .replace("STATE_MACHINE", join(surface, "counter.ts"));
+  writeFileSync(file, text);
+  const script = argumentsOfScript(WORKING_TREE, "raft-node");
+  const node = startChildProcess(
+    process.execPath,
+    [...script, "--config", file],
+    WORKING_TREE.root,
+  );
+  onTestFinished(() => stopChildProcess(node));
+  const listening = () => /^{"event":"listening".*$/m.exec(node.output())?.[0];
+  const line = await eventually("the node's listening event", listening, 60_000);
+  expect(JSON.parse(line)).toEqual({
+    event: "listening",
+    address: `127.0.0.1:${port}`,
+    id: 1,
+    incarnation: 1,
+  });
+});
+
+test("a program that was written for the workspace packages of 0.1.0 runs", () => {
+  expect(WORKING_TREE.run(process.execPath, join(surface, "simulated.ts"))).toBe("all as it was");
+});
+
+test.each(releaseRecords())(
+  "the recordings of $version end in the state that the release showed",
+  async (record) => {
+    for (const [file, summary] of Object.entries(record.json("recordings.json") as object)) {
+      expect(await summarizeRecording(WORKING_TREE, record.path(file)), file).toEqual(summary);
+    }
+  },
+);

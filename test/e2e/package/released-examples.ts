@@ -1,0 +1,159 @@
+/**
+ * Runs the examples of earlier releases against the installed package. package.test.ts registers these
+ * tests, because building the package a second time would take longer than they do.
+ */
+import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { consecutiveFreePorts } from "@raftarium/supervisor";
+import { expect, onTestFinished, test } from "vitest";
+import { readFolder, unpackFolder } from "../../../tools/release/archive.ts";
+import { releaseRecords } from "../../../tools/release/records.ts";
+import { eventually, stopChildProcess } from "../processes/spawn.ts";
+import { root, type ExternalProject } from "./external-project.ts";
+
+/** A folder of examples in the project, with free ports in place of its fixed ones. */
+class Example {
+  readonly project: ExternalProject;
+  readonly folder: string;
+  readonly port: number;
+  readonly program: string;
+
+  constructor(project: ExternalProject, folder: string, port: number) {
+    this.project = project;
+    this.folder = folder;
+    this.port = port;
+    this.program = project.path("node_modules/.bin/raftarium");
+    for (const name of Object.keys(readFolder(folder))) {
+      const file = join(folder, name);
+      writeFileSync(
+        file,
+        readFileSync(file, "utf8").replaceAll(/127\.0\.0\.1:7\d{3}/g, `127.0.0.1:${port}`),
+      );
+    }
+  }
+
+  /** Returns the arguments of `sh` that run Node.js in the folder. */
+  #command(args: readonly string[]): string[] {
+    return ["-c", 'cd "$0" && unset ETCD_ENDPOINTS && exec node "$@"', this.folder, ...args];
+  }
+
+  run(...args: readonly string[]): string {
+    return this.project.exec("sh", ...this.#command(args));
+  }
+
+  /** Starts a program, and waits until it prints `expected`. */
+  async start(expected: RegExp, ...args: readonly string[]): Promise<void> {
+    const running = this.project.start("sh", ...this.#command(args));
+    onTestFinished(() => stopChildProcess(running));
+    await expect.poll(() => running.output()).toMatch(expected);
+  }
+
+  startNode(config: string): Promise<void> {
+    return this.start(/"event":"listening"/, this.program, "node", "--config", config);
+  }
+
+  startStore(): Promise<void> {
+    const address = `127.0.0.1:${this.port}`;
+    const config = {
+      cluster: "example",
+      id: 1,
+      listen: address,
+      peers: [{ id: 1, address }],
+      dataDir: "data",
+    };
+    writeFileSync(join(this.folder, "store.json"), JSON.stringify(config));
+    return this.startNode("store.json");
+  }
+}
+
+/** Maps each folder of examples to its test. */
+const TESTS: Readonly<Record<string, (example: Example) => Promise<void> | void>> = {
+  async counter(example) {
+    await example.startNode("counter.yaml");
+    expect(example.run("count.ts")).toBe("3\napples: 3\n");
+  },
+  async drill(example) {
+    await example.startStore();
+    await example.start(/^registered /m, "service.mjs");
+  },
+  async "job-queue"(example) {
+    await Promise.all(
+      ["1", "2"].map((id) =>
+        example.start(/^listening on/m, "server.mjs", id, String(example.port)),
+      ),
+    );
+    // The example answers with 503 during an election, and adding a job twice changes nothing.
+    const send = (id: number, method: string, path: string): Promise<unknown> =>
+      eventually(`${method} ${path}`, async () => {
+        const response = await fetch(`http://127.0.0.1:${example.port + id}${path}`, { method });
+        return response.status !== 503 && (await response.text());
+      });
+    await send(1, "PUT", "/jobs/a");
+    expect(await send(2, "GET", "/jobs")).toContain('"waiting":["a"]');
+  },
+  async libraries(example) {
+    await example.startStore();
+    expect(example.run("raft.ts")).toContain("node 3 applies entry 2: hello");
+    expect(example.run("simulator.ts")).toMatch(/^seed \d+: /);
+    expect(example.run("client.ts")).toBe("written\nfruit = pear, version 1\n");
+  },
+  sqlite(example) {
+    example.run("main.mjs", "fruit", "pear");
+    expect(example.run("main.mjs", "fruit")).toContain("pear");
+  },
+  async "your-own-program"(example) {
+    await example.startStore();
+    await example.start(/^working with the token \d+/m, "lock.ts");
+  },
+  "your-own-raft"(example) {
+    example.project.exec(
+      "sh",
+      "-c",
+      'cd "$0" && node typescript/run.ts >output.log',
+      example.folder,
+    );
+    expect(example.run(example.program, "see", "--check", "output.log")).toContain(
+      "no violation was found",
+    );
+  },
+};
+
+export function testReleasedExamples(project: ExternalProject): void {
+  // A folder that several releases shipped unchanged is tested once.
+  const distinct = new Map<string, { version: string; name: string; folder: string }>();
+  for (const record of releaseRecords()) {
+    const examples = join(
+      unpackFolder(record.path("programs.archive.gz"), project.directory),
+      "examples",
+    );
+    for (const name of globSync("*", { cwd: examples })) {
+      const folder = join(examples, name);
+      distinct.set(JSON.stringify(readFolder(folder)), { version: record.version, name, folder });
+    }
+  }
+
+  test.each([...distinct.values()])(
+    "the example $name of $version runs",
+    async ({ name, folder }) => {
+      expect(Object.keys(TESTS), "the folders that have a test").toContain(name);
+      await TESTS[name]!(new Example(project, folder, await consecutiveFreePorts(7)));
+    },
+  );
+
+  test("TypeScript that was written for earlier releases compiles against the package", () => {
+    const uses = readFileSync(join(root, "test/release/surface/types.ts"), "utf8");
+    project.write(
+      "released-types.ts",
+      uses.replaceAll(/"[^"\n]*\/libraries\/(\w+)\.ts"/g, '"raftarium/$1"'),
+    );
+    const files = globSync(["released-types.ts", "released-*/**/*.ts"], { cwd: project.directory });
+    const flags =
+      "--strict --noEmit --skipLibCheck --allowImportingTsExtensions --module nodenext --target es2023 --types node --typeRoots";
+    project.exec(
+      join(root, "node_modules/.bin/tsc"),
+      ...flags.split(" "),
+      join(root, "node_modules/@types"),
+      ...files,
+    );
+  });
+}

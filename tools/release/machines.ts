@@ -1,0 +1,190 @@
+/**
+ * State machines that store every kind of value and every argument that a release offers. A record
+ * contains a copy of this file, so it imports only types, and a change affects only later records.
+ */
+/* oxlint-disable no-new-array, no-sparse-arrays, unicorn/no-array-sort -- users' programs do this */
+import type { StateMachine } from "@raftarium/node";
+import type * as Server from "../../apps/raftarium/libraries/server.ts";
+
+type State = Record<string, unknown>;
+/** Release 0.2.0 passes only the index. */
+type Context = Partial<Server.ApplyContext>;
+
+export interface Command {
+  readonly name: string;
+  readonly argument: unknown;
+}
+
+/** Describes a value with everything that `apply` could observe: order, holes, classes and sharing. */
+function show(value: unknown, seen: unknown[] = []): string {
+  if (typeof value === "string") return JSON.stringify(value);
+  if (typeof value === "bigint") return `${value}n`;
+  if (typeof value !== "object" || value === null)
+    return Object.is(value, -0) ? "-0" : String(value);
+  if (seen.includes(value)) return `#${seen.indexOf(value)}`;
+  seen.push(value);
+  const entries = value instanceof Map || value instanceof Set ? [...value.entries()] : [];
+  const parts = [
+    ...(value instanceof Date ? [value.getTime()] : []),
+    ...entries.map(([key, item]) => `${show(key, seen)} => ${show(item, seen)}`),
+    ...Reflect.ownKeys(value).map(
+      (key) => `${String(key)}: ${show(Reflect.get(value, key), seen)}`,
+    ),
+  ];
+  return `${(Object.getPrototypeOf(value) as object | null)?.constructor.name ?? "Dictionary"}{${parts.join(", ")}}`;
+}
+
+/** Returns the values that a command can carry. */
+export const plainValues = (): State => ({
+  primitives: [
+    "",
+    "é\u0000😀\ud800",
+    1.5,
+    -0,
+    Number.NaN,
+    Infinity,
+    -Infinity,
+    true,
+    null,
+    undefined,
+    -(2n ** 70n),
+  ],
+  object: { b: 1, a: undefined, 2: 2, $map: "not a tag" },
+  protoKey: JSON.parse('{"__proto__":1}'),
+  map: new Map<unknown, unknown>([
+    [{ id: 1 }, [1]],
+    [Number.NaN, 2n],
+  ]),
+  set: new Set([3, "3", { id: 3 }]),
+  dates: [new Date(86_400_000), new Date(Number.NaN)],
+  bytes: [new Uint8Array([0, 255]), Buffer.from("ab"), new Uint8Array([1, 2, 3]).subarray(1)],
+});
+
+function useContext({ index, term, timeMs, random }: Context): unknown[] {
+  // A command without a time was appended by 0.2.0, whose programs read only the index.
+  if ((timeMs ?? 0) === 0) return [index];
+  return [
+    index,
+    term,
+    timeMs,
+    random?.integer(1, 1e6),
+    random?.fraction(),
+    random?.happens(0.5),
+    random?.pick([1, 2, 3, 4]),
+  ];
+}
+
+const containers = () => ({
+  list: [3, 1, 2],
+  object: { a: 1, b: 2 } as State,
+  map: new Map([[1, { n: 1 }]]),
+  set: new Set([1, 2]),
+  date: new Date(0),
+  bytes: new Uint8Array(2),
+});
+const containersIn = (state: State) => state["containers"] as ReturnType<typeof containers>;
+
+/** Each command stores its function's result under its name. A release may reject some of them. */
+const VALUES: Record<string, (state: State, command: Command, context: Context) => unknown> = {
+  plain: plainValues,
+  command: (_state, command) => command,
+  context: (_state, _command, context) => context,
+  "context in a map": (_state, _command, context) => new Map([[1, { context }]]),
+  "spread context": (_state, _command, context) => ({ ...context }),
+  "context as JSON": (_state, _command, context) => JSON.stringify(context),
+  "members of the context": (_state, _command, context) => useContext(context),
+  dictionary: () => Object.assign(Object.create(null) as object, { a: 1 }),
+  frozen: () => Object.freeze({ list: Object.freeze([1]) }),
+  cycle() {
+    const shared: State = {};
+    return Object.assign(shared, { self: shared, twice: [shared, shared] });
+  },
+  "preallocated array": () => new Array<unknown>(3),
+  "array with a hole": () => [1, , 3],
+  "array subclass": () => class List extends Array {}.of(1),
+  match: () => "a=1".match(/(?<name>\w)=(\d)/),
+  getter: (): { price: number; total: number } => ({
+    price: 2,
+    get total(): number {
+      return this.price * 3;
+    },
+  }),
+  "symbol key": () => ({ a: 1, [Symbol("hidden")]: 2 }),
+  "non-enumerable property": () => Object.defineProperty({ a: 1 }, "hidden", { value: 2 }),
+  "built-ins with properties": () =>
+    [new Map([[1, 2]]), new Set([1]), new Date(0)].map((each) => Object.assign(each, { extra: 1 })),
+  containers,
+  "changes in place"(state) {
+    const { list, object, map, set, date, bytes } = containersIn(state);
+    list.sort((a, b) => a - b).splice(1, 1, 7, 8);
+    delete object["a"];
+    object["a"] = map.get(1);
+    map.set(2, { n: (map.get(1)!.n += 1) }).delete(1);
+    set.add(3).delete(1);
+    date.setUTCFullYear(2000);
+    bytes[1] = 9;
+    return object;
+  },
+  "skipped index": (state) => (containersIn(state).list[6] = 1),
+  "longer array": (state) => (containersIn(state).list.length = 9),
+  "deleted item": (state) => Reflect.deleteProperty(containersIn(state).list, 0),
+  "view of the stored values": (state) =>
+    show([state["match"], state["preallocated array"], state["getter"], state["context"]]),
+  "class instance": () => new URLSearchParams(),
+  function: () => () => 1,
+  exception(state) {
+    containersIn(state).list.push(99);
+    throw new Error("the change must be discarded");
+  },
+};
+
+export const COMMAND_NAMES = Object.keys(VALUES);
+
+/** Returns a definition whose query describes each entry of its state. Version 2 migrates from version 1. */
+export function defineValues(
+  { defineStateMachine }: typeof Server,
+  version = 1,
+): Server.StateMachineDefinition<State, Command, void, void, string[]> {
+  const spec = {
+    name: "values",
+    initial: (): State => ({ initial: plainValues() }),
+    apply(state: State, command: Command, context: Context): void {
+      state[command.name] = VALUES[command.name]!(state, command, context);
+    },
+    query(state: State): string[] {
+      const seen: unknown[] = [];
+      return Object.entries(state).map(([name, value]) => `${name} = ${show(value, seen)}`);
+    },
+  };
+  const previous = defineStateMachine(spec);
+  return version === 1
+    ? previous
+    : defineStateMachine({
+        ...spec,
+        version,
+        previous,
+        migrate: (state) => ({ ...state, migrated: Object.keys(state).length }),
+      });
+}
+
+/** Returns a byte-level machine whose state is a line for each call of `apply`. */
+export function createJournal(hasContext: boolean): StateMachine {
+  let journal = "";
+  return {
+    apply(command, index, context) {
+      journal += `${show([[...command], index, hasContext && useContext(context!)])}\n`;
+      return { result: command, changes: [], ...(hasContext && { checksum: journal.length }) };
+    },
+    query: () => Buffer.from(journal),
+    describe: () => "a command",
+    rows: () => [],
+    snapshot: () => [Buffer.from(journal)].values(),
+    restore() {
+      let text = "";
+      return {
+        write: (chunk) => void (text += Buffer.from(chunk).toString()),
+        end: () => void (journal = text),
+      };
+    },
+  };
+}

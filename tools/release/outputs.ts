@@ -1,0 +1,213 @@
+/** Runs the commands of a checkout, and lists the JSON fields and the metrics that they print. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type * as Observer from "@raftarium/observer/testing";
+import { consecutiveFreePorts } from "@raftarium/supervisor";
+import type { runCli } from "../../apps/cli/src/testing/run.ts";
+import type * as Recording from "../../packages/recording/src/file.ts";
+import { playgroundOf, type Playground } from "../../test/e2e/processes/playground.ts";
+import { eventually, startChildProcess } from "../../test/e2e/processes/spawn.ts";
+import type { Checkout } from "./checkout.ts";
+
+/** The client's commands for a cluster of one node, in which no election can fail a request. */
+const REQUESTS = [
+  "put sk 0",
+  "put sk 1 --prev-kv",
+  "get sk",
+  "get s --prefix --limit 10 --order descend --sort-by mod --keys-only",
+  "get sk --serializable --count-only",
+  "get a --from-key --rev 2",
+  "put sk --ignore-value",
+  "put sk 2 --once",
+  "--action add --key fruit --value pear",
+  "--action get --key fruit",
+  "--action delete --key fruit",
+  "del sk --prev-kv",
+  "del a z --once",
+  "txn --if 'create(t) = 0' --then 'put t 1' --then 'get t' --then 'del u' --else 'get t'",
+  "compact 2",
+  "put leased 1 --lease 7",
+  "get leased",
+  "lease grant 600",
+  "lease timetolive 7 --keys",
+  "lease keep-alive 7 --once",
+  "lease list",
+  "lease revoke 7",
+  "status",
+  "move-leader 1",
+  "member list",
+  "member voters 1",
+  "snapshot save FOLDER/backup.db",
+  "check-history FOLDER/history.jsonl",
+  "cluster",
+];
+
+/** The client's commands for a playground with two nodes. They need no leader. */
+const FAULTS = [
+  "pause 2",
+  "resume 2",
+  "disk 2 --delay 10ms",
+  "disk 2",
+  "clock 2 1.2",
+  "clock 2 1",
+  "link 1 2 --delay 10ms --jitter 5ms --drop 0.1 --duplicate 0.1 --kinds append,vote --both",
+  "link 1 2 --both",
+  "partition 1 2",
+  "heal",
+  "speed 0.5",
+  "freeze",
+  "thaw",
+  "crash 2",
+  "restart 2",
+  "stop 2",
+  "--recording FOLDER/playground.jsonl.gz",
+  "recording FOLDER/playground.jsonl.gz",
+];
+
+export const RECORDINGS = ["playground.jsonl.gz", "simulated.jsonl.gz"];
+
+/** Returns the path of every field. Keys that are not identifiers are data, such as the names of faults. */
+function fieldsOf(value: unknown, path: string): string[] {
+  if (Array.isArray(value)) return value.flatMap((item) => fieldsOf(item, `${path}[]`));
+  if (typeof value !== "object" || value === null) return [];
+  if (!Object.keys(value).every((key) => /^[a-z]\w*$/i.test(key))) return [];
+  return Object.entries(value).flatMap(([key, item]) => [
+    `${path}.${key}`,
+    ...fieldsOf(item, `${path}.${key}`),
+  ]);
+}
+
+function fieldsOfLines(source: string, text: string): string[] {
+  return text
+    .trim()
+    .split("\n")
+    .flatMap((line) => fieldsOf(JSON.parse(line), `json ${source} => `));
+}
+
+function metricsOf(text: string): string[] {
+  const metric = /^# TYPE (\S+) (\w+)\n(?:\w+\{(.*)\})?/gm;
+  return (
+    [...text.matchAll(metric)]
+      // The default series of prom-client depend on the platform.
+      .filter(([, name = ""]) => !/^(process|nodejs)_/.test(name))
+      .flatMap(([, name, type, sample = ""]) => [
+        `metric ${name} ${type}`,
+        ...(sample.match(/\w+(?==")/g) ?? []).map((label) => `metric ${name} {${label}}`),
+      ])
+  );
+}
+
+/** Sends a GET, or a POST if there is a body, and returns the text of a successful response. */
+export async function fetchText(url: string, body?: object, token?: string): Promise<string> {
+  const headers = token === undefined ? {} : { authorization: token };
+  const response = await fetch(
+    url,
+    body && { method: "POST", body: JSON.stringify(body), headers },
+  );
+  const text = await response.text();
+  if (!response.ok) throw new Error(`expected ${url} to succeed, got ${response.status}: ${text}`);
+  return text;
+}
+
+/** Returns the arguments of Node.js in a script of package.json. */
+export function argumentsOfScript(checkout: Checkout, name: string): string[] {
+  return checkout.manifest.scripts[name]!.split(" ").slice(1);
+}
+
+/** Returns a function that runs the client in this process, because a process for each command is slow. */
+export async function loadClient(
+  checkout: Checkout,
+): Promise<(...args: string[]) => Promise<string>> {
+  const module = await checkout.load<{ runCli?: typeof runCli; run: typeof runCli }>(
+    "apps/cli/src/testing/run.ts",
+  );
+  return async (...args) => {
+    const { exitCode, output, stderr } = await (module.runCli ?? module.run)([
+      "--output",
+      "json",
+      "--timeout",
+      "60s",
+      ...args,
+    ]);
+    if (exitCode === 0) return output;
+    throw new Error(`expected ${args.join(" ")} to succeed, got ${exitCode}: ${output}${stderr}`);
+  };
+}
+
+export async function startOneNodePlayground(
+  checkout: Checkout,
+  dataDir: string,
+): Promise<Playground> {
+  const flags =
+    `--nodes 1 --port ${await consecutiveFreePorts(10)} --speed 1 --lease-reads --prefer 1 --data-dir`.split(
+      " ",
+    );
+  const args = [...argumentsOfScript(checkout, "start"), ...flags, dataDir];
+  return playgroundOf(startChildProcess(process.execPath, args, checkout.root));
+}
+
+/** Lists the outputs, and leaves the `RECORDINGS` in `folder`. The playground ends without a quorum. */
+export async function listOutputs(
+  checkout: Checkout,
+  playground: Playground,
+  folder: string,
+): Promise<string[]> {
+  const client = await loadClient(checkout);
+  const { address } = await playground.leader();
+  const lines: string[] = [];
+  const run = async (command: string): Promise<void> => {
+    const args = command
+      .match(/'[^']*'|\S+/g)!
+      .map((word) => word.replaceAll("'", "").replace("FOLDER", () => folder));
+    const output = await client("--endpoints", address, "--playground", playground.url, ...args);
+    lines.push(...fieldsOfLines(`client ${command}`, output));
+  };
+
+  writeFileSync(
+    join(folder, "history.jsonl"),
+    '{"client":1,"op":"put","key":"x","value":"1","call":1,"return":2,"outcome":"ok"}\n',
+  );
+  await fetchText(`http://${address}/v3/lease/grant`, { ID: 7, TTL: 600 });
+  for (const command of REQUESTS) await run(command);
+  for (const path of ["/version", "/health"])
+    lines.push(...fieldsOfLines(path, await fetchText(`http://${address}${path}`)));
+  lines.push(...metricsOf(await fetchText(`http://${address}/metrics`)));
+
+  await run("add");
+  await eventually(
+    "node 2 to apply entries",
+    async () => Number((await playground.nodes())[1]?.appliedIndex) > 0,
+  );
+  for (const command of FAULTS) await run(command);
+
+  const flags = "--seed 1 --nodes 3 --seconds 1 --json --recording".split(" ");
+  const report = checkout.run(
+    process.execPath,
+    ...argumentsOfScript(checkout, "simulate"),
+    ...flags,
+    join(folder, "simulated.jsonl.gz"),
+  );
+  // The report's inner fields depend on the seed's run, which may change.
+  return [
+    ...lines,
+    ...Object.keys(JSON.parse(report) as object).map((key) => `json simulate => .${key}`),
+  ];
+}
+
+/** Opens a recording with the checkout's code, and returns what the web UI would show at its end. */
+export async function summarizeRecording(checkout: Checkout, file: string): Promise<object> {
+  const { openRecording } = await checkout.load<typeof Recording>("packages/recording/src/file.ts");
+  const { viewOf } = await checkout.load<typeof Observer>("packages/observer/src/testing/index.ts");
+  const { observations } = await openRecording(
+    new Uint8Array(readFileSync(file)),
+    (count) => count,
+  );
+  const nodes = viewOf(observations).nodes.map(({ health, role, term, commitIndex, entries }) => ({
+    health,
+    role,
+    term,
+    commitIndex,
+    log: entries.map((entry) => `${entry.index}/${entry.term}`).join(" "),
+  }));
+  return { observationCount: observations.length, nodes };
+}
