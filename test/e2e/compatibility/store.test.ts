@@ -95,19 +95,20 @@ describe.each(releaseRecords())("release $version", (record) => {
 
   test("its client logs in again if the token of a call or of a new watch is stale", async () => {
     const { library, client, address } = await connectReleasedClient(record);
-    const invalidateTokens = (): Promise<unknown> =>
-      sendAsRoot(address, [["auth/user/changepw", ROOT_USER]]);
+    const [login] = await sendAll(address, [["auth/authenticate", ROOT_USER]]);
+    const { token } = login as { token: string };
     valueOf(await client.range({ key }));
-    await invalidateTokens();
+    await sendAsRoot(address, [["auth/user/changepw", ROOT_USER]]);
     valueOf(await client.put({ key }));
 
+    // The first stream opens with a token that became stale after its login.
+    const anonymous = library.connectNodes([address]);
+    onTestFinished(anonymous.close);
     let streamCount = 0;
     const streams: Client.RaftClient["streams"] = (attempt) => (method, signal, requests) =>
-      client.streams(attempt)(method, signal, async function* () {
-        // The client has logged in for this stream, and has not yet sent its first request.
-        if (++streamCount === 1) await invalidateTokens();
-        yield* requests();
-      });
+      ++streamCount === 1
+        ? anonymous.client.streams(attempt)(method, signal, requests, { token })
+        : client.streams(attempt)(method, signal, requests);
     const changes = library.watch({ ...client, streams }, { key, fromRevision: 1n });
     expect((await changes.next()).value).toMatchObject({ revision: 2n });
     await changes.return();
