@@ -12,8 +12,12 @@ interface CheckStep {
   readonly hint: string;
 }
 
+/** The type checker and the linter are Go programs. They run faster with fewer garbage collections. */
+const GO_ENV = { GOGC: "400", GOMEMLIMIT: "2GiB" };
+
 const steps: readonly CheckStep[] = [
-  { name: "types", command: ["tsc", "-b"], hint: "fix the type errors" },
+  // Projects are built in parallel. More checkers in each would only repeat one another's work.
+  { name: "types", command: ["tsc", "-b", "--checkers", "1"], hint: "fix the type errors" },
   { name: "lint", command: ["oxlint", "--type-aware"], hint: "see the help of each lint rule" },
   { name: "format", command: ["oxfmt", "--check", "."], hint: "run pnpm format" },
   { name: "buf lint", command: ["buf", "lint"], hint: "fix the problems listed above" },
@@ -43,7 +47,7 @@ export async function runChecks(
   const results: StepResult[] = [];
   for (const { name, command, hint } of steps) {
     const started = performance.now();
-    const { passed, output } = await runToEnd(command, { isBackground });
+    const { passed, output } = await runToEnd(command, { isBackground, env: GO_ENV });
     const seconds = (performance.now() - started) / 1000;
     const failure = passed ? null : `${output}\n     -> ${hint}`;
     report(`${passed ? "ok  " : "FAIL"} ${name} (${seconds.toFixed(1)} s)`);

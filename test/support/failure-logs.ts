@@ -13,7 +13,8 @@ rmSync(directory, { recursive: true, force: true });
 
 afterAll(() => {
   if (startedProcesses.length > 0) mkdirSync(directory, { recursive: true });
-  for (const [index, running] of startedProcesses.entries()) {
+  // Empty the list, because the next test file may run in the same worker.
+  for (const [index, running] of startedProcesses.splice(0).entries()) {
     const { spawnargs, exitCode, signalCode } = running.child;
     const status = exitCode ?? signalCode ?? "still running";
     const header = `command: ${spawnargs.join(" ")}\nexit status: ${status}\n\n`;

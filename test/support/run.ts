@@ -1,6 +1,7 @@
 /**
  * `pnpm test` and `pnpm test:slow`. Each runs two sequences of test groups side by side: the tests
  * that wait for real processes, and at a lower priority the CPU-bound ones, which use the idle time.
+ * The failover tests, whose nodes have production timeouts, then run alone.
  */
 import { rmSync } from "node:fs";
 import { availableParallelism } from "node:os";
@@ -38,6 +39,11 @@ const realTime = (name: string, selection: readonly string[]): TestGroup => ({
   isBackground: false,
 });
 
+const alone = (name: string, selection: readonly string[]): TestGroup => ({
+  ...realTime(name, selection),
+  workers: 1,
+});
+
 const cpuBound = (name: string, selection: readonly string[]): TestGroup => ({
   name,
   selection,
@@ -58,6 +64,7 @@ async function runDefaultTests(): Promise<number> {
     await run.runGroup(cpuBound("sim", projects("sim:packages", "sim:system")));
   };
   await Promise.all([runRealTime(), runCpuBound()]);
+  await run.runGroup(alone("failover", projects("e2e:failover")));
   return run.finish(LEFT_OUT);
 }
 
@@ -71,6 +78,7 @@ async function runSlowTests(): Promise<number> {
   };
   const sim = { ...cpuBound("sim", projects("sim:slow")), workers: Math.ceil(CORES / 2) };
   await Promise.all([runRealTime(), run.runGroup(sim)]);
+  await run.runGroup(alone("failover", projects("e2e:slow-failover")));
   return run.finish("Left out: the static checks and the tests that `pnpm test` runs.");
 }
 

@@ -18,9 +18,12 @@ export interface SubprocessResult {
 
 export function runToEnd(
   [program, ...args]: readonly [string, ...string[]],
-  { isBackground = false } = {},
+  { isBackground = false, env = {} } = {},
 ): Promise<SubprocessResult> {
-  const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(program, args, {
+    stdio: ["ignore", "pipe", "pipe"],
+    env: { ...process.env, ...env },
+  });
   if (isBackground) lowerPriority(child);
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {

@@ -7,8 +7,9 @@ import { callUnary } from "@raftarium/grpc";
 import { freePorts } from "@raftarium/supervisor";
 import {
   stopChildProcess,
-  eventually,
   startChildProcess,
+  retryOn,
+  NOT_SERVING,
   type RunningProcess,
 } from "../../test/e2e/processes/spawn.ts";
 
@@ -44,7 +45,7 @@ export async function startEtcd(directory: string, count: number): Promise<EtcdC
   };
   const processes = clientPorts.map(start);
   const addresses = clientPorts.map((port) => `127.0.0.1:${port}`);
-  const leaderAddress = await eventually("etcd's leader", async () => {
+  const leaderAddress = await retryOn(NOT_SERVING, "etcd's leader", async () => {
     for (const address of addresses) {
       const client = new Client(address, credentials.createInsecure());
       try {

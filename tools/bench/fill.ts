@@ -2,7 +2,7 @@
 import type { Client } from "@grpc/grpc-js";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
-import { eventually } from "../../test/e2e/processes/spawn.ts";
+import { retryOn } from "../../test/e2e/processes/spawn.ts";
 
 export const VALUE_BYTES = 256;
 /** Puts are batched in transactions, because single puts would take minutes. */
@@ -26,7 +26,7 @@ export async function fill(
         return { request: { case: "requestPut" as const, value: { key, value } } };
       });
       // Retry, because the leader may change on a busy host. A retry may write some keys twice.
-      await eventually("a batch of puts to be accepted", () =>
+      await retryOn(/UNAVAILABLE|too many requests/, "a batch of puts to be accepted", () =>
         callUnary(client, KV.method.txn, { success }),
       );
     }

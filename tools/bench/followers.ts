@@ -9,7 +9,7 @@ import { createClient } from "@connectrpc/connect";
 import { createGrpcTransport } from "@connectrpc/connect-node";
 import { ObserverService } from "@raftarium/protocol/observer";
 import type { Member, TestCluster } from "../../test/e2e/processes/cluster.ts";
-import { eventually } from "../../test/e2e/processes/spawn.ts";
+import { retryOn } from "../../test/e2e/processes/spawn.ts";
 import { quantile, runLoad } from "./load.ts";
 import { appliedIndex, residentMb } from "./node-stats.ts";
 
@@ -150,7 +150,12 @@ function perSecond(from: Sample, to: Sample): number {
 
 /** Polls until the condition holds. An error counts as false. */
 async function until(description: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  await eventually(description, async () => ((await holds()) ? true : undefined), 120_000);
+  await retryOn(
+    /unavailable|deadline_exceeded/i,
+    description,
+    async () => ((await holds()) ? true : undefined),
+    120_000,
+  );
 }
 
 /** Returns the index of the first entry that is still in a node's log. */

@@ -3,7 +3,7 @@
  * after SIGKILL.
  */
 import { Client, credentials } from "@grpc/grpc-js";
-import { eventually } from "../../test/e2e/processes/spawn.ts";
+import { retryOn, NOT_SERVING } from "../../test/e2e/processes/spawn.ts";
 import type { RestartableCluster } from "./compare.ts";
 import { VALUE_BYTES, fill } from "./fill.ts";
 import { appliedIndex, cpuTimeUs, residentMb } from "./node-stats.ts";
@@ -60,9 +60,10 @@ async function measureRestart({ members, restartLast }: RestartableCluster): Pro
     return appliedIndex(client).finally(() => client.close());
   };
   // Retry, because on a busy host the member may still be writing the backlog of keys.
-  const before = await eventually("the applied index of the last member", applied);
+  const before = await retryOn(NOT_SERVING, "the applied index of the last member", applied);
   const pid = await restartLast();
-  await eventually(
+  await retryOn(
+    NOT_SERVING,
     "the restarted member to reach its previous applied index",
     async () => ((await applied()) >= before ? true : undefined),
     120_000,

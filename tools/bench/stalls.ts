@@ -15,7 +15,7 @@ import {
 import { callForBytes, callUnary } from "@raftarium/grpc";
 import { startCluster, type Member, type TestCluster } from "../../test/e2e/processes/cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { eventually } from "../../test/e2e/processes/spawn.ts";
+import { retryOn, CONNECTION_FAILED, NOT_SERVING } from "../../test/e2e/processes/spawn.ts";
 import { PUTS_PER_TXN, VALUE_BYTES, fill } from "./fill.ts";
 import { appliedIndex } from "./node-stats.ts";
 
@@ -134,7 +134,8 @@ class StallBenchmark {
       async () => {
         const revision = await this.#revision();
         const bytes = await this.#responseSize(KV.method.compact, { revision });
-        await eventually(
+        await retryOn(
+          NOT_SERVING,
           "compaction to free the deleted keys",
           async () => ((await this.#storeBytes()) < VALUE_BYTES * PUTS_PER_TXN ? true : undefined),
           CALL_TIMEOUT_MS,
@@ -191,7 +192,9 @@ class StallBenchmark {
     // The timeout is long because a follower may stay down for as long as it takes to write all
     // keys.
     const stalls = await Promise.all(
-      this.#ports.map((port) => eventually("metrics", () => stallAt(port), CALL_TIMEOUT_MS)),
+      this.#ports.map((port) =>
+        retryOn(CONNECTION_FAILED, "metrics", () => stallAt(port), CALL_TIMEOUT_MS),
+      ),
     );
     const before = this.#stolenMs;
     this.#stolenMs = stolenMs();
@@ -245,7 +248,8 @@ class StallBenchmark {
     await meanwhile?.();
     const index = await appliedIndex(this.#leader.client);
     this.#cluster.start(follower.id);
-    await eventually(
+    await retryOn(
+      NOT_SERVING,
       "the follower to catch up",
       async () => ((await appliedIndex(follower.client)) >= index ? true : undefined),
       CALL_TIMEOUT_MS,

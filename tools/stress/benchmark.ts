@@ -2,7 +2,7 @@
 import { callUnary } from "@raftarium/grpc";
 import { KV } from "@raftarium/protocol/etcd";
 import type { TestCluster } from "../../test/e2e/processes/cluster.ts";
-import { eventually } from "../../test/e2e/processes/spawn.ts";
+import { retryOn, NOT_SERVING } from "../../test/e2e/processes/spawn.ts";
 import { startCappedCluster, takePeakCosts } from "./capped-cluster.ts";
 import type { StressCase } from "./cases.ts";
 import type { Message } from "./messages.ts";
@@ -84,7 +84,7 @@ async function measureQuota(cluster: TestCluster, log: Log): Promise<object> {
   const startMs = performance.now();
   for (const { id } of cluster.members) cluster.start(id);
   for (const { client } of cluster.members)
-    await eventually("a read succeeds", () =>
+    await retryOn(NOT_SERVING, "a read succeeds", () =>
       callUnary(client, KV.method.range, { key: REWRITTEN_KEY }),
     );
   const restartMs = Math.round(performance.now() - startMs);

@@ -2,7 +2,7 @@
 import { callUnary } from "@raftarium/grpc";
 import { KV } from "@raftarium/protocol/etcd";
 import type { TestCluster } from "../../test/e2e/processes/cluster.ts";
-import { eventually } from "../../test/e2e/processes/spawn.ts";
+import { retryOn } from "../../test/e2e/processes/spawn.ts";
 import { freeSpace, isRunning, takePeakCosts, type NodeCost } from "./capped-cluster.ts";
 import { INITIAL_DATA, type StressCase } from "./cases.ts";
 import { sendCase, type CallOutcomeCounts } from "./send.ts";
@@ -34,7 +34,9 @@ export async function storeInitialData(
 ): Promise<void> {
   const { client } = await cluster.leader();
   const write = (success: ReturnType<typeof put>[]) =>
-    eventually("a write succeeds", () => callUnary(client, KV.method.txn, { success }));
+    retryOn(/UNAVAILABLE|RESOURCE_EXHAUSTED|fetch failed/, "a write succeeds", () =>
+      callUnary(client, KV.method.txn, { success }),
+    );
   for (let at = 0; at < largeCount; at += 1)
     await write([put(`${INITIAL_DATA.largePrefix}${at}`, INITIAL_DATA.largeBytes)]);
   for (let from = 0; from < smallCount; from += PUTS_PER_TXN)
@@ -57,14 +59,18 @@ export async function* runCases(
     const follower = members.find((member) => member !== leader) ?? leader;
     const outcomes = await sendCase((each.target === "leader" ? leader : follower).address, each);
     const failures = failuresOf(each, outcomes);
-    const { term, ...cost } = await eventually("the nodes report their cost", async () => {
-      for (const member of members.filter((one) => !isRunning(one))) {
-        failures.push(`node ${member.id} died: ${member.process?.output().slice(-2000)}`);
-        cluster.start(member.id);
-      }
-      await freeSpace(leader);
-      return takePeakCosts(members);
-    });
+    const { term, ...cost } = await retryOn(
+      /UNAVAILABLE|RESOURCE_EXHAUSTED|fetch failed/,
+      "the nodes report their cost",
+      async () => {
+        for (const member of members.filter((one) => !isRunning(one))) {
+          failures.push(`node ${member.id} died: ${member.process?.output().slice(-2000)}`);
+          cluster.start(member.id);
+        }
+        await freeSpace(leader);
+        return takePeakCosts(members);
+      },
+    );
     const leaderStayed = term === before.term;
     yield { name: each.name, outcomes, ...cost, leaderStayed, failures };
     before = { term, ...cost };

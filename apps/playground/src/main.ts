@@ -15,4 +15,8 @@ const [{ run }, { checkoutAssets }, { addBugOption }] = await Promise.all([
   import("./checkout.ts"),
   import("./local/known-bug.ts"),
 ]);
-await run(process.argv.slice(2), checkoutAssets(root), addBugOption);
+await run(process.argv.slice(2), checkoutAssets(root), (command) => {
+  addBugOption(command);
+  // Our tests lengthen the timeouts, so that a slow host causes no election.
+  command.addOption(command.createOption("--node-timing <yaml>").hideHelp());
+});

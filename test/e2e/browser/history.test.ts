@@ -5,7 +5,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Page } from "playwright-core";
 import { expect, test } from "vitest";
-import { eventually } from "../processes/spawn.ts";
 import { page, playground, useLivePage } from "./live-page.ts";
 import { openPage } from "./recorded-page.ts";
 
@@ -39,29 +38,21 @@ async function timeOf(tab: Page, text: string): Promise<number> {
   return seconds(await line.first().locator("time").textContent());
 }
 
-/** Puts the key "fruit", and sends the request again if an election interrupts it. */
-const putFruit = (value: string) =>
-  eventually(`the put of ${value}`, () => playground.put("fruit", value).then(() => true));
-
 test("a reloaded page and a new visitor both see the complete history", async () => {
-  await putFruit("pear");
+  const leader = await playground.leader();
+  await playground.put("fruit", "pear");
   await page.getByRole("gridcell", { name: "fruit" }).first().waitFor();
-  const putSeconds = await timeOf(page, "put fruit = pear");
-  // Choose the past moment to visit. Its leader is known only if no election happened around it.
-  const { leader, pearWrittenSeconds } = await eventually("a stable leader", async () => {
-    const before = await playground.leader();
-    // Two seconds after the write, every node has applied it.
-    const momentSeconds = Math.max(putSeconds, seconds(await clockOf(page))) + 2;
-    // Leave a margin before the next event, because the timeline moves in one-second steps.
-    await expect.poll(async () => seconds(await clockOf(page))).toBeGreaterThan(momentSeconds + 2);
-    const after = await playground.leader();
-    return after.term === before.term && { leader: after, pearWrittenSeconds: momentSeconds };
-  });
+  // Two seconds after the write, every node has applied it.
+  const pearWrittenSeconds = (await timeOf(page, "put fruit = pear")) + 2;
+  // Leave a margin before the next event, because the timeline moves in one-second steps.
+  await expect
+    .poll(async () => seconds(await clockOf(page)))
+    .toBeGreaterThan(pearWrittenSeconds + 2);
 
   await playground.call("CrashNode", { nodeId: leader.id });
-  await playground.leader([leader.id]);
+  await playground.electLeader([leader.id]);
   await playground.call("RestartNode", { nodeId: leader.id });
-  await putFruit("plum");
+  await playground.put("fruit", "plum");
   await page.getByRole("button", { name: `Node ${leader.id}, follower` }).waitFor();
 
   const browser = page.context().browser()!;

@@ -1,13 +1,13 @@
 /**
- * A fixture that shares one playground and one browser page among the tests of a file, with common
- * web UI actions.
+ * Fixtures that share one cluster, real or simulated, and one browser page among the tests of a
+ * file, with common web UI actions.
  */
 import type { Locator, Page } from "playwright-core";
 import { beforeAll, expect } from "vitest";
-import { startPlayground, type Playground } from "../processes/playground.ts";
-import { launchBrowser, openPage } from "./recorded-page.ts";
+import { buildPage, launchBrowser, openBuiltPage, openPage } from "./recorded-page.ts";
+import { startStablePlayground, type StablePlayground } from "../processes/stable-playground.ts";
 
-export let playground: Playground;
+export let playground: StablePlayground;
 export let page: Page;
 
 /**
@@ -19,7 +19,7 @@ export function useLivePage(
   viewport = { width: 1440, height: 900 },
 ): void {
   beforeAll(async () => {
-    const [started, browser] = await Promise.all([startPlayground(args), launchBrowser()]);
+    const [started, browser] = await Promise.all([startStablePlayground(args), launchBrowser()]);
     playground = started;
     const opened = await openPage(browser, playground.url, viewport);
     page = opened.page;
@@ -28,6 +28,27 @@ export function useLivePage(
       await browser.close();
       await playground.close();
       expect(violations, "invariant violations").toEqual([]);
+      expect(opened.consoleErrors, "browser console errors").toEqual([]);
+    };
+  });
+}
+
+/**
+ * Opens the web UI on a simulated cluster, whose clock does not depend on the host's speed. Prefer
+ * it to `useLivePage`, unless the test needs something that only real processes have.
+ */
+export function useSimulatedPage(nodeCount: number): void {
+  beforeAll(async () => {
+    const built = buildPage();
+    const browser = await launchBrowser();
+    const opened = await openBuiltPage(browser, built, { viewport: { width: 1440, height: 900 } });
+    page = opened.page;
+    await opened.visit(`?simulate=42&nodes=${nodeCount}`);
+    await page.getByLabel("Speed").selectOption("0.5");
+    await displayedLeaderId();
+    return async () => {
+      await browser.close();
+      built[Symbol.dispose]();
       expect(opened.consoleErrors, "browser console errors").toEqual([]);
     };
   });

@@ -15,37 +15,34 @@ import {
   clientResult,
   useLivePage,
 } from "./live-page.ts";
-import { ACTION_TIMEOUT_MS } from "./recorded-page.ts";
 
 useLivePage(["--speed", "0.5"], { width: 1280, height: 720 });
 
 const LEADER = /^Node \d+, leader, term \d+, running$/;
 
-/** Puts a key, and sends the request again if an election interrupts it. */
+/** Sends one request, and returns the displayed result or error. */
+async function send(button: "Put" | "Get", title: string): Promise<string> {
+  await clientForm().getByRole("button", { name: button }).click();
+  await clientResult().getByText(title).waitFor();
+  await clientResult().getByRole("button", { name: "Stop waiting" }).waitFor({ state: "detached" });
+  return (await clientResult().textContent()) ?? "";
+}
+
 async function put(key: string, value: string): Promise<void> {
   await clientForm().getByLabel("Key", { exact: true }).fill(key);
   await clientForm().getByLabel("Value", { exact: true }).fill(value);
-  const send = () => clientForm().getByRole("button", { name: "Put" }).click();
-  await send();
-  await expect
-    .poll(
-      async () => {
-        const result = (await clientResult().textContent()) ?? "";
-        if (/(failed|unknown): /.test(result)) await send();
-        return result;
-      },
-      { timeout: ACTION_TIMEOUT_MS },
-    )
-    .toContain("revision");
+  expect(await send("Put", `put ${key} = ${value}`)).toMatch(/revision \d+/);
 }
 
-/** Sends one get request and returns the displayed result or error. */
 async function get(key: string): Promise<string> {
   await clientForm().getByLabel("Key", { exact: true }).fill(key);
-  await clientForm().getByRole("button", { name: "Get" }).click();
-  await clientResult().getByText(`get ${key}`).waitFor();
-  await clientResult().getByRole("button", { name: "Stop waiting" }).waitFor({ state: "detached" });
-  return (await clientResult().textContent()) ?? "";
+  return send("Get", `get ${key}`);
+}
+
+/** Elects another leader than `oldId`, and waits until the web UI shows it. */
+async function replaceLeader(oldId: string): Promise<void> {
+  const { id } = await playground.electLeader([oldId]);
+  await nodeButton(id, "leader, .*running").waitFor();
 }
 
 test("the web UI shows five nodes and one leader, with no accessibility violations in either theme", async () => {
@@ -56,11 +53,13 @@ test("the web UI shows five nodes and one leader, with no accessibility violatio
 
 test("a write survives a crash of the leader that accepted it", async () => {
   const first = await displayedLeaderId();
+  await put("fruit", "apple");
   await put("fruit", "pear");
   await clickNodeMenuItem(first, "Crash");
   await nodeButton(first, "crashed").waitFor();
-  await expect.poll(displayedLeaderId).not.toBe(first);
-  await expect.poll(() => get("fruit")).toContain("pear");
+  await page.getByText(/killed \d+ s ago, signal 9/).waitFor();
+  await replaceLeader(first);
+  expect(await get("fruit")).toContain("pear");
   const crashed = (await playground.nodes()).find((node) => node.id === first);
   expect(crashed?.health).toBe("HEALTH_CRASHED");
 
@@ -70,30 +69,20 @@ test("a write survives a crash of the leader that accepted it", async () => {
   await expect.poll(async () => new Set(await applied()).size).toBe(1);
 });
 
-test("with the hammer tool, one click crashes a node and a second click restarts it", async () => {
-  const leader = await displayedLeaderId();
-  const victim = leader === "1" ? "2" : "1";
-  await page.getByRole("button", { name: "More", exact: true }).click();
-  await page.getByRole("menuitem", { name: "Click to crash" }).click();
-  await nodeButton(victim).click();
-  await nodeButton(victim, "crashed").waitFor();
-  await nodeButton(victim).click();
-  await nodeButton(victim, "running").waitFor();
-  await page.keyboard.press("Escape");
-  await nodeButton(victim).click();
-  await page.getByRole("menu").waitFor();
-  await page.keyboard.press("Escape");
-});
-
 test("an isolated leader is replaced and rejoins as a follower when the partition heals", async () => {
   const oldLeader = await displayedLeaderId();
   await clickNodeMenuItem(oldLeader, "Isolate");
   await page.locator(".wall-label", { hasText: "cut off" }).waitFor();
-  await nodeButton(`[^${oldLeader}]`, "leader, .*running").waitFor();
+  await replaceLeader(oldLeader);
   await page.getByRole("button", { name: "Heal all" }).click();
   await page.locator(".wall").first().waitFor({ state: "detached" });
   await nodeButton(oldLeader, "follower, term \\d+, running").waitFor();
+  const endpoint = clientForm().getByRole("combobox", { name: "Endpoint" });
+  await endpoint.selectOption(oldLeader);
+  const { id } = await playground.leader();
   await put("fruit", "plum");
+  await clientResult().getByText(`node ${oldLeader} → leader ${id}`).waitFor();
+  await endpoint.selectOption("");
 });
 
 test("a node is shown as paused after Pause and as running after Resume", async () => {
@@ -103,14 +92,6 @@ test("a node is shown as paused after Pause and as running after Resume", async 
   await nodeButton(victim, "paused").waitFor();
   await clickNodeMenuItem(victim, "Resume");
   await nodeButton(victim, "running").waitFor();
-});
-
-test("the leader's own menu disables 'Transfer leadership here' and gives the reason", async () => {
-  await nodeButton(await displayedLeaderId()).click();
-  const item = page.getByRole("menuitem", { name: "Transfer leadership here" });
-  expect(await item.getAttribute("aria-disabled")).toBe("true");
-  expect(await item.getAttribute("aria-description")).toBe("it leads");
-  await page.keyboard.press("Escape");
 });
 
 test("seven tabs of one browser all show the new leader after a failover", async () => {
@@ -129,7 +110,8 @@ test("seven tabs of one browser all show the new leader after a failover", async
   await put("fruit", "fig");
   const oldLeader = await displayedLeaderId();
   await clickNodeMenuItem(oldLeader, "Crash");
-  await expect.poll(displayedLeaderId).not.toBe(oldLeader);
+  await nodeButton(oldLeader, "crashed").waitFor();
+  await replaceLeader(oldLeader);
   const leaderIn = (tab: Page) =>
     tab.getByRole("button", { name: LEADER }).getAttribute("aria-label");
   for (const tab of tabs) {

@@ -1,6 +1,6 @@
 /**
  * Tests adding and removing nodes in the web UI. processes/membership.test.ts covers membership
- * changes with concurrent writes.
+ * changes of real processes, with concurrent writes.
  */
 import { expect, test } from "vitest";
 import {
@@ -8,10 +8,10 @@ import {
   displayedLeaderId,
   nodeButton,
   page,
-  useLivePage,
+  useSimulatedPage,
 } from "./live-page.ts";
 
-useLivePage(["--nodes", "1", "--speed", "1"]);
+useSimulatedPage(1);
 
 async function displayedNodeIds(): Promise<string[]> {
   const labels = await page

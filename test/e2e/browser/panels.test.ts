@@ -9,14 +9,14 @@ import {
   clientForm,
   nodeButton,
   page,
-  playground,
+  displayedLeaderId,
   clientResult,
-  useLivePage,
+  useSimulatedPage,
 } from "./live-page.ts";
 import { buildPage, launchBrowser, openRecording, type BuiltPage } from "./recorded-page.ts";
 
-describe("panels on a real cluster", () => {
-  useLivePage(["--speed", "0.5"]);
+describe("panels on a simulated cluster", () => {
+  useSimulatedPage(5);
 
   const eventFeedText = () => page.getByRole("region", { name: "What happened" }).textContent();
 
@@ -47,20 +47,20 @@ describe("panels on a real cluster", () => {
   });
 
   test("pressing Enter sends a put, and the panels show that the follower forwarded it", async () => {
-    const leader = await playground.leader();
-    const follower = leader.id === "1" ? "2" : "1";
+    const leaderId = await displayedLeaderId();
+    const follower = leaderId === "1" ? "2" : "1";
     await chooseNode(follower);
     await clientForm().getByRole("textbox", { name: "Key" }).fill("fig");
     await clientForm().getByRole("textbox", { name: "Value" }).fill("1");
     await page.keyboard.press("Enter");
     await expectResult(
-      new RegExp(`^put fig = 1 ?revision .*node ${follower} → leader ${leader.id}`),
+      new RegExp(`^put fig = 1 ?revision .*node ${follower} → leader ${leaderId}`),
     );
     await expect
       .poll(eventFeedText)
       .toContain(
         `A client asked node ${follower} to put fig = 1; ` +
-          `node ${follower} forwarded it to node ${leader.id}`,
+          `node ${follower} forwarded it to node ${leaderId}`,
       );
     await chooseNode("");
   });
@@ -118,24 +118,9 @@ describe("panels on a real cluster", () => {
     await page.getByRole("tab", { name: "Log" }).click();
   });
 
-  test("the 'Connect your program' panel uses the nodes' addresses in its endpoints and sample code", async () => {
-    const opener = clientForm().getByRole("button", { name: "Connect your program" });
-    await opener.click();
-    const panel = page.getByRole("region", { name: "Connect your program" });
-    const addresses = (await playground.nodes()).map(({ address }) => address);
-    await panel.getByText(`ETCDCTL_ENDPOINTS=${addresses.join(",")}`).waitFor();
-    await page.keyboard.press("Tab");
-    for (let step = 0; step < 6; step += 1) await page.keyboard.press("ArrowRight");
-    await panel.getByText(`{${addresses.map((address) => `"${address}"`).join(", ")}}`).waitFor();
-    await panel.getByRole("button", { name: "Now crash the leader here" }).waitFor();
-    expect(await findAxeViolationsInThemes(page)).toEqual([]);
-    await panel.getByRole("button", { name: "close" }).click();
-    expect(await page.evaluate("document.activeElement.textContent")).toBe("Connect your program");
-  });
-
   test("the inspector shows how a crashed node exited and can restart it", async () => {
-    const leader = await playground.leader();
-    const victim = leader.id === "1" ? "2" : "1";
+    const leaderId = await displayedLeaderId();
+    const victim = leaderId === "1" ? "2" : "1";
     await clickNodeMenuItem(victim, "Crash");
     const inspector = page.getByRole("region", { name: new RegExp(`^Node ${victim}\\b.*crashed`) });
     await inspector.getByText(/killed \d+ s ago, signal 9/).waitFor();
@@ -150,26 +135,48 @@ describe("panels on a real cluster", () => {
   });
 
   test("the client panel reports that an uncommitted write was overwritten and did not take effect", async () => {
-    const leader = await playground.leader();
-    // Slow down cluster time so that the isolated leader appends the write before it steps down,
-    // even on a slow host.
-    await playground.call("SetSpeed", { speed: 0.01 });
-    await clickNodeMenuItem(leader.id, "Isolate");
+    const leaderId = await displayedLeaderId();
+    // Freeze time, so that the isolated leader still leads when the write arrives.
+    await page.getByRole("button", { name: "Freeze" }).click();
+    await clickNodeMenuItem(leaderId, "Isolate");
     await page.locator(".wall-label").waitFor();
-    await chooseNode(leader.id);
+    await chooseNode(leaderId);
     await sendRequest("Put", "lost", "write");
-    await expectResult(new RegExp(`waiting for node ${leader.id}`));
-    await page.getByRole("gridcell", { name: "lost" }).first().waitFor();
+    await expectResult(new RegExp(`waiting for node ${leaderId}`));
     await page.getByRole("button", { name: "Stop waiting" }).click();
     await expectResult(/unknown: it may or may not have taken effect \(you stopped waiting\)/);
-    await playground.call("SetSpeed", { speed: 0.5 });
-    await playground.leader([leader.id]);
+    await page.getByRole("button", { name: "Unfreeze" }).click();
+    await page.getByRole("gridcell", { name: "lost" }).first().waitFor();
+    await nodeButton(`[^${leaderId}]`, "leader, .*running").waitFor();
     await page.getByRole("button", { name: "Heal all" }).click();
     await expectResult(/it did not take effect, another entry was committed at index \d+/);
     await expect
       .poll(eventFeedText)
-      .toMatch(new RegExp(`Node ${leader.id} truncated index \\d+.*, never committed`));
+      .toMatch(new RegExp(`Node ${leaderId} truncated index \\d+.*, never committed`));
     await chooseNode("");
+  });
+
+  test("with the hammer tool, one click crashes a node and a second click restarts it", async () => {
+    const leader = await displayedLeaderId();
+    const victim = leader === "1" ? "2" : "1";
+    await page.getByRole("button", { name: "More", exact: true }).click();
+    await page.getByRole("menuitem", { name: "Click to crash" }).click();
+    await nodeButton(victim).click();
+    await nodeButton(victim, "crashed").waitFor();
+    await nodeButton(victim).click();
+    await nodeButton(victim, "running").waitFor();
+    await page.keyboard.press("Escape");
+    await nodeButton(victim).click();
+    await page.getByRole("menu").waitFor();
+    await page.keyboard.press("Escape");
+  });
+
+  test("the leader's own menu disables 'Transfer leadership here' and gives the reason", async () => {
+    await nodeButton(await displayedLeaderId()).click();
+    const item = page.getByRole("menuitem", { name: "Transfer leadership here" });
+    expect(await item.getAttribute("aria-disabled")).toBe("true");
+    expect(await item.getAttribute("aria-description")).toBe("it leads");
+    await page.keyboard.press("Escape");
   });
 
   test("the timeline seeks into the past and returns to the live view", async () => {
@@ -194,7 +201,7 @@ describe("panels on a real cluster", () => {
     await clientForm()
       .getByText(/^Earlier/)
       .click();
-    await nodeButton((await playground.leader()).id).click();
+    await nodeButton(await displayedLeaderId()).click();
     await page.keyboard.press("Escape");
     await page.getByText("Details", { exact: true }).click();
     expect(await findAxeViolationsInThemes(page)).toEqual([]);

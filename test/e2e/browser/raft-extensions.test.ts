@@ -32,7 +32,7 @@ async function runCli(...args: string[]) {
 test("stopping the leader transfers leadership, and the web UI reports a graceful shutdown", async () => {
   const leader = await playground.leader();
   await clickNodeMenuItem(leader.id, "Stop");
-  const next = await playground.leader([leader.id]);
+  const next = await playground.successor();
   await page.getByText("shut down cleanly").first().waitFor();
   await nodeButton(next.id, "leader").waitFor();
   await clickNodeMenuItem(leader.id, "Restart");
@@ -40,7 +40,7 @@ test("stopping the leader transfers leadership, and the web UI reports a gracefu
 });
 
 test("an exactly-once write is retried across a leader crash and applied only once", async () => {
-  await playground.leader();
+  const leader = await playground.leader();
   // The options appear with the first request.
   await page.getByRole("button", { name: "Get", exact: true }).click();
   await page.getByText("Options", { exact: true }).click();
@@ -52,13 +52,13 @@ test("an exactly-once write is retried across a leader crash and applied only on
     .toMatch(/revision \d+, .*session \d+, [\d.]+ m?s/);
   // Make the write's first attempt fail: pause the followers, then crash the leader before resuming
   // them.
-  const leader = await playground.leader();
   const others = (await playground.nodes()).filter(({ id }) => id !== leader.id);
   for (const { id } of others) await playground.call("PauseNode", { nodeId: id });
   await page.getByRole("button", { name: "Put", exact: true }).click();
   await expect.poll(() => clientResult().innerText()).toMatch(/waiting/);
   await playground.call("CrashNode", { nodeId: leader.id });
   for (const { id } of others) await playground.call("ResumeNode", { nodeId: id });
+  await playground.electLeader();
   await expect.poll(() => clientResult().innerText()).toMatch(/session \d+, sent \d+ times/);
   await playground.call("RestartNode", { nodeId: leader.id });
   await playground.leader();
@@ -67,25 +67,15 @@ test("an exactly-once write is retried across a leader crash and applied only on
 });
 
 test("the followers table shows replicate for a healthy follower and probe for a crashed one", async () => {
-  let selectedId = "";
-  // Only a leader has a followers table, so the selection must follow every election.
-  const selectLeader = async (): Promise<void> => {
-    const { id } = await playground.leader();
-    if (id === selectedId) return;
-    selectedId = id;
-    await nodeButton(id).click();
-    await page.keyboard.press("Escape");
-  };
-  await selectLeader();
+  const leader = await playground.leader();
+  await nodeButton(leader.id).click();
+  await page.keyboard.press("Escape");
   // The "Details" section stays open for the following tests.
   await page.getByText("Details", { exact: true }).click();
   const followers = page.getByRole("table", { name: "Followers" });
-  const states = async () => {
-    await selectLeader();
-    return followers.locator("tbody td:last-child").allInnerTexts();
-  };
+  const states = () => followers.locator("tbody td:last-child").allInnerTexts();
   await expect.poll(states).toEqual(["replicate", "replicate"]);
-  const crashedId = (await playground.nodes()).find(({ id }) => id !== selectedId)?.id ?? "";
+  const crashedId = (await playground.nodes()).find(({ id }) => id !== leader.id)?.id ?? "";
   await playground.call("CrashNode", { nodeId: crashedId });
   await expect.poll(states).toContain("probe");
   await playground.call("RestartNode", { nodeId: crashedId });

@@ -8,6 +8,7 @@ import {
   playground,
   useLivePage,
 } from "./live-page.ts";
+import { findAxeViolationsInThemes } from "./accessibility.ts";
 
 useLivePage(["--nodes", "3"]);
 
@@ -18,19 +19,12 @@ test("a lease granted through a follower is observed with its id and switches th
   const leaderId = await displayedLeaderId();
   await expect.poll(() => speed().inputValue()).toBe("0.05");
   const follower = (await playground.nodes()).find(({ id }) => id !== leaderId)!;
-  let granted: { readonly ID?: string } = {};
-  // An election can make the request fail.
-  await expect
-    .poll(async () => {
-      const request = { method: "POST", body: JSON.stringify({ TTL: 600 }) };
-      const response = await fetch(`http://${follower.address}/v3/lease/grant`, request);
-      granted = (await response.json()) as typeof granted;
-      return granted.ID;
-    })
-    .toBeDefined();
+  const request = { method: "POST", body: JSON.stringify({ TTL: 600 }) };
+  const response = await fetch(`http://${follower.address}/v3/lease/grant`, request);
+  const granted = (await response.json()) as { readonly ID: string };
   await expect
     .poll(async () => [...(await playground.view()).requests.values()].at(-1)?.intent?.leaseId)
-    .toBe(BigInt(granted.ID!).toString(16));
+    .toBe(BigInt(granted.ID).toString(16));
 
   await page.getByText("to real time, because a program took a lease").waitFor();
   expect(await speed().inputValue()).toBe("1");
@@ -43,7 +37,7 @@ test("a failover can be replayed in slow motion, and Heal all restarts the crash
   await speed().selectOption("0.5");
   const leaderId = await displayedLeaderId();
   await playground.call("CrashNode", { nodeId: leaderId });
-  await playground.leader([leaderId]);
+  await playground.electLeader([leaderId]);
   await button("Replay in slow motion").click();
   await page.locator(".past-mark").waitFor();
   // The replay returns to the present by itself.
@@ -61,4 +55,19 @@ test("the client form keeps its input while the faults panel is open", async () 
   await page.getByLabel("Loss").waitFor();
   await faults.click();
   expect(await key.inputValue()).toBe("kept");
+});
+
+test("the 'Connect your program' panel uses the nodes' addresses in its endpoints and sample code", async () => {
+  const opener = clientForm().getByRole("button", { name: "Connect your program" });
+  await opener.click();
+  const panel = page.getByRole("region", { name: "Connect your program" });
+  const addresses = (await playground.nodes()).map(({ address }) => address);
+  await panel.getByText(`ETCDCTL_ENDPOINTS=${addresses.join(",")}`).waitFor();
+  await page.keyboard.press("Tab");
+  for (let step = 0; step < 6; step += 1) await page.keyboard.press("ArrowRight");
+  await panel.getByText(`{${addresses.map((address) => `"${address}"`).join(", ")}}`).waitFor();
+  await panel.getByRole("button", { name: "Now crash the leader here" }).waitFor();
+  expect(await findAxeViolationsInThemes(page)).toEqual([]);
+  await panel.getByRole("button", { name: "close" }).click();
+  expect(await page.evaluate("document.activeElement.textContent")).toBe("Connect your program");
 });

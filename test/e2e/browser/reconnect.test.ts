@@ -3,18 +3,18 @@
  */
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { startPlayground, type Playground } from "../processes/playground.ts";
 import { ACTION_TIMEOUT_MS, launchBrowser, limitFrameRate } from "./recorded-page.ts";
+import { startStablePlayground, type StablePlayground } from "../processes/stable-playground.ts";
 
 const ARGUMENTS = ["--nodes", "3", "--speed", "1"];
 
-let playground: Playground;
+let playground: StablePlayground;
 let browser: Browser;
 let page: Page;
 const errors: string[] = [];
 
 beforeAll(async () => {
-  [playground, browser] = await Promise.all([startPlayground(ARGUMENTS), launchBrowser()]);
+  [playground, browser] = await Promise.all([startStablePlayground(ARGUMENTS), launchBrowser()]);
   const context = await browser.newContext({ viewport: { width: 1280, height: 720 } });
   await limitFrameRate(context);
   page = await context.newPage();
@@ -39,20 +39,9 @@ const put = () =>
 const result = () => page.getByRole("region", { name: "Result" }).textContent();
 const statusLine = () => page.locator(".sentence").textContent();
 
-/** Clicks Put, and clicks it again if an election interrupts the request. */
-async function putUntilCommitted(): Promise<void> {
-  await put();
-  await expect
-    .poll(async () => {
-      const text = (await result()) ?? "";
-      if (/(failed|unknown): /.test(text)) await put();
-      return text;
-    })
-    .toMatch(/revision \d+/);
-}
-
 test("the web UI reports that the playground is unreachable and rejects actions", async () => {
-  await putUntilCommitted();
+  await put();
+  await expect.poll(result).toMatch(/revision \d+/);
   await playground.close();
   await expect.poll(statusLine).toContain("The playground does not answer");
   await put();
@@ -63,11 +52,12 @@ test("the web UI reports that the playground is unreachable and rejects actions"
 
 test("the web UI reconnects to a new playground on the same port and discards the old events", async () => {
   const { port } = new URL(playground.url);
-  playground = await startPlayground([...ARGUMENTS, "--port", port]);
+  playground = await startStablePlayground([...ARGUMENTS, "--port", port]);
   await expect.poll(statusLine).toMatch(/^Node \d leads term \d+\. All 3 running/);
   const feed = page.getByRole("region", { name: "What happened" });
   expect(await feed.textContent()).not.toContain("put fruit = pear");
-  await putUntilCommitted();
+  await put();
+  await expect.poll(result).toMatch(/revision \d+/);
   await expect.poll(() => feed.textContent()).toContain("put fruit = pear");
   expect(errors).toEqual([]);
 });

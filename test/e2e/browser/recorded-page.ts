@@ -140,6 +140,7 @@ export async function openBuiltPage(
   recording = "",
 ): Promise<OpenedPage & { readonly visit: (query: string) => Promise<void> }> {
   const context = await browser.newContext(options);
+  await limitFrameRate(context);
   await context.route(`${ORIGIN}/**`, async (route) => {
     const { pathname } = new URL(route.request().url());
     if (pathname === "/recording.jsonl") {

@@ -8,6 +8,7 @@ import { expect, test } from "vitest";
 import { eventually } from "../processes/spawn.ts";
 import { findAxeViolations } from "./accessibility.ts";
 import { nodeButton, page, playground, clientResult, useLivePage } from "./live-page.ts";
+import { DEFAULT_TIMING } from "@raftarium/faults";
 
 /** The step limit. An election takes about ten steps. */
 const STEPS_MAX = 50;
@@ -53,30 +54,10 @@ async function actOnPendingEvent(line: string, choice: string): Promise<void> {
   await choices.getByRole("button", { name: choice, exact: true }).click();
 }
 
-/**
- * Calls `freeze` and returns the leader that all frozen nodes follow. Thaws and repeats if an
- * election began before time stopped.
- */
-function freezeWithLeader(freeze: () => Promise<unknown>) {
-  return eventually("all nodes to follow one leader while time is frozen", async () => {
-    const leader = await playground.leader();
-    await freeze();
-    const nodes = await playground.nodes();
-    if (nodes.every(({ leaderId, term }) => leaderId === leader.id && term === leader.term)) {
-      return leader;
-    }
-    await playground.call("Thaw");
-    await button(/^Freeze/).waitFor();
-    return undefined;
-  });
-}
-
 test("dropping the winning vote while stepping through an election lets another node become leader", async () => {
-  await button("Freeze").waitFor();
-  const oldLeader = await freezeWithLeader(async () => {
-    await button("Freeze").click();
-    await pendingPanel().waitFor();
-  });
+  const oldLeader = await playground.leader();
+  await button("Freeze").click();
+  await pendingPanel().waitFor();
   await playground.call("CrashNode", { nodeId: oldLeader.id });
   await nodeButton(oldLeader.id, "crashed").waitFor();
 
@@ -95,6 +76,8 @@ test("dropping the winning vote while stepping through an election lets another 
   await pendingPanel().getByText(`PreVote ${voter} → ${candidate}`).waitFor();
   await page.getByLabel("Run until").selectOption("leader");
   await nodeButton(voter, "leader, .*running").waitFor();
+  // Time is frozen, so the other node does not know the new leader yet.
+  await playground.successor([candidate]);
 });
 
 test("the 'What if' button continues in a simulated copy of the cluster and leaves the real nodes unchanged", async () => {
@@ -125,9 +108,12 @@ test("neither requests nor election timers time out while time is frozen", async
   const leader = await button(/^Node \d, leader, .*running/).getAttribute("aria-label");
   await page.getByLabel("Value", { exact: true }).fill("frozen");
   await button("Put").click();
+  // Shorten the election timeout while time is frozen, because the test must outlast it.
+  await playground.call("SetTiming", { timing: DEFAULT_TIMING });
   const frozenMs = performance.now();
   // Stay frozen for twice the longest election timeout.
   await expect.poll(() => performance.now() - frozenMs).toBeGreaterThan(2400);
+  await playground.call("SetTiming");
   await button("Unfreeze").click();
   await clientResult().getByText("revision").waitFor();
   expect(await button(leader ?? "").count()).toBe(1);
@@ -157,6 +143,8 @@ test("one panel sets network, disk, timing and load options, and Heal all resets
   const kinds = list.actions.map(({ action }) => action.kind);
   expect(kinds).toContain("step");
   expect(kinds.slice(-8, -4)).toEqual(["links", "disk", "timing", "load"]);
+  // The election timeout of 100 ms may have ended the term.
+  await playground.electLeader();
 });
 
 test("two nodes that campaign simultaneously after a leader crash become candidates in the same term", async () => {
@@ -164,9 +152,10 @@ test("two nodes that campaign simultaneously after a leader crash become candida
   await expect
     .poll(async () => (await playground.nodes()).every(({ health }) => health === "HEALTH_RUNNING"))
     .toBe(true);
-  const oldLeader = await freezeWithLeader(() => playground.call("Freeze"));
+  const oldLeader = await playground.leader();
   const others = (await playground.nodes()).map(({ id }) => id).filter((id) => id !== oldLeader.id);
   for (const id of others) await nodeButton(id, "follower, .*running").waitFor();
+  await playground.call("Freeze");
   await playground.call("CrashNode", { nodeId: oldLeader.id });
   await nodeButton(oldLeader.id, "crashed").waitFor();
   for (const id of others) await playground.call("Campaign", { nodeId: id });
@@ -174,5 +163,5 @@ test("two nodes that campaign simultaneously after a leader crash become candida
   for (const id of others)
     await button(new RegExp(`^Node ${id}, candidate, term ${term},`)).waitFor();
   await playground.call("Thaw");
-  await playground.leader([oldLeader.id]);
+  await playground.electLeader([oldLeader.id]);
 });

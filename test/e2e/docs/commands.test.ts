@@ -7,9 +7,12 @@ import { spawnSync } from "node:child_process";
 import { afterAll, beforeAll, describe, expect } from "vitest";
 import { testUnless } from "../../support/requirements.ts";
 import { missingNamespace } from "../network/namespace.ts";
-import { eventually, type RunningProcess } from "../processes/spawn.ts";
+import { eventually, retryOn, type RunningProcess } from "../processes/spawn.ts";
 import { codeBlocks, commandsOf, shellBlocks, type CodeBlock } from "./markdown.ts";
 import { Terminals } from "./terminal.ts";
+
+/** The errors after which the guides tell the reader to repeat a membership command. */
+const NOT_READY = /in sync with leader|no leader|leader changed|ECONNREFUSED/;
 
 const missing = missingNamespace();
 const terminalTest = testUnless(missing);
@@ -66,7 +69,8 @@ async function runBlock(terminals: Terminals, block: CodeBlock): Promise<void> {
       await terminals.interrupt(await start(terminals, command, SERVING));
     } else if (line.includes("# until Ctrl-C")) {
       expect(await terminals.interrupt(await start(terminals, command, /./)), command).toBe(0);
-    } else if (annotations.has("again")) await eventually(command, () => terminals.exec(command));
+    } else if (annotations.has("again"))
+      await retryOn(NOT_READY, command, () => terminals.exec(command));
     else await terminals.exec(withFewerSeeds(command));
   }
 }

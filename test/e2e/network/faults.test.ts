@@ -6,7 +6,7 @@ import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { expect, onTestFinished } from "vitest";
 import type { Member } from "../processes/cluster.ts";
-import { eventually } from "../processes/spawn.ts";
+import { retryOn, NOT_SERVING } from "../processes/spawn.ts";
 import { startNetworkCluster } from "./cluster.ts";
 import { networkTest } from "./network-test.ts";
 import { openNetwork } from "./network.ts";
@@ -42,16 +42,18 @@ networkTest(
 
     await network.isolate(first.id);
     const others = members.filter(({ id }) => id !== first.id);
-    await eventually("a write without the first leader", () => put(others[0]!, "fruit", "plum"));
+    await retryOn(NOT_SERVING, "a write without the first leader", () =>
+      put(others[0]!, "fruit", "plum"),
+    );
     expect(await get(others[1]!, "fruit")).toBe("plum");
     // Clients can still reach the old leader, but without a quorum it must not serve a linearizable
     // read.
     await expect(get(first, "fruit")).rejects.toThrow(/./);
 
     await network.heal();
-    expect(await eventually("a response from the first leader", () => get(first, "fruit"))).toBe(
-      "plum",
-    );
+    expect(
+      await retryOn(NOT_SERVING, "a response from the first leader", () => get(first, "fruit")),
+    ).toBe("plum");
   },
 );
 

@@ -4,7 +4,7 @@ import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { expect, onTestFinished } from "vitest";
 import type { Member } from "../processes/cluster.ts";
-import { eventually } from "../processes/spawn.ts";
+import { eventually, retryOn, NOT_SERVING } from "../processes/spawn.ts";
 import { startNetworkCluster } from "./cluster.ts";
 import { namespaceOf } from "./namespace.ts";
 import { networkTest } from "./network-test.ts";
@@ -63,7 +63,7 @@ networkTest("nodes keep dialing each other during a partition, and recover after
     await expectRedialing(victim, other);
     await expectRedialing(other, victim);
     const value = `without the ${role}`;
-    await eventually("a write without the isolated node", () => put(other, value));
+    await retryOn(NOT_SERVING, "a write without the isolated node", () => put(other, value));
     const output = (): string => victim.process?.output() ?? "";
     await expect
       .poll(output)
@@ -72,7 +72,9 @@ networkTest("nodes keep dialing each other during a partition, and recover after
 
     await network.heal();
     await expect.poll(() => localValue(victim)).toBe(value);
-    await eventually("a write through the formerly isolated node", () => put(victim, value));
+    await retryOn(NOT_SERVING, "a write through the formerly isolated node", () =>
+      put(victim, value),
+    );
   }
   for (const { id, process: node } of members) {
     expect(node?.child.exitCode, `node ${id}: ${node?.output()}`).toBeNull();

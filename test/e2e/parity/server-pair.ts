@@ -9,7 +9,7 @@ import { beforeAll } from "vitest";
 import { missingCommand, testUnless } from "../../support/requirements.ts";
 import { startCluster } from "../processes/cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { stopChildProcess, eventually, startChildProcess } from "../processes/spawn.ts";
+import { stopChildProcess, startChildProcess, retryOn, NOT_SERVING } from "../processes/spawn.ts";
 
 const missingEtcd = missingCommand("etcd", "--version");
 
@@ -56,7 +56,7 @@ export async function startServerPair(): Promise<ServerPair> {
   const theirs = new Client(`127.0.0.1:${port}`, credentials.createInsecure());
   const cluster = await startCluster(1);
   const ours = (await cluster.leader()).client;
-  const { version } = await eventually("etcd to elect itself leader", async () => {
+  const { version } = await retryOn(NOT_SERVING, "etcd to elect itself leader", async () => {
     const status = await callUnary(theirs, Maintenance.method.status, {});
     return status.leader === 0n ? undefined : status;
   });

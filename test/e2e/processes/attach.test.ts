@@ -8,18 +8,19 @@ import { callUnary } from "@raftarium/grpc";
 import { createAuthority, type CertificateKeyPair } from "@raftarium/grpc/testing";
 import { stringify } from "yaml";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
-import { startCluster, type TestCluster } from "./cluster.ts";
+import { startCluster } from "./cluster.ts";
 import { playgroundOf, type Playground } from "./playground.ts";
 import { freePorts } from "@raftarium/supervisor";
 import { stopChildProcess, eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
+import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
+import { CONTROL_TOKEN, STABLE_TIMING } from "./elections.ts";
 
 const apps = join(import.meta.dirname, "../../../apps");
 const attach = join(apps, "playground/src/attach-main.ts");
 const agent = join(apps, "playground/src/agent/main.ts");
-const TOKEN = "shown-by-who-may-watch";
 const directory = mkdtempSync(join(tmpdir(), "raftarium-attach-"));
 const logs = new Map<number, () => string>();
-let cluster: TestCluster;
+let cluster: StableCluster;
 let webUi: Playground;
 let agentRunning: RunningProcess | undefined;
 /** The certificate that the nodes and the agent share. */
@@ -31,10 +32,9 @@ beforeAll(async () => {
   const authority = createAuthority(directory);
   certificate = authority.node("node");
   tls = { ...certificate, trustedCaFile: authority.file };
-  const attached = { token: TOKEN, control: true };
-  writeFileSync(tokenFile, attached.token);
+  writeFileSync(tokenFile, CONTROL_TOKEN);
   // Allow plaintext, because this test's own gRPC clients do not use TLS.
-  cluster = await startCluster(3, { tls: { ...tls, allowPlain: true }, attach: attached });
+  cluster = await startStableCluster(3, { tls: { ...tls, allowPlain: true } });
   for (const { id } of cluster.members) collectLog(id);
   await cluster.leader();
   const { certFile, keyFile } = authority.client("page");
@@ -84,15 +84,16 @@ test("an attached web UI discovers all nodes from one address and reports the sa
   expect((await webUi.nodes()).map(({ id }) => id).toSorted()).toEqual(["1", "2", "3"]);
   const first = await cluster.leader();
   const { term } = await webUi.leader();
-  const other = cluster.members.find(({ id }) => id !== first.id)!;
   const pid = first.process?.pid;
   await expect(webUi.call("CrashNode", { nodeId: first.id })).rejects.toThrow(`kill -KILL ${pid}`);
 
   const rest = cluster.members.filter(({ id }) => id !== first.id).map(({ id }) => id);
   await webUi.call("Partition", { groups: [{ nodeIds: [first.id] }, { nodeIds: rest }] });
+  const second = await cluster.electLeader([first.id]);
   await webUi.leader([String(first.id)]);
   await webUi.call("Heal");
 
+  const other = cluster.members.find((member) => member !== first && member !== second)!;
   await cluster.kill(first.id);
   await stopChildProcess(other.process!);
   other.process = null;
@@ -104,26 +105,20 @@ test("an attached web UI discovers all nodes from one address and reports the sa
     cluster.start(id);
     collectLog(id);
   }
-  await cluster.leader();
+  await cluster.electLeader();
+  await webUi.leader();
   await webUi.put("fruit", "pear");
 
-  const observations = await eventually("the web UI has recorded every leader", async () => {
-    // Reread the nodes' logs on every attempt, because another election may happen on a busy host.
-    const expected = leadersByLogs(Number(term));
-    expect(expected.length).toBeGreaterThan(1);
-    const all = await webUi.recorded();
-    const led = all.flatMap(({ nodeId, body }) => {
+  const expected = leadersByLogs(Number(term));
+  expect(expected.length).toBeGreaterThan(1);
+  const recordedLeaders = async (): Promise<string[]> =>
+    (await webUi.recorded()).flatMap(({ nodeId, body }) => {
       const state = body.kind === "node-view" ? body.view : body;
-      // The recording may begin in an earlier term than the test.
-      const leads = "role" in state && state.role === "leader" && state.term >= Number(term);
+      const leads = "role" in state && state.role === "leader";
       return leads ? [`node ${nodeId} leads term ${state.term}`] : [];
     });
-    const seen = [...new Set(led)].toSorted();
-    if (String(seen) === String(expected.toSorted())) return all;
-    throw new Error(
-      `the web UI recorded: ${seen.join(", ")}; the logs contain: ${expected.join(", ")}`,
-    );
-  });
+  await expect.poll(async () => new Set(await recordedLeaders())).toEqual(new Set(expected));
+  const observations = await webUi.recorded();
   const receivedBeforeSent = observations.filter(
     ({ body, timeUs }) => "sentAtUs" in body && body.sentAtUs > timeUs,
   );
@@ -136,7 +131,7 @@ test("an attached web UI with the token discovers a new member and crashes, rest
   const file = join(directory, "node4.yaml");
   const peers = cluster.members.map(({ id, address: at }) => ({ id, address: at }));
   const node = { cluster: "test", id: 4, listen: address, dataDir: join(directory, "node-4") };
-  writeFileSync(file, stringify({ ...node, join: true, peers, tls }));
+  writeFileSync(file, stringify({ ...node, join: true, peers, tls, timing: STABLE_TIMING }));
   const { certFile, keyFile } = certificate;
   const listen = ["--listen", `127.0.0.1:${agentPort}`, "--token-file", tokenFile];
   const args = [agent, file, ...listen, "--cert", certFile, "--key", keyFile];

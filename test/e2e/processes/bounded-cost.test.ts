@@ -11,8 +11,9 @@ import { freeSpace, startCappedCluster } from "../../../tools/stress/capped-clus
 import { generateCases } from "../../../tools/stress/cases.ts";
 import { REWRITTEN_KEY, rewriteUntilRejected } from "../../../tools/stress/quota-scenario.ts";
 import { storeInitialData, runCases, type CaseResult } from "../../../tools/stress/run.ts";
-import { startCluster, type Member } from "./cluster.ts";
-import { eventually } from "./spawn.ts";
+import type { Member } from "./cluster.ts";
+import { retryOn } from "./spawn.ts";
+import { startStableCluster } from "./stable-cluster.ts";
 
 const MIB = 2 ** 20;
 const NO_SPACE = "etcdserver: mvcc: database space exceeded";
@@ -43,12 +44,11 @@ prlimitTest(
 
 test("the node with the lowest quota raises NOSPACE, replicas stay equal, and a node that is over its quota restarts", async () => {
   const quotaOf = (id: number): number => (id === 3 ? 4 : 64) * MIB;
-  const cluster = await startCluster(3, (id) => ({ limits: { quotaBytes: quotaOf(id) } }));
+  const cluster = await startStableCluster(3, (id) => ({ limits: { quotaBytes: quotaOf(id) } }));
   onTestFinished(() => cluster.close());
   const [first, , third] = cluster.members as [Member, Member, Member];
   const alarmsAt = async ({ client }: Member) =>
     (await callUnary(client, Maintenance.method.status, {})).errors;
-  await cluster.leader();
   expect((await rewriteUntilRejected(first, 100)).error).toBe(NO_SPACE);
   await expect.poll(() => alarmsAt(first)).toContain("memberID:3 alarm:NOSPACE");
   expect(await (await fetch(`http://${first.address}/health`)).json()).toMatchObject({
@@ -64,18 +64,21 @@ test("the node with the lowest quota raises NOSPACE, replicas stay equal, and a 
     ),
   );
   cluster.start(3);
+  await cluster.electLeader();
   const hashes: number[] = [];
   for (const { client } of cluster.members) {
-    await eventually("a read succeeds", () =>
-      callUnary(client, KV.method.range, { key: REWRITTEN_KEY }),
-    );
+    await callUnary(client, KV.method.range, { key: REWRITTEN_KEY });
     hashes.push((await callUnary(client, Maintenance.method.hashKV, {})).hash);
   }
   expect(new Set(hashes).size).toBe(1);
   expect(await rewriteUntilRejected(third, 1)).toEqual({ puts: 0, error: NO_SPACE });
 
-  await eventually("a put succeeds after a compaction and a disarm", async () => {
-    await freeSpace(third);
-    return callUnary(third.client, KV.method.put, { key: REWRITTEN_KEY });
-  });
+  await retryOn(
+    new RegExp(NO_SPACE),
+    "a put succeeds after a compaction and a disarm",
+    async () => {
+      await freeSpace(third);
+      return callUnary(third.client, KV.method.put, { key: REWRITTEN_KEY });
+    },
+  );
 });

@@ -10,13 +10,21 @@ import { stringify } from "yaml";
 import { beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { COMMONJS_BANNER } from "../../../apps/playground/src/local/bundle.ts";
 import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
-import { nodeProgram, startCluster, type TestCluster } from "./cluster.ts";
+import { nodeProgram } from "./cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { stopChildProcess, eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
+import {
+  stopChildProcess,
+  eventually,
+  startChildProcess,
+  retryOn,
+  type RunningProcess,
+} from "./spawn.ts";
+import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
+import { STABLE_TIMING } from "./elections.ts";
 
 const program = join(tmpdir(), "raft-client.mjs");
 const missingEtcdctl = missingCommand("etcdctl", "version");
-let cluster: TestCluster;
+let cluster: StableCluster;
 
 beforeAll(async () => {
   // The tests run the client about 60 times, and a bundle starts much faster than the sources.
@@ -29,8 +37,7 @@ beforeAll(async () => {
     logLevel: "error",
     banner: { js: COMMONJS_BANNER },
   });
-  cluster = await startCluster(3);
-  await cluster.leader();
+  cluster = await startStableCluster(3);
   return () => cluster.close();
 });
 
@@ -51,6 +58,15 @@ function raftClient(...argv: string[]): Promise<ProcessResult> {
   return finish(
     startChildProcess(process.execPath, [program, "--endpoints", endpoints(), ...argv]),
   );
+}
+
+/** Repeats a membership command for as long as the leader rejects it with `rejection`. */
+function changeMembership(rejection: RegExp, ...argv: string[]): Promise<ProcessResult> {
+  return retryOn(rejection, `member ${argv.join(" ")}`, async () => {
+    const result = await raftClient("member", ...argv);
+    if (result.exitCode !== 0) throw new Error(result.output);
+    return result;
+  });
 }
 
 describe("raft-client", () => {
@@ -113,7 +129,8 @@ describe("raft-client", () => {
     await cluster.kill(crashed.id);
     // The write must succeed even if the client first tries the dead node or a follower that has no
     // leader yet.
-    expect(await raftClient("put", "after", "2")).toEqual({ exitCode: 0, output: "OK\n" });
+    const [after] = await Promise.all([raftClient("put", "after", "2"), cluster.electLeader()]);
+    expect(after).toEqual({ exitCode: 0, output: "OK\n" });
     expect((await raftClient("get", "before")).output).toBe("1\n");
     cluster.start(crashed.id);
     await cluster.leader();
@@ -122,9 +139,10 @@ describe("raft-client", () => {
   test("without a quorum raft-client fails writes and linearizable reads, but serves serializable reads", async () => {
     const [first, second] = cluster.members.map(({ id }) => id);
     // The surviving node may have just restarted. A linearizable read waits until it has caught up.
-    await expect
-      .poll(() => raftClient("--endpoints", cluster.member(3).address, "get", "before"))
-      .toEqual({ exitCode: 0, output: "1\n" });
+    expect(await raftClient("--endpoints", cluster.member(3).address, "get", "before")).toEqual({
+      exitCode: 0,
+      output: "1\n",
+    });
     await cluster.kill(first as number);
     await cluster.kill(second as number);
     const put = await raftClient("--timeout", "3s", "put", "lonely", "1");
@@ -137,7 +155,7 @@ describe("raft-client", () => {
     expect(stale).toEqual({ exitCode: 0, output: "1\n" });
     cluster.start(first as number);
     cluster.start(second as number);
-    await cluster.leader();
+    await cluster.electLeader();
     // A write that was reported as failed must be absent. A write with an unknown outcome may be
     // present or absent.
     const found = await raftClient("get", "lonely");
@@ -152,7 +170,7 @@ describe("raft-client", () => {
     const peers = cluster.members.map(({ id, address: of }) => ({ id, address: of }));
     const dataDir = join(cluster.directory, "node-4");
     const settings = { cluster: "test", id: 4, listen: address, dataDir, peers, join: true };
-    writeFileSync(config, stringify(settings));
+    writeFileSync(config, stringify({ ...settings, timing: STABLE_TIMING }));
 
     await raftClient("put", "joined", "yes");
     const added = await raftClient("member", "add", address, "--id", "4", "--learner");
@@ -166,10 +184,7 @@ describe("raft-client", () => {
         );
         return output === "yes\n";
       });
-      const promoted = await eventually("the learner is promoted", async () => {
-        const attempt = await raftClient("member", "promote", "4");
-        return attempt.exitCode === 0 ? attempt : undefined;
-      });
+      const promoted = await changeMembership(/in sync with leader/, "promote", "4");
       expect(promoted.output).toMatch(/^4 +node-4 +http:\S+ +voter$/m);
       // The other three voters can commit the promotion before node 4 receives it.
       await expect
@@ -214,13 +229,7 @@ describe("raft-client", () => {
     cluster.start(dead);
     await cluster.leader();
     // Three of four voters form a quorum, so the new voter does not need to be running.
-    const added = await eventually(
-      "the voter is added once all three nodes are reachable",
-      async () => {
-        const attempt = await raftClient("member", "add", address);
-        return attempt.exitCode === 0 ? attempt : undefined;
-      },
-    );
+    const added = await changeMembership(/2 of the 4 voters would run/, "add", address);
     expect(added.output).toMatch(/ voter$/m);
     const voter = /^(\d+) .*$/m.exec(added.output.trimEnd().split("\n").at(-1) ?? "")?.[1] ?? "";
     expect(Number(voter)).toBeGreaterThan(Number(id));
@@ -231,18 +240,15 @@ describe("raft-client", () => {
     // voters.
     const singleVoter = await raftClient("member", "voters", `${alive}`);
     expect(singleVoter.output.match(/ learner$/gm)).toHaveLength(2);
-    expect((await cluster.leader()).id).toBe(alive);
+    expect((await cluster.successor()).id).toBe(alive);
     expect((await raftClient("put", "lonely", "yes")).exitCode).toBe(0);
     expect(await expectRejected("voters", "99")).toContain("member not found");
-    await eventually("all three nodes are voters again", async () => {
-      const { exitCode } = await raftClient("member", "voters", "1,2,3");
-      return exitCode === 0;
+    await changeMembership(/in sync with leader/, "voters", "1,2,3");
+    expect(await raftClient("move-leader", `${dead}`)).toEqual({
+      exitCode: 0,
+      output: `Node ${dead} leads.\n`,
     });
-    const other = (await cluster.leader()).id === alive ? dead : alive;
-    // The leader aborts a transfer if the target stalls for an election timeout.
-    await expect
-      .poll(() => raftClient("move-leader", `${other}`))
-      .toEqual({ exitCode: 0, output: `Node ${other} leads.\n` });
+    expect((await cluster.successor()).id).toBe(dead);
   });
 });
 
@@ -274,15 +280,11 @@ describe("etcdctl", () => {
     }[];
     expect(rows).toHaveLength(2);
     expect(await etcdctl(["endpoint", "health"])).toMatch(/(is healthy[^]*){3}/);
-    // An election can replace the leader while etcdctl starts, or abort the transfer.
-    await eventually("etcdctl transfers leadership from the current leader", async () => {
-      const leader = await cluster.leader();
-      const target = cluster.members.find(({ id }) => id !== leader.id)?.id ?? 0;
-      expect(await etcdctl(["move-leader", String(target)])).toBe(
-        `Leadership transferred from ${leader.id} to ${target}\n`,
-      );
-      expect((await cluster.leader()).id).toBe(target);
-      return true;
-    });
+    const leader = await cluster.leader();
+    const target = cluster.members.find(({ id }) => id !== leader.id)?.id ?? 0;
+    expect(await etcdctl(["move-leader", String(target)])).toBe(
+      `Leadership transferred from ${leader.id} to ${target}\n`,
+    );
+    expect((await cluster.successor()).id).toBe(target);
   });
 });

@@ -3,11 +3,11 @@ import { bytesOf, textOf } from "@raftarium/kv";
 import { holdLease, lock, watch } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
 import { expect, onTestFinished, test } from "vitest";
-import { startCluster } from "./cluster.ts";
 import { eventually } from "./spawn.ts";
+import { startStableCluster } from "./stable-cluster.ts";
 
 async function startClusterWithClient() {
-  const cluster = await startCluster(3);
+  const cluster = await startStableCluster(3);
   onTestFinished(() => cluster.close());
   const { client, close } = connectNodes(cluster.addresses, { timeoutMs: 30_000 });
   onTestFinished(close);
@@ -30,6 +30,7 @@ test("a watch misses no event and a lock keeps a single holder while each node i
   for (let at = 0; at < count; at += 1) {
     if (at % 20 === 5) await cluster.kill((at - 5) / 20 + 1);
     if (at % 20 === 15) cluster.start((at - 15) / 20 + 1);
+    if (at % 10 === 5) await cluster.electLeader();
     const key = bytesOf(`n${at}`);
     const value = { key, value: bytesOf(String(at)) };
     // Retry a write whose outcome is unknown. The txn's comparison makes the retry idempotent, so
@@ -39,6 +40,7 @@ test("a watch misses no event and a lock keeps a single holder while each node i
         compare: [{ key, target: 1, targetUnion: { case: "createRevision", value: 0n } }],
         success: [{ request: { case: "requestPut", value } }],
       });
+      expect(outcome).not.toBe("failed");
       return outcome === "ok";
     });
   }
@@ -61,6 +63,7 @@ test("a client that cannot renew its lease is notified before the lease expires 
   for (const { id: nodeId } of cluster.members) await cluster.kill(nodeId);
   await expect.poll(() => lost.aborted).toBe(true);
   for (const { id: nodeId } of cluster.members) cluster.start(nodeId);
+  await cluster.electLeader();
   // The lease and its key still exist, although the client has already given the lease up.
   const found = await client.range({ key: bytesOf("mine") });
   expect(found).toMatchObject({ outcome: "ok", value: { kvs: [{ lease: id }] } });

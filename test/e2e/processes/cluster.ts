@@ -11,7 +11,13 @@ import { Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { bundleNode } from "../../../apps/playground/src/local/bundle.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { stopChildProcess, eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
+import {
+  stopChildProcess,
+  startChildProcess,
+  retryOn,
+  NOT_SERVING,
+  type RunningProcess,
+} from "./spawn.ts";
 
 export interface Member {
   readonly id: number;
@@ -80,7 +86,8 @@ export const nodeProgram = (): Promise<string> =>
   bundleNode(join(import.meta.dirname, "../../.."), null);
 
 /**
- * Writes the configuration files of `count` nodes and starts all of them.
+ * Writes the configuration files of `count` nodes and starts all of them, with production timeouts.
+ * A test with several nodes uses `startStableCluster`, unless those timeouts are its subject.
  *
  * @param settings extra configuration for every node, or a function that returns it for a node id.
  * @param directory holds the configuration files and the data. Defaults to a new temporary
@@ -134,7 +141,7 @@ export async function startCluster(
     },
     leader() {
       const running = members.filter((member) => member.process !== null);
-      return eventually("all running nodes agree on a leader", async () => {
+      return retryOn(NOT_SERVING, "all running nodes agree on a leader", async () => {
         const leaders = await Promise.all(
           running.map(async ({ client }) => {
             const status = await callUnary(

@@ -10,7 +10,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
 import * as content from "../../support/fixtures/format-1/content.ts";
 import { nodeProgram } from "./cluster.ts";
-import { stopChildProcess, eventually, startChildProcess } from "./spawn.ts";
+import { stopChildProcess, startChildProcess, retryOn, CONNECTION_FAILED } from "./spawn.ts";
 
 const { bytes } = content;
 
@@ -19,7 +19,8 @@ const { bytes } = content;
  * address acts as a lock between concurrent test runs.
  */
 async function reserveAddresses(): Promise<void> {
-  await eventually(
+  await retryOn(
+    /EADDRINUSE/,
     "the members' addresses to be free",
     () =>
       new Promise<true>((resolve, reject) => {
@@ -54,7 +55,7 @@ test("three nodes start from format 1 data directories and keep their keys, comp
   for (const address of content.ADDRESSES) {
     const client = new Client(address, credentials.createInsecure());
     onTestFinished(() => client.close());
-    await eventually(`${address} knows a leader`, async () => {
+    await retryOn(CONNECTION_FAILED, `${address} knows a leader`, async () => {
       const { leader } = await callUnary(client, Maintenance.method.status, {});
       return leader > 0n;
     });

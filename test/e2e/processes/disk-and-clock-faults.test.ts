@@ -1,13 +1,14 @@
 /** Tests injected disk and clock faults on real node processes. */
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { nodeById, type ClusterNode } from "@raftarium/observer";
-import { startPlayground, type NodeStatus, type Playground } from "./playground.ts";
-import { eventually } from "./spawn.ts";
+import type { NodeStatus } from "./playground.ts";
+import { eventually, retryOn } from "./spawn.ts";
+import { startStablePlayground, type StablePlayground } from "./stable-playground.ts";
 
-let playground: Playground;
+let playground: StablePlayground;
 
 beforeAll(async () => {
-  playground = await startPlayground(["--nodes", "3", "--speed", "1"]);
+  playground = await startStablePlayground(["--nodes", "3", "--speed", "1"]);
 });
 
 afterAll(() => playground.close());
@@ -60,7 +61,7 @@ test("an injected disk failure crashes the node, and the restarted node has a he
     return node.health === "crashed" ? node : undefined;
   });
   expect(ended.lastWords).toContain("EIO");
-  await playground.leader([leader.id]);
+  await playground.electLeader([leader.id]);
   await playground.call("RestartNode", { nodeId: leader.id });
   await waitForNode(leader.id, ({ disk }) => !disk.fail);
   await playground.put("after", "kept");
@@ -72,18 +73,16 @@ test("a leader with an injected full disk transfers leadership, and writes conti
   const leader = await playground.leader();
   await playground.call("SetDisk", { nodeId: leader.id, full: true });
   const big = "x".repeat(1_000_000);
-  const next = await eventually("a node with free disk space is the leader", async () => {
+  await retryOn(/leader changed|transfer/, "the leader to step down", async () => {
     await playground.put("big", big);
-    const now = await playground.leader();
-    return now.id === leader.id ? undefined : now;
+    return (await playground.nodes()).some(({ term }) => term !== leader.term);
   });
+  const next = await playground.successor();
+  expect(next.id).not.toBe(leader.id);
   await playground.put("after", "taken");
   expect(await playground.get("after", next.id)).toBe("taken");
   await playground.call("SetDisk", { nodeId: leader.id });
-  await eventually(
-    "the full node has caught up",
-    async () => (await playground.get("after", leader.id)) === "taken",
-  );
+  expect(await playground.get("after", leader.id)).toBe("taken");
 });
 
 test("the cluster rejects writes while all disks are full and accepts them once space is available", async () => {
@@ -100,23 +99,18 @@ test("the cluster rejects writes while all disks are full and accepts them once 
   expect(errorMessage).toContain("space exceeded");
   expect(await playground.get("big")).toBe(big);
   for (const nodeId of ids) await playground.call("SetDisk", { nodeId });
-  await eventually("writes succeed again", async () => {
+  await retryOn(/space exceeded/, "writes succeed again", async () => {
     await playground.put("big", "small");
     return true;
   });
   expect(await playground.get("big")).toBe("small");
+  // The leader transfers leadership if its disk is the first to fill up or the last to recover.
+  await playground.electLeader();
 });
 
 test("doubling a node's clock rate halves the tick duration of its election timer, even after a restart", async () => {
   const { id } = await follower();
-  const tickUs = async () => {
-    const { role, timer } = await observedNode(id);
-    // A leader has no election timer, and the node with the fast clock tends to win any election.
-    if (role === "leader") {
-      await playground.call("TransferLeadership", { nodeId: id === "1" ? "2" : "1" });
-    }
-    return timer?.tickUs;
-  };
+  const tickUs = async () => (await observedNode(id)).timer?.tickUs;
   const normalTickUs = await eventually("the election timer runs", tickUs);
   await playground.call("SetClock", { nodeId: id, rate: 2 });
   await waitForNode(id, ({ clockRate }) => clockRate === 2);

@@ -7,27 +7,28 @@ import { AlarmType, KV, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { ADVICE_HEADER } from "@raftarium/protocol/refusal";
 import { afterEach, expect } from "vitest";
-import { startCluster, type Member, type TestCluster } from "./cluster.ts";
+import type { Member } from "./cluster.ts";
 import { mount, mountTest, unmount } from "./mounts.ts";
-import { eventually } from "./spawn.ts";
+import { eventually, retryOn } from "./spawn.ts";
+import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 
 const MIB = 1024 * 1024;
 const VALUE_BYTES = 64 * 1024;
 
 let directory = "";
-let cluster: TestCluster | undefined;
+let cluster: StableCluster | undefined;
 let mounts: string[] = [];
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const diskOf = (id: number): string => join(directory, `node-${id}`);
 
-async function start(count: number, mebibytes: number): Promise<TestCluster> {
+async function start(count: number, mebibytes: number): Promise<StableCluster> {
   directory = mkdtempSync(join(tmpdir(), "raftarium-full-"));
   for (let id = 1; id <= count; id += 1) {
     mount(diskOf(id), mebibytes);
     mounts.push(diskOf(id));
   }
-  cluster = await startCluster(count, {}, directory);
+  cluster = await startStableCluster(count, {}, directory);
   return cluster;
 }
 
@@ -60,7 +61,7 @@ async function freeSpace(member: Member, from: number, to: number): Promise<void
   const range = { key: keyOf(from), rangeEnd: keyOf(to) };
   const { header } = await callUnary(client, KV.method.deleteRange, range);
   await callUnary(client, KV.method.compact, { revision: header!.revision });
-  await eventually("puts succeed again", async () => {
+  await retryOn(/RESOURCE_EXHAUSTED/, "puts succeed again", async () => {
     await put(member, to);
     return true;
   });
@@ -86,7 +87,9 @@ function fillUntilAlarm(member: Member): ReturnType<typeof fill> {
   return eventually("a rejected put and a NOSPACE alarm", async () => {
     const filled = await fill(member, count);
     count = filled.count;
-    expect(await alarms(member)).toEqual([AlarmType.NOSPACE]);
+    const active = await alarms(member);
+    if (active.length === 0) return undefined;
+    expect(active).toEqual([AlarmType.NOSPACE]);
     return count > 0 && filled;
   });
 }
@@ -147,12 +150,12 @@ mountTest(
     await put(first, 0);
     const file = exhaustDisk(first.id);
     let written = 0;
-    const next = await eventually("a node with free disk space is the leader", async () => {
+    const { raftTerm } = await callUnary(first.client, Maintenance.method.status, {});
+    await retryOn(/leader changed|transfer/, "a put in a later term", async () => {
       written += 1;
-      await put(others[0] as Member, written);
-      const leader = await cluster!.leader();
-      return leader.id === first.id ? undefined : leader;
+      return (await put(others[0] as Member, written)).header!.raftTerm > raftTerm;
     });
+    const next = await cluster!.successor();
     // Write more than the space that the full node has reserved for votes and log entries.
     for (const until = written + 160; written < until;) await put(next, (written += 1));
     expect((await cluster!.leader()).id).not.toBe(first.id);
@@ -179,6 +182,8 @@ mountTest(
   async () => {
     await start(3, 32);
     const leader = await cluster!.leader();
+    // The leader transfers leadership if its disk is the first to fill up.
+    cluster!.allowElections();
     const { count, error } = await fill(leader);
     expect(error).toMatchObject({ code: Status.RESOURCE_EXHAUSTED });
     await freeSpace(leader, 0, count);
@@ -199,7 +204,7 @@ mountTest("a node starts on a full disk and recovers through deletes and compact
   exhaustDisk(only.id);
   await cluster!.kill(only.id);
   cluster!.start(only.id);
-  await cluster!.leader();
+  await cluster!.electLeader();
   // Fill the disk again, because a snapshot that was in progress at the crash may have left some
   // free space.
   const more = await fill(only);

@@ -11,7 +11,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
 import { nodeProgram, startCluster, type TestCluster } from "./cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { stopChildProcess, eventually, startChildProcess } from "./spawn.ts";
+import { stopChildProcess, eventually, startChildProcess, retryOn, NOT_SERVING } from "./spawn.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const shortDeadline = (): { deadline: number } => ({ deadline: Date.now() + 2000 });
@@ -28,7 +28,7 @@ function put(client: Client, key: string): Promise<unknown> {
 
 /** Retries a put until it succeeds, because a request can time out on a loaded host. */
 function putWithRetry(client: Client, key: string): Promise<unknown> {
-  return eventually(`a put of ${key}`, () => put(client, key));
+  return retryOn(NOT_SERVING, `a put of ${key}`, () => put(client, key));
 }
 
 /**
@@ -40,7 +40,7 @@ async function untilRegistered(cluster: TestCluster): Promise<void> {
     return (await callUnary(client, Maintenance.method.status, {}, shortDeadline()))
       .raftAppliedIndex;
   };
-  await eventually("the directories to be registered", async () => {
+  await retryOn(NOT_SERVING, "the directories to be registered", async () => {
     const applied = await Promise.all(cluster.members.map(appliedIndexOf));
     return applied.every((index) => index >= 2n);
   });
@@ -69,7 +69,7 @@ test("a node that lost its data directory neither votes nor acknowledges writes"
 
   cluster.start(1);
   const { client } = cluster.member(1);
-  const { kvs } = await eventually("nodes 1 and 3 to serve reads", () =>
+  const { kvs } = await retryOn(NOT_SERVING, "nodes 1 and 3 to serve reads", () =>
     callUnary(client, KV.method.range, { key: bytes("a"), rangeEnd: bytes("z") }, shortDeadline()),
   );
   expect(kvs.map(({ key }) => Buffer.from(key).toString())).toEqual(["a", "b", "c"]);
@@ -95,7 +95,7 @@ test("a node that restarts from an older copy of its data directory is rejected 
   // applied. It has acknowledged all earlier ones.
   for (const key of ["after", "later", "last"]) {
     await putWithRetry(other.client, key);
-    await eventually(`${key} to be applied`, async () => {
+    await retryOn(NOT_SERVING, `${key} to be applied`, async () => {
       const request = { key: bytes(key), serializable: true };
       const { kvs } = await callUnary(other.client, KV.method.range, request, shortDeadline());
       return kvs.length > 0;

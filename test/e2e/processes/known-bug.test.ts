@@ -4,12 +4,12 @@
  */
 import { expect, test } from "vitest";
 import { DEMO_BUG_NAMES, findDemoBug } from "../../../tools/mutants/shown.ts";
-import { startPlayground } from "./playground.ts";
-import { stopChildProcess, eventually, startChildProcess } from "./spawn.ts";
+import { stopChildProcess, startChildProcess } from "./spawn.ts";
 import { join } from "node:path";
+import { startStablePlayground } from "./stable-playground.ts";
 
 test("with --bug votes-blindly the playground reports a leader completeness violation", async () => {
-  const playground = await startPlayground([
+  const playground = await startStablePlayground([
     "--nodes",
     "3",
     "--speed",
@@ -19,16 +19,10 @@ test("with --bug votes-blindly the playground reports a leader completeness viol
   ]);
   try {
     expect(playground.running.output()).toContain("Node 1 has a bug: votes are given without");
-    const violations = await eventually(
-      "an invariant violation",
-      async () => {
-        await electStaleNode();
-        const found = await playground.violations();
-        return found.length === 0 ? undefined : found;
-      },
-      200_000,
-    );
-    expect(violations.join("\n")).toContain("leader completeness");
+    await electStaleNode();
+    await expect
+      .poll(async () => (await playground.violations()).join("\n"))
+      .toContain("leader completeness");
   } finally {
     await playground.close();
   }
@@ -41,20 +35,18 @@ test("with --bug votes-blindly the playground reports a leader completeness viol
     let leader = await playground.leader();
     if (leader.id === "1") {
       await playground.call("TransferLeadership", { nodeId: "2" });
-      leader = await playground.leader(["1"]);
+      leader = await playground.successor();
     }
     const staleNodeId = leader.id === "2" ? "3" : "2";
     const groups = [{ nodeIds: ["1", leader.id] }, { nodeIds: [staleNodeId] }];
     await playground.call("Partition", { groups });
     await playground.put("fruit", `${performance.now()}`);
     await playground.call("CrashNode", { nodeId: leader.id });
+    // A restart ends node 1's leader lease, so that it can vote without timing out itself.
+    await playground.call("CrashNode", { nodeId: "1" });
+    await playground.call("RestartNode", { nodeId: "1" });
     await playground.call("Heal");
-    await eventually("another leader", async () => {
-      await playground.call("Campaign", { nodeId: staleNodeId });
-      const nodes = await playground.nodes();
-      return nodes.find(({ id, role }) => id !== leader.id && role === "ROLE_LEADER");
-    });
-    await playground.call("RestartNode", { nodeId: leader.id });
+    expect((await playground.electLeader(["1"])).id).toBe(staleNodeId);
   }
 });
 

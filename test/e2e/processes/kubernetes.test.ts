@@ -99,24 +99,19 @@ async function openStatefulSet() {
      */
     deleteVolume: (ordinal: number) =>
       rmSync(join(directory, `pod-${ordinal}`), { recursive: true }),
-    lead: (id: bigint) =>
-      eventually(`${id} leads`, async () => {
-        const moved = await client.moveLeader(id);
-        if (moved.outcome !== "ok") throw new Error(moved.message);
-        return true;
-      }),
+    lead: (id: bigint) => expect.poll(() => client.moveLeader(id)).toMatchObject({ outcome: "ok" }),
     /**
      * Waits until the members are exactly the given ids, such as `1 4`, and all of them are voters.
      */
     voters: (expected: string) =>
-      eventually(`voters ${expected}`, async () => {
-        const listed = await client.memberList({ linearizable: true });
-        if (listed.outcome !== "ok") throw new Error(listed.message);
-        const { members } = listed.value;
-        const found = members.map(({ ID, isLearner }) => `${ID}${isLearner ? "?" : ""}`).join(" ");
-        if (found !== expected) throw new Error(found);
-        return found;
-      }),
+      expect
+        .poll(async () => {
+          const listed = await client.memberList({ linearizable: true });
+          if (listed.outcome !== "ok") return listed.message;
+          const { members } = listed.value;
+          return members.map(({ ID, isLearner }) => `${ID}${isLearner ? "?" : ""}`).join(" ");
+        })
+        .toBe(expected),
   };
 }
 

@@ -7,33 +7,26 @@ import { expect, onTestFinished, test } from "vitest";
 import { Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { MembershipService } from "@raftarium/protocol/machine";
-import { startCluster, type TestCluster } from "./cluster.ts";
-import { startPlayground, type NodeStatus, type Playground } from "./playground.ts";
+import type { NodeStatus } from "./playground.ts";
 import { eventually } from "./spawn.ts";
 import { Writers } from "./writers.ts";
+import { startStablePlayground, type StablePlayground } from "./stable-playground.ts";
+import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
+import { fireTimer } from "./elections.ts";
 
 const emptyDirectory = () => mkdtempSync(join(tmpdir(), "raftarium-members-"));
 
-async function start(...args: string[]): Promise<Playground> {
-  const playground = await startPlayground(["--speed", "1", ...args]);
+async function start(...args: string[]): Promise<StablePlayground> {
+  const playground = await startStablePlayground(["--speed", "1", ...args]);
   onTestFinished(() => playground.close());
   return playground;
 }
 
-/**
- * Calls a membership RPC with a timeout that is long enough for a loaded host. Repeats the call only
- * if the playground rejects it, without effect, because an election is in progress.
- */
-async function changeMembership(playground: Playground, method: string, body: object = {}) {
-  const { response } = await eventually(`a leader for ${method}`, async () => {
-    const call = playground.call<{ nodeId: string }>(method, body, 60_000);
-    const message = await rejectionMessage(call);
-    return message.includes("expected a leader that a majority") ? undefined : { response: call };
-  });
-  return response;
+function changeMembership(playground: StablePlayground, method: string, body: object = {}) {
+  return playground.call<{ nodeId: string }>(method, body);
 }
 
-async function ids(playground: Playground): Promise<string[]> {
+async function ids(playground: StablePlayground): Promise<string[]> {
   return (await playground.nodes()).map(({ id }) => id);
 }
 
@@ -45,9 +38,18 @@ async function rejectionMessage(call: Promise<unknown>): Promise<string> {
 }
 
 /** Returns the learners of every configuration that the nodes have reported. */
-async function formerLearners(playground: Playground): Promise<number[]> {
+async function formerLearners(playground: StablePlayground): Promise<number[]> {
   return (await playground.recorded()).flatMap(({ body }) =>
     body.kind === "configuration-changed" ? body.configuration.learners : [],
+  );
+}
+
+/** Returns the reason why each candidate of a term began its election. */
+async function campaignReasons(playground: StablePlayground, term: number): Promise<unknown[]> {
+  return (await playground.recorded()).flatMap(({ body }) =>
+    body.kind === "role-changed" && body.role === "candidate" && body.term === term
+      ? [body.why?.kind]
+      : [],
   );
 }
 
@@ -70,7 +72,10 @@ test("a cluster of one grows to five and shrinks to three while clients write", 
   // Remove the leader first, which makes it transfer leadership.
   const first = await playground.leader();
   await changeMembership(playground, "RemoveNode", { nodeId: first.id });
-  const next = await playground.leader([first.id]);
+  const next = await playground.successor();
+  // The leaderless interval is one round of votes: no node waited for its election timeout.
+  expect(Number(next.term)).toBe(Number(first.term) + 1);
+  expect(await campaignReasons(playground, Number(next.term))).toEqual(["leader-handed-over"]);
   await writers.waitForWrites(20);
   const other = (await ids(playground)).find((id) => id !== next.id) ?? "";
   await changeMembership(playground, "RemoveNode", { nodeId: other });
@@ -80,7 +85,7 @@ test("a cluster of one grows to five and shrinks to three while clients write", 
   // Two of the remaining three nodes are a quorum.
   const victim = await playground.leader();
   await playground.call("CrashNode", { nodeId: victim.id });
-  await playground.leader([victim.id]);
+  await playground.electLeader([victim.id]);
   await writers.waitForWrites(20);
   await writers.stop();
   await writers.expectNothingLost();
@@ -99,7 +104,7 @@ test("a wiped node rejoins as a new member and replicates the existing data", as
   expect(after.pid).not.toBe(before.pid);
   expect(await playground.get("kept", "4")).toBe("yes");
   // The new member is a voter, so the cluster tolerates the crash of another node.
-  const leader = await playground.leader();
+  const leader = await playground.electLeader();
   const crashedId = ["1", "3"].find((id) => id !== leader.id) ?? "";
   await playground.call("CrashNode", { nodeId: crashedId });
   await playground.put("kept", "still");
@@ -152,6 +157,7 @@ test("adding nodes preserves the playground's speed, and the membership persists
   expect(await first.call("GetCluster")).toMatchObject({ speed: 0.5 });
   await changeMembership(first, "RemoveNode", { nodeId: "5" });
   await changeMembership(first, "RemoveNode", { nodeId: "1" });
+  await first.electLeader();
   const addresses = (nodes: readonly NodeStatus[]) => nodes.map(({ address }) => address);
   const before = addresses(await first.nodes());
   await first.close();
@@ -169,14 +175,11 @@ test("after a playground restart a demoted node stays a learner, and a node that
   const first = await start(...arguments_);
   await changeMembership(first, "AddNode");
   await changeMembership(first, "AddNode");
-  // The request is idempotent, and fails if the leader changes meanwhile.
-  await eventually("nodes 4 and 5 are demoted", async () => {
-    const client = new Client((await first.leader()).address, credentials.createInsecure());
-    onTestFinished(() => client.close());
-    const voters = { nodeIds: [1n, 2n, 3n] };
-    const deadline = Date.now() + 20_000;
-    return callUnary(client, MembershipService.method.setVoters, voters, { deadline });
-  });
+  const client = new Client((await first.leader()).address, credentials.createInsecure());
+  onTestFinished(() => client.close());
+  const voters = { nodeIds: [1n, 2n, 3n] };
+  const deadline = Date.now() + 20_000;
+  await callUnary(client, MembershipService.method.setVoters, voters, { deadline });
   // The demotion can commit before the demoted nodes have received it.
   await eventually("nodes 4 and 5 have stored their demotion", async () => {
     const nodes = await first.nodes();
@@ -206,15 +209,13 @@ test("after a playground restart a demoted node stays a learner, and a node that
 });
 
 /** Returns the node's response to the Status RPC. */
-function statusOf(cluster: TestCluster, id: number) {
-  const deadline = Date.now() + 2000;
+function statusOf(cluster: StableCluster, id: number) {
+  const deadline = Date.now() + 20_000;
   return callUnary(cluster.member(id).client, Maintenance.method.status, {}, { deadline });
 }
 
 test("removed nodes that keep running do not disrupt the cluster, whether or not they saw their removal", async () => {
-  // Use long election timeouts so that a loaded host does not cause unrelated elections.
-  const timing = { electionTimeoutMinMs: 1500, electionTimeoutMaxMs: 3000 };
-  const cluster = await startCluster(5, { timing });
+  const cluster = await startStableCluster(5);
   onTestFinished(() => cluster.close());
   const leader = await cluster.leader();
   const [awareId = 0, pausedId = 0] = cluster.members
@@ -236,11 +237,7 @@ test("removed nodes that keep running do not disrupt the cluster, whether or not
       { deadline: Date.now() + 10_000 },
     );
   pausedProcess?.kill("SIGSTOP");
-  for (const id of [pausedId, awareId]) {
-    // On a loaded host members can briefly appear inactive, which makes the leader reject the
-    // removal.
-    await eventually(`node ${id} is removed`, () => remove(id));
-  }
+  for (const id of [pausedId, awareId]) await remove(id);
   await eventually(
     "the removed node reports no leader",
     async () => (await statusOf(cluster, awareId)).leader === 0n,
@@ -254,18 +251,21 @@ test("removed nodes that keep running do not disrupt the cluster, whether or not
   expect(logOf(leader.id).match(/"msg":"became leader"/g)).toHaveLength(1);
   const { raftTerm } = await statusOf(cluster, leader.id);
   pausedProcess?.kill("SIGCONT");
-  await eventually(
-    "the node that was paused during its removal reports no leader",
-    async () => (await statusOf(cluster, pausedId)).leader === 0n,
-  );
+  await eventually("the node that was paused to learn of its removal", async () => {
+    await fireTimer(cluster.member(pausedId).client);
+    return logOf(pausedId).includes("was removed from the cluster");
+  });
+  expect((await statusOf(cluster, pausedId)).leader).toBe(0n);
   // The resumed node learns of its removal while looking for a leader, and its error lists the
   // members' addresses.
   const errorMessage = await rejectionMessage(put("x", pausedId));
   expect(errorMessage).toContain(`node ${pausedId} was removed from the cluster`);
   expect(errorMessage).toContain(leader.address);
-  // Keep writing for two election timeouts, which gives both removed nodes time to campaign.
-  const untilMs = performance.now() + 2 * timing.electionTimeoutMaxMs;
-  for (let count = 0; performance.now() < untilMs; count += 1) await put(`k${count}`);
+  // Give both removed nodes several opportunities to campaign.
+  for (let count = 0; count < 5; count += 1) {
+    for (const id of [awareId, pausedId]) await fireTimer(cluster.member(id).client);
+    await put(`k${count}`);
+  }
   const after = await statusOf(cluster, leader.id);
   expect({ leader: after.leader, term: after.raftTerm }).toEqual({
     leader: BigInt(leader.id),
@@ -282,7 +282,7 @@ function loseDirectory(directory: string, id: string): void {
  * Writes a key and waits until all nodes have applied both the write and the entry that registers
  * their data directory ids. Returns the status of node 2.
  */
-async function writeAndReplicate(playground: Playground): Promise<NodeStatus> {
+async function writeAndReplicate(playground: StablePlayground): Promise<NodeStatus> {
   await playground.put("kept", "yes");
   return eventually(
     "all nodes to apply the leader's first entry, the directory ids and the write",
@@ -294,7 +294,10 @@ async function writeAndReplicate(playground: Playground): Promise<NodeStatus> {
 }
 
 /** Waits until node 2 has been replaced by a new voter that has the existing data. */
-async function expectReplaced(playground: Playground, { address }: NodeStatus): Promise<void> {
+async function expectReplaced(
+  playground: StablePlayground,
+  { address }: NodeStatus,
+): Promise<void> {
   await eventually("node 4 to replace node 2 as a voter", async () => {
     const nodes = await playground.nodes();
     const successor = nodes.find(({ id }) => id === "4");
@@ -324,6 +327,7 @@ test("the playground automatically replaces a node whose data directory was dele
   await playground.call("CrashNode", { nodeId: "2" });
   await playground.call("RestartNode", { nodeId: "2" });
   await playground.call("CrashNode", { nodeId: "2" });
+  await playground.electLeader();
   loseDirectory(directory, "2");
   await playground.call("RestartNode", { nodeId: "2" });
   await expectReplaced(playground, before);

@@ -2,21 +2,21 @@
 import { KV, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { beforeAll, expect, test } from "vitest";
-import { startCluster, type Member, type TestCluster } from "./cluster.ts";
+import type { Member } from "./cluster.ts";
 import { eventually } from "./spawn.ts";
+import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 
 const PUT = 'grpc_type="unary",grpc_service="etcdserverpb.KV",grpc_method="Put"';
 const LEADER_CHANGES = "etcd_server_leader_changes_seen_total";
 const FAILED_PROPOSALS = "etcd_server_proposals_failed_total";
 const KEY = new TextEncoder().encode("fruit");
 
-let cluster: TestCluster;
+let cluster: StableCluster;
 beforeAll(async () => {
-  cluster = await startCluster(3, {
+  cluster = await startStableCluster(3, {
     limits: { snapshotEntries: 5 },
-    timing: { requestTimeoutMs: 2000 },
+    timing: { requestTimeoutMs: 5000 },
   });
-  await cluster.leader();
   // Scrape each node once, because a node starts collecting metrics only at its first scrape.
   await Promise.all(cluster.members.map((member) => read(member, LEADER_CHANGES)));
   return () => cluster.close();
@@ -47,17 +47,15 @@ test("no HELP line contains a metric name followed by a number, which a script c
 test("a forwarded write is counted once, and a write that the store rejects is not counted as a failed proposal", async () => {
   const leader = await cluster.leader();
   const follower = runningExcept(leader)[0]!;
-  const error = await put(follower, 7n).catch((reason: unknown) => String(reason));
+  await expect(put(follower, 7n)).rejects.toThrow("lease not found");
   expect(await read(follower, `grpc_server_handling_seconds_count{${PUT}}`)).toBe(1);
   expect(await read(leader, `grpc_server_handling_seconds_count{${PUT}}`)).toBeNaN();
-  // On a busy host, an election can make the write fail before it reaches the store.
-  const wasRejected = String(error).includes("lease not found");
-  expect(await read(follower, FAILED_PROPOSALS)).toBe(wasRejected ? 0 : 1);
+  expect(await read(follower, FAILED_PROPOSALS)).toBe(0);
 });
 
 test("the metrics record WAL fsyncs, snapshot fsyncs and the round-trip time to each peer", async () => {
   const leader = await cluster.leader();
-  for (let count = 0; count < 12; count += 1) await eventually("a put", () => put(leader));
+  for (let count = 0; count < 12; count += 1) await put(leader);
   await untilAbove(leader, "etcd_disk_wal_fsync_duration_seconds_count", 11);
   await untilAbove(leader, "etcd_disk_wal_fsync_duration_seconds_sum", 0);
   await untilAbove(leader, "etcd_disk_backend_commit_duration_seconds_sum", 0);
@@ -81,7 +79,7 @@ test("a leader crash increments the leader change counter and the send failure c
   const before = await read(witness, LEADER_CHANGES);
   expect(before).toBeGreaterThan(0);
   await cluster.kill(old.id);
-  const leader = await cluster.leader();
+  const leader = await cluster.electLeader();
   await untilAbove(witness, LEADER_CHANGES, before);
   await untilAbove(leader, `etcd_network_peer_sent_failures_total{To="${old.id}"}`, 0);
   expect(await read(witness, LEADER_CHANGES)).toBeLessThanOrEqual(

@@ -9,7 +9,7 @@ import { expect, onTestFinished } from "vitest";
 import { stringify } from "yaml";
 import { nodeProgram } from "./cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
+import { eventually, startChildProcess, retryOn, type RunningProcess } from "./spawn.ts";
 import { Writers, type WriterStore } from "./writers.ts";
 
 export type PeerAddresses = Readonly<Record<number, string>>;
@@ -68,7 +68,7 @@ export class OperatedCluster implements WriterStore {
       await cluster.start({ id, address: peers[id]!, name: `node-${id}`, peers });
     }
     for (let at = 0; at < LARGE_VALUE_COUNT; at += 1) {
-      await eventually("a large put", () =>
+      await retryOn(/./, "a large put", () =>
         cluster.put(`large-${at}`, LARGE_VALUE).then(() => true),
       );
     }
@@ -127,7 +127,7 @@ export class OperatedCluster implements WriterStore {
   async client(...args: string[]): Promise<void> {
     const endpoints = [...this.#running.values()].map(({ file }) => file.address).join();
     const command = ["client", "--endpoints", endpoints, ...args];
-    await eventually(args.join(" "), () => this.raftarium(...command).then(() => true));
+    await retryOn(/./, args.join(" "), () => this.raftarium(...command).then(() => true));
   }
 
   /** Adds a learner with an empty data directory, starts it and promotes it. */
@@ -148,7 +148,7 @@ export class OperatedCluster implements WriterStore {
     isDone: (members: PeerAddresses) => boolean,
   ): Promise<void> {
     let failure: unknown;
-    await eventually(`member ${method} ${JSON.stringify(body)}`, async () => {
+    await retryOn(/./, `member ${method} ${JSON.stringify(body)}`, async () => {
       await post(this.#nextAddress(), `cluster/member/${method}`, body).catch(
         (error) => (failure = error),
       );
@@ -174,11 +174,11 @@ export class OperatedCluster implements WriterStore {
   async expectServing(expected: PeerAddresses): Promise<void> {
     await expect.poll(() => this.members().catch(String)).toEqual(expected);
     for (const address of Object.values(expected)) {
-      await eventually(`a put through ${address}`, () =>
+      await retryOn(/./, `a put through ${address}`, () =>
         post(address, "kv/put", { key: btoa("up"), value: btoa(address) }),
       );
       const key = btoa(`large-${LARGE_VALUE_COUNT - 1}`);
-      const { kvs } = await eventually(`a get through ${address}`, () =>
+      const { kvs } = await retryOn(/./, `a get through ${address}`, () =>
         post<{ kvs: { value: string }[] }>(address, "kv/range", { key }),
       );
       expect(atob(kvs[0]!.value)).toBe(LARGE_VALUE);
@@ -190,7 +190,7 @@ export class OperatedCluster implements WriterStore {
   }
 
   async get(key: string): Promise<string | null> {
-    const { kvs } = await eventually(`a get of ${key}`, () =>
+    const { kvs } = await retryOn(/./, `a get of ${key}`, () =>
       post<{ kvs?: { value: string }[] }>(this.#nextAddress(), "kv/range", { key: btoa(key) }),
     );
     return kvs === undefined ? null : atob(kvs[0]!.value);

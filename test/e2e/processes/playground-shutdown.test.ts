@@ -5,14 +5,15 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { playgroundOf, startPlayground, type Playground } from "./playground.ts";
+import { playgroundOf, type Playground } from "./playground.ts";
 import { consecutiveFreePorts } from "@raftarium/supervisor";
 import { eventually, startChildProcess } from "./spawn.ts";
+import { startStablePlayground, type StablePlayground } from "./stable-playground.ts";
 
 const main = join(import.meta.dirname, "../../../apps/playground/src/main.ts");
 
-async function start(...args: string[]): Promise<Playground> {
-  const playground = await startPlayground(["--nodes", "3", "--speed", "1", ...args]);
+async function start(...args: string[]): Promise<StablePlayground> {
+  const playground = await startStablePlayground(["--nodes", "3", "--speed", "1", ...args]);
   onTestFinished(() => playground.close());
   return playground;
 }

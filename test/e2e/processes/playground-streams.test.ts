@@ -7,14 +7,22 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { NodeClient } from "./node-client.ts";
-import { base64Of, startPlayground, type Playground } from "./playground.ts";
+import { base64Of } from "./playground.ts";
 import { eventually } from "./spawn.ts";
+import { startStablePlayground, type StablePlayground } from "./stable-playground.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "raftarium-told-"));
-let playground: Playground;
+let playground: StablePlayground;
 
 beforeAll(async () => {
-  playground = await startPlayground(["--nodes", "3", "--speed", "1", "--data-dir", directory]);
+  playground = await startStablePlayground([
+    "--nodes",
+    "3",
+    "--speed",
+    "1",
+    "--data-dir",
+    directory,
+  ]);
 });
 
 afterAll(() => playground?.close());
@@ -66,7 +74,7 @@ test("the playground reports an invariant violation when a majority loses acknow
   const { id: leader } = await playground.leader();
   const others = (await playground.nodes()).map(({ id }) => id).filter((id) => id !== leader);
   expect(await playground.violations()).toEqual([]);
-  for (const nodeId of [leader, ...others]) await playground.call("StopNode", { nodeId });
+  for (const nodeId of [leader, ...others]) await playground.call("CrashNode", { nodeId });
   for (const id of others) {
     // Delete the whole log: a node that detects a partially missing log does not start.
     const dataDir = join(directory, `node-${id}`);
@@ -75,6 +83,9 @@ test("the playground reports an invariant violation when a majority loses acknow
     }
   }
   await Promise.all(others.map((nodeId) => playground.call("RestartNode", { nodeId })));
+  // The wiped nodes count their terms from the beginning again.
+  playground.allowElections();
+  await playground.electLeader();
   const reported = await eventually("an invariant violation", async () => {
     const violations = await playground.violations();
     return violations.length > 0 ? violations : undefined;

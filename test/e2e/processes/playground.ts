@@ -4,7 +4,14 @@ import { join } from "node:path";
 import type { ClusterView, Observation } from "@raftarium/observer";
 import { viewOf } from "@raftarium/observer/testing";
 import { consecutiveFreePorts } from "@raftarium/supervisor";
-import { stopChildProcess, eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
+import {
+  stopChildProcess,
+  eventually,
+  startChildProcess,
+  retryOn,
+  CONNECTION_FAILED,
+  type RunningProcess,
+} from "./spawn.ts";
 
 export interface NodeStatus {
   readonly id: string;
@@ -75,6 +82,7 @@ export class RpcError extends Error {
   }
 }
 
+const REQUEST_TIMEOUT_MS = 60_000;
 const READY = /^Raftarium is ready at (http:\S+)$/m;
 
 const root = join(import.meta.dirname, "../../..");
@@ -88,10 +96,17 @@ const PORT_COUNT = 20;
 
 /**
  * Starts the playground on free ports, as `pnpm start` or `pnpm dev` would, and waits for its ready
- * line.
+ * line. The nodes have production timeouts; most tests use `startStablePlayground` instead.
+ *
+ * @param whileStarting runs once the playground responds, which is before it has a leader.
  */
-export async function startPlayground(args: readonly string[] = []): Promise<Playground> {
-  const port = String(await consecutiveFreePorts(PORT_COUNT));
+export async function startPlayground(
+  args: readonly string[] = [],
+  whileStarting?: (playground: Playground) => Promise<unknown>,
+): Promise<Playground> {
+  const port = args.includes("--port")
+    ? args[args.indexOf("--port") + 1]!
+    : String(await consecutiveFreePorts(PORT_COUNT));
   const main = join(root, "apps/playground/src/main.ts");
   // Give the playground its own session, like a terminal, so that tests do not starve its nodes.
   const running = startChildProcess(
@@ -101,7 +116,19 @@ export async function startPlayground(args: readonly string[] = []): Promise<Pla
     undefined,
     true,
   );
-  const playground = await playgroundOf(running);
+  const prepare = async (): Promise<void> => {
+    if (whileStarting === undefined) return;
+    const starting = playgroundAt(`http://localhost:${port}`, running);
+    const isServing = async () => (await fetch(starting.url, { method: "HEAD" })).status !== 503;
+    await retryOn(CONNECTION_FAILED, "the playground to listen", isServing, READY_MS_MAX);
+    await whileStarting(starting);
+  };
+  const [playground] = await Promise.all([playgroundOf(running), prepare()]).catch(
+    async (error: unknown) => {
+      await stopChildProcess(running);
+      throw error;
+    },
+  );
   return {
     ...playground,
     async close() {
@@ -143,7 +170,7 @@ function playgroundAt(url: string, running: RunningProcess): Playground {
   async function post<Result>(
     path: string,
     body: object,
-    { nodeId, timeoutMs = 10_000 }: RequestOptions = {},
+    { nodeId, timeoutMs = REQUEST_TIMEOUT_MS }: RequestOptions = {},
   ): Promise<Result> {
     const response = await fetch(`${url}/${path}`, {
       method: "POST",
@@ -163,7 +190,7 @@ function playgroundAt(url: string, running: RunningProcess): Playground {
   const playground: Playground = {
     url,
     running,
-    call: (method, body = {}, timeoutMs = 10_000) =>
+    call: (method, body = {}, timeoutMs = REQUEST_TIMEOUT_MS) =>
       post(`raftarium.playground.v1.PlaygroundService/${method}`, body, { timeoutMs }),
     async nodes() {
       const { nodes } = await playground.call<{ nodes: NodeStatus[] }>("GetCluster");

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { unusedPeerAddresses, OperatedCluster } from "./operated-cluster.ts";
 import type { PeerAddresses } from "./operated-cluster.ts";
-import { eventually } from "./spawn.ts";
+import { eventually, retryOn } from "./spawn.ts";
 
 test("members are added, replaced and removed without losing a write", async () => {
   const { cluster, peers, writers } = await OperatedCluster.found();
@@ -73,7 +73,7 @@ test("nodes change their addresses in each documented way, and a stale copy that
 
   // Move one node after announcing its new address with `member update`.
   peers = { ...peers, 3: moved[3]! };
-  await eventually("node 3's new address to be announced", async () => {
+  await retryOn(/leader/, "node 3's new address to be announced", async () => {
     // A leader cannot change its own address.
     await cluster.client("move-leader", "1");
     const update = ["client", "--endpoints", founded[1]!, "member", "update", "3", moved[3]!];

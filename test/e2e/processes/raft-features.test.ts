@@ -1,15 +1,16 @@
 /**
  * Tests optional Raft features on real processes: leader priority, lease reads and the limit on
- * uncommitted bytes.
+ * uncommitted bytes. The first two depend on election timeouts in real time, so this file runs alone.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import type { ServiceError } from "@grpc/grpc-js";
-import { KV, Maintenance } from "@raftarium/protocol/etcd";
+import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { afterEach, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { startCluster, type Member, type TestCluster } from "./cluster.ts";
 import { eventually } from "./spawn.ts";
+import { startStableCluster } from "./stable-cluster.ts";
 
 let cluster: TestCluster;
 afterEach(() => cluster.close());
@@ -58,31 +59,22 @@ test("with lease reads every node returns the last acknowledged write, before an
 
 test("a leader without a quorum rejects writes above uncommittedBytesMax, and writes succeed once the quorum is back", async () => {
   const limits = { uncommittedBytesMax: 4096 };
-  cluster = await startCluster(3, { limits });
+  cluster = await startStableCluster(3, { limits });
   const value = new Uint8Array(1000);
-  // The first few writes enter the log and have an unknown outcome; the rest are rejected with no
-  // effect. Retry the whole attempt if the leader notices the loss of its quorum before it handles
-  // the writes.
-  const rejections = await eventually("at least 15 of 20 writes are rejected", async () => {
-    const leader = await cluster.leader();
-    const others = cluster.members.filter((member) => member !== leader);
-    for (const { process } of others) process?.child.kill("SIGSTOP");
-    const attempts = Array.from({ length: 20 }, (_, at) =>
-      put(leader, `k${at}`, value).then(
-        () => null,
-        (error: unknown) => error as ServiceError,
-      ),
-    );
-    const errors = await Promise.all(attempts);
-    for (const { process } of others) process?.child.kill("SIGCONT");
-    const found = errors.filter((error) => error?.details === "etcdserver: too many requests");
-    return found.length >= 15 ? found : undefined;
-  });
-  for (const error of rejections) {
-    expect(error?.metadata.get("raftarium-outcome")).toEqual(["failed"]);
+  const leader = await cluster.leader();
+  const others = cluster.members.filter((member) => member !== leader);
+  for (const { process } of others) process?.child.kill("SIGSTOP");
+  // The first few writes enter the log and wait for the quorum; the rest are rejected with no effect.
+  const rejections: ServiceError[] = [];
+  const attempts = Array.from({ length: 20 }, (_, at) =>
+    put(leader, `k${at}`, value).catch((error: ServiceError) => rejections.push(error)),
+  );
+  await expect.poll(() => rejections.length).toBeGreaterThanOrEqual(15);
+  for (const { process } of others) process?.child.kill("SIGCONT");
+  await Promise.all(attempts);
+  for (const { details, metadata } of rejections) {
+    expect(details).toBe("etcdserver: too many requests");
+    expect(metadata.get("raftarium-outcome")).toEqual(["failed"]);
   }
-  const next = await eventually("a leader", () => cluster.leader());
-  await eventually("writes succeed again", () => put(next, "again", value));
-  const status = await callUnary(next.client, Maintenance.method.status, {});
-  expect(status.leader).not.toBe(0n);
+  await put(leader, "again", value);
 });

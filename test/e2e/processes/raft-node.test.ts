@@ -6,16 +6,16 @@ import { Client, Metadata, credentials, status as Status, type ServiceError } fr
 import { KV, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { beforeAll, describe, expect, test } from "vitest";
-import { nodeProgram, startCluster, type Member, type TestCluster } from "./cluster.ts";
+import { nodeProgram, type Member } from "./cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
 import { eventually, startChildProcess } from "./spawn.ts";
+import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-let cluster: TestCluster;
+let cluster: StableCluster;
 beforeAll(async () => {
-  cluster = await startCluster(3);
-  await cluster.leader();
+  cluster = await startStableCluster(3);
   return () => cluster.close();
 });
 
@@ -77,10 +77,11 @@ describe("a manually started cluster", () => {
     leader.process?.child.kill("SIGTERM");
     expect(await leader.process?.ended).toBe(0);
     leader.process = null;
-    const next = await cluster.leader();
+    const next = await cluster.successor();
     const { kvs } = await callUnary(next.client, KV.method.range, { key: bytes("kept") });
     expect(kvs.map(({ value }) => new TextDecoder().decode(value))).toEqual(["yes"]);
     cluster.start(leader.id);
+    await cluster.leader();
     const lastIndex = (await callUnary(next.client, Maintenance.method.status, {})).raftIndex;
     await eventually("the node to have caught up", async () => {
       const status = await callUnary(leader.client, Maintenance.method.status, {});
@@ -137,6 +138,7 @@ describe("a manually started cluster", () => {
     const { code, output } = await runUntilExit(["--config", config]);
     const after = readIncarnation();
     cluster.start(3);
+    await cluster.electLeader();
     expect(code).toBe(1);
     expect(output).toContain('expected files of node 2 of cluster "test"');
     expect(after).toBe(before);
@@ -265,6 +267,7 @@ test("a node serves metrics and health checks on the configured metrics address"
     `${readFileSync(member.config, "utf8")}metrics: { listen: ${metricsAddress} }\n`,
   );
   cluster.start(2);
+  await cluster.electLeader();
   const metrics = await eventually("metrics of a node that has applied something", async () => {
     const text = await (await fetch(`http://${metricsAddress}/metrics`)).text();
     return Number(/^raftarium_applied_index (\d+)$/m.exec(text)?.[1]) > 0 ? text : undefined;

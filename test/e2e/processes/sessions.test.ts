@@ -6,21 +6,20 @@ import { openSession, type RaftClient, type WriteSession } from "@raftarium/clie
 import { connectNodes } from "@raftarium/client/connect";
 import { KV } from "@raftarium/protocol/etcd";
 import { beforeAll, expect, test } from "vitest";
-import { startCluster, type TestCluster } from "./cluster.ts";
 import { startChildProcess } from "./spawn.ts";
+import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 
 const WRITERS = 8;
 /** The number of leader faults. The test alternates between killing and pausing the leader. */
 const FAULT_COUNT = 4;
 
-let cluster: TestCluster;
+let cluster: StableCluster;
 let client: RaftClient;
 
 beforeAll(async () => {
   // Take snapshots often, so that session state is restored from snapshots as well as from the log.
   const limits = { snapshotEntries: 100, trailingEntries: 10 };
-  cluster = await startCluster(3, { limits });
-  await cluster.leader();
+  cluster = await startStableCluster(3, { limits });
   const options = { timeoutMs: 60_000, readAttemptMs: 1000 };
   const connection = connectNodes(cluster.addresses, options);
   ({ client } = connection);
@@ -70,9 +69,11 @@ test("a retried write is applied exactly once while leaders are killed and pause
       .toBeGreaterThan(before + 100);
     if (round % 2 === 0) {
       await cluster.kill(leader.id);
+      await cluster.electLeader();
       cluster.start(leader.id);
     } else {
       leader.process?.child.kill("SIGSTOP");
+      await cluster.electLeader([leader.id]);
       const after = counts.reduce((sum, count) => sum + count, 0);
       await expect
         .poll(() => counts.reduce((sum, count) => sum + count, 0))
@@ -97,7 +98,7 @@ test("a session deduplicates a write after log compaction and a restart of all n
   }
   for (const { id } of cluster.members) await cluster.kill(id);
   for (const { id } of cluster.members) cluster.start(id);
-  await cluster.leader();
+  await cluster.electLeader();
   const headers = {
     "raftarium-session": `${session.id}`,
     "raftarium-sequence": "1",

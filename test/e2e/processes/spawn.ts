@@ -9,30 +9,50 @@ const DEADLINE_MS = 60_000;
 
 type NotReady = false | null | undefined;
 
+type Probe<T> = () => Promise<T | NotReady> | T | NotReady;
+
 /**
  * Polls `probe` until it returns a value other than false, null or undefined, and returns that
- * value. Errors from `probe` are retried, and the last one is included in the timeout error.
+ * value. An error from `probe`, such as a failed assertion, ends the wait.
  */
-export async function eventually<T>(
+export function eventually<T>(
   description: string,
-  probe: () => Promise<T | NotReady> | T | NotReady,
+  probe: Probe<T>,
   deadlineMs = DEADLINE_MS,
 ): Promise<T> {
-  const started = performance.now();
-  let lastError: unknown = "none";
+  return retryOn(null, description, probe, deadlineMs);
+}
+
+/** The errors of grpc-js and `fetch` for a process that has exited or is not listening yet. */
+export const CONNECTION_FAILED =
+  /No connection established|Connection dropped|ECONNREFUSED|ECONNRESET|EPIPE|fetch failed/;
+
+/** The gRPC errors of a cluster that is starting or electing a leader, with production timeouts. */
+export const NOT_SERVING = /UNAVAILABLE|DEADLINE_EXCEEDED/;
+
+/** Like `eventually`, but also repeats `probe` after an error that matches `expected`. */
+export async function retryOn<T>(
+  expected: RegExp | null,
+  description: string,
+  probe: Probe<T>,
+  deadlineMs = DEADLINE_MS,
+): Promise<T> {
+  const startedMs = performance.now();
+  let cause: unknown;
   for (;;) {
     try {
       const found = await probe();
       if (found !== false && found !== null && found !== undefined) return found;
     } catch (error) {
-      lastError = error;
+      if (expected?.test(String(error)) !== true) throw error;
+      cause = error;
     }
-    if (performance.now() - started > deadlineMs) {
-      throw new Error(
-        `timed out after ${deadlineMs} ms waiting for: ${description} (last error: ${String(lastError)})`,
-      );
+    const waitedMs = performance.now() - startedMs;
+    if (waitedMs > deadlineMs) {
+      throw new Error(`timed out after ${deadlineMs} ms waiting for: ${description}`, { cause });
     }
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    // Poll less often during a long wait, which the polling itself would prolong on a busy host.
+    await new Promise((resolve) => setTimeout(resolve, Math.min(20 + waitedMs / 20, 250)));
   }
 }
 

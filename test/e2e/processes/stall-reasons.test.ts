@@ -5,13 +5,14 @@
 import { diagnoseNode } from "@raftarium/observer";
 import { formatDiagnosis } from "@raftarium/narration";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { startPlayground, type Playground } from "./playground.ts";
 import { eventually } from "./spawn.ts";
+import { startStablePlayground, type StablePlayground } from "./stable-playground.ts";
+import { DEFAULT_TIMING } from "@raftarium/faults";
 
-let playground: Playground;
+let playground: StablePlayground;
 
 beforeAll(async () => {
-  playground = await startPlayground(["--nodes", "3", "--speed", "1"]);
+  playground = await startStablePlayground(["--nodes", "3", "--speed", "1"]);
 });
 
 afterAll(() => playground.close());
@@ -39,6 +40,9 @@ test("the web UI explains a slow disk, an isolated leader and a lost quorum", as
   await waitForExplanation(first, "waits for its disk");
   await playground.call("SetDisk", { nodeId: first });
 
+  // The remaining explanations appear after election timeouts, whichever node leads by then.
+  playground.allowElections();
+  await playground.call("SetTiming", { timing: DEFAULT_TIMING });
   await playground.call("Partition", {
     groups: [{ nodeIds: [leader] }, { nodeIds: [first, second] }],
   });

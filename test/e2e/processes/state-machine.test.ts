@@ -7,20 +7,21 @@ import { callServerStream, callUnary } from "@raftarium/grpc";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { ObserverService, type NodeView } from "@raftarium/protocol/observer";
 import { beforeAll, expect, test } from "vitest";
-import { startCluster, type Member, type TestCluster } from "./cluster.ts";
+import type { Member } from "./cluster.ts";
 import { eventually } from "./spawn.ts";
+import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
+import { controlMetadata } from "./elections.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-let cluster: TestCluster;
+let cluster: StableCluster;
 beforeAll(async () => {
-  cluster = await startCluster(3, {
+  cluster = await startStableCluster(3, {
     stateMachine: join(import.meta.dirname, "../../../examples/counter/counter.ts"),
     // Take snapshots often, so that restarts and lagging nodes recover from a snapshot.
     limits: { snapshotEntries: 5, trailingEntries: 0 },
   });
-  await cluster.leader();
   return () => cluster.close();
 });
 
@@ -44,7 +45,12 @@ async function query(member: Member, name: string, serializable = false): Promis
 
 function viewOf(member: Member): Promise<NodeView> {
   return new Promise((resolve, reject) => {
-    const stream = callServerStream(member.client, ObserverService.method.observe, {});
+    const stream = callServerStream(
+      member.client,
+      ObserverService.method.observe,
+      {},
+      { metadata: controlMetadata() },
+    );
     stream.on("error", reject);
     stream.on("data", ({ observations }: { observations: { body?: unknown }[] }) => {
       for (const { body } of observations as { body: { case?: string; value?: unknown } }[]) {
@@ -77,8 +83,6 @@ test("a command that the state machine rejects returns a normal result and chang
 test("observers see a custom state machine's own descriptions of its commands and state", async () => {
   const leader = await cluster.leader();
   await propose(leader, "add pears 7");
-  // If leadership has moved, only a linearizable query makes this node wait for the command.
-  await query(leader, "pears");
   const view = await viewOf(leader);
   expect(view.rows.map(({ key, value }) => [key, value])).toContainEqual(["pears", "7"]);
   // A command that triggers a snapshot is compacted at once, and the next one stays in the log.
@@ -104,11 +108,12 @@ test("a custom state machine survives a leader crash, and the restarted node cat
   const crashed = await cluster.leader();
   expect(await propose(crashed, "add nuts 1")).toBe("1");
   await cluster.kill(crashed.id);
-  const next = await cluster.leader();
+  const next = await cluster.electLeader();
   for (let value = 2; value <= 20; value += 1) {
     expect(await propose(next, "add nuts 1")).toBe(String(value));
   }
   cluster.start(crashed.id);
+  await cluster.leader();
   await eventually(
     "the restarted node has caught up",
     async () => (await query(crashed, "nuts", true)) === "20",
@@ -129,6 +134,7 @@ test("a backup records the name of the state machine", async () => {
 test("a node configured with a different state machine rejects its data directory and fails the peer handshake", async () => {
   const member = cluster.member(3);
   await cluster.kill(3);
+  await cluster.electLeader();
   const config = readFileSync(member.config, "utf8");
   writeFileSync(member.config, config.replace(/stateMachine: .*/, "stateMachine: kv"));
   cluster.start(3);

@@ -18,12 +18,12 @@ import { createAuthority, type TestAuthority } from "@raftarium/grpc/testing";
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { parse, stringify } from "yaml";
 import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
-import { startCluster, type TestCluster } from "./cluster.ts";
 import { playgroundOf } from "./playground.ts";
 import { stopChildProcess, eventually, startChildProcess } from "./spawn.ts";
+import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 
 let authority: TestAuthority;
-let cluster: TestCluster;
+let cluster: StableCluster;
 /** The nodes' TLS files. The variable `ann` holds the TLS files of the client user "ann". */
 let tls: { certFile: string; keyFile: string; trustedCaFile: string };
 let ann: typeof tls;
@@ -33,8 +33,7 @@ beforeAll(async () => {
   const trustedCaFile = authority.file;
   tls = { ...authority.node("node"), trustedCaFile };
   ann = { ...authority.client("ann"), trustedCaFile };
-  cluster = await startCluster(3);
-  await cluster.leader();
+  cluster = await startStableCluster(3);
   return () => cluster.close();
 });
 
@@ -43,7 +42,8 @@ async function restart(id: number, extraSettings: object): Promise<void> {
   const member = cluster.member(id);
   await stopChildProcess(member.process!);
   const config = parse(readFileSync(member.config, "utf8")) as object;
-  writeFileSync(member.config, stringify({ ...config, ...extraSettings }));
+  // Without `attach`, the web UI needs nothing but its certificate.
+  writeFileSync(member.config, stringify({ ...config, attach: undefined, ...extraSettings }));
   cluster.start(id);
   const { client, close } = connectNodes([member.address], { tls: ann });
   await eventually(`node ${id} has a leader`, async () => {
@@ -84,6 +84,8 @@ function startWriter(options: ConnectOptions): { stop(): Promise<Outcome<unknown
 }
 
 test("no write fails during a rolling migration from plaintext to TLS", async () => {
+  // A leader that restarts transfers leadership.
+  cluster.allowElections();
   const plain = startWriter({});
   for (const id of [1, 2, 3]) await restart(id, { tls: { ...tls, allowPlain: true } });
   const secure = startWriter({ tls: ann });

@@ -9,14 +9,14 @@ import { PlaygroundService } from "@raftarium/protocol/playground";
 import { COPY_RESTORED_US, SimulatedCluster } from "@raftarium/simulator/cluster";
 import type { ClusterCopy, CopiedMessage, CopiedProcess } from "@raftarium/simulator/cluster";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { startPlayground, type Playground } from "./playground.ts";
+import { startStablePlayground, type StablePlayground } from "./stable-playground.ts";
 
 const TIMES = Number(process.env["WHAT_IF_TIMES"] ?? 3);
 
-let playground: Playground;
+let playground: StablePlayground;
 
 beforeAll(async () => {
-  playground = await startPlayground(["--nodes", "5", "--speed", "1"]);
+  playground = await startStablePlayground(["--nodes", "5", "--speed", "1"]);
 });
 
 afterAll(() => playground.close());
@@ -74,7 +74,7 @@ test(
       await service.thaw({});
       if (time % 3 === 0) await service.restartNode({ nodeId });
       else if (time % 3 === 1) await service.resumeNode({ nodeId });
-      await playground.leader();
+      await playground.electLeader();
     }
   },
 );

@@ -9,18 +9,17 @@ import { bytesOf } from "@raftarium/kv";
 import { build } from "esbuild";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { missingCommand, testUnless } from "../../support/requirements.ts";
-import { startCluster, type TestCluster } from "./cluster.ts";
-import { stopChildProcess, eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
+import { stopChildProcess, startChildProcess, type RunningProcess } from "./spawn.ts";
+import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const example = join(root, "examples/your-own-program");
 const directory = mkdtempSync(join(tmpdir(), "raftarium-programs-"));
 const running: RunningProcess[] = [];
-let cluster: TestCluster;
+let cluster: StableCluster;
 
 beforeAll(async () => {
-  cluster = await startCluster(3);
-  await cluster.leader();
+  cluster = await startStableCluster(3);
 });
 afterAll(async () => {
   await Promise.all(running.map((program) => stopChildProcess(program)));
@@ -50,18 +49,14 @@ function start(program: string, ...args: readonly string[]): RunningProcess {
   return started;
 }
 
-function waitForOutput(program: RunningProcess, pattern: string | RegExp): Promise<string> {
-  return eventually(`the program prints ${pattern}`, () => {
-    const found = program.output().match(pattern)?.[0];
-    if (found === undefined) throw new Error(program.output());
-    return found;
-  });
+async function waitForOutput(program: RunningProcess, pattern: string | RegExp): Promise<void> {
+  await expect.poll(() => program.output()).toMatch(pattern);
 }
 
 async function replaceLeader(): Promise<void> {
   const { id } = await cluster.leader();
   await cluster.kill(id);
-  await cluster.leader();
+  await cluster.electLeader();
   cluster.start(id);
 }
 
@@ -106,7 +101,7 @@ pythonTest("watch.py sees every put once while each node is killed in turn", asy
   await waitForOutput(watching, /PUT seen 1/);
   for (const { id } of cluster.members) {
     await cluster.kill(id);
-    await put(`without ${id}`);
+    await Promise.all([put(`without ${id}`), cluster.electLeader()]);
     cluster.start(id);
     await cluster.leader();
   }
