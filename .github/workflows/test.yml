@@ -41,3 +41,24 @@ jobs:
           name: test-reports-${{ strategy.job-index }}
           path: .test-reports
           include-hidden-files: true
+
+  macos:
+    name: pnpm test on macOS
+    runs-on: macos-15
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v7.0.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6.0.0
+        with:
+          node-version: 24
+      # The runner has Google Chrome. With CI=true, a test that needs Linux would fail instead of
+      # being skipped.
+      - run: CI=false npx --yes pnpm@12 test
+      - uses: actions/upload-artifact@v7.0.1
+        if: ${{ failure() }}
+        with:
+          name: test-reports-macos
+          path: .test-reports
+          include-hidden-files: true

@@ -67,7 +67,7 @@ async function runBlock(terminals: Terminals, block: CodeBlock): Promise<void> {
     else if (annotations.has("terminals")) await start(terminals, command, READY);
     else if (annotations.has("serves") && line === lines.at(-1)) {
       await terminals.interrupt(await start(terminals, command, SERVING));
-    } else if (line.includes("# until Ctrl-C")) {
+    } else if (annotations.has("watches") && line === lines.at(-1)) {
       expect(await terminals.interrupt(await start(terminals, command, /./)), command).toBe(0);
     } else if (annotations.has("again"))
       await retryOn(NOT_READY, command, () => terminals.exec(command));

@@ -8,6 +8,7 @@
  *     ```sh with=nodes again        may fail at first; retry until it succeeds
  *     ```sh after=nodes             run after the setup "nodes" has exited
  *     ```sh serves                  the last command prints its address, and is then interrupted
+ *     ```sh watches                 the last command prints something, and exits with 0 on Ctrl-C
  *     ```sh skip="ten minutes"      do not run, for this reason; options are checked against --help
  *     ```yaml file=node4.yaml       save the block under this file name
  */

@@ -45,7 +45,7 @@ for (const command of mentionedCommands) {
 
 const PATH = String.raw`((?:apps|config|packages|protos|test|tools)/[\w./-]+)`;
 const PATH_IN_CODE = new RegExp(`\`${PATH}\``, "g");
-const PATH_IN_COMMAND = new RegExp(`^pnpm [^#\\n]*? ${PATH}`, "gm");
+const PATH_IN_COMMAND = new RegExp(`(?:^|\`)pnpm [^\`\\n]*? ${PATH}`, "gm");
 
 test("every file that the docs mention exists", () => {
   const missing = documents.flatMap(({ file, text }) =>
@@ -78,6 +78,17 @@ test("the docs show commands only in fenced sh blocks, where they are tested", (
     ),
   );
   expect(untested).toEqual([]);
+});
+
+test("no shell block has a comment or `$name:`, which interactive zsh reads differently than bash", () => {
+  const found = documents.flatMap(({ file, text }) =>
+    // This includes the indented blocks of lists.
+    (text.match(/^ *```sh\b[^]*?^ *```$/gm) ?? [])
+      .flatMap((block) => block.split("\n"))
+      .filter((line) => /(^|\s)#\s|\$\w+:[a-zA-Z]/.test(line))
+      .map((line) => `${file}: ${line}`),
+  );
+  expect(found).toEqual([]);
 });
 
 test.each([...optionsByCommand])(
