@@ -1,4 +1,5 @@
 /** Tests the fast path for bidirectional calls with a raw HTTP/2 client. */
+import { randomFillSync } from "node:crypto";
 import { once } from "node:events";
 import { connect, constants, type IncomingHttpHeaders } from "node:http2";
 import { Server, status as Status } from "@grpc/grpc-js";
@@ -94,7 +95,7 @@ test("a call ends at its deadline", async () => {
 
 test("a response of small and large chunks arrives as one message", async () => {
   const { stream, call } = await openCall();
-  const chunks = [3, 20_000, 30_000, 5].map((length, at) => new Uint8Array(length).fill(at));
+  const chunks = [3, 20_000, 30_000, 5].map((length) => randomFillSync(new Uint8Array(length)));
   call.write(new Chunks(chunks));
   call.end();
   const received = Buffer.concat(await stream.toArray());

@@ -2,6 +2,7 @@
  * Tests of internals that clients cannot observe: pruning, key names, and the command and result
  * codecs.
  */
+import { randomFillSync } from "node:crypto";
 import * as fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { bytesOf, compareBytes, decodedText, nameOf } from "@raftarium/bytes";
@@ -74,16 +75,17 @@ describe("pruning", () => {
 
   test("a snapshot splits a key's long history into chunks and ignores later writes", () => {
     const [machine, copy] = [createKv(), createKv()];
-    const put = (key: string, fill: number) =>
-      machine.apply(encodePut(bytesOf(key), new Uint8Array(40_000).fill(fill)), 1);
-    for (let round = 0; round < 20; round += 1) for (const key of ["a", "b"]) put(key, round);
-    const bytesIn = (chunks: Iterable<Uint8Array>) => [...chunks].flatMap((one) => [...one]).join();
+    const put = (key: string) =>
+      machine.apply(encodePut(bytesOf(key), randomFillSync(new Uint8Array(40_000))), 1);
+    for (let round = 0; round < 20; round += 1) for (const key of ["a", "b"]) put(key);
+    const bytesIn = (chunks: Iterable<Uint8Array>) =>
+      Array.from(chunks, (chunk) => Buffer.from(chunk).toString("hex")).join("");
     const before = bytesIn(machine.snapshot());
     const restoring = copy.restore();
     for (const chunk of machine.snapshot()) {
       expect(chunk.length).toBeLessThan(150_000);
       restoring.write(chunk);
-      put("a", 99);
+      put("a");
       compactNow(machine);
       pruneFully(machine);
     }
@@ -96,11 +98,11 @@ describe("pruning", () => {
     const machine = createKv();
     machine.apply(encodeCommand({ kind: "lease-grant", id: 7n, ttl: 60 }), 1);
     const commands = [70_000, 3, 70_001, 70_002].flatMap((size, at) => [
-      encodePut(bytesOf("a"), new Uint8Array(size).fill(at)),
+      encodePut(bytesOf("a"), randomFillSync(new Uint8Array(size))),
       encodeCommand({
         kind: "put",
         key: bytesOf(`b${at}`),
-        value: new Uint8Array(size),
+        value: randomFillSync(new Uint8Array(size)),
         lease: 7n,
       }),
     ]);

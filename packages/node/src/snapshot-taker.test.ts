@@ -97,6 +97,8 @@ test("firstSnapshotFraction lowers the threshold once after a start, a requested
   const configuration = { voters: [1], votersOutgoing: [], learners: [], addresses: {} };
   taker.restored({ index: 50, term: 1, configuration, configurationIndex: 0 });
   applyRange(51, 65);
+  // A snapshot follows 4 entries after the start (0), the request (20) and the installation (50),
+  // and otherwise 10 entries after the previous one.
   expect(saved).toEqual([4, 14, 20, 24, 34, 54, 64]);
 });
 

@@ -90,7 +90,10 @@ describe("the tape", () => {
 
   test("the timeline returns the same model object until the timeline changes", () => {
     const tape = createTape();
-    expect(tape.model()).toBe(tape.model());
+    const before = tape.model();
+    expect(tape.model()).toBe(before);
+    for (const observation of observed([leads(1, 1)])) tape.take(observation);
+    expect(tape.model()).not.toBe(before);
   });
 
   test("a timeline that is built in two parts equals one built in a single pass, for every split point", () => {

@@ -1,4 +1,5 @@
 /** Tests the on-disk encodings (checksums, WAL frames and snapshot headers) and TermRanges. */
+import { randomFillSync } from "node:crypto";
 import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
@@ -123,7 +124,7 @@ describe("frames", () => {
     "a WAL frame shares the data of large entries instead of copying it: sizes %j",
     (sizes) => {
       const entries = sizes.map((size, at) => {
-        const data = new Uint8Array(size).fill(at + 1);
+        const data = randomFillSync(new Uint8Array(size));
         return { index: at + 1, term: 1, kind: "command" as const, data };
       });
       const builder = new FrameBuilder();

@@ -1,4 +1,5 @@
 /** Tests how nodes handle a full disk, by giving each node its own small file system. */
+import { createHash } from "node:crypto";
 import { appendFileSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -40,12 +41,16 @@ afterEach(async () => {
 });
 
 const keyOf = (number: number): Uint8Array => bytes(`key-${String(number).padStart(6, "0")}`);
+const valueOf = (number: number): Uint8Array =>
+  new Uint8Array(
+    createHash("shake256", { outputLength: VALUE_BYTES }).update(`${number}`).digest(),
+  );
 
 const put = ({ client }: Member, number: number) =>
   callUnary(
     client,
     KV.method.put,
-    { key: keyOf(number), value: new Uint8Array(VALUE_BYTES).fill(number) },
+    { key: keyOf(number), value: valueOf(number) },
     { deadline: Date.now() + 10_000 },
   );
 
@@ -130,7 +135,7 @@ mountTest(
       await expect.poll(() => alarms(only)).toEqual([]);
       // Keys that were not deleted are intact.
       const { kvs } = await callUnary(only.client, KV.method.range, { key: keyOf(count - 1) });
-      expect(kvs[0]?.value).toEqual(new Uint8Array(VALUE_BYTES).fill(count - 1));
+      expect(kvs[0]?.value).toEqual(valueOf(count - 1));
       await freeSpace(only, 0, count);
     }
     // A snapshot may still be in progress, but no temporary file may remain once it completes.

@@ -2,6 +2,7 @@
  * A cluster of real nodes that a test runs as an operator would: by writing configuration files,
  * copying data directories and typing commands. Clients write to it all the time.
  */
+import { randomBytes } from "node:crypto";
 import { cpSync, mkdtempSync, readdirSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -34,7 +35,7 @@ const LIMITS = {
   bytesPerAppendMax: 64 * 1024,
   entriesPerAppendMax: 4,
 };
-const LARGE_VALUE = "x".repeat(100_000);
+const LARGE_VALUE = randomBytes(50_000).toString("hex");
 const LARGE_VALUE_COUNT = 20;
 
 async function post<Result>(address: string, path: string, body: object): Promise<Result> {

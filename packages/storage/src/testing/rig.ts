@@ -219,7 +219,8 @@ export function snapshotChunk(
   };
 }
 
-/** Returns a deterministic byte pattern that includes zeros. */
+/** Returns pseudorandom bytes. A repeating pattern would hide reads and writes at a wrong offset. */
 export function bytesOf(length: number, seed: number): Uint8Array {
-  return Uint8Array.from({ length }, (_, at) => (at * seed + (at >> 3)) & 0xff);
+  const rng = new SeededRng(seed);
+  return new Uint8Array(length).map(() => rng.integer(0, 255));
 }
