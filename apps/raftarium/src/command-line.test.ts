@@ -151,6 +151,10 @@ test.each(["simulate --seed 1 --seconds 1", "completion bash", "--help"])(
   async (line) => {
     const { child, ended } = start(...wordsOf(line));
     child.stdout.destroy();
-    expect(await ended).toEqual({ code: 0, stderr: "" });
+    // On a slow host, `simulate` reports its progress.
+    expect(await ended).toEqual({
+      code: 0,
+      stderr: expect.stringMatching(/^(\d of 1 seeds, 0 failed, .*\n)*$/) as string,
+    });
   },
 );

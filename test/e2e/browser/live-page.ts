@@ -45,7 +45,7 @@ export function useSimulatedPage(nodeCount: number): void {
     page = opened.page;
     await opened.visit(`?simulate=42&nodes=${nodeCount}`);
     await page.getByLabel("Speed").selectOption("0.5");
-    await displayedLeaderId();
+    await nodeButton("\\d+", "leader").waitFor();
     return async () => {
       await browser.close();
       built[Symbol.dispose]();

@@ -15,6 +15,8 @@ import {
   clientResult,
   useLivePage,
 } from "./live-page.ts";
+import type { NodeStatus } from "../processes/playground.ts";
+import { ACTION_TIMEOUT_MS } from "./recorded-page.ts";
 
 useLivePage(["--speed", "0.5"], { width: 1280, height: 720 });
 
@@ -97,16 +99,20 @@ test("a node is shown as paused after Pause and as running after Resume", async 
 test("seven tabs of one browser all show the new leader after a failover", async () => {
   const context = page.context();
   const tabs: Page[] = [];
+  // Freeze time, so that the open tabs are idle while the others load.
+  await playground.call("Freeze");
   // Open six more tabs. Seven tabs exceed the browser's limit of six connections per host.
   while (tabs.length < 6) {
     const tab = await context.newPage();
     await tab.setViewportSize({ width: 390, height: 600 });
     // A headless browser animates all tabs at the full frame rate, which starves a small host.
     await tab.addInitScript("window.requestAnimationFrame = (draw) => setTimeout(draw, 500)");
+    await tab.emulateMedia({ reducedMotion: "reduce" });
     await tab.goto(playground.url);
     await tab.getByRole("button", { name: LEADER }).waitFor();
     tabs.push(tab);
   }
+  await playground.call("Thaw");
   await put("fruit", "fig");
   const oldLeader = await displayedLeaderId();
   await clickNodeMenuItem(oldLeader, "Crash");
@@ -130,7 +136,18 @@ test("a lesson runs to completion on real processes", async () => {
   const button = (name: string) => lesson.getByRole("button", { name, exact: true });
   for (let isOver = false; !isOver;) {
     await button("Do it for me").click();
-    await lesson.getByText("✓ Done").waitFor();
+    const progress = async (): Promise<string> => {
+      // Two of the steps crash the leader, unfreeze time and wait for an election.
+      const { frozen, nodes } = await playground.call<{ frozen?: boolean; nodes: NodeStatus[] }>(
+        "GetCluster",
+      );
+      const hasLeader = nodes.some(
+        ({ role, health }) => role === "ROLE_LEADER" && health === "HEALTH_RUNNING",
+      );
+      if (frozen !== true && !hasLeader) await playground.electLeader();
+      return lesson.innerText();
+    };
+    await expect.poll(progress, { interval: 250, timeout: ACTION_TIMEOUT_MS }).toContain("✓ Done");
     isOver = (await button("Next").count()) === 0;
     if (!isOver) await button("Next").click();
   }

@@ -42,6 +42,13 @@ beforeAll(async () => {
   }));
   playground.stream.onChange((_view, released) => observations.push(...released));
   await playground.ready;
+  // With these timeouts, a slow host causes no election.
+  await playground.cluster.setTiming({
+    heartbeatMs: 150,
+    electionTimeoutMinMs: 10_000,
+    electionTimeoutMaxMs: 12_000,
+  });
+  await playground.stream.when((view) => leaderOf(view) !== undefined);
 });
 afterEach(() => playground.cluster.heal());
 afterAll(() => playground.close());
