@@ -139,7 +139,7 @@ describe("backpressure", () => {
     await expect.poll(() => one.states.at(-1)).toBe("2 ready");
     const chunks = Array.from({ length: 8 }, (_, at) => send(one, snapshotChunk(at, 500_000)));
     const beat = send(one, heartbeat());
-    await expect.poll(() => stalled.read()).toHaveLength(9);
+    await expect.poll(() => stalled.read().length).toBe(9);
     const order = stalled.read().map(({ sequence }) => sequence);
     // The heartbeat is queued behind only the snapshot chunk that was already being written.
     expect(order.indexOf(beat.sequence)).toBe(1);

@@ -3,7 +3,7 @@
  * injected from the browser.
  */
 import type { Page } from "playwright-core";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
 import {
   clickNodeMenuItem,
@@ -18,7 +18,8 @@ import {
 import type { NodeStatus } from "../processes/playground.ts";
 import { ACTION_TIMEOUT_MS } from "./recorded-page.ts";
 
-useLivePage(["--speed", "0.5"], { width: 1280, height: 720 });
+// The web UI's requests time out in cluster time, so slow motion gives a busy host longer.
+useLivePage(["--speed", "0.2"], { width: 1280, height: 720 });
 
 const LEADER = /^Node \d+, leader, term \d+, running$/;
 
@@ -104,6 +105,7 @@ test("seven tabs of one browser all show the new leader after a failover", async
   // Open six more tabs. Seven tabs exceed the browser's limit of six connections per host.
   while (tabs.length < 6) {
     const tab = await context.newPage();
+    onTestFinished(() => tab.close());
     await tab.setViewportSize({ width: 390, height: 600 });
     // A headless browser animates all tabs at the full frame rate, which starves a small host.
     await tab.addInitScript("window.requestAnimationFrame = (draw) => setTimeout(draw, 500)");
@@ -134,7 +136,9 @@ test("a lesson runs to completion on real processes", async () => {
   await page.goto(`${playground.url}/?lesson=a-write&real`);
   const lesson = page.getByRole("region", { name: "Lesson" });
   const button = (name: string) => lesson.getByRole("button", { name, exact: true });
+  const polling = { interval: 250, timeout: ACTION_TIMEOUT_MS };
   for (let isOver = false; !isOver;) {
+    await expect.poll(() => lesson.innerText(), polling).toContain("Do it for me");
     await button("Do it for me").click();
     const progress = async (): Promise<string> => {
       // Two of the steps crash the leader, unfreeze time and wait for an election.
@@ -147,7 +151,7 @@ test("a lesson runs to completion on real processes", async () => {
       if (frozen !== true && !hasLeader) await playground.electLeader();
       return lesson.innerText();
     };
-    await expect.poll(progress, { interval: 250, timeout: ACTION_TIMEOUT_MS }).toContain("✓ Done");
+    await expect.poll(progress, polling).toContain("✓ Done");
     isOver = (await button("Next").count()) === 0;
     if (!isOver) await button("Next").click();
   }
