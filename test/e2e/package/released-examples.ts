@@ -8,7 +8,7 @@ import { consecutiveFreePorts } from "@raftarium/supervisor";
 import { expect, onTestFinished, test } from "vitest";
 import { readFolder, unpackFolder } from "../../../tools/release/archive.ts";
 import { releaseRecords } from "../../../tools/release/records.ts";
-import { eventually, stopChildProcess } from "../processes/spawn.ts";
+import { CONNECTION_FAILED, retryOn, stopChildProcess } from "../processes/spawn.ts";
 import { root, type ExternalProject } from "./external-project.ts";
 
 /** A folder of examples in the project, with free ports in place of its fixed ones. */
@@ -84,7 +84,7 @@ const TESTS: Readonly<Record<string, (example: Example) => Promise<void> | void>
     );
     // The example answers with 503 during an election, and adding a job twice changes nothing.
     const send = (id: number, method: string, path: string): Promise<unknown> =>
-      eventually(`${method} ${path}`, async () => {
+      retryOn(CONNECTION_FAILED, `${method} ${path}`, async () => {
         const response = await fetch(`http://127.0.0.1:${example.port + id}${path}`, { method });
         return response.status !== 503 && (await response.text());
       });

@@ -37,6 +37,10 @@ const LIMITS = {
 };
 const LARGE_VALUE = randomBytes(50_000).toString("hex");
 const LARGE_VALUE_COUNT = 20;
+/** The errors of a node that is starting or has no leader. The codes are gRPC's. */
+const UNAVAILABLE = /"code": ?(4|14)\b|fetch failed|TimeoutError/;
+/** The guides tell an operator to repeat a rejected change, whatever the reason. */
+const ANY_ERROR = /./;
 
 async function post<Result>(address: string, path: string, body: object): Promise<Result> {
   const request = { method: "POST", body: JSON.stringify(body), signal: AbortSignal.timeout(5000) };
@@ -69,7 +73,7 @@ export class OperatedCluster implements WriterStore {
       await cluster.start({ id, address: peers[id]!, name: `node-${id}`, peers });
     }
     for (let at = 0; at < LARGE_VALUE_COUNT; at += 1) {
-      await retryOn(/./, "a large put", () =>
+      await retryOn(UNAVAILABLE, "a large put", () =>
         cluster.put(`large-${at}`, LARGE_VALUE).then(() => true),
       );
     }
@@ -128,7 +132,7 @@ export class OperatedCluster implements WriterStore {
   async client(...args: string[]): Promise<void> {
     const endpoints = [...this.#running.values()].map(({ file }) => file.address).join();
     const command = ["client", "--endpoints", endpoints, ...args];
-    await retryOn(/./, args.join(" "), () => this.raftarium(...command).then(() => true));
+    await retryOn(ANY_ERROR, args.join(" "), () => this.raftarium(...command).then(() => true));
   }
 
   /** Adds a learner with an empty data directory, starts it and promotes it. */
@@ -149,7 +153,7 @@ export class OperatedCluster implements WriterStore {
     isDone: (members: PeerAddresses) => boolean,
   ): Promise<void> {
     let failure: unknown;
-    await retryOn(/./, `member ${method} ${JSON.stringify(body)}`, async () => {
+    await retryOn(ANY_ERROR, `member ${method} ${JSON.stringify(body)}`, async () => {
       await post(this.#nextAddress(), `cluster/member/${method}`, body).catch(
         (error) => (failure = error),
       );
@@ -175,11 +179,11 @@ export class OperatedCluster implements WriterStore {
   async expectServing(expected: PeerAddresses): Promise<void> {
     await expect.poll(() => this.members().catch(String)).toEqual(expected);
     for (const address of Object.values(expected)) {
-      await retryOn(/./, `a put through ${address}`, () =>
+      await retryOn(UNAVAILABLE, `a put through ${address}`, () =>
         post(address, "kv/put", { key: btoa("up"), value: btoa(address) }),
       );
       const key = btoa(`large-${LARGE_VALUE_COUNT - 1}`);
-      const { kvs } = await retryOn(/./, `a get through ${address}`, () =>
+      const { kvs } = await retryOn(UNAVAILABLE, `a get through ${address}`, () =>
         post<{ kvs: { value: string }[] }>(address, "kv/range", { key }),
       );
       expect(atob(kvs[0]!.value)).toBe(LARGE_VALUE);
@@ -191,7 +195,7 @@ export class OperatedCluster implements WriterStore {
   }
 
   async get(key: string): Promise<string | null> {
-    const { kvs } = await retryOn(/./, `a get of ${key}`, () =>
+    const { kvs } = await retryOn(UNAVAILABLE, `a get of ${key}`, () =>
       post<{ kvs?: { value: string }[] }>(this.#nextAddress(), "kv/range", { key: btoa(key) }),
     );
     return kvs === undefined ? null : atob(kvs[0]!.value);
