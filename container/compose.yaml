@@ -1,4 +1,5 @@
 # A playground and a separate three-node cluster. See Containers in docs/guides/deploy.md.
+# A node starts only after it has been bootstrapped once, so lost volumes never found a second cluster.
 name: raftarium
 
 services:
@@ -43,6 +44,7 @@ configs:
       id: 1
       listen: 0.0.0.0:7101
       dataDir: /data/node
+      bootstrap: false
       peers:
         - { id: 1, address: "node1:7101" }
         - { id: 2, address: "node2:7101" }
@@ -53,6 +55,7 @@ configs:
       id: 2
       listen: 0.0.0.0:7101
       dataDir: /data/node
+      bootstrap: false
       peers:
         - { id: 1, address: "node1:7101" }
         - { id: 2, address: "node2:7101" }
@@ -63,6 +66,7 @@ configs:
       id: 3
       listen: 0.0.0.0:7101
       dataDir: /data/node
+      bootstrap: false
       peers:
         - { id: 1, address: "node1:7101" }
         - { id: 2, address: "node2:7101" }

@@ -1,11 +1,14 @@
-/** One of the three HTTP servers of a replicated job queue: `node server.mjs ID [BASE_PORT]`. */
+/** One of the three HTTP servers of a job queue: `node server.mjs ID [BASE_PORT] [--bootstrap]`. */
 import { createServer } from "node:http";
+import { parseArgs } from "node:util";
 import { RaftError, startNode } from "raftarium/server";
 import queue from "./queue.mjs";
 
 const BODY_CHARACTERS_MAX = 64 * 1024;
-const id = Number(process.argv[2]);
-const basePort = Number(process.argv[3] ?? 7300);
+const options = { bootstrap: { type: "boolean", default: false } };
+const { values, positionals } = parseArgs({ options, allowPositionals: true });
+const id = Number(positionals[0]);
+const basePort = Number(positionals[1] ?? 7300);
 const raftAddress = (nodeId) => `127.0.0.1:${basePort + 3 + nodeId}`;
 
 const node = await startNode({
@@ -13,6 +16,8 @@ const node = await startNode({
   listen: raftAddress(id),
   peers: [1, 2, 3].map((peerId) => ({ id: peerId, address: raftAddress(peerId) })),
   dataDir: `job-queue-data/${id}`,
+  // Only the first start may found the cluster. Otherwise lost data could lead to a second one.
+  bootstrap: values.bootstrap,
   stateMachine: queue,
 });
 node.on("leadership", ({ leaderId }) => console.log(`the leader is ${leaderId ?? "unknown"}`));

@@ -70,7 +70,7 @@ containerTest("the three nodes of compose.yaml form one cluster", async () => {
   const lines = network.hosts.map(({ address }, index) => `${address} ${names[index]}\n`);
   writeFileSync(hosts, `127.0.0.1 localhost\n${lines.join("")}`);
   const hostsMount = { source: hosts, target: "/etc/hosts" };
-  const nodes = network.hosts.map(({ namespace }, index) => {
+  const starts = network.hosts.map(async ({ namespace }, index) => {
     const name = names[index] ?? "";
     const source = join(directory, `${name}.yaml`);
     writeFileSync(source, compose.configs[name]?.content ?? "");
@@ -79,8 +79,11 @@ containerTest("the three nodes of compose.yaml form one cluster", async () => {
       image.volume(join(directory, name)),
       { source, target: "/etc/raftarium.yaml" },
     ];
-    return image.start(namespace, compose.services[name]?.command, mounts);
+    const command = compose.services[name]?.command ?? [];
+    await outputOf(image.start(namespace, [...command, "--bootstrap"], mounts));
+    return image.start(namespace, command, mounts);
   });
+  const nodes = await Promise.all(starts);
   for (const node of nodes) {
     onTestFinished(async () => void (await image.stop(node)));
     await eventually(

@@ -63,6 +63,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
         from: "if (isUnlisted) return message.preVote &&",
         to: "if (false) return message.preVote &&",
       },
+      { file: "addresses/address-filter.ts", from: "if (book.isUnlisted) return [];", to: "" },
     ],
   },
   {
@@ -93,7 +94,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "addresses/address-filter.ts",
-        from: "return isLogged || !isUnlisted || this.#requesters.get(from) === sender.address;",
+        from: "return isLogged || !isUnlisted || this.#requesters.get(from)?.address === sender.address;",
         to: "return isLogged;",
       },
     ],
@@ -106,6 +107,57 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
         file: "identity.ts",
         from: "return wasAdded ? committed.identities.clusterId : 0;",
         to: "return committed.identities.clusterId;",
+      },
+    ],
+  },
+  {
+    bug: "a file that lists only some members changes the voters",
+    packageName: "node",
+    patches: [
+      {
+        file: "startup.ts",
+        from: "if (recorded !== null &&",
+        to: "if (join && recorded !== null &&",
+      },
+    ],
+  },
+  {
+    bug: "join: true makes a founder forget its voters",
+    packageName: "node",
+    patches: [
+      {
+        file: "startup.ts",
+        from: "if (recorded !== null &&",
+        to: "if (!join && recorded !== null &&",
+      },
+    ],
+  },
+  {
+    bug: "no directory is registered while a founder has not started",
+    packageName: "raft",
+    patches: [
+      { file: "identity.ts", from: "core.options.registersEarly !== true ||", to: "true ||" },
+    ],
+  },
+  {
+    bug: "an edited file declares a move without a unanimous election",
+    packageName: "node",
+    patches: [
+      {
+        file: "addresses/address-filter.ts",
+        from: "  const book = new AddressBook(",
+        to: "  options = { ...options, forcesMove: true };\n  const book = new AddressBook(",
+      },
+    ],
+  },
+  {
+    bug: "two members that swap their addresses never reach the log",
+    packageName: "raft",
+    patches: [
+      {
+        file: "membership.ts",
+        from: "addresses[nodeId] === address)",
+        to: "Object.values(addresses).includes(address))",
       },
     ],
   },

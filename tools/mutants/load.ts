@@ -162,6 +162,7 @@ function selectComponents({ packageName }: Mutant, loaded: PatchedExports): Sabo
     case "node":
       return {
         startRaftNode: required(loaded.startRaftNode),
+        foundersAtStart: required(loaded.foundersAtStart),
         withSessions: required(loaded.withSessions),
         Attempts: required(loaded.RequestDispatcher),
         Retries: required(loaded.Retries),

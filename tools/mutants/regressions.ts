@@ -112,9 +112,4 @@ export const REGRESSION_MUTANTS: readonly Mutant[] = [
       },
     ],
   },
-  {
-    bug: "a declared move ends as soon as its entry is appended, although the moved member may lose that entry",
-    packageName: "node",
-    patches: [{ file: "addresses/address-book.ts", from: " || logged === move.to ?", to: " ?" }],
-  },
 ];

@@ -25,6 +25,8 @@ export interface Counterexample {
   readonly seed: number;
   readonly invariant: string;
   readonly preVote: boolean;
+  /** True if the founders' directories were registered before the first step. */
+  readonly isRegistered: boolean;
   readonly steps: readonly Step[];
 }
 
@@ -42,7 +44,8 @@ export function searchSeed(spec: Specification, seed: number): Counterexample | 
   const preVote = rng.happens(0.3);
   const partitionRate = pick([0, 0.01, 0.03])!;
   const steps: Step[] = [];
-  let world = spec.newWorld(preVote);
+  const isRegistered = seed % 2 === 0;
+  let world = spec.newWorld(preVote, isRegistered);
   let partition: readonly string[] = [];
   for (let tries = 0; tries < TRIES_PER_RUN; tries += 1) {
     const addresses = [...world.processes.keys()];
@@ -56,7 +59,7 @@ export function searchSeed(spec: Specification, seed: number): Counterexample | 
     steps.push([address, event]);
     world = spec.after(world, address, event);
     const invariant = brokenRule(spec.invariants(world));
-    if (invariant !== null) return { seed, invariant, preVote, steps };
+    if (invariant !== null) return { seed, invariant, preVote, isRegistered, steps };
   }
   return null;
 }

@@ -66,7 +66,7 @@ export interface Specification {
   peer(node: Node, id: number): Peer;
 
   readonly KINDS: readonly string[];
-  newWorld(preVote: boolean): World;
+  newWorld(preVote: boolean, isRegistered: boolean): World;
   eventsOf(world: World, address: string, kind: string): ValueSet<Variant>;
   after(world: World, address: string, event: Variant): World;
   invariants(world: World): readonly Rule[];

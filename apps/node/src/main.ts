@@ -4,12 +4,12 @@ import { ignoreOutputErrors, printLine } from "@raftarium/system";
 import { EXIT_USAGE } from "@raftarium/system/command-line";
 import { warningsForEtcdVariables } from "@raftarium/server/config/etcd-settings";
 import { describeConfig } from "@raftarium/server/config/report";
-import { ConfigError, loadConfig } from "@raftarium/server/config/load";
+import { ConfigError, loadConfig, type NodeConfig } from "@raftarium/server/config/load";
 import { exitOnSignalsDuringStartup } from "@raftarium/server/runtime/shutdown";
-import { createLog } from "@raftarium/server/base/logger";
+import { createLog, type Log } from "@raftarium/server/base/logger";
 import { startProcess } from "@raftarium/server/process";
 import { checkCertificates } from "@raftarium/server/net/tls-certificates";
-import { parseNodeOptions } from "./options.ts";
+import { parseNodeOptions, type NodeOptions } from "./options.ts";
 
 /** Returns the exit code, or null if the node has started and keeps running. */
 async function main(): Promise<number | null> {
@@ -18,28 +18,32 @@ async function main(): Promise<number | null> {
     const { autoCompactionMode, autoCompactionRetention } = args;
     const flags = { autoCompactionMode, autoCompactionRetention };
     const pod = args.kubernetes ? await import("@raftarium/server/kubernetes/reconcile") : null;
-    const loaded = checkCertificates(
-      loadConfig(args.config, { ...flags, ...pod?.placeholderSettings() }),
-    );
+    // A pod's file has no id, so it is validated as that of a joining node.
+    const placeholders = pod && { id: 1, join: true };
+    const loaded = checkCertificates(loadConfig(args.config, { ...flags, ...placeholders }));
     const warnings = [...loaded.warnings, ...warningsForEtcdVariables(process.env)];
     if (args.check) {
       printLine(process.stdout, describeConfig(args.config, { ...loaded, warnings }));
       return 0;
     }
-    const { config } = loaded;
+    const asFirstPeer = { ...flags, id: loaded.config.peers[0]!.id };
+    const { config } = pod === null ? loaded : loadConfig(args.config, asFirstPeer);
     const log = createLog(config.log.level, pod === null ? config.id : undefined);
     for (const warning of warnings) log.warn(warning);
     if (args.recover) {
       const { recover } = await import("@raftarium/server/commands/recover");
-      process.stdout.write(`${await recover(config, args.acceptDataLoss ?? false, log)}\n`);
+      const member = { ...config, ...pod?.survivorSettings(config) };
+      process.stdout.write(`${await recover(member, args.acceptDataLoss ?? false, log)}\n`);
       return 0;
     }
-    if (args.restore !== undefined) {
-      const { restore } = await import("@raftarium/server/commands/restore");
-      const report = await restore(config, args.config, args.restore, log, args.revisionBump);
+    if (args.bootstrap || args.restore !== undefined) {
+      const prepare = (founder: NodeConfig): Promise<string> => prepareFounder(founder, args, log);
+      const report = await (pod === null ? prepare(config) : pod.foundOnPod(config, prepare));
       process.stdout.write(`${report}\n`);
       return 0;
     }
+    if (args.forceMove)
+      log.warn("trusting every address in peers; omit --force-move at the next start");
     const { config: configFile, playground = false, keepRunning = false, previousStarts } = args;
     const podSettings = pod && { ...flags, ...(await pod.resolvePodSettings(config, log)) };
     await startProcess({
@@ -48,6 +52,7 @@ async function main(): Promise<number | null> {
       playground,
       // A playground's node exits when the playground closes its standard input.
       keepRunning: keepRunning || playground,
+      forceMove: args.forceMove ?? false,
       knownStartCount: previousStarts,
       log: podSettings === null ? log : createLog(config.log.level, podSettings.id),
       onStarted: pod?.startReconciling,
@@ -58,6 +63,16 @@ async function main(): Promise<number | null> {
     printLine(process.stderr, (error as Error).message);
     return error instanceof ConfigError ? EXIT_USAGE : 1;
   }
+}
+
+/** Prepares the data directory of a new cluster's node, and returns the report to print. */
+async function prepareFounder(config: NodeConfig, args: NodeOptions, log: Log): Promise<string> {
+  if (args.restore === undefined) {
+    const { bootstrap } = await import("@raftarium/server/commands/bootstrap");
+    return bootstrap(config, log);
+  }
+  const { restore } = await import("@raftarium/server/commands/restore");
+  return restore(config, args.config, args.restore, log, args.revisionBump);
 }
 
 ignoreOutputErrors();

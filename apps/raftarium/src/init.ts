@@ -26,6 +26,7 @@ interface ParsedFlags {
   readonly hosts?: string;
   readonly tls?: true;
   readonly control?: true;
+  readonly manualBootstrap?: true;
 }
 
 /** Defines the arguments and options of `raftarium init`. */
@@ -51,7 +52,39 @@ export function createInitCommand(): Command {
     .option(
       "--control",
       "with --hosts: allow the web UI to cut links, and to slow down or freeze time",
+    )
+    .option(
+      "--manual-bootstrap",
+      "found the cluster only through 'raftarium node --bootstrap', so that nodes which have lost " +
+        "their data never found a second one (recommended)",
     );
+}
+
+interface Instructions {
+  /** The name of the `raftarium` command. */
+  readonly commandName: string;
+  readonly manualBootstrap: boolean;
+}
+
+function bootstrapSetting({ manualBootstrap }: Instructions): string {
+  return manualBootstrap
+    ? "bootstrap: false # only --bootstrap lets an empty dataDir found a cluster\n"
+    : "";
+}
+
+/** Lists the commands that start the nodes, with those that must precede them. */
+function startSteps(
+  heading: string,
+  commands: readonly string[],
+  { manualBootstrap }: Instructions,
+): string {
+  const list = (flag: string): string => commands.map((line) => `  ${line}${flag}`).join("\n");
+  if (manualBootstrap)
+    return `Bootstrap each node once:\n${list(" --bootstrap")}\n\n${heading}\n${list("")}`;
+  return `${heading}\n${list("")}
+
+Nodes that lose their data could found a second, empty cluster. To prevent that, use
+--manual-bootstrap, or add "bootstrap: false" to the files once the cluster runs.`;
 }
 
 /** Writes the files and returns their relative paths. Throws if any of them already exists. */
@@ -73,17 +106,22 @@ function write(
   return paths.map((path) => relative(process.cwd(), path));
 }
 
-function initLocal(directory: string, port: number, commandName: string): string {
+function initLocal(directory: string, port: number, instructions: Instructions): string {
+  const { commandName } = instructions;
   const files = LOCAL_NODE_IDS.map(
-    (id) => [`node${id}.yaml`, localConfig(id, directory, port)] as const,
+    (id) =>
+      [
+        `node${id}.yaml`,
+        localConfig(id, directory, port) + bootstrapSetting(instructions),
+      ] as const,
   );
   const paths = write(directory, new Map(files));
   // The client tries the default ports by itself, so only other ports need `--endpoints`.
   const endpointsFlag = port === DEFAULT_PORT ? "" : `--endpoints 127.0.0.1:${port} `;
+  const commands = paths.map((path) => `${commandName} node --config ${shellQuote(path)}`);
   return `Wrote ${paths.join(", ")}.
 
-Start each node in a separate terminal:
-${paths.map((path) => `  ${commandName} node --config ${shellQuote(path)}`).join("\n")}
+${startSteps("Start each node in a separate terminal:", commands, instructions)}
 
 Then, in another terminal:
   ${commandName} client ${endpointsFlag}put fruit pear
@@ -95,19 +133,24 @@ Then, in another terminal:
  * Writes a configuration file for each host and the token file, and returns the instructions to
  * print.
  */
-function initHosts(directory: string, options: HostsOptions, commandName: string): string {
+function initHosts(directory: string, options: HostsOptions, instructions: Instructions): string {
+  const { commandName } = instructions;
   const { hosts, port, tls, token } = options;
-  const files = hosts.map((host) => [`${host}.yaml`, hostConfig(host, options)] as const);
+  const files = hosts.map(
+    (host) => [`${host}.yaml`, hostConfig(host, options) + bootstrapSetting(instructions)] as const,
+  );
   // Only the owner may read the files, because all of them contain the token.
   const paths = write(directory, new Map([...files, ["watch.token", `${token}\n`]]), 0o600);
   const tlsFlags = tls ? " --cacert ca.crt --cert CLIENT.crt --key CLIENT.key" : "";
   const tlsFilesText = tls
-    ? `, with ca.crt and its certificate (${hosts[0]}.crt, ${hosts[0]}.key),`
+    ? `, with ca.crt and its certificate (${hosts[0]}.crt, ${hosts[0]}.key)`
     : "";
+  const commands = hosts.map((host) => `${host}: ${commandName} node --config ${host}.yaml`);
   return `Wrote ${paths.join(", ")}.
 
-Copy each file to its host${tlsFilesText} and start the node there:
-${hosts.map((host) => `  ${host}: ${commandName} node --config ${host}.yaml`).join("\n")}
+Copy each file to its host${tlsFilesText}.
+
+${startSteps("Start each node:", commands, instructions)}
 
 Then, from any host:
   ${commandName} client --endpoints ${hosts[0]}:${port}${tlsFlags} status
@@ -134,16 +177,18 @@ export function init(args: readonly string[], commandName: string): Promise<numb
       hosts,
       tls = false,
       control = false,
+      manualBootstrap = false,
     } = parseArguments<ParsedFlags>(command, args);
     if (hosts === undefined && (tls || control)) {
       command.error("error: expected --tls and --control together with --hosts, got them alone");
     }
     const directory = resolve(command.args[0] ?? ".");
+    const instructions = { commandName, manualBootstrap };
     const generate = (): string => {
-      if (hosts === undefined) return initLocal(directory, port, commandName);
+      if (hosts === undefined) return initLocal(directory, port, instructions);
       const token = randomBytes(16).toString("hex");
       const options = { hosts: parseHosts(hosts, port), port, tls, control, token };
-      return initHosts(directory, options, commandName);
+      return initHosts(directory, options, instructions);
     };
     try {
       printLine(process.stdout, generate().trimEnd());

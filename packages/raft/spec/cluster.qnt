@@ -1,6 +1,7 @@
 /// A cluster of the nodes of raft.qnt, its faults and its invariants. Nodes 1 to 3 found it, and
 /// nodes 4 and 5 wait to be added. Messages are lost, delayed and duplicated, a crash loses the
-/// writes in progress, one founder may lose its directory, and another may be copied.
+/// writes in progress, nodes 3 and 4 may lose their directories, and node 2 may be copied. A run starts
+/// either before or after the directories of the founders are registered.
 module cluster {
   import raft.* from "./raft"
 
@@ -14,23 +15,27 @@ module cluster {
     // The invariants need this history. `floors` has the length of `committed` when each read began.
     previous: str -> Process, leaders: Set[(int, str)], floors: int -> int,
     committed: List[{ entry: Entry, term: int }],
+    // The nodes that some configuration has listed as voters without their directories.
+    unregistered: Set[int],
   }
 
   pure val ADDRESSES = Map(1 -> "n1", 2 -> "n2", 3 -> "n3", 4 -> "n4", 5 -> "n5")
   pure val FOUNDERS = Set(1, 2, 3)
 
-  pure def newProcess(id: int, directory: int, preVote: bool): Process = {
+  pure def newProcess(id: int, directory: int, preVote: bool, isRegistered: bool): Process = {
     pure val ids = if (id.in(FOUNDERS)) FOUNDERS else Set()
-    pure val c = { voters: ids, outgoing: Set(), learners: Set(), usedIds: ids, clusterId: 1,
-      addresses: ids.mapBy(i => ADDRESSES.get(i)), directories: ids.mapBy(i => i) }
+    pure val c = { voters: ids, outgoing: Set(), learners: Set(), usedIds: ids,
+      clusterId: if (isRegistered) 1 else 0,
+      addresses: ids.mapBy(i => ADDRESSES.get(i)), directories: ids.mapBy(i => if (isRegistered) i else 0) }
     pure val log = { base: { index: 0, term: 0, config: c, configIndex: 0 }, entries: [] }
     pure val options = { id: id, directory: directory, preVote: preVote, leaseReads: false }
     { node: start(options, { term: 0, votedFor: 0, commitIndex: 0, log: log }, 0), ballot: "" }
   }
 
-  pure def newWorld(preVote: bool): World = {
-    processes: ADDRESSES.keys().map(id => ADDRESSES.get(id) -> newProcess(id, id, preVote)).setToMap(),
+  pure def newWorld(preVote: bool, isRegistered: bool): World = {
+    processes: ADDRESSES.keys().map(id => ADDRESSES.get(id) -> newProcess(id, id, preVote, isRegistered)).setToMap(),
     delayed: Set(), steps: 1, previous: Map(), leaders: Set(), floors: Map(), committed: [],
+    unregistered: if (isRegistered) Set() else FOUNDERS,
   }
 
   pure def nodeAt(w: World, address: str): Node = w.processes.get(address).node
@@ -92,7 +97,7 @@ module cluster {
       .union(Set({ ...c, outgoing: c.voters.exclude(Set(2)), addresses: c.addresses.put(2, "copy") }))
       .map(d => { ...d, learners: d.learners.exclude(d.voters), usedIds: d.usedIds.union(d.members()),
         addresses: d.members().mapBy(id => d.addresses.getOr(id, ADDRESSES.get(id))),
-        directories: d.members().mapBy(id => d.directories.getOr(id, n.peer(id).directory)) })
+        clusterId: 1, directories: d.members().mapBy(id => n.knownDirectory(id)) })
   }
 
   // --- The network, and the address filter that tells a member from its copy ---
@@ -131,6 +136,7 @@ module cluster {
     pure val known = w.committed.length()
     { ...w, processes: w.processes.put(address, { ...w.processes.get(address), node: n }),
       leaders: if (n.role == Leader) w.leaders.union(Set((n.term, address))) else w.leaders,
+      unregistered: w.unregistered.union(n.config().voters.filter(id => n.registeredDirectory(id) == 0)),
       committed: n.log.between(known + 1, n.commitIndex)
         .foldl(w.committed, (entries, e) => entries.append({ entry: e, term: n.term })) }
   }
@@ -165,6 +171,15 @@ module cluster {
   pure val KINDS = ["call", "call", "call", "call", "call", "call", "sync", "sync", "sync", "sync",
     "transmit", "delay", "arrive", "timeout", "propose", "change", "read", "snapshot", "fault"]
 
+  /// The fault model lets a node that was an unregistered voter lose its directory only after every
+  /// member has stored the registration.
+  pure def mayLoseDirectory(w: World, id: int): bool = {
+    pure val others = w.processes.keys().map(address => w.nodeAt(address)).filter(n => n.options.id != id)
+    pure val usedIds = others.map(n => n.config().usedIds).flatten()
+    not(id.in(w.unregistered)) or others.forall(n => not(n.options.id.in(usedIds))
+      or n.disk.log.configAt(n.disk.commitIndex).config.directories.getOr(id, 0) != 0)
+  }
+
   pure def eventsOf(w: World, address: str, kind: str): Set[Event] = {
     pure val n = w.nodeAt(address)
     pure def transmissions(event) = w.processes.keys().exclude(Set(address)).map(receiver =>
@@ -183,7 +198,7 @@ module cluster {
     else if (kind == "snapshot")
       acts(n.snapshots.map(s => Compact(s.index)).union(Set(TakeSnapshot(n.log.snapshotAt(n.lastApplied)))))
     else Set(Crash, Act(StepDown)).union(
-      if (address == "n3" and n.options.directory == 3) Set(Wipe)
+      if (n.options.directory.in(Set(3, 4)) and w.mayLoseDirectory(n.options.id)) Set(Wipe)
       else if (address == "n2" and not("copy".in(w.processes.keys()))) Set(Copy) else Set())
   }
 
@@ -205,7 +220,8 @@ module cluster {
       | SyncAll => w.syncAll(address)
       | Crash => restartAt(address)
       | Copy => restartAt("copy")
-      | Wipe => { ...w, processes: w.processes.put(address, newProcess(3, 30, n.options.preVote)) }
+      | Wipe => { ...w, processes: w.processes.put(address,
+          newProcess(n.options.id, 10 * n.options.id, n.options.preVote, false)) }
     }
   }
 
@@ -247,7 +263,8 @@ module cluster {
 
   action init = {
     nondet preVote = Set(true, false).oneOf()
-    world' = newWorld(preVote)
+    nondet isRegistered = Set(true, false).oneOf()
+    world' = newWorld(preVote, isRegistered)
   }
 
   action step = {

@@ -300,8 +300,14 @@ module raft {
 
   // --- Membership (section 6; thesis, chapter 4) ---
 
+  /// The directory that a leader registers for a member, or 0 if the member has not responded.
+  pure def knownDirectory(n: Node, id: int): int = {
+    pure val registered = n.config().directories.getOr(id, 0)
+    if (registered != 0) registered else if (id == n.options.id) n.options.directory else n.peer(id).directory
+  }
+
   /// Appends a configuration. A member with a new address is a new server, unless the operator
-  /// has declared that it is only `renamed`.
+  /// or a unanimous election has declared that it is only `renamed`.
   pure def reconfigure(n: Node, c: Config, renamed: Set[int]): Outcome = {
     pure val old = n.config()
     pure val kept = old.members().intersect(c.members())
@@ -309,8 +315,6 @@ module raft {
       kept.exclude(renamed).filter(id => c.addresses.getOr(id, "") != old.addresses.getOr(id, ""))
     pure val replaced = moved.intersect(old.voters)
     pure val changed = c.voters.exclude(old.voters).union(old.voters.exclude(c.voters))
-    pure def directoryOf(id) = old.directories.getOr(id,
-      if (id == n.options.id) n.options.directory else n.peer(id).directory)
     outcome([
       "only a leader appends entries" -> n.role == Leader,
       "a leader first commits an entry of its term" -> n.log.termAt(n.commitIndex) == n.term,
@@ -326,7 +330,8 @@ module raft {
       "an id is never reused" -> c.members().exclude(kept).intersect(old.usedIds) == Set()
         and old.usedIds.union(c.members()).subseteq(c.usedIds),
       "a member keeps the directory that it first reported" ->
-        (c.clusterId == 0 or c.members().forall(id => c.directories.getOr(id, 0) == directoryOf(id))),
+        (c.clusterId == 0 or c.members().forall(id => c.directories.getOr(id, 0) == n.knownDirectory(id))),
+      "every configuration entry registers directories" -> c.clusterId != 0,
       "a cluster keeps its id" -> old.clusterId == 0 or c.clusterId == old.clusterId,
     ], { ...n.appendOwn(Membership(c)),
       peers: n.peers.keys().exclude(moved).mapBy(id => n.peers.get(id)),

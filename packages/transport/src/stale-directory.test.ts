@@ -5,7 +5,13 @@ import { expect, test } from "vitest";
 import { StaleDirectoryDetector } from "./stale-directory.ts";
 import { acknowledgment, envelope, vote, voteResponse } from "@raftarium/node/testing";
 
-const sender = { directoryId: 102, clusterId: 0, targetDirectoryId: 0 };
+const sender = {
+  address: "two:1",
+  instance: 0,
+  directoryId: 102,
+  clusterId: 0,
+  targetDirectoryId: 0,
+};
 
 const from2 = (message: Message): Envelope => envelope(message, { source: 2, target: 1, sender });
 
@@ -33,9 +39,11 @@ test("a peer that restarts with a shorter log or older term than it acknowledged
 
 test("a peer process that passed the stale directory check may reconnect after acknowledging newer entries", () => {
   const detector = new StaleDirectoryDetector();
-  const first = hello(0, 0);
+  const first = { ...hello(0, 0), instance: sender.instance };
   expect(detector.checkHello(first)).toBeNull();
   detector.observe(from2(acknowledgment(7, 120)));
+  // A current copy connects in between.
+  expect(detector.checkHello(hello(7, 120))).toBeNull();
   expect(detector.checkHello(first)).toBeNull();
   expect(detector.checkHello(hello(0, 0))).toContain("older copy");
 });
@@ -53,4 +61,13 @@ test("a peer with a different directory id is not checked against the old direct
   const detector = new StaleDirectoryDetector();
   detector.observe(from2(acknowledgment(7, 120)));
   expect(detector.checkHello(hello(0, 0, 999))).toBeNull();
+});
+
+test("an older copy is rejected only at the address from which the acknowledgments came", () => {
+  const detector = new StaleDirectoryDetector();
+  detector.observe(from2(acknowledgment(7, 120)));
+  const wildcard = { ...hello(0, 0), sender: { ...sender, address: ":1" } };
+  expect(detector.checkHello(wildcard)).toBeNull();
+  expect(detector.checkHello(wildcard, "copy:1")).toBeNull();
+  expect(detector.checkHello(wildcard, "two:1")).toContain("older copy");
 });

@@ -4,22 +4,18 @@
  * in that term. A peer that restarts behind that point has lost data, so it could vote twice or
  * deny having entries that it acknowledged.
  */
-import type { DirectoryId, Envelope, LogIndex, NodeId, Term } from "@raftarium/node";
+import { hasHost, isSameAddress } from "@raftarium/node";
+import type { Envelope, LogIndex, NodeId, Sender, Term } from "@raftarium/node";
 import type { Hello } from "@raftarium/protocol";
 
 interface Acknowledged {
-  readonly directoryId: DirectoryId;
+  readonly sender: Sender;
   readonly term: Term;
   readonly index: LogIndex;
 }
 
 export class StaleDirectoryDetector {
   readonly #acknowledged = new Map<NodeId, Acknowledged>();
-  /**
-   * For each peer, the instance id of the process that passed the check for a stale data directory.
-   * That process is not checked again when it reconnects.
-   */
-  readonly #verified = new Map<NodeId, number>();
 
   /**
    * Records the term and index that a message acknowledges. Must be called for every received
@@ -33,31 +29,29 @@ export class StaleDirectoryDetector {
       return;
     const { term } = message;
     const index = isAppendResponse ? message.matchIndex : 0;
-    const { directoryId } = sender;
     const before = this.#acknowledged.get(source);
-    if (before?.directoryId === directoryId) {
+    if (before?.sender.directoryId === sender.directoryId) {
       if (term < before.term || (term === before.term && index <= before.index)) return;
     }
-    this.#acknowledged.set(source, { directoryId, term, index });
+    this.#acknowledged.set(source, { sender, term, index });
   }
 
   /**
    * Returns the reason for rejecting the peer if it restarted with an older term or a shorter log
    * than it had acknowledged. Returns null otherwise.
+   *
+   * @param dialed the endpoint at which the peer responded, if this node opened the connection
    */
-  checkHello(hello: Hello): string | null {
-    if (this.#verified.get(hello.source) === hello.instance) return null;
-    const reason = this.#compare(hello);
-    if (reason === null) this.#verified.set(hello.source, hello.instance);
-    return reason;
-  }
-
-  #compare({ source, sender, started }: Hello): string | null {
+  checkHello({ source, sender, started, instance }: Hello, dialed?: string): string | null {
     const acknowledged = this.#acknowledged.get(source);
     if (started === undefined || acknowledged === undefined) return null;
     // Leave a changed directory id to the Raft core, which knows each member's registered data
     // directory.
-    if (acknowledged.directoryId !== sender?.directoryId) return null;
+    const earlier = acknowledged.sender;
+    if (earlier.directoryId !== sender?.directoryId || earlier.instance === instance) return null;
+    // A copy at another address is another server, which has acknowledged nothing.
+    const address = dialed ?? sender.address ?? "";
+    if (!hasHost(address) || !isSameAddress(address, earlier.address ?? address)) return null;
     const { term, index } = acknowledged;
     if (started.term > term || (started.term === term && started.index >= index)) return null;
     return (

@@ -34,7 +34,7 @@ test.each([
   ["only an entry of the leader's term is committed by counting", "Leader Completeness"],
   ["a joint quorum is a majority of the outgoing voters too", "Leader Completeness"],
   ["both nodes have the expected directories", "Leader Completeness"],
-  ["a response counts only from the configured address", "Leader Completeness"],
+  ["a response counts only from the configured address", "Election Safety"],
   ["a quorum has responded to requests sent after the read arrived", "Linearizable Reads"],
   ["a follower requests a read index after the read arrived", "Linearizable Reads"],
 ])('without the rule "%s", a run violates %s', (rule, invariant) => {
@@ -62,7 +62,7 @@ function sampleTrace(spec: Specification, actionsMax: number) {
 
 test("Quint's own evaluator accepts a trace of the core, and confirms a counterexample", () => {
   const rule = "a node votes once in a term";
-  const { preVote, steps } = search(rule, 300)!;
+  const { preVote, isRegistered, steps } = search(rule, 300)!;
   const { start, actions, node } = sampleTrace(loadSpecification(rule), 100);
   const directory = mkdtempSync(join(tmpdir(), "raftarium-spec-"));
   cpSync(SPEC_DIRECTORY, directory, { recursive: true });
@@ -75,7 +75,7 @@ test("Quint's own evaluator accepts a trace of the core, and confirms a countere
     run traceTest = assert(${formatValue(actions)}.foldl(start(${start.map(formatValue).join(", ")}),
       (n, a) => n.attempt(a)) == ${formatValue(node)})
     run counterexampleTest = assert(${formatValue(events)}
-      .foldl(newWorld(${preVote}), (w, e) => w.after(e.address, e.event))
+      .foldl(newWorld(${preVote}, ${isRegistered}), (w, e) => w.after(e.address, e.event))
       .invariants().select(i => not(i._2)) == ["Election Safety" -> false])
   }`;
   const file = join(directory, "replay.qnt");

@@ -1,7 +1,7 @@
 /**
  * Decides whether a process is the member that the active configuration names. The log has one
- * address for each member. Another address is accepted in its place only if the operator has
- * declared that the member moved there (see `DeclaredMove`).
+ * address for each member. Another address is accepted in its place only if the operator or
+ * a unanimous election has declared that the member moved there (see `DeclaredMove`).
  */
 import type { Addresses, ConfigurationAt, NodeId, Raft } from "@raftarium/raft";
 import { hasHost, isSameAddress, keepsEndpoints } from "./endpoints.ts";
@@ -22,15 +22,33 @@ export class AddressBook {
   #reachedAt: string | null = null;
 
   constructor(core: Configurations, options: RaftOptions, address: string) {
-    const { id, declaredMoves = {}, namedAddresses = {} } = options;
+    const { id, declaredMoves = {}, namedAddresses = {}, configuredAddresses = {} } = options;
     this.#id = id;
     this.#core = core;
-    for (const [key, to] of Object.entries(namedAddresses)) {
-      this.#moves.set(Number(key), { from: this.loggedAddressOf(Number(key)), to });
-    }
+    for (const [key, to] of Object.entries(namedAddresses)) this.declareMove(Number(key), to);
     for (const [key, move] of Object.entries(declaredMoves)) this.#moves.set(Number(key), move);
-    // The node's own entry in `peers` can differ from `listen` if traffic is forwarded to it.
-    this.ownAddress = this.#moves.get(id)?.to ?? address;
+    if (options.forcesMove === true) this.#forceMoves(configuredAddresses);
+    // The node's own entry in `peers` differs from `address` if traffic is forwarded to it. The
+    // entry is announced if neither of them is in the log.
+    const entry = configuredAddresses[id] ?? address;
+    const isInPlace = this.isLogged(id, entry) || (hasHost(address) && this.isLogged(id, address));
+    this.ownAddress = this.#moves.get(id)?.to ?? (isInPlace ? address : entry);
+  }
+
+  #forceMoves(addresses: Addresses): void {
+    const committed = this.#core.committedConfiguration().configuration.addresses;
+    for (const [key, to] of Object.entries(addresses)) {
+      const nodeId = Number(key);
+      const active = this.loggedAddressOf(nodeId);
+      // An uncommitted entry with the new address may still be truncated.
+      const from = active === to ? (committed[nodeId] ?? "") : active;
+      if (from !== to) this.#moves.set(nodeId, { from, to });
+    }
+  }
+
+  /** Declares that a member has moved from its logged address. */
+  declareMove(nodeId: NodeId, to: string): void {
+    this.#moves.set(nodeId, { from: this.loggedAddressOf(nodeId), to });
   }
 
   /** Returns a member's address in the active configuration, or "" if it has none. */
@@ -56,7 +74,7 @@ export class AddressBook {
   #isListedIn({ configuration, configurationIndex }: ConfigurationAt): boolean {
     const logged = configuration.addresses[this.#id] ?? "";
     if (logged === "" || logged === this.#reachedAt) return true;
-    // The initial configuration comes from the node's own configuration file, so the address in it
+    // A caller may build the initial configuration from the new addresses, so the address in it
     // does not count as listed while this node has a declared move.
     if (configurationIndex === 0 && this.#moves.has(this.#id)) return false;
     return hasHost(this.ownAddress) && isSameAddress(this.ownAddress, logged);
@@ -87,16 +105,20 @@ export class AddressBook {
     return isInitial || logged === move.from || logged === move.to ? move.to : undefined;
   }
 
-  /** Returns the address to dial for a member, or undefined if it is unknown. */
-  addressOf(nodeId: NodeId): string | undefined {
+  /**
+   * Returns the address to dial for a member, or undefined if it is unknown.
+   *
+   * @param presumed an address to which the member may have moved
+   */
+  addressOf(nodeId: NodeId, presumed?: string): string | undefined {
     const logged = this.#core.activeConfiguration().configuration.addresses[nodeId];
-    const declared = this.declaredAddressOf(nodeId);
+    const declared = this.declaredAddressOf(nodeId) ?? presumed;
     if (declared === undefined || logged === undefined || logged === "") return logged;
     // Dial both addresses, because the operator may have declared the move before making it.
     return declared === logged ? logged : `${logged},${declared}`;
   }
 
-  /** Discards a declared move, because the member turned out not to have moved. */
+  /** Discards a declared move, although the log does not have it. */
   discardMove(nodeId: NodeId): void {
     this.#moves.delete(nodeId);
   }

@@ -112,6 +112,15 @@ describe("votes", () => {
     expect(receive(2, request)).toMatchObject([granted]);
   });
 
+  test("of two processes that listen on all interfaces and report the same address, only one gets the vote", () => {
+    const { receive } = createNode();
+    const request = requestVote(2, [2, 1]);
+    expect(receive(2, request, { address: ":1", instance: 7 })).toMatchObject([
+      { ...granted, instance: 7 },
+    ]);
+    expect(receive(2, request, { address: ":1", instance: 8 })).toEqual([]);
+  });
+
   test("a vote that waits for the disk is sent to its candidate, even if another process with that id has requested it since", () => {
     const { raft, step, inputOf } = createNode();
     raft.step(inputOf(2, requestVote(2, [2, 1]), { address: "new:1" }));

@@ -13,8 +13,9 @@ import { createRaft as createCore } from "@raftarium/raft";
 import type * as Core from "@raftarium/raft";
 import type { Message, NodeId, RequestVote, Term } from "@raftarium/raft";
 import { AddressBook } from "./address-book.ts";
-import { isAddressTaken, isSameAddress, keepsEndpoints } from "./endpoints.ts";
+import { hasHost, isAddressTaken, isSameAddress, keepsEndpoints } from "./endpoints.ts";
 import { matchesMemberIdentity, mayMoveMember, proposeMove } from "./moves.ts";
+import { Relocation } from "./relocation.ts";
 import type { Effect, Input, MessageInput, Raft } from "./types.ts";
 import type { RaftOptions, RaftStatus, Sender } from "./types.ts";
 
@@ -32,7 +33,7 @@ export function createRaft(options: RaftOptions): Raft {
 /** Puts the address filter in front of a core. Without `options.address`, every message passes. */
 export function withAddresses(core: Core.Raft, options: RaftOptions): Raft {
   const book = new AddressBook(core, options, options.address ?? "");
-  const filter = options.address === undefined ? null : new AddressFilter(core, book, options.id);
+  const filter = options.address === undefined ? null : new AddressFilter(core, book, options);
   const target = filter ?? core;
   return {
     ...core,
@@ -51,21 +52,23 @@ export function withAddresses(core: Core.Raft, options: RaftOptions): Raft {
     },
     status: () => target.status(),
     senderTo: (nodeId) => target.senderTo(nodeId),
-    addressOf: (nodeId) => book.addressOf(nodeId),
+    addressOf: (nodeId) => (filter ?? book).addressOf(nodeId),
   };
 }
+
+/** Two processes that listen on all interfaces may report one address, but never one instance id. */
+type Process = Pick<Sender, "address" | "instance">;
 
 class AddressFilter {
   readonly #core: Core.Raft;
   readonly #book: AddressBook;
   readonly #id: NodeId;
-  /**
-   * For each node id, the source address of the last request that passed the filter. Responses are
-   * sent there.
-   */
-  readonly #requesters = new Map<NodeId, string>();
+  /** Null if the caller has no configuration file, or declares the moves in it. */
+  readonly #relocation: Relocation | null;
+  /** For each node id, the source of the last request that passed the filter. Responses go there. */
+  readonly #requesters = new Map<NodeId, Sender>();
   /** The process that received this node's last vote. The core records only the candidate's id. */
-  #vote: { readonly term: Term; readonly address: string | undefined } | null = null;
+  #vote: { readonly term: Term; readonly candidate: Process } | null = null;
   /**
    * For each node id, the address of a process that uses the id but is ignored. The entry is
    * removed when the real member sends a message.
@@ -75,15 +78,23 @@ class AddressFilter {
   readonly #expectedAt = new Map<NodeId, string>();
   readonly #senders = new Map<NodeId, Sender>();
 
-  constructor(core: Core.Raft, book: AddressBook, id: NodeId) {
+  constructor(core: Core.Raft, book: AddressBook, options: RaftOptions) {
+    const { id, configuredAddresses, forcesMove = false } = options;
     this.#core = core;
     this.#book = book;
     this.#id = id;
+    const mayRelocate = configuredAddresses !== undefined && !forcesMove;
+    this.#relocation = mayRelocate ? new Relocation(core, book, id, configuredAddresses) : null;
+  }
+
+  addressOf(nodeId: NodeId): string | undefined {
+    return this.#book.addressOf(nodeId, this.#relocation?.presumedAddressOf(nodeId));
   }
 
   step(input: Input): readonly Effect[] {
     const book = this.#book;
     let effects = input.kind === "message" ? this.#receive(input) : this.#core.step(input);
+    if (this.#relocation?.update() === true) effects = this.#withRedial(effects);
     if (effects.length === 0) return effects;
     const address = book.declaredAddressOf(this.#id);
     if (address !== undefined) {
@@ -98,7 +109,7 @@ class AddressFilter {
     const { from, message, sender } = input;
     if (sender?.address === undefined || from === this.#id) {
       this.#requesters.delete(from);
-      return this.#deliver(input, undefined);
+      return this.#deliver(input);
     }
     const { address } = sender;
     const isResponse = isReply(message);
@@ -109,11 +120,20 @@ class AddressFilter {
     if (!isResponse) book.recordReachedAt(sender.targetAddress);
     this.#recordExpectation(from, sender);
     if (this.#misplaced.size > 0 && (isLogged || isDeclared)) this.#misplaced.delete(from);
+    const relocation = this.#relocation;
+    relocation?.observe(from, sender, isLogged);
+    if (relocation !== null && message.type === "request-vote-response" && message.voteGranted) {
+      const mayCount = isLogged || relocation.isMover(from, sender);
+      const votes = mayCount ? relocation.collect(input, sender, message) : [];
+      if (votes.length > 0) return votes.flatMap((vote) => core.step(vote));
+      // The core counts its own vote, which is not the member's while this process is unlisted.
+      if (book.isUnlisted) return [];
+    }
 
     let effects: readonly Effect[] = [];
     if (isDeclared || this.#admits(input, sender, isLogged)) {
-      if (!isResponse) this.#requesters.set(from, address);
-      effects = this.#deliver(input, address);
+      if (!isResponse) this.#requesters.set(from, sender);
+      effects = this.#deliver(input);
     } else if (!isLogged && !isResponse) {
       effects = this.#turnAway(input, sender, address);
     }
@@ -123,10 +143,14 @@ class AddressFilter {
       return [...effects, ...proposeMove(core, from, declared, true)];
     }
     // The process at the declared address does not report a move, so either the entry in `peers`
-    // leads to an old data directory, or the log is behind. The `configuration` effect makes the
-    // caller stop dialing that address.
+    // leads to an old data directory, or the log is behind.
     book.discardMove(from);
-    const { configuration, configurationIndex: index } = core.activeConfiguration();
+    return this.#withRedial(effects);
+  }
+
+  /** Prepends a `configuration` effect, which makes the caller look up the addresses to dial. */
+  #withRedial(effects: readonly Effect[]): readonly Effect[] {
+    const { configuration, configurationIndex: index } = this.#core.activeConfiguration();
     return [{ kind: "configuration", configuration, index }, ...effects];
   }
 
@@ -138,6 +162,7 @@ class AddressFilter {
     const isUnlisted = sender.unlisted ?? sender.moved === true;
     switch (message.type) {
       case "request-vote":
+        if (this.#relocation?.mayVoteFor(from, sender) === true) return true;
         // An unlisted candidate would count its own vote as the vote of the real member. Its
         // pre-vote passes if this node's log has no address for it, so that a removed node learns
         // of its removal.
@@ -147,22 +172,24 @@ class AddressFilter {
       case "append-entries":
       case "install-snapshot":
       case "timeout-now":
-        // Only declared moves can elect an unlisted leader. If this node's operator has declared
-        // none, the leader may belong to a clone of the cluster.
-        return isLogged || !isUnlisted || this.#requesters.get(from) === sender.address;
+        // An unlisted leader that did not ask for this node's vote may belong to a clone of the
+        // cluster.
+        return isLogged || !isUnlisted || this.#requesters.get(from)?.address === sender.address;
       case "request-vote-response":
         return isLogged || !message.voteGranted;
       case "append-entries-response":
       case "install-snapshot-response":
-      case "read-index":
         return isLogged;
+      case "read-index":
+        // The request confirms the leader, which dials the member and therefore knows its host.
+        return isLogged && hasHost(sender.address ?? "");
       case "read-index-response":
         return true;
     }
   }
 
   /** Passes a message to the core, and keeps a vote from going to two processes with one id. */
-  #deliver(input: MessageInput, address: string | undefined): readonly Effect[] {
+  #deliver(input: MessageInput): readonly Effect[] {
     const core = this.#core;
     const { from, message } = input;
     if (message.type !== "request-vote" || message.preVote) return core.step(input);
@@ -170,10 +197,12 @@ class AddressFilter {
       const { term, votedFor } = core.basicStatus();
       return term === message.term && votedFor === from;
     };
-    const isRepeat = this.#vote?.term === message.term && this.#vote.address === address;
+    const candidate: Process = input.sender ?? {};
+    const isRepeat =
+      this.#vote?.term === message.term && keyOf(this.#vote.candidate) === keyOf(candidate);
     if (hasVote() && !isRepeat) return [];
     const effects = core.step(input);
-    if (hasVote()) this.#vote = { term: message.term, address };
+    if (hasVote()) this.#vote = { term: message.term, candidate };
     return effects;
   }
 
@@ -193,7 +222,7 @@ class AddressFilter {
     const { term } = core.basicStatus();
     const type = "request-vote-response";
     const rejection: Message = { type, term, preVote: true, voteGranted: false };
-    return [{ kind: "send", to: from, message: rejection, address }];
+    return [{ kind: "send", to: from, message: rejection, ...destinationOf(sender) }];
   }
 
   /** Adds to each response the address of the process that it is meant for. */
@@ -204,14 +233,15 @@ class AddressFilter {
       if (effect.kind !== "send" || !isReply(effect.message) || "address" in effect) continue;
       const { to, message } = effect;
       // Only the member's own ReadIndex requests pass, so their responses go to its address.
-      let address = message.type === "read-index-response" ? undefined : this.#requesters.get(to);
+      if (message.type === "read-index-response") continue;
+      let receiver: Process | undefined = this.#requesters.get(to);
       if (message.type === "request-vote-response" && message.voteGranted && !message.preVote) {
         // If a later vote was cast while this one waited for the disk, its receiver is unknown.
-        address = this.#vote?.term === message.term ? this.#vote.address : "";
-      }
-      if (address === undefined || address === this.#book.addressOf(to)) continue;
+        receiver = this.#vote?.term === message.term ? this.#vote.candidate : { address: "" };
+      } else if (receiver?.address === this.addressOf(to)) continue;
+      if (receiver?.address === undefined) continue;
       addressed ??= [...effects];
-      addressed[at] = { ...effect, address };
+      addressed[at] = { ...effect, ...destinationOf(receiver) };
     }
     return addressed ?? effects;
   }
@@ -230,7 +260,8 @@ class AddressFilter {
   senderTo(target: NodeId): Sender {
     const book = this.#book;
     const { directoryId, clusterId, targetDirectoryId } = this.#core.senderTo(target);
-    const targetAddress = book.addressOf(target);
+    const targetAddress = this.addressOf(target);
+    const relocating = this.#relocation?.isNeeded || undefined;
     const misplaced = this.#misplaced.has(target) || undefined;
     const moved = book.hasMoved || undefined;
     const unlisted = moved === true && book.isUnlisted;
@@ -241,17 +272,29 @@ class AddressFilter {
       cached.targetAddress === targetAddress &&
       cached.misplaced === misplaced &&
       cached.moved === moved &&
+      cached.relocating === relocating &&
       cached.unlisted === unlisted;
     if (isSame) return cached;
     // Every field is always set, so that the object has a single shape on the hot path.
     const ids = { directoryId, clusterId, targetDirectoryId };
-    const sender = { ...ids, address: book.ownAddress, targetAddress, misplaced, moved, unlisted };
+    const sender = {
+      ...ids,
+      address: book.ownAddress,
+      targetAddress,
+      misplaced,
+      moved,
+      unlisted,
+      relocating,
+    };
     this.#senders.set(target, sender);
     return sender;
   }
 
   status(): RaftStatus {
-    const status = this.#core.status();
+    let status: RaftStatus = this.#core.status();
+    if (this.#relocation?.isNeeded === true) {
+      status = { ...status, awaitedVoters: this.#relocation.awaitedVoters() };
+    }
     const namedAddresses = this.#book.pendingAddresses();
     const [expectedAt] = status.leaderId === null ? this.#expectedAt.values() : [];
     const misplaced = this.#misplaced;
@@ -263,6 +306,17 @@ class AddressFilter {
       ...(expectedAt !== undefined && { expectedAt }),
     };
   }
+}
+
+function keyOf({ address, instance }: Process): number | string | undefined {
+  return instance ?? address;
+}
+
+function destinationOf({ address = "", instance }: Process): {
+  address: string;
+  instance?: number;
+} {
+  return instance === undefined ? { address } : { address, instance };
 }
 
 function hasNewerLog(

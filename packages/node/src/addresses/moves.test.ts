@@ -71,17 +71,43 @@ describe("the three ways to move nodes", () => {
     expect(cluster.commits(leader, moved)).toBe(true);
   });
 
-  test("a majority that restarts at new addresses with updated `peers` elects a leader, and the declared moves end", () => {
+  test("a majority that restarts at new addresses with updated `peers` elects a leader only once every voter takes part", () => {
     const [cluster, ...hosts] = found(THREE);
     const directories = hosts.map((host) => cluster.stop(host));
     const moved = [1, 2].map((id) => cluster.start(id, MOVED, { directory: directories[id - 1]! }));
-    expect(cluster.commits(...moved)).toBe(true);
+    expect(cluster.commits(...moved)).toBe(false);
+    expect(moved[0]!.raft.status().awaitedVoters).toEqual([3]);
     moved.push(cluster.start(3, MOVED, { directory: directories[2]! }));
     cluster.settle();
     for (const host of moved) {
       expect(addressesAt(host)).toEqual(MOVED);
       expect(host.raft.status().namedAddresses).toBeUndefined();
     }
+  });
+
+  test("a forced move needs only a majority, and the missing voter follows later", () => {
+    const [cluster, ...hosts] = found(THREE);
+    const directories = hosts.map((host) => cluster.stop(host));
+    const start = (id: number, forcesMove: boolean) =>
+      cluster.start(id, MOVED, { directory: directories[id - 1]!, forcesMove });
+    expect(cluster.commits(start(1, true), start(2, true))).toBe(true);
+    const late = start(3, false);
+    cluster.settle();
+    expect(addressesAt(late)).toEqual(MOVED);
+  });
+
+  test.each([
+    ["three", THREE],
+    ["five", FIVE],
+  ])("two of %s members swap their addresses, and the log records it", (_, peers) => {
+    const [cluster, ...hosts] = found(peers);
+    const swapped = { ...peers, 1: peers[2], 2: peers[1] };
+    const directories = hosts.map((host) => cluster.stop(host));
+    const started = directories.map((directory, at) =>
+      cluster.start(at + 1, swapped, { directory }),
+    );
+    cluster.settle();
+    for (const host of started) expect(addressesAt(host)).toEqual(swapped);
   });
 
   test("nodes that move one at a time with updated `peers` keep the cluster available", () => {
@@ -147,6 +173,43 @@ describe("stale files and old data directories", () => {
     expect(edited.raft.addressOf(2)).toBe("b:2");
   });
 
+  test("an updated file does not let a node that missed a move form a quorum with the outdated copy", () => {
+    const [cluster, , two, three] = found(THREE);
+    const [backup, directory] = [cluster.copy(two), cluster.stop(three)];
+    cluster.settle();
+    addVoter(cluster, 4, "d:1");
+    addVoter(cluster, 5, "e:1");
+    cluster.stop(two);
+    cluster.settle();
+    cluster.change({ kind: "move", nodeId: 2, address: "b:2" });
+    const peers = { ...THREE, 2: "b:2" };
+    const side = [
+      cluster.start(2, peers, { directory: backup }),
+      cluster.start(3, peers, { directory }),
+    ];
+    cluster.partition(...side);
+    expect(cluster.commits(...side)).toBe(false);
+  });
+
+  test("a stale file does not elect a node with the old machines of all other voters", () => {
+    const [cluster, one, two, three] = found(THREE);
+    const leftBehind = [one, two].map((host) => {
+      const directory = cluster.stop(host);
+      cluster.start(
+        host.id,
+        { ...THREE, [host.id]: `new:${host.id}` },
+        { directory: { ...directory } },
+      );
+      cluster.settle();
+      return directory;
+    });
+    const side = [...leftBehind, cluster.stop(three)].map((directory, at) =>
+      cluster.start(at + 1, THREE, { directory }),
+    );
+    cluster.partition(...side);
+    expect(cluster.commits(...side)).toBe(false);
+  });
+
   test("a copied data directory cannot be elected by a node that missed the addition of the original member", () => {
     const [cluster, one, two, three] = found(THREE);
     const directoryOfThree = cluster.stop(three);
@@ -165,7 +228,7 @@ describe("stale files and old data directories", () => {
 
   test("a data directory that was copied before the first configuration entry cannot become the leader", () => {
     const cluster = new AddressCluster();
-    const [one, two] = [1, 2].map((id) => cluster.start(id, THREE)) as [
+    const [one, two] = [1, 2].map((id) => cluster.start(id, THREE, { registersEarly: false })) as [
       AddressClusterNode,
       AddressClusterNode,
     ];
@@ -210,6 +273,17 @@ describe("stale files and old data directories", () => {
 });
 
 describe("lost data directories", () => {
+  test("directories are registered while a founder has not started", () => {
+    const cluster = new AddressCluster();
+    for (const id of [1, 2]) cluster.start(id, THREE);
+    cluster.settle();
+    const registered = () =>
+      Object.keys(cluster.leader.raft.status().configuration.identities?.directories ?? {});
+    expect(registered()).toEqual(["1", "2"]);
+    addVoter(cluster, 4, "d:1");
+    expect(registered()).toEqual(["1", "2", "4"]);
+  });
+
   test("initial members that restart with wiped data directories and `join` do not form a second cluster", () => {
     const [cluster, one, two, three] = found(THREE);
     const others = [three, addVoter(cluster, 4, "d:1"), addVoter(cluster, 5, "e:1")];

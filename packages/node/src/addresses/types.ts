@@ -16,6 +16,13 @@ export type DeclaredMoves = Readonly<Record<NodeId, DeclaredMove>>;
 export interface RaftOptions extends Core.RaftOptions {
   /** The address at which peers reach this node. If omitted, addresses are not checked. */
   readonly address?: string;
+  /**
+   * The addresses in this node's configuration file. A voter that runs there instead of at its
+   * logged address counts only in a unanimous election.
+   */
+  readonly configuredAddresses?: Addresses;
+  /** Declares a move for each of `configuredAddresses` that differs from the recovered log. */
+  readonly forcesMove?: boolean;
   /** The moves that this node's operator has declared, and that the log does not have yet. */
   readonly declaredMoves?: DeclaredMoves;
   /** Declares that these members have moved from their addresses in the recovered log. */
@@ -43,6 +50,10 @@ export interface Sender extends Core.Sender {
    * change, even if that entry is uncommitted.
    */
   readonly unlisted?: boolean | undefined;
+  /** True if the sender seeks a unanimous election, because most voters seem to have moved. */
+  readonly relocating?: boolean | undefined;
+  /** The random id of the sender's process, which the receiver's transport adds. */
+  readonly instance?: number | undefined;
 }
 
 export type MessageInput = Readonly<{
@@ -58,13 +69,16 @@ export type Effect =
   | Exclude<Core.Effect, { kind: "send" }>
   /**
    * Sends a message. A response with an `address` must go to the process that sent the request from
-   * that address. Any other message goes to `addressOf(to)`.
+   * that address, and that has the `instance` id if one is given. Any other message goes to
+   * `addressOf(to)`.
    */
-  | Readonly<{ kind: "send"; to: NodeId; message: Message; address?: string }>;
+  | Readonly<{ kind: "send"; to: NodeId; message: Message; address?: string; instance?: number }>;
 
 export interface RaftStatus extends Core.RaftStatus {
   /** The new addresses of the declared moves that are still pending. Absent if there are none. */
   readonly namedAddresses?: Addresses;
+  /** The voters whose votes are missing for a unanimous election. Absent unless one is needed. */
+  readonly awaitedVoters?: readonly NodeId[];
   /** @deprecated This field is always absent. */
   readonly addressHints?: Addresses;
   /** The unexpected address of each process that is ignored. Absent if there are none. */

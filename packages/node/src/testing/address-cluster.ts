@@ -4,17 +4,16 @@
  */
 import type { Addresses, ConfigurationChange, Entry, HardState, NodeId } from "@raftarium/raft";
 import { createRaft } from "../addresses/address-filter.ts";
-import { declareMoves, withPendingMoves } from "../addresses/declared-moves.ts";
-import type { AddressRecord } from "../addresses/declared-moves.ts";
 import { endpointsOf } from "../addresses/endpoints.ts";
 import type { Effect, Input, Raft, RaftOptions } from "../addresses/types.ts";
 import { createRandom } from "../random.ts";
+import { foundersAtStart, foundingConfiguration } from "../startup.ts";
 
 export interface DataDirectory {
   readonly directoryId: number;
   hardState: HardState;
   entries: readonly Entry[];
-  record: AddressRecord | null;
+  founders: Addresses | null;
   incarnation: number;
 }
 
@@ -65,29 +64,28 @@ export class AddressCluster {
   start(
     id: NodeId,
     peers: Addresses,
-    { join, directory, ...overrides }: StartOptions = {},
+    { join = false, directory, ...overrides }: StartOptions = {},
   ): AddressClusterNode {
     this.#startCount += 1;
     const own = directory ?? {
       directoryId: 100 + this.#startCount,
       hardState: { term: 0, votedFor: null, commitIndex: 0 },
       entries: [],
-      record: { file: peers, moves: {} },
+      founders: null,
       incarnation: 0,
     };
     const recovered = { hardState: own.hardState, snapshot: null, entries: [...own.entries] };
-    own.record = declareMoves(peers, own.record, recovered);
+    own.founders = foundersAtStart({ peers, join, bootstrap: true }, own.founders, recovered)!;
     own.incarnation += 1;
-    const addresses = join === true ? {} : peers;
-    const voters = Object.keys(addresses).map(Number);
     const raft = createRaft({
       ...TEST_RAFT_SETTINGS,
       id,
       address: peers[id]!,
       directoryId: own.directoryId,
       incarnation: own.incarnation,
-      declaredMoves: own.record.moves,
-      initialConfiguration: { voters, votersOutgoing: [], learners: [], addresses },
+      configuredAddresses: peers,
+      registersEarly: true,
+      initialConfiguration: foundingConfiguration(own.founders),
       recovered,
       random: createRandom(this.#startCount),
       ...overrides,
@@ -103,8 +101,8 @@ export class AddressCluster {
     return this.copy(host);
   }
 
-  copy({ directory, raft }: AddressClusterNode): DataDirectory {
-    return { ...directory, record: withPendingMoves(directory.record!, raft.status()) };
+  copy({ directory }: AddressClusterNode): DataDirectory {
+    return { ...directory };
   }
 
   /** Cuts the links between `side` and all other processes. */

@@ -67,7 +67,19 @@ export function unexpectedAddressText({
     `is excluded: the others expect node ${id} at ${expectedAt}, not here. If this is a copy of its ` +
     `data, stop it. To move node ${id} here, stop the process at the old address, and update the member ` +
     `(raftarium client member update ${id} ADDRESS); without a leader, list every member with its current ` +
-    "address under peers on all nodes, and restart them. If peers is already correct, delete the file " +
-    "addresses in their data directories first"
+    `address under peers on all nodes, and restart them. ${FORCE_MOVE_ADVICE}`
+  );
+}
+
+const FORCE_MOVE_ADVICE = "If a voter cannot take part, see raftarium node --force-move";
+
+/** Explains that a node waits for a unanimous election. Returns null if it does not. */
+export function awaitedVotersText({
+  awaitedVoters,
+}: Pick<RaftStatus, "awaitedVoters">): string | null {
+  if (awaitedVoters === undefined) return null;
+  return (
+    "peers differs from the log for half of the voters or more. If they have moved, every voter must " +
+    `run with the corrected peers (no vote yet from: ${awaitedVoters.join(", ")}). ${FORCE_MOVE_ADVICE}`
   );
 }

@@ -57,3 +57,9 @@ test("a directory that lost its log gets a new id even if the id file remains", 
   expect(isNew).toBe(true);
   expect(directoryId).not.toBe(4711);
 });
+
+test("a damaged id file fails the start if the log does not have the id", () => {
+  const dataDir = dataDirectory();
+  writeFileSync(join(dataDir, "identity"), "47x1\n");
+  expect(() => identifyProcess(configOf(dataDir), voted())).toThrow("identity is damaged");
+});

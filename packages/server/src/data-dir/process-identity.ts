@@ -1,17 +1,15 @@
 /** Identifies a process by its data directory's id and its incarnation. */
 import { randomInt } from "node:crypto";
 import { join } from "node:path";
-import { loggedDirectory } from "@raftarium/node";
-import type { DeclaredMoves, DirectoryId, LogIndex, Storage, Term } from "@raftarium/node";
+import { isBlank, loggedDirectory } from "@raftarium/node";
+import type { DirectoryId, LogIndex, Storage, Term } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
-import { readNumberFile, writeDurably } from "../base/durable-file.ts";
-import { hasStartedBefore, nextIncarnation } from "../base/incarnation.ts";
-import { loadDeclaredMoves } from "./addresses.ts";
+import { damagedFileError, readNumberFile, writeDurably } from "../base/durable-file.ts";
+import { nextIncarnation } from "../base/incarnation.ts";
 
 export interface ProcessIdentity {
   readonly incarnation: number;
   readonly directoryId: DirectoryId;
-  readonly declaredMoves: DeclaredMoves;
   /** True if the directory has no data from an earlier start. */
   readonly isNew: boolean;
   /** The term and the last log index that were recovered from the directory. */
@@ -23,19 +21,17 @@ export interface ProcessIdentity {
  * opened.
  */
 export function identifyProcess(
-  config: Pick<NodeConfig, "dataDir" | "id" | "peers">,
+  config: Pick<NodeConfig, "dataDir" | "id">,
   recovered: Storage["recovered"],
   knownStartCount = 0,
 ): ProcessIdentity {
   const { dataDir, id } = config;
   const { hardState, entries, snapshot } = recovered;
-  const isNew = hardState.term === 0 && entries.length === 0 && snapshot === null;
+  const isNew = isBlank(recovered);
   const logged = loggedDirectory(recovered, id);
-  const isFirstStart = !hasStartedBefore(dataDir);
   return {
     incarnation: nextIncarnation(dataDir, isNew, knownStartCount),
     directoryId: directoryIdOf(dataDir, isNew, logged),
-    declaredMoves: loadDeclaredMoves(config, recovered, isFirstStart),
     isNew,
     started: {
       term: Math.max(hardState.term, snapshot?.term ?? 0),
@@ -55,8 +51,9 @@ export const DIRECTORY_ID_MAX = 2 ** 48 - 1;
 function directoryIdOf(dataDir: string, isNew: boolean, logged?: DirectoryId): DirectoryId {
   const file = join(dataDir, "identity");
   const found = readNumberFile(file);
-  const kept = isNew ? undefined : (logged ?? (typeof found === "number" ? found : undefined));
-  if (kept !== undefined && kept === found) return kept;
+  const kept = isNew ? null : (logged ?? found);
+  if (typeof kept === "string") throw damagedFileError(file, kept);
+  if (kept !== null && kept === found) return kept;
   const directoryId = kept ?? randomInt(1, DIRECTORY_ID_MAX);
   writeDurably(file, `${directoryId}\n`);
   return directoryId;

@@ -24,6 +24,7 @@ export interface ResolvedOptions {
   readonly log: Log;
   /** The member through which this node joins by itself, or null. */
   readonly contact: string | null;
+  readonly forceMove: boolean;
 }
 
 /** @throws Error that names every invalid option */
@@ -31,7 +32,11 @@ export async function resolveOptions(options: unknown): Promise<ResolvedOptions>
   if (typeof options !== "object" || options === null) {
     throw new TypeError(`startNode: expected an object of options, got ${formatValue(options)}`);
   }
-  const { logger, stateMachine = "kv", cluster = "default", ...settings } = options as Fields;
+  const { logger, stateMachine = "kv", cluster = "default", ...rest } = options as Fields;
+  const { forceMove = false, ...settings } = rest;
+  if (typeof forceMove !== "boolean") {
+    throw new TypeError(`forceMove: expected true or false, got ${formatValue(forceMove)}`);
+  }
   const path = typeof stateMachine === "string" ? stateMachine : "kv";
   const contact = contactOf(settings["join"]);
   const { id, listen, peers = [{ id, address: listen }] } = settings;
@@ -57,6 +62,7 @@ export async function resolveOptions(options: unknown): Promise<ResolvedOptions>
     custom,
     log,
     contact,
+    forceMove,
   };
 }
 

@@ -22,8 +22,14 @@ export interface MembershipClient {
    *   response
    */
   hasMember(id: number, assumeIfUnreachable: boolean): Promise<boolean>;
-  /** Adds a new learner at this address, and resolves to its id and the other members. */
-  join(address: string): Promise<{ readonly id: number; readonly peers: NodeConfig["peers"] }>;
+  /**
+   * Adds a new learner at this address, and resolves to its id and the other members. Resolves to
+   * null if `isCanceled` returns true between two attempts.
+   */
+  join(
+    address: string,
+    isCanceled: () => boolean,
+  ): Promise<Pick<NodeConfig, "id" | "peers"> | null>;
   /** Requests the promotion once. The leader rejects it while the learner is behind. */
   promote(id: number): Promise<void>;
   /**
@@ -67,9 +73,10 @@ export function connectToMembers(
         await wait(listed);
       }
     },
-    async join(address) {
+    async join(address, isCanceled) {
       const peerURLs = [`http://${address}`];
       for (;;) {
+        if (isCanceled()) return null;
         const listed = await list();
         const members = listed.outcome === "ok" ? listed.value.members : [];
         const own = members.find((member) => addressOf(member) === address);

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { resetDataDirectory, ordinalAt, podOf, readPodMembership } from "./pod.ts";
+import { resetDataDirectory, ordinalAt, planPodStart, podOf, readPodMembership } from "./pod.ts";
 
 const peers = [0, 1, 2].map((ordinal) => {
   return { id: ordinal + 1, address: `my-raft-${ordinal}.my-raft.demo.svc:7101` };
@@ -34,4 +34,20 @@ test("resetting the data directory deletes the old member's data, even at the ro
     { id: 4, peers },
     false,
   ]);
+});
+
+test.each([
+  ["an empty volume", {}, null, false, "found"],
+  ["an empty volume and join: true", { join: true }, null, false, "join"],
+  ["an empty volume and bootstrap: false", { bootstrap: false }, null, false, "join"],
+  ["a founder's data and bootstrap: false", { bootstrap: false }, null, true, "resume"],
+  ["a removed member's data", {}, { id: null }, true, "join"],
+])("the start of the first pod with %s", (_, edits, known, hasRun, kind) => {
+  const file = {
+    peers: [{ id: 1, address: "db-0.db:7101" }],
+    join: false,
+    bootstrap: true,
+    ...edits,
+  };
+  expect(planPodStart(podOf("db-0", file.peers), file, known, hasRun).kind).toBe(kind);
 });

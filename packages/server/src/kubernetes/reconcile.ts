@@ -3,29 +3,22 @@
  * pod joins and is assigned an id, a pod that is scaled down removes itself before it exits, and a
  * restart changes nothing.
  */
-import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeApi } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
 import { membershipOf } from "../base/membership.ts";
 import { connectToMembers, type MembershipClient } from "./membership-client.ts";
-import {
-  resetDataDirectory,
-  hasLowestOrdinal,
-  hasRunInDirectory,
-  ordinalAt,
-  podOf,
-  readPodMembership,
-  writePodMembership,
-  type Pod,
-} from "./pod.ts";
+import { ordinalAt, writePodMembership, type Pod } from "./pod.ts";
+import { ownPod } from "./startup.ts";
 import {
   shouldRemainMember,
   inClusterApiServer,
   readStatefulSet,
   type ApiServer,
 } from "./stateful-set.ts";
+
+export { foundOnPod, resolvePodSettings, survivorSettings } from "./startup.ts";
 
 const RECONCILE_INTERVAL_MS = 1000;
 const RETRY_MS = 500;
@@ -47,47 +40,9 @@ type Node = Pick<NodeApi<never>, "status">;
 /** Runs `request` with a client that is connected to the current members. */
 type WithMembers = (request: (members: MembershipClient) => Promise<void>) => Promise<void>;
 
-/** The configuration keys that are determined at run time for a pod. */
-type PodSettings = Pick<NodeConfig, "id" | "join" | "peers">;
-
-/** Returns the pod's name, which Kubernetes sets as the host name of each of its containers. */
-const ownName = (): string => process.env["HOSTNAME"] ?? hostname();
-
-/**
- * Returns placeholder settings for validating the configuration file before the pod's member id is
- * known.
- */
-export const placeholderSettings = (): Omit<PodSettings, "peers"> => ({ id: 1, join: true });
-
-/** Determines which member this pod is. A new pod waits until it has been added to the cluster. */
-export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<PodSettings> {
-  const { peers, dataDir } = config;
-  const pod = podOf(ownName(), peers);
-  const known = readPodMembership(dataDir);
-  const first = peers.find(({ address }) => address === pod.address);
-  if (typeof known?.id === "number") return { id: known.id, join: true, peers: known.peers };
-  const others = peers.filter((peer) => peer !== first).map(({ address }) => address);
-  const founder = known === null && first !== undefined && { id: first.id, join: false, peers };
-  if (founder && (others.length === 0 || hasRunInDirectory(dataDir))) return founder;
-  const members = connectToMembers(config, others, (text) =>
-    log.info(`waiting to join the cluster: ${text}`),
-  );
-  // A new volume does not mean a new cluster, so check first. Bootstrapping an existing cluster
-  // again would serve clients an empty store.
-  if (founder && (await members.hasMember(founder.id, hasLowestOrdinal(pod, peers)))) {
-    members.close();
-    return founder;
-  }
-  const joined = await members.join(pod.address);
-  members.close();
-  log.info({ nodeId: joined.id, address: pod.address }, "joining the cluster");
-  resetDataDirectory(dataDir, joined);
-  return { ...joined, join: true };
-}
-
 /** Starts reconciling the membership. Returns a hook to await before the node shuts down. */
 export function startReconciling(config: NodeConfig, node: Node, log: Log): () => Promise<void> {
-  const pod = podOf(ownName(), config.peers);
+  const pod = ownPod(config);
   const server = inClusterApiServer(process.env);
   const withMembers: WithMembers = async (request) => {
     const { addresses } = node.status().configuration;

@@ -5,7 +5,7 @@
 import type { Configuration, NodeId, RaftStatus } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
-import { membershipOf, unexpectedAddressText } from "../base/membership.ts";
+import { awaitedVotersText, membershipOf, unexpectedAddressText } from "../base/membership.ts";
 
 const CHECK_INTERVAL_MS = 1000;
 /**
@@ -90,6 +90,8 @@ export function createConnectivityLog(
         ? `this node ${excluded}`
         : describeQuorum(status.id, status.configuration, reasons, suggestRecovery);
     log.warn(`no leader for ${Math.round(lastedMs / 1000)} s: ${missing}`);
+    const awaited = awaitedVotersText(status);
+    if (awaited !== null) log.warn(awaited);
   };
 }
 

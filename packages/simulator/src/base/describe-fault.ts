@@ -22,7 +22,7 @@ function describeAction({ fault: kind, deed: action }: InjectedFault): string {
   const fault = faultName(kind);
   switch (action.kind) {
     case "crash":
-      return `${fault}: ${action.victims.map(({ nodeId }) => nodeId).join(", ")}${action.isShutdown === true ? ", after stopping" : ""}`;
+      return `${fault}: ${action.victims.map(({ nodeId }) => nodeId).join(", ")}${action.isShutdown === true ? ", after stopping" : ""}${action.fileEdit === undefined ? "" : `; the edited file ${action.fileEdit}`}`;
     case "links": {
       const [{ cut, delayMs } = { cut: true, delayMs: 0 }] = action.links;
       return `${fault}: ${cut ? "cut " : ""}${formatLinks(action.links)}${cut ? "" : `, ${delayMs} ms extra delay`}`;
@@ -48,9 +48,9 @@ function describeAction({ fault: kind, deed: action }: InjectedFault): string {
     case "swapped directories":
       return `${fault}: ${action.nodeIds.join(" and ")}; ${action.newIds.join(" and ")} will replace them`;
     case "copy":
-      return `${fault}: a copy of the data directory of ${action.nodeId} starts ${action.laterUs / 1000} ms later${action.stopsOriginal === true ? ", while the original is down" : ""}`;
+      return `${fault}: a copy of the data directory of ${action.nodeId} starts ${action.laterUs / 1000} ms later${action.stopsOriginal === true ? ", while the original is down" : ""}${action.isAnnounced === true ? ", and the member is updated" : ""}`;
     case "move":
-      return `${fault}: new address for ${action.nodeIds.join(", ")}; ${KNOWN_ADDRESSES[action.corrected]}`;
+      return `${fault}: ${action.isSwap === true ? "swapped" : "new"} address for ${action.nodeIds.join(", ")}; ${KNOWN_ADDRESSES[action.corrected]}${action.isForced === true ? "; the move is forced" : ""}`;
     case "lost directory":
       return `${fault}: ${action.nodeId} restarts without its data; ${action.newId} will replace it`;
     case "snapshot interrupted":

@@ -29,6 +29,8 @@ export type FaultAction = Readonly<
       victims: readonly Readonly<{ nodeId: number; restartUs: number }>[];
       /** If true, the nodes end their pending requests before they exit. */
       isShutdown?: boolean;
+      /** The change that the operator makes to their configuration files before they restart. */
+      fileEdit?: FileEdit;
     }
   /** Delivers `ticks` ticks at once. A negative value skips that many ticks instead. */
   | { kind: "clock jump"; nodeId: number; ticks: number }
@@ -60,6 +62,8 @@ export type FaultAction = Readonly<
       nodeId: number;
       laterUs: number;
       stopsOriginal?: boolean;
+      /** If true, the operator runs `member update` with the address of the copy once it starts. */
+      isAnnounced?: boolean;
       laterEdits?: ConfigurationFileEdits;
     }
   /**
@@ -72,6 +76,10 @@ export type FaultAction = Readonly<
       kind: "move";
       nodeIds: readonly number[];
       corrected: "own" | "theirs" | "all";
+      /** If true, each node takes the address of the next one instead of an unused address. */
+      isSwap?: boolean;
+      /** If true, the nodes whose files are corrected restart with `--force-move`. */
+      isForced?: boolean;
       laterEdits?: ConfigurationFileEdits;
     }
   /**
@@ -86,6 +94,16 @@ export type FaultAction = Readonly<
       afterwards: readonly LinkView[];
     }
 >;
+
+export const FILE_EDITS = [
+  "lists only the node itself",
+  "lists the current members",
+  "lists the founders",
+  "omits the node itself",
+  "toggles join",
+] as const;
+
+export type FileEdit = (typeof FILE_EDITS)[number];
 
 type Pair = readonly [number, number];
 

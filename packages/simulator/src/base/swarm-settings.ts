@@ -148,6 +148,10 @@ export interface Swarm extends NodeSettings {
   readonly operators: number;
   /** Time from a request to add a node until the operator may promote it. Defaults to 0. */
   readonly promotionDelayUs?: number;
+  /** Time at which the last founder first starts. Defaults to 0. */
+  readonly lateFounderUs?: number;
+  /** If true, the operator edits the configuration files of crashed nodes. */
+  readonly editsFiles?: boolean;
   /** If true, the run ends with a disaster recovery from one node instead of the liveness phase. */
   readonly recovers?: boolean;
   readonly clientCount: number;

@@ -1,5 +1,7 @@
 /** Passes each step of a Raft core to its internal invariants and to the cause checks. */
+import type { Input as NodeInput } from "@raftarium/node";
 import type { Effect, Input, Raft, RaftOptions } from "@raftarium/raft";
+import { serverIdOf } from "../base/server-identity.ts";
 import { CoreInvariants, CoreStep } from "../core-invariants/index.ts";
 import type { CoreHost, CoreView } from "../core-invariants/index.ts";
 import { ElectionChecks } from "./election-checks.ts";
@@ -77,16 +79,14 @@ class CoreChecks {
    * Returns true if a message comes from a different copy of the sender's data directory than the
    * one whose address is in the configuration.
    */
-  #isFromCopy(
-    { from, message }: Input & { kind: "message" },
-    address: string | undefined,
-  ): boolean {
+  #isFromCopy({ from, message, sender }: NodeInput & { kind: "message" }): boolean {
     const { serverIdAt } = this.#monitor;
     const logged = this.#step.configurationBefore.addresses[from] ?? "";
     // A ReadIndex response is exempt: only a leader sends one, and a lagging follower may not know
     // that leader as a member yet.
     if (logged === "" || message.type === "read-index-response") return false;
-    return serverIdAt(from, address) !== serverIdAt(from, logged);
+    const instance = sender?.instance;
+    return (instance === undefined ? from : serverIdOf(instance)) !== serverIdAt(from, logged);
   }
 
   afterStep(effects: readonly Effect[]): void {
@@ -96,7 +96,7 @@ class CoreChecks {
       const { envelope, run } = this.#monitor;
       step.sentAtUs = envelope!.sentAtUs;
       const isImpostor = run.impostorEnvelopes.size > 0 && run.impostorEnvelopes.has(envelope!);
-      step.isFromMember = !isImpostor && !this.#isFromCopy(input, envelope!.sender?.address);
+      step.isFromMember = !isImpostor && !this.#isFromCopy(input);
       if (isImpostor) this.#monitor.reach("a node receives a message from an impostor");
     }
     this.#elections.onInput();

@@ -126,12 +126,10 @@ export class ConfigurationChain {
     return this.#removedIds.has(nodeId);
   }
 
-  /** Returns true if a committed configuration has the node as a voter without its directory ID. */
-  hasVotedUnregistered(nodeId: number): boolean {
-    return this.#all.some(
-      ({ configuration: { voters, identities } }) =>
-        voters.includes(nodeId) && identities?.directories[nodeId] === undefined,
-    );
+  /** Returns true if the node joined as a learner, and is neither a founder nor a directly added voter. */
+  hasJoinedAsLearner(nodeId: number): boolean {
+    const first = this.#all.find(({ configuration }) => membersOf(configuration).includes(nodeId));
+    return first?.configuration.learners.includes(nodeId) === true;
   }
 
   /**
@@ -180,6 +178,8 @@ export class ConfigurationChain {
   #reusedId(configuration: Configuration): number | undefined {
     const { addresses: now } = configuration;
     const isOthers = (nodeId: number, address: string): boolean =>
+      // Existing members may swap their addresses.
+      !this.#addresses.has(nodeId) &&
       [...this.#addresses].some(([other, known]) => known === address && other !== nodeId);
     return membersOf(configuration).find(
       (nodeId) => this.#removedIds.has(nodeId) || isOthers(nodeId, now[nodeId] ?? ""),

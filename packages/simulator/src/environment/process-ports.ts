@@ -9,6 +9,8 @@ import type { ServerIdentity } from "../base/server-identity.ts";
 export interface ProcessPorts extends Environment, ServerIdentity {
   readonly rng: Rng;
   readonly makeDisk: () => VirtualDisk;
+  /** Returns a message of this process as the receiver's transport reports it. */
+  readonly asReceived: (envelope: Envelope) => Envelope;
   readonly send: (envelope: Envelope) => void;
   readonly forward: RequestHandlerPorts["forward"];
   /** Called when the code under test throws. */

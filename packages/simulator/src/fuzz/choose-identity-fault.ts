@@ -2,6 +2,7 @@
  * Chooses the faults that wipe, copy or move data directories. They happen at any time, except in the
  * cases that the fault model in docs/internals/safety.md excludes.
  */
+import { FILE_EDITS } from "../base/faults.ts";
 import type { FaultAction, ConfigurationFileEdits } from "../base/faults.ts";
 import type { Rng } from "../base/rng.ts";
 import type { FaultTargets } from "../clients/operator.ts";
@@ -10,7 +11,7 @@ import { containsVoterMajority, requiredConfigurations } from "./healing.ts";
 /** Chooses one voter that loses its data directory, or two that swap theirs. */
 export function chooseLostDirectory({ fleet, chain }: FaultTargets, rng: Rng): FaultAction | null {
   const { nextId } = fleet;
-  const { voters, identities } = chain.committed.configuration;
+  const { voters } = chain.committed.configuration;
   const victimIds = rng.shuffled(voters).slice(0, rng.happens(0.3) && voters.length >= 5 ? 2 : 1);
   const usable = fleet.all.filter(({ nodeId }) => fleet.isUsable(nodeId));
   const survivors = usable.filter(({ nodeId }) => !victimIds.includes(nodeId));
@@ -21,9 +22,8 @@ export function chooseLostDirectory({ fleet, chain }: FaultTargets, rng: Rng): F
   // Promotion registers the ID. A founding member or a directly added voter votes without a
   // registered ID, so it is chosen only once every node has stored its ID.
   const isProtected = (nodeId: number): boolean =>
-    identities?.directories[nodeId] !== undefined &&
-    (!chain.hasVotedUnregistered(nodeId) ||
-      fleet.processes.every((one) => one.retired || one.isImpostor || one.knowsDirectory(nodeId)));
+    chain.hasJoinedAsLearner(nodeId) ||
+    fleet.processes.every((one) => one.retired || one.isImpostor || one.knowsDirectory(nodeId));
   if (!victimIds.every(isProtected)) return null;
   const [one = 0, other] = victimIds;
   if (other === undefined) return { kind: "lost directory", nodeId: one, newId: nextId };
@@ -51,9 +51,21 @@ export function chooseMove(
     if (fleet.find(nodeId)!.configuration.configuration.voters.join() === `${nodeId}`) return null;
     const stopsOriginal = rng.happens(0.5);
     const laterUs = rng.integer(1, stopsOriginal ? 20_000 : 2_000_000);
-    return { kind, nodeId, laterUs, stopsOriginal, laterEdits };
+    return { kind, nodeId, laterUs, stopsOriginal, laterEdits, isAnnounced: rng.happens(0.3) };
   }
   const corrected = rng.pick(["own", "own", "own", "theirs", "all"] as const);
   const count = corrected === "own" ? 1 : rng.integer(1, victimIds.length);
-  return { kind, nodeIds: rng.shuffled(victimIds).slice(0, count), corrected, laterEdits };
+  const moverIds = rng.shuffled(victimIds).slice(0, count);
+  // With a copy, a reused address may once have been the copy's, and a forced move may be false.
+  const hasNoCopies = fleet.copies.length === 0;
+  const areVoters = moverIds.every((id) => chain.committed.configuration.voters.includes(id));
+  const isSwap = hasNoCopies && areVoters && count > 1 && rng.happens(0.4);
+  const isForced = hasNoCopies && corrected !== "own" && rng.happens(0.3);
+  return { kind, nodeIds: moverIds, corrected, laterEdits, isSwap, isForced };
+}
+
+/** Adds an edit of the victims' configuration files to a crash, in the runs that have such edits. */
+export function withFileEdit(action: FaultAction, { swarm }: FaultTargets, rng: Rng): FaultAction {
+  if (action.kind !== "crash" || swarm.editsFiles !== true) return action;
+  return { ...action, fileEdit: rng.pick(FILE_EDITS) };
 }

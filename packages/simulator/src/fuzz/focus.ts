@@ -184,6 +184,8 @@ const identities: ApplyFocus = (swarm, rng) => {
       ...sampleFaultPlans(swarm, rng, ["crash"], { share: 0.5, every: 8, lasts: [4, 10] }),
       ...sampleFaultPlans(swarm, rng, LEADER_KINDS, { share: 0.6, every: kind === "copy" ? 2 : 4 }),
     ],
+    editsFiles: rng.happens(0.7),
+    ...(rng.happens(0.3) && { lateFounderUs: rng.integer(3, 30) * electionTimeoutUsOf(swarm) }),
   };
 };
 

@@ -1,58 +1,65 @@
 /**
  * Moves nodes to new addresses and edits their configuration files, like an operator who does only
  * what the membership guide requires. Other entries in the files stay stale or missing.
- *
- * To _declare_ a move is to change the member's address in other nodes' files before the log has
- * the new address (docs/guides/membership.md).
  */
-import type { FaultAction } from "../base/faults.ts";
+import type { FaultAction, FileEdit } from "../base/faults.ts";
 import type { RunContext } from "../clients/run-context.ts";
 import type { VirtualProcess } from "../environment/process.ts";
 import { containsVoterMajority, requiredConfigurations } from "./healing.ts";
 
-type Cluster = Pick<RunContext, "fleet" | "chain">;
+type Cluster = Pick<RunContext, "fleet" | "chain" | "counts">;
 
-/**
- * Restarts nodes with their data directories at new addresses, leaving the old addresses unused.
- */
+/** Restarts nodes with their data directories at other addresses. */
 export function moveNodes(
-  cluster: Cluster,
-  { nodeIds, corrected }: Extract<FaultAction, { kind: "move" }>,
+  { fleet }: Cluster,
+  { nodeIds, corrected, isSwap = false, isForced }: Extract<FaultAction, { kind: "move" }>,
 ): void {
-  const { fleet } = cluster;
   const movers = nodeIds.flatMap((nodeId) => fleet.find(nodeId) ?? []);
-  for (const mover of movers) {
+  const vacated = movers.map(({ address }) => address);
+  for (const [at, mover] of movers.entries()) {
     mover.crash();
-    mover.address = fleet.router.allocateAddress(mover.nodeId, mover.serverId);
-    mover.editFile({ [mover.nodeId]: mover.address });
+    mover.address = isSwap
+      ? fleet.router.reuseAddress(mover, vacated[(at + 1) % vacated.length]!)
+      : fleet.router.allocateAddress(mover.nodeId, mover.serverId);
+    editConfigurationFiles([mover], [mover]);
   }
-  if (corrected !== "own")
-    editConfigurationFiles(cluster, corrected === "all" ? fleet.all : movers, movers);
+  const editors = { own: [], theirs: movers, all: fleet.all }[corrected];
+  editConfigurationFiles(editors, isForced === true ? fleet.all : movers, isForced);
   for (const mover of movers) mover.start();
+  // The operator vouches for the addresses only now, and not when a stopped node starts later.
+  for (const editor of editors) editor.forcesMove &&= editor.health !== "crashed";
 }
 
-/**
- * Writes the current addresses of `members` to the configuration files of `editors`. Writing an
- * address that is not in the log declares a move, so the operator first deletes the other copies of
- * that member's data directory. A member that a copy is replacing is skipped.
- *
- * @param isRepeated true to make unchanged entries declare their moves again
- */
+/** Writes the current addresses of `members` to the configuration files of `editors`. */
 export function editConfigurationFiles(
-  cluster: Cluster,
   editors: readonly VirtualProcess[],
   members: readonly VirtualProcess[],
-  isRepeated = false,
+  forcesMove = false,
 ): void {
-  const { fleet, chain } = cluster;
-  const declared = members.filter((member) => !isBeingReplaced(member, cluster));
-  for (const { nodeId, address } of declared) {
-    const { index, configuration } = chain.committed;
-    if (index > 0 && configuration.addresses[nodeId] === address) continue;
-    for (const copy of fleet.copies) if (copy.nodeId === nodeId) copy.retire();
+  const entries = Object.fromEntries(members.map(({ nodeId, address }) => [nodeId, address]));
+  for (const editor of editors)
+    editor.editFile({ peers: { ...editor.file.peers, ...entries } }, forcesMove);
+}
+
+/** Makes an edit that no procedure asks for, and that must do no harm. */
+export function applyFileEdit({ fleet }: Cluster, nodeId: number, edit: FileEdit): void {
+  const editor = fleet.find(nodeId);
+  if (editor === undefined || editor.isImpostor) return;
+  const { address, file, initialConfiguration } = editor;
+  const { [nodeId]: _own, ...others } = file.peers;
+  switch (edit) {
+    case "lists only the node itself":
+      return editor.editFile({ peers: { [nodeId]: address }, join: false });
+    case "lists the current members":
+      return editConfigurationFiles([editor], fleet.all);
+    case "lists the founders":
+      return editor.editFile({ peers: { ...initialConfiguration.addresses, [nodeId]: address } });
+    case "omits the node itself":
+      // The node then reports only its port, which the simulator's first addresses do not have.
+      return address.includes(":") ? editor.editFile({ peers: others, join: true }) : undefined;
+    case "toggles join":
+      return editor.editFile({ join: !file.join });
   }
-  const entries = Object.fromEntries(declared.map(({ nodeId, address }) => [nodeId, address]));
-  for (const editor of editors) editor.editFile(entries, isRepeated);
 }
 
 /**
@@ -68,47 +75,58 @@ function isBeingReplaced({ nodeId, serverId }: VirtualProcess, { fleet, chain }:
 }
 
 /**
- * Declares all moves if too few healed nodes are at their logged addresses to elect a leader.
- * Otherwise no file is edited. Returns false if the healed nodes lack a majority even after that, or
- * if a declaration would be false.
+ * Corrects all files if too few healed nodes are at their logged addresses to elect a leader, and
+ * forces the move unless every voter takes part. Returns false if the healed nodes lack a majority
+ * even after that, or if forcing the move would be unsafe.
  */
-export function declareMovesIfNeeded(cluster: Cluster, healed: readonly VirtualProcess[]): boolean {
+export function completeMovesIfNeeded(
+  cluster: Cluster,
+  healed: readonly VirtualProcess[],
+): boolean {
   const { fleet, chain } = cluster;
   const alive = fleet.processes.filter(({ retired, isImpostor }) => !retired && !isImpostor);
   const required = requiredConfigurations(alive, chain.committed);
   const placed = healed.filter(({ nodeId }) =>
-    required.every(({ index, configuration }) => {
-      // Until the log has a configuration, each node uses the addresses in its own file.
-      const addresses =
-        index === 0 && nodeId in configuration.addresses
-          ? healed.flatMap(({ configuredAddresses }) => configuredAddresses[nodeId] ?? [])
-          : [configuration.addresses[nodeId] ?? ""];
-      const isTaken = (address: string): boolean =>
-        alive.some((one) => one.nodeId === nodeId && one.address === address);
-      return addresses.every((address) => address === "" || isTaken(address));
+    required.every(({ configuration: { addresses } }) => {
+      const address = addresses[nodeId] ?? "";
+      return (
+        address === "" || alive.some((one) => one.nodeId === nodeId && one.address === address)
+      );
     }),
   );
   if (containsVoterMajority(placed, required)) return true;
-  // Every entry of the files declares a move again, so all of them must be current. That is
-  // impossible for a member that a copy is replacing.
+  // Every entry of the files must be current, which is impossible for a member that a copy is replacing.
   const members = fleet.all.filter(({ retired, isImpostor }) => !retired && !isImpostor);
   if (members.some((member) => isBeingReplaced(member, cluster))) return false;
-  editConfigurationFiles(cluster, healed, members, true);
+  for (const copy of fleet.copies) copy.retire();
+  const takesPart = (voter: number): boolean =>
+    healed.some(({ nodeId, address, configuration: { configuration } }) => {
+      const isPlaced = placed.some((one) => one.nodeId === voter);
+      // A mover must find another address of its own in its log.
+      return (
+        nodeId === voter && (isPlaced || (configuration.addresses[voter] || address) !== address)
+      );
+    });
+  const isUnanimous = required.every(({ configuration: { voters, votersOutgoing } }) =>
+    [...voters, ...votersOutgoing].every(takesPart),
+  );
+  cluster.counts.add(isUnanimous ? "most voters moved" : "move forced");
+  editConfigurationFiles(healed, members, !isUnanimous);
   return containsVoterMajority(healed, required);
 }
 
 /**
  * Returns true if a healed node has stopped using a declared address that is not in its log yet.
  * That happens when the node catches up on an earlier change of the same member's address. The
- * operator must then declare the move again.
+ * operator must then force the move again.
  */
 export function hasLostDeclaredMove(healed: readonly VirtualProcess[]): boolean {
-  return healed.some(({ running, configuredAddresses }) => {
+  return healed.some(({ running, file }) => {
     if (running === null) return false;
     const { configuration, namedAddresses = {} } = running.node.status();
     return healed.some(
       ({ nodeId, address }) =>
-        configuredAddresses[nodeId] === address &&
+        file.peers[nodeId] === address &&
         (configuration.addresses[nodeId] || address) !== address &&
         !(nodeId in namedAddresses),
     );
@@ -126,12 +144,17 @@ export function updateUnannouncedMoves(
     const logged = configuration.addresses[nodeId] ?? "";
     if (logged === "" || logged === address || mover === leader) continue;
     if (mover.running === null || asksToMove(mover, leader)) continue;
-    // The server refuses the change unless a majority of the voters responds without the mover.
-    const progress = leader.running?.node.status().progress ?? [];
-    const active = progress.filter((peer) => peer.recentlyActive && peer.nodeId !== nodeId);
-    if (!containsVoterMajority([leader, ...active], [leader.configuration])) continue;
-    leader.changeMembers({ kind: "move", nodeId, address }, () => undefined);
+    updateMember(leader, mover);
   }
+}
+
+/** Runs `member update` with the address of a process. */
+export function updateMember(leader: VirtualProcess, { nodeId, address }: VirtualProcess): void {
+  // The server refuses the change unless a majority of the voters responds without the mover.
+  const progress = leader.running?.node.status().progress ?? [];
+  const active = progress.filter((peer) => peer.recentlyActive && peer.nodeId !== nodeId);
+  if (!containsVoterMajority([leader, ...active], [leader.configuration])) return;
+  leader.changeMembers({ kind: "move", nodeId, address }, () => undefined);
 }
 
 /**
@@ -143,5 +166,5 @@ function asksToMove(mover: VirtualProcess, leader: VirtualProcess): boolean {
   const { moved, targetAddress } = mover.running!.node.senderTo(leader.nodeId);
   const isMember = voters.includes(mover.nodeId) || learners.includes(mover.nodeId);
   const reachesLeader = voters.includes(leader.nodeId) && targetAddress === leader.address;
-  return isMember && moved === true && reachesLeader;
+  return isMember && mover.nodeId in mover.file.peers && moved === true && reachesLeader;
 }

@@ -1,0 +1,138 @@
+/**
+ * Elects a leader after so many voters have moved that the others are no quorum.
+ *
+ * The configuration file says only where to look for them. A process at such an address may run on
+ * an outdated copy, and this node's log may be outdated too, so its vote counts only if _every_
+ * voter votes for this node. No voter then has a newer log or follows another leader. The moves are
+ * declared for the winner's term, in which it writes them to the log.
+ */
+import type { Addresses, Configuration, NodeId, Raft, Term } from "@raftarium/raft";
+import type { RequestVoteResponse } from "@raftarium/raft";
+import type { AddressBook } from "./address-book.ts";
+import { isSameAddress } from "./endpoints.ts";
+import { matchesMemberIdentity } from "./moves.ts";
+import type { MessageInput, Sender } from "./types.ts";
+
+export class Relocation {
+  readonly #core: Raft;
+  readonly #book: AddressBook;
+  readonly #id: NodeId;
+  readonly #configured: Addresses;
+  /** The members whose last message showed that their entry in the file is stale. */
+  readonly #stale = new Set<NodeId>();
+  /** The granted votes of the current election or pre-vote. */
+  readonly #votes = new Map<NodeId, MessageInput>();
+  #election = "";
+  #won: { readonly term: Term; readonly moverIds: readonly NodeId[] } | null = null;
+  /** The members that this node also dials at their configured addresses, while it has no leader. */
+  #soughtIds: readonly NodeId[] = [];
+  /** The last configuration that agreed with the file, which needs no further work. */
+  #agreed: Configuration | null = null;
+  /** True while this node has no leader, and the voters that seem not to have moved are no quorum. */
+  isNeeded = false;
+
+  constructor(core: Raft, book: AddressBook, id: NodeId, configured: Addresses) {
+    this.#core = core;
+    this.#book = book;
+    this.#id = id;
+    this.#configured = configured;
+    this.update();
+  }
+
+  /** Returns the configured address of a member that this node is looking for. */
+  presumedAddressOf(nodeId: NodeId): string | undefined {
+    return this.#soughtIds.includes(nodeId) ? this.#configured[nodeId] : undefined;
+  }
+
+  /** Returns true if a process is at its configured address, and its own log places it elsewhere. */
+  isMover(nodeId: NodeId, { address = "", unlisted }: Partial<Sender>): boolean {
+    return unlisted === true && isSameAddress(address, this.#configured[nodeId] ?? "");
+  }
+
+  /** Returns true if a moved candidate needs all votes, and no leader could move it instead. */
+  mayVoteFor(nodeId: NodeId, sender: Sender): boolean {
+    const hasLeader = this.#core.basicStatus().leaderId !== null;
+    return sender.relocating === true && !hasLeader && this.isMover(nodeId, sender);
+  }
+
+  /** Records whether a message agrees with its sender's entry in the file. */
+  observe(from: NodeId, sender: Sender, isLogged: boolean): void {
+    if (isLogged || sender.unlisted !== true) this.#stale.add(from);
+    else if (this.isMover(from, sender)) this.#stale.delete(from);
+  }
+
+  /** Records a granted vote. Returns all votes once the election is unanimous, and otherwise none. */
+  collect(input: MessageInput, sender: Sender, vote: RequestVoteResponse): MessageInput[] {
+    const { role, term } = this.#core.basicStatus();
+    const isCurrent = vote.preVote
+      ? role === "pre-candidate" && vote.term === term + 1
+      : role === "candidate" && vote.term === term;
+    if (!isCurrent || !matchesMemberIdentity(this.#core, input.from, sender)) return [];
+    if (this.#election !== `${role} ${term}`) this.#votes.clear();
+    this.#election = `${role} ${term}`;
+    this.#votes.set(input.from, input);
+    if (this.awaitedVoters().length > 0) return [];
+    const votes = [...this.#votes.values()];
+    this.#votes.clear();
+    const moverIds = votes
+      .filter((one) => !this.#book.isLogged(one.from, one.sender?.address ?? ""))
+      .map(({ from }) => from);
+    if (this.#hasMoved(this.#id)) moverIds.push(this.#id);
+    else if (this.#book.isUnlisted) return [];
+    if (this.#isQuorumWithout(moverIds)) return [];
+    if (!vote.preVote) this.#declare(term, moverIds);
+    return votes;
+  }
+
+  awaitedVoters(): NodeId[] {
+    const { voters, votersOutgoing } = this.#core.activeConfiguration().configuration;
+    const all = new Set([...voters, ...votersOutgoing]);
+    return [...all].filter((voter) => voter !== this.#id && !this.#votes.has(voter));
+  }
+
+  /** Follows the core's state after a step. Returns true if the addresses to dial have changed. */
+  update(): boolean {
+    const { configuration } = this.#core.activeConfiguration();
+    if (configuration === this.#agreed) return false;
+    const { role, term, leaderId } = this.#core.basicStatus();
+    const isInOffice = term === this.#won?.term && (role === "leader" || role === "candidate");
+    const expiredIds = isInOffice ? [] : (this.#won?.moverIds ?? []);
+    for (const nodeId of expiredIds) this.#book.discardMove(nodeId);
+    if (!isInOffice) this.#won = null;
+    // The election of the only voter is always unanimous.
+    const isAlone = role === "leader" && configuration.voters.join() === `${this.#id}`;
+    if (isAlone && !isInOffice && this.#hasMoved(this.#id)) this.#declare(term, [this.#id]);
+
+    const ids = Object.keys(this.#configured).map(Number);
+    const moverIds = leaderId === null ? ids.filter((nodeId) => this.#hasMoved(nodeId)) : [];
+    this.isNeeded = moverIds.length > 0 && !this.#isQuorumWithout(moverIds);
+    const before = this.#soughtIds.join();
+    this.#soughtIds = this.isNeeded || moverIds.includes(this.#id) ? moverIds : [];
+    const isAgreed = this.#won === null && !ids.some((nodeId) => this.#differs(nodeId));
+    this.#agreed = isAgreed ? configuration : null;
+    return expiredIds.length > 0 || this.#soughtIds.join() !== before;
+  }
+
+  #declare(term: Term, moverIds: readonly NodeId[]): void {
+    this.#won = { term, moverIds };
+    for (const nodeId of moverIds) this.#book.declareMove(nodeId, this.#configured[nodeId]!);
+  }
+
+  #differs(nodeId: NodeId): boolean {
+    const configured = this.#configured[nodeId];
+    return configured !== undefined && !this.#book.isLogged(nodeId, configured);
+  }
+
+  #hasMoved(nodeId: NodeId): boolean {
+    if (!this.#differs(nodeId)) return false;
+    return nodeId === this.#id ? this.#book.isUnlisted : !this.#stale.has(nodeId);
+  }
+
+  #isQuorumWithout(moverIds: readonly NodeId[]): boolean {
+    const { voters, votersOutgoing } = this.#core.activeConfiguration().configuration;
+    return [voters, votersOutgoing].every(
+      (ids) =>
+        ids.length === 0 || ids.filter((id) => moverIds.includes(id)).length * 2 < ids.length,
+    );
+  }
+}

@@ -1,0 +1,57 @@
+/** Tests which founders a node starts with, as its configuration file and its directory change. */
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { loadFounders } from "./founders.ts";
+
+const PEERS = [1, 2, 3].map((id) => ({ id, address: `host${id}:1` }));
+const ALONE = { peers: PEERS.slice(0, 1) };
+
+function createDirectory() {
+  const dataDir = mkdtempSync(join(tmpdir(), "raftarium-founders-"));
+  const load = (term: number, edits = {}) =>
+    loadFounders(
+      { dataDir, peers: PEERS, join: false, bootstrap: true, ...edits },
+      { hardState: { term, votedFor: null, commitIndex: 0 }, snapshot: null, entries: [] },
+    );
+  const votersAt = (term: number, edits = {}) => Object.keys(load(term, edits).founders).join();
+  return { dataDir, load, votersAt };
+}
+
+test("a file can be corrected before the node's first term, and no edit changes the voters afterward", () => {
+  const { votersAt } = createDirectory();
+  expect([votersAt(0, ALONE), votersAt(0)]).toEqual(["1", "1,2,3"]);
+  expect([votersAt(1, ALONE), votersAt(1, { join: true })]).toEqual(["1,2,3", "1,2,3"]);
+});
+
+test("with bootstrap: false, only a bootstrapped or joining directory starts", () => {
+  const { votersAt } = createDirectory();
+  expect(() => votersAt(0, { bootstrap: false })).toThrow("once with --bootstrap");
+  votersAt(0);
+  expect(votersAt(0, { ...ALONE, bootstrap: false })).toBe("1,2,3");
+  expect(createDirectory().votersAt(0, { join: true, bootstrap: false })).toBe("");
+});
+
+test("a directory of version 0.3.0 keeps the peers of its last start", () => {
+  const { dataDir, load, votersAt } = createDirectory();
+  writeFileSync(join(dataDir, "identity"), "7\n");
+  writeFileSync(join(dataDir, "addresses"), '{"file":{"1":"a:1","2":"b:1"},"settled":[1,2]}');
+  expect(votersAt(1, { join: true })).toBe("");
+  expect(load(1, ALONE)).toEqual({ founders: { 1: "a:1", 2: "b:1" }, predatesIds: false });
+});
+
+test("a directory remembers that it comes from a version without directory ids", () => {
+  const { dataDir, load } = createDirectory();
+  load(1);
+  writeFileSync(join(dataDir, "identity"), "7\n");
+  expect(load(1).predatesIds).toBe(true);
+});
+
+test("a changed digit in the record fails the start", () => {
+  const { dataDir, load } = createDirectory();
+  load(0);
+  const file = join(dataDir, "founders");
+  writeFileSync(file, readFileSync(file, "utf8").replace('"3":', '"2":'));
+  expect(() => load(1)).toThrow(`${file} is damaged`);
+});

@@ -1,0 +1,61 @@
+/** Keeps the `founders` file, which records the voters with which a data directory first started. */
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { crc32 } from "node:zlib";
+import { foundersAtStart, isBlank, type Storage } from "@raftarium/node";
+import { z } from "zod";
+import { readJsonFile, writeDurably } from "../base/durable-file.ts";
+import { configuredAddresses } from "../config/configured-members.ts";
+import type { NodeConfig } from "../config/load.ts";
+
+const ADDRESSES = z.record(z.string(), z.string());
+const RECORD = z.object({
+  founders: ADDRESSES,
+  /** True if the directory comes from a version without directory ids, which peers may still run. */
+  predatesIds: z.boolean(),
+});
+const STORED_RECORD = RECORD.extend({ checksum: z.number() }).refine(
+  (stored) => stored.checksum === checksumOf(stored),
+);
+/** Versions 0.2.0 and 0.3.0 kept the `peers` of their last start in the file `addresses`. */
+const LAST_PEERS = z.object({ file: ADDRESSES });
+
+export type FoundingRecord = z.output<typeof RECORD>;
+
+/**
+ * Returns the directory's record, after writing it if necessary. Call this before `identifyProcess`.
+ *
+ * @throws Error if the record is damaged, or if the directory is empty and must not found a cluster
+ */
+export function loadFounders(
+  config: Pick<NodeConfig, "dataDir" | "peers" | "join" | "bootstrap">,
+  recovered: Storage["recovered"],
+): FoundingRecord {
+  const { dataDir } = config;
+  const file = join(dataDir, "founders");
+  const stored = readJsonFile(file, STORED_RECORD);
+  const isUpgrade = stored === null && !isBlank(recovered);
+  const last = isUpgrade ? readJsonFile(join(dataDir, "addresses"), LAST_PEERS) : null;
+  const settings = { ...config, peers: last?.file ?? configuredAddresses(config) };
+  const founders = foundersAtStart(settings, stored?.founders ?? null, recovered);
+  if (founders === null) {
+    throw new Error(
+      `cannot start: expected this node's data in ${resolve(dataDir)}, since bootstrap is false, ` +
+        "found none. If the data is lost, replace the member (docs/guides/membership.md). Only if the " +
+        "cluster is new, run this command once with --bootstrap, or pass bootstrap: true to startNode",
+    );
+  }
+  const predatesIds = stored?.predatesIds ?? (isUpgrade && !existsSync(join(dataDir, "identity")));
+  const record = { founders, predatesIds };
+  const checksum = checksumOf(record);
+  // Version 0.3.0 told founders to set `join` too, so the key does not show that this node is none.
+  const isCertain = !(isUpgrade && config.join);
+  if (isCertain && checksum !== stored?.checksum) {
+    writeDurably(file, `${JSON.stringify({ ...record, checksum })}\n`);
+  }
+  return record;
+}
+
+function checksumOf({ founders, predatesIds }: FoundingRecord): number {
+  return crc32(JSON.stringify([founders, predatesIds]));
+}

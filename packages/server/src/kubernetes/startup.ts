@@ -1,0 +1,94 @@
+/** Determines which member a pod is, for its node and for the commands that work on its volume. */
+import { hostname } from "node:os";
+import { hasStartedBefore } from "../base/incarnation.ts";
+import type { Log } from "../base/logger.ts";
+import { reachableMembers } from "../commands/recover.ts";
+import type { NodeConfig } from "../config/load.ts";
+import { connectToMembers } from "./membership-client.ts";
+import { planPodStart, podOf, readPodMembership } from "./pod.ts";
+import { resetDataDirectory, writePodMembership } from "./pod.ts";
+import type { Pod, PodPlan, PodSettings } from "./pod.ts";
+
+/** Describes this pod. Kubernetes sets a pod's name as the host name of each of its containers. */
+export function ownPod({ peers }: NodeConfig): Pod {
+  return podOf(process.env["HOSTNAME"] ?? hostname(), peers);
+}
+
+function planOf(config: NodeConfig): PodPlan {
+  const { dataDir } = config;
+  return planPodStart(
+    ownPod(config),
+    config,
+    readPodMembership(dataDir),
+    hasStartedBefore(dataDir),
+  );
+}
+
+/** Determines which member this pod is. A new pod waits until it is added or bootstrapped. */
+export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<PodSettings> {
+  const { peers, dataDir } = config;
+  const pod = ownPod(config);
+  const plan = planOf(config);
+  const others = peers.map(({ address }) => address).filter((address) => address !== pod.address);
+  if (plan.kind === "resume" || (plan.kind === "found" && others.length === 0))
+    return plan.settings;
+  if (!config.bootstrap) {
+    log.info("this pod is no member yet; to found a new cluster, run --bootstrap in one pod");
+  }
+  const members = connectToMembers(config, others.length > 0 ? others : [pod.address], (text) =>
+    log.info(`waiting to join the cluster: ${text}`),
+  );
+  try {
+    // A new volume does not mean a new cluster, so check first. Bootstrapping an existing cluster
+    // again would serve clients an empty store.
+    if (plan.kind === "found" && (await members.hasMember(plan.settings.id, plan.isFirst))) {
+      return plan.settings;
+    }
+    const isFounded = (): boolean => typeof readPodMembership(dataDir)?.id === "number";
+    const joined = await members.join(pod.address, isFounded);
+    if (joined !== null) {
+      log.info({ nodeId: joined.id, address: pod.address }, "joining the cluster");
+      resetDataDirectory(dataDir, joined);
+    }
+    return storedPodSettings(config);
+  } finally {
+    members.close();
+  }
+}
+
+/** @throws Error if the pod's volume has no member's data */
+function storedPodSettings(config: NodeConfig): PodSettings {
+  const plan = planOf(config);
+  if (plan.kind === "resume") return plan.settings;
+  throw new Error(`expected a member's data in ${config.dataDir}, found none; choose another pod`);
+}
+
+/** Returns the settings for `--recover`, which logs the address in the pod's own entry of `peers`. */
+export function survivorSettings(config: NodeConfig): PodSettings {
+  const settings = storedPodSettings(config);
+  const others = settings.peers.filter(({ id }) => id !== settings.id);
+  return { ...settings, peers: [...others, { id: settings.id, address: ownPod(config).address }] };
+}
+
+/**
+ * Makes this pod the only member of a new cluster, which the other pods then join.
+ *
+ * @param prepare bootstraps or restores the data directory, and returns the report to print
+ */
+export async function foundOnPod(
+  config: NodeConfig,
+  prepare: (config: NodeConfig) => Promise<string>,
+): Promise<string> {
+  const [running] = await reachableMembers(config.peers);
+  if (running !== undefined) {
+    throw new Error(
+      `cannot found a cluster: expected no running member, found one at ${running.address}; ` +
+        "a pod with an empty volume joins that cluster by itself",
+    );
+  }
+  const membership = { id: 1, peers: [{ id: 1, address: ownPod(config).address }] };
+  const report = await prepare({ ...config, ...membership, join: false });
+  // The pod's waiting node starts as soon as this file exists.
+  writePodMembership(config.dataDir, membership);
+  return report;
+}

@@ -1,0 +1,22 @@
+/** Tests which earlier processes with a node's id can make its handshake fail. */
+import type { Hello } from "@raftarium/protocol";
+import { expect, test } from "vitest";
+import { KnownProcesses } from "./handshake.ts";
+
+const REGISTERED_ID = 102;
+
+function hello(incarnation: number, address: string, directoryId: number): Hello {
+  const sender = { address, directoryId, clusterId: 1, targetDirectoryId: 0 };
+  const ids = { source: 2, target: 1, incarnation, instance: 1000 + incarnation };
+  return { cluster: "test", version: 1, ...ids, sender };
+}
+
+test.each([
+  ["is rejected after a later start at its address", "two:1", REGISTERED_ID, false],
+  ["is accepted after a copy that also listens on all interfaces", ":1", REGISTERED_ID, true],
+  ["is accepted after a process with another directory", "two:1", 999, true],
+])("a member %s", (_, address, directoryId, isAccepted) => {
+  const known = new KnownProcesses();
+  known.remember(hello(5, address, directoryId), REGISTERED_ID);
+  expect(known.checkHello(hello(2, address, REGISTERED_ID), false) === null).toBe(isAccepted);
+});
