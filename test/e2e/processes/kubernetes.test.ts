@@ -162,7 +162,7 @@ mountTest(
     for (const ordinal of [1, 2]) set.deleteVolume(ordinal);
     set.scale(3);
     for (const ordinal of [1, 2]) set.start(ordinal);
-    expect(await set.voters("1 7 8")).toBe("1 7 8");
+    await set.voters("1 7 8");
   },
 );
 
