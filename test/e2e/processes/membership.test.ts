@@ -251,11 +251,13 @@ test("removed nodes that keep running do not disrupt the cluster, whether or not
   expect(logOf(leader.id).match(/"msg":"became leader"/g)).toHaveLength(1);
   const { raftTerm } = await statusOf(cluster, leader.id);
   pausedProcess?.kill("SIGCONT");
-  await eventually("the node that was paused to learn of its removal", async () => {
+  await eventually("the node that was paused during its removal reports no leader", async () => {
     await fireTimer(cluster.member(pausedId).client);
-    return logOf(pausedId).includes("was removed from the cluster");
+    return (
+      logOf(pausedId).includes("was removed from the cluster") &&
+      (await statusOf(cluster, pausedId)).leader === 0n
+    );
   });
-  expect((await statusOf(cluster, pausedId)).leader).toBe(0n);
   // The resumed node learns of its removal while looking for a leader, and its error lists the
   // members' addresses.
   const errorMessage = await rejectionMessage(put("x", pausedId));
