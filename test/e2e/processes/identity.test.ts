@@ -9,15 +9,16 @@ import { Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
-import { nodeProgram, startCluster, type TestCluster } from "./cluster.ts";
+import { nodeProgram, type TestCluster } from "./cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
 import { stopChildProcess, eventually, startChildProcess, retryOn, NOT_SERVING } from "./spawn.ts";
+import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const shortDeadline = (): { deadline: number } => ({ deadline: Date.now() + 2000 });
 
-async function startThree(): Promise<TestCluster> {
-  const cluster = await startCluster(3);
+async function startThree(): Promise<StableCluster> {
+  const cluster = await startStableCluster(3);
   onTestFinished(() => cluster.close());
   return cluster;
 }
@@ -51,7 +52,7 @@ test("a node that lost its data directory neither votes nor acknowledges writes"
   await cluster.leader();
   await untilRegistered(cluster);
   await cluster.kill(3);
-  const writer = await cluster.leader();
+  const writer = await cluster.electLeader();
   for (const key of ["a", "b", "c"]) await putWithRetry(writer.client, key);
   await cluster.kill(1);
   await cluster.kill(2);
@@ -68,6 +69,7 @@ test("a node that lost its data directory neither votes nor acknowledges writes"
   await expect(put(second.client, "lost")).rejects.toThrow("is excluded");
 
   cluster.start(1);
+  await cluster.electLeader([2]);
   const { client } = cluster.member(1);
   const { kvs } = await retryOn(NOT_SERVING, "nodes 1 and 3 to serve reads", () =>
     callUnary(client, KV.method.range, { key: bytes("a"), rangeEnd: bytes("z") }, shortDeadline()),
