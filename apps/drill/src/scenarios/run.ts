@@ -419,13 +419,19 @@ export class ScenarioRun {
     this.#state.hasGivenUp ||= this.has("registration-lost");
     const verdict = this.#verdict(findings, stop);
     const isMeasured = ["ok", "warn"].includes(verdict.status) && !this.has("key-not-restored");
+    // A program that the scenario restarted but could not test may not have started properly.
+    const isUnproven =
+      verdict.status === "not-exercised" && !this.models.includes(this.#firstModel);
     return {
       ...verdict,
       title: this.title,
       outageMs: isMeasured && this.#outageUs !== null ? this.#outageUs / 1000 : null,
       findings,
       needsRestart:
-        program.exit() !== null || this.#isDamaged() || verdict.status === "inconclusive",
+        program.exit() !== null ||
+        this.#isDamaged() ||
+        isUnproven ||
+        verdict.status === "inconclusive",
       startedUs: this.#startedUs,
       durationMs: (nowUs() - this.#startedUs) / 1000,
     };
