@@ -143,10 +143,19 @@ export class ReplicaCoordinator implements ReplicaPeer {
    * @param reply receives the applied index once this node has saved the right state
    */
   repair(sourceId: NodeId | null, reply: Reply<LogIndex>): void {
-    // Without hashes, a node may differ although it has not noticed that.
-    const { verifier } = this.#replica;
-    if (sourceId === null)
-      return this.#afterRead(reply, () => this.#repairSelf(reply, !verifier.canHash));
+    if (sourceId === null) {
+      return this.#afterRead(reply, () => {
+        if (this.#replica.verifier.canHash) return this.#repairSelf(reply);
+        // Without hashes, a node may differ unnoticed, even in its latest snapshot. Only a state at a
+        // later index replaces that snapshot.
+        if (this.#node.status().snapshotIndex < this.#appliedIndex)
+          return this.#repairSelf(reply, true);
+        const advice = "propose any command, and then repeat the repair";
+        reply(
+          new Refusal(`expected a log entry after this node's snapshot, found none; ${advice}`),
+        );
+      });
+    }
     this.#askLeader({ kind: "source", sourceId }, (index) => {
       if (index instanceof Error) return reply(index);
       const done = `node ${sourceId} is the source, but this node has not copied it yet`;
@@ -248,7 +257,9 @@ export class ReplicaCoordinator implements ReplicaPeer {
 
   readonly #report = (poll: Poll): Report => {
     const { verifier, versions, state } = this.#replica;
-    const { isQuarantined, own } = verifier;
+    const { own } = verifier;
+    // A node that ignores divergence must still not outvote the source that the operator has named.
+    const isQuarantined = verifier.isQuarantined || this.#replica.needsRepair;
     const text = poll.switchObstacle;
     if (text !== this.#obstacle.text) {
       this.#obstacle = {

@@ -103,6 +103,8 @@ export function fetchState(
   const transferId = ports.randomSeed();
   const problems: string[] = [];
 
+  let isKept = false;
+
   const tryNextSource = (): void => {
     const sourceId = sources.shift();
     if (sourceId !== undefined) return read(sourceId, 0, null);
@@ -119,13 +121,18 @@ export function fetchState(
         problems.push(`node ${sourceId}: ${chunk.message}`);
         return tryNextSource();
       }
+      if (!isKept) {
+        // The state is kept only once a source has responded. That may take long, so the transfer restarts.
+        isKept = true;
+        return ports.keepState(replica.verifier.divergedIndex ?? appliedIndex, (error) =>
+          error === null ? read(sourceId, 0, null) : reply(error),
+        );
+      }
       const restoring = started ?? replica.replaceState(chunk.index);
       restoring.write(chunk.data);
       if (!chunk.isLast) return read(sourceId, sequence + 1, restoring);
       restoring.end();
       reply(chunk.index);
     });
-  ports.keepState(replica.verifier.divergedIndex ?? appliedIndex, (error) =>
-    error === null ? tryNextSource() : reply(error),
-  );
+  tryNextSource();
 }

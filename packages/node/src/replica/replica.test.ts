@@ -156,6 +156,8 @@ test("a hash after a restore does not confirm the commands that the replaced sta
   restore(node, Buffer.concat([...node.snapshot()]), 9);
   apply(checkpointOf({ startsHash: true }), 10);
   apply(checkpointOf({ hashIndex: 10, hash: replica.verifier.own.hash }), 11);
+  apply(add(1, 2), 12);
+  replica.verifier.recordAcknowledgment(12);
   expect(replica.verifier).toMatchObject({
     verifiedIndex: 10,
     isUnverifiable: true,

@@ -487,7 +487,7 @@ export class Replica implements SnapshotGate {
         this.#repairSnapshot = isRepair ? "needed" : "none";
         verifier.storedIndex = Math.max(this.startIndex, this.repairedIndex);
         verifier.reset(index);
-        verifier.isUnverifiable = verifier.canHash && verifier.acknowledged !== null;
+        verifier.abandonAcknowledged();
         if (isReplaced) verifier.markRepaired();
         for (const listener of this.listeners) listener.onRestored?.(index);
       },

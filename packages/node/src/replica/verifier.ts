@@ -42,8 +42,8 @@ export class Verifier {
   own = { index: 0, hash: 0 };
   /** The time that the latest hash has taken. */
   hashCostMs = 0;
-  /** True if the state that gave the results in `acknowledged` was replaced before a comparison. */
-  isUnverifiable = false;
+  /** Commands that this node acknowledged with a state that was replaced before a comparison. */
+  #replaced: IndexRange | null = null;
 
   readonly #machine: Pick<StateMachine, "stateHash">;
   readonly #state: ReplicaState;
@@ -99,7 +99,13 @@ export class Verifier {
 
   /** The commands that this node has acknowledged as the leader, and that are not verified yet. */
   get acknowledged(): IndexRange | null {
+    if (this.isUnverifiable) return this.#replaced;
     return this.#acknowledged.firstIndex === 0 ? null : { ...this.#acknowledged };
+  }
+
+  /** True until the log disputes the commands whose state was replaced. `acknowledged` names them. */
+  get isUnverifiable(): boolean {
+    return this.#replaced !== null && !isCovered(this.#replaced, this.#state.disputes);
   }
 
   /** True if a rejection or a snapshot waits for the outcomes of entries. */
@@ -145,6 +151,13 @@ export class Verifier {
     }
     this.#acknowledged.firstIndex = Math.min(this.#acknowledged.firstIndex || index, firstIndex);
     this.#acknowledged.lastIndex = index;
+  }
+
+  /** Records that no hash can confirm the unverified commands any more, because the state was replaced. */
+  abandonAcknowledged(): void {
+    if (!this.canHash || this.#acknowledged.firstIndex === 0) return;
+    this.#replaced = spanOf([this.acknowledged!, this.#acknowledged]);
+    Object.assign(this.#acknowledged, { firstIndex: 0, lastIndex: 0 });
   }
 
   recordDispute(range: IndexRange): void {
@@ -276,7 +289,8 @@ export class Verifier {
       this.#ahead.rejected.delete(rejectedIndex);
     }
     if (differingIndex > 0) {
-      this.markDiverged(differingIndex, index);
+      const unverifiedIndex = (this.canHash && this.#unverifiedIndex) || differingIndex;
+      this.markDiverged(Math.min(differingIndex, unverifiedIndex), index);
       // The next hash shows whether the states differ too.
       this.recordChange(index);
     } else if (!this.canHash && this.divergedIndex === null) this.#confirmAcknowledged(lastIndex);
@@ -297,8 +311,6 @@ export class Verifier {
 
   #confirmAcknowledged(index: LogIndex): void {
     const range = this.#acknowledged;
-    this.isUnverifiable &&= !isCovered(range, this.#state.disputes);
-    if (this.isUnverifiable) return;
     range.firstIndex = range.lastIndex > index ? Math.max(range.firstIndex, index + 1) : 0;
   }
 }

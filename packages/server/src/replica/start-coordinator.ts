@@ -43,10 +43,11 @@ export function startCoordinator(
     }
   }
 
-  /** Writes the state as a backup, unless an earlier attempt at the same repair has done that. */
+  /** Writes the state as a backup, beside those of earlier repairs. */
   async function keepState(divergedIndex: number): Promise<Error | null> {
-    const file = join(hosted.dataDir, `diverged-${divergedIndex}.backup`);
-    if (existsSync(file)) return null;
+    const stem = join(hosted.dataDir, `diverged-${divergedIndex}`);
+    let file = `${stem}.backup`;
+    for (let count = 2; existsSync(file); count += 1) file = `${stem}-${count}.backup`;
     try {
       await writeFile(`${file}.part`, backupChunks(), { mode: 0o600, flush: true });
       await rename(`${file}.part`, file);
