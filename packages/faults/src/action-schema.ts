@@ -93,8 +93,11 @@ const step = z.discriminatedUnion("what", [
   /** Advances time to the earliest pending event and executes that event. */
   z.object({ what: z.literal("next") }),
   z.object({
-    /** `hold` keeps the message pending until another step acts on it. */
-    what: z.enum(["deliver", "drop", "duplicate", "hold"]),
+    /**
+     * `duplicate` delivers a copy at once, whereas `copy` leaves the copy pending. `hold` keeps the
+     * message pending until another step acts on it.
+     */
+    what: z.enum(["deliver", "drop", "duplicate", "copy", "hold"]),
     messageId: z.object({ source: id, incarnation: count, sequence: count }),
   }),
   z.object({ what: z.literal("fire-timer"), nodeId: id }),

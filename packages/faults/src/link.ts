@@ -93,3 +93,17 @@ export function validateNumberInRange(
   const range = max === Number.MAX_VALUE ? "of 0 or more" : `from 0 to ${max}`;
   throwFaultError(operation, `${name} to be a number ${range}`, value);
 }
+
+/** The spacing of the sequence numbers of copies, far above the numbers that a sender reaches. */
+const COPY_SEQUENCE_STRIDE = 2 ** 36;
+
+/** Returns a message with an id of its own, so that it can be stepped apart from the original. */
+export function copyOfMessage<Message extends { readonly sequence: number }>(
+  message: Message,
+  copyNumber: number,
+): Message {
+  return {
+    ...message,
+    sequence: (message.sequence % COPY_SEQUENCE_STRIDE) + copyNumber * COPY_SEQUENCE_STRIDE,
+  };
+}

@@ -13,3 +13,5 @@ export { setUpWhileFrozen, beginPreparedLesson, lessonRunOf, setUp } from "./set
 export * from "./sketch.ts";
 export type { UiControl, ClientFormValues, LessonMove } from "./task.ts";
 export type { LessonSpan } from "./template.ts";
+export type * from "./view/stage-view.ts";
+export { stepViewOf } from "./view/step-view.ts";

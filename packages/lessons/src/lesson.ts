@@ -9,6 +9,8 @@ import { leader } from "./conditions/nodes.ts";
 import type { Prediction } from "./prediction.ts";
 import type { Sketch } from "./sketch.ts";
 import type { Task } from "./task.ts";
+import type { Marker } from "./view/marks.ts";
+import type { StageLayout, StageSymbol } from "./view/stage-view.ts";
 
 /** One of several possible results of a step. The first whose `when` condition holds is shown. */
 export interface StepOutcome {
@@ -56,11 +58,26 @@ export function stillLeads(node: string): StepRequirement {
   );
 }
 
+/** Declares what the stage shows during a step. The step's tasks determine its controls. */
+export interface StepView extends StageLayout {
+  /** The marks that follow the cluster throughout the step. They must not reveal a prediction. */
+  readonly marks?: readonly Marker[];
+  /** The marks that appear when the step is complete. Each lasts until its node changes. */
+  readonly evidence?: readonly Marker[];
+  /** The symbols that no earlier step or lesson shows. */
+  readonly introduces?: readonly StageSymbol[];
+  /** If true, the logs begin with the last entry that was committed before the step. */
+  readonly hidesHistory?: true;
+  /** Replaces the summary of the cluster, if that would use unknown terms or reveal a prediction. */
+  readonly headline?: string;
+}
+
 export interface LessonStep {
   /** A short heading for the step. */
   readonly title: string;
   /** The explanation. Texts may contain `code`, **terms** and {name} placeholders. */
   readonly text: string;
+  readonly view: StepView;
   /**
    * A multiple-choice question that precedes the checklist. The step's title and text must not
    * reveal the answer.

@@ -115,6 +115,7 @@ const VALID_LESSON: Lesson = {
       text: "Crash node {leader}.",
       until: leader({ not: ["leader"], as: "heir" }),
       result: "{heir} leads {heir.term}",
+      view: { shows: "ring" },
       tasks: [crash("leader")],
     },
   ],
@@ -123,6 +124,7 @@ const VALID_LESSON: Lesson = {
     text: "Write.",
     until: requestSucceeded("write"),
     result: "Written.",
+    view: { shows: "ring" },
     tasks: [put("a", "1", { as: "write" })],
   },
 };

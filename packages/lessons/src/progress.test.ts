@@ -32,6 +32,7 @@ const LESSON: Lesson = {
       title: "first",
       text: "",
       until: not(isRunning),
+      view: { shows: "ring" },
       tasks: [],
       result: [
         { when: isRunning, text: "running" },
@@ -44,6 +45,7 @@ const LESSON: Lesson = {
     text: "",
     from: 1,
     until: isRunning,
+    view: { shows: "ring" },
     tasks: [],
     result: "running again",
   },

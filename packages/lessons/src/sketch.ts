@@ -1,5 +1,5 @@
 /**
- * The sketch is a model of replication without Raft, which a lesson shows beside the cluster. Two
+ * The sketch is a model of replication without Raft, which a lesson shows in place of the cluster. Two
  * clients each send a write to two replicas, and the user decides the order of the deliveries.
  */
 import { holds, type Condition } from "./condition.ts";

@@ -7,6 +7,7 @@ import type { NodeId } from "@raftarium/raft";
 import type { Condition, ConditionContext } from "./condition.ts";
 import type { LessonContext } from "./names.ts";
 import type { SketchDelivery } from "./sketch.ts";
+import type { ControlName } from "./view/stage-view.ts";
 
 /** An operation on the cluster that a lesson performs on the user's behalf. */
 export type LessonMove =
@@ -27,7 +28,7 @@ export type UiControl =
       readonly kind: "button";
       readonly name: "Freeze" | "Step" | "Partition" | "Heal all" | "Add node";
     }
-  /** A control inside the lesson panel: a task's own button, or one in the two-replica sketch. */
+  /** A control of the lesson itself: a task's own button, or one in the two-replica sketch. */
   | { readonly kind: "lesson"; readonly name: string }
   /** A dropdown in the 'Faults and settings' panel. */
   | { readonly kind: "setting"; readonly name: string; readonly value: number }
@@ -50,7 +51,9 @@ export interface Task {
   readonly moves?: (context: LessonContext) => readonly LessonMove[];
   /** Returns the control to highlight, or null if there is nothing to press. */
   readonly control: (context: LessonContext) => UiControl | null;
-  /** The label of a button in the checklist that performs a task for which the UI has no control. */
+  /** The controls that a step with this task offers. */
+  readonly needs?: readonly ControlName[];
+  /** The label of a button in the checklist that performs the whole task. */
   readonly button?: string;
   /** If true, the step can complete without the task, as when the user steps instead of unfreezing. */
   readonly isOptional?: boolean;

@@ -1,7 +1,7 @@
 /** Fills in the {name} placeholders of lesson texts with values from the current run. */
 import { nodesStoringEntry, formatList, nodeById, type ClusterView } from "@raftarium/observer";
 import { plainTerm, type TextSpan } from "@raftarium/narration";
-import type { NameBindings, NameBinding } from "./names.ts";
+import { bindingOf, type NameBindings, type NameBinding } from "./names.ts";
 
 /** A span of lesson text. `strong` is true for a technical term where the lessons introduce it. */
 export interface LessonSpan extends TextSpan {
@@ -18,7 +18,7 @@ export function quoteUserInput(input: string): string {
   const shown =
     input.length > LITERAL_LENGTH_MAX ? `${input.slice(0, LITERAL_LENGTH_MAX)}…` : input;
   // Make leading and trailing spaces visible, because they are an easy typo to miss.
-  return `\`${shown.replaceAll("`", "'").replaceAll(/^ | $/gu, "␣")}\``;
+  return `\`${shown.replaceAll("`", "'").replaceAll(/^ | $|\\x20/gu, "␣")}\``;
 }
 
 /**
@@ -58,6 +58,10 @@ function valueOf(path: string, names: NameBindings, view: ClusterView): string |
   if (path === "nodes") return String(voters);
   if (path === "term") return plainTerm(Math.max(0, ...view.nodes.map(({ term }) => term)));
   if (path === "majority") return String(Math.floor(voters / 2) + 1);
+  if (path.includes("+")) {
+    const nodeIds = path.split("+").map((each) => bindingOf(each, "node", names).nodeId);
+    return formatList(nodeIds.toSorted((a, b) => a - b));
+  }
   const [name = "", property = "itself"] = path.split(".");
   const binding = names[name];
   const value = binding === undefined ? undefined : propertiesOf(binding, view)[property];

@@ -11,6 +11,7 @@ function formatExit({ health, cause, lastWords }: BodyOf<"health-changed">): str
   if (health === "stopped")
     return cause === "" ? "shut down cleanly" : `shut down cleanly (${cause})`;
   if (cause === "SIGKILL") return "was killed (SIGKILL)";
+  if (cause === "halted") return "halted to protect its data";
   if (cause.startsWith("SIG")) return `was terminated by ${cause}`;
   const last = lastWords === "" ? "" : `. Last stderr line: ${lastWords}`;
   return `exited unexpectedly${cause === "" ? "" : ` (${cause})`}${last}`;

@@ -27,3 +27,8 @@ function contentOf(message: MessageSummary): string {
   const first = prevLogIndex + 1;
   return entryCount === 1 ? `entry ${first}` : `entries ${first} to ${prevLogIndex + entryCount}`;
 }
+
+/** Returns the label of a manual step on a message. The steps' own names are stored in links. */
+export function messageStepName(what: string): string {
+  return { copy: "duplicate", duplicate: "deliver a copy:" }[what] ?? what;
+}

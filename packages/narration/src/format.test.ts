@@ -80,7 +80,8 @@ describe("cluster summary", () => {
       role: "leader",
       configuration: configured([1, 2], { learners: [3] }).configuration,
     };
-    expect(sentence(cluster([leader, F, F]))).toContain(
+    expect(sentence(cluster([leader, F, F]))).toContain("node 3 a learner in the leader's view");
+    expect(sentence(cluster([leader, F, { ...F, role: "learner" }]))).toContain(
       "All 3 running, node 3 a learner, 0 entries",
     );
   });

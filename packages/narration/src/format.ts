@@ -40,15 +40,28 @@ export function formatExclusion(node: ClusterNode): string | null {
   return expectedAt === undefined ? null : formatUnexpectedAddress(expectedAt);
 }
 
-/** Returns a node's short status label, such as "follower", "candidate" or "crashed". */
-export function formatNodeStatus(node: ClusterNode): string {
-  return node.bug === undefined ? baseStatusOf(node) : `${baseStatusOf(node)}, has a bug`;
+/** Returns the bug that all nodes share because the cluster lacks a rule of Raft, if there is one. */
+export function sharedBugOf({ nodes }: ClusterView): string | undefined {
+  return nodes.every(({ bug }) => bug !== undefined) ? nodes[0]?.bug : undefined;
+}
+
+function hasOwnBug({ bug }: ClusterNode, view: ClusterView | undefined): boolean {
+  return bug !== undefined && (view === undefined || sharedBugOf(view) === undefined);
+}
+
+/**
+ * Returns a node's short status label, such as "follower", "candidate" or "crashed". It omits a bug
+ * that all nodes of `view` share.
+ */
+export function formatNodeStatus(node: ClusterNode, view?: ClusterView): string {
+  return hasOwnBug(node, view) ? `${baseStatusOf(node)}, has a bug` : baseStatusOf(node);
 }
 
 function baseStatusOf(node: ClusterNode): string {
   switch (node.health) {
     case "crashed":
       if (node.clockErrorUs !== undefined) return "ended";
+      if (node.cause === "halted") return "halted";
       return SIGNALS[node.cause] ?? (node.cause === "" ? "crashed" : `crashed (${node.cause})`);
     case "stopped":
       return "stopped";
@@ -80,10 +93,10 @@ function injectedFaultLabels({ disk, clockRate }: ClusterNode): readonly string[
 /**
  * Returns a node's accessible name for screen readers, such as "Node 1, leader, term 3, running".
  */
-export function nodeLabel(node: ClusterNode): string {
+export function nodeLabel(node: ClusterNode, view?: ClusterView): string {
   const { nodeId, term, health } = node;
   const status = formatExclusion(node) ?? displayedRoleOf(node);
-  const buggy = node.bug === undefined ? [] : ["started with a bug"];
+  const buggy = hasOwnBug(node, view) ? ["started with a bug"] : [];
   const faults = [...buggy, ...injectedFaultLabels(node)];
   return [`Node ${nodeId}`, status, `term ${term}`, health, ...faults].join(", ");
 }

@@ -6,7 +6,7 @@ export { commandText, requestText } from "./describe-requests.ts";
 export { plainTerm, richText, strong, spansToText, type TextSpan } from "./spans.ts";
 export { messageText } from "./describe-messages.ts";
 export { invariantName } from "./invariant-names.ts";
-export { formatPendingEvent } from "./due-text.ts";
+export { formatPendingEvent, messageStepName } from "./due-text.ts";
 export { formatDiagnosisNote, formatDiagnosis, type DiagnosisNote } from "./format-diagnosis.ts";
 export {
   isFromWebUi,

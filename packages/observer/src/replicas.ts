@@ -42,6 +42,8 @@ export function nodesStoringEntry(
  */
 function acknowledgersAt(node: ClusterNode, index: LogIndex, term: Term): readonly NodeId[] {
   const { lastCommit } = node;
+  // A node with a bug may have deleted an entry that it acknowledged.
+  if (node.bug !== undefined) return [];
   if (lastCommit === undefined || index > lastCommit.index) return [];
   return entryAt(node, index)?.term === term ? lastCommit.acknowledgedBy : [];
 }

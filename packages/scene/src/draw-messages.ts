@@ -52,17 +52,32 @@ export function drawMessageShape(
   pen.path("inner", inner, { stroke: ground, strokeWidth: 1.6, round: true, opacity }, placement);
 }
 
+/** Keeps a diamond upright, because it would look like a square on a diagonal link. */
+function shapeAngleOf({ flight: { message }, angle }: MessageMark): number {
+  return message.kind === "vote" || message.kind === "pre-vote" ? 0 : angle;
+}
+
 export function drawMessage(pen: Pen, mark: MessageMark, layout: Layout, palette: Palette): void {
   const { x, y, angle, opacity } = mark;
   const color = termColor(palette, mark.term);
   const tail = { stroke: color, strokeWidth: 1.5, round: true, opacity: opacity * 0.45 };
   pen.line("tail", mark.tail, mark, tail);
   const scale = Math.max(layout.scale, SCALE_MIN);
-  drawMessageShape(pen, mark.shape, color, palette.ground, { x, y, angle, scale }, opacity);
+  drawMessageShape(
+    pen,
+    mark.shape,
+    color,
+    palette.ground,
+    { x, y, angle: shapeAngleOf(mark), scale },
+    opacity,
+  );
   if (mark.sign !== "") {
     // Put the message's sign to the left of the direction of travel, away from the messages that
     // travel the other way.
-    const at = { x: x + Math.sin(angle) * 13, y: y - Math.cos(angle) * 13 + 4.5 };
+    const at = {
+      x: x + Math.sin(angle) * (9 + 4 * mark.sign.length),
+      y: y - Math.cos(angle) * 13 + 4.5,
+    };
     pen.text("sign", at, mark.sign, SIGN, { fill: color, opacity });
   }
   if (!mark.crossed) return;
@@ -83,14 +98,14 @@ export function drawReducedMotionMessage(
   const from = layout.positions.get(mark.flight.source);
   const to = layout.positions.get(mark.flight.target);
   if (from === undefined || to === undefined || mark.opacity < 1) return;
-  const { length, along, aside } = vectorBetween(from, to);
+  const { length, aside } = vectorBetween(from, to);
   const rim = layout.timerRadius + 8;
   const at = (fraction: number) => translate(interpolate(from, to, fraction), aside, 7);
   const color = termColor(palette, mark.term);
   const lit = { stroke: color, strokeWidth: 1.3, opacity: 0.5 };
   pen.line("tail", at(rim / length), at(1 - rim / length), lit);
   const middle = at(0.5);
-  const angle = Math.atan2(along.y, along.x);
+  const angle = shapeAngleOf(mark);
   const scale = Math.max(layout.scale, SCALE_MIN);
   drawMessageShape(pen, mark.shape, color, palette.ground, { ...middle, angle, scale });
   // The label is empty for a message that is younger than AGE_STEP_US.

@@ -1,7 +1,7 @@
 /** Draws nodes. A node's circle shows its id, its shape the role, and its color the term. */
 import { hasProcess, isCampaigning } from "@raftarium/observer";
 import type { Font, Style, Pen } from "./pen.ts";
-import { termColor, termHue, type Palette } from "./palette.ts";
+import { termColor, termInk, type Palette } from "./palette.ts";
 import { raysPath } from "./shapes.ts";
 import type { NodeMark, Point, StripCell, TimerMark, VoteDot } from "./types.ts";
 
@@ -120,7 +120,7 @@ export function drawNode(pen: Pen, mark: NodeMark, palette: Palette): void {
   pen.text("word", mark.wordAt, mark.word, wordFont, {
     fill: hollow ? palette.muted : palette.text,
   });
-  const ink = (hollow ? undefined : palette.termInks[termHue(term)]) ?? palette.muted;
+  const ink = hollow ? palette.muted : termInk(palette, term);
   pen.text("term", mark.termAt, `term ${term}`, { ...font, size: 11 }, { fill: ink });
   drawSlot(pen, mark, color, palette);
 }

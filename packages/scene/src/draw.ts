@@ -37,7 +37,8 @@ export function drawMotion(
   );
   for (const pulse of motion.pulses) if (!taken.has(pulse.key)) drawPulse(pen, pulse, palette);
   for (const mark of motion.messages) {
-    if (still) drawReducedMotionMessage(pen, mark, stage.layout, palette, timeUs);
+    if (still && !mark.flight.held)
+      drawReducedMotionMessage(pen, mark, stage.layout, palette, timeUs);
     else drawMessage(pen, mark, stage.layout, palette);
   }
 }

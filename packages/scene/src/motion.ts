@@ -11,6 +11,7 @@ import {
   type ClusterView,
   type MessageFlight,
 } from "@raftarium/observer";
+import { placeHeldMessages } from "./held-messages.ts";
 import { angleAt, laneLength, laneOf, pointAt } from "./lanes.ts";
 import { shapeOf } from "./shapes.ts";
 import type { Lane, MessageMark, Motion, NodeId, PulseMark, Stage, TimerMark } from "./types.ts";
@@ -104,10 +105,8 @@ function progressOf(
   const end = received && flight.endedAtUs !== null ? flight.endedAtUs : flight.dueAtUs;
   const due = end ?? flight.sentAtUs + expectedFlightUs;
   const at = ended && !received ? (flight.endedAtUs ?? timeUs) : timeUs;
-  // A message that the link gate is holding back is drawn just short of its receiver.
-  const limit = flight.held ? 0.86 : 1;
   const traveled = (at - flight.sentAtUs) / Math.max(due - flight.sentAtUs, 1);
-  const fraction = Math.max(0, Math.min(limit, traveled));
+  const fraction = Math.max(0, Math.min(1, traveled));
   if (!ended) {
     // An overdue message fades out if its receiver has no process.
     const overdueUs = gone && stop === 1 ? timeUs - due : 0;
@@ -127,6 +126,10 @@ function progressOf(
 
 function signOf(flight: MessageFlight): string {
   const { message } = flight;
+  if (flight.held && message.kind === "append" && !message.reply) {
+    const { prevLogIndex, entryCount } = message;
+    return `${prevLogIndex + 1}${entryCount > 1 ? `–${prevLogIndex + entryCount}` : ""}`;
+  }
   if (!message.reply) return "";
   if (message.kind === "heartbeat") return message.success ? "" : "\u2212";
   return message.success ? "+" : "\u2212";
@@ -203,6 +206,7 @@ export function motionOf(
   for (const node of view.nodes) {
     if (!hasProcess(node)) gone.add(node.nodeId);
   }
+  const held = placeHeldMessages(view, stage, options.marksMax);
   for (const flight of view.messages.values()) {
     // Skip messages that ended long ago, which are the majority in a busy cluster.
     if (flight.endedAtUs !== null && timeUs - flight.endedAtUs > ENDED_MESSAGE_RETENTION_US)
@@ -235,10 +239,14 @@ export function motionOf(
       if (state.newest === null || lastUs(state.newest) <= atUs) state.newest = flight;
       continue;
     }
-    const progress = progressOf(flight, timeUs, state.stop, options, gone.has(flight.target));
+    const spot = held.get(flight.key);
+    const progress =
+      spot === undefined
+        ? progressOf(flight, timeUs, state.stop, options, gone.has(flight.target))
+        : { fraction: spot.fraction, opacity: 1, crossed: false };
     if (progress === null) continue;
     const { fraction, opacity, crossed } = progress;
-    const at = pointAt(state.lane, fraction);
+    const at = spot ?? pointAt(state.lane, fraction);
     messages.push({
       key: flight.key,
       flight,

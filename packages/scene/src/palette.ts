@@ -19,10 +19,12 @@ export interface Palette {
   readonly text: string;
   readonly muted: string;
   readonly broken: string;
-  /** The colors of terms 1, 2, 3 and so on. They repeat cyclically. */
+  /** The colors of terms 1 to 7. `termColor` derives those of later terms. */
   readonly terms: readonly string[];
   /** The same colors with enough contrast for small text. */
   readonly termInks: readonly string[];
+  /** The colors of the next few terms, which suit both shapes and text. */
+  readonly laterTerms?: readonly string[];
 }
 
 export const DARK: Palette = {
@@ -36,6 +38,7 @@ export const DARK: Palette = {
   broken: "#ff4d4f",
   terms: ["#5898db", "#e99e10", "#bb719b", "#39cb94", "#f0e343", "#adb2fe", "#ce5b14"],
   termInks: ["#5898db", "#e99e10", "#bb719b", "#39cb94", "#f0e343", "#adb2fe", "#d3601c"],
+  laterTerms: ["#86b82e", "#ff9ccb", "#8fe6f2"],
 };
 
 export const LIGHT: Palette = {
@@ -49,13 +52,42 @@ export const LIGHT: Palette = {
   broken: "#c62020",
   terms: ["#0091dd", "#b47702", "#8a2984", "#3c8372", "#696100", "#4d49bc", "#741e00"],
   termInks: ["#0071bb", "#9b6000", "#8a2984", "#317969", "#696100", "#4d49bc", "#741e00"],
+  laterTerms: ["#127d00", "#c0307c", "#123f66"],
 };
 
-/** Returns the index of a term's color, or -1 for term 0, which precedes the first election. */
+/** Returns a term's position in the cycle of base colors, or -1 for term 0. */
 export function termHue(term: Term): number {
   return term <= 0 ? -1 : (term - 1) % DARK.terms.length;
 }
 
+/** The indexes of the base colors, in their order around the color wheel. */
+const WHEEL = [0, 5, 2, 6, 1, 4, 3];
+const GOLDEN_RATIO = 0.618_034;
+
+function blend(from: string, to: string, weight: number): string {
+  const channels = [1, 3, 5].map((at) => {
+    const [a = 0, b = 0] = [from, to].map((color) => Number.parseInt(color.slice(at, at + 2), 16));
+    return Math.round(a + (b - a) * weight)
+      .toString(16)
+      .padStart(2, "0");
+  });
+  return `#${channels.join("")}`;
+}
+
+/**
+ * Returns a term's color for text. A log can show any two terms together, so colors do not cycle.
+ * Terms beyond the palette lie between two base colors, a golden angle from the previous term.
+ */
+export function termInk({ termInks, laterTerms, muted }: Palette, term: Term): string {
+  const listed =
+    term <= 0 ? muted : (termInks[term - 1] ?? laterTerms?.[term - 1 - termInks.length]);
+  if (listed !== undefined) return listed;
+  const position = ((term * GOLDEN_RATIO) % 1) * WHEEL.length;
+  const inkAt = (at: number): string => termInks[WHEEL[Math.floor(at) % WHEEL.length]!] ?? muted;
+  return blend(inkAt(position), inkAt(position + 1), 0.25 + (position % 1) / 2);
+}
+
+/** Returns a term's color for shapes. */
 export function termColor(palette: Palette, term: Term): string {
-  return palette.terms[termHue(term)] ?? palette.muted;
+  return palette.terms[term - 1] ?? termInk(palette, term);
 }

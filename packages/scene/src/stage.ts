@@ -98,12 +98,17 @@ function stripOf(node: ClusterNode, layout: Layout, position: NodePosition): rea
   }));
 }
 
-function nodeMark(node: ClusterNode, layout: Layout, position: NodePosition): NodeMark {
+function nodeMark(
+  view: ClusterView,
+  node: ClusterNode,
+  layout: Layout,
+  position: NodePosition,
+): NodeMark {
   const { nodeId, role, health, term } = node;
   const { wordAt, termAt, textAnchor } = labelsOf(layout, position);
   const labels = {
     name: String(nodeId),
-    word: formatNodeStatus(node),
+    word: formatNodeStatus(node, view),
     wordAt,
     termAt,
     textAnchor,
@@ -242,7 +247,7 @@ let last: { readonly key: readonly unknown[]; readonly network: Network } | null
  */
 function cachedNetworkOf(view: ClusterView, size: Size): Network {
   const nodeKeys = view.nodes.map((node) => `${node.nodeId}${hasProcess(node) ? "" : " gone"}`);
-  const key = [view.links, size.width, size.height, ...nodeKeys];
+  const key = [view.links, size.width, size.height, size.isUnlabeled, ...nodeKeys];
   const isSame = last?.key.length === key.length && key.every((part, at) => part === last?.key[at]);
   if (last === null || !isSame) last = { key, network: networkOf(view, size) };
   return last.network;
@@ -257,7 +262,7 @@ export function stageOf(view: ClusterView, size: Size): Stage {
   for (const node of view.nodes) {
     const position = layout.positions.get(node.nodeId);
     if (position === undefined) continue;
-    nodes.push(nodeMark(node, layout, position));
+    nodes.push(nodeMark(view, node, layout, position));
     strips.push(...stripOf(node, layout, position));
   }
   return { ...network, nodes, strips };

@@ -28,6 +28,8 @@ export interface Point {
 export interface Size {
   readonly width: number;
   readonly height: number;
+  /** If true, a cluster drawing of this size reserves no room for the nodes' labels. */
+  readonly isUnlabeled?: boolean;
 }
 
 export type LabelSide = "above" | "below" | "left" | "right";
@@ -150,7 +152,7 @@ export interface MessageMark extends Point {
   readonly shape: MessageShape;
   /** The opacity from 0 to 1. It drops below 1 once the message has ended. */
   readonly opacity: number;
-  /** The "+" or "-" that is drawn beside a reply. Empty for other messages. */
+  /** The "+" or "-" that is drawn beside a reply, or the indexes in a held AppendEntries. Empty for other messages. */
   readonly sign: string;
   /** True if the message did not reach its receiver and is drawn crossed out. */
   readonly crossed: boolean;

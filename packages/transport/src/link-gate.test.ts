@@ -337,6 +337,17 @@ describe("freeze", () => {
     expect(delivered).toEqual([second, third, third]);
   });
 
+  test("a copy of a held message stays pending, and outlasts the original", () => {
+    freeze();
+    const original = arrive(vote());
+    gate.step(original, "copy");
+    expect([gate.heldCount, delivered]).toEqual([2, []]);
+    expect([gate.step(original, "drop"), gate.step(original, "drop")]).toEqual([true, false]);
+    configure(null);
+    advanceTime(1);
+    expect(delivered).toMatchObject([{ message: original.message }]);
+  });
+
   test("cutting a link drops the messages held by a frozen gate", () => {
     freeze();
     arrive(vote());

@@ -7,7 +7,13 @@
  * on the host share. At speeds below 1, every link gets an extra delay (SLOW_MOTION_DELAY_MS) so
  * that messages in flight are visible in the web UI.
  */
-import { NO_LINK_FAULT, affects, type LinkView, type LinkFault } from "@raftarium/faults";
+import {
+  NO_LINK_FAULT,
+  affects,
+  copyOfMessage,
+  type LinkView,
+  type LinkFault,
+} from "@raftarium/faults";
 import { flightOf, type Envelope } from "@raftarium/node";
 import { messageKindOf } from "@raftarium/observer";
 import type { MessageId, MessageKind, ObservationBody } from "@raftarium/observer";
@@ -35,7 +41,7 @@ export interface GateSettings {
   readonly links: readonly LinkView[];
 }
 
-export type StepAction = "deliver" | "drop" | "duplicate" | "hold";
+export type StepAction = "deliver" | "drop" | "duplicate" | "copy" | "hold";
 
 export interface GateOptions {
   readonly nodeId: number;
@@ -84,6 +90,7 @@ export class LinkGate {
   #output: GateOutput | null = null;
   #timer: NodeJS.Timeout | null = null;
   #timerDue = 0;
+  #copyCount = 0;
 
   constructor(options: GateOptions) {
     this.#options = options;
@@ -129,12 +136,17 @@ export class LinkGate {
 
   /**
    * Applies an action to one message that the link gate is holding: deliver it, drop it, deliver it
-   * and keep a copy, or hold it until the next `step` call regardless of time. Returns false if the
-   * gate does not hold the message.
+   * and keep a copy, queue a copy behind it, or hold it until the next `step` call regardless of time.
+   * Returns false if the gate does not hold the message.
    */
   step(id: MessageId, action: StepAction): boolean {
     const held = this.#held.find(({ envelope }) => sameId(envelope, id));
     if (held === undefined) return false;
+    if (action === "copy") {
+      this.#copyCount += 1;
+      this.#hold({ ...held, envelope: copyOfMessage(held.envelope, this.#copyCount) });
+      return true;
+    }
     this.#held.splice(this.#held.indexOf(held), 1);
     if (action === "drop") this.#drop(held.envelope, "stepped");
     // Take the message out of its link's delivery order, so that later messages do not wait for it.

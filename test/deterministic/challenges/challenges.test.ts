@@ -3,10 +3,12 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { createFeed, spansToText } from "@raftarium/narration";
 import { alignWithLeader, createFold, type Observation } from "@raftarium/observer";
 import type { Sabotage } from "@raftarium/simulator/cluster";
+import { createRng } from "@raftarium/simulator";
 import { SessionDriver } from "@raftarium/simulator/testing";
 import { REMOVABLE_RULES, type RemovableRule } from "@raftarium/simulator/variants";
 import {
   CHALLENGES,
+  challengeViewOf,
   GOALS,
   type Goal,
   type GoalKind,
@@ -126,7 +128,8 @@ test("the view and the feed show that the eager eraser deleted a committed entry
   const end = play(referee.start("eager-eraser"), (script) =>
     script
       .duplicate({ kind: "append", from: 1, to: 2 })
-      .deliver({ kind: "append", from: 1, to: 2, isNewest: true })
+      .deliver({ kind: "append", from: 1, to: 2 })
+      .deliver({ kind: "append", from: 1, to: 2 })
       .deliver({ kind: "append", from: 2, to: 1, isReply: true, isNewest: true })
       .deliver({ kind: "append", from: 1, to: 2 }),
   );
@@ -153,6 +156,95 @@ test("a session stops running toward a condition when the goal is reached", () =
   driver.send({ kind: "run-until", id: 1, condition: "commit" });
   while (driver.session.advance());
   expect(driver.view.nodes[0]).toMatchObject({ role: "leader", commitIndex: 0 });
+});
+
+test("a running session freezes at the instant of the goal, and can then run on", () => {
+  const goal = { kind: "two-leaders" } as const;
+  const end = play(referee.start("double-voter"), (script) => script.timeOut(1).timeOut(2));
+  const { atUs } = referee.checkGoal(later(end, 1_000_000), goal, 0)!;
+  const driver = openWithGoal(end, goal);
+  const thaw = () => driver.send({ kind: "speed", speed: { speed: 1, frozen: false } }).wait(0.2);
+  expect(thaw().view.frozen).toBe(true);
+  expect(driver.moment().atUs).toBe(atUs);
+  expect(thaw().view.frozen).toBe(false);
+});
+
+test("when the blind voter's run goes on, the write disappears from every log, and the view says so", () => {
+  const goal = { kind: "lose-write" } as const;
+  const end = later(referee.solution("blind-voter"), 200_000);
+  const state = { reached: referee.checkGoal(end, goal, 0), hasRunOn: true, decision: null };
+  const { view } = new ObservedRun(end.run, variants).replay(end);
+  expect(challengeViewOf(goal, null, end, state).marksOf(view)).toContainEqual({
+    kind: "column",
+    index: 3,
+    text: "pear was committed here, and is gone from every log",
+  });
+});
+
+test("a duplicate is a second pending message, which is delivered separately", () => {
+  const start = referee.start("eager-eraser");
+  const run = new ObservedRun(start.run, variants).replay(start);
+  const toNode2 = () =>
+    run.messages
+      .filter(({ target }) => target === 2)
+      .map(({ message }) => message.prevLogIndex + 1);
+  const script = new ChallengeScript(run).duplicate({ kind: "append", from: 1, to: 2 });
+  expect([toNode2(), run.view.nodes[1]?.lastIndex]).toEqual([[3, 4, 3], 2]);
+  script.deliver({ kind: "append", from: 1, to: 2, isNewest: true });
+  expect([toNode2(), run.view.nodes[1]?.lastIndex]).toEqual([[3, 4], 3]);
+});
+
+test.each(CHALLENGES.filter(({ deadEnd }) => deadEnd))(
+  "$name reports a dead end once the cluster has recovered, but not on the way to its solution",
+  ({ name, deadEnd, extraAction }) => {
+    const start = referee.start(name);
+    const run = new ObservedRun(start.run, variants).replay(start);
+    for (const { actions, untilUs } of referee.describeMoves(start, referee.solution(name))) {
+      expect(deadEnd!.isReached(run.view.nodes)).toBe(false);
+      run.replay({ run: { ...start.run, actions }, atUs: untilUs });
+    }
+    const recovered = later(
+      play(start, (script) => script.restart(3).act(extraAction?.action ?? { kind: "heal" })),
+      1_500_000,
+    );
+    expect(
+      deadEnd!.isReached(new ObservedRun(start.run, variants).replay(recovered).view.nodes),
+    ).toBe(true);
+  },
+);
+
+test("random actions after a win halt some nodes, but never show the text of an exception", () => {
+  const lines = CHALLENGES.flatMap(({ name }) =>
+    Array.from({ length: Number(process.env["CHALLENGE_SEEDS"] ?? 2) }, (_, seed) => {
+      const [rng, win] = [createRng(seed + 1), referee.solution(name)];
+      const run = new ObservedRun(win.run, variants).replay(win);
+      const script = new ChallengeScript(run);
+      for (let count = 0; count < 60; count += 1) {
+        const nodeId = rng.pick(run.cluster.nodeIds);
+        const verb = rng.pick([
+          "timeOut",
+          "timeOut",
+          "crash",
+          "restart",
+          "restart",
+          "isolate",
+          "reconnect",
+          "reconnect",
+          "get",
+        ] as const);
+        script.put(`v${count}`, { nodeId: rng.pick(run.cluster.nodeIds) })[verb](nodeId);
+        const what = rng.pick(["deliver", "drop", "copy", "hold"] as const);
+        if (run.messages.length > 0)
+          run.act({ kind: "step", step: { what, messageId: rng.pick(run.messages).id } });
+        run.cluster.run(run.cluster.nowUs + rng.pick([0, 15_000, 60_000]));
+      }
+      return eventsOf(run.moment);
+    }).flat(),
+  );
+  expect(
+    lines.filter((line) => /Error|exception|threw|assert|stderr|undefined|\n/u.test(line)),
+  ).toEqual([]);
+  expect(lines.join()).toContain("halted");
 });
 
 test("undo reverts one wait, reconnect or action at a time, but never the challenge's setup", () => {

@@ -46,9 +46,15 @@ test("a learner solves a challenge, replays it with the rule restored, and share
   await button("Challenges").click();
   await page.getByRole("list", { name: "Challenges" }).getByRole("link").first().click();
   await page.getByText("A rule is missing").waitFor();
-  await choose(3, "Crash");
+  await node("3,").hover();
+  await button("Crash node 3").click();
   await node("3, .*crashed").waitFor();
+  await choose(2, "Isolate");
+  await choose(1, "Pause");
+  await says("Pause node 1");
   await button("Undo").click();
+  await says("Taken back: Pause node 1.");
+  await button("Take back action 1").click();
   await node("3, .*running").waitFor();
   await choose(1, "Time out now");
   await choose(2, "Time out now");

@@ -58,14 +58,18 @@ async function perform(page: Page, item: string, press: Press): Promise<void> {
   const [, button] = /^Press (Step|Freeze|Unfreeze|Partition|Heal all|Add node)/u.exec(item) ?? [];
   const [, verb] = /^(\w+) (?:every )?node/u.exec(item) ?? /choose (.+)\.$/u.exec(item) ?? [];
   const ownButton = page.locator(".checklist [aria-current=step] button");
-  if ((await ownButton.count()) > 0) await press(await inView(ownButton));
+  if ((await ownButton.count()) > 0) await press(await inView(ownButton, button !== "Step"));
   else if (item.startsWith("Deliver")) await deliverInOppositeOrders(page, press);
   else if (/^(Put|Get) /u.test(item)) await sendRequest(page, item, press);
   else if (name !== undefined && value !== undefined) {
     await (await inView(page.locator(`[data-control="${name}"]`))).selectOption({ label: value });
   } else if (button !== undefined) {
-    const control = await inView(page.getByRole("button", { name: button, exact: true }));
-    if (button !== "Step") await press(control);
+    await press(await inView(page.getByRole("button", { name: button, exact: true })));
+  } else if (verb === "Crash" || verb === "Restart") {
+    const buttons = page.getByRole("button", {
+      name: `${verb} node ${/\d/u.exec(item)?.[0] ?? ""}`,
+    });
+    await press(await inView(buttons.and(page.locator("[data-highlight]"))));
   } else if (verb !== undefined) {
     const [, id] = /node (\d)/u.exec(item) ?? [];
     const nodes = page.getByRole("button", { name: new RegExp(`^Node ${id ?? "\\d"},`, "u") });
@@ -103,8 +107,9 @@ export async function followLesson(
       const [item] = await current.allTextContents();
       if (item === undefined) break;
       const thisItem = current.filter({ hasText: item });
-      await perform(page, item.trim(), press);
-      if (item.includes("hold N")) await holdN(page, thisItem);
+      // The first step uses the N key, and later ones the checklist's own button.
+      if (item.includes("hold N") && results.length === 0) await holdN(page, thisItem);
+      else await perform(page, item.trim(), press);
       if (!item.includes("every node.")) await thisItem.waitFor({ state: "detached" });
     }
     results.push(await result.innerText());

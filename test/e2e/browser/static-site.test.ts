@@ -245,6 +245,9 @@ test("lessons run from the first step to the conclusion", { timeout: 600_000 }, 
     await first.click();
     await heading.getByText(title).waitFor();
     await lesson.getByText("Lesson 1 of").waitFor();
+    await lesson.getByRole("list", { name: "Checklist" }).waitFor();
+    const controls = page.locator("button, a[href], input, textarea, select, summary");
+    expect(await controls.filter({ visible: true }).count()).toBeLessThanOrEqual(14);
     await playLesson(page);
     expect(await findAxeViolations(page)).toEqual([]);
     await nextLessonLink.click();
@@ -300,6 +303,7 @@ test("a lesson explains a mistyped request and a crash of the wrong node, and co
     await page.getByLabel("Key").fill("friut");
     await page.getByRole("button", { name: "Put", exact: true }).click();
     await lesson.getByText("but this step needs").waitFor();
+    await page.getByRole("button", { name: "All controls" }).click();
     await page.getByRole("button", { name: "Crash the leader" }).click();
     await lesson.getByRole("button", { name: "Rewind and try again" }).click();
     await leader(page).waitFor();

@@ -1,6 +1,7 @@
 /** The challenges panel in the right column: the list, the open challenge or the exercise editor. */
 import "../styles/lessons.css";
 import "./challenges.css";
+import { LOADING_VIEW, useStageView } from "../directed/directed-stage.tsx";
 import { challengeNavigation } from "../state/challenge-navigation.ts";
 import { useServices, useStore } from "../state/hooks.ts";
 import { ExerciseEditor } from "./editor.tsx";
@@ -8,14 +9,20 @@ import { ChallengeList } from "./list.tsx";
 import { openedChallenge } from "./open.ts";
 import { ChallengePage } from "./page.tsx";
 
+function Loading() {
+  useStageView(LOADING_VIEW);
+  return null;
+}
+
 export default function Challenges() {
   const { shown } = useStore(challengeNavigation);
   const { simulation, controller, problem } = useStore(openedChallenge);
   const services = useServices();
   if (shown === "editor") return <ExerciseEditor />;
   if (shown === "list" || problem !== "") return <ChallengeList problem={problem} />;
+  if (controller === null || simulation === null) return <Loading />;
   // The user may have opened a recording in place of the challenge's cluster.
-  return controller === null || simulation !== services.simulation ? null : (
-    <ChallengePage controller={controller} />
+  return simulation !== services.simulation ? null : (
+    <ChallengePage controller={controller} simulation={simulation} />
   );
 }

@@ -9,6 +9,7 @@ import type {
   GoalReached,
   RunWithEndTime,
 } from "@raftarium/lessons/challenges";
+import type { RuleDecision } from "@raftarium/lessons/rules";
 import { messageOf } from "../commands/types.ts";
 import type { Simulation } from "../sources/simulation.ts";
 import { readSessionStorage, writeSessionStorage } from "../state/browser-storage.ts";
@@ -26,6 +27,8 @@ export interface ChallengeWin {
   readonly text: string;
   readonly moveCount: number;
   readonly end: RunWithEndTime;
+  /** The last decision that broke the missing rule. */
+  readonly decision: RuleDecision | null;
 }
 
 export interface ChallengeReplay {
@@ -36,17 +39,23 @@ export interface ChallengeReplay {
 }
 
 /**
- * The result of replaying a winning run on correct Raft. If the goal is no longer reached, `text`
- * explains the decision that prevented it.
+ * The result of replaying a winning run on correct Raft. If the goal is no longer reached,
+ * `decision` is the one that prevented it.
  */
 export type CorrectRaftOutcome =
-  | { readonly kind: "held"; readonly text: string | null }
+  | { readonly kind: "held"; readonly decision: RuleDecision | null }
   | { readonly kind: "reached" };
 
 export interface ChallengeState {
   readonly author: RunAuthor;
   readonly hintCount: number;
+  /** The moves of the displayed run. */
+  readonly moves: readonly DescribedMove[];
+  /** The moves that the last undo took back, until the learner makes another. */
+  readonly undone: readonly DescribedMove[];
   readonly win: ChallengeWin | null;
+  /** True once the run has continued past the win. */
+  readonly hasRunOn: boolean;
   /** The replay that is running or has just ended, or null while the learner plays. */
   readonly replay: ChallengeReplay | null;
   /** True while the cluster runs correct Raft. */
@@ -63,12 +72,28 @@ const PAUSES_MS_MAX = 20_000;
 const WAIT_US_MAX = 3_000_000;
 const REPLAY_SPEED = 1 / 30;
 
+/** A frozen cluster may pass this much time after the goal, while its disks finish. */
+const SETTLE_US = 2000;
+
 const PLAYING_KEY = "raftarium.challenge-playing";
 
-const NO_RESULT = { win: null, replay: null, hasRule: false, outcome: null, problem: "" } as const;
+const NO_RESULT = {
+  undone: [],
+  hasRunOn: false,
+  win: null,
+  replay: null,
+  hasRule: false,
+  outcome: null,
+  problem: "",
+} as const;
 
 export class ChallengeController {
-  readonly state = createStore<ChallengeState>({ ...NO_RESULT, author: "learner", hintCount: 0 });
+  readonly state = createStore<ChallengeState>({
+    ...NO_RESULT,
+    author: "learner",
+    hintCount: 0,
+    moves: [],
+  });
   readonly exercise: Exercise;
   /** The built-in challenge, or null for a lecturer's exercise. */
   readonly challenge: Challenge | null;
@@ -76,6 +101,7 @@ export class ChallengeController {
   /** False if a replay was displayed before the page was reloaded, instead of the learner's run. */
   readonly wasPlaying: boolean;
   readonly #simulation: Simulation;
+  #isListing = false;
   #task = new AbortController();
   /** Serializes operations that read the run, such as undo and recording a win. */
   #queue = Promise.resolve();
@@ -127,20 +153,50 @@ export class ChallengeController {
     });
   }
 
-  /** Takes back the last action, or all the time that has passed since it. */
-  undo(): void {
+  /** Lists the moves of the displayed run again. Calls that arrive in a burst share one replay. */
+  listMoves(): void {
+    if (this.#isListing) return;
+    this.#isListing = true;
+    this.#enqueue(async () => {
+      this.#isListing = false;
+      if (this.state.get().hasRule || this.#simulation.state.get().isLoading) return;
+      const now = await this.#simulation.moment(null);
+      const moves = await this.#simulation.referee("describeMoves", this.start, now);
+      const { win, moves: before } = this.state.get();
+      const isPastWin =
+        win !== null &&
+        (now.atUs > win.end.atUs + SETTLE_US ||
+          now.run.actions.length > win.end.run.actions.length);
+      this.state.change({
+        moves,
+        hasRunOn: isPastWin,
+        ...(moves.length > before.length && { undone: [] }),
+      });
+    });
+  }
+
+  /**
+   * Takes back the move at a position of the list, and all later ones. By default, that is the last
+   * action, or all the time that has passed since it.
+   */
+  undo(position = -1): void {
     this.stopReplay();
     this.#enqueue(async () => {
       const { hasRule, win } = this.state.get();
       // After a replay on correct Raft, which is not the learner's run, Undo returns to the win.
       const now = await this.#simulation.moment(null);
+      const undone = hasRule
+        ? []
+        : (await this.#simulation.referee("describeMoves", this.start, now)).slice(position);
+      if (!hasRule && undone.length === 0) return;
       const target =
         hasRule && win !== null
           ? win.end
-          : await this.#simulation.referee("withoutLastMove", this.start, now);
+          : await this.#simulation.referee("withoutLastMove", this.start, now, undone.length);
       if (target === null) return;
       this.state.change(NO_RESULT);
       await this.#simulation.restart(target);
+      this.state.change({ undone });
     });
   }
 
@@ -173,7 +229,7 @@ export class ChallengeController {
       await this.#play(start, end, signal);
       if (signal.aborted) return;
       this.state.change({
-        outcome: reachesGoal ? { kind: "reached" } : { kind: "held", text: decision?.text ?? null },
+        outcome: reachesGoal ? { kind: "reached" } : { kind: "held", decision },
       });
     });
   }
@@ -232,9 +288,10 @@ export class ChallengeController {
       atUs,
     };
     const moveCount = await this.#simulation.referee("countMoves", this.start, end);
+    const decision = await this.#simulation.referee("lastViolation", end);
     const { author } = this.state.get();
     if (author === "learner" && this.challenge !== null)
       recordSolved(this.challenge.name, moveCount);
-    this.state.change({ win: { author, text, moveCount, end }, problem: "" });
+    this.state.change({ win: { author, text, moveCount, end, decision }, problem: "" });
   }
 }

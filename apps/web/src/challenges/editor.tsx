@@ -1,4 +1,5 @@
 /** The form in which a lecturer makes an exercise. Its result is a link. */
+import "../styles/control.css";
 import {
   EXERCISE_LIMITS,
   GOALS,

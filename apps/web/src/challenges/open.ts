@@ -4,7 +4,6 @@ import type { SavedSession } from "@raftarium/simulator/cluster";
 import { messageOf } from "../commands/types.ts";
 import type { SharedRun } from "../sources/simulation-url.ts";
 import { whenReady, type Simulation } from "../sources/simulation.ts";
-import { challengeNavigation } from "../state/challenge-navigation.ts";
 import { createStore } from "../state/store.ts";
 import { ChallengeController } from "./controller.ts";
 import { decodeExercise, decodeSolution } from "./links.ts";
@@ -29,7 +28,6 @@ async function createController(
   const name = parameters.get("challenge");
   if (name === null) {
     const { exercise, start } = await decodeExercise(parameters);
-    challengeNavigation.change({ usesClient: /write|read/.test(exercise.goal.kind) });
     return new ChallengeController(simulation, exercise, null, start);
   }
   const challenge = CHALLENGES.find((each) => each.name === name);
@@ -38,7 +36,6 @@ async function createController(
       `There is no challenge '${name}'. There are: ${CHALLENGES.map((each) => each.name).join(", ")}.`,
     );
   }
-  challengeNavigation.change({ usesClient: challenge.usesClient === true });
   simulation.loadVariant(challenge.missingRule);
   return new ChallengeController(
     simulation,

@@ -1,57 +1,30 @@
 /** Renders an open challenge or exercise: its goal, hints, replays and results. */
-import { CHALLENGES, formatGoal } from "@raftarium/lessons/challenges";
+import {
+  CHALLENGES,
+  challengeViewOf,
+  formatGoal,
+  propertyBrokenBy,
+} from "@raftarium/lessons/challenges";
 import { RAFT_RULES } from "@raftarium/lessons/rules";
-import { useEffect, useRef } from "react";
+import { useEffect, useMemo, useRef } from "react";
+import { useStageView } from "../directed/directed-stage.tsx";
 import { openPanelsStore } from "../panels/sheets.ts";
 import { writeClipboard } from "../share/clipboard.ts";
-import { challengeNavigation } from "../state/challenge-navigation.ts";
-import { useCommands, useStore } from "../state/hooks.ts";
+import type { Simulation } from "../sources/simulation.ts";
+import { useCommands, useStore, useTimeline } from "../state/hooks.ts";
 import { showError, showNotice } from "../state/ui.ts";
-import { Button, TextButton } from "../ui/button.tsx";
+import { Button } from "../ui/button.tsx";
 import { GlossaryText } from "../ui/glossary-text.tsx";
 import { reportResult } from "../ui/notices.tsx";
 import { isTyping } from "../ui/shortcuts.ts";
-import type {
-  ChallengeController,
-  ChallengeState,
-  ChallengeReplay,
-  ChallengeWin,
-} from "./controller.ts";
+import type { ChallengeController, ChallengeState, ChallengeWin } from "./controller.ts";
 import { encodeSolution } from "./links.ts";
+import { Moves } from "./moves.tsx";
 import { formatActionCount } from "./progress.ts";
 
 interface Props {
   readonly controller: ChallengeController;
   readonly state: ChallengeState;
-}
-
-const AUTHORS = {
-  learner: "Your actions",
-  solution: "A solution",
-  link: "The solution in this link",
-};
-
-function Moves({
-  replay: { moves, doneCount, isRunning },
-  title,
-}: {
-  readonly replay: ChallengeReplay;
-  readonly title: string;
-}) {
-  return (
-    <>
-      <h3>{title}</h3>
-      <ol className="checklist" aria-label={title}>
-        {moves.map(({ text }, at) => (
-          // oxlint-disable-next-line react/no-array-index-key -- moves are identified only by their position
-          <li key={at} aria-current={isRunning && at === doneCount ? "step" : undefined}>
-            <i aria-hidden="true" data-checked={at < doneCount ? "" : undefined} />
-            {text}
-          </li>
-        ))}
-      </ol>
-    </>
-  );
 }
 
 function Briefing({ controller: { exercise, challenge, start }, state }: Props) {
@@ -74,7 +47,7 @@ function Briefing({ controller: { exercise, challenge, start }, state }: Props) 
           {extra.label}
         </Button>
       )}
-      {state.hintCount > 0 || state.replay !== null || state.win !== null ? null : (
+      {state.hintCount > 0 || state.replay !== null ? null : (
         <p className="explanation how-to">
           Time is frozen. Click a node for its menu, and press Step or Unfreeze to let time pass.
           {basicElections === true ? " Elections work as in the paper, without PreVote." : ""}
@@ -85,9 +58,12 @@ function Briefing({ controller: { exercise, challenge, start }, state }: Props) 
 }
 
 function Result({
-  controller: { challenge, start },
+  controller: { challenge, exercise, start },
   state: { win, hasRule, outcome, problem },
 }: Props) {
+  const isDeadEnd = useTimeline(
+    ({ view: { nodes } }) => nodes.length > 0 && challenge?.deadEnd?.isReached(nodes) === true,
+  );
   if (problem !== "") return <p className="verdict">{problem}</p>;
   if (outcome?.kind === "reached") {
     return <p className="verdict">These actions reach the goal on correct Raft too.</p>;
@@ -99,7 +75,7 @@ function Result({
       <div className="verdict">
         <p>
           <b>The rule held.</b>{" "}
-          {outcome.text ?? "On correct Raft, the same actions do not reach the goal."}
+          {outcome.decision?.text ?? "On correct Raft, the same actions do not reach the goal."}
         </p>
         {challenge === null ? null : <p>{challenge.moral}</p>}
         <cite>
@@ -108,11 +84,28 @@ function Result({
       </div>
     );
   }
-  if (win === null || hasRule) return null;
+  if (hasRule) return null;
+  if (win === null) {
+    return isDeadEnd ? (
+      <p className="verdict">
+        {challenge?.deadEnd?.text} That closes the short route to the goal, so take back some
+        actions.
+      </p>
+    ) : null;
+  }
+  const property = propertyBrokenBy(exercise.goal);
   return (
-    <p className="verdict">
-      <b>✓ Goal reached in {formatActionCount(win.moveCount)}.</b> {win.text}
-    </p>
+    <div className="success">
+      <p className="banner">
+        ✓ Goal reached in {formatActionCount(win.moveCount)}.{" "}
+        {property === undefined ? null : (
+          <b>
+            {win.author === "learner" ? "You" : "This"} broke {property}.
+          </b>
+        )}
+      </p>
+      <p className="report">{win.text}</p>
+    </div>
   );
 }
 
@@ -179,9 +172,16 @@ async function copySolution({ start }: ChallengeController, { end }: ChallengeWi
   showNotice("The address of this page is now the link to your solution: copy it from there.");
 }
 
-function Links({ controller, state: { win } }: Props) {
+function Links({ controller, state: { win, hasRule } }: Props) {
+  const commands = useCommands();
+  const isFrozen = useTimeline(({ view }) => view.frozen);
   return (
     <p className="elsewhere">
+      {win !== null && !hasRule && isFrozen ? (
+        <button type="button" onClick={() => reportResult(commands.thaw())}>
+          Let it run on
+        </button>
+      ) : null}
       {win?.author === "learner" ? (
         <button type="button" onClick={() => void copySolution(controller, win).catch(showError)}>
           Copy a link to your solution
@@ -218,7 +218,7 @@ function useUndoKey(controller: ChallengeController): void {
 /** Keeps the result, the current move or the newest hint in view if the text has to scroll. */
 function scrollToNewest(box: HTMLElement): void {
   const item =
-    box.querySelector(".verdict") ??
+    box.querySelector(".verdict, .success") ??
     box.querySelector("[aria-current]") ??
     box.querySelector(".hints > :last-child");
   box.scrollTop = 0;
@@ -227,10 +227,27 @@ function scrollToNewest(box: HTMLElement): void {
   box.scrollTop = Math.min(inner.bottom - outer.bottom + 4, inner.top - outer.top);
 }
 
-export function ChallengePage({ controller }: Pick<Props, "controller">) {
+/** Makes the page follow the view of the challenge. */
+function useChallengeView({ controller, state }: Props, simulation: Simulation): void {
+  const { goalReached: reached } = useStore(simulation.state);
+  const { win, hasRule, outcome } = state;
+  const isFrozen = useTimeline(({ view }) => view.frozen);
+  const hasRunOn = win !== null && !hasRule && (state.hasRunOn || !isFrozen);
+  const decision = (outcome?.kind === "held" ? outcome : hasRule ? null : win)?.decision ?? null;
+  const view = useMemo(() => {
+    const { exercise, challenge, start } = controller;
+    return challengeViewOf(exercise.goal, challenge, start, { reached, hasRunOn, decision });
+  }, [controller, reached, hasRunOn, decision]);
+  useStageView(view);
+}
+
+export function ChallengePage({
+  controller,
+  simulation,
+}: Pick<Props, "controller"> & { readonly simulation: Simulation }) {
   const state = useStore(controller.state);
   const { exercise, challenge } = controller;
-  const { replay, win, hasRule, author, hintCount } = state;
+  const { replay, win, hasRule, hintCount } = state;
   const page = useRef<HTMLElement>(null);
   const text = useRef<HTMLDivElement>(null);
   useUndoKey(controller);
@@ -240,6 +257,7 @@ export function ChallengePage({ controller }: Pick<Props, "controller">) {
     if (document.activeElement === document.body) page.current?.focus({ preventScroll: true });
   });
   const props = { controller, state };
+  useChallengeView(props, simulation);
   const hints =
     win === null && replay?.isRunning !== true ? exercise.hints.slice(0, hintCount) : [];
   return (
@@ -250,20 +268,11 @@ export function ChallengePage({ controller }: Pick<Props, "controller">) {
             ? "Exercise"
             : `Challenge ${CHALLENGES.indexOf(challenge) + 1} of ${CHALLENGES.length} · ${challenge.level}`}
         </p>
-        <TextButton onClick={() => challengeNavigation.change({ shown: "list" })}>
-          All challenges
-        </TextButton>
       </header>
       <h2>{exercise.title}</h2>
       {/* oxlint-disable-next-line jsx-a11y/no-noninteractive-tabindex -- it scrolls */}
       <div ref={text} className="lesson-text scrolls" tabIndex={0}>
-        {hasRule ? null : <Briefing {...props} />}
-        {replay === null ? null : (
-          <Moves
-            replay={replay}
-            title={hasRule ? "The same actions on correct Raft" : AUTHORS[author]}
-          />
-        )}
+        {hasRule || win !== null ? null : <Briefing {...props} />}
         <div role="status">
           <ol className="hints">
             {hints.map((hint, at) => (
@@ -275,6 +284,7 @@ export function ChallengePage({ controller }: Pick<Props, "controller">) {
           </ol>
           <Result {...props} />
         </div>
+        <Moves controller={controller} simulation={simulation} />
       </div>
       <div className="steps">
         <Buttons {...props} />

@@ -37,7 +37,8 @@ function elementsOf(control: UiControl): readonly (HTMLElement | null)[] {
   switch (control.kind) {
     case "menu": {
       const node = find(`Node ${control.nodeId}`);
-      return [node?.ariaExpanded === "true" ? (find(control.item) ?? node) : node];
+      if (node?.ariaExpanded === "true") return [find(control.item) ?? node];
+      return [find(`${control.item} node ${control.nodeId}`) ?? node];
     }
     case "button":
       return [find(control.name) ?? (control.name === "Freeze" ? find("Unfreeze") : null)];
@@ -54,7 +55,7 @@ function elementsOf(control: UiControl): readonly (HTMLElement | null)[] {
 function scrollIntoView(element: HTMLElement, lesson: HTMLElement): void {
   const isSheet = getComputedStyle(lesson).position === "fixed";
   const { top, height } = lesson.getBoundingClientRect();
-  const isBelow = !isSheet && lesson.parentElement?.contains(element) === true;
+  const isBelow = !isSheet && element.closest(".page:not([data-directed]) .side") !== null;
   element.style.scrollMarginTop = `${(isBelow ? height : 0) + MARGIN_PX}px`;
   element.style.scrollMarginBottom = `${(isSheet ? innerHeight - top : 0) + MARGIN_PX}px`;
   element.scrollIntoView({ block: "nearest" });

@@ -5,7 +5,7 @@ import { TextButton } from "../ui/button.tsx";
 import { Panel } from "../ui/panel.tsx";
 import { useStore } from "../state/hooks.ts";
 import { LessonLink } from "./lesson-link.tsx";
-import { lessonNavigation } from "../state/lesson-navigation.ts";
+import { lessonNavigation, toggleLessons } from "../state/lesson-navigation.ts";
 
 export function LessonList() {
   const { name } = useStore(lessonNavigation);
@@ -18,9 +18,7 @@ export function LessonList() {
       tabIndex={-1}
       name="lessons"
       title="Lessons"
-      headerExtra={
-        <TextButton onClick={() => lessonNavigation.change({ shown: "nothing" })}>close</TextButton>
-      }
+      headerExtra={<TextButton onClick={toggleLessons}>close</TextButton>}
     >
       <ol aria-label="Lessons">
         {LESSONS.map((lesson) => (

@@ -17,7 +17,8 @@ import { leaderOf, nodeById } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { resetAllActions } from "../commands/reset-faults.ts";
 import { COMMAND_SUCCEEDED, type ClusterCommands } from "../commands/types.ts";
-import { cutBetween, nodeActionsOf } from "../stage/node-actions.ts";
+import { cutBetween } from "../stage/cut-between.ts";
+import { nodeActionsOf } from "../stage/node-actions.ts";
 
 const SLOW = { timeout: 120_000 };
 const TURNS_MAX = 2000;

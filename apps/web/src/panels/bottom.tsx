@@ -2,6 +2,7 @@
  * The tabbed area below the cluster diagram, with the log table, the store table and the time
  * diagram.
  */
+import { TextButton } from "../ui/button.tsx";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { Tabs } from "../ui/tabs.tsx";
 import { useStore } from "../state/hooks.ts";
@@ -19,7 +20,7 @@ const PANELS = {
 
 export function BottomPanels() {
   const tabs = useTabs();
-  const { tab: chosen } = useStore(openPanelsStore);
+  const { tab: chosen, isLogEnlarged, isBrief } = useStore(openPanelsStore);
   const tab = tabs.some(([name]) => name === chosen) ? chosen : "log";
   const ActivePanel = PANELS[tab];
   return (
@@ -30,6 +31,14 @@ export function BottomPanels() {
       onShow={(next) => openPanelsStore.change({ tab: next })}
     >
       <ActivePanel />
+      {tab !== "log" || isBrief || isLogEnlarged ? null : (
+        <TextButton
+          className="enlarge"
+          onClick={() => openPanelsStore.change({ isLogEnlarged: true, logOpen: false })}
+        >
+          Enlarge
+        </TextButton>
+      )}
     </Tabs>
   );
 }

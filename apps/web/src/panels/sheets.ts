@@ -25,6 +25,8 @@ interface SheetState {
   /** True if the bottom sheet with the Log, Store and Time tabs is open on a narrow screen. */
   readonly logOpen: boolean;
   readonly tapeOpen: boolean;
+  /** True if large logs take the place of the ring of nodes. */
+  readonly isLogEnlarged: boolean;
   /**
    * True if the 'Faults and settings' panel is shown in place of the client panel and the inspector.
    */
@@ -47,6 +49,7 @@ interface SheetState {
 export const openPanelsStore = createStore<SheetState>({
   logOpen: false,
   tapeOpen: false,
+  isLogEnlarged: false,
   networkOpen: false,
   connectOpen: false,
   tab: "log",

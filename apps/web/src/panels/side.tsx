@@ -6,6 +6,7 @@ import { customMachineOf } from "@raftarium/observer";
 import { Activity } from "react";
 import { FirstVisitBanner } from "../lessons/first-visit.tsx";
 import { challengeNavigation } from "../state/challenge-navigation.ts";
+import { useDirectedView } from "../state/direction.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { useStore, useTimeline } from "../state/hooks.ts";
@@ -34,20 +35,17 @@ export function SidePanels() {
   const { networkOpen, findingsOpen, connectOpen, requestsOpen, rulesOpen } =
     useStore(openPanelsStore);
   const isCovered = networkOpen || findingsOpen;
-  const { shown, needsClientPanel } = useStore(lessonNavigation);
+  const { shown } = useStore(lessonNavigation);
   const challenge = useStore(challengeNavigation);
-  const isDueFirst =
-    challenge.shown === "challenge"
-      ? !challenge.usesClient
-      : shown === "lesson" && !needsClientPanel;
+  const view = useDirectedView();
   // The client panel is hidden instead of unmounted, so that it keeps its input and its results.
   const client = (
-    <Activity key="client" mode={isCovered ? "hidden" : "visible"}>
+    <Activity mode={isCovered && view === null ? "hidden" : "visible"}>
       <ClientForm />
     </Activity>
   );
-  const due = <LazyPendingEventsPanel key="due" />;
-  const rules = rulesOpen ? <RulesPanel key="rules" /> : null;
+  const cover = networkOpen ? <NetworkPanel /> : findingsOpen ? <FindingsPanel /> : null;
+  const rules = rulesOpen ? <RulesPanel /> : null;
   return (
     <>
       {shown !== "nothing" ? (
@@ -57,15 +55,26 @@ export function SidePanels() {
       ) : (
         <Challenges />
       )}
-      {networkOpen ? <NetworkPanel /> : findingsOpen ? <FindingsPanel /> : null}
-      {/* The panel that the current lesson step needs comes first. */}
-      {isDueFirst && !isCovered ? [due, rules, client] : [client, due, rules]}
-      {isCovered ? null : connectOpen ? (
-        <ConnectPanel />
-      ) : shown === "nothing" ? (
-        <Inspector />
-      ) : null}
-      {requestsOpen ? <RequestsPanel /> : <FeedPanel />}
+      {view === null ? cover : null}
+      {client}
+      {view === null ? (
+        <>
+          <LazyPendingEventsPanel />
+          {rules}
+          {isCovered ? null : connectOpen ? (
+            <ConnectPanel />
+          ) : shown === "nothing" ? (
+            <Inspector />
+          ) : null}
+          {requestsOpen ? <RequestsPanel /> : <FeedPanel />}
+        </>
+      ) : (
+        <div className="drawer scrolls">
+          {cover}
+          {view.controls.includes("pending") ? <LazyPendingEventsPanel /> : null}
+          {rules ?? (view.controls.includes("inspector") ? <Inspector /> : null)}
+        </div>
+      )}
     </>
   );
 }

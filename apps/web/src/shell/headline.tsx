@@ -2,10 +2,11 @@
  * The headline that summarizes the cluster in at most two lines. Truncated text expands on hover,
  * tap or focus.
  */
-import { headlineOf, clusterSummaryOf, spansToText } from "@raftarium/narration";
-import { currentViolationOf } from "@raftarium/observer";
+import { headlineOf, clusterSummaryOf, richText, spansToText } from "@raftarium/narration";
+import { currentViolationOf, type ClusterView } from "@raftarium/observer";
 import { useRef, useState } from "react";
-import { useThrottledView, useServices, useTimeline } from "../state/hooks.ts";
+import { directionStore, useDirectedView } from "../state/direction.ts";
+import { useThrottledView, useStore, useServices, useTimeline } from "../state/hooks.ts";
 import { RichText } from "../ui/rich-text.tsx";
 
 /**
@@ -17,12 +18,19 @@ export function Headline() {
   const lost = useTimeline((state) =>
     state.connection.state === "lost" ? state.connection.detail : "",
   );
-  const broken = useTimeline((state) => currentViolationOf(state.view) !== undefined);
-  const headline = useTimeline((state) => spansToText(headlineOf(state.view)));
-  const { view } = useThrottledView();
-  const spans = clusterSummaryOf(
-    spansToText(headlineOf(view)) === headline ? view : timeline.getState().view,
-  );
+  const { expectsViolations, headline: declared } = useStore(directionStore).view ?? {};
+  const told = (each: ClusterView): ClusterView =>
+    expectsViolations === true ? { ...each, violations: [] } : each;
+  const broken = useTimeline((state) => currentViolationOf(told(state.view)) !== undefined);
+  const headline = useTimeline((state) => declared ?? spansToText(headlineOf(told(state.view))));
+  const view = told(useThrottledView().view);
+  const summaryOf = useDirectedView() === null ? clusterSummaryOf : headlineOf;
+  const spans =
+    declared === undefined
+      ? summaryOf(
+          spansToText(headlineOf(view)) === headline ? view : told(timeline.getState().view),
+        )
+      : richText`${declared}`;
   // When a past moment is shown, the headline says so but omits the timestamp. The timeline already
   // shows it, and it would truncate the headline.
   const isPast = useTimeline(

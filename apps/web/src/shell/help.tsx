@@ -50,6 +50,7 @@ const PAUSES = {
 
 const ACTIONS = {
   "click a node": "opens its menu and its inspector",
+  "click its power button": "crashes or restarts the node",
   "click a client": "opens its faults and its inspector",
   "drag across links": "cuts them",
   "click a link": "cuts one direction, or adds delay or loss; the arrow keys move between links",

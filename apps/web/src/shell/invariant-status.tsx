@@ -1,13 +1,15 @@
 /** The status indicator for the invariant checks, which turns red on a violation. */
 import { useState } from "react";
 import { invariantName } from "@raftarium/narration";
-import { useTimeline } from "../state/hooks.ts";
+import { directionStore } from "../state/direction.ts";
+import { useStore, useTimeline } from "../state/hooks.ts";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 
 const InvariantList = lazyComponent(() => import("./invariant-list.tsx"));
 
 export function InvariantStatus() {
-  const broken = useTimeline(({ view }) => view.violations[0]?.invariant ?? null);
+  const goal = useStore(directionStore).view?.brokenProperty;
+  const broken = useTimeline(({ view }) => goal ?? view.violations[0]?.invariant ?? null);
   // Hide the indicator for other programs, such as etcd, which report too little to be checked.
   const isCheckable = useTimeline(({ view }) =>
     view.nodes.some((node) => node.known && !node.program),

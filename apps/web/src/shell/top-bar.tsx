@@ -1,6 +1,7 @@
 /** The top bar, with the logo, the headline and the page's menus. */
 import { lessonNavigation, toggleLessons } from "../state/lesson-navigation.ts";
 import { challengeNavigation, toggleChallenges } from "../state/challenge-navigation.ts";
+import { directionStore } from "../state/direction.ts";
 import { useStore } from "../state/hooks.ts";
 import { Button } from "../ui/button.tsx";
 import { Headline } from "./headline.tsx";
@@ -11,7 +12,8 @@ function Lessons() {
   const { shown } = useStore(lessonNavigation);
   return (
     <Button
-      aria-expanded={shown !== "nothing"}
+      data-control="Lessons"
+      aria-expanded={shown === "list"}
       title="Raft, a few minutes at a time: you do it, and see what happens"
       onClick={toggleLessons}
     >
@@ -24,11 +26,26 @@ function Challenges() {
   const { shown } = useStore(challengeNavigation);
   return (
     <Button
+      data-control="Challenges"
       aria-expanded={shown === "list"}
       title="Break a cluster that lacks one rule of Raft"
       onClick={toggleChallenges}
     >
       Challenges
+    </Button>
+  );
+}
+
+/** Switches between a step's own view and the whole playground, at the same moment. */
+function AllControls() {
+  const { view, hasAllControls } = useStore(directionStore);
+  if (view === null) return null;
+  return (
+    <Button
+      aria-pressed={hasAllControls}
+      onClick={() => directionStore.change({ hasAllControls: !hasAllControls })}
+    >
+      All controls
     </Button>
   );
 }
@@ -43,6 +60,7 @@ export function TopBar() {
         <Challenges />
         <ShareMenu />
         <MoreMenu />
+        <AllControls />
       </div>
     </header>
   );

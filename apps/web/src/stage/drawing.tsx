@@ -6,6 +6,9 @@ import {
   drawLink,
   drawLinkLabels,
   drawNode,
+  drawOutline,
+  outlinesOf,
+  type NodeGroup,
   drawWall,
   isDrawnAsOutline,
   type LinkMark,
@@ -60,6 +63,7 @@ function Link({ mark, palette, isTabStop, onOpen }: LinkProps) {
 
 interface DrawingProps {
   readonly marks: Stage;
+  readonly groups?: readonly NodeGroup[];
   readonly palette: Palette;
   readonly selectedNodeId: number | null;
   /**
@@ -71,11 +75,14 @@ interface DrawingProps {
 }
 
 export function StageSvgLayer(props: DrawingProps) {
-  const { marks, palette, selectedNodeId, stroke, onOpenLink } = props;
+  const { marks, groups = [], palette, selectedNodeId, stroke, onOpenLink } = props;
   const { width, height } = marks.layout.size;
   return (
     <svg viewBox={`0 0 ${width} ${height}`}>
       <title>Nodes on a ring, the links between them, and what is cut</title>
+      {outlinesOf(marks.layout, groups).map((mark) => (
+        <SceneMark key={mark.rank} mark={mark} palette={palette} draw={drawOutline} />
+      ))}
       {/* Nine nodes have 36 links, so they share one tab stop. */}
       <g role="toolbar" aria-label="Links" onKeyDown={(event) => moveFocus(event, ".link-hit")}>
         {marks.links.map((mark, at) => (

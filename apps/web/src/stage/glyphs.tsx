@@ -10,10 +10,9 @@ interface GlyphProps {
   readonly entries?: number;
 }
 
-/** Icons are slightly larger than the message shapes in the cluster drawing. */
-const PLACEMENT = { x: 0, y: 0, scale: 1.13 };
+const PLACEMENT = { x: 0, y: 0, scale: 1 };
 
-function Glyph({ kind, reply = false, entries = 0 }: GlyphProps) {
+export function Glyph({ kind, reply = false, entries = 0 }: GlyphProps) {
   const { muted, ground } = usePalette();
   const shape = shapeOf({ ...BLANK_SUMMARY, kind, reply, entryCount: entries });
   return (

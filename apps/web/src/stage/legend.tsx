@@ -1,11 +1,11 @@
 /** The legend of the cluster drawing, shown below the clients if there is room. */
-import type { Layout } from "@raftarium/scene";
+import type { Layout, NodeGroup } from "@raftarium/scene";
 import { MessageGlyphList, type GlyphMeaning } from "./glyphs.tsx";
 import { useCommands } from "../state/hooks.ts";
 import { useClients } from "./clients.tsx";
 import { StageNotices } from "./notes.tsx";
 
-const SHAPES: readonly GlyphMeaning[] = [
+export const SHAPES: readonly GlyphMeaning[] = [
   ["timer", "election timer"],
   [{ kind: "append", entries: 2 }, "AppendEntries"],
   [{ kind: "heartbeat" }, "heartbeat"],
@@ -20,14 +20,20 @@ const CLIENT_CLEARANCE = 28;
 const ALERT_HEIGHT = 16;
 
 /** Renders the legend and the notices. stage.css hides the parts for which there is no room. */
-export function Legend({ layout }: { readonly layout: Layout }) {
+export function Legend({
+  layout,
+  groups,
+}: {
+  readonly layout: Layout;
+  readonly groups: readonly NodeGroup[];
+}) {
   const { unavailable } = useCommands();
   const { y = 0, alert = "" } = useClients(layout).rows.at(-1) ?? {};
   const top = y + CLIENT_CLEARANCE + (alert === "" ? 0 : ALERT_HEIGHT);
-  if (!layout.hasColumn) return <StageNotices />;
+  if (!layout.hasColumn) return <StageNotices groups={groups} />;
   return (
     <div className="below-clients" style={{ top }}>
-      <StageNotices />
+      <StageNotices groups={groups} />
       <div className="legend-room">
         <div className="legend">
           <p>Color = term. Shape = message type.</p>

@@ -1,6 +1,6 @@
 /** The popover that shows the fields of one Raft message. */
 import { nodeById, type MessageFlight, type MessageSummary } from "@raftarium/observer";
-import { capitalized } from "@raftarium/narration";
+import { capitalized, messageStepName } from "@raftarium/narration";
 import { useEffect, useRef } from "react";
 import { Button } from "../ui/button.tsx";
 import { reportResult } from "../ui/notices.tsx";
@@ -59,7 +59,7 @@ function fieldsOf(message: MessageSummary): readonly (readonly [string, string |
 export function messageActionsFor({ id: messageId, leftUs }: MessageFlight) {
   // A message that is already on hold has no arrival time and cannot be held again.
   const hold = leftUs === undefined ? [] : (["hold"] as const);
-  return (["deliver", "drop", "duplicate", ...hold] as const).map((what) => ({ what, messageId }));
+  return (["deliver", "drop", "copy", ...hold] as const).map((what) => ({ what, messageId }));
 }
 
 function Steps({ flight, onClose }: Pick<MessagePopoverProps, "flight" | "onClose">) {
@@ -84,7 +84,7 @@ function Steps({ flight, onClose }: Pick<MessagePopoverProps, "flight" | "onClos
             reportResult(commands.act({ kind: "step", step }));
           }}
         >
-          {capitalized(step.what)}
+          {capitalized(messageStepName(step.what))}
         </Button>
       ))}
     </div>

@@ -1,4 +1,6 @@
 /** Notices in the cluster drawing about the active tool and about events that were not drawn. */
+import { sharedBugOf } from "@raftarium/narration";
+import type { NodeGroup } from "@raftarium/scene";
 import { useEffect, useState, type ReactNode } from "react";
 import { uiStore } from "../state/ui.ts";
 import { useSelector, useServices, useTimeline } from "../state/hooks.ts";
@@ -42,16 +44,14 @@ function formatCount(count: number, noun: string): string {
   return count === 1 ? `1 ${noun} was` : `${number} ${noun}s were`;
 }
 
-export function StageNotices() {
+export function StageNotices({ groups }: { readonly groups: readonly NodeGroup[] }) {
   const hammer = useSelector(uiStore, (state) => state.hammer);
   const omitted = useTimeline((state) => state.view.omittedCount);
   const omittedRequests = useTimeline((state) => state.view.omittedRequestCount);
   const lost = useTimeline((state) => state.view.lostCount);
   // In a Raft variant that lacks a rule, every node reports the bug, so this also works for a
   // recording.
-  const bug = useTimeline(({ view: { nodes } }) =>
-    nodes.every((node) => node.bug !== undefined) ? nodes[0]?.bug : undefined,
-  );
+  const bug = useTimeline(({ view }) => sharedBugOf(view));
   return (
     <div className="stage-notes">
       {bug === undefined ? null : (
@@ -60,6 +60,11 @@ export function StageNotices() {
           <span>: {bug}.</span>
         </p>
       )}
+      {groups.map(({ text, detail }, rank) => (
+        <p key={text + detail} className="group-key" data-rank={rank % 3}>
+          <b>{text}</b> <span>{detail}</span>
+        </p>
+      ))}
       {hammer ? <p>Click a node to crash it, and again to restart it. Press Esc to stop.</p> : null}
       <Growing count={omitted}>{formatCount(omitted, "message")} too fast to draw.</Growing>
       <Growing count={omittedRequests}>

@@ -1,7 +1,8 @@
 /**
  * Paints the animated parts of the scene (messages, timers, pulses) on a canvas, once per frame.
  */
-import type { MessageFlight } from "@raftarium/observer";
+import type { StageSymbol } from "@raftarium/lessons";
+import type { ClusterView, MessageFlight } from "@raftarium/observer";
 import {
   drawHighlightedMessage,
   drawMotion,
@@ -55,6 +56,18 @@ function hasMoved(before: Motion, { messages, timers, pulses }: Motion): boolean
   );
 }
 
+/** Removes the timers and messages that a lesson has not introduced. Pending messages stay. */
+function withoutSymbols(view: ClusterView, hidden: readonly StageSymbol[] = []): ClusterView {
+  if (hidden.length === 0) return view;
+  const messages = [...view.messages].filter(
+    ([, { held, message }]) => held || !hidden.includes(message.kind),
+  );
+  const nodes = hidden.includes("timer")
+    ? view.nodes.map((node) => ({ ...node, timer: null }))
+    : view.nodes;
+  return { ...view, nodes, messages: new Map(messages) };
+}
+
 export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageComputer) {
   const context = canvasContextOf(canvas);
   const pen = createCanvasPen(context);
@@ -99,6 +112,7 @@ export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageCom
      * Draws one frame.
      * @param reducedMotion true if the user prefers reduced motion.
      * @param marked the message highlighted in the cluster drawing or in the time diagram.
+     * @param hidden the symbols that a directed view omits, along with the miniature logs.
      * @returns true if anything moved.
      */
     draw(
@@ -106,19 +120,20 @@ export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageCom
       palette: Palette,
       reducedMotion: boolean,
       marked: MessageFlight | null,
+      hidden?: readonly StageSymbol[],
     ): boolean {
       const { view, timeUs, flightUs, playbackRate } = frame;
       if (size.width === 0 || size.height === 0) return false;
       // Skip the frame if no input has changed, as when playback is paused.
       const fonts = document.fonts.status;
-      const inputs = [view, timeUs, size, ratio, palette, reducedMotion, fonts, marked];
+      const inputs = [view, timeUs, size, ratio, palette, reducedMotion, fonts, marked, hidden];
       if (inputs.every((value, at) => value === lastInputs[at])) return false;
       lastInputs = inputs;
-      const stage = stageFor(view, size);
+      const stage = { ...stageFor(view, size), ...(hidden && { strips: [] }) };
       if (stage.layout !== fitted) fitTo(stage.layout);
       fitted = stage.layout;
       const before = motion;
-      motion = motionOf(view, timeUs, stage, {
+      motion = motionOf(withoutSymbols(view, hidden), timeUs, stage, {
         expectedFlightUs: flightUs,
         marksMax: DRAWN_MESSAGES_MAX,
         playbackRate,

@@ -2,11 +2,18 @@
  * The cluster drawing (`Stage`), which shows the ring of nodes. React renders the nodes, links and
  * partition walls. Animations are painted on a canvas that lies between the SVG and the buttons.
  */
-import { nodeById } from "@raftarium/observer";
-import { nodeLabel } from "@raftarium/narration";
-import type { Layout, LinkMark, NodeMark, Palette, Size } from "@raftarium/scene";
+import type { StageSymbol } from "@raftarium/lessons";
+import {
+  voterGroupsOf,
+  type Layout,
+  type LinkMark,
+  type NodeGroup,
+  type Palette,
+  type Size,
+} from "@raftarium/scene";
 import {
   useLayoutEffect,
+  useMemo,
   useRef,
   useState,
   type CSSProperties,
@@ -15,25 +22,25 @@ import {
 } from "react";
 import { reportResult } from "../ui/notices.tsx";
 import { lazyComponent } from "../ui/lazy-component.tsx";
-import { useShortcuts } from "../ui/shortcuts.ts";
-import { inspectClient, openPanelsStore } from "../panels/sheets.ts";
+import { inspectClient } from "../panels/sheets.ts";
 import { uiStore } from "../state/ui.ts";
 import {
   useCommands,
   useFrame,
   useMediaQuery,
   useSelector,
-  useServices,
+  isJsonEqual,
   useTimeline,
 } from "../state/hooks.ts";
-import { crashOrRestart, cutBetween } from "./node-actions.ts";
+import { cutBetween } from "./cut-between.ts";
 import { ClientButtons } from "./clients.tsx";
 import { StageSvgLayer } from "./drawing.tsx";
 import { usePalette } from "./scene-mark.tsx";
 import { Legend } from "./legend.tsx";
 import { pointerPositionIn, renderedScaleOf, useSize } from "./measure.ts";
-import { NodeMenu } from "./node-menu.tsx";
-import { BlockedNodeNotes, blockedReasonElementId } from "./node-reason.tsx";
+import { NodeControls } from "./node-controls.tsx";
+import { usePopup } from "./use-popup.ts";
+import { BlockedNodeNotes } from "./node-reason.tsx";
 import { createStagePainter, type StagePainter } from "./painter.ts";
 import { useDragToCutLinks } from "./use-cutting.ts";
 import { createStageComputer, useStage, type StageComputer } from "./use-stage.ts";
@@ -42,34 +49,12 @@ const ClientMenu = lazyComponent(() => import("./client-menu.tsx"));
 const LinkPopover = lazyComponent(() => import("./link-popover.tsx"));
 const MessagePopover = lazyComponent(() => import("./message-popover.tsx"));
 
-/** The open menu or popover, and the node that it belongs to, if any. */
-interface OpenPopup {
-  readonly nodeId: number | null;
-  readonly menu: ReactNode;
-}
-
-/** Holds the open menu or popover. Closing it returns the focus to the element that opened it. */
-function usePopup() {
-  const opener = useRef<HTMLElement | SVGElement | null>(null);
-  const [open, setOpen] = useState<OpenPopup | null>(null);
-  const show = (menu: ReactNode, from: typeof opener.current, nodeId: number | null = null) => {
-    opener.current = from;
-    setOpen({ nodeId, menu });
-  };
-  const close = () => {
-    setOpen(null);
-    uiStore.change({ markedMessage: null });
-    opener.current?.focus();
-    opener.current = null;
-  };
-  return { open, show, close };
-}
-
 export function usePainter(
   canvas: React.RefObject<HTMLCanvasElement | null>,
   stageFor: StageComputer,
   size: Size,
   palette: Palette,
+  hidden?: readonly StageSymbol[],
 ) {
   const painter = useRef<StagePainter | null>(null);
   useLayoutEffect(() => {
@@ -82,42 +67,10 @@ export function usePainter(
   const reducedMotion = useMediaQuery("(prefers-reduced-motion: reduce)");
   useFrame(
     (frame) =>
-      painter.current?.draw(frame, palette, reducedMotion, uiStore.get().markedMessage) ?? false,
+      painter.current?.draw(frame, palette, reducedMotion, uiStore.get().markedMessage, hidden) ??
+      false,
   );
   return painter;
-}
-
-interface NodeButtonProps {
-  readonly mark: NodeMark;
-  readonly open: boolean;
-  readonly onPress: (nodeId: number, element: HTMLElement) => void;
-}
-
-function NodeButton({ mark, open, onPress }: NodeButtonProps) {
-  const label = useTimeline(({ view }) => {
-    const node = nodeById(view, mark.nodeId);
-    return node === undefined ? "" : nodeLabel(node);
-  });
-  const radius = mark.timerRadius;
-  const box = {
-    left: mark.x - radius,
-    top: mark.y - radius,
-    width: 2 * radius,
-    height: 2 * radius,
-  };
-  return (
-    <button
-      type="button"
-      className="node-button"
-      data-control={`Node ${mark.nodeId}`}
-      style={box}
-      aria-label={label}
-      aria-describedby={blockedReasonElementId(mark.nodeId)}
-      aria-haspopup="menu"
-      aria-expanded={open}
-      onClick={(event) => onPress(mark.nodeId, event.currentTarget)}
-    />
-  );
 }
 
 function EmptyStage() {
@@ -140,48 +93,49 @@ function EmptyStage() {
 
 function stageAttributes({ size }: Layout, hammer: boolean, stale: boolean) {
   const { width, height } = size;
-  const modifiers = [hammer ? "hammer" : "", stale ? "stale" : ""];
+  const modifiers = [
+    hammer ? "hammer" : "",
+    stale ? "stale" : "",
+    size.isUnlabeled === true ? "unlabeled" : "",
+  ];
   const className = ["stage", ...modifiers].join(" ");
   // print.css uses `--shape` to preserve the aspect ratio.
   const style = { "--shape": height === 0 ? 1 : width / height } as CSSProperties;
   return { className, style };
 }
 
-export function Stage() {
+/** The parts of the drawing that a lesson or a challenge decides. */
+interface RingDirection {
+  readonly hidden: readonly StageSymbol[];
+  readonly groups: readonly NodeGroup[];
+  /** True if large logs name the roles, so that the ring can omit its labels. */
+  readonly hasLogs: boolean;
+  /** Renders the marks, which replace the legend and the playground's own notes. */
+  readonly overlay: (layout: Layout) => ReactNode;
+}
+
+export function Stage({ directed }: { readonly directed?: RingDirection }) {
   const commands = useCommands();
-  const { timeline } = useServices();
   const hammer = useSelector(uiStore, (state) => state.hammer);
   const selected = useSelector(uiStore, (state) => state.selectedNodeId);
   const stale = useTimeline((state) => state.connection.state === "lost");
   const element = useRef<HTMLDivElement>(null);
   const canvas = useRef<HTMLCanvasElement>(null);
-  const size = useSize(element);
+  const measured = useSize(element);
+  const isUnlabeled = directed?.hasLogs === true;
+  const size = useMemo(() => ({ ...measured, isUnlabeled }), [measured, isUnlabeled]);
   const palette = usePalette();
   const [stageFor] = useState(createStageComputer);
   const marks = useStage(stageFor, size);
-  const painter = usePainter(canvas, stageFor, size, palette);
-  const { open, show, close } = usePopup();
-
-  // From the side panels, the Tab key reaches the nodes only after dozens of other controls.
-  useShortcuts(({ key }) => {
-    if (key !== "c" && key !== "C") return false;
-    element.current?.querySelector<HTMLElement>(".node-button")?.focus();
-    return true;
-  });
+  const painter = usePainter(canvas, stageFor, size, palette, directed?.hidden);
+  const popup = usePopup();
+  const { open, show, close } = popup;
+  const voters = useTimeline(({ view }) => voterGroupsOf(view), isJsonEqual);
 
   const cutting = useDragToCutLinks(element, marks.links, (crossed) => {
     const links = crossed.flatMap(({ a, b }) => cutBetween(a, b));
     reportResult(commands.act({ kind: "links", links }));
   });
-
-  const pressNode = (nodeId: number, button: HTMLElement) => {
-    uiStore.change({ selectedNodeId: nodeId, selectedClientId: null });
-    openPanelsStore.change({ findingsOpen: false });
-    const node = nodeById(timeline.getState().view, nodeId);
-    if (hammer && node !== undefined) return reportResult(crashOrRestart(node, commands));
-    const anchor = button.getBoundingClientRect();
-    show(<NodeMenu key={nodeId} nodeId={nodeId} anchor={anchor} onClose={close} />, button, nodeId);
-  };
 
   const pressClient = (clientId: string, button: HTMLElement) => {
     inspectClient(clientId);
@@ -219,17 +173,18 @@ export function Stage() {
     <>
       <div ref={element} {...attributes} onClickCapture={onClickCapture} {...cutting.handlers}>
         {/* Nodes precede links in the tab order, because there are many more links. */}
-        {marks.nodes.map((mark) => (
-          <NodeButton
-            key={mark.nodeId}
-            mark={mark}
-            open={open?.nodeId === mark.nodeId}
-            onPress={pressNode}
+        {marks.nodes.map(({ nodeId, x, y, timerRadius: radius }) => (
+          <NodeControls
+            key={nodeId}
+            nodeId={nodeId}
+            popup={popup}
+            style={{ left: x - radius, top: y - radius, width: 2 * radius, height: 2 * radius }}
           />
         ))}
         <ClientButtons layout={marks.layout} onPress={pressClient} />
         <StageSvgLayer
           marks={marks}
+          groups={directed?.groups ?? voters}
           palette={palette}
           selectedNodeId={selected}
           stroke={cutting.stroke}
@@ -237,7 +192,11 @@ export function Stage() {
         />
         <canvas ref={canvas} aria-hidden="true" />
         <BlockedNodeNotes marks={marks} />
-        <Legend layout={marks.layout} />
+        {directed === undefined ? (
+          <Legend layout={marks.layout} groups={voters} />
+        ) : (
+          directed.overlay(marks.layout)
+        )}
         <EmptyStage />
       </div>
       {open?.menu}

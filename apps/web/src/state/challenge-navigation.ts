@@ -4,8 +4,6 @@ import { createStore } from "./store.ts";
 
 export interface ChallengeNavigation {
   readonly shown: "nothing" | "list" | "challenge" | "editor";
-  /** True if the open challenge needs the client panel more than the list of pending events. */
-  readonly usesClient: boolean;
 }
 
 /** Returns true if the page's URL names a challenge or contains an exercise. */
@@ -20,7 +18,6 @@ export const challengeNavigation = createStore<ChallengeNavigation>({
     : new URLSearchParams(location.search).has("editor")
       ? "editor"
       : "nothing",
-  usesClient: false,
 });
 
 /** Closes the list or the editor, and returns to the page's challenge if it has one. */

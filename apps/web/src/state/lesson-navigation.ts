@@ -8,13 +8,8 @@ export interface LessonNavigation {
   readonly shown: "nothing" | "list" | "lesson";
   /** The lesson named in the URL, as in `?lesson=a-write`, or null if there is none. */
   readonly name: string | null;
-  /**
-   * True in lecture mode, which shows only the cluster drawing, the headline, the lesson and the
-   * log.
-   */
+  /** True in lecture mode, which shows the step's view in large type. */
   readonly isLecture: boolean;
-  /** True if the current step sends a client request and therefore needs the client panel. */
-  readonly needsClientPanel: boolean;
   /** Counts completed lesson steps. Automatic stepping stops when this value changes. */
   readonly completedSteps: number;
 }
@@ -26,7 +21,6 @@ export const lessonNavigation = createStore<LessonNavigation>({
   shown: name === null ? "nothing" : "lesson",
   name,
   isLecture: name !== null && (parameters.has("lecture") || isSlide()),
-  needsClientPanel: false,
   completedSteps: 0,
 });
 
@@ -41,11 +35,12 @@ export function lessonUrl(lesson: string, { isReal, isLecture }: LessonUrlOption
   return `?lesson=${lesson}${isReal === true ? "&real" : ""}${isLecture === true ? "&lecture" : ""}`;
 }
 
+/** Opens the list of lessons, or closes it and returns to the page's lesson if it has one. */
 export function toggleLessons(): void {
-  const navigation = lessonNavigation.get();
-  if (navigation.shown !== "nothing")
-    lessonNavigation.change({ shown: "nothing", isLecture: false });
-  else lessonNavigation.change({ shown: navigation.name === null ? "list" : "lesson" });
+  const { shown, name } = lessonNavigation.get();
+  lessonNavigation.change({
+    shown: shown !== "list" ? "list" : name === null ? "nothing" : "lesson",
+  });
 }
 
 /** Switches to another lesson without reloading the page. */
@@ -59,8 +54,7 @@ addEventListener("popstate", () => location.reload());
 
 // Expose the state as attributes of the root element, which CSS uses to change the grid.
 const updateRootAttributes = (): void => {
-  const { isLecture, needsClientPanel, shown } = lessonNavigation.get();
-  document.documentElement.toggleAttribute("data-asking", needsClientPanel);
+  const { isLecture, shown } = lessonNavigation.get();
   document.documentElement.toggleAttribute("data-lecture", isLecture && shown === "lesson");
 };
 lessonNavigation.subscribe(updateRootAttributes);

@@ -1,17 +1,13 @@
 /** Tests that the CSS colors match the scene's palette and are accessible. */
 import { readFileSync } from "node:fs";
-import { DARK, LIGHT, type Palette } from "@raftarium/scene";
+import { DARK, LIGHT, termColor, termInk, type Palette } from "@raftarium/scene";
 import { expect, test } from "vitest";
 
 const css = readFileSync(new URL("tokens.css", import.meta.url), "utf8");
 
-/** Returns one theme's color variables. Term colors are named like `term-1` and `term-1-ink`. */
+/** Returns one theme's color variables. */
 function themeVariables(theme: "dark" | "light"): Map<string, string> {
-  const terms = css.replaceAll(
-    /\[data-hue="(\d)"\] \{([^}]*)\}/g,
-    (_, term: string, rule: string) => rule.replaceAll("--hue", `--term-${term}`),
-  );
-  const found = terms.matchAll(/--([\w-]+): light-dark\((#[0-9a-f]{6}), (#[0-9a-f]{6})\);/g);
+  const found = css.matchAll(/--([\w-]+): light-dark\((#[0-9a-f]{6}), (#[0-9a-f]{6})\);/g);
   return new Map(
     [...found].map(([, name = "", light = "", dark = ""]) => [
       name,
@@ -106,6 +102,7 @@ function contrast(a: string, b: string): number {
   return (light + 0.05) / (dark + 0.05);
 }
 
+const TERMS = Array.from({ length: 99 }, (_, at) => at + 1);
 const themes: readonly (readonly ["dark" | "light", Palette])[] = [
   ["dark", DARK],
   ["light", LIGHT],
@@ -118,20 +115,24 @@ for (const [theme, palette] of themes) {
       expect(variables.get(name), name).toBe(palette[name]);
     }
     expect(variables.get("line-strong")).toBe(palette.lane);
-    palette.terms.forEach((color, at) => {
-      expect(variables.get(`term-${at + 1}`), `term ${at + 1}`).toBe(color);
-      expect(variables.get(`term-${at + 1}-ink`), `term ${at + 1}`).toBe(palette.termInks[at]);
-    });
   });
 
   test(`${theme} theme: text colors meet WCAG AA contrast on both backgrounds`, () => {
-    const variables = themeVariables(theme);
-    const inks = ["text", "muted", "broken", ...palette.terms.map((_, at) => `term-${at + 1}-ink`)];
+    const inks = [
+      palette.text,
+      palette.muted,
+      palette.broken,
+      ...TERMS.map((term) => termInk(palette, term)),
+    ];
     for (const ink of inks) {
       for (const ground of [palette.ground, palette.raised]) {
-        expect(contrast(variables.get(ink) ?? ground, ground), ink).toBeGreaterThanOrEqual(4.5);
+        expect(contrast(ink, ground), ink).toBeGreaterThanOrEqual(4.5);
       }
     }
+  });
+
+  test(`${theme} theme: no two terms share a color`, () => {
+    expect(new Set(TERMS.map((term) => termColor(palette, term))).size).toBe(TERMS.length);
   });
 
   for (const [kind, vision] of Object.entries(VISION_MATRICES)) {

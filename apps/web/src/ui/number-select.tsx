@@ -1,4 +1,5 @@
 /** A labeled dropdown for numeric settings. */
+import "../styles/control.css";
 
 interface NumberSelectProps {
   readonly label: string;

@@ -1,12 +1,19 @@
 /** Renders text in which Raft terms are shown in their colors. */
-import { termHue } from "@raftarium/scene";
+import { DARK, LIGHT, termColor, termInk } from "@raftarium/scene";
 import type { TextSpan } from "@raftarium/narration";
+import type { CSSProperties } from "react";
 import { GlossaryText } from "./glossary-text.tsx";
 
-/** Returns the `data-hue` value that gives an element a term's color. See tokens.css. */
-export function hueOf(term: number): number | undefined {
-  const hue = termHue(term);
-  return hue < 0 ? undefined : hue + 1;
+/** Returns the props that give an element a term's color: `--hue` for shapes, `--hue-ink` for text. */
+export function hueOf(term: number): {
+  readonly "data-hue": number;
+  readonly style: CSSProperties;
+} {
+  const style = {
+    "--hue": `light-dark(${termColor(LIGHT, term)}, ${termColor(DARK, term)})`,
+    "--hue-ink": `light-dark(${termInk(LIGHT, term)}, ${termInk(DARK, term)})`,
+  };
+  return { "data-hue": term, style: style as CSSProperties };
 }
 
 interface StyledSpan extends TextSpan {
@@ -26,7 +33,7 @@ interface RichTextProps {
 export function RichText({ spans, glossary }: RichTextProps) {
   return spans.map(({ text, term, strong, code }, at) => {
     const Name = strong === true ? "b" : code === true ? "code" : "span";
-    const termProps = term === null ? {} : { className: "term-ink", "data-hue": hueOf(term) };
+    const termProps = term === null ? {} : { className: "term-ink", ...hueOf(term) };
     return (
       // oxlint-disable-next-line react/no-array-index-key -- spans are identified only by their position
       <Name key={at} {...termProps}>

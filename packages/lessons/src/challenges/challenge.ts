@@ -1,7 +1,9 @@
 /** Defines exercises and challenges, and computes the runs in which a challenge starts and ends. */
 import type { ClusterAction } from "@raftarium/faults";
+import type { ClusterNode } from "@raftarium/observer";
 import type { LoadedVariants, Moment, SimulatedRun } from "@raftarium/simulator/cluster";
 import type { RemovableRule } from "@raftarium/simulator/variants";
+import type { ControlName } from "../view/stage-view.ts";
 import { GoalTracker } from "./goal-tracker.ts";
 import type { Goal } from "./goals.ts";
 import { ObservedRun } from "./observed-run.ts";
@@ -26,8 +28,13 @@ export interface Challenge extends Exercise {
   readonly hints: readonly [string, string, string];
   /** Explains why the rule exists. It is shown after the replay with the rule. */
   readonly moral: string;
-  /** True if the client form should come before the list of pending events. */
-  readonly usesClient?: true;
+  /** The controls that the challenge needs, besides those for time, nodes and messages. */
+  readonly controls?: readonly ControlName[];
+  /** Recognizes that the prepared situation is gone, although a longer route may remain. */
+  readonly deadEnd?: {
+    readonly text: string;
+    readonly isReached: (nodes: readonly ClusterNode[]) => boolean;
+  };
   /** A button for an action that the ordinary controls do not offer. */
   readonly extraAction?: { readonly label: string; readonly action: ClusterAction };
   readonly cluster?: Partial<Pick<SimulatedRun, "nodeCount" | "entriesPerAppendMax">>;

@@ -1,8 +1,13 @@
 /** The challenges, from easy to hard. */
+import type { ClusterNode } from "@raftarium/observer";
 import type { Challenge } from "./challenge.ts";
 import type { ChallengeScript } from "./script.ts";
 
 const electNode1 = (script: ChallengeScript): ChallengeScript => script.timeOut(1).rest();
+
+function termAt(node: ClusterNode | undefined, index: number): number {
+  return node?.entries.find((entry) => entry.index === index)?.term ?? 0;
+}
 
 const NEW_VOTERS = { kind: "set-voters", nodeIds: [3, 4, 5] } as const;
 
@@ -35,6 +40,7 @@ export const CHALLENGES: readonly Challenge[] = [
       "Node 3 has to win an election before node 1 can send it the missing entry.",
       "While time is frozen, restart node 3 and choose Time out now in its menu. Then press Unfreeze.",
     ],
+    deadEnd: { text: "Node 3 has caught up.", isReached: (nodes) => termAt(nodes[2], 3) === 1 },
     moral:
       "A committed entry is on a majority, so every candidate needs the vote of a node that has it. That node refuses a candidate whose log is behind.",
     setUp: (script) => electNode1(script).crash(3).put("pear").rest(),
@@ -54,7 +60,7 @@ export const CHALLENGES: readonly Challenge[] = [
     ],
     moral:
       "The next leader is elected by a majority. Only an entry that is on a majority is sure to be on one of its voters.",
-    usesClient: true,
+    controls: ["put"],
     setUp: electNode1,
     solve: (script) => script.isolate(1).put("pear").timeOut(2),
   },
@@ -72,7 +78,7 @@ export const CHALLENGES: readonly Challenge[] = [
     ],
     moral:
       "A leader can be replaced without knowing it. A new leader needs a majority, so a majority that still follows the old one proves that there is none.",
-    usesClient: true,
+    controls: ["put", "get"],
     setUp: (script) => electNode1(script).put("pear").rest(),
     solve: (script) =>
       script
@@ -118,6 +124,10 @@ export const CHALLENGES: readonly Challenge[] = [
       "A new leader assumes that every follower has its whole log, and sends only the entries after it.",
       "Time out node 3 and press Unfreeze. Once node 3 leads, reconnect node 1.",
     ],
+    deadEnd: {
+      text: "Node 1's conflicting entry has been repaired.",
+      isReached: (nodes) => termAt(nodes[0], 3) > 1,
+    },
     moral:
       "One term at one index identifies an entry and everything before it. That is the Log Matching property, and the consistency check maintains it.",
     setUp: (script) => electNode1(script).isolate(1).put("pear").timeOut(2).rest(),
@@ -135,9 +145,13 @@ export const CHALLENGES: readonly Challenge[] = [
       "Node 1 still accepts writes. A restart makes it a follower, and it must then campaign in a term higher than 2.",
       "Keep time frozen. With Endpoint node 1, press Put three times. Crash, restart and reconnect node 1, time it out twice, and press Unfreeze.",
     ],
+    deadEnd: {
+      text: "Node 1 has received the plum.",
+      isReached: (nodes) => termAt(nodes[0], 4) === 2,
+    },
     moral:
       "A deposed leader can append any number of entries that no follower accepts. Only a later term shows that a log has seen a later leader.",
-    usesClient: true,
+    controls: ["put"],
     setUp: (script) => electNode1(script).isolate(1).timeOut(2).rest().put("plum").rest(),
     solve(script) {
       for (const value of ["pear", "pear", "pear"]) script.put(value, { nodeId: 1 });
@@ -174,7 +188,7 @@ export const CHALLENGES: readonly Challenge[] = [
     title: "The echo",
     level: "hard",
     missingRule: "deduplicate",
-    text: "These state machines execute every command in the log, even a retry. If Retry is on in the client's Options, the client resends a write 300 ms after it has lost its connection.",
+    text: "These state machines execute every command in the log, even a retry. If Retry is on, the client resends a write 300 ms after it has lost its connection.",
     goal: { kind: "repeat-write" },
     hints: [
       "A client that gets no response cannot know whether its write is in the log.",
@@ -183,7 +197,7 @@ export const CHALLENGES: readonly Challenge[] = [
     ],
     moral:
       "Raft puts a retried command in the log twice. The state machine makes it take effect once, by remembering each session's sequence numbers.",
-    usesClient: true,
+    controls: ["put"],
     // The first write with Retry opens the client's session.
     setUp: (script) => electNode1(script).put("apple", { once: true }).rest(),
     solve: (script) =>
@@ -207,6 +221,10 @@ export const CHALLENGES: readonly Challenge[] = [
       "Nodes 1 and 2 are a majority of the old voters. Nodes 4 and 5 are a majority of the new ones.",
       "Change the voters, and deliver only the AppendEntries to node 4. Isolate node 3, time out nodes 1 and 4, and press Unfreeze.",
     ],
+    deadEnd: {
+      text: "Nodes 1 and 2 both know the new voters.",
+      isReached: (nodes) => nodes.slice(0, 2).every(({ role }) => role === "learner"),
+    },
     moral:
       "A majority of the old voters need not overlap with a majority of the new ones. In joint consensus, no decision is made without both.",
     extraAction: { label: "Change the voters to 3, 4 and 5", action: NEW_VOTERS },
@@ -237,16 +255,21 @@ export const CHALLENGES: readonly Challenge[] = [
     goal: { kind: "lose-write" },
     hints: [
       "What would a follower do if the message with entry 3 arrived again after entry 4?",
-      "Under Pending events, duplicate delivers a copy and leaves the original in the network. The leader must commit entry 4, but the follower must not receive the new commitIndex.",
-      "Duplicate entry 3 to node 2. Deliver entry 4 to node 2, and its reply with match 4. Deliver the original of entry 3 to node 2. Isolate node 1, time out node 2, and press Unfreeze.",
+      "Under Pending events, duplicate adds a second copy of a message. The leader must commit entry 4, but the follower must not receive the new commitIndex.",
+      "Duplicate entry 3 to node 2. Deliver one copy, then entry 4, and then the reply with match 4. Deliver the other copy of entry 3. Isolate node 1, time out node 2, and press Unfreeze.",
     ],
+    deadEnd: {
+      text: "Both followers know that entry 4 is committed.",
+      isReached: (nodes) => nodes.every(({ commitIndex }) => commitIndex >= 4),
+    },
     moral:
       "An acknowledgement says that the follower will keep the entry. An old message, arriving late, must not take that back.",
     setUp: (script) => electNode1(script).put("pear").put("plum"),
     solve: (script) =>
       script
         .duplicate({ kind: "append", from: 1, to: 2 })
-        .deliver({ kind: "append", from: 1, to: 2, isNewest: true })
+        .deliver({ kind: "append", from: 1, to: 2 })
+        .deliver({ kind: "append", from: 1, to: 2 })
         .deliver({ kind: "append", from: 2, to: 1, isReply: true, isNewest: true })
         .deliver({ kind: "append", from: 1, to: 2 })
         .isolate(1)
@@ -261,9 +284,13 @@ export const CHALLENGES: readonly Challenge[] = [
     goal: { kind: "lose-commit" },
     hints: [
       "Node 3's last entry has term 2. It can win the vote of any node whose log ends in term 1.",
-      "Let node 1 lead again and commit its old entry 3, but stop it before node 2 gets an entry of the new term.",
+      "Let node 1 lead again and commit its old entry 3, but cut it off before node 2 gets an entry of the new term. A crash does not stop a message in flight.",
       "Time out node 1, and choose Run until an entry is committed. Isolate node 1, restart node 3, time it out twice, and press Unfreeze.",
     ],
+    deadEnd: {
+      text: "Node 2 has an entry from after term 2, so it will not vote for a log that ends earlier.",
+      isReached: (nodes) => termAt(nodes[1], 3) > 2 || termAt(nodes[1], 4) > 2,
+    },
     moral:
       "This is Figure 8 of the paper. Voters compare last terms, so an old entry on a majority is safe only once an entry of the current term follows it there.",
     cluster: { entriesPerAppendMax: 1 },

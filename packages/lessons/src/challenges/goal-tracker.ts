@@ -18,11 +18,19 @@ import {
 import type { Session } from "@raftarium/simulator/cluster";
 import { isMajority, termAt } from "../rules/decision.ts";
 import { formatWrite, RetryDetector } from "../rules/retries.ts";
+import { nodeMark, type StageMark } from "../view/stage-view.ts";
 import type { Goal } from "./goals.ts";
 
-export interface GoalReached {
+interface Finding {
+  /** The marks that point out the evidence at the moment when the goal is reached. */
+  readonly marks?: readonly StageMark[];
+  /** The committed entry that a new leader lacks. */
+  readonly lost?: EntryView;
   /** A description of how the goal was reached, with the node ids and indexes of this run. */
   readonly text: string;
+}
+
+export interface GoalReached extends Finding {
   /** The virtual time at which the goal was reached. */
   readonly atUs: number;
 }
@@ -52,7 +60,7 @@ export class GoalTracker {
   readonly #goal: Goal;
   readonly #fromUs: number;
   readonly #fold = createFold();
-  readonly #leaders = new Map<number, number>();
+  readonly #leaders = new Map<number, Pick<ClusterNode, "nodeId" | "votesGranted">>();
   /** Keyed by `index.term`, because a cluster without a rule can commit two entries at one index. */
   readonly #committed = new Map<string, Committed>();
   readonly #firstCommitted = new Map<number, Committed>();
@@ -73,26 +81,40 @@ export class GoalTracker {
     const found = nodeById(this.#fold.glance(), observation.nodeId);
     const before = found && { ...found };
     this.#fold.apply(observation);
-    const text =
+    const finding =
       before === undefined ? null : this.#check(observation, before, this.#fold.glance());
     const { timeUs: atUs } = observation;
-    if (text !== null && atUs >= this.#fromUs) this.reached = { text, atUs };
+    if (finding !== null && atUs >= this.#fromUs) this.reached = { ...finding, atUs };
   }
 
-  #check({ nodeId, body }: Observation, before: ClusterNode, view: ClusterView): string | null {
+  #check({ nodeId, body }: Observation, before: ClusterNode, view: ClusterView): Finding | null {
     const goal = this.#goal;
     const node = nodeById(view, nodeId);
     if (node === undefined) return null;
     switch (body.kind) {
       case "role-changed": {
         if (body.role !== "leader") return null;
-        const otherId = this.#leaders.get(body.term) ?? nodeId;
-        this.#leaders.set(body.term, nodeId);
+        const other = this.#leaders.get(body.term) ?? before;
+        const otherId = other.nodeId;
+        this.#leaders.set(body.term, before);
         if (goal.kind === "elect" && goal.nodeId === nodeId)
-          return `Node ${nodeId} leads term ${body.term}.`;
+          return {
+            text: `Node ${nodeId} leads term ${body.term}.`,
+            marks: [nodeMark(nodeId, "elected", "", "yes")],
+          };
         if (goal.kind !== "two-leaders" || otherId === nodeId) return this.#findLoss(view);
         const both = capitalized(formatNodes([otherId, nodeId].toSorted((a, b) => a - b)));
-        return `${both} were both elected in term ${body.term}, which violates Election Safety.`;
+        return {
+          text: `${both} were both elected in term ${body.term}, which violates Election Safety.`,
+          marks: [other, before].map((each) =>
+            nodeMark(
+              each.nodeId,
+              `elected in term ${body.term}`,
+              `by ${formatNodes(each.votesGranted.toSorted((a, b) => a - b))}`,
+              "violation",
+            ),
+          ),
+        };
       }
       case "commit-advanced":
         return (
@@ -108,7 +130,10 @@ export class GoalTracker {
         for (const entry of before.entries.filter(({ index }) => index >= body.fromIndex)) {
           const holders = this.#onMajority.get(`${entry.index}.${entry.term}`);
           if (holders === undefined) continue;
-          return `Node ${nodeId} deleted entry ${entry.index} (${formatEntry(entry)}), which was on ${formatNodes(holders)}.`;
+          return {
+            text: `Node ${nodeId} deleted entry ${entry.index} (${formatEntry(entry)}), which was on ${formatNodes(holders)}.`,
+            marks: [{ kind: "cell", nodeId, index: entry.index, text: "", formerTerm: entry.term }],
+          };
         }
         return null;
       case "request-started": {
@@ -128,7 +153,13 @@ export class GoalTracker {
       case "applied": {
         const retry = goal.kind === "repeat-write" ? this.#retries.applied(body, before) : null;
         if (retry?.isExecuted !== true || retry.between === null) return null;
-        return `Node ${nodeId} executed ${formatWrite(retry.write)} twice, at indexes ${retry.firstIndex} and ${retry.index}. The second time, it overwrote ${formatWrite(retry.between)}. One request took effect twice.${NOT_LINEARIZABLE}`;
+        return {
+          text: `Node ${nodeId} executed ${formatWrite(retry.write)} twice, at indexes ${retry.firstIndex} and ${retry.index}. The second time, it overwrote ${formatWrite(retry.between)}. One request took effect twice.${NOT_LINEARIZABLE}`,
+          marks: [
+            { kind: "column", index: retry.firstIndex, text: "applied" },
+            { kind: "column", index: retry.index, text: "applied again", tone: "violation" },
+          ],
+        };
       }
       default:
         return null;
@@ -138,7 +169,7 @@ export class GoalTracker {
   #recordCommits(
     { nodeId, term, entries, commitIndex }: ClusterNode,
     afterIndex: number,
-  ): string | null {
+  ): Finding | null {
     for (const entry of entries.filter(({ index }) => index > afterIndex && index <= commitIndex)) {
       const key = `${entry.index}.${entry.term}`;
       const committed = this.#committed.get(key) ?? { entry, nodeId, inTerm: term };
@@ -146,7 +177,17 @@ export class GoalTracker {
       this.#committed.set(key, committed);
       this.#firstCommitted.set(entry.index, first);
       if (this.#goal.kind !== "diverge" || first.entry.term === entry.term) continue;
-      return `At index ${entry.index}, node ${first.nodeId} committed ${formatEntry(first.entry)}, and node ${nodeId} committed ${formatEntry(entry)}. That violates State Machine Safety.`;
+      return {
+        text: `At index ${entry.index}, node ${first.nodeId} committed ${formatEntry(first.entry)}, and node ${nodeId} committed ${formatEntry(entry)}. That violates State Machine Safety.`,
+        marks: [
+          {
+            kind: "column",
+            index: entry.index,
+            text: "two different entries are committed",
+            tone: "violation",
+          },
+        ],
+      };
     }
     dropOldest(this.#committed, REMEMBERED_MAX);
     dropOldest(this.#firstCommitted, REMEMBERED_MAX);
@@ -167,14 +208,14 @@ export class GoalTracker {
     dropOldest(this.#onMajority, REMEMBERED_MAX);
   }
 
-  #checkResponse(requestId: string, node: ClusterNode, view: ClusterView): string | null {
+  #checkResponse(requestId: string, node: ClusterNode, view: ClusterView): Finding | null {
     const { index, term, intent } = view.requests.get(requestId) ?? {};
     const [write] = intent?.writes ?? [];
     if (write !== undefined) {
       const committed = this.#committed.get(`${index}.${term}`);
       if (committed !== undefined) committed.acknowledged = write;
       if (this.#goal.kind !== "commit-write") return this.#findLoss(view);
-      return `The cluster acknowledged ${formatWrite(write)} at index ${index}.`;
+      return { text: `The cluster acknowledged ${formatWrite(write)} at index ${index}.` };
     }
     const { acknowledged, inTerm = 0 } = this.#mustSee.get(requestId) ?? {};
     // The read can be stale only if the node is in an earlier term than the write. Otherwise the
@@ -182,10 +223,20 @@ export class GoalTracker {
     if (acknowledged === undefined || node.term >= inTerm) return null;
     const value = node.rows.find(({ key }) => key === acknowledged.key)?.value ?? null;
     if (value === acknowledged.value) return null;
-    return `Node ${node.nodeId} returned ${value ?? "nothing"} for ${acknowledged.key}, although ${formatWrite(acknowledged)} had been acknowledged before the read began.${NOT_LINEARIZABLE}`;
+    return {
+      text: `Node ${node.nodeId} returned ${value ?? "nothing"} for ${acknowledged.key}, although ${formatWrite(acknowledged)} had been acknowledged before the read began.${NOT_LINEARIZABLE}`,
+      marks: [
+        nodeMark(
+          node.nodeId,
+          `returned ${value ?? "nothing"}`,
+          `after ${acknowledged.value} was acknowledged`,
+          "violation",
+        ),
+      ],
+    };
   }
 
-  #findLoss({ nodes }: ClusterView): string | null {
+  #findLoss({ nodes }: ClusterView): Finding | null {
     const { kind } = this.#goal;
     if (kind !== "lose-write" && kind !== "lose-commit") return null;
     for (const leader of nodes.filter(({ role }) => role === "leader")) {
@@ -195,13 +246,17 @@ export class GoalTracker {
         const { index, term } = entry;
         if (index <= leader.lastIndex && (termAt(leader, index) ?? term) === term) continue;
         const was = kind === "lose-write" ? "acknowledged" : "committed";
-        return `Node ${leader.nodeId} leads term ${leader.term} without entry ${index} (${formatEntry(entry)}), although that entry was ${was}. That violates Leader Completeness.`;
+        return {
+          text: `Node ${leader.nodeId} leads term ${leader.term} without entry ${index} (${formatEntry(entry)}), although that entry was ${was}. That violates Leader Completeness.`,
+          lost: entry,
+          marks: [nodeMark(leader.nodeId, "the new leader lacks it", "", "violation")],
+        };
       }
     }
     return null;
   }
 
-  #findConvergence(view: ClusterView): string | null {
+  #findConvergence(view: ClusterView): Finding | null {
     const leader = leaderOf(view);
     if (this.#goal.kind !== "converge" || leader === undefined) return null;
     const { lastIndex, term } = leader;
@@ -210,19 +265,21 @@ export class GoalTracker {
       node.commitIndex === lastIndex &&
       termAt(node, lastIndex) === term;
     return view.nodes.every(agrees)
-      ? `All nodes have the log of node ${leader.nodeId}, committed up to index ${lastIndex}.`
+      ? {
+          text: `All nodes have the log of node ${leader.nodeId}, committed up to index ${lastIndex}.`,
+        }
       : null;
   }
 }
 
-/** Watches every branch that a session begins from now on for a goal, and stops a search there. */
+/** Watches every branch that a session begins from now on for a goal, and stops time there. */
 export function trackGoal(
   session: Session,
   goal: Goal,
   fromUs: number,
   onReached: (reached: GoalReached) => void,
 ): void {
-  session.observeBranch = ({ reportViolation, stopSearch }) => {
+  session.observeBranch = ({ reportViolation, stopSearch, freeze }) => {
     const tracker = new GoalTracker(goal, fromUs);
     let isReported = false;
     return (observation) => {
@@ -235,6 +292,7 @@ export function trackGoal(
         reportViolation("linearizability", text.slice(0, -NOT_LINEARIZABLE.length), atUs);
       }
       stopSearch();
+      freeze();
       onReached(reached);
     };
   };

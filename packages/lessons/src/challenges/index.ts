@@ -5,7 +5,7 @@
 export type { Challenge, Exercise } from "./challenge.ts";
 export { CHALLENGES } from "./challenges.ts";
 export type { GoalReached } from "./goal-tracker.ts";
-export { formatGoal, GOALS, type Goal, type GoalKind } from "./goals.ts";
+export { formatGoal, GOALS, propertyBrokenBy, type Goal, type GoalKind } from "./goals.ts";
 export type { DescribedMove } from "./moves.ts";
 export type { RunWithEndTime } from "./observed-run.ts";
 export {
@@ -14,3 +14,4 @@ export {
   parseStartingLogs,
   CLUSTER_STARTED_US,
 } from "./read-exercise.ts";
+export { challengeViewOf } from "./view.ts";

@@ -3,7 +3,7 @@
  * waiting.
  */
 import { formatAction, type TimedAction } from "@raftarium/faults";
-import { capitalized, formatPendingEvent } from "@raftarium/narration";
+import { capitalized, formatPendingEvent, messageStepName } from "@raftarium/narration";
 import { messageKey, type ClusterView } from "@raftarium/observer";
 import type { LoadedVariants } from "@raftarium/simulator/cluster";
 import { ObservedRun, type RunWithEndTime } from "./observed-run.ts";
@@ -46,15 +46,17 @@ export function learnerMovesOf(start: RunWithEndTime, end: RunWithEndTime): read
   return moves;
 }
 
-/** Returns the run without its last move, or null if it has none. */
-export function withoutLastMove(start: RunWithEndTime, end: RunWithEndTime): RunWithEndTime | null {
-  const last = learnerMovesOf(start, end).at(-1);
-  if (last === undefined) return null;
-  const { actions } = end.run;
-  return {
-    run: { ...end.run, actions: actions.slice(0, actions.length - last.actions.length) },
-    atUs: last.fromUs,
-  };
+/** Returns the run without its last `count` moves, or null if it has fewer. */
+export function withoutLastMove(
+  start: RunWithEndTime,
+  end: RunWithEndTime,
+  count = 1,
+): RunWithEndTime | null {
+  const moves = learnerMovesOf(start, end);
+  const first = moves.at(-count);
+  if (first === undefined) return null;
+  const actions = [...start.run.actions, ...moves.slice(0, -count).flatMap((move) => move.actions)];
+  return { run: { ...end.run, actions }, atUs: first.fromUs };
 }
 
 /** Returns the moves of a run, each described with the label of the UI control that performs it. */
@@ -100,8 +102,14 @@ function describe({ actions: timed, fromUs, untilUs }: LearnerMove, view: Cluste
       break;
     }
     case "request": {
-      const { nodeId, once } = action.request;
-      return `${capitalized(formatAction(action))}${nodeId === null ? "" : ` at node ${nodeId}`}${once ? ", with Retry on" : ""}`;
+      const { nodeId, once, operation, serializable } = action.request;
+      const option =
+        operation === "get"
+          ? `, ${serializable ? "serializable" : "linearizable"}`
+          : once
+            ? ", with Retry on"
+            : "";
+      return `${capitalized(formatAction(action))}${nodeId === null ? "" : ` at node ${nodeId}`}${option}`;
     }
     case "step": {
       const { step } = action;
@@ -115,7 +123,7 @@ function describe({ actions: timed, fromUs, untilUs }: LearnerMove, view: Cluste
         step.what === "next" ? undefined : view.messages.get(messageKey(step.messageId));
       if (flight === undefined) break;
       const { kind, term } = flight.message;
-      return `${capitalized(step.what)} ${formatPendingEvent({ kind: "message", flight, leftUs: null })}${kind === "vote" ? `, term ${term}` : ""}`;
+      return `${capitalized(messageStepName(step.what))} ${formatPendingEvent({ kind: "message", flight, leftUs: null })}${kind === "vote" ? `, term ${term}` : ""}`;
     }
     default:
   }

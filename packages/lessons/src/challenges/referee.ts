@@ -1,6 +1,8 @@
 /** The computations of a challenge that need a simulator. The web UI calls them in its worker. */
 import type { LoadedVariants } from "@raftarium/simulator/cluster";
 import type { RemovableRule } from "@raftarium/simulator/variants";
+import type { RuleDecision } from "../rules/decision.ts";
+import { RuleTracer } from "../rules/tracer.ts";
 import { challengeSolutionOf, challengeStartOf, type Challenge } from "./challenge.ts";
 import { CHALLENGES } from "./challenges.ts";
 import { replayWithRule, withMissingRule } from "./counterfactual.ts";
@@ -29,6 +31,17 @@ export function createReferee(variants: LoadedVariants) {
       const tracker = new GoalTracker(goal, fromUs);
       new ObservedRun(end.run, variants, tracker).replay(end);
       return tracker.reached;
+    },
+    /** Returns the last decision of a run that broke a rule, or null if there is none. */
+    lastViolation(end: RunWithEndTime): RuleDecision | null {
+      const tracer = new RuleTracer();
+      let last: RuleDecision | null = null;
+      const take: RuleTracer["take"] = (observation) => {
+        tracer.take(observation);
+        last = tracer.decisions.splice(0).findLast(({ effect }) => effect === "violated") ?? last;
+      };
+      new ObservedRun(end.run, variants, { take }).replay(end);
+      return last;
     },
     countMoves: (start: RunWithEndTime, end: RunWithEndTime) => learnerMovesOf(start, end).length,
     describeMoves: (start: RunWithEndTime, end: RunWithEndTime) =>

@@ -88,10 +88,10 @@ export class ChallengeScript {
   }
 
   duplicate(route: MessageRoute): this {
-    return this.#step("duplicate", route);
+    return this.#step("copy", route);
   }
 
-  #step(what: "deliver" | "duplicate", route: MessageRoute): this {
+  #step(what: "deliver" | "copy", route: MessageRoute): this {
     const { kind, from, to, isReply = false, isNewest = false } = route;
     const found = this.#run.messages
       .filter(

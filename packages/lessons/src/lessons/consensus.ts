@@ -9,6 +9,7 @@ import { deliveredInSameOrder, deliverInOppositeOrders } from "../sketch.ts";
 import { addNode, crash, restart } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
 import { waitUntil } from "../tasks/time.ts";
+import { clientNote, note, storedValues, writesOf } from "../view/marks.ts";
 
 const IN_OPPOSITE_ORDERS = stepRequirement(
   not(deliveredInSameOrder),
@@ -29,8 +30,17 @@ export const consensusLesson: Lesson = {
     {
       title: "Rely on one server",
       text:
-        "The circle is a server, called a **node**, that stores keys and values. Ignore its " +
-        "labels for now. Click the node to open its menu.",
+        "The circle is a server, called a **node**, that stores keys and values. Store a " +
+        "value with the form below it, and then press its power button.",
+      view: {
+        shows: "ring",
+        headline: "One server holds all the data.",
+        marks: [storedValues("fruit")],
+        evidence: [
+          note("leader", "the only copy is offline", "fruit = pear", "no"),
+          clientNote("Any request", "no server can answer", "no"),
+        ],
+      },
       tasks: [
         { ...put("fruit", "pear", { as: "pear" }), isLatched: true },
         { ...crash("leader"), isOrdered: true },
@@ -48,7 +58,7 @@ export const consensusLesson: Lesson = {
     {
       title: "Send every write to two replicas",
       text:
-        "Try the obvious design in a sketch, without Raft. One client sets `color` to red and another sets " +
+        "Try the obvious design, without Raft. One client sets `color` to red and another sets " +
         "it to blue. Each sends its write to both replicas, and you play the network.",
       prediction: predict(
         "No message is lost. Will the replicas end up with the same color?",
@@ -61,9 +71,10 @@ export const consensusLesson: Lesson = {
           "A replica sees only when a write arrives. The clients' clocks differ, so even " +
             "timestamps cannot tell which write was really sent last.",
         ),
-        rightOption("Not necessarily."),
+        rightOption("Not always, because the network decides what arrives first."),
       ),
       sketch: "arrival",
+      view: { shows: "ring", headline: "Two clients write to two replicas." },
       tasks: [deliverInOppositeOrders],
       requires: [IN_OPPOSITE_ORDERS],
       result:
@@ -76,6 +87,7 @@ export const consensusLesson: Lesson = {
         "Suppose that someone numbers the writes first. A replica applies write 2 only after " +
         "write 1. Try to make the replicas diverge again.",
       sketch: "numbered",
+      view: { shows: "ring", headline: "The same writes, now with numbers." },
       tasks: [deliverInOppositeOrders],
       requires: [IN_OPPOSITE_ORDERS],
       result:
@@ -84,7 +96,14 @@ export const consensusLesson: Lesson = {
     },
     {
       title: "Replicate the log",
-      text: "Raft does this for real. The Log table shows each node's log as a row.",
+      text: "Raft does this for real. Each row is one node's log.",
+      view: {
+        shows: "logs",
+        cells: "writes",
+        headline: "Each node applies its own copy of the log.",
+        marks: [storedValues("fruit")],
+        evidence: [writesOf("pear", "the same entry at the same index")],
+      },
       tasks: [
         restart("leader"),
         waitUntil("it is ready", leader()),
@@ -109,13 +128,18 @@ export const consensusLesson: Lesson = {
         "An error, because the pear was sent only to node {leader}.",
         "A replica does not need to hear from the client. It gets every earlier write from the log.",
       ),
-      rightOption("The stored value, after a short wait."),
+      rightOption("The pear, because the other two nodes have the log."),
       wrongOption(
         "An error, because all three nodes must agree.",
         "If every node had to respond, three nodes would fail more often than one. Raft needs " +
           "only a majority.",
       ),
     ),
+    view: {
+      shows: "ring",
+      headline: "Three servers hold the same data.",
+      marks: [storedValues("fruit")],
+    },
     tasks: [
       crash("leader"),
       waitUntil("another node takes over", leader({ not: ["leader"], as: "heir" })),

@@ -16,6 +16,7 @@ import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { isolate, pause, reconnect, resume } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { freeze, stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
+import { copiesOf, markIf, note, overwrites, writesOf } from "../view/marks.ts";
 
 export const staleLeaderLesson: Lesson = {
   name: "two-leaders",
@@ -31,7 +32,14 @@ export const staleLeaderLesson: Lesson = {
       title: "Pause the leader",
       text:
         "Time is frozen. A process can stop for seconds without crashing, for example while " +
-        "its virtual machine is migrated.",
+        "its virtual machine is migrated. Click a node to open its menu.",
+      view: {
+        shows: "ring",
+        evidence: [
+          note("leader", "believes that it leads", "missed the election"),
+          note("heir", "leads {heir.term}", "", "yes"),
+        ],
+      },
       tasks: [isolate("leader"), pause("leader"), unfreeze, waitUntil("another node leads")],
       until: all(leader({ not: ["leader"], as: "heir" }), twoLeaders),
       requires: [
@@ -58,13 +66,18 @@ export const staleLeaderLesson: Lesson = {
           "A node knows only what messages tell it. No message from the new term has reached " +
             "node {leader}.",
         ),
-        rightOption("Append it, but not commit it."),
+        rightOption("Only append it, because no follower replies."),
         wrongOption(
           "Commit it, because it believes that it leads.",
           "Belief does not commit an entry. That takes replies from a quorum, and a quorum has " +
             "moved on to a later term.",
         ),
       ),
+      view: {
+        shows: "both",
+        marks: [copiesOf("fig")],
+        evidence: [note("leader", "stale leader", "appends, but cannot commit", "no")],
+      },
       tasks: [freeze, resume("leader"), put("fruit", "fig", { to: "leader", as: "order" })],
       until: all(putAppended("leader", "fruit", "fig", "fig"), hasEntryOnDisk("leader", "fig")),
       requires: [
@@ -81,6 +94,10 @@ export const staleLeaderLesson: Lesson = {
     {
       title: "Reconnect it",
       text: "Watch the colors: node {leader} is in {leader.term}, and the others are in {heir.term}.",
+      view: {
+        shows: "ring",
+        evidence: [note("leader", "stepped down", "saw the higher {heir.term}")],
+      },
       tasks: [reconnect("leader"), stepUntil("it follows node {heir}")],
       until: follows("leader", "heir"),
       requires: [stillLeads("heir")],
@@ -93,6 +110,13 @@ export const staleLeaderLesson: Lesson = {
   question: {
     title: "What happened to the write?",
     text: "The client that sent the fig needs a response.",
+    view: {
+      shows: "logs",
+      marks: [overwrites],
+      evidence: [
+        markIf(requestSucceeded("order"), writesOf("fig", "appended again by the new leader")),
+      ],
+    },
     tasks: [unfreeze, waitUntil("the logs agree")],
     until: all(requestSettled("order"), converged),
     result: [

@@ -10,6 +10,7 @@ import { clientSetupAction } from "../setup.ts";
 import { crash } from "../tasks/faults.ts";
 import { fencedPut, put } from "../tasks/requests.ts";
 import { unfreeze, waitUntil } from "../tasks/time.ts";
+import { clientNote } from "../view/marks.ts";
 
 /** Runs in real time, so that the countdown of the lease matches the user's clock. */
 export const locksLesson: Lesson = {
@@ -35,6 +36,13 @@ export const locksLesson: Lesson = {
         "Alice holds the lock `job`, and Bob is waiting for it. The lock is attached to a " +
         "**lease**, which expires 2 seconds after its last renewal. Alice's process has just " +
         "stalled. This lesson runs in real time.",
+      view: {
+        shows: "clients",
+        evidence: [
+          clientNote("Alice stalled", "her lease expired", "no"),
+          clientNote("Bob waited", "he holds the lock", "yes"),
+        ],
+      },
       tasks: [unfreeze, waitUntil("Alice's lease expires")],
       until: all(hasLock("Bob", "job"), hasFencingToken("Bob", "job", "bobToken")),
       meanwhile: hasFencingToken("Alice", "job", "aliceToken"),
@@ -59,8 +67,15 @@ export const locksLesson: Lesson = {
           "Only a request for the lock waits in its queue. Alice does not ask again, because " +
             "she believes that she holds it.",
         ),
-        rightOption("It succeeds."),
+        rightOption("It succeeds, because a put does not check the lock."),
       ),
+      view: {
+        shows: "clients",
+        evidence: [
+          clientNote("Bob, with the lock: put report = new", "overwritten", "no"),
+          clientNote("Alice, whose lease expired: put report = old", "applied"),
+        ],
+      },
       tasks: [put("report", "new"), put("report", "old", { as: "report" })],
       until: requestSucceeded("report"),
       result:
@@ -86,6 +101,13 @@ export const locksLesson: Lesson = {
             "the condition at that point of the log.",
         ),
       ),
+      view: {
+        shows: "clients",
+        evidence: [
+          clientNote("Bob, with token {bobToken}: put report = new", "applied", "yes"),
+          clientNote("Alice, with token {aliceToken}: put report = old", "rejected", "no"),
+        ],
+      },
       tasks: [
         fencedPut("Bob", "report", "new", "bobToken"),
         fencedPut("Alice", "report", "old", "aliceToken"),
@@ -102,6 +124,13 @@ export const locksLesson: Lesson = {
     from: 0,
     title: "What if the leader crashes in the meantime?",
     text: "You are back at the start, with Alice stalled. When does Bob get the lock?",
+    view: {
+      shows: "clients",
+      evidence: [
+        clientNote("The new leader restarted Alice's lease", "it expired late"),
+        clientNote("Bob waited longer", "he holds the lock", "yes"),
+      ],
+    },
     tasks: [crash("leader"), unfreeze, waitUntil("Bob gets the lock")],
     until: hasLock("Bob", "job"),
     requires: [

@@ -16,6 +16,15 @@ import { setTiming } from "../setup.ts";
 import { crash, isolate, partition, reconnect, restart } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
+import {
+  acknowledgments,
+  copiesOf,
+  markIf,
+  note,
+  overwrites,
+  votes,
+  writesOf,
+} from "../view/marks.ts";
 
 const ONE_ENTRY_PER_MESSAGE = { ...DEFAULT_TIMING, entriesPerAppendMax: 1 };
 
@@ -55,6 +64,7 @@ export const figure8Lesson: Lesson = {
     {
       title: "Put a pear on two disks",
       text: "Time is frozen. In this lesson, each AppendEntries carries one entry.",
+      view: { shows: "both", marks: [copiesOf("pear")] },
       tasks: [
         partition,
         put("fruit", "pear", { to: "leader", response: "none" }),
@@ -76,6 +86,7 @@ export const figure8Lesson: Lesson = {
     {
       title: "Elect another leader",
       text: "The other three nodes receive no heartbeats.",
+      view: { shows: "both", marks: [votes], evidence: [writesOf("pear", "one index, two terms")] },
       tasks: [stepUntil("one of them leads")],
       until: leader({ not: ["leader", "a"], as: "rival" }),
       freezes: true,
@@ -86,6 +97,11 @@ export const figure8Lesson: Lesson = {
     {
       title: "Put a plum on one disk",
       text: "Node {rival} accepts a write and crashes before it can replicate anything.",
+      view: {
+        shows: "both",
+        marks: [writesOf("pear", "one index, two terms")],
+        evidence: [note("rival", "{plum.term} on one disk", "crashed before replicating")],
+      },
       tasks: [
         isolate("rival"),
         put("fruit", "plum", { to: "rival", response: "none" }),
@@ -110,17 +126,22 @@ export const figure8Lesson: Lesson = {
         "The next leader will learn that three of five nodes have the pear. Is the pear " +
           "committed then?",
         wrongOption(
-          "Yes, as with any entry on a quorum.",
+          "Yes, because it is on a quorum.",
           "That holds only for an entry of the leader's own term. The pear is from {pear.term}, " +
             "and the next step shows why this matters.",
         ),
-        rightOption("No, not yet."),
+        rightOption("No, because an earlier leader created it."),
         wrongOption(
-          "No, and it never can be.",
+          "No, because an old entry can never be committed.",
           "An entry from an earlier term can still be committed, together with a later entry of " +
             "the leader's own term.",
         ),
       ),
+      view: {
+        shows: "both",
+        marks: [copiesOf("pear"), acknowledgments("pear")],
+        evidence: [note("again", "does not commit it", "{pear.term} is not its own", "no")],
+      },
       tasks: [
         reconnect("leader"),
         reconnect("a"),
@@ -148,7 +169,7 @@ export const figure8Lesson: Lesson = {
       freezes: true,
       result:
         "Node {again} leads {again.term} and replicated the old pear. Nodes {pear.holders} " +
-        "have it, and the dots under the rows show that the leader knows of a quorum. Yet the " +
+        "have it, and the leader knows of a quorum. Yet the " +
         "border is still dashed: the leader has not advanced its commitIndex. Is it too " +
         "cautious? Do not step further.",
     },
@@ -158,7 +179,7 @@ export const figure8Lesson: Lesson = {
         "Keep time frozen until the end of the list. Isolating the leader drops the no-op that " +
         "it has just sent.",
       prediction: predict(
-        "Nodes {leader} and {a} will crash, and node {rival} will return. Can the pear still " +
+        "Nodes {leader+a} will crash, and node {rival} will return. Can the pear still " +
           "be lost?",
         wrongOption(
           "No, because every quorum includes a node with the pear.",
@@ -170,8 +191,19 @@ export const figure8Lesson: Lesson = {
           "A voter does not check that the candidate has all of its entries. A log that ends in " +
             "a later term counts as more up to date.",
         ),
-        rightOption("Yes, if node {rival} wins."),
+        rightOption("Yes, because node {rival} can still win."),
       ),
+      view: {
+        shows: "both",
+        marks: [overwrites],
+        evidence: [
+          markIf(entryTruncated("rival", "pear"), writesOf("pear", "the pear was on a majority")),
+          markIf(
+            leader({ node: "rival" }),
+            note("rival", "elected", "{plum.term} beats {pear.term}", "yes"),
+          ),
+        ],
+      },
       tasks: REPLACE_PEAR_HOLDERS,
       until: converged,
       result: [
@@ -192,6 +224,14 @@ export const figure8Lesson: Lesson = {
     from: 4,
     title: "When is the pear safe?",
     text: "You are back at the moment when a quorum acknowledged the pear. This time, wait a little.",
+    view: {
+      shows: "both",
+      marks: [overwrites],
+      evidence: [
+        writesOf("pear", "committed by the next entry, of the leader's own term"),
+        note("rival", "could not win", "its log ended in {plum.term}", "no"),
+      ],
+    },
     tasks: [
       stepUntil("the pear's border is solid", entryCommitted("pear")),
       ...REPLACE_PEAR_HOLDERS,

@@ -7,6 +7,7 @@ import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { freeze, unfreeze, waitUntil } from "../tasks/time.ts";
+import { copiesOf, markIf, note, storedValues, writesOf } from "../view/marks.ts";
 
 export const leaderLesson: Lesson = {
   name: "a-leader",
@@ -20,6 +21,16 @@ export const leaderLesson: Lesson = {
     {
       title: "Write to any node",
       text: "These five nodes keep the same log. Some node must decide which write gets which index.",
+      view: {
+        shows: "both",
+        cells: "writes",
+        introduces: ["roles"],
+        evidence: [
+          note("a", "forwarded it", "to node {leader}"),
+          note("leader", "chose its index"),
+          copiesOf("red"),
+        ],
+      },
       tasks: [put("color", "red", { to: "a", as: "red" }), waitUntil("every node has it")],
       until: all(requestSucceeded("red"), converged),
       requires: [stillLeads("leader")],
@@ -45,6 +56,16 @@ export const leaderLesson: Lesson = {
             "order.",
         ),
       ),
+      view: {
+        shows: "logs",
+        cells: "writes",
+        marks: [storedValues("color")],
+        evidence: [
+          note("leader", "chose the order"),
+          writesOf("green", "sent to one node"),
+          writesOf("blue", "sent to another"),
+        ],
+      },
       tasks: [
         put("color", "green", { to: "a", as: "green" }),
         put("color", "blue", { to: "b", as: "blue", inAnyOrder: true }),
@@ -60,7 +81,15 @@ export const leaderLesson: Lesson = {
   ],
   question: {
     title: "What if there is no leader?",
-    text: "While time is frozen, no node notices a crash. Click a node to open its menu.",
+    text: "While time is frozen, no node notices a crash.",
+    view: {
+      shows: "both",
+      cells: "writes",
+      evidence: [
+        note("heir", "new leader", "", "yes"),
+        markIf(isBound("waiting"), writesOf("black", "waited for the election")),
+      ],
+    },
     tasks: [
       freeze,
       crash("leader"),

@@ -1,4 +1,5 @@
 /** A lesson on the consistency check of AppendEntries, and on the Log Matching property. */
+import { entryAt, leaderOf, nodeById } from "@raftarium/observer";
 import { all, not } from "../condition.ts";
 import { firstOwnEntry, hasEntryOnDisk, rejectedAppend } from "../conditions/logs.ts";
 import { converged, lostElection, leader, noLeader } from "../conditions/nodes.ts";
@@ -6,6 +7,8 @@ import { stepRequirement, stillLeads, type Lesson } from "../lesson.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { timeOut } from "../tasks/faults.ts";
 import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
+import { column, overwrites, votes, type Marker } from "../view/marks.ts";
+import { nodeMark } from "../view/stage-view.ts";
 
 /** The logs of Figure 7 of the Raft paper: the leader's, and then those of followers (a) to (f). */
 const FIGURE_7 = [
@@ -17,6 +20,37 @@ const FIGURE_7 = [
   [1, 1, 1, 4, 4, 4, 4],
   [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3],
 ];
+
+/** Shows each follower's decision on the first AppendEntries, once it has heard from the leader. */
+const consistencyChecks: Marker = ({ view, start }) =>
+  start.nodes.slice(1).flatMap((before) => {
+    const { nodeId } = before;
+    if (nodeById(view, nodeId)?.leaderId === null) return [];
+    const term = entryAt(before, 10)?.term;
+    if (term === 6) return nodeMark(nodeId, "accepts", "term 6 matches", "yes");
+    return nodeMark(
+      nodeId,
+      "rejects",
+      term === undefined ? "no entry 10" : `term ${term}, not 6`,
+      "no",
+    );
+  });
+
+const nextIndexes: Marker = ({ view }) =>
+  (leaderOf(view)?.progress ?? []).map(({ peerId, nextIndex }) =>
+    nodeMark(peerId, `nextIndex ${nextIndex}`),
+  );
+
+/** Compares the last entry of node 7 with that of each voter that has answered it. */
+const refusals: Marker = ({ view }) =>
+  view.nodes
+    .filter(({ term }) => term === nodeById(view, 7)?.term)
+    .flatMap(({ nodeId, lastIndex: index, entries }) => [
+      { kind: "cell", nodeId, index, text: "" },
+      nodeId === 7
+        ? nodeMark(nodeId, "lost the election", "its last term is 3")
+        : nodeMark(nodeId, "no vote", `last term ${entries.at(-1)?.term} > 3`, "no"),
+    ]);
 
 export const logMatchingLesson: Lesson = {
   name: "log-matching",
@@ -35,7 +69,13 @@ export const logMatchingLesson: Lesson = {
       title: "Elect a leader",
       text:
         "Crashes in seven terms have left the logs of the paper's Figure 7. An entry's color " +
-        "and its small number show its term. Time is frozen.",
+        "and its number show its term. Time is frozen.",
+      view: {
+        shows: "logs",
+        cells: "terms",
+        marks: [votes],
+        evidence: [column(11, "the new leader's no-op")],
+      },
       tasks: [timeOut("leader", "node {leader}"), stepUntil("it leads")],
       until: all(leader({ node: "leader" }), firstOwnEntry("leader", "noOp")),
       requires: [
@@ -65,7 +105,12 @@ export const logMatchingLesson: Lesson = {
         ),
         rightOption("No, because its entry 10 is from another term."),
       ),
-      tasks: [stepUntil("every follower has replied")],
+      view: {
+        shows: "logs",
+        cells: "terms",
+        marks: [column(10, "prevLogIndex 10, prevLogTerm 6"), consistencyChecks],
+      },
+      tasks: [{ ...stepUntil("every follower has replied"), button: "Deliver all six" }],
       until: all(
         hasEntryOnDisk("c", "noOp"),
         hasEntryOnDisk("d", "noOp"),
@@ -80,15 +125,13 @@ export const logMatchingLesson: Lesson = {
       ],
       freezes: true,
       result:
-        "This is the **consistency check**. Nodes {c} and {d} have term 6 at index 10, so they " +
-        "accepted the no-op in place of their extra entries. Nodes {a}, {b} and {e} have no " +
+        "This is the **consistency check**. Nodes {c+d} have term 6 at index 10, so they " +
+        "accepted the no-op in place of their extra entries. Nodes {a+b+e} have no " +
         "index 10, and node {f} has term 3 there, so they rejected it.",
     },
     {
       title: "Search backward",
-      text:
-        "After a rejection, the leader lowers that follower's nextIndex, the caret under its " +
-        "row, and tries again.",
+      text: "After a rejection, the leader lowers that follower's nextIndex and tries again.",
       prediction: predict(
         "How many of its 11 entries will node {f} keep?",
         wrongOption(
@@ -96,13 +139,19 @@ export const logMatchingLesson: Lesson = {
           "The leader sends only what follows the last matching entry, so a repair costs no " +
             "more than the part that differs.",
         ),
-        rightOption("Three."),
+        rightOption("Three, because the logs agree only that far."),
         wrongOption(
           "All of them, because logs only grow.",
           "Only a leader never deletes entries. A follower deletes a conflicting entry and " +
             "everything after it. None of those can have been committed.",
         ),
       ),
+      view: {
+        shows: "logs",
+        cells: "terms",
+        marks: [nextIndexes],
+        evidence: [overwrites, column(3, "node 7 last matches here")],
+      },
       tasks: [stepUntil("node {f} accepts")],
       until: hasEntryOnDisk("f", "noOp"),
       requires: [stillLeads("leader")],
@@ -114,7 +163,24 @@ export const logMatchingLesson: Lesson = {
     },
     {
       title: "Compare the logs",
-      text: "Each follower compared only one entry. Could an earlier entry still differ?",
+      text: "Each follower compared only one entry.",
+      prediction: predict(
+        "Could an earlier entry still differ?",
+        wrongOption(
+          "Yes, because nobody compared the earlier entries.",
+          "Each earlier entry passed the same check when it was appended.",
+        ),
+        rightOption("No, because each entry was checked in the same way."),
+        wrongOption(
+          "No, because the leader sent its whole log.",
+          "The leader sent only the entries after the last match.",
+        ),
+      ),
+      view: {
+        shows: "logs",
+        cells: "terms",
+        evidence: [column(11, "same index and term: identical up to here")],
+      },
       tasks: [unfreeze, waitUntil("every node has committed the no-op")],
       until: converged,
       requires: [stillLeads("leader")],
@@ -127,7 +193,7 @@ export const logMatchingLesson: Lesson = {
   question: {
     from: 0,
     title: "What if node 7 had timed out first?",
-    text: "You are back at the start. Node {f} has more entries than nodes {leader}, {a}, {b} and {e}.",
+    text: "You are back at the start. Node {f} has more entries than nodes {leader+a+b+e}.",
     prediction: predict(
       "How many of the other nodes will vote for node {f}?",
       wrongOption(
@@ -138,8 +204,9 @@ export const logMatchingLesson: Lesson = {
         "At least those four, because its log is longer.",
         "Voters compare the terms of the last entries first. Length only breaks a tie.",
       ),
-      rightOption("None."),
+      rightOption("None, because its last entry is too old."),
     ),
+    view: { shows: "logs", cells: "terms", evidence: [refusals] },
     tasks: [timeOut("f", "node {f}"), stepUntil("the election is decided")],
     until: lostElection("f"),
     requires: [stepRequirement(noLeader, "A node has already won an election.")],

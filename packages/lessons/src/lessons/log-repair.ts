@@ -10,6 +10,7 @@ import type { Task } from "../task.ts";
 import { crash, isolate, reconnect, restart, timeOut } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { freeze, unfreeze, waitUntil } from "../tasks/time.ts";
+import { copiesOf, note, overwrites, writesOf } from "../view/marks.ts";
 
 const timeOutD = timeOut("d", "node {d}", termAhead("d", "heir", 1));
 /**
@@ -43,6 +44,11 @@ export const logRepairLesson: Lesson = {
     {
       title: "Create an extra entry",
       text: "Time is frozen, so the leader will not notice that it is cut off.",
+      view: {
+        shows: "both",
+        marks: [copiesOf("fig")],
+        evidence: [note("leader", "an extra entry", "that it cannot replicate")],
+      },
       tasks: [
         isolate("leader"),
         put("fruit", "fig", { to: "leader", as: "order", response: "none" }),
@@ -60,6 +66,14 @@ export const logRepairLesson: Lesson = {
     {
       title: "Create a missing entry",
       text: "The three remaining nodes are still a quorum.",
+      view: {
+        shows: "both",
+        evidence: [
+          writesOf("fig", "one index, two terms"),
+          note("leader", "a conflicting entry"),
+          note("d", "missing entries"),
+        ],
+      },
       tasks: [
         crash("d"),
         unfreeze,
@@ -78,7 +92,7 @@ export const logRepairLesson: Lesson = {
     },
     {
       title: "Bring both nodes back",
-      text: "Watch the log rows of nodes {d} and {leader}.",
+      text: "Watch the log rows of nodes {d+leader}.",
       prediction: predict(
         "What happens to the entry of node {leader} at index {fig}?",
         wrongOption(
@@ -86,13 +100,18 @@ export const logRepairLesson: Lesson = {
           "Entries flow only from the current leader to its followers. The age of an " +
             "uncommitted entry gives it no priority.",
         ),
-        rightOption("It is replaced with the new leader's entry."),
+        rightOption("It is replaced, because the leader's log differs there."),
         wrongOption(
           "It stays, and the tea is added after it.",
           "Then two nodes would apply different entries at index {fig}, and diverge. A " +
             "follower's log must become a copy of the leader's.",
         ),
       ),
+      view: {
+        shows: "logs",
+        marks: [overwrites],
+        evidence: [note("d", "received what it missed", "", "yes")],
+      },
       tasks: [restart("d"), reconnect("leader"), waitUntil("the logs agree")],
       until: all(
         hasEntryOnDisk("leader", "tea"),
@@ -114,6 +133,14 @@ export const logRepairLesson: Lesson = {
     from: 2,
     title: "Could the node without the tea become leader?",
     text: "You are back before the repair. As leader, node {d} would overwrite a committed entry.",
+    view: {
+      shows: "logs",
+      marks: [copiesOf("tea")],
+      evidence: [
+        note("d", "cannot win", "its log is less up to date", "no"),
+        note("third", "elected", "has the committed tea", "yes"),
+      ],
+    },
     tasks: [
       crash("heir"),
       // Until their timeouts expire, the followers reject any candidate regardless of its log.
@@ -128,6 +155,7 @@ export const logRepairLesson: Lesson = {
       waitUntil("a node leads"),
     ],
     until: all(leader({ not: ["leader", "heir"], as: "third" }), hasEntryOnDisk("third", "tea")),
+    freezes: true,
     result: [
       when(
         leader({ node: "d" }),

@@ -7,13 +7,14 @@ import {
   entryOnMajority,
   storesValue,
 } from "../conditions/logs.ts";
-import { leader } from "../conditions/nodes.ts";
+import { leader, noMessageInFlight } from "../conditions/nodes.ts";
 import { requestSucceeded } from "../conditions/requests.ts";
 import { otherwise, stillLeads, when, type Lesson } from "../lesson.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
 import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
+import { acknowledgments, copiesOf, markIf, note } from "../view/marks.ts";
 
 export const logReplicationLesson: Lesson = {
   name: "a-write",
@@ -24,10 +25,17 @@ export const logReplicationLesson: Lesson = {
   nodes: 5,
   seed: 42,
   frozen: true,
+  setUp: [{ until: noMessageInFlight }],
   steps: [
     {
       title: "Send a write",
       text: "Time is frozen. Node {leader} is the leader, and only the leader appends writes.",
+      view: {
+        shows: "both",
+        cells: "writes",
+        marks: [copiesOf("pear")],
+        evidence: [note("leader", "appended it")],
+      },
       tasks: [put("fruit", "pear")],
       until: all(
         putAppended("leader", "fruit", "pear", "entry"),
@@ -42,6 +50,7 @@ export const logReplicationLesson: Lesson = {
     {
       title: "Replicate it",
       text: "The leader has sent an **AppendEntries** message with the entry to each follower.",
+      view: { shows: "both", cells: "writes", introduces: ["append"], marks: [copiesOf("pear")] },
       tasks: [stepUntil("two of the messages have arrived")],
       until: entryOnMajority("entry"),
       requires: [stillLeads("leader")],
@@ -68,6 +77,12 @@ export const logReplicationLesson: Lesson = {
             "writes. The leader and two followers are a quorum.",
         ),
       ),
+      view: {
+        shows: "both",
+        cells: "writes",
+        marks: [copiesOf("pear"), acknowledgments("pear")],
+        evidence: [note("leader", "commitIndex = {entry}")],
+      },
       tasks: [stepUntil("two replies have reached node {leader}")],
       until: entryCommitted("entry", "leader"),
       requires: [stillLeads("leader")],
@@ -79,6 +94,15 @@ export const logReplicationLesson: Lesson = {
     {
       title: "Try to lose it",
       text: "Does the entry survive the node that committed it?",
+      view: {
+        shows: "both",
+        cells: "writes",
+        marks: [copiesOf("pear")],
+        evidence: [
+          note("leader", "committed it, then crashed"),
+          note("newLeader", "the new leader has it", "", "yes"),
+        ],
+      },
       tasks: [
         crash("leader"),
         unfreeze,
@@ -114,8 +138,20 @@ export const logReplicationLesson: Lesson = {
         "One disk is no quorum. If the messages are lost, the others elect a leader without " +
           "the entry, which later overwrites it.",
       ),
-      rightOption("That depends on whether the next leader has it."),
+      rightOption("It is undecided, because the next leader may have it."),
     ),
+    view: {
+      shows: "both",
+      cells: "writes",
+      marks: [copiesOf("pear")],
+      evidence: [
+        note("leader", "crashed before committing"),
+        markIf(
+          hasEntryOnDisk("heir", "entry"),
+          note("heir", "inherited and committed it", "", "yes"),
+        ),
+      ],
+    },
     tasks: [
       crash("leader"),
       unfreeze,

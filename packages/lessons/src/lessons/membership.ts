@@ -16,6 +16,7 @@ import { act, type LessonMove, type Task } from "../task.ts";
 import { addNode, cutAround, healAll } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { unfreeze, waitUntil } from "../tasks/time.ts";
+import { note, type Marker } from "../view/marks.ts";
 
 const OLD_VOTERS = ["leader", "c", "d"];
 const NEW_VOTERS = ["leader", "a", "b", "c", "d"];
@@ -35,7 +36,7 @@ function knowNewVoters(...nodes: readonly string[]): Condition {
 
 const SPLIT = "Split and promote";
 const splitAndPromote: Task = {
-  text: "Cut off nodes {c} and {d}, and make all five nodes voters.",
+  text: "Cut off nodes {c+d}, and make all five nodes voters.",
   button: SPLIT,
   isDone: all(cutOff("c", "d"), knowNewVoters("leader")),
   moves: (context) => [
@@ -54,6 +55,14 @@ const promoteAgain: Task = {
   control: () => ({ kind: "lesson", name: PROMOTE }),
   isOrdered: true,
 };
+
+function lastConfigurations(...labels: readonly [string, string]): Marker {
+  return ({ view }) =>
+    (view.nodes[0]?.entries ?? [])
+      .filter(({ kind }) => kind === "configuration")
+      .slice(-2)
+      .map(({ index }, at) => ({ kind: "column", index, text: labels[at]! }));
+}
 
 /** Follows Figure 10 of the Raft paper, in which a cluster grows from three voters to five. */
 export const membershipLesson: Lesson = {
@@ -75,24 +84,31 @@ export const membershipLesson: Lesson = {
     {
       title: "Grow from three voters to five",
       text:
-        "The set of voters is the **configuration**: nodes {leader}, {c} and {d}. Nodes {a} and " +
-        "{b} are new. Each is a **learner**, which receives the log but does not vote. Promote " +
+        "The set of voters is the **configuration**: nodes {leader+c+d}. Nodes " +
+        "{a+b} are waiting to join it. Each is a **learner**, which receives the log but does not vote. Promote " +
         "both, just as the network splits.",
       prediction: predict(
-        "Nodes {c} and {d} will miss the change. How many sides will count a majority of the voters that they know?",
+        "Nodes {c+d} will miss the change. How many sides will count a majority of the voters that they know?",
         wrongOption(
           "One, because any two majorities overlap.",
           "That holds only for majorities of the same set. Here, the two sides count different " +
             "sets of voters.",
         ),
-        rightOption("Both."),
+        rightOption("Both, because they count different voters."),
         wrongOption(
           "Neither, until all nodes have the change.",
           "No node can know when the others have it. Each uses the newest configuration in its " +
             "own log, so the switch is never simultaneous.",
         ),
       ),
-      tasks: [splitAndPromote, waitUntil("nodes {a} and {b} have the new entry")],
+      view: {
+        shows: "ring",
+        evidence: [
+          ...["c", "d"].map((node) => note(node, "old majority")),
+          ...["leader", "a", "b"].map((node) => note(node, "new majority")),
+        ],
+      },
+      tasks: [splitAndPromote, waitUntil("nodes {a+b} have the new entry")],
       until: knowNewVoters("leader", "a", "b"),
       requires: [
         stepRequirement(
@@ -103,13 +119,20 @@ export const membershipLesson: Lesson = {
       ],
       freezes: true,
       result:
-        "There are two **disjoint majorities** now. Nodes {leader}, {a} and {b} are three of the " +
-        "new five voters. Nodes {c} and {d} know nothing of the change, and are two of the old " +
+        "There are two **disjoint majorities** now. Nodes {leader+a+b} are three of the " +
+        "new five voters. Nodes {c+d} know nothing of the change, and are two of the old " +
         "three. If nodes switched directly, each side would have a quorum.",
     },
     {
       title: "Write on both sides",
       text: "Time is frozen. If both sides could commit, they would put different entries at one index.",
+      view: {
+        shows: "ring",
+        evidence: [
+          note("heir", "commits", "with 2 of the 3 old voters", "yes"),
+          note("leader", "cannot commit", "needs both majorities", "no"),
+        ],
+      },
       tasks: [
         put("drink", "tea", { to: "leader", as: "tea", response: "none" }),
         unfreeze,
@@ -118,7 +141,7 @@ export const membershipLesson: Lesson = {
       ],
       until: requestSucceeded("pear"),
       result:
-        "Node {heir} still counts nodes {a} and {b} as learners, and committed the pear. The tea " +
+        "Node {heir} still counts nodes {a+b} as learners, and committed the pear. The tea " +
         "is stuck, because node {leader}'s entry holds both configurations, C-old,new. During " +
         "this **joint consensus**, every decision needs a quorum of each, and its side has only " +
         "one of the three old voters.",
@@ -128,6 +151,11 @@ export const membershipLesson: Lesson = {
       text:
         "The joint entry was never committed, so node {heir} will overwrite it. The change must " +
         "then be requested again, unless your first request is still being retried.",
+      view: {
+        shows: "logs",
+        hidesHistory: true,
+        evidence: [lastConfigurations("C-old,new", "C-new")],
+      },
       tasks: [healAll, promoteAgain, waitUntil("all five nodes vote")],
       until: all(hasVoterCount(5), converged, leader({ as: "heir" })),
       result:
@@ -145,12 +173,20 @@ export const membershipLesson: Lesson = {
         "Yes, as in every change of the voters.",
         "Count them: three of five and four of six make seven, but there are only six nodes.",
       ),
-      rightOption("No, they always share a node."),
+      rightOption("No, as they always share a node."),
       wrongOption(
         "Yes, if the six nodes split three to three.",
         "Three of six are only half. A quorum of six is four.",
       ),
     ),
+    view: {
+      shows: "logs",
+      hidesHistory: true,
+      evidence: [
+        lastConfigurations("first a learner", "then a voter"),
+        note("added", "joined", "without a joint entry", "yes"),
+      ],
+    },
     tasks: [addNode(6), waitUntil("the new node votes")],
     until: all(hasVoterCount(6), converged, nodeJoined("added")),
     result:

@@ -7,6 +7,7 @@ import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { healAll, isolate, partition } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { waitUntil } from "../tasks/time.ts";
+import { copiesOf, note, sides, writesOf } from "../view/marks.ts";
 
 const LEADS_UNTIL_CUT = stepRequirement(
   any(cutOff("leader", "a"), leader({ node: "leader" })),
@@ -24,7 +25,12 @@ export const partitionLesson: Lesson = {
   steps: [
     {
       title: "Split the network",
-      text: "A **partition** separates the leader and one follower from nodes {b}, {c} and {d}.",
+      text: "A **partition** separates the leader and one follower from nodes {b+c+d}.",
+      view: {
+        shows: "ring",
+        marks: [sides],
+        evidence: [note("heir", "elected", "by the larger side", "yes")],
+      },
       tasks: [partition, waitUntil("the three nodes elect a leader")],
       until: leader({ not: ["leader", "a"], as: "heir" }),
       requires: [LEADS_UNTIL_CUT],
@@ -46,8 +52,9 @@ export const partitionLesson: Lesson = {
           "Neither, because the cluster is incomplete.",
           "Raft does not need every node. Any quorum that can communicate keeps working.",
         ),
-        rightOption("Only the write on the side of node {heir}."),
+        rightOption("One, because only one side has a quorum."),
       ),
+      view: { shows: "both", marks: [copiesOf("pear")], evidence: [sides] },
       tasks: [
         put("drink", "tea", { to: "a", as: "tea", response: "none" }),
         put("fruit", "pear", { to: "heir", as: "pear", inAnyOrder: true }),
@@ -60,7 +67,15 @@ export const partitionLesson: Lesson = {
     },
     {
       title: "Heal the partition",
-      text: "Watch the logs of nodes {leader} and {a}.",
+      text: "Watch the logs of nodes {leader+a}.",
+      view: {
+        shows: "both",
+        evidence: [
+          note("leader", "reconnected", "and caught up", "yes"),
+          note("a", "reconnected", "and caught up", "yes"),
+          writesOf("pear", "committed during the partition"),
+        ],
+      },
       tasks: [healAll, waitUntil("the logs agree")],
       until: all(requestSettled("tea"), converged, leader({ as: "heir" })),
       result: [
@@ -80,6 +95,7 @@ export const partitionLesson: Lesson = {
     from: 0,
     title: "What if no side has a quorum?",
     text: "You are back at the start. Split the cluster into three parts.",
+    view: { shows: "ring", marks: [sides], evidence: [note("leader", "stepped down")] },
     tasks: [partition, isolate("d"), waitUntil("node {leader} steps down")],
     until: noLeader,
     requires: [LEADS_UNTIL_CUT],

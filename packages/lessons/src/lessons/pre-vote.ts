@@ -9,6 +9,7 @@ import { setTiming } from "../setup.ts";
 import { enablePreVote, isolate, reconnect } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { waitUntil } from "../tasks/time.ts";
+import { markIf, note } from "../view/marks.ts";
 
 const WITHOUT_PRE_VOTE = { ...DEFAULT_TIMING, preVote: false };
 
@@ -27,6 +28,15 @@ export const preVoteLesson: Lesson = {
       text:
         "PreVote is off, as in the original paper. A node that times out becomes a candidate " +
         "at once and increments its term.",
+      view: {
+        shows: "ring",
+        marks: [
+          markIf(
+            termAhead("a", "leader", 1),
+            note("a", "already in {a.term}", "each timeout adds a term"),
+          ),
+        ],
+      },
       tasks: [
         isolate("a"),
         put("fruit", "pear", { as: "pear" }),
@@ -62,8 +72,15 @@ export const preVoteLesson: Lesson = {
           "A quorum does not protect a leader from a higher term. Any reply that carries one " +
             "ends its leadership.",
         ),
-        rightOption("It has to step down."),
+        rightOption("It steps down, because it sees a higher term."),
       ),
+      view: {
+        shows: "ring",
+        evidence: [
+          note("a", "came back", "with a higher term"),
+          note("leader", "was deposed", "which cost an election", "no"),
+        ],
+      },
       tasks: [reconnect("a"), waitUntil("all nodes agree on a leader")],
       until: all(termAhead("leader", "a", 0), converged, leader({ as: "heir" })),
       result:
@@ -73,6 +90,10 @@ export const preVoteLesson: Lesson = {
     {
       title: "Repeat it with PreVote",
       text: "With PreVote, a node increments its term only if a quorum would vote for it.",
+      view: {
+        shows: "ring",
+        evidence: [note("a", "stays in {a.term}", "no quorum answers its PreVote")],
+      },
       tasks: [enablePreVote, isolate("a"), waitUntil("node {a} times out")],
       until: nodeHasRole("pre-candidate", { node: "a" }),
       requires: [
@@ -88,6 +109,13 @@ export const preVoteLesson: Lesson = {
   question: {
     title: "What happens when it comes back?",
     text: "Wait as long as you like. Who leads afterward?",
+    view: {
+      shows: "ring",
+      evidence: [
+        note("a", "came back", "PreVote kept its term low"),
+        note("heir", "still leads {heir.term}", "", "yes"),
+      ],
+    },
     tasks: [reconnect("a"), waitUntil("all nodes agree on a leader")],
     until: all(converged, follows("a", "heir")),
     requires: [stillLeads("heir")],

@@ -7,6 +7,7 @@ import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash, removeNode } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { waitUntil } from "../tasks/time.ts";
+import { note, sides } from "../view/marks.ts";
 
 /** Uses four nodes, which seem safer than three but tolerate no more failures. */
 export const quorumLesson: Lesson = {
@@ -20,7 +21,8 @@ export const quorumLesson: Lesson = {
   steps: [
     {
       title: "Lose one node of four",
-      text: "Node {a} is a follower. Click a node to open its menu.",
+      text: "Node {a} is a follower.",
+      view: { shows: "ring", marks: [sides] },
       tasks: [crash("a"), put("fruit", "pear", { as: "pear" })],
       until: requestSucceeded("pear"),
       requires: [stillLeads("leader")],
@@ -43,8 +45,9 @@ export const quorumLesson: Lesson = {
           "A quorum is a majority of all voters, including those that are down. No node can be " +
             "sure that another has crashed.",
         ),
-        rightOption("No, they are too few."),
+        rightOption("No, because they are only half of the voters."),
       ),
+      view: { shows: "ring", marks: [sides], evidence: [note("leader", "stepped down")] },
       tasks: [
         crash("b"),
         put("fruit", "plum", { response: "none" }),
@@ -52,7 +55,7 @@ export const quorumLesson: Lesson = {
       ],
       until: noLeader,
       result:
-        "The write was not committed, and node {leader} stepped down. Nodes {leader} and {c} " +
+        "The write was not committed, and node {leader} stepped down. Nodes {leader+c} " +
         "cannot tell a crash from a broken network. If half were a quorum, both halves could " +
         "commit different entries.",
     },
@@ -63,14 +66,18 @@ export const quorumLesson: Lesson = {
     text: "Four nodes tolerated one crash. You are back at the start; try it with three.",
     prediction: predict(
       "How many crashes do three nodes tolerate?",
-      wrongOption("None.", "The quorum shrinks with the cluster. Three nodes need only two."),
-      rightOption("One, just like four nodes."),
+      wrongOption(
+        "None, because a quorum is still three.",
+        "The quorum shrinks with the cluster. Three nodes need only two.",
+      ),
+      rightOption("One, because two nodes are a quorum."),
       wrongOption(
         "Two, because one copy is left.",
         "The last node has the data, but it cannot tell whether the other two are committing " +
           "writes without it.",
       ),
     ),
+    view: { shows: "ring", marks: [sides] },
     tasks: [
       removeNode("c"),
       waitUntil(

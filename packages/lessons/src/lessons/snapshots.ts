@@ -9,6 +9,7 @@ import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash, restart, setLoad } from "../tasks/faults.ts";
 import { get } from "../tasks/requests.ts";
 import { freeze, stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
+import { note, storedValues } from "../view/marks.ts";
 
 export const snapshotsLesson: Lesson = {
   name: "a-snapshot",
@@ -23,6 +24,14 @@ export const snapshotsLesson: Lesson = {
     {
       title: "Grow the log",
       text: "These nodes compact their logs every 2,000 entries. One of them will miss all of it.",
+      view: {
+        shows: "logs",
+        cells: "terms",
+        evidence: [
+          note("a", "needs discarded entries", "", "no"),
+          note("leader", "compacted its log"),
+        ],
+      },
       tasks: [
         crash("a"),
         { ...setLoad(20_000, "20000 a second"), isLatched: true },
@@ -58,6 +67,15 @@ export const snapshotsLesson: Lesson = {
             "receive their result.",
         ),
       ),
+      view: {
+        shows: "both",
+        cells: "terms",
+        introduces: ["snapshot"],
+        evidence: [
+          note("leader", "sends InstallSnapshot", "its state at index {leader.snapshot}"),
+          note("a", "too far behind for entries"),
+        ],
+      },
       tasks: [freeze, restart("a"), stepUntil("node {leader} sends a new kind of message")],
       until: snapshotSentTo("a"),
       requires: [stillLeads("leader")],
@@ -69,6 +87,11 @@ export const snapshotsLesson: Lesson = {
     {
       title: "Catch up",
       text: "Watch the log row of node {a}.",
+      view: {
+        shows: "logs",
+        cells: "terms",
+        evidence: [note("a", "installed the snapshot", "and caught up", "yes")],
+      },
       tasks: [unfreeze, waitUntil("node {a} has caught up")],
       until: caughtUp("a"),
       result:
@@ -79,6 +102,7 @@ export const snapshotsLesson: Lesson = {
   question: {
     title: "Is the node missing anything?",
     text: "Node {a} never saw most of those entries. The load wrote `load-1` again and again.",
+    view: { shows: "logs", cells: "terms", marks: [storedValues("load-1")] },
     tasks: [get("load-1", { to: "a", reads: "serializable", as: "read" })],
     until: requestSucceeded("read"),
     result: [

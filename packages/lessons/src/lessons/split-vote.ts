@@ -13,11 +13,22 @@ import { stepRequirement, otherwise, when, type Lesson } from "../lesson.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash, disableRandomTimeouts, timeOut } from "../tasks/faults.ts";
 import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
+import { note, timeouts, votes, type Marker } from "../view/marks.ts";
 
 const NO_WINNER_YET = stepRequirement(
   noLeader,
   "A node won the election before the vote could split.",
 );
+
+const timeoutRange: Marker = ({ view: { timing } }) =>
+  timing !== undefined && timing.electionTimeoutMinMs === timing.electionTimeoutMaxMs
+    ? [
+        {
+          kind: "decision",
+          text: `Every node times out after exactly ${timing.electionTimeoutMinMs} ms.`,
+        },
+      ]
+    : [];
 
 /**
  * Uses four nodes: after the leader crashes, a quorum needs all three remaining votes, so two
@@ -36,6 +47,7 @@ export const splitVoteLesson: Lesson = {
     {
       title: "Crash the leader",
       text: "Time is frozen. Compare the arcs: each follower has its own election timeout.",
+      view: { shows: "ring", marks: [timeouts], evidence: [note("first", "timed out first")] },
       tasks: [crash("leader"), stepUntil("a timer expires")],
       until: nodeHasRole("pre-candidate", { as: "first" }),
       requires: [
@@ -47,6 +59,7 @@ export const splitVoteLesson: Lesson = {
     {
       title: "Create two candidates",
       text: "What if another follower had drawn the same timeout? Start two elections at once.",
+      view: { shows: "ring", evidence: [votes], headline: "There is no leader." },
       tasks: [
         timeOut("first", "node {first}", nodeHasRole("candidate", { node: "first" })),
         timeOut({ but: ["leader", "first"] }, "another follower", candidatesAtLeast(2)),
@@ -54,7 +67,7 @@ export const splitVoteLesson: Lesson = {
       until: twoCandidates("one", "other"),
       requires: [NO_WINNER_YET],
       freezes: true,
-      result: "Nodes {one} and {other} are both candidates in {one.term}. Each voted for itself.",
+      result: "Nodes {one+other} are both candidates in {one.term}. Each voted for itself.",
     },
     {
       title: "Count the votes",
@@ -71,8 +84,9 @@ export const splitVoteLesson: Lesson = {
           "Raft does not rank nodes. Each candidate has spent its one vote on itself, and " +
             "cannot give way in this term.",
         ),
-        rightOption("Neither candidate."),
+        rightOption("The term will have no winner."),
       ),
+      view: { shows: "ring", marks: [votes], headline: "There is no leader." },
       tasks: [stepUntil("all votes are counted")],
       until: allVotesReceived,
       requires: [
@@ -86,6 +100,11 @@ export const splitVoteLesson: Lesson = {
     {
       title: "Let them retry",
       text: "Each node draws a new random timeout, so one of them probably starts alone.",
+      view: {
+        shows: "ring",
+        marks: [votes],
+        evidence: [note("newLeader", "won the retry", "after new random timeouts", "yes")],
+      },
       tasks: [unfreeze, waitUntil("a node leads")],
       until: leader({ as: "newLeader" }),
       result: "Node {newLeader} leads {newLeader.term}. Randomness alone resolved the tie.",
@@ -95,6 +114,7 @@ export const splitVoteLesson: Lesson = {
     from: 0,
     title: "What if the timeouts were not random?",
     text: "You are back at the start. How many terms does an election take with equal timeouts?",
+    view: { shows: "ring", marks: [votes, timeoutRange] },
     tasks: [
       disableRandomTimeouts,
       crash("leader"),

@@ -15,6 +15,7 @@ import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { isolate, pause, reconnect, resume } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
 import { unfreeze, waitUntil } from "../tasks/time.ts";
+import { note, storedValues } from "../view/marks.ts";
 
 export const staleReadsLesson: Lesson = {
   name: "a-stale-read",
@@ -31,6 +32,11 @@ export const staleReadsLesson: Lesson = {
     {
       title: "Let a follower fall behind",
       text: "On every node, `fruit` is `pear`.",
+      view: {
+        shows: "ring",
+        marks: [storedValues("fruit")],
+        evidence: [note("a", "fruit = pear", "missed the write", "no")],
+      },
       tasks: [isolate("a"), put("fruit", "plum", { as: "plum" })],
       until: requestSucceeded("plum"),
       requires: [
@@ -58,8 +64,13 @@ export const staleReadsLesson: Lesson = {
           "Node {a} cannot know that. To an isolated node, a missed write looks like no write " +
             "at all.",
         ),
-        rightOption("The pear."),
+        rightOption("The pear, because it has seen nothing newer."),
       ),
+      view: {
+        shows: "ring",
+        marks: [storedValues("fruit")],
+        evidence: [note("a", "fruit = pear", "answered from its own copy", "no")],
+      },
       tasks: [get("fruit", { to: "a", reads: "serializable", as: "old" })],
       until: wasStale("old"),
       requires: [stillLeads("leader")],
@@ -72,6 +83,14 @@ export const staleReadsLesson: Lesson = {
       text:
         "A **linearizable** read reflects every write that completed before it began. Node " +
         "{a} cannot guarantee that while it is isolated, so the read waits.",
+      view: {
+        shows: "ring",
+        marks: [storedValues("fruit")],
+        evidence: [
+          note("a", "caught up first", "to the commitIndex", "yes"),
+          note("leader", "confirmed that it leads", "with a round of heartbeats"),
+        ],
+      },
       tasks: [
         get("fruit", { to: "a", reads: "linearizable", as: "latest" }),
         reconnect("a"),
@@ -88,6 +107,11 @@ export const staleReadsLesson: Lesson = {
     {
       title: "Replace the leader",
       text: "Could the leader skip that round of heartbeats? Let it miss an election first.",
+      view: {
+        shows: "ring",
+        marks: [storedValues("fruit")],
+        evidence: [note("leader", "lacks the fig", "but believes that it leads", "no")],
+      },
       tasks: [
         pause("leader"),
         isolate("leader"),
@@ -126,8 +150,15 @@ export const staleReadsLesson: Lesson = {
         "No message can bring it the fig. Linearizability does not promise an answer, only that " +
           "an answer is never stale.",
       ),
-      rightOption("Return no value at all."),
+      rightOption("Return nothing, because no follower replies."),
     ),
+    view: {
+      shows: "ring",
+      marks: [storedValues("fruit")],
+      evidence: [
+        note("leader", "did not answer the read", "no quorum confirmed that it leads", "no"),
+      ],
+    },
     tasks: [
       resume("leader"),
       {

@@ -15,6 +15,7 @@ import { predict, rightOption, wrongOption } from "../prediction.ts";
 import { crash, isolate } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
 import { freeze, stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
+import { copiesOf, note, storedValues, writesOf } from "../view/marks.ts";
 
 const RESPONDED = "Time ran on, and the client has already received its response.";
 
@@ -36,6 +37,7 @@ export const unknownOutcomeLesson: Lesson = {
     {
       title: "Replicate a write",
       text: "Time is frozen.",
+      view: { shows: "both", cells: "writes", marks: [copiesOf("pear")] },
       tasks: [
         put("fruit", "pear", { to: "leader", as: "pear" }),
         stepUntil("three nodes have the entry"),
@@ -50,6 +52,12 @@ export const unknownOutcomeLesson: Lesson = {
     {
       title: "Break the connection",
       text: "The leader crashes before it can respond.",
+      view: {
+        shows: "both",
+        cells: "writes",
+        marks: [copiesOf("pear")],
+        evidence: [note("leader", "crashed before responding")],
+      },
       tasks: [crash("leader")],
       until: requestSettled("pear"),
       requires: [noResponseTo("pear")],
@@ -72,8 +80,17 @@ export const unknownOutcomeLesson: Lesson = {
           "The next leader commits the entries that it inherits, and every possible winner had " +
             "this one.",
         ),
-        rightOption("Yes, it will be committed."),
+        rightOption("Yes, because the next leader has the entry."),
       ),
+      view: {
+        shows: "logs",
+        cells: "writes",
+        marks: [copiesOf("pear")],
+        evidence: [
+          note("leader", "never responded", "to the put", "no"),
+          note("heir", "committed it anyway", "", "yes"),
+        ],
+      },
       tasks: [
         unfreeze,
         waitUntil("another node leads", leader({ not: ["leader"], as: "heir" })),
@@ -93,13 +110,19 @@ export const unknownOutcomeLesson: Lesson = {
           "Plum, because repeating a put is harmless.",
           "Repeating a put is harmless only if no other write comes between the two attempts.",
         ),
-        rightOption("Pear."),
+        rightOption("Pear, because the retry comes last in the log."),
         wrongOption(
           "Plum, because Raft detects the duplicate.",
           "To Raft, a retry is a new entry. Nothing in this request identifies it as a " +
             "duplicate.",
         ),
       ),
+      view: {
+        shows: "logs",
+        cells: "writes",
+        marks: [storedValues("fruit")],
+        evidence: [writesOf("pear", "first attempt", "retry: applied again")],
+      },
       tasks: [
         put("fruit", "plum", { to: "any", as: "plum" }),
         waitUntil("the put completes", requestSucceeded("plum")),
@@ -114,6 +137,12 @@ export const unknownOutcomeLesson: Lesson = {
     {
       title: "Use a session",
       text: "In a **client session**, every write carries the client's id and a sequence number.",
+      view: {
+        shows: "logs",
+        cells: "writes",
+        hidesHistory: true,
+        evidence: [writesOf("fig", "has a session and a sequence number")],
+      },
       tasks: [
         freeze,
         put("fruit", "fig", { to: "any", retry: true, as: "fig" }),
@@ -129,6 +158,12 @@ export const unknownOutcomeLesson: Lesson = {
     {
       title: "Break the connection again",
       text: "This time, the client retries by itself.",
+      view: {
+        shows: "logs",
+        cells: "writes",
+        hidesHistory: true,
+        evidence: [writesOf("fig", "applied", "duplicate: skipped")],
+      },
       tasks: [crash("heir"), unfreeze, waitUntil("the client gets its response")],
       until: all(leader({ not: ["leader", "heir"] }), requestSucceeded("fig")),
       requires: [
@@ -147,6 +182,7 @@ export const unknownOutcomeLesson: Lesson = {
     from: 0,
     title: "What if the write had reached no follower?",
     text: "You are back at the start. To the client, this failure looks the same as the first one.",
+    view: { shows: "both", cells: "writes", marks: [copiesOf("pear"), storedValues("fruit")] },
     tasks: [
       isolate("leader"),
       put("fruit", "pear", { to: "leader", retry: false, response: "none" }),

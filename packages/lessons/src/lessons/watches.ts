@@ -7,6 +7,7 @@ import { clientSetupAction } from "../setup.ts";
 import { crash, crashAll, restartAll } from "../tasks/faults.ts";
 import { put } from "../tasks/requests.ts";
 import { waitUntil } from "../tasks/time.ts";
+import { clientNote } from "../view/marks.ts";
 
 export const watchesLesson: Lesson = {
   name: "missing-nothing",
@@ -28,6 +29,10 @@ export const watchesLesson: Lesson = {
       text:
         "The client named reader has a **watch** on `fruit` at node {a}. It does not poll: " +
         "the node sends it every change.",
+      view: {
+        shows: "clients",
+        evidence: [clientNote("The reader watches fruit at node {sender}", "received pear", "yes")],
+      },
       tasks: [put("fruit", "pear"), waitUntil("the reader receives the change")],
       until: receivedEvent("reader", "fruit", "pear", "sender"),
       result:
@@ -52,6 +57,13 @@ export const watchesLesson: Lesson = {
         ),
         rightOption("The change that it missed, exactly once."),
       ),
+      view: {
+        shows: "clients",
+        evidence: [
+          clientNote("The reader watched at node {sender}", "received pear, then lost its node"),
+          clientNote("It resumed at node {next}, after its last revision", "received plum", "yes"),
+        ],
+      },
       tasks: [crash("sender"), put("fruit", "plum"), waitUntil("the reader receives the change")],
       until: all(
         receivedEvent("reader", "fruit", "plum"),
@@ -67,6 +79,13 @@ export const watchesLesson: Lesson = {
     from: 1,
     title: "What if every node crashes?",
     text: "You are back before the crash.",
+    view: {
+      shows: "clients",
+      evidence: [
+        clientNote("Every node crashed and restarted", "the revisions were on disk"),
+        clientNote("The reader resumed its watch at node {next}", "received plum", "yes"),
+      ],
+    },
     tasks: [
       crashAll,
       restartAll,

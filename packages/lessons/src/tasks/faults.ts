@@ -97,6 +97,7 @@ export const partition: Task = {
     act(cutAround([resolveNodeId("leader", context), resolveNodeId("a", context)], context)),
   ],
   control: () => ({ kind: "button", name: "Partition" }),
+  needs: ["partition"],
 };
 
 export const healAll: Task = {
@@ -104,6 +105,7 @@ export const healAll: Task = {
   isDone: allLinksHealed,
   moves: () => [act({ kind: "heal" })],
   control: () => ({ kind: "button", name: "Heal all" }),
+  needs: ["heal"],
 };
 
 /** Makes a node start an election. `name` describes the node in the instruction. */
@@ -144,6 +146,7 @@ export function addNode(count: number): Task {
     }),
     moves: () => [act({ kind: "add-node" })],
     control: () => ({ kind: "button", name: "Add node" }),
+    needs: ["add-node"],
     // The leader accepts the change only after the previous one is committed.
     needsTime: true,
     isLatched: true,
@@ -162,6 +165,7 @@ function settingTask(
     isDone,
     moves: (context) => [act(actionOf(context))],
     control: () => ({ kind: "setting", name, value }),
+    needs: ["settings"],
   };
 }
 

@@ -178,6 +178,10 @@ function mismatchOf(
 function requestTask(expected: ExpectedRequest): Task {
   return {
     text: instructionOf(expected),
+    needs: [
+      expected.operation,
+      ...(["reads", "retry"] as const).filter((option) => option in expected),
+    ],
     isDone(context) {
       const request = requestsOfStep(context).findLast((each) =>
         // A retried write starts only after its session has opened.

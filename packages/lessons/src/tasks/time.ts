@@ -9,6 +9,7 @@ export const freeze: Task = {
   isDone: holds(({ view }) => view.frozen),
   moves: () => [{ kind: "freeze" }],
   control: () => FREEZE_BUTTON,
+  needs: ["freeze"],
   isOptional: true,
   isLatched: true,
 };
@@ -18,6 +19,7 @@ export const unfreeze: Task = {
   isDone: holds(({ view }) => !view.frozen),
   moves: () => [{ kind: "thaw" }],
   control: () => FREEZE_BUTTON,
+  needs: ["freeze"],
   isOptional: true,
   isOrdered: true,
 };
@@ -31,17 +33,20 @@ export function waitUntil(what: string, condition?: Condition): Task {
     text: `Wait until ${what}.`,
     isDone: condition ?? (() => null),
     control: ({ view }) => (view.frozen ? FREEZE_BUTTON : null),
+    needs: ["freeze"],
     isOptional: condition === undefined,
     isLatched: true,
     isOrdered: true,
   };
 }
 
-/** Like `waitUntil`, but the user advances frozen time one event at a time. */
+/** Like `waitUntil`, but the user advances frozen time one event at a time, or all at once. */
 export function stepUntil(what: string, condition?: Condition): Task {
   return {
     ...waitUntil(what, condition),
     text: `Press Step, or hold N, until ${what}.`,
+    needs: ["freeze", "step"],
+    button: "Fast-forward",
     control: ({ view }) => (view.frozen ? { kind: "button", name: "Step" } : null),
   };
 }

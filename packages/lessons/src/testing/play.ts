@@ -4,8 +4,10 @@
  */
 import { predictionChoiceOf, choosePrediction, openPredictionOf } from "../choices.ts";
 import type { Lesson } from "../lesson.ts";
+import { LESSONS } from "../lessons/index.ts";
 import { stepsOf } from "../progress.ts";
 import { plainText } from "../template.ts";
+import { stepViewOf } from "../view/step-view.ts";
 import { Student } from "./student.ts";
 
 /** The instructions and the result text of one completed step or question. */
@@ -22,7 +24,7 @@ export function playLesson(lesson: Lesson, seed: number): readonly PlayedStep[] 
   let stepTitle = "the set-up";
   try {
     const student = new Student(lesson, seed);
-    return stepsOf(lesson).map(({ title, prediction }, at) => {
+    return stepsOf(lesson).map(({ title, prediction, sketch }, at) => {
       stepTitle = title;
       if (at > 0) student.next();
       if (student.isDone)
@@ -31,7 +33,15 @@ export function playLesson(lesson: Lesson, seed: number): readonly PlayedStep[] 
       const asked = openPredictionOf(student.progress);
       if (prediction !== undefined && asked === null)
         throw new Error("expected the step to ask for its prediction, but it skips it");
+      // Marks throw if they use a name that is not bound yet.
+      stepViewOf(student.progress).marksOf(student.view);
       student.doItForMe();
+      if (
+        stepViewOf(student.progress).marksOf(student.view).length === 0 &&
+        LESSONS.includes(lesson) &&
+        !sketch
+      )
+        throw new Error("expected the completed step to mark its evidence, but it has no marks");
       if (student.restarts > 0) throw new Error("expected the step to complete without a restart");
       const [violation] = student.view.violations;
       if (violation !== undefined)

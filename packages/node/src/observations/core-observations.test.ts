@@ -19,3 +19,14 @@ test("the description of a configuration entry counts the voters, or names the l
   const unreadable = entryViewOf({ index: 1, term: 1, kind: "configuration", data }, machine);
   expect(unreadable.description).toBe("members");
 });
+
+test("the label of a joint configuration names both sets of voters", () => {
+  const data = encodeConfiguration({
+    voters: [3, 4, 5],
+    votersOutgoing: [1, 2, 3],
+    learners: [],
+    addresses: {},
+  });
+  const { intent } = entryViewOf({ index: 1, term: 1, kind: "configuration", data }, machine);
+  expect(intent?.label).toBe("joint: 1,2,3→3,4,5");
+});

@@ -71,7 +71,9 @@ export function drawClient(pen: Pen, client: ClientMark, palette: Palette): void
     round: true,
   };
   const half = state === "" ? TICK - 3 : TICK;
-  pen.line("client", { x, y: y - half }, { x, y: y + half }, tick);
+  // The tick anchors the client's lines, so an idle client has none.
+  if (isActive || isBlocked || watches.length > 0)
+    pen.line("client", { x, y: y - half }, { x, y: y + half }, tick);
   if (isBlocked) {
     const wall = { stroke: palette.text, strokeWidth: 2.5, dash: [0.1, 6], round: true };
     const reach = half + 5;

@@ -17,6 +17,20 @@ function core(bug: string, file: string, from: string, to: string): Variant {
   return { bug, packageName: "raft", patches: [{ file, from, to }] };
 }
 
+/**
+ * Builds a variant that can lose committed entries. Its followers overwrite such an entry, as in the
+ * paper, whereas the production code would halt and thereby hide the damage.
+ */
+function lossy(...parts: Parameters<typeof core>): Variant {
+  const variant = core(...parts);
+  const overwrite = {
+    file: "follower.ts",
+    from: "if (index <= core.commitIndex) {",
+    to: "if (entries.at(-1)!.index < core.commitIndex) {",
+  };
+  return { ...variant, patches: [...variant.patches, overwrite] };
+}
+
 /** The variants, keyed by the rule that each lacks. Links contain these keys. */
 export const VARIANTS = {
   // A candidate keeps its own vote, because the core asserts that a leader voted for itself.
@@ -38,13 +52,13 @@ export const VARIANTS = {
     "term === core.term + 1 : term === core.term;",
     "term <= core.term + 1 : term <= core.term;",
   ),
-  "up-to-date": core(
+  "up-to-date": lossy(
     "votes are given without looking at the candidate's log",
     "election.ts",
     "if (!isUpToDate(core, message))",
     "if (!mayVote)",
   ),
-  "terms-first": core(
+  "terms-first": lossy(
     "logs are compared by length only, not by last term",
     "election.ts",
     "message.lastLogTerm > lastTerm ||",
@@ -62,7 +76,7 @@ export const VARIANTS = {
     "if ((log.term(index) ?? term) !== term) {",
     "if (index > core.commitIndex) {",
   ),
-  "commit-majority": core(
+  "commit-majority": lossy(
     "a leader commits a write as soon as it is on its own disk",
     "replication.ts",
     "core.quorum(core.log.durableIndex, (peer) => peer.matchIndex);",
@@ -71,7 +85,7 @@ export const VARIANTS = {
       "    ? core.log.durableIndex\n" +
       "    : core.quorum(core.log.durableIndex, (peer) => peer.matchIndex);",
   ),
-  "commit-current-term": core(
+  "commit-current-term": lossy(
     "a leader commits entries of earlier terms by counting replicas (section 5.4.2)",
     "replication.ts",
     "index > core.commitIndex && core.log.term(index) === core.term",

@@ -1,7 +1,7 @@
 /** Inline dropdowns for the client's target node, read consistency and retry mode. */
 import { leaderOf } from "@raftarium/observer";
-import { useSelector, useTimeline } from "../../state/hooks.ts";
-import { lessonNavigation } from "../../state/lesson-navigation.ts";
+import { useTimeline } from "../../state/hooks.ts";
+import { useDirectedView } from "../../state/direction.ts";
 import { GlossaryText } from "../../ui/glossary-text.tsx";
 import type { RequestSettings } from "./use-requests.ts";
 
@@ -39,7 +39,11 @@ const READS: readonly Option[] = [
 
 const WRITES: readonly Option[] = [
   ["sent once", "off", "off: without a response, the outcome of a write is unknown"],
-  ["exactly once", "on", "on: retried until there is a response, and applied exactly once"],
+  [
+    "exactly once",
+    "on",
+    "on: retried until there is a response, in a session that identifies duplicates",
+  ],
 ];
 
 interface RequestOptionsProps {
@@ -53,7 +57,7 @@ export function RequestOptions({ choice, onChange }: RequestOptionsProps) {
   const nodes = (nodeIds.match(/\d+/g) ?? []).map((id): Option => {
     return [id, `node ${id}`, Number(id) === leaderId ? `node ${id}, leader` : `node ${id}`];
   });
-  const isLesson = useSelector(lessonNavigation, ({ shown }) => shown === "lesson");
+  const isDirected = useDirectedView() !== null;
   // The collapsed section's summary lists the non-default options, so that none is hidden.
   const changed = [choice.serializable && "serializable", choice.once && "retry"].filter(Boolean);
   return (
@@ -64,7 +68,7 @@ export function RequestOptions({ choice, onChange }: RequestOptionsProps) {
         value={String(choice.nodeId ?? "")}
         onPick={(id) => onChange({ ...choice, nodeId: id === "" ? null : Number(id) })}
       />
-      <details className="options" open={isLesson}>
+      <details className="options" open={isDirected}>
         <summary>Options{changed.length === 0 ? "" : `: ${changed.join(", ")}`}</summary>
         <InlineSelect
           name="Reads"

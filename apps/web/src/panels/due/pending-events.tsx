@@ -2,6 +2,7 @@
  * The 'Pending events' panel. While the cluster is frozen, it lists pending messages and timers in order
  * and lets the user step through them.
  */
+import "../../styles/control.css";
 import type { ManualStep } from "@raftarium/faults";
 import {
   pendingEventsOf,
@@ -9,7 +10,7 @@ import {
   type PendingEvent,
   type StopCondition,
 } from "@raftarium/observer";
-import { formatPendingEvent } from "@raftarium/narration";
+import { formatPendingEvent, messageStepName } from "@raftarium/narration";
 import { useEffect, useRef, useState } from "react";
 import { TextButton } from "../../ui/button.tsx";
 import { reportResult } from "../../ui/notices.tsx";
@@ -41,7 +42,7 @@ function choicesOf(due: PendingEvent): readonly (readonly [name: string, step: M
   if (due.kind === "timer") {
     return [["now", { what: "fire-timer", nodeId: due.node.nodeId }]];
   }
-  return messageActionsFor(due.flight).map((step) => [step.what, step]);
+  return messageActionsFor(due.flight).map((step) => [messageStepName(step.what), step]);
 }
 
 interface RowProps {

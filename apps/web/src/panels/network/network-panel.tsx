@@ -2,6 +2,7 @@
  * The 'Faults and settings' panel, which sets link, disk and clock faults, Raft's timeouts and the
  * load.
  */
+import "../../styles/control.css";
 import { NO_DISK_FAULT, type DiskFault, type RaftTiming } from "@raftarium/faults";
 import { CloseButton, TextButton } from "../../ui/button.tsx";
 import { NumberSelect, formatDelay, formatRate } from "../../ui/number-select.tsx";

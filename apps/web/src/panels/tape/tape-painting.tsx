@@ -51,7 +51,7 @@ function BandMark({
   const from = scale.x(band.fromUs);
   const width = Math.max(1, scale.x(band.toUs ?? scale.nowUs) - from);
   return (
-    <g data-hue={hueOf(band.term)}>
+    <g {...hueOf(band.term)}>
       <rect className="band" x={from} y={8} width={width} height={20} />
       {band.fromUs > scale.fromUs ? <path className="began" d={`M${from + 0.5} 3v28`} /> : null}
       {width > 64 ? (

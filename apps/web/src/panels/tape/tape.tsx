@@ -126,6 +126,7 @@ export function TimelineBar() {
     ({ branches }) => branches.length > 1,
   );
   const { recording, recorded, startUs, shownUs, scale, show, toggle } = tape;
+  const isFrozen = useTimeline(({ view, live }) => live && view.frozen);
   const isCustom = useTimeline(({ view }) => customMachineOf(view) !== undefined);
   const selectedId = useSelector(uiStore, (state) => state.selectedClientId);
   const outages = recording.view().outages?.filter(({ clientId }) => clientId === selectedId) ?? [];
@@ -154,7 +155,7 @@ export function TimelineBar() {
       )}
       <div className="tape-line">
         <PlayButton {...tape} />
-        <time className="tape-clock">{formatClock(shownUs - startUs)}</time>
+        <time className="tape-clock">{isFrozen ? "frozen" : formatClock(shownUs - startUs)}</time>
         <div
           ref={track}
           className="tape-track"

@@ -1,0 +1,56 @@
+/** Lists the moves of a challenge: the learner's own, which can be undone, or those of a replay. */
+import { useEffect } from "react";
+import type { Simulation } from "../sources/simulation.ts";
+import { useStore, useTimeline } from "../state/hooks.ts";
+import { TextButton } from "../ui/button.tsx";
+import type { ChallengeController } from "./controller.ts";
+
+const AUTHORS = {
+  learner: "Your actions",
+  solution: "A solution",
+  link: "The solution in this link",
+};
+
+interface MovesProps {
+  readonly controller: ChallengeController;
+  readonly simulation: Simulation;
+}
+
+export function Moves({ controller, simulation }: MovesProps) {
+  const { replay, hasRule, author, undone, moves: played } = useStore(controller.state);
+  // The simulation's state changes with every action, and a frozen view with every step.
+  const run = useStore(simulation.state);
+  const version = useTimeline(({ view }) => (view.frozen ? view.version : null));
+  useEffect(() => {
+    if (!run.isLoading && version !== 0) controller.listMoves();
+  }, [controller, run, version]);
+  const shown = replay?.isRunning === true || hasRule ? replay : null;
+  const moves = shown?.moves ?? played;
+  const title = hasRule ? "The same actions on correct Raft" : AUTHORS[author];
+  if (moves.length + undone.length === 0) return null;
+  return (
+    <>
+      <h3>{title}</h3>
+      <ol className="checklist moves" aria-label={title}>
+        {moves.map(({ text }, at) => (
+          // oxlint-disable-next-line react/no-array-index-key -- moves are identified only by their position
+          <li key={at} aria-current={shown?.doneCount === at ? "step" : undefined}>
+            {at + 1}. <span>{text}</span>
+            {shown === null ? (
+              <TextButton
+                aria-label={`Take back action ${at + 1}`}
+                title="Returns to the moment before this action"
+                onClick={() => controller.undo(at)}
+              >
+                take back
+              </TextButton>
+            ) : null}
+          </li>
+        ))}
+      </ol>
+      <p className="explanation" role="status">
+        {undone.length === 0 ? "" : `Taken back: ${undone.map(({ text }) => text).join("; ")}.`}
+      </p>
+    </>
+  );
+}

@@ -1,0 +1,193 @@
+/** Shows the logs as the paper's figures do: large cells filled by term, with marks beside them. */
+import "./large-log.css";
+import type { StageMark, StageView } from "@raftarium/lessons";
+import {
+  commandLabelOf,
+  entryAt,
+  hasProcess,
+  type ClusterNode,
+  type EntryView,
+} from "@raftarium/observer";
+import { useRef, type CSSProperties, type ReactNode } from "react";
+import { cellLabel, cellText, hasSnapshot, nodeStatus } from "../panels/log/log-model.ts";
+import { useSize } from "../stage/measure.ts";
+import { hueOf } from "../ui/rich-text.tsx";
+import { logColumnsOf, type LogColumn } from "./log-columns.ts";
+import { MarkLabel } from "./mark-label.tsx";
+
+export interface LargeLogProps extends Pick<StageView, "cells" | "fromIndex"> {
+  readonly nodes: readonly ClusterNode[];
+  readonly marks: readonly StageMark[];
+  /** Renders the controls that cover a row's node. */
+  readonly renderControls?: (nodeId: number) => ReactNode;
+}
+
+/** The smallest useful width of a cell, and the share of the width that the cells may take. */
+const CELL_WIDTH_MIN = 19;
+const CELLS_SHARE = 0.7;
+/** If the logs do not fit, this many columns are enough to compare their ends. */
+const ABRIDGED_COLUMNS_MAX = 9;
+const COMMAND_LENGTH_MAX = 18;
+
+/** Renders an entry's content. A narrow cell hides the inner span, which leaves a write's value. */
+function Command({ entry }: { readonly entry: EntryView }) {
+  const text =
+    entry.kind === "configuration"
+      ? commandLabelOf(entry).replace(/[;:] /u, "\n")
+      : cellText(entry, COMMAND_LENGTH_MAX);
+  const valueAt = text.indexOf("=") + 1 || text.length;
+  return (
+    <small>
+      <span>
+        {text.slice(0, valueAt)}
+        <wbr />
+      </span>
+      {text.slice(valueAt)}
+    </small>
+  );
+}
+
+interface CellProps {
+  readonly node: ClusterNode;
+  readonly column: LogColumn;
+  readonly marks: readonly StageMark[];
+}
+
+function Cell({ node, column: { from, to }, marks }: CellProps) {
+  const entry = from === to ? entryAt(node, from) : undefined;
+  const isCommitted = from <= node.commitIndex;
+  const mark = marks
+    .filter((each) => each.kind === "cell")
+    .findLast(({ nodeId, index }) => nodeId === node.nodeId && index === from);
+  return (
+    <div role="cell" className="slot" data-index={from} data-mark={mark && (mark.tone ?? "")}>
+      {entry === undefined ? (
+        from <= node.lastIndex ? (
+          "⋯"
+        ) : null
+      ) : (
+        <div
+          className={isCommitted ? "log-entry committed" : "log-entry"}
+          role="img"
+          aria-label={cellLabel(entry, isCommitted)}
+          title={cellLabel(entry, isCommitted)}
+          {...hueOf(entry.term)}
+        >
+          <b>{entry.term}</b>
+          <Command entry={entry} />
+        </div>
+      )}
+      {mark?.formerTerm === undefined ? null : (
+        <span className="tag" {...hueOf(mark.formerTerm)}>
+          <i>was </i>
+          {mark.formerTerm}
+        </span>
+      )}
+      {mark?.text ? <span className="tag">{mark.text}</span> : null}
+    </div>
+  );
+}
+
+interface RowProps extends Omit<CellProps, "column"> {
+  readonly columns: readonly LogColumn[];
+  readonly controls: ReactNode;
+}
+
+function Row({ node, columns, marks, controls }: RowProps) {
+  const { nodeId, term, snapshotIndex } = node;
+  const status = nodeStatus(node);
+  const note = marks.findLast((mark) => mark.kind === "node" && mark.nodeId === nodeId);
+  const compacted = hasSnapshot(node) ? columns.filter(({ to }) => to <= snapshotIndex).length : 0;
+  return (
+    <div role="row" data-node={nodeId} data-status={hasProcess(node) ? status : "down"}>
+      <div role="rowheader">
+        <div className="badge" {...hueOf(term)}>
+          {nodeId}
+          {controls}
+        </div>
+        <span className="role">
+          {status} <small>term {term}</small>
+        </span>
+      </div>
+      {compacted === 0 ? null : (
+        <div
+          role="cell"
+          className="slot snapshot"
+          aria-colspan={compacted}
+          style={{ gridColumn: `span ${compacted}` }}
+        >
+          <span>snapshot up to {snapshotIndex}</span>
+        </div>
+      )}
+      {columns.slice(compacted).map((column) => (
+        <Cell key={column.from} node={node} column={column} marks={marks} />
+      ))}
+      <div role="cell" className="verdict-cell">
+        {note && <MarkLabel mark={note} />}
+      </div>
+    </div>
+  );
+}
+
+export function LargeLog({ nodes, marks, cells, fromIndex = 1, renderControls }: LargeLogProps) {
+  const element = useRef<HTMLDivElement>(null);
+  const fitting = Math.floor((useSize(element).width * CELLS_SHARE) / CELL_WIDTH_MIN);
+  const fits = nodes.every(({ lastIndex }) => lastIndex - fromIndex < fitting);
+  const marked = marks
+    .flatMap((mark) => ("index" in mark ? mark.index : []))
+    .concat(nodes.filter(hasSnapshot).map(({ snapshotIndex }) => snapshotIndex));
+  const columns = logColumnsOf(
+    nodes,
+    marked,
+    fromIndex,
+    fits ? fitting : Math.min(ABRIDGED_COLUMNS_MAX, Math.ceil(fitting / 2)),
+  );
+  const frames = marks.filter((mark) => mark.kind === "column");
+  const isNarrow = ({ from }: LogColumn) =>
+    cells === "writes" && !nodes.some((node) => entryAt(node, from)?.intent?.writes[0]);
+  const widths = columns.map((column) => (isNarrow(column) ? 0.22 : 1));
+  const style = {
+    "--rows": nodes.length,
+    "--units": widths.reduce((sum, width) => sum + width, 0),
+    // Fractions that add up to less than 1 would leave part of the row empty.
+    "--columns": widths.map((width) => `minmax(0, ${10 * width}fr)`).join(" "),
+  } as CSSProperties;
+  return (
+    <div ref={element} className="large-log" data-cells={cells} style={style}>
+      <div role="table" aria-label="Large logs">
+        <div role="row">
+          <div role="columnheader">index</div>
+          {columns.map(({ from, to }) => {
+            const frame = frames.findLast(({ index }) => index === from);
+            return (
+              <div
+                key={from}
+                role="columnheader"
+                data-frame={frame && (frame.tone ?? "")}
+                data-crowded={frames.length > 1 ? "" : undefined}
+              >
+                {from === to ? from : "…"} {frame && <MarkLabel mark={frame} />}
+              </div>
+            );
+          })}
+          <div role="columnheader">
+            <span className="visually-hidden">Remark</span>
+          </div>
+        </div>
+        {nodes.map((node) => (
+          <Row
+            key={node.nodeId}
+            node={node}
+            columns={columns}
+            marks={marks}
+            controls={renderControls?.(node.nodeId)}
+          />
+        ))}
+      </div>
+      <p className="log-key">
+        <span>Number and color: term. Solid: committed. Dashed: not known to be committed.</span>{" "}
+        {cells === "writes" ? "Narrow entries are Raft's own bookkeeping." : ""}
+      </p>
+    </div>
+  );
+}

@@ -1,0 +1,91 @@
+/** A node's two buttons: one opens its menu, and the other crashes or restarts it. */
+import { nodeLabel } from "@raftarium/narration";
+import { hasProcess, nodeById } from "@raftarium/observer";
+import { useRef, type CSSProperties } from "react";
+import { openPanelsStore } from "../panels/sheets.ts";
+import { isJsonEqual, useCommands, useTimeline } from "../state/hooks.ts";
+import { uiStore } from "../state/ui.ts";
+import { lazyComponent } from "../ui/lazy-component.tsx";
+import { reportResult } from "../ui/notices.tsx";
+import { useShortcuts } from "../ui/shortcuts.ts";
+import { blockedReasonElementId } from "./node-reason.tsx";
+import type { Popup } from "./use-popup.ts";
+
+/** The menu is not part of the first load. Pointing at a node or focusing it fetches the code. */
+const loadMenu = async () => ({ default: (await import("./node-menu.tsx")).NodeMenu });
+const prefetchMenu = (): void => void loadMenu().catch(() => undefined);
+const NodeMenu = lazyComponent(loadMenu);
+
+interface NodeControlsProps {
+  readonly nodeId: number;
+  readonly popup: Popup;
+  /** The box of the drawn node. By default, the buttons cover their parent. */
+  readonly style?: CSSProperties;
+}
+
+export function NodeControls({ nodeId, popup, style }: NodeControlsProps) {
+  const commands = useCommands();
+  const button = useRef<HTMLButtonElement>(null);
+  const state = useTimeline(({ view }) => {
+    const node = nodeById(view, nodeId);
+    return (
+      node && {
+        label: nodeLabel(node, view),
+        isUp: hasProcess(node),
+        isFirst: node === view.nodes[0],
+      }
+    );
+  }, isJsonEqual);
+  // From the side panels, the Tab key reaches the nodes only after dozens of other controls.
+  useShortcuts(({ key }) => {
+    if (state?.isFirst !== true || (key !== "c" && key !== "C")) return false;
+    button.current?.focus();
+    return true;
+  });
+  if (state === undefined) return null;
+  const verb = state.isUp ? "Crash" : "Restart";
+  const toggle = () =>
+    reportResult(commands.act({ kind: state.isUp ? "crash" : "restart", nodeId }));
+  const press = (element: HTMLElement) => {
+    uiStore.change({ selectedNodeId: nodeId, selectedClientId: null });
+    openPanelsStore.change({ findingsOpen: false });
+    if (uiStore.get().hammer) return toggle();
+    const anchor = element.getBoundingClientRect();
+    popup.show(
+      <NodeMenu key={nodeId} nodeId={nodeId} anchor={anchor} onClose={popup.close} />,
+      element,
+      nodeId,
+    );
+  };
+  return (
+    <div className="node-controls" style={style}>
+      <button
+        ref={button}
+        type="button"
+        className="node-button"
+        data-control={`Node ${nodeId}`}
+        aria-label={state.label}
+        aria-describedby={blockedReasonElementId(nodeId)}
+        aria-haspopup="menu"
+        onPointerEnter={prefetchMenu}
+        onFocus={prefetchMenu}
+        aria-expanded={popup.open?.nodeId === nodeId}
+        onClick={(event) => press(event.currentTarget)}
+      />
+      {commands.unavailable === null ? (
+        <button
+          type="button"
+          className="power"
+          data-control={`${verb} node ${nodeId}`}
+          data-verb={verb}
+          aria-label={`${verb} node ${nodeId}`}
+          onClick={toggle}
+        >
+          <svg width="12" height="12" viewBox="0 0 12 12" aria-hidden="true">
+            <path d="M6 1v5M3.2 3a4.4 4.4 0 1 0 5.6 0" />
+          </svg>
+        </button>
+      ) : null}
+    </div>
+  );
+}

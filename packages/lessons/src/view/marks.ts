@@ -1,0 +1,243 @@
+/** The markers with which a step points out its evidence. They read their facts from the run. */
+import { capitalized, formatNodes } from "@raftarium/narration";
+import {
+  entryAt,
+  hasProcess,
+  highestTerm,
+  leaderOf,
+  nodeById,
+  nodesStoringEntry,
+  partitionGroups,
+  type ClusterNode,
+  type ClusterView,
+  type EntryView,
+  type RequestView,
+} from "@raftarium/observer";
+import type { Condition, ConditionContext } from "../condition.ts";
+import { requestOutcomeOf } from "../conditions/requests.ts";
+import { resolveNodeId } from "../names.ts";
+import { formatEntries } from "../rules/decision.ts";
+import { fillTemplate, plainText } from "../template.ts";
+import { nodeMark, type MarkText, type StageMark } from "./stage-view.ts";
+
+export type Marker = (context: ConditionContext) => readonly StageMark[];
+type Moment = Pick<ConditionContext, "view">;
+
+function fill(text: string, { names, view }: ConditionContext): string {
+  return plainText(fillTemplate(text, names, view));
+}
+
+function quorumOf({ configuration }: ClusterNode): number {
+  return Math.floor(configuration.voters.length / 2) + 1;
+}
+
+/** Puts a text beside a named node. The texts may contain placeholders. */
+export function note(node: string, text: string, detail = "", tone?: MarkText["tone"]): Marker {
+  return (context) => [
+    nodeMark(resolveNodeId(node, context), fill(text, context), fill(detail, context), tone),
+  ];
+}
+
+/** Shows what a client did and what came of it, in place of the step's own requests. */
+export function clientNote(text: string, outcome: string, tone?: MarkText["tone"]): Marker {
+  return (context) => [
+    {
+      kind: "request",
+      text: fill(text, context),
+      detail: fill(outcome, context),
+      ...(tone && { tone }),
+    },
+  ];
+}
+
+export function markIf(condition: Condition, marker: Marker): Marker {
+  return (context) => (condition(context) === null ? [] : marker(context));
+}
+
+export function column(index: number, text: string): Marker {
+  return () => [{ kind: "column", index, text }];
+}
+
+function valueAt(node: ClusterNode | undefined, key: string | undefined): string | null {
+  return node?.rows.find((row) => row.key === key)?.value ?? null;
+}
+
+/** Shows the value of a key in the store of each running node. */
+export function storedValues(key: string): (moment: Moment) => readonly StageMark[] {
+  return ({ view }) =>
+    view.nodes.filter(hasProcess).map((node) => {
+      const value = valueAt(node, key);
+      return nodeMark(node.nodeId, value === null ? `no ${key}` : `${key} = ${value}`);
+    });
+}
+
+/** Returns the entries of all logs that write a value, in the order of their indexes. */
+function entriesWriting(value: string, { nodes }: ClusterView): readonly EntryView[] {
+  return nodes
+    .flatMap(({ entries }) => entries.filter(({ intent }) => intent?.writes[0]?.value === value))
+    .toSorted((a, b) => a.index - b.index);
+}
+
+/** Marks the entries that write a value, with one label for each index. */
+export function writesOf(value: string, ...labels: readonly string[]): Marker {
+  return ({ view }) =>
+    [...new Set(entriesWriting(value, view).map(({ index }) => index))]
+      .slice(-labels.length)
+      .map((index, at) => ({ kind: "column", index, text: labels[at]! }));
+}
+
+/** Marks the entry that writes a value, and says how far it is from being committed. */
+export function copiesOf(value: string): Marker {
+  return ({ view }) => {
+    const entry = entriesWriting(value, view).at(-1);
+    if (entry === undefined) return [];
+    const { index, term } = entry;
+    const count = nodesStoringEntry(view, index, term).length;
+    const isCommitted = view.nodes.some(
+      (node) => node.commitIndex >= index && entryAt(node, index)?.term === term,
+    );
+    const state = isCommitted
+      ? "committed"
+      : 2 * count > view.nodes.length
+        ? "a majority, but not committed"
+        : "not committed";
+    return [
+      {
+        kind: "column",
+        index,
+        text: `${value} on ${count} of ${view.nodes.length} disks: ${state}`,
+      },
+    ];
+  };
+}
+
+/** Shows which followers the leader knows to have the entry that writes a value. */
+export function acknowledgments(value: string): Marker {
+  return ({ view }) => {
+    const { index = Infinity } = entriesWriting(value, view).at(-1) ?? {};
+    return (leaderOf(view)?.progress ?? [])
+      .filter(({ matchIndex }) => matchIndex >= index)
+      .map(({ peerId }) => nodeMark(peerId, "acknowledged", "", "yes"));
+  };
+}
+
+/** Shows the votes of the latest term. */
+export function votes({ view }: Moment): readonly StageMark[] {
+  const inTerm = view.nodes.filter(({ term }) => term === highestTerm(view.nodes));
+  return inTerm.filter(hasProcess).flatMap((node) => {
+    const { nodeId, role, votedFor } = node;
+    const voters = inTerm.filter((each) => each.votedFor === nodeId).map((each) => each.nodeId);
+    const needs = `needs ${quorumOf(node)} of ${node.configuration.voters.length} votes`;
+    if (role === "leader") {
+      return nodeMark(
+        nodeId,
+        "elected",
+        voters.length < quorumOf(node) ? "" : `by ${formatNodes(voters)}`,
+        "yes",
+      );
+    }
+    if (role === "candidate") {
+      const { length } = node.votesGranted;
+      return nodeMark(nodeId, length > 1 ? `has ${length} votes` : "has its own vote", needs);
+    }
+    if (role === "pre-candidate") return nodeMark(nodeId, "timed out", "asks for PreVotes");
+    return votedFor === null
+      ? []
+      : nodeMark(nodeId, `voted for ${votedFor === nodeId ? "itself" : votedFor}`);
+  });
+}
+
+/** Shows what is left of each follower's election timeout while time is frozen. */
+export const timeouts: Marker = ({ view }) =>
+  view.nodes
+    .filter(hasProcess)
+    .flatMap(({ nodeId, role, timerLeftUs = null }) =>
+      view.frozen && role === "follower" && timerLeftUs !== null
+        ? nodeMark(nodeId, `timeout in ${Math.round(timerLeftUs / 1000)} ms`)
+        : [],
+    );
+
+/** Outlines each group of running nodes that can reach each other, and says whether it is a quorum. */
+export const sides: Marker = ({ view: { nodes, links } }) =>
+  partitionGroups(
+    nodes.filter(hasProcess).map(({ nodeId }) => nodeId),
+    links,
+  ).map((nodeIds) => {
+    const isQuorum = 2 * nodeIds.length > nodes.length;
+    const text = `${nodeIds.length} of ${nodes.length}: ${isQuorum ? "a" : "no"} quorum`;
+    return {
+      kind: "group",
+      nodeIds,
+      text,
+      detail: formatNodes(nodeIds),
+      tone: isQuorum ? "yes" : "no",
+    };
+  });
+
+/** Marks the entries that nodes have deleted since the step began. */
+export const overwrites: Marker = ({ view, start }) =>
+  view.nodes.flatMap((node) => {
+    const { nodeId } = node;
+    const lost = (nodeById(start, nodeId)?.entries ?? []).filter(
+      ({ index, term }) => index > node.lastIndex || (entryAt(node, index)?.term ?? term) !== term,
+    );
+    if (lost.length === 0) return [];
+    const values = lost.flatMap(({ intent }) => intent?.writes[0]?.value ?? []);
+    const detail = lost.length === 1 && values.length === 1 ? `which was the ${values[0]}` : "";
+    return [
+      nodeMark(nodeId, `overwrote ${formatEntries(lost[0]!.index, lost.at(-1)!.index)}`, detail),
+      ...lost.map(({ index, term }): StageMark => ({
+        kind: "cell",
+        nodeId,
+        index,
+        text: "",
+        formerTerm: term,
+      })),
+    ];
+  });
+
+const REQUESTS_SHOWN_MAX = 2;
+
+function outcomeOf(request: RequestView, view: ClusterView): Omit<MarkText, "text"> {
+  const { write, stale, index, key, nodeId, earlier } = request;
+  const outcome = requestOutcomeOf(request, { view, names: {} });
+  if (outcome === null) return { detail: "waiting for a response" };
+  if (outcome === "unknown") return { detail: "no response: outcome unknown" };
+  if (outcome !== "ok") return { detail: "failed", tone: "no" };
+  if (stale !== undefined) return { detail: `${stale.read ?? "nothing"}: stale`, tone: "no" };
+  if (write && view.nodes.length === 1) return { detail: "stored", tone: "yes" };
+  if (write)
+    return {
+      detail: `${earlier === undefined ? "" : "retried, "}committed at index ${index}`,
+      tone: "yes",
+    };
+  // Nodes do not report what a read returned. The store shows it until the next commit.
+  const node = nodeById(view, nodeId);
+  const isCurrent = (node?.commitAtUs ?? 0) <= (request.finishedAtUs ?? 0);
+  return { detail: isCurrent ? (valueAt(node, key) ?? "no such key") : "answered" };
+}
+
+/** Shows the newest of the given puts and gets, each with its outcome. */
+export function requestMarksOf(
+  requests: readonly RequestView[],
+  view: ClusterView,
+): readonly StageMark[] {
+  return requests
+    .flatMap((request): StageMark[] => {
+      const { key, nodeId, serializable, intent } = request;
+      const [write] = intent?.writes ?? [];
+      if (request.write && write?.deletes !== false) return [];
+      const asked =
+        write === undefined
+          ? `${serializable === true ? "serializable " : ""}get ${key}`
+          : `put ${write.key} = ${write.value}`;
+      return [
+        {
+          kind: "request",
+          text: `${capitalized(asked)} at node ${nodeId}`,
+          ...outcomeOf(request, view),
+        },
+      ];
+    })
+    .slice(-REQUESTS_SHOWN_MAX);
+}

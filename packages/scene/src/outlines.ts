@@ -1,0 +1,81 @@
+/** Outlines groups of nodes, such as the old and the new voters of a membership change. */
+import { formatNodes } from "@raftarium/narration";
+import { hasProcess, isExcluded, type ClusterView } from "@raftarium/observer";
+import { path } from "d3-path";
+import type { Palette } from "./palette.ts";
+import type { Pen } from "./pen.ts";
+import type { Layout, NodeId } from "./types.ts";
+
+export interface NodeGroup {
+  readonly nodeIds: readonly NodeId[];
+  readonly text: string;
+  readonly detail?: string;
+}
+
+interface OutlineMark {
+  readonly path: string;
+  /** The group's position in its list, which selects a solid, dashed or dotted line. */
+  readonly rank: number;
+}
+
+const DASHES = [[], [8, 6], [0.5, 5]];
+
+/**
+ * Returns every set of voters that a running node counts, and says whose view each one is. Returns
+ * none if all nodes are voters and agree on that.
+ */
+export function voterGroupsOf(view: ClusterView): readonly NodeGroup[] {
+  const nodes = view.nodes.filter(
+    (node) => hasProcess(node) && !isExcluded(node) && node.configuration.voters.length > 0,
+  );
+  const sets = new Map<string, { nodeIds: readonly NodeId[]; name: string; users: NodeId[] }>();
+  for (const half of ["votersOutgoing", "voters"] as const) {
+    for (const { nodeId, configuration } of nodes) {
+      const nodeIds = configuration[half].toSorted((a, b) => a - b);
+      if (nodeIds.length === 0) continue;
+      const set = sets.get(nodeIds.join()) ?? { nodeIds, name: "Voters", users: [] };
+      if (configuration.votersOutgoing.length > 0)
+        set.name = half === "voters" ? "New voters" : "Old voters";
+      set.users.push(nodeId);
+      sets.set(nodeIds.join(), set);
+    }
+  }
+  if (sets.size < 2 && nodes.every(({ role }) => role !== "learner")) return [];
+  const isAgreed = [...sets.values()].every(({ users }) => users.length === nodes.length);
+  return [...sets.values()].map(({ nodeIds, name, users }) => ({
+    nodeIds,
+    text: `${name} ${nodeIds.join(", ")}: majority ${Math.floor(nodeIds.length / 2) + 1} of ${nodeIds.length}`,
+    detail: isAgreed
+      ? ""
+      : `in the view of ${users.length === nodes.length ? "all nodes" : formatNodes(users.toSorted((a, b) => a - b))}`,
+  }));
+}
+
+/** Returns a rounded hull for each group. The nodes lie on a ring, so each is a corner of its hull. */
+export function outlinesOf(layout: Layout, groups: readonly NodeGroup[]): readonly OutlineMark[] {
+  return groups.map(({ nodeIds }, rank) => {
+    const corners = [...layout.positions.values()].filter(({ nodeId }) => nodeIds.includes(nodeId));
+    const radius = layout.timerRadius + 4 + 4 * (rank % DASHES.length);
+    const hull = path();
+    for (const [at, { x, y }] of corners.entries()) {
+      const [before, after] = [corners.at(at - 1)!, corners[(at + 1) % corners.length]!];
+      const from = Math.atan2(y - before.y, x - before.x) - Math.PI / 2;
+      const to = Math.atan2(after.y - y, after.x - x) - Math.PI / 2;
+      hull.arc(x, y, radius, from, corners.length === 1 ? from + 2 * Math.PI : to);
+    }
+    hull.closePath();
+    return { path: hull.toString(), rank };
+  });
+}
+
+export function drawOutline(pen: Pen, mark: OutlineMark, { text }: Palette): void {
+  const dash = DASHES[mark.rank % DASHES.length]!;
+  pen.path("outline", mark.path, {
+    fill: text,
+    fillOpacity: 0.045,
+    stroke: text,
+    strokeWidth: 1.4,
+    round: true,
+    dash,
+  });
+}
