@@ -134,8 +134,9 @@ test("the first screen has at most 21 controls, and the More menu reveals the ot
 test("on a phone, Put and a lesson's Next are on the first screen", async () => {
   const isOnFirstScreen = async (control: Locator) => {
     const box = await control.boundingBox();
+    // A lesson has no bar at the bottom of the screen.
     const [sheetBar] = await boxesOf(page, ".tape-area");
-    return box !== null && box.y >= 0 && box.y + box.height <= sheetBar!.y;
+    return box !== null && box.y >= 0 && box.y + box.height <= (sheetBar?.y ?? PHONE.height);
   };
   await resize(PHONE);
   await simulate(5);
