@@ -11,7 +11,7 @@ const HEAD_LENGTH_MAX = 48;
 /** The tail has room for the lease id that ends a lock's key. */
 const TAIL_LENGTH_MAX = 20;
 /** The part of a shortened label that stands for the omitted bytes. */
-const OMISSION = /…#[\da-f]{8}…/u;
+const OMISSION = /\u2026#[\da-f]{8}\u2026/u;
 const ESCAPES: Readonly<Record<number, string>> = { ...WHITESPACE_ESCAPES, 0x5c: "\\\\" };
 
 /**

@@ -9,6 +9,7 @@ import { callUnary } from "@raftarium/grpc";
 import { ADVICE_HEADER } from "@raftarium/protocol/refusal";
 import { afterEach, expect } from "vitest";
 import type { Member } from "./cluster.ts";
+import { STABLE_TIMING } from "./elections.ts";
 import { mount, mountTest, unmount } from "./mounts.ts";
 import { eventually, retryOn } from "./spawn.ts";
 import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
@@ -51,7 +52,8 @@ const put = ({ client }: Member, number: number) =>
     client,
     KV.method.put,
     { key: keyOf(number), value: valueOf(number) },
-    { deadline: Date.now() + 10_000 },
+    // A put waits for the transfer, which a new leader begins only after an election timeout.
+    { deadline: Date.now() + STABLE_TIMING.requestTimeoutMs },
   );
 
 /** Lists the active alarms, as `etcdctl alarm list` does. */
