@@ -107,7 +107,9 @@ export class Relocation {
     const moverIds = leaderId === null ? ids.filter((nodeId) => this.#hasMoved(nodeId)) : [];
     this.isNeeded = moverIds.length > 0 && !this.#isQuorumWithout(moverIds);
     const before = this.#soughtIds.join();
-    this.#soughtIds = this.isNeeded || moverIds.includes(this.#id) ? moverIds : [];
+    // No leader dials a node that has moved, so it also looks for members whose moves are complete.
+    if (moverIds.includes(this.#id)) this.#soughtIds = ids.filter((id) => this.#differs(id));
+    else this.#soughtIds = this.isNeeded ? moverIds : [];
     const isAgreed = this.#won === null && !ids.some((nodeId) => this.#differs(nodeId));
     this.#agreed = isAgreed ? configuration : null;
     return expiredIds.length > 0 || this.#soughtIds.join() !== before;

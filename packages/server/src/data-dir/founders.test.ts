@@ -41,6 +41,12 @@ test("a directory of version 0.3.0 keeps the peers of its last start", () => {
   expect(load(1, ALONE)).toEqual({ founders: { 1: "a:1", 2: "b:1" }, predatesIds: false });
 });
 
+test("a partial list of peers from version 0.3.0 does not shrink the voters", () => {
+  const { dataDir, votersAt } = createDirectory();
+  writeFileSync(join(dataDir, "addresses"), '{"file":{"1":"host1:1"}}');
+  expect(votersAt(1)).toBe("1,2,3");
+});
+
 test("a directory remembers that it comes from a version without directory ids", () => {
   const { dataDir, load } = createDirectory();
   load(1);

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { crc32 } from "node:zlib";
-import { foundersAtStart, isBlank, type Storage } from "@raftarium/node";
+import { foundersAtStart, isBlank, loggedState, type Storage } from "@raftarium/node";
 import { z } from "zod";
 import { readJsonFile, writeDurably } from "../base/durable-file.ts";
 import { configuredAddresses } from "../config/configured-members.ts";
@@ -35,8 +35,10 @@ export function loadFounders(
   const file = join(dataDir, "founders");
   const stored = readJsonFile(file, STORED_RECORD);
   const isUpgrade = stored === null && !isBlank(recovered);
-  const last = isUpgrade ? readJsonFile(join(dataDir, "addresses"), LAST_PEERS) : null;
-  const settings = { ...config, peers: last?.file ?? configuredAddresses(config) };
+  const needsLast = isUpgrade && !loggedState(recovered).configuration;
+  const last = needsLast ? readJsonFile(join(dataDir, "addresses"), LAST_PEERS) : null;
+  // Either list may be partial, and omitting a founder would shrink the quorum.
+  const settings = { ...config, peers: { ...configuredAddresses(config), ...last?.file } };
   const founders = foundersAtStart(settings, stored?.founders ?? null, recovered);
   if (founders === null) {
     throw new Error(
