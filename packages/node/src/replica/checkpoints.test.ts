@@ -1,6 +1,7 @@
-/** Tests what a leader records when most voters have diverged. */
+/** Tests what a leader decides when voters have diverged. */
 import { expect, test } from "vitest";
 import { decideCheckpoint } from "./checkpoints.ts";
+import { planSwitch } from "./switches.ts";
 
 /** Node 1 leads, and has acknowledged a command. A negative hash is that of a diverged node. */
 function decide(hashes: number[]) {
@@ -30,4 +31,21 @@ test("a diverged node that has the healthy state again completes a majority", ()
 
 test("a diverged node does not decide a tie", () => {
   expect(decide([7, 8, -8])).toMatchObject({ hashIndex: 0, tiedIndex: 8 });
+});
+
+test("a divergence blocks a switch, which would prevent a rollback", () => {
+  const targetOf = (isDiverged: boolean) => {
+    const report = {
+      clusterVersion: 2,
+      latestVersion: 2,
+      triedVersion: 2,
+      trialError: "",
+      isDiverged,
+    };
+    const configuration = { voters: [1], votersOutgoing: [], learners: [] };
+    const replica = { state: { clusterVersion: 2, version: 1, tiedIndex: 0 } };
+    return planSwitch(replica as never, { configuration, latest: new Map([[1, report]]) } as never)
+      .target;
+  };
+  expect([targetOf(false), targetOf(true)]).toEqual([{ clusterVersion: 2, version: 2 }, null]);
 });

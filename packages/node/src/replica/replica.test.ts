@@ -8,6 +8,7 @@ import { REJECTED_CHECKSUM } from "./checksums.ts";
 import {
   EMPTY_CHECKPOINT,
   checkpointEntry,
+  sourceEntry,
   timestampedEntry,
   versionSwitchEntry,
   type Checkpoint,
@@ -203,6 +204,15 @@ describe("a state machine on disk", () => {
     const [behind, current] = [2, 3].map((index) => replicaOf({ storedIndex: () => index }, 50));
     for (const each of [behind!, current!]) restore(each, snapshot, 9);
     expect([behind!.state.sum, current!.state.sum]).toEqual([1, 50]);
+  });
+
+  test("an on-disk state machine restores a snapshot that follows the naming of a source", () => {
+    const source = replicaOf({ storedIndex: () => 0 });
+    for (const [at, entry] of [...LOG.slice(0, 3), sourceEntry(1, 0)].entries())
+      source.apply(entry, at + 1);
+    const returning = replicaOf({ storedIndex: () => 3 }, 50);
+    restore(returning, Buffer.concat([...source.snapshot()]), 4);
+    expect(returning.state.sum).toBe(1);
   });
 
   test("close aborts a restore in progress before it closes the state machine", () => {

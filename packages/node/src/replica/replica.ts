@@ -388,7 +388,8 @@ export class Replica implements SnapshotGate {
   /** Makes the state of one node the cluster's. All other nodes differ until they have copied it. */
   #adoptSource(sourceId: NodeId, disputedIndex: LogIndex, index: LogIndex): void {
     const { verifier } = this;
-    Object.assign(this.state, { hashIndex: 0, tiedIndex: 0 });
+    // The entry counts as a command, so that a later snapshot replaces any earlier state on disk.
+    Object.assign(this.state, { commandIndex: index, hashIndex: 0, tiedIndex: 0 });
     if (disputedIndex > 0) verifier.recordDispute({ firstIndex: disputedIndex, lastIndex: index });
     verifier.reset(index);
     if (sourceId !== this.#nodeId) {

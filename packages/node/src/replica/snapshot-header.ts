@@ -14,7 +14,7 @@ export interface ReplicaState {
   seed: number;
   /** The highest timestamp so far. */
   timeMs: number;
-  /** The index of the last command that reached the state machine. */
+  /** The index of the last command that reached the state machine, or of a later source entry. */
   commandIndex: number;
   /** The index of the state whose hash awaits a majority, or 0. */
   hashIndex: number;

@@ -34,7 +34,7 @@ export function planFirstSwitch({ configuration, latest, awaited }: Survey): Swi
   return { ...NO_SWITCH, target: { clusterVersion, version: lowestOf(latest, "latestVersion") } };
 }
 
-export function planSwitch({ state }: Replica, survey: Survey): SwitchPlan {
+export function planSwitch({ state, verifier }: Replica, survey: Survey): SwitchPlan {
   const { configuration, latest, awaited } = survey;
   const members = membersOf(configuration);
   const isKnown = members.every((id) => latest.has(id));
@@ -64,6 +64,11 @@ export function planSwitch({ state }: Replica, survey: Survey): SwitchPlan {
   const version = lowestOf(latest, "latestVersion");
   if (!isKnown || version <= state.version) {
     return waitFor(`version ${state.version + 1} of the state machine`, lacksNext);
+  }
+  // A switch would prevent the rollback that repairs replicas which differ.
+  const isTied = state.tiedIndex > 0 && verifier.stopsOnDivergence;
+  if (isTied || [...latest.values()].some(({ isDiverged }) => isDiverged)) {
+    return { ...NO_SWITCH, obstacle: "the replicas differ; roll back or repair them first" };
   }
   const tried = [...latest].filter(([, { triedVersion }]) => triedVersion === version);
   const failed = tried.filter(([, { trialError }]) => trialError !== "");

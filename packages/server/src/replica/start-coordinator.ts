@@ -18,6 +18,7 @@ export function startCoordinator(
 ): { readonly coordinator: ReplicaCoordinator; close(): void } {
   const { node, replica } = hosted;
   let isClosed = false;
+  let keptIndex: number | null = null;
   const enter: Enter = (task) => {
     if (!isClosed) (host.guard?.(task) ?? task)();
   };
@@ -45,12 +46,15 @@ export function startCoordinator(
 
   /** Writes the state as a backup, beside those of earlier repairs. */
   async function keepState(divergedIndex: number): Promise<Error | null> {
+    // The retries of one repair must not fill the disk.
+    if (keptIndex === divergedIndex) return null;
     const stem = join(hosted.dataDir, `diverged-${divergedIndex}`);
     let file = `${stem}.backup`;
     for (let count = 2; existsSync(file); count += 1) file = `${stem}-${count}.backup`;
     try {
       await writeFile(`${file}.part`, backupChunks(), { mode: 0o600, flush: true });
       await rename(`${file}.part`, file);
+      keptIndex = divergedIndex;
       host.log?.warn(`saved this node's state in ${file}; delete that file after inspecting it`);
       return null;
     } catch (cause) {
