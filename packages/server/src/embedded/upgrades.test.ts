@@ -234,9 +234,15 @@ test("a node that differs from the majority reports the first unverified command
     logger,
     limits,
   });
+  const deposit = new Promise<{ index: number }>((resolve) =>
+    cluster.node(1).once("applied", resolve),
+  );
   await cluster.node(1).propose("deposit");
   const odd = await cluster.restart(3, { stateMachine: wallet({ bonus: 2 }) });
-  await expect.poll(() => odd.status().verifiedIndex, EXPECT_POLL_OPTIONS).not.toBeNull();
+  const { index: depositIndex } = await deposit;
+  await expect
+    .poll(() => odd.status().verifiedIndex ?? 0, EXPECT_POLL_OPTIONS)
+    .toBeGreaterThan(depositIndex);
   const indexes: number[] = [];
   cluster.node(2).on("applied", ({ index, command }) => command === "bonus" && indexes.push(index));
   const diverged = new Promise((resolve) => odd.once("diverged", resolve));
