@@ -1,9 +1,9 @@
 /** Decides from the members' reports what the leader's next checkpoint records. */
-import type { Configuration, NodeId } from "@raftarium/raft";
+import { votersOf, type Configuration, type NodeId } from "@raftarium/raft";
 import { CLUSTER_VERSION } from "../cluster-version.ts";
 import { UNKNOWN_CHECKSUM } from "./checksums.ts";
 import type { Checkpoint, IndexRange } from "./entries.ts";
-import { isQuorum, votersOf, type Poll, type Report } from "./ports.ts";
+import { isQuorum, type Poll, type Report } from "./ports.ts";
 import type { Replica } from "./replica.ts";
 import { isCovered, spanOf } from "./verifier.ts";
 import { tally } from "./votes.ts";

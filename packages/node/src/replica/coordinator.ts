@@ -2,7 +2,7 @@
  * Connects a `Replica` to the other members. On every node it answers their requests and runs
  * repairs. On the leader it also adds timestamps to proposals, and runs a `ReplicaLeader`.
  */
-import type { LogIndex, NodeId } from "@raftarium/raft";
+import { membersOf, type LogIndex, type NodeId } from "@raftarium/raft";
 import type { ProposalOutcome } from "../api.ts";
 import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import type { SessionNotice } from "../sessions/deduplication.ts";
@@ -11,7 +11,7 @@ import { CLOCK_TOLERANCE_MS } from "./clock.ts";
 import { timestampedEntry } from "./entries.ts";
 import { ReplicaLeader } from "./leader.ts";
 import { INTERVAL_MS } from "./polls.ts";
-import { PEER_TIMEOUT_MS, Refusal, membersOf } from "./ports.ts";
+import { PEER_TIMEOUT_MS, Refusal } from "./ports.ts";
 import type { CoordinatorPorts, Override, Poll, ReplicaNode, ReplicaPeer } from "./ports.ts";
 import type { Reply, Report, StateChunk, StateRequest } from "./ports.ts";
 import { StateSender, fetchState } from "./repair.ts";

@@ -2,13 +2,13 @@
  * The work of a custom state machine's leader during one term. It polls the members, and appends the
  * entries of entries.ts one at a time, so that each decision is based on all earlier ones.
  */
-import type { LogIndex, NodeId, Term } from "@raftarium/raft";
+import { membersOf, votersOf, type LogIndex, type NodeId, type Term } from "@raftarium/raft";
 import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import { decideCheckpoint, type Survey } from "./checkpoints.ts";
 import { CLOCK_TOLERANCE_MS, agreedOffsetOf, clockOffsetOf } from "./clock.ts";
 import { checkpointEntry, sourceEntry, timeResetEntry, versionSwitchEntry } from "./entries.ts";
 import { INTERVAL_MS, Polls } from "./polls.ts";
-import { Refusal, isQuorum, membersOf, votersOf } from "./ports.ts";
+import { Refusal, isQuorum } from "./ports.ts";
 import type { CoordinatorPorts, Override, Poll, ReplicaNode, Reply, Report } from "./ports.ts";
 import type { Replica } from "./replica.ts";
 import { planFirstSwitch, planSwitch } from "./switches.ts";

@@ -1,5 +1,5 @@
 /** The messages that replicas exchange, and the I/O that a `ReplicaCoordinator` needs. */
-import type { Configuration, LogIndex, NodeId } from "@raftarium/raft";
+import { quorumValue, type Configuration, type LogIndex, type NodeId } from "@raftarium/raft";
 import type { NodeApi } from "../api.ts";
 import type { SessionNotice } from "../sessions/deduplication.ts";
 import type { IndexRange } from "./entries.ts";
@@ -85,17 +85,7 @@ export interface CoordinatorPorts {
   log(level: "warn" | "error", message: string): void;
 }
 
-export function votersOf({ voters, votersOutgoing }: Configuration): NodeId[] {
-  return [...new Set([...voters, ...votersOutgoing])];
-}
-
-export function membersOf(configuration: Configuration): NodeId[] {
-  return [...new Set([...votersOf(configuration), ...configuration.learners])];
-}
-
 /** Returns true if the nodes include a majority of the voters, and of both sets in joint consensus. */
-export function isQuorum({ voters, votersOutgoing }: Configuration, ids: NodeId[]): boolean {
-  const isMajorityOf = (set: readonly NodeId[]): boolean =>
-    2 * set.filter((id) => ids.includes(id)).length > set.length;
-  return isMajorityOf(voters) && (votersOutgoing.length === 0 || isMajorityOf(votersOutgoing));
+export function isQuorum(configuration: Configuration, ids: NodeId[]): boolean {
+  return quorumValue(configuration, (id) => Number(ids.includes(id))) === 1;
 }

@@ -4,9 +4,9 @@
  * snapshot covers. Its log and its vote are not involved.
  */
 import { ByteWriter, EMPTY } from "@raftarium/bytes";
-import type { LogIndex, NodeId } from "@raftarium/raft";
+import { membersOf, type LogIndex, type NodeId } from "@raftarium/raft";
 import type { Restore } from "../ports.ts";
-import { PEER_TIMEOUT_MS, Refusal, membersOf } from "./ports.ts";
+import { PEER_TIMEOUT_MS, Refusal } from "./ports.ts";
 import type { CoordinatorPorts, ReplicaNode, Reply, StateChunk, StateRequest } from "./ports.ts";
 import type { Replica } from "./replica.ts";
 

@@ -150,6 +150,27 @@ test("a wrong state that was saved on a full disk is found after a restart", () 
   expect(restarted.replica.verifier).toMatchObject({ divergedIndex: 6, verifiedIndex: 0 });
 });
 
+test.each([
+  ["a correct restore is verified", 0, { divergedIndex: null, verifiedIndex: 7 }],
+  ["a restore that loses data diverges", 1, { divergedIndex: 7, verifiedIndex: 0 }],
+])("without any later checkpoint, %s by the hash in the snapshot", (_, loss, expected) => {
+  const first = replicaOf({ stateHash: (): number => first.state.sum });
+  for (const [at, entry] of [...LOG, checkpointOf({ startsHash: true })].entries())
+    first.apply(entry, at + 1);
+  first.apply(checkpointOf({ hashIndex: 6, hash: first.replica.verifier.own.hash }), 7);
+  const restarted = replicaOf({
+    restore: () => ({ write: ([sum]) => void (restarted.state.sum = sum! - loss), end() {} }),
+    *stateHash() {
+      yield;
+      return restarted.state.sum;
+    },
+  });
+  restore(restarted, Buffer.concat([...first.snapshot()]), 7);
+  // A new comparison must not cancel the one in progress.
+  restarted.apply(checkpointOf({ startsHash: true }), 8);
+  expect(restarted.replica.verifier).toMatchObject(expected);
+});
+
 test("a hash after a restore does not confirm the commands that the replaced state acknowledged", () => {
   const { apply, replica, ...node } = replicaOf({ stateHash: () => 1 });
   for (const [at, entry] of LOG.slice(0, 3).entries()) apply(entry, at + 1);

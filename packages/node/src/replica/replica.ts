@@ -362,6 +362,7 @@ export class Replica implements SnapshotGate {
     state.clusterVersion = Math.max(state.clusterVersion, entry.clusterVersion);
     state.timeMs = Math.max(state.timeMs, entry.timeMs);
     state.seed = entry.seed;
+    state.confirmedHash = 0;
     const isMigrated = !verifier.wasRejected(index) && this.#migrate(entry, index, term);
     verifier.pending.add(index, isMigrated ? CHANGED_CHECKSUM : REJECTED_CHECKSUM);
     verifier.recordChange(index);
@@ -389,7 +390,12 @@ export class Replica implements SnapshotGate {
   #adoptSource(sourceId: NodeId, disputedIndex: LogIndex, index: LogIndex): void {
     const { verifier } = this;
     // The entry counts as a command, so that a later snapshot replaces any earlier state on disk.
-    Object.assign(this.state, { commandIndex: index, hashIndex: 0, tiedIndex: 0 });
+    Object.assign(this.state, {
+      commandIndex: index,
+      hashIndex: 0,
+      tiedIndex: 0,
+      confirmedHash: 0,
+    });
     if (disputedIndex > 0) verifier.recordDispute({ firstIndex: disputedIndex, lastIndex: index });
     verifier.reset(index);
     if (sourceId !== this.#nodeId) {
@@ -432,6 +438,7 @@ export class Replica implements SnapshotGate {
   #record(command: Uint8Array, index: LogIndex, applied: Applied<Uint8Array>): Applied<Uint8Array> {
     refusePromise(applied);
     this.state.commandIndex = index;
+    this.state.confirmedHash = 0;
     const isSkipped = applied === NOTHING;
     if (this.state.version > 0) {
       this.verifier.recordChange(index);
@@ -490,6 +497,7 @@ export class Replica implements SnapshotGate {
         verifier.reset(index);
         verifier.abandonAcknowledged();
         if (isReplaced) verifier.markRepaired();
+        verifier.verifyRestored(index);
         for (const listener of this.listeners) listener.onRestored?.(index);
       },
     };

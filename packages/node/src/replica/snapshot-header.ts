@@ -18,6 +18,8 @@ export interface ReplicaState {
   commandIndex: number;
   /** The index of the state whose hash awaits a majority, or 0. */
   hashIndex: number;
+  /** The hash that a majority has confirmed for the current state, or 0 if the state has changed since. */
+  confirmedHash: number;
   /** The index from which the voters may differ without a majority for any of them, or 0. */
   tiedIndex: number;
   /** The commands that a differing replica has acknowledged, in log order. */
@@ -31,6 +33,7 @@ export const INITIAL_REPLICA_STATE: Readonly<ReplicaState> = {
   timeMs: 0,
   commandIndex: 0,
   hashIndex: 0,
+  confirmedHash: 0,
   tiedIndex: 0,
   disputes: [],
 };
@@ -41,11 +44,19 @@ export const DISPUTES_MAX = 8;
 const MAGIC = [0x52, 0x53, 0x56, 1] as const;
 const offsetOf = (field: number): number => MAGIC.length + 8 * field;
 const fieldCountOf = (clusterVersion: number): number =>
-  clusterVersion < CLUSTER_VERSION.stateHashes ? 4 : 6 + 2 * DISPUTES_MAX;
+  clusterVersion < CLUSTER_VERSION.stateHashes ? 4 : 7 + 2 * DISPUTES_MAX;
 
 export function encodeReplicaHeader(state: ReplicaState): Uint8Array {
-  const { seed, timeMs, commandIndex, hashIndex, tiedIndex, disputes } = state;
-  const fields = [packVersions(state), seed, timeMs, commandIndex, hashIndex, tiedIndex];
+  const { seed, timeMs, commandIndex, hashIndex, tiedIndex, confirmedHash, disputes } = state;
+  const fields = [
+    packVersions(state),
+    seed,
+    timeMs,
+    commandIndex,
+    hashIndex,
+    tiedIndex,
+    confirmedHash,
+  ];
   for (const { firstIndex, lastIndex } of disputes) fields.push(firstIndex, lastIndex);
   const count = fieldCountOf(state.clusterVersion);
   const bytes = new Uint8Array(offsetOf(count));
@@ -71,7 +82,7 @@ export function decodeReplicaHeader(start: Uint8Array): ReplicaState | null | un
   if (size === 0) return null;
   const field = (at: number): number => (offsetOf(at) < size ? getU64(start, offsetOf(at)) : 0);
   const disputes: IndexRange[] = [];
-  for (let at = 6; field(at) > 0; at += 2) {
+  for (let at = 7; field(at) > 0; at += 2) {
     disputes.push({ firstIndex: field(at), lastIndex: field(at + 1) });
   }
   return {
@@ -81,6 +92,7 @@ export function decodeReplicaHeader(start: Uint8Array): ReplicaState | null | un
     commandIndex: field(3),
     hashIndex: field(4),
     tiedIndex: field(5),
+    confirmedHash: field(6),
     disputes,
   };
 }

@@ -1,8 +1,9 @@
 /** Decides when a cluster switches to a later cluster version or state machine version. */
+import { membersOf } from "@raftarium/raft";
 import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import type { Steps } from "../steps.ts";
 import type { Survey } from "./checkpoints.ts";
-import { isQuorum, membersOf, type CoordinatorPorts, type Report } from "./ports.ts";
+import { isQuorum, type CoordinatorPorts, type Report } from "./ports.ts";
 import type { Replica } from "./replica.ts";
 import type { Versions } from "./versions.ts";
 

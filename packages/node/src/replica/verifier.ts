@@ -50,6 +50,8 @@ export class Verifier {
   readonly #listeners: Iterable<VerifierListener>;
   readonly #monotonicMs: () => number;
   #hashSteps: Iterator<unknown, unknown> | null = null;
+  /** The hash that a restored snapshot records, while the restored state is being hashed. Otherwise 0. */
+  #restoredHash = 0;
   /** The index of the last change of the state. Only a hash from this index on covers the state. */
   #changeIndex: LogIndex = 0;
   /** The first changes after `verifiedIndex` and after `own.index`, or 0. */
@@ -178,6 +180,11 @@ export class Verifier {
     this.#startHash(index);
   }
 
+  /** Compares a restored state with the hash in its snapshot, because the log may contain no later one. */
+  verifyRestored(index: LogIndex): void {
+    if (this.#state.confirmedHash !== 0) this.#startHash(index, this.#state.confirmedHash);
+  }
+
   /** Continues the hash in progress. Returns true if it needs more steps. */
   stepHash(): boolean {
     if (this.#hashSteps === null) return false;
@@ -187,18 +194,25 @@ export class Verifier {
     if (step.done !== true) return true;
     this.#hashSteps = null;
     this.own = { index: this.own.index, hash: checksumOf(step.value) };
+    if (this.#restoredHash !== 0) {
+      this.#compareHash(this.#restoredHash, this.own.index);
+      // The node still asks for a comparison with the other members, which may end a tie.
+      this.abortHash();
+    }
     return false;
   }
 
   abortHash(): void {
     this.#hashSteps?.return?.();
     this.#hashSteps = null;
+    this.#restoredHash = 0;
     this.own = { index: 0, hash: 0 };
   }
 
   *applyCheckpoint(checkpoint: Checkpoint, index: LogIndex): Steps<void> {
     const state = this.#state;
     const { hashIndex, tiedIndex, disputed } = checkpoint;
+    while (this.#restoredHash !== 0 && this.stepHash()) yield;
     const confirmsHash = hashIndex > 0 && hashIndex === state.hashIndex;
     if (confirmsHash) {
       // A node that has restored a later snapshot of the same state can still compare it.
@@ -206,6 +220,7 @@ export class Verifier {
         this.#startHash(hashIndex);
       while (this.stepHash()) yield;
       state.hashIndex = 0;
+      if (state.commandIndex < hashIndex) state.confirmedHash = checkpoint.hash;
     }
     this.#compareOutcomes(checkpoint, index);
     if (confirmsHash && this.own.index === hashIndex) this.#compareHash(checkpoint.hash, index);
@@ -269,11 +284,12 @@ export class Verifier {
     else this.#waiters.push(waiter);
   }
 
-  #startHash(index: LogIndex): void {
+  #startHash(index: LogIndex, restoredHash = 0): void {
     this.abortHash();
     // A node that replays or catches up compares only the last hash in its log.
     if (!this.canHash || index < Math.max(this.storedIndex, this.#ahead.hashIndex)) return;
     this.own = { index, hash: 0 };
+    this.#restoredHash = restoredHash;
     this.#unhashedIndex = 0;
     this.hashCostMs = 0;
     this.#hashSteps = hashInSteps(this.#machine);
