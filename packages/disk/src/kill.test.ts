@@ -70,4 +70,4 @@ test("kill -9 during writes loses no acknowledged entry", async () => {
     }
     await new Promise<void>((resolve) => storage.close(resolve));
   }
-}, 120_000);
+});

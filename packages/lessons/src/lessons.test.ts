@@ -18,24 +18,17 @@ import { playLesson, Student } from "./testing/index.ts";
  * lesson with every seed.
  */
 const SEEDS = 50;
-/** A lesson takes a second or two on an idle host. The long timeout allows for busy hosts. */
-const BUSY = { timeout: 60_000 };
 
 describe("lessons", () => {
-  test.each(LESSONS)(
-    "lesson $name completes with its own seed and with other seeds",
-    BUSY,
-    (lesson) => {
-      playLesson(lesson, lesson.seed);
-      for (let seed = 1 + LESSONS.indexOf(lesson); seed <= SEEDS; seed += LESSONS.length) {
-        playLesson(lesson, seed);
-      }
-    },
-  );
+  test.each(LESSONS)("lesson $name completes with its own seed and with other seeds", (lesson) => {
+    playLesson(lesson, lesson.seed);
+    for (let seed = 1 + LESSONS.indexOf(lesson); seed <= SEEDS; seed += LESSONS.length) {
+      playLesson(lesson, seed);
+    }
+  });
 
   test.each([consensusLesson, locksLesson])(
     "lesson $name completes without a restart if the user freezes time before each step",
-    BUSY,
     (lesson) => {
       const student = new Student(lesson);
       for (const at of stepsOf(lesson).keys()) {

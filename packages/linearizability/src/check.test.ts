@@ -238,7 +238,7 @@ const anyHistory: fc.Arbitrary<readonly Operation[]> = fc
     })),
   );
 
-test("the checker agrees with brute force on small random histories", { timeout: 120_000 }, () => {
+test("the checker agrees with brute force on small random histories", () => {
   let legal = 0;
   let total = 0;
   fc.assert(

@@ -11,7 +11,7 @@ const CONTENDED: HistoryShape = { ...LONG, operations: 500, clients: 50, keys: 1
 describe.each([
   ["10,000 operations of 10 clients on 20 keys", LONG, 50_000],
   ["500 operations of 50 clients on one key", CONTENDED, 500_000],
-])("%s", { timeout: 120_000 }, (_name, shape, visitedMax) => {
+])("%s", (_name, shape, visitedMax) => {
   test("linearizable histories pass within the configuration limit", () => {
     for (let seed = 1; seed <= 4; seed += 1) {
       const result = checkLinearizable(generateHistory(shape, createRng(seed)));

@@ -35,7 +35,7 @@ const tampers: readonly [string, Tamper][] = [
 
 const SEEDS = 300;
 
-describe.each(shapes)("tiny histories, %s", { timeout: 60_000 }, (_, shape) => {
+describe.each(shapes)("tiny histories, %s", (_, shape) => {
   test("uncorrupted histories are linearizable", () => {
     for (let seed = 1; seed <= SEEDS; seed += 1) {
       const history = generateHistory(shape, createRng(seed));

@@ -62,7 +62,7 @@ const withoutDeduplication: typeof withSessions = (machine) => ({
   maintenance: () => machine.maintenance?.() ?? null,
 });
 
-describe("lease reads", { timeout: 120_000 }, () => {
+describe("lease reads", () => {
   const preset = { ...BUSY, leaseReads: true, sessions: false };
 
   test("stale lease reads are detected when clocks jump", () => {
@@ -90,7 +90,7 @@ describe("lease reads", { timeout: 120_000 }, () => {
   });
 });
 
-describe("session deduplication", { timeout: 120_000 }, () => {
+describe("session deduplication", () => {
   const leaders = faults("crash leader", "isolate leader");
   const preset = { ...BUSY, leaseReads: false, sessions: true, faults: leaders };
 

@@ -103,4 +103,4 @@ test("every acknowledged write is recovered across repeated random crashes", () 
   for (let seed = 1; seed <= SEEDS; seed += 1) interrupted += runSeed(seed);
   for (const seed of REGRESSION_SEEDS) runSeed(seed);
   expect(interrupted).toBeGreaterThan(SEEDS);
-}, 60_000);
+});

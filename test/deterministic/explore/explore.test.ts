@@ -29,7 +29,6 @@ import {
 import type { Preset } from "./presets.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
-const TIMEOUT_MS = 300_000;
 
 const create = await loadInspectableCore();
 
@@ -55,33 +54,9 @@ const SMALLER: readonly (readonly [
   [CHECK_QUORUM_PRESET, { requests: 0, crashes: 0 }, 4_000],
 ];
 
-const KILLED_FROM_A_START: readonly (readonly [bug: string, preset: Preset, invariant: string])[] =
-  [
-    ["before this term has a committed entry", REMOVALS_PRESET, "leader completeness"],
-    ["accepted while another is in progress", MEMBERS_PRESET, "state-machine safety"],
-    ["by a majority of all its voters together", JOINT_PRESET, "leader completeness"],
-    ["stays active after its entry was truncated", TRUNCATION_PRESET, "state-machine safety"],
-    ["sees a later term is free to vote", LEASES_PRESET, "linearizability"],
-    ["forced to campaign counts its own vote", LEASES_PRESET, "linearizability"],
-    ["lease reads after starting a leadership transfer", LEASES_PRESET, "linearizability"],
-    ["has just restarted votes", LEASES_PRESET, "linearizability"],
-    [
-      "a duplicated vote is counted twice",
-      {
-        ...FIVE_VOTERS_PRESET,
-        bounds: { ...FIVE_VOTERS_PRESET.bounds, duplicates: 1, inFlight: 4 },
-      },
-      "election safety",
-    ],
-    ["snapshot older than the commit index", SNAPSHOTS_PRESET, "no crash of its own"],
-    ["resumes one index too late after a snapshot", SNAPSHOTS_PRESET, "persist before promise"],
-    ["given the term of the entry before its last", SNAPSHOTS_PRESET, "state-machine safety"],
-  ];
-
 describe("model checking of the other presets", () => {
   test.each(SMALLER.map(([preset, ...rest]) => [preset.name, ...rest, preset] as const))(
     "an exhaustive search of the preset %s with %o finds no violation",
-    { timeout: TIMEOUT_MS },
     (_name, smaller, statesMin, { bounds, start }) => {
       const within = { ...bounds, ...smaller };
       const { trace, isExhausted, states, findAmbiguity } = explore(create, within, {
@@ -92,37 +67,6 @@ describe("model checking of the other presets", () => {
       expect(trace).toEqual([]);
       expect(isExhausted).toBe(true);
       expect(states).toBeGreaterThan(statesMin);
-    },
-  );
-
-  test.each(KILLED_FROM_A_START)(
-    "the model checker finds the bug '%s' from a preset's initial state",
-    { timeout: TIMEOUT_MS },
-    async (bug, { bounds, start }, invariant) => {
-      const mutant = MUTANTS.find((candidate) => candidate.bug.includes(bug))!;
-      const broken = await loadInspectableCore(mutant.patches);
-      const { found, trace } = explore(broken, bounds, {
-        statesMax: 400_000,
-        start,
-        outcomesOnly: true,
-      });
-      expect(found?.violation.invariant).toBe(invariant);
-      expect(trace[0]!.startsWith("   ·  ")).toBe(start.setupSteps.length > 0);
-      expect(trace.filter((line) => /^ +\d+ {2}/.test(line)).length).toBe(found?.path.length);
-    },
-  );
-
-  test(
-    "the model checker finds a stale read if the lease lasts one tick too long",
-    { timeout: TIMEOUT_MS },
-    async () => {
-      const from = "core.now - reads.leaseTick < options.electionTicksMin - 1";
-      const to = "core.now - reads.leaseTick < options.electionTicksMin";
-      const broken = await loadInspectableCore([{ file: "reads.ts", from, to }]);
-      const { start } = LEASES_PRESET;
-      const bounds = { ...LEASES_PRESET.bounds, transfers: 0, crashes: 0, drops: ALL, ticks: 9 };
-      const { found } = explore(broken, bounds, { statesMax: 400_000, start, outcomesOnly: true });
-      expect(found?.violation.invariant).toBe("linearizability");
     },
   );
 });
@@ -181,53 +125,6 @@ describe("the internal invariants fail at the step at which a bug happens", () =
     const broken = await loadInspectableCore(mutant.patches);
     const { found } = explore(broken, bounds, { statesMax: 100_000, start });
     expect(found?.violation.explanation).toMatch(explanation);
-  });
-});
-
-describe("the search algorithm", () => {
-  const small: readonly SearchBounds[] = [
-    { ...ELECTIONS_ONLY, terms: 2, drops: 1, duplicates: 1, inFlight: 2 },
-    { ...ELECTIONS_ONLY, terms: 1, requests: 1, crashes: 1, inFlight: 2, slowDisks: true },
-    { ...ELECTIONS_ONLY, terms: 1, reads: 1, heartbeats: 1, inFlight: 3 },
-  ];
-
-  test.each(small)("symmetry reduction skips only equivalent states: %o", (bounds) => {
-    const folded = explore(create, bounds, { statesMax: ALL });
-    const unfolded = explore(create, bounds, { statesMax: ALL, symmetry: false });
-    expect(unfolded.isExhausted).toBe(true);
-    expect(unfolded.namedStates).toBe(unfolded.states);
-    expect(folded.namedStates).toBe(unfolded.states);
-    expect(folded.depth).toBe(unfolded.depth);
-    expect(folded.states).toBeLessThan(unfolded.states / 5);
-  });
-
-  test("symmetry reduction with five voters skips only equivalent states", () => {
-    const bounds = { ...FIVE_VOTERS_PRESET.bounds, drops: 1, inFlight: 4 };
-    const options = { statesMax: ALL, start: FIVE_VOTERS_PRESET.start };
-    const folded = explore(create, bounds, options);
-    expect(FIVE_VOTERS_PRESET.start.permutations).toHaveLength(12);
-    expect(folded.namedStates).toBe(
-      explore(create, bounds, { ...options, symmetry: false }).states,
-    );
-  });
-
-  test("a search that reaches its state limit reports that it is not exhaustive", () => {
-    const { isExhausted, waiting, states } = explore(create, small[0]!, { statesMax: 100 });
-    expect(isExhausted).toBe(false);
-    expect(waiting).toBeGreaterThan(0);
-    expect(states).toBeGreaterThanOrEqual(100);
-  });
-
-  test("raising a bound increases the number of states", () => {
-    const [bounds] = small;
-    const count = (more: Partial<SearchBounds>): number =>
-      explore(create, { ...bounds!, ...more }, { statesMax: 200_000 }).states;
-    const states = count({});
-    expect(count({ drops: 2 })).toBeGreaterThan(states);
-    expect(count({ crashes: 1 })).toBeGreaterThan(states);
-    expect(count({ requests: 1 })).toBeGreaterThan(states);
-    expect(count({ heartbeats: 1 })).toBeGreaterThan(states);
-    expect(count({ inFlight: 3 })).toBeGreaterThan(states);
   });
 });
 

@@ -36,7 +36,7 @@ test("the watchdog stops each seed that is stuck in an infinite loop, and the ca
   expect(stdout).toContain("seeds 1 to 2: 2 run, 2 failed: 1, 2\n  2 over budget: 1, 2\n");
   expect(stderr).toContain("seed 1 has no trace or recording, because it does not end");
   expect(status).toBe(1);
-}, 120_000);
+});
 
 test("a seed that schedules tasks without end exceeds its budget of events", () => {
   const flood = onStart("flood", "const again = () => ports.scheduler.defer(again); again();");
@@ -50,14 +50,14 @@ test("a seed that schedules tasks without end exceeds its budget of events", () 
     ],
   });
   expect(status).toBe(1);
-}, 120_000);
+});
 
 test("--minutes ends a campaign without --seeds, and reports the range that ran", () => {
   const args = "--seed 7 --minutes 0.00001 --jobs 2 --seconds 1 --json";
   const { status, stdout } = simulateWithOverlay(new Map(), args.split(" "));
   expect(JSON.parse(stdout)).toMatchObject({ seeds: 2, run: { firstSeed: 7, seedCount: 2 } });
   expect(status).toBe(0);
-}, 120_000);
+});
 
 /** Runs one short seed of a counter whose module begins with `code`. */
 function runModule(code: string, ...args: string[]) {
@@ -79,13 +79,13 @@ function runModule(code: string, ...args: string[]) {
 
 test("a campaign ends although the user's module leaves a timer running", () => {
   expect(runModule("setInterval(() => {}, 1000);").status).toBe(0);
-}, 120_000);
+});
 
 test("the watchdog stops a user's module that loops while it is loaded", () => {
   const { status, stderr } = runModule("for (;;);", "--watchdog", "1");
   expect(stderr).toMatch(/^--state-machine: cannot load and try .*counter\.ts: .* within 1 s/);
   expect(status).toBe(64);
-}, 120_000);
+});
 
 test("the results are printed even if the recording cannot be saved", () => {
   const args = ["--seed", "1", "--seconds", "1", "--json", "--recording", createDirectory()];
@@ -93,7 +93,7 @@ test("the results are printed even if the recording cannot be saved", () => {
   expect(JSON.parse(stdout)).toMatchObject({ seeds: 1, failed: 0 });
   expect(stderr).toContain("cannot save --recording");
   expect(status).toBe(64);
-}, 120_000);
+});
 
 test("mutants --ordinary reports which bugs of a file are found", () => {
   const file = join(createDirectory(), "bugs.json");
@@ -105,4 +105,4 @@ test("mutants --ordinary reports which bugs of a file are found", () => {
   expect(stdout).toContain("| harmless | none of 1 |");
   expect(stdout).toContain("1 of 2 found (50.0 %) by seeds 1 to 1");
   expect(status).toBe(1);
-}, 120_000);
+});

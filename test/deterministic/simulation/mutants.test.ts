@@ -57,10 +57,10 @@ test("--refresh replaces a stale seed, and drops the seed of a mutant that no lo
   expect([...readSeeds(file)]).toEqual([[mutant.bug, firstSeed]]);
 });
 
-test("each checker is evaluated independently of the others", { timeout: 60_000 }, async () => {
+test("each checker is evaluated independently of the others", async () => {
   const mutant = MUTANTS.find(({ bug }) => bug.startsWith("a reply sets matchIndex"))!;
   using loaded = await loadMutant(mutant);
-  const limits = { oracleSeeds: 20, seedsMax: 20, oraclesMsMax: 60_000, anyMsMax: 60_000 };
+  const limits = { oracleSeeds: 20, seedsMax: 20, oraclesMsMax: Infinity, anyMsMax: Infinity };
   const { first } = runOracles(loaded.sabotage, limits);
   expect([...first.keys()].toSorted()).toEqual([...ORACLES].toSorted());
   // A run that stops at the first violation ends before the reference model detects the bug.
@@ -71,16 +71,12 @@ test("each checker is evaluated independently of the others", { timeout: 60_000 
   );
 });
 
-test(
-  "toTheEnd does not change the trace hash of a run without violations",
-  { timeout: 60_000 },
-  () => {
-    const options = { seed: 1, nodeCount: 5, seconds: 6 };
-    const { traceHash, violations } = simulate({ ...options, toTheEnd: true });
-    expect(violations).toEqual([]);
-    expect(traceHash).toBe(simulate(options).traceHash);
-  },
-);
+test("toTheEnd does not change the trace hash of a run without violations", () => {
+  const options = { seed: 1, nodeCount: 5, seconds: 6 };
+  const { traceHash, violations } = simulate({ ...options, toTheEnd: true });
+  expect(violations).toEqual([]);
+  expect(traceHash).toBe(simulate(options).traceHash);
+});
 
 test("the patches of unreachable mutants still match the source", async () => {
   const unreachable = MUTANTS.filter((mutant) => mutant.unreachable !== undefined);

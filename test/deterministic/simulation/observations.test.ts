@@ -23,24 +23,16 @@ function checkSeed(seed: number, sabotage: Sabotage = {}): readonly string[] {
   return checker.violations.map(({ invariant, explanation }) => `${invariant}: ${explanation}`);
 }
 
-test(
-  "the observation checker reports no violation for a correct cluster",
-  { timeout: 120_000 },
-  () => {
-    for (let seed = 1; seed <= 25; seed += 1) expect(checkSeed(seed)).toEqual([]);
-  },
-);
+test("the observation checker reports no violation for a correct cluster", () => {
+  for (let seed = 1; seed <= 25; seed += 1) expect(checkSeed(seed)).toEqual([]);
+});
 
-test(
-  "the observation checker detects a core that grants votes without checking logs",
-  { timeout: 120_000 },
-  async () => {
-    const blind = MUTANTS.find(({ bug }) => bug.startsWith("votes are given without looking"))!;
-    using loaded = await loadMutant(blind);
-    const found: string[] = [];
-    for (let seed = 1; seed <= 60 && found.length === 0; seed += 1) {
-      found.push(...checkSeed(seed, loaded.sabotage));
-    }
-    expect(found.join()).toMatch(/leader completeness|state-machine safety|log matching/);
-  },
-);
+test("the observation checker detects a core that grants votes without checking logs", async () => {
+  const blind = MUTANTS.find(({ bug }) => bug.startsWith("votes are given without looking"))!;
+  using loaded = await loadMutant(blind);
+  const found: string[] = [];
+  for (let seed = 1; seed <= 60 && found.length === 0; seed += 1) {
+    found.push(...checkSeed(seed, loaded.sabotage));
+  }
+  expect(found.join()).toMatch(/leader completeness|state-machine safety|log matching/);
+});

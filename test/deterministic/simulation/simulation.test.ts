@@ -20,7 +20,7 @@ function expectNoViolation(result: SimulationResult, nodeCount: number, seconds:
 }
 
 describe("deterministic simulation", () => {
-  test("100 simulated runs of 20 seconds violate no invariant", { timeout: 300_000 }, () => {
+  test("100 simulated runs of 20 seconds violate no invariant", () => {
     const kinds = new Set<string>();
     const reached = new Set<string>();
     let committed = 0;

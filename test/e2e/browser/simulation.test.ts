@@ -47,34 +47,30 @@ beforeAll(async () => {
   ]);
   bundle = built.outputFiles[0]!.text;
   browser = launched;
-}, 120_000);
+});
 afterAll(async () => {
   await browser?.close();
 });
 
-test(
-  "a seed produces the same trace in Node.js and in Chromium",
-  { timeout: 120_000 },
-  async () => {
-    const page = await browser.newPage();
-    await page.addScriptTag({ content: bundle });
-    for (const config of CONFIGS) {
-      const inBrowser = await page.evaluate(
-        (options) =>
-          (
-            globalThis as unknown as {
-              traceOf(config: object): { traceHash: string; eventCount: number };
-            }
-          ).traceOf(options),
-        config,
-      );
-      const { traceHash, eventCount } = simulate(config);
-      expect(inBrowser, `seed ${config.seed}`).toEqual({ traceHash, eventCount });
-      expect(eventCount).toBeGreaterThan(1000);
-    }
-    await page.close();
-  },
-);
+test("a seed produces the same trace in Node.js and in Chromium", async () => {
+  const page = await browser.newPage();
+  await page.addScriptTag({ content: bundle });
+  for (const config of CONFIGS) {
+    const inBrowser = await page.evaluate(
+      (options) =>
+        (
+          globalThis as unknown as {
+            traceOf(config: object): { traceHash: string; eventCount: number };
+          }
+        ).traceOf(options),
+      config,
+    );
+    const { traceHash, eventCount } = simulate(config);
+    expect(inBrowser, `seed ${config.seed}`).toEqual({ traceHash, eventCount });
+    expect(eventCount).toBeGreaterThan(1000);
+  }
+  await page.close();
+});
 
 const ACTIONS: readonly TimedAction[] = [
   { atUs: 1_000_000, action: { kind: "load", requestsPerSecond: 40 } },

@@ -42,7 +42,7 @@ beforeAll(async () => {
   const tokens = ["--token-file", tokenFile, "--agent-token-file", tokenFile];
   const args = [attach, cluster.member(2).address, "--port", "0", ...tlsFlags, ...tokens];
   webUi = await playgroundOf(startChildProcess(process.execPath, args));
-}, 240_000);
+});
 
 afterAll(async () => {
   if (agentRunning !== undefined) await stopChildProcess(agentRunning);

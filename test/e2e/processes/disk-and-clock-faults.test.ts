@@ -1,7 +1,8 @@
 /** Tests injected disk and clock faults on real node processes. */
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { nodeById, type ClusterNode } from "@raftarium/observer";
-import type { NodeStatus } from "./playground.ts";
+import { NodeClient } from "./node-client.ts";
+import { base64Of, type NodeStatus } from "./playground.ts";
 import { eventually, retryOn } from "./spawn.ts";
 import { startStablePlayground, type StablePlayground } from "./stable-playground.ts";
 
@@ -33,6 +34,16 @@ async function follower(): Promise<NodeStatus> {
   const found = (await playground.nodes()).find(({ id }) => id !== leader.id);
   if (found === undefined) throw new Error("expected a follower");
   return found;
+}
+
+/**
+ * Puts a key at a node's own port. A new leader with a full disk holds writes for one election timeout
+ * before it transfers leadership, which is longer than the playground waits for a response.
+ */
+async function putAt({ address }: NodeStatus, key: string, value: string): Promise<void> {
+  const client = new NodeClient(address);
+  const request = { key: base64Of(key), value: base64Of(value) };
+  await client.kv("Put", request, { timeoutMs: 60_000 }).finally(() => client.close());
 }
 
 test("an injected disk delay slows fsync until the fault is cleared", async () => {
@@ -74,7 +85,7 @@ test("a leader with an injected full disk transfers leadership, and writes conti
   await playground.call("SetDisk", { nodeId: leader.id, full: true });
   const big = "x".repeat(1_000_000);
   await retryOn(/leader changed|transfer/, "the leader to step down", async () => {
-    await playground.put("big", big);
+    await putAt(leader, "big", big);
     return (await playground.nodes()).some(({ term }) => term !== leader.term);
   });
   const next = await playground.successor();
@@ -86,12 +97,13 @@ test("a leader with an injected full disk transfers leadership, and writes conti
 });
 
 test("the cluster rejects writes while all disks are full and accepts them once space is available", async () => {
+  const leader = await playground.leader();
   const ids = [1, 2, 3];
   for (const nodeId of ids) await playground.call("SetDisk", { nodeId, full: true });
   const big = "x".repeat(1_000_000);
   // Writes can still succeed until the preallocated space is used up.
   const errorMessage = await eventually("a write is rejected", () =>
-    playground.put("big", big).then(
+    putAt(leader, "big", big).then(
       () => undefined,
       (error: Error) => error.message,
     ),
@@ -100,7 +112,7 @@ test("the cluster rejects writes while all disks are full and accepts them once 
   expect(await playground.get("big")).toBe(big);
   for (const nodeId of ids) await playground.call("SetDisk", { nodeId });
   await retryOn(/space exceeded/, "writes succeed again", async () => {
-    await playground.put("big", "small");
+    await putAt(leader, "big", "small");
     return true;
   });
   expect(await playground.get("big")).toBe("small");

@@ -43,7 +43,7 @@ async function startSharedKeyClients(name: string): Promise<SharedKeyClients> {
 
 describe("durability and linearizability under load", () => {
   test("no acknowledged write is lost and the history is linearizable when the leader is killed repeatedly", async () => {
-    const writers = new Writers(playground, "kill", 8);
+    const writers = new Writers(playground, "kill", 8, 50);
     const clients = await startSharedKeyClients("kill");
     await writers.waitForWrites(50);
     await clients.waitForOperations(30);
@@ -64,7 +64,7 @@ describe("durability and linearizability under load", () => {
   });
 
   test("no acknowledged write is lost and the history is linearizable when a deposed leader resumes with reads queued", async () => {
-    const writers = new Writers(playground, "pause", 8);
+    const writers = new Writers(playground, "pause", 8, 50);
     const clients = await startSharedKeyClients("pause");
     await writers.waitForWrites(50);
     await clients.waitForOperations(30);
@@ -93,7 +93,7 @@ describe("durability and linearizability under load", () => {
   });
 
   test("no acknowledged write is lost and the history is linearizable when the leader is partitioned into a minority", async () => {
-    const writers = new Writers(playground, "cut", 8);
+    const writers = new Writers(playground, "cut", 8, 50);
     const clients = await startSharedKeyClients("cut");
     await writers.waitForWrites(50);
     await clients.waitForOperations(30);

@@ -78,6 +78,7 @@ export class OperatedCluster implements WriterStore {
       );
     }
     const writers = cluster.startWriters("load");
+    await writers.waitForWrites(LIMITS.snapshotEntries);
     const hasSnapshot = (id: number): boolean =>
       readdirSync(join(cluster.folder, `node-${id}`)).some((name) => /^snapshot-\d+$/.test(name));
     await eventually("a snapshot on every node", () => [1, 2, 3].every(hasSnapshot));

@@ -8,8 +8,8 @@ export interface WriterStore {
   get(key: string): Promise<string | null>;
 }
 
-/** The delay between two writes of one writer. */
-const WRITE_DELAY_MS = 50;
+/** The delay between two writes of one writer while the test waits for writes. */
+const AWAITED_DELAY_MS = 20;
 
 /** The number of concurrent readers that verify the acknowledged writes at the end. */
 const READER_COUNT = 8;
@@ -19,8 +19,15 @@ export class Writers {
   readonly #store: WriterStore;
   readonly #stopping = new AbortController();
   readonly #loops: Promise<void>[];
+  readonly #delayMs: number;
+  #awaitedCount = 0;
 
-  constructor(store: WriterStore, prefix: string, count: number) {
+  /**
+   * @param delayMs the delay between two writes at other times. At a high rate, a slow host gets more
+   *   work the longer its nodes take to start.
+   */
+  constructor(store: WriterStore, prefix: string, count: number, delayMs = 300) {
+    this.#delayMs = delayMs;
     this.#store = store;
     this.#loops = Array.from({ length: count }, (_, index) => this.#write(`${prefix}-${index}`));
   }
@@ -28,20 +35,22 @@ export class Writers {
   async #write(name: string): Promise<void> {
     for (let round = 0; !this.#stopping.signal.aborted; round += 1) {
       const key = `${name}-${round}`;
+      let delayMs = this.#delayMs;
       try {
         await this.#store.put(key, `value of ${key}`);
         this.acknowledged.set(key, `value of ${key}`);
+        if (this.acknowledged.size < this.#awaitedCount) delayMs = AWAITED_DELAY_MS;
       } catch {
         // The write failed or has an unknown outcome, so it does not have to be durable.
       }
-      // Leave CPU time for nodes that are starting or holding an election.
-      await new Promise((resolve) => setTimeout(resolve, WRITE_DELAY_MS));
+      await new Promise((resolve) => setTimeout(resolve, delayMs));
     }
   }
 
   /** Waits until `count` more writes have been acknowledged. */
   waitForWrites(count: number): Promise<true> {
     const goal = this.acknowledged.size + count;
+    this.#awaitedCount = goal;
     return eventually(`${count} more acknowledged writes`, () => this.acknowledged.size >= goal);
   }
 

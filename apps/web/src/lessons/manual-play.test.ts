@@ -20,7 +20,6 @@ import { COMMAND_SUCCEEDED, type ClusterCommands } from "../commands/types.ts";
 import { cutBetween } from "../stage/cut-between.ts";
 import { nodeActionsOf } from "../stage/node-actions.ts";
 
-const SLOW = { timeout: 120_000 };
 const TURNS_MAX = 2000;
 
 /** A student who operates the controls of the web UI. */
@@ -299,18 +298,18 @@ describe.each(PLAIN_RUNS)("lesson $lesson.name", ({ lesson, controls }) => {
   const applicable = (ways: Record<string, Way>) =>
     Object.entries(ways).filter(([, { applies }]) => !applies || controls.some(applies));
 
-  test.each(applicable(CORRECT_WAYS))("can be completed %s", SLOW, (_, way) => {
+  test.each(applicable(CORRECT_WAYS))("can be completed %s", (_, way) => {
     expect([...take(lesson, () => way).user.obstacles]).toEqual([]);
   });
 
-  test.each(applicable(MISTAKES))("guides a user who %s", SLOW, (_, mistake) => {
+  test.each(applicable(MISTAKES))("guides a user who %s", (_, mistake) => {
     const { user } = take(lesson, () => once(mistake));
     // The generic explanation appears only after a long wait, so each known mistake must get a
     // specific one.
     expect([...user.obstacles].filter((text) => text.includes("should have"))).toEqual([]);
   });
 
-  test("'Do it for me' finishes a step after the user's first action", SLOW, () => {
+  test("'Do it for me' finishes a step after the user's first action", () => {
     const repeated: string[] = [];
     take(lesson, () => (user, control) => {
       user.use(control);
@@ -326,13 +325,13 @@ describe.each(PLAIN_RUNS)("lesson $lesson.name", ({ lesson, controls }) => {
   });
 });
 
-test.each(Object.entries(CORRECT_WAYS))("Figure 8 loses the pear when taken %s", SLOW, (_, way) => {
+test.each(Object.entries(CORRECT_WAYS))("Figure 8 loses the pear when taken %s", (_, way) => {
   const { results } = take(lessonNamed("figure-8"), () => way);
   expect(results[4]).toContain("overwrote the pear");
   expect(results[5]).toContain("the pear stays");
 });
 
-test("every pattern in CLAIMS matches a result text of some lesson", SLOW, () => {
+test("every pattern in CLAIMS matches a result text of some lesson", () => {
   const results = PLAIN_RUNS.flatMap((run) => run.results).join("\n");
   expect(CLAIMS.filter(([pattern]) => !pattern.test(results))).toEqual([]);
 });

@@ -40,7 +40,7 @@ function tinyContendedHistory(rng: Rng): readonly Operation[] {
   return pickRandom(corruptions, rng)(generateContendedHistory(shape, rng), rng);
 }
 
-test("the verdict on tiny contended histories matches brute force", { timeout: 60_000 }, () => {
+test("the verdict on tiny contended histories matches brute force", () => {
   let illegal = 0;
   for (let seed = 1; seed <= 3000; seed += 1) {
     const history = tinyContendedHistory(createRng(seed));
@@ -99,7 +99,7 @@ describe.each<readonly [string, ContentionShape, number]>([
   ],
   ["a quarter unknown", { ...FIFTY_CLIENTS_ONE_KEY, unknown: 25, pace: "ends" }, 250_000],
   ["a hundred values", { ...FIFTY_CLIENTS_ONE_KEY, values: 100, puts: 25, cas: 30 }, 320_000],
-])("500 operations of 50 clients: %s", { timeout: 60_000 }, (_, shape, visitedMax) => {
+])("500 operations of 50 clients: %s", (_, shape, visitedMax) => {
   test("linearizable contended histories pass within the configuration limit", () => {
     let visited = 0;
     for (let seed = 1; seed <= 3; seed += 1) {
@@ -124,4 +124,4 @@ test("a history of mostly cas operations is linearized with a larger budget", ()
   const history = generateHistory(mostlySwaps, createRng(11));
   const result = checkLinearizable(history, { budget: 2_500_000 });
   expect(result.verdict).toBe("ok");
-}, 60_000);
+});

@@ -113,7 +113,7 @@ describe.each([
   ["one value and many unknown outcomes", { ...tiny, values: 1, unknownOneIn: 2 }, false],
   ["mostly cas, half with unknown outcome", swaps, false],
   ["two keys connected by transactions", { ...tiny, keys: 2 }, true],
-] as const)("the search, %s", { timeout: 60_000 }, (_, shape, isJoined) => {
+] as const)("the search, %s", (_, shape, isJoined) => {
   test("the beam search agrees with brute force on tiny histories", () => {
     let illegal = 0;
     for (let seed = 1; seed <= SEEDS; seed += 1) {
@@ -138,7 +138,6 @@ test.each([5, 20])(
     expect(verdict).toBe("ok");
     expectOrder(group!, order, values);
   },
-  30_000,
 );
 
 test.each([

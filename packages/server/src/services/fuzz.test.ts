@@ -96,7 +96,7 @@ async function send(
   });
 }
 
-test("the node survives arbitrary requests to every method", { timeout: 120_000 }, async () => {
+test("the node survives arbitrary requests to every method", async () => {
   await using node = await serveScriptedNode(1);
   await callUnary(node.client, SessionService.method.openSession, {});
   const methods = node.services.descriptors.flatMap((service) => service.methods);

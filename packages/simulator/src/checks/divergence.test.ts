@@ -81,22 +81,18 @@ function createCompactingKv(...options: Parameters<typeof createKv>): KvMachine 
   return kv;
 }
 
-test(
-  "a run that ends with different states reports where they diverged",
-  { timeout: 60_000 },
-  () => {
-    const snapshots = { snapshotEntries: 8, trailingEntries: 0, historyRevisionsMax: 400 };
-    const crashes = { kind: "crash", intervalUs: 900_000, durationUs: 50_000 } as const;
-    const overrides = { ...snapshots, clientCount: 2, restUs: 200_000, faults: [crashes] };
-    let explanation = "";
-    // With some seeds, a read exposes the bug before the run ends.
-    for (let seed = 1; seed <= 30 && !explanation.includes("diverges"); seed += 1) {
-      const options = { seed, nodeCount: 3, seconds: 6, overrides, checksCauses: false };
-      const { violation } = simulate({ ...options, sabotage: { createKv: createCompactingKv } });
-      explanation = violation?.explanation ?? "";
-    }
-    expect(explanation).toMatch(
-      /diverges from node \d at index \d+, [\d.]+ s: the compacted revision is \d+ instead of/,
-    );
-  },
-);
+test("a run that ends with different states reports where they diverged", () => {
+  const snapshots = { snapshotEntries: 8, trailingEntries: 0, historyRevisionsMax: 400 };
+  const crashes = { kind: "crash", intervalUs: 900_000, durationUs: 50_000 } as const;
+  const overrides = { ...snapshots, clientCount: 2, restUs: 200_000, faults: [crashes] };
+  let explanation = "";
+  // With some seeds, a read exposes the bug before the run ends.
+  for (let seed = 1; seed <= 30 && !explanation.includes("diverges"); seed += 1) {
+    const options = { seed, nodeCount: 3, seconds: 6, overrides, checksCauses: false };
+    const { violation } = simulate({ ...options, sabotage: { createKv: createCompactingKv } });
+    explanation = violation?.explanation ?? "";
+  }
+  expect(explanation).toMatch(
+    /diverges from node \d at index \d+, [\d.]+ s: the compacted revision is \d+ instead of/,
+  );
+});

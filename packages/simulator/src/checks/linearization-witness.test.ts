@@ -79,23 +79,19 @@ const operation = fc
     outcome,
   }));
 
-test(
-  "the linearizability search accepts every history that isWitness accepts",
-  { timeout: 30_000 },
-  () => {
-    let proven = 0;
-    fc.assert(
-      fc.property(fc.array(fc.tuple(operation, fc.nat(9)), { maxLength: 5 }), (samples) => {
-        const witness = samples.map(([each, at]): OrderedOperation => {
-          const happens = each.outcome === "ok" || (each.outcome === "unknown" && at < 5);
-          return { operation: each, order: happens ? at : null };
-        });
-        if (!isWitness(witness)) return;
-        proven += 1;
-        expect(checkLinearizable(witness.map((each) => each.operation)).verdict).toBe("ok");
-      }),
-      { numRuns: 20_000 },
-    );
-    expect(proven).toBeGreaterThan(1000);
-  },
-);
+test("the linearizability search accepts every history that isWitness accepts", () => {
+  let proven = 0;
+  fc.assert(
+    fc.property(fc.array(fc.tuple(operation, fc.nat(9)), { maxLength: 5 }), (samples) => {
+      const witness = samples.map(([each, at]): OrderedOperation => {
+        const happens = each.outcome === "ok" || (each.outcome === "unknown" && at < 5);
+        return { operation: each, order: happens ? at : null };
+      });
+      if (!isWitness(witness)) return;
+      proven += 1;
+      expect(checkLinearizable(witness.map((each) => each.operation)).verdict).toBe("ok");
+    }),
+    { numRuns: 20_000 },
+  );
+  expect(proven).toBeGreaterThan(1000);
+});

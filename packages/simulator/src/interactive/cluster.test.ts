@@ -128,29 +128,25 @@ test("an invariant violation is reported to observers", () => {
   expect(broken).toContain("election safety");
 });
 
-test(
-  "the timing action changes the heartbeat rate, and the load action generates writes",
-  { timeout: 30_000 },
-  () => {
-    const sim = new ObservedCluster().run(2);
-    const heartbeats = (): number => {
-      const from = sim.observations.length;
-      const observed = sim.run(2).observations.slice(from);
-      return observed.filter(
-        ({ body }) =>
-          body.kind === "message-sent" && body.message.kind === "heartbeat" && !body.message.reply,
-      ).length;
-    };
-    const before = heartbeats();
-    const timing = { heartbeatMs: 100, electionTimeoutMinMs: 1000, electionTimeoutMaxMs: 2000 };
-    expect(sim.act({ kind: "timing", timing })).toEqual(DONE);
-    expect(heartbeats() / before).toBeCloseTo(0.5, 1);
-    sim.act({ kind: "load", requestsPerSecond: 50 });
-    const load = sim.run(3).view.load;
-    expect(load).toMatchObject({ requestsPerSecond: 50, failedPerSecond: 0 });
-    expect(Math.abs(load!.answeredPerSecond - 50)).toBeLessThan(4);
-  },
-);
+test("the timing action changes the heartbeat rate, and the load action generates writes", () => {
+  const sim = new ObservedCluster().run(2);
+  const heartbeats = (): number => {
+    const from = sim.observations.length;
+    const observed = sim.run(2).observations.slice(from);
+    return observed.filter(
+      ({ body }) =>
+        body.kind === "message-sent" && body.message.kind === "heartbeat" && !body.message.reply,
+    ).length;
+  };
+  const before = heartbeats();
+  const timing = { heartbeatMs: 100, electionTimeoutMinMs: 1000, electionTimeoutMaxMs: 2000 };
+  expect(sim.act({ kind: "timing", timing })).toEqual(DONE);
+  expect(heartbeats() / before).toBeCloseTo(0.5, 1);
+  sim.act({ kind: "load", requestsPerSecond: 50 });
+  const load = sim.run(3).view.load;
+  expect(load).toMatchObject({ requestsPerSecond: 50, failedPerSecond: 0 });
+  expect(Math.abs(load!.answeredPerSecond - 50)).toBeLessThan(4);
+});
 
 test("two nodes that time out together after a leader crash split the vote", () => {
   const sim = new ObservedCluster().run(3);
@@ -214,7 +210,7 @@ function runScenario(seed: number, scenario: typeof SCENARIO): ObservedCluster {
   return sim.run(3);
 }
 
-describe("determinism", { timeout: 30_000 }, () => {
+describe("determinism", () => {
   const first = runScenario(7, SCENARIO);
 
   test("the same seed and actions produce identical observations and trace hashes", () => {

@@ -45,29 +45,25 @@ function copyOf(cluster: SimulatedCluster): ClusterCopy {
 }
 
 describe("a copied cluster", () => {
-  test(
-    "a copied cluster has the same state as the original under load, crashes and elections",
-    { timeout: 60_000 },
-    () => {
-      const rng = createRng(1);
-      const { cluster, violations } = createCluster();
-      cluster.act({ kind: "load", requestsPerSecond: 60 });
-      for (let round = 0; round < 6; round += 1) {
-        const nodeId = rng.integer(1, 5);
-        const kind = rng.happens(0.5) ? "crash" : "campaign";
-        cluster.act({ kind, nodeId });
-        cluster.run(cluster.nowUs + rng.integer(1000, 1_500_000));
-        const copy = copyOf(cluster);
-        const other = createCluster(copy);
-        other.cluster.run(COPY_RESTORED_US);
-        expect(comparable(copyOf(other.cluster))).toEqual(comparable(copy));
-        other.cluster.run(1_500_000);
-        expect(other.violations).toEqual([]);
-        if (kind === "crash") cluster.act({ kind: "restart", nodeId });
-      }
-      expect(violations).toEqual([]);
-    },
-  );
+  test("a copied cluster has the same state as the original under load, crashes and elections", () => {
+    const rng = createRng(1);
+    const { cluster, violations } = createCluster();
+    cluster.act({ kind: "load", requestsPerSecond: 60 });
+    for (let round = 0; round < 6; round += 1) {
+      const nodeId = rng.integer(1, 5);
+      const kind = rng.happens(0.5) ? "crash" : "campaign";
+      cluster.act({ kind, nodeId });
+      cluster.run(cluster.nowUs + rng.integer(1000, 1_500_000));
+      const copy = copyOf(cluster);
+      const other = createCluster(copy);
+      other.cluster.run(COPY_RESTORED_US);
+      expect(comparable(copyOf(other.cluster))).toEqual(comparable(copy));
+      other.cluster.run(1_500_000);
+      expect(other.violations).toEqual([]);
+      if (kind === "crash") cluster.act({ kind: "restart", nodeId });
+    }
+    expect(violations).toEqual([]);
+  });
 
   test("a session can start from a copied cluster, but cannot branch before the time of the copy", () => {
     const { cluster } = createCluster();

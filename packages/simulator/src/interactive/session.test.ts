@@ -114,9 +114,7 @@ test("while time is frozen, going back to an earlier display time excludes the a
   expect(leaderOf(driver.view)?.nodeId).toBe(leader.nodeId);
 });
 
-const BUSY = { timeout: 30_000 };
-
-test("a session under load samples messages without reporting observations as lost", BUSY, () => {
+test("a session under load samples messages without reporting observations as lost", () => {
   const fast = { speed: 1, frozen: false };
   const driver = new SessionDriver().begin(RUN, "leader", fast).wait(1);
   const count = (): number =>

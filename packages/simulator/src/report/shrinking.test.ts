@@ -6,31 +6,27 @@ import { simulate } from "../fuzz/simulation.ts";
 import type { SimulationOptions } from "../fuzz/simulation.ts";
 import { acknowledgeEarly } from "../testing/early-ack-storage.ts";
 
-test(
-  "replaying the injected faults as a schedule reproduces the trace hash",
-  { timeout: 120_000 },
-  () => {
-    let faults = 0;
-    let changedRuns = 0;
-    for (let seed = 1; seed <= 6; seed += 1) {
-      const options: SimulationOptions = { seed, nodeCount: 5, seconds: 8 };
-      const original = simulate(options);
-      // Some seeds inject no faults.
-      if (original.schedule.length === 0) continue;
-      faults += original.schedule.length;
-      const replayed = simulate({ ...options, schedule: original.schedule });
-      expect(replayed.traceHash).toBe(original.traceHash);
-      const none = simulate({ ...options, schedule: [] });
-      // A fault may have no effect, such as a disk trap whose operation the node never performs.
-      if (none.traceHash !== original.traceHash) changedRuns += 1;
-      expect(none.violation).toBeNull();
-    }
-    expect(faults).toBeGreaterThan(20);
-    expect(changedRuns).toBeGreaterThan(2);
-  },
-);
+test("replaying the injected faults as a schedule reproduces the trace hash", () => {
+  let faults = 0;
+  let changedRuns = 0;
+  for (let seed = 1; seed <= 6; seed += 1) {
+    const options: SimulationOptions = { seed, nodeCount: 5, seconds: 8 };
+    const original = simulate(options);
+    // Some seeds inject no faults.
+    if (original.schedule.length === 0) continue;
+    faults += original.schedule.length;
+    const replayed = simulate({ ...options, schedule: original.schedule });
+    expect(replayed.traceHash).toBe(original.traceHash);
+    const none = simulate({ ...options, schedule: [] });
+    // A fault may have no effect, such as a disk trap whose operation the node never performs.
+    if (none.traceHash !== original.traceHash) changedRuns += 1;
+    expect(none.violation).toBeNull();
+  }
+  expect(faults).toBeGreaterThan(20);
+  expect(changedRuns).toBeGreaterThan(2);
+});
 
-test("shrinking reduces a failure to a minimal set of faults", { timeout: 120_000 }, () => {
+test("shrinking reduces a failure to a minimal set of faults", () => {
   const options: SimulationOptions = {
     seed: 2,
     nodeCount: 5,
@@ -59,6 +55,6 @@ test("shrinking reduces a failure to a minimal set of faults", { timeout: 120_00
   }
 });
 
-test("shrink returns null for a run without a violation", { timeout: 60_000 }, () => {
+test("shrink returns null for a run without a violation", () => {
   expect(shrink({ seed: 1, nodeCount: 3, seconds: 2 })).toBeNull();
 });
