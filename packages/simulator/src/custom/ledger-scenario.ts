@@ -23,6 +23,7 @@ const DAY_MS = 86_400_000;
 const ACTION_US = 1_000_000;
 /** The time for a repair or a comparison, in which several requests to lost peers may time out. */
 const PATIENCE_US = 30_000_000;
+const BUGS = ["other amount", "accepts refunds", "rejects payments"] as const;
 const FIRST_RELEASE: LedgerRelease = {
   version: 1,
   isRefactored: false,
@@ -40,6 +41,8 @@ export class LedgerScenario implements MachineScenario {
   readonly #base: LedgerRelease;
   /** The nodes that may get a faulty release. */
   readonly #faultyIds: readonly number[];
+  /** If true, the bugs end without a restart, whose replay would often make a repair unnecessary. */
+  readonly #areBugsTransient: boolean;
   /** The highest version that a leader has proposed. No rollback goes below it. */
   #versionMin = 1;
   #targetVersion = 1;
@@ -60,6 +63,10 @@ export class LedgerScenario implements MachineScenario {
     };
     this.#faultyIds = rng.pick([[], [1], [2], [1, 2, 3, 4, 5]]);
     this.#clock = { nodeId: rng.integer(1, 3), skewMs: 0, wasUnchecked: false };
+    this.#areBugsTransient = rng.happens(0.6);
+    for (const nodeId of this.#faultyIds) {
+      if (rng.happens(0.5)) this.#releases.set(nodeId, { ...this.#base, bug: rng.pick(BUGS) });
+    }
   }
 
   start(run: RunContext, hosts: ReplicaHosts): void {
@@ -88,7 +95,8 @@ export class LedgerScenario implements MachineScenario {
     const usable = migration === "throws" ? 1 : version;
     this.#usable.set(serverId, usable);
     this.#offered.set(nodeId, Math.max(usable, this.#offered.get(nodeId) ?? 1));
-    return { machine: createLedger({ ...release, version, migration }), isDefined: true };
+    const machine = createLedger({ ...release, version, migration }, () => !this.#isStopped);
+    return { machine, isDefined: true };
   }
 
   onStarted(process: ReplicaProcess): void {
@@ -122,6 +130,7 @@ export class LedgerScenario implements MachineScenario {
   stop(): void {
     this.#isStopped = true;
     this.#clock.skewMs = 0;
+    if (this.#areBugsTransient) return;
     for (const [nodeId, { bug }] of this.#releases)
       if (bug !== null) this.#deploy(nodeId, { bug: null });
   }
@@ -186,8 +195,7 @@ export class LedgerScenario implements MachineScenario {
     else if (action === "clock") this.#clock.skewMs = rng.pick([0, -DAY_MS, 365 * DAY_MS]);
     else if (action === "repair") this.#repairAll(this.#run.fleet.all);
     else if (this.#faultyIds.length > 0) {
-      const bug = rng.pick(["other amount", "accepts refunds", "rejects payments"] as const);
-      this.#deploy(rng.pick(this.#faultyIds), { bug });
+      this.#deploy(rng.pick(this.#faultyIds), { bug: rng.pick(BUGS) });
     }
   }
 

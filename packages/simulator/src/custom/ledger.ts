@@ -31,17 +31,18 @@ export interface Ledger {
 
 const initial = (): Ledger => ({ bookings: new Map(), last: null, migrationCount: 0 });
 
-export function createLedger({
-  version,
-  isRefactored,
-  bug,
-  migration,
-}: LedgerRelease): DefinedStateMachine {
+/** @param isBugTriggered returns false while the environment hides the release's bug */
+export function createLedger(
+  release: LedgerRelease,
+  isBugTriggered: () => boolean,
+): DefinedStateMachine {
+  const { version, isRefactored, migration } = release;
   const apply = (
     state: Ledger,
     { id, amount: given }: LedgerCommand,
     { timeMs: atMs }: ApplyContext,
   ): number => {
+    const bug = isBugTriggered() ? release.bug : null;
     const isRefused =
       given < 0 ? bug !== "accepts refunds" : bug === "rejects payments" && given === 1;
     if (isRefused) throw new Error(isRefactored ? "refused" : "invalid amount");
