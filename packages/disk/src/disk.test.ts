@@ -209,7 +209,7 @@ describe("the data directory", () => {
     first.kill("SIGKILL");
     await once(first, "exit");
     (await openDirectory(directory)).unlock();
-  }, 60_000);
+  });
 
   // A user namespace lets an ordinary user create the other namespaces.
   const user = process.getuid?.() === 0 ? [] : ["--user", "--map-current-user"];
@@ -227,7 +227,7 @@ describe("the data directory", () => {
     await expect
       .poll(async () => (await openDirectory(directory)).unlock(), DEADLINE)
       .toBe(undefined);
-  }, 60_000);
+  });
 
   test("openDisk fails with LOCKED while a process of the first release holds its socket lock", async ({
     skip,

@@ -180,7 +180,7 @@ describe("power loss after every disk operation", () => {
       }
     });
     expect(crashCount).toBeGreaterThan(200);
-  }, 60_000);
+  });
 
   test("kill -9 after any disk operation loses no acknowledged write", () => {
     runPlan(plans[3]!, (rig, script) => {

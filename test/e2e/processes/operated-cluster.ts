@@ -39,8 +39,16 @@ const LARGE_VALUE = randomBytes(50_000).toString("hex");
 const LARGE_VALUE_COUNT = 20;
 /** The errors of a node that is starting or has no leader. The codes are gRPC's. */
 const UNAVAILABLE = /"code": ?(4|14)\b|fetch failed|TimeoutError/;
-/** The guides tell an operator to repeat a rejected change, whatever the reason. */
-const ANY_ERROR = /./;
+/** The errors after which the guides tell an operator to repeat a command. */
+const TEMPORARY = new RegExp(
+  [
+    UNAVAILABLE.source,
+    "unavailable|deadline_exceeded|no leader|not leader",
+    "not enough started members|in sync with leader",
+  ].join("|"),
+);
+/** The errors of a node whose log lacks the previous change, or has an uncommitted attempt at this one. */
+const OTHER_MEMBERSHIP = /member not found|URLs already exists|can only promote a learner/;
 
 async function post<Result>(address: string, path: string, body: object): Promise<Result> {
   const request = { method: "POST", body: JSON.stringify(body), signal: AbortSignal.timeout(5000) };
@@ -129,11 +137,11 @@ export class OperatedCluster implements WriterStore {
     return command.output();
   }
 
-  /** Runs a client command until it succeeds, because the guides say to retry a rejected change. */
+  /** Runs a client command until it has no temporary error. */
   async client(...args: string[]): Promise<void> {
     const endpoints = [...this.#running.values()].map(({ file }) => file.address).join();
     const command = ["client", "--endpoints", endpoints, ...args];
-    await retryOn(ANY_ERROR, args.join(" "), () => this.raftarium(...command).then(() => true));
+    await retryOn(TEMPORARY, args.join(" "), () => this.raftarium(...command).then(() => true));
   }
 
   /** Adds a learner with an empty data directory, starts it and promotes it. */
@@ -153,13 +161,11 @@ export class OperatedCluster implements WriterStore {
     body: object,
     isDone: (members: PeerAddresses) => boolean,
   ): Promise<void> {
-    let failure: unknown;
-    await retryOn(ANY_ERROR, `member ${method} ${JSON.stringify(body)}`, async () => {
-      await post(this.#nextAddress(), `cluster/member/${method}`, body).catch(
-        (error) => (failure = error),
-      );
-      if (isDone(await this.members())) return true;
-      throw failure;
+    await retryOn(TEMPORARY, `member ${method} ${JSON.stringify(body)}`, async () => {
+      await post(this.#nextAddress(), `cluster/member/${method}`, body).catch((error) => {
+        if (!OTHER_MEMBERSHIP.test(String(error))) throw error;
+      });
+      return isDone(await this.members());
     });
   }
 

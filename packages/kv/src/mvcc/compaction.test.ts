@@ -106,5 +106,5 @@ describe("compaction", () => {
     expect(kv.stats().revision).toBe(200_001);
     expect(versionsMax).toBeLessThan(10_000 + 4000);
     expect(kv.stats().byteCount).toBeLessThan(14_000 * 120);
-  }, 120_000);
+  });
 });

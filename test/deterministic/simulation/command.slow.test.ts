@@ -76,7 +76,7 @@ describe("a core that grants votes without checking the candidate's log", () => 
     const failed = [...result.output.matchAll(/^seed (\d+) violates /gm)].map(([, each]) => each!);
     seed = failed.toSorted((left, right) => Number(left) - Number(right))[0] ?? "none";
     replay = `--seed ${seed} --nodes 3 --seconds 5 --explain`;
-  }, 60_000);
+  });
 
   test("simulate exits with 1 and reports each failing seed with its invariant, time and replay command", () => {
     expect(result.exitCode).toBe(1);
