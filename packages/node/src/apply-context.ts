@@ -72,6 +72,28 @@ export class EntryContext implements ApplyContext {
   }
 }
 
+/**
+ * The context that a defined state machine gets. The state can store it as a plain object, without
+ * `random`. Hiding that field with `Object.defineProperty` would cost as much as decoding the command.
+ */
+export class StorableContext implements ApplyContext {
+  readonly index: number;
+  readonly term: number;
+  readonly timeMs: number;
+  readonly #source: ApplyContext;
+
+  constructor(source: ApplyContext) {
+    this.index = source.index;
+    this.term = source.term;
+    this.timeMs = source.timeMs;
+    this.#source = source;
+  }
+
+  get random(): SeededRandom {
+    return this.#source.random;
+  }
+}
+
 /** Logged commands depend on these numbers, so no release may change how they are derived. */
 function seededRandom(seed: number): SeededRandom {
   let source: ReturnType<typeof createRandom> | undefined;

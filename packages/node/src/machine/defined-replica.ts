@@ -2,7 +2,7 @@
  * One replica of a `defineStateMachine` definition: a byte-level `StateMachine` that runs the
  * cluster's current version of it.
  */
-import { EntryContext, type ApplyContext } from "../apply-context.ts";
+import { EntryContext, StorableContext, type ApplyContext } from "../apply-context.ts";
 import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import type { Applied, StateMachine } from "../ports.ts";
 import { CHANGED_CHECKSUM, REJECTED_CHECKSUM, UNCHANGED_CHECKSUM } from "../replica/checksums.ts";
@@ -246,13 +246,16 @@ export function createReplica(latest: Spec): DefinedStateMachine & VersionedMach
  */
 function contextFor(context: ApplyContext & Partial<EntryContext>): ApplyContext {
   context.rewind?.();
-  const { index, term, timeMs, random, clusterVersion = LATEST_CLUSTER_VERSION } = context;
+  const { clusterVersion = LATEST_CLUSTER_VERSION } = context;
   if (clusterVersion === CLUSTER_VERSION.timestamps) return context;
-  const plain = Object.defineProperty({ index, term, timeMs }, "random", { value: random });
-  if (clusterVersion === CLUSTER_VERSION.plain) {
-    Object.defineProperties(plain, { term: { enumerable: false }, timeMs: { enumerable: false } });
-  }
-  return plain as ApplyContext;
+  if (clusterVersion !== CLUSTER_VERSION.plain) return new StorableContext(context);
+  const { index, term, timeMs, random } = context;
+  const hidden = {
+    term: { value: term, writable: true },
+    timeMs: { value: timeMs, writable: true },
+    random: { value: random },
+  };
+  return Object.defineProperties({ index }, hidden) as ApplyContext;
 }
 
 const versionOf = ({ version = 1 }: Spec): number => version;

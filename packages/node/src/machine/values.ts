@@ -4,6 +4,7 @@
  * replica that restored a snapshot behaves like one that applied every command.
  */
 /* oxlint-disable no-restricted-globals -- Dates are data here, and the clock is never read. */
+import { StorableContext } from "../apply-context.ts";
 
 /** The kinds of object. A dictionary is an object without a prototype. */
 export type ObjectKind = "object" | "dictionary" | "array" | "map" | "set" | "date" | "bytes";
@@ -23,6 +24,7 @@ export function objectKindOrNull(value: object): ObjectKind | null {
   if (prototype === Object.prototype) return "object";
   if (Array.isArray(value)) return "array";
   if (prototype === null) return "dictionary";
+  if (prototype === StorableContext.prototype) return "object";
   // Compare names instead of using instanceof, because test runners create values in other realms.
   const parent = Object.getPrototypeOf(prototype) as object | null;
   const name = classNameOf(value);
