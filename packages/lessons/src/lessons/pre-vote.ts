@@ -77,8 +77,9 @@ export const preVoteLesson: Lesson = {
       view: {
         shows: "ring",
         evidence: [
-          note("a", "came back", "with a higher term"),
-          note("leader", "was deposed", "which cost an election", "no"),
+          note("a", "forced an election", "with its higher term", "no"),
+          note("leader", "had to step down"),
+          note("heir", "won {heir.term}", "a needless election"),
         ],
       },
       tasks: [reconnect("a"), waitUntil("all nodes agree on a leader")],
