@@ -150,25 +150,42 @@ test("a wrong state that was saved on a full disk is found after a restart", () 
   expect(restarted.replica.verifier).toMatchObject({ divergedIndex: 6, verifiedIndex: 0 });
 });
 
-test.each([
-  ["a correct restore is verified", 0, { divergedIndex: null, verifiedIndex: 7 }],
-  ["a restore that loses data diverges", 1, { divergedIndex: 7, verifiedIndex: 0 }],
-])("without any later checkpoint, %s by the hash in the snapshot", (_, loss, expected) => {
-  const first = replicaOf({ stateHash: (): number => first.state.sum });
-  for (const [at, entry] of [...LOG, checkpointOf({ startsHash: true })].entries())
-    first.apply(entry, at + 1);
-  first.apply(checkpointOf({ hashIndex: 6, hash: first.replica.verifier.own.hash }), 7);
-  const restarted = replicaOf({
-    restore: () => ({ write: ([sum]) => void (restarted.state.sum = sum! - loss), end() {} }),
-    *stateHash() {
-      yield;
-      return restarted.state.sum;
-    },
+describe("the hash in a snapshot", () => {
+  function replicaLosing(loss: number) {
+    const each = replicaOf({
+      restore: () => ({ write: ([sum]) => void (each.state.sum = sum! - loss), end() {} }),
+      *stateHash(): Generator<unknown, number> {
+        const { sum } = each.state;
+        yield;
+        return sum;
+      },
+    });
+    return each;
+  }
+  const writer = replicaLosing(0);
+  for (const [at, entry] of LOG.entries()) writer.apply(entry, at + 1);
+  const chunks = writer.snapshot();
+  writer.apply(add(4, 3), 6);
+  const snapshot = Buffer.concat([...chunks]);
+
+  test("a repaired copy that has lost data diverges before it can vote or be saved", () => {
+    const { replica, apply } = replicaLosing(1);
+    restore({ restore: () => replica.replaceState(5) }, snapshot, 5);
+    expect(replica.maySnapshot(5)).toBe(false);
+    apply(checkpointOf({ startsHash: true }), 6);
+    expect(replica.verifier.divergedIndex).toBe(5);
   });
-  restore(restarted, Buffer.concat([...first.snapshot()]), 7);
-  // A new comparison must not cancel the one in progress.
-  restarted.apply(checkpointOf({ startsHash: true }), 8);
-  expect(restarted.replica.verifier).toMatchObject(expected);
+
+  test("a node whose restore was corrected resumes, but does not count as verified", () => {
+    const restarted = replicaLosing(0);
+    const recovered = { snapshot: { index: 5 }, entries: [] } as unknown as RecoveredState;
+    restarted.replica.inspect(recovered, 5);
+    restore(restarted, snapshot, 5);
+    const { verifier } = restarted.replica;
+    expect(verifier.divergedIndex).toBe(5);
+    verifier.stepHash();
+    expect(verifier).toMatchObject({ divergedIndex: null, verifiedIndex: 0, needsHash: true });
+  });
 });
 
 test("a hash after a restore does not confirm the commands that the replaced state acknowledged", () => {

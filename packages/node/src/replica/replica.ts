@@ -10,14 +10,19 @@ import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import type { Applied, Restore, SnapshotGate, StateMachine } from "../ports.ts";
 import type { ResultCodec, SessionNotice } from "../sessions/deduplication.ts";
 import { SESSION_LIMITS, type SessionLimits } from "../sessions/table.ts";
-import { prependChunk, withSessions } from "../sessions/with-sessions.ts";
+import { withSessions } from "../sessions/with-sessions.ts";
 import { runSteps, type Steps } from "../steps.ts";
 import { CHANGED_CHECKSUM, REJECTED_CHECKSUM, UNCHANGED_CHECKSUM } from "./checksums.ts";
 import { UNKNOWN_CHECKSUM, checksumOf } from "./checksums.ts";
 import { isCheckpoint, readReplicaEntry, type VersionSwitch } from "./entries.ts";
 import { INITIAL_REPLICA_STATE, type ReplicaState } from "./snapshot-header.ts";
-import { decodeReplicaHeader, encodeReplicaHeader, snapshotHeaderSize } from "./snapshot-header.ts";
-import { Verifier, type VerifierListener } from "./verifier.ts";
+import {
+  decodeReplicaHeader,
+  snapshotHeaderSize,
+  storedHashOf,
+  withReplicaHeader,
+} from "./snapshot-header.ts";
+import { Verifier, hashInSteps, type VerifierListener } from "./verifier.ts";
 import { FIRST_VERSION_ONLY, requireVersions } from "./versions.ts";
 import type { StateMachineVersions, VersionedMachine, Versions } from "./versions.ts";
 
@@ -123,10 +128,7 @@ export class Replica implements SnapshotGate {
       ...sessions,
       apply: (bytes, index, context) => this.#apply(bytes, index, context),
       applyInSteps: (bytes, index, context) => this.#applyInSteps(bytes, index, context),
-      snapshot: () =>
-        this.state.version === 0
-          ? sessions.snapshot()
-          : prependChunk(encodeReplicaHeader(this.state), sessions.snapshot()),
+      snapshot: () => this.#snapshot(),
       restore: (index = 0) => this.#restore(index, false),
       describe: (bytes) => this.#describe(bytes),
       intent(bytes) {
@@ -212,7 +214,8 @@ export class Replica implements SnapshotGate {
   maySnapshot(index: LogIndex): boolean {
     // An empty state belongs to no version yet.
     if (this.isEmpty || this.isPaused || this.needsRepair) return false;
-    return !this.verifier.isQuarantined && index >= this.verifier.storedIndex;
+    const { isQuarantined, isCheckingRestored, storedIndex } = this.verifier;
+    return !isQuarantined && !isCheckingRestored && index >= storedIndex;
   }
 
   whenSettled(index: LogIndex, done: (agrees: boolean) => void, isSpaceLow = false): void {
@@ -362,7 +365,6 @@ export class Replica implements SnapshotGate {
     state.clusterVersion = Math.max(state.clusterVersion, entry.clusterVersion);
     state.timeMs = Math.max(state.timeMs, entry.timeMs);
     state.seed = entry.seed;
-    state.confirmedHash = 0;
     const isMigrated = !verifier.wasRejected(index) && this.#migrate(entry, index, term);
     verifier.pending.add(index, isMigrated ? CHANGED_CHECKSUM : REJECTED_CHECKSUM);
     verifier.recordChange(index);
@@ -394,7 +396,6 @@ export class Replica implements SnapshotGate {
       commandIndex: index,
       hashIndex: 0,
       tiedIndex: 0,
-      confirmedHash: 0,
     });
     if (disputedIndex > 0) verifier.recordDispute({ firstIndex: disputedIndex, lastIndex: index });
     verifier.reset(index);
@@ -438,7 +439,6 @@ export class Replica implements SnapshotGate {
   #record(command: Uint8Array, index: LogIndex, applied: Applied<Uint8Array>): Applied<Uint8Array> {
     refusePromise(applied);
     this.state.commandIndex = index;
-    this.state.confirmedHash = 0;
     const isSkipped = applied === NOTHING;
     if (this.state.version > 0) {
       this.verifier.recordChange(index);
@@ -455,6 +455,14 @@ export class Replica implements SnapshotGate {
     this.hasChecksums = true;
     if (this.state.clusterVersion >= CLUSTER_VERSION.stateHashes) return checksumOf(checksum);
     return Math.max(checksum >>> 0, UNCHANGED_CHECKSUM + 1);
+  }
+
+  #snapshot(): IterableIterator<Uint8Array> {
+    const body = this.#sessions.snapshot();
+    if (this.state.version === 0) return body;
+    // The hash guards against the application's own `snapshot` and `restore`.
+    const storesHash = this.#defined === null && this.verifier.canHash;
+    return withReplicaHeader(this.state, storesHash ? hashInSteps(this.#machine) : null, body);
   }
 
   #restore(index: LogIndex, isRepair: boolean): Restore {
@@ -497,7 +505,7 @@ export class Replica implements SnapshotGate {
         verifier.reset(index);
         verifier.abandonAcknowledged();
         if (isReplaced) verifier.markRepaired();
-        verifier.verifyRestored(index);
+        verifier.checkRestored(index, storedHashOf(start.view()));
         for (const listener of this.listeners) listener.onRestored?.(index);
       },
     };

@@ -49,7 +49,7 @@ export class Verifier {
   readonly #state: ReplicaState;
   readonly #listeners: Iterable<VerifierListener>;
   readonly #monotonicMs: () => number;
-  #hashSteps: Iterator<unknown, unknown> | null = null;
+  #hashSteps: Iterator<unknown, number> | null = null;
   /** The hash that a restored snapshot records, while the restored state is being hashed. Otherwise 0. */
   #restoredHash = 0;
   /** The index of the last change of the state. Only a hash from this index on covers the state. */
@@ -180,9 +180,13 @@ export class Verifier {
     this.#startHash(index);
   }
 
-  /** Compares a restored state with the hash in its snapshot, because the log may contain no later one. */
-  verifyRestored(index: LogIndex): void {
-    if (this.#state.confirmedHash !== 0) this.#startHash(index, this.#state.confirmedHash);
+  /** Checks that `restore` has rebuilt the state that the snapshot's writer had. */
+  checkRestored(index: LogIndex, storedHash: number): void {
+    if (storedHash !== 0) this.#startHash(index, storedHash);
+  }
+
+  get isCheckingRestored(): boolean {
+    return this.#restoredHash !== 0;
   }
 
   /** Continues the hash in progress. Returns true if it needs more steps. */
@@ -193,11 +197,15 @@ export class Verifier {
     this.hashCostMs += this.#monotonicMs() - startMs;
     if (step.done !== true) return true;
     this.#hashSteps = null;
-    this.own = { index: this.own.index, hash: checksumOf(step.value) };
-    if (this.#restoredHash !== 0) {
-      this.#compareHash(this.#restoredHash, this.own.index);
-      // The node still asks for a comparison with the other members, which may end a tie.
+    const { index } = this.own;
+    this.own = { index, hash: step.value };
+    if (this.isCheckingRestored) {
+      const isIntact = step.value === this.#restoredHash;
+      // This confirms nothing, so the node still asks for a comparison with the other members.
       this.abortHash();
+      // If the snapshot itself is wrong, the entry that showed it follows in the log.
+      if (!isIntact) this.markDiverged(index, index);
+      else if (this.#detectedIndex <= index) this.markRepaired();
     }
     return false;
   }
@@ -212,7 +220,7 @@ export class Verifier {
   *applyCheckpoint(checkpoint: Checkpoint, index: LogIndex): Steps<void> {
     const state = this.#state;
     const { hashIndex, tiedIndex, disputed } = checkpoint;
-    while (this.#restoredHash !== 0 && this.stepHash()) yield;
+    while (this.isCheckingRestored && this.stepHash()) yield;
     const confirmsHash = hashIndex > 0 && hashIndex === state.hashIndex;
     if (confirmsHash) {
       // A node that has restored a later snapshot of the same state can still compare it.
@@ -220,7 +228,6 @@ export class Verifier {
         this.#startHash(hashIndex);
       while (this.stepHash()) yield;
       state.hashIndex = 0;
-      if (state.commandIndex < hashIndex) state.confirmedHash = checkpoint.hash;
     }
     this.#compareOutcomes(checkpoint, index);
     if (confirmsHash && this.own.index === hashIndex) this.#compareHash(checkpoint.hash, index);
@@ -286,8 +293,9 @@ export class Verifier {
 
   #startHash(index: LogIndex, restoredHash = 0): void {
     this.abortHash();
+    if (!this.canHash || index < this.storedIndex) return;
     // A node that replays or catches up compares only the last hash in its log.
-    if (!this.canHash || index < Math.max(this.storedIndex, this.#ahead.hashIndex)) return;
+    if (restoredHash === 0 && index < this.#ahead.hashIndex) return;
     this.own = { index, hash: 0 };
     this.#restoredHash = restoredHash;
     this.#unhashedIndex = 0;
@@ -346,7 +354,7 @@ export function spanOf(ranges: readonly IndexRange[]): IndexRange {
   };
 }
 
-function* hashInSteps(machine: Pick<StateMachine, "stateHash">): Generator<unknown, unknown> {
+export function* hashInSteps(machine: Pick<StateMachine, "stateHash">): Generator<unknown, number> {
   const hash = machine.stateHash!();
-  return typeof hash === "object" && "next" in hash ? yield* hash : hash;
+  return checksumOf(typeof hash === "object" && "next" in hash ? yield* hash : hash);
 }
