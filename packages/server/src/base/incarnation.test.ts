@@ -27,23 +27,20 @@ test("the incarnation of a new directory continues from the launcher's start cou
   expect(nextIncarnation(directory, false, 50)).toBe(8);
 });
 
-test("the incarnation keeps increasing if one counter file is lost or corrupt", () => {
-  let last = nextIncarnation(directory, true);
-  for (const breakFile of [lose, corrupt]) {
-    for (const name of FILES) {
-      breakFile(name);
-      expect(nextIncarnation(directory, false)).toBe(last + 1);
-      last += 1;
-    }
-  }
+test.each(FILES)("the incarnation keeps increasing if %s is lost", (name) => {
+  nextIncarnation(directory, true);
+  lose(name);
+  expect(nextIncarnation(directory, false)).toBe(2);
 });
 
-test("startup fails with advice if both counter files are lost or corrupt", () => {
+test.each(FILES)("startup fails if %s is damaged", (name) => {
   nextIncarnation(directory, true);
-  for (const name of FILES) corrupt(name);
-  expect(() => nextIncarnation(directory, true)).toThrow(
-    'the number of times this node was started, got ""',
-  );
+  corrupt(name);
+  expect(() => nextIncarnation(directory, false)).toThrow(`${name} is damaged`);
+});
+
+test("startup fails with advice if both counter files are lost", () => {
+  nextIncarnation(directory, true);
   for (const name of FILES) lose(name);
   expect(() => nextIncarnation(directory, false)).toThrow("got no such file; write a whole number");
   writeFileSync(join(directory, FILES[0]), "100000\n");

@@ -58,8 +58,15 @@ test("a directory that lost its log gets a new id even if the id file remains", 
   expect(directoryId).not.toBe(4711);
 });
 
-test("a damaged id file fails the start if the log does not have the id", () => {
+test.each([
+  ["47x1", undefined, "restore that file"],
+  ["", 4711, "write 4711 into that file"],
+  ["4710", 4711, "write 4711 into that file"],
+])("an id file with %j fails the start if the logged id is %s", (text, logged, remedy) => {
   const dataDir = dataDirectory();
-  writeFileSync(join(dataDir, "identity"), "47x1\n");
-  expect(() => identifyProcess(configOf(dataDir), voted())).toThrow("identity is damaged");
+  writeFileSync(join(dataDir, "identity"), text);
+  expect(() => identifyProcess(configOf(dataDir), voted(logged))).toThrow(
+    new RegExp(`identity is damaged.*${remedy}`),
+  );
+  expect(readFileSync(join(dataDir, "identity"), "utf8")).toBe(text);
 });

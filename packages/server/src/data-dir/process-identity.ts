@@ -50,11 +50,13 @@ export const DIRECTORY_ID_MAX = 2 ** 48 - 1;
  */
 function directoryIdOf(dataDir: string, isNew: boolean, logged?: DirectoryId): DirectoryId {
   const file = join(dataDir, "identity");
-  const found = readNumberFile(file);
-  const kept = isNew ? null : (logged ?? found);
-  if (typeof kept === "string") throw damagedFileError(file, kept);
-  if (kept !== null && kept === found) return kept;
-  const directoryId = kept ?? randomInt(1, DIRECTORY_ID_MAX);
+  const remedy = logged === undefined ? "restore that file" : `write ${logged} into that file`;
+  const found = isNew ? null : readNumberFile(file, remedy);
+  if (found !== null) {
+    if (found === (logged ?? found)) return found;
+    throw damagedFileError(file, `${found}`, "the id in this node's log", remedy);
+  }
+  const directoryId = logged ?? randomInt(1, DIRECTORY_ID_MAX);
   writeDurably(file, `${directoryId}\n`);
   return directoryId;
 }

@@ -123,13 +123,12 @@ describe("a directory with a record", () => {
     expect(await start(dataDir, COUNTER)).toBe("custom:counter");
   });
 
-  test("a state-machine file that the operator wrote is honored, and a damaged one is ignored", async () => {
+  test("a state-machine file that the operator wrote is honored, and a damaged one fails the start", async () => {
     const dataDir = await fill([PUT]);
     writeFileSync(join(dataDir, "state-machine"), "custom:counter\n");
     expect(await start(dataDir, COUNTER)).toBe("custom:counter");
     writeFileSync(join(dataDir, "state-machine"), "\0\0");
-    await expect(start(dataDir, COUNTER)).rejects.toThrow("set stateMachine to kv");
-    expect(await start(dataDir, "kv")).toBe("kv");
+    await expect(start(dataDir, "kv")).rejects.toThrow("state-machine is damaged");
   });
 });
 

@@ -1,9 +1,9 @@
 /** Records which state machine a data directory belongs to, and refuses to run another one on it. */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { canShareState, type MachineIdentity } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
-import { writeDurably } from "../base/durable-file.ts";
+import { damagedFileError, writeDurably } from "../base/durable-file.ts";
 import type { Log } from "../base/logger.ts";
 import { hasMachineData, inferMachineKind } from "./state-machine-format.ts";
 import type { MachineFormatCheck, StoredData } from "./state-machine-format.ts";
@@ -36,7 +36,7 @@ export function recordVersionSwitch(dataDir: string, identity: MachineIdentity):
  * @returns a function that records the state machine in the directory. Call it only after the
  *   directory's snapshot has been restored, so that a state machine that cannot restore it is never
  *   recorded.
- * @throws Error if the directory belongs to another state machine
+ * @throws Error if the directory belongs to another state machine, or if its record is damaged
  */
 export async function checkMachineRecord(
   { dataDir, stateMachine }: Pick<NodeConfig, "dataDir" | "stateMachine">,
@@ -46,7 +46,7 @@ export async function checkMachineRecord(
   log: Pick<Log, "warn">,
 ): Promise<() => void> {
   const file = resolve(dataDir, FILE);
-  const recorded = readRecord(file, log);
+  const recorded = readRecord(file);
   const write = (record: MachineIdentity) => (): void => {
     if (record !== recorded) writeMachineRecord(dataDir, record);
   };
@@ -91,21 +91,10 @@ function adviceFor(owner: MachineIdentity): string {
   return `set stateMachine to the module that exports stateMachineName = "${name}" or to the definition with that name`;
 }
 
-/**
- * Reads the recorded state machine. Returns null if the file is missing or damaged, in which case
- * the state machine is inferred from the data.
- */
-function readRecord(file: string, log: Pick<Log, "warn">): MachineIdentity | null {
-  let text: string;
-  try {
-    text = readFileSync(file, "utf8").trim();
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
-    throw error;
-  }
+/** Returns the recorded state machine, or null if the file is missing. */
+function readRecord(file: string): MachineIdentity | null {
+  if (!existsSync(file)) return null;
+  const text = readFileSync(file, "utf8").trim();
   if (RECORD.test(text)) return text.replace(SWITCHED, "").replace(/^custom:$/, "custom");
-  log.warn(
-    `ignoring ${file}: expected kv, custom or custom:NAME, got ${JSON.stringify(text.slice(0, 80))}`,
-  );
-  return null;
+  throw damagedFileError(file, text, "kv, custom or custom:NAME", "write the correct line into it");
 }
