@@ -55,6 +55,18 @@ describe("the three ways to move nodes", () => {
     expect(cluster.commits(one, moved)).toBe(true);
   });
 
+  test("learners that move together with all voters find the cluster", () => {
+    const [cluster, ...hosts] = found({ 1: "a:1", 2: "b:1" });
+    for (const nodeId of [3, 4] as const) {
+      hosts.push(cluster.start(nodeId, FIVE, { join: true }));
+      cluster.change({ kind: "add-learner", nodeId, address: FIVE[nodeId] });
+    }
+    const peers = { ...MOVED, 4: "d:2" };
+    for (const host of hosts) cluster.start(host.id, peers, { directory: cluster.stop(host) });
+    cluster.settle();
+    expect(addressesAt(cluster.leader)).toEqual(peers);
+  });
+
   test("a member whose move was announced loses its vote until it runs at the new address", () => {
     const [cluster, ...hosts] = found(THREE);
     const { leader } = cluster;

@@ -6,6 +6,7 @@
  * voter votes for this node. No voter then has a newer log or follows another leader. The moves are
  * declared for the winner's term, in which it writes them to the log.
  */
+import { quorumValue, votersOf } from "@raftarium/raft";
 import type { Addresses, Configuration, NodeId, Raft, Term } from "@raftarium/raft";
 import type { RequestVoteResponse } from "@raftarium/raft";
 import type { AddressBook } from "./address-book.ts";
@@ -85,9 +86,8 @@ export class Relocation {
   }
 
   awaitedVoters(): NodeId[] {
-    const { voters, votersOutgoing } = this.#core.activeConfiguration().configuration;
-    const all = new Set([...voters, ...votersOutgoing]);
-    return [...all].filter((voter) => voter !== this.#id && !this.#votes.has(voter));
+    const voters = votersOf(this.#core.activeConfiguration().configuration);
+    return voters.filter((voter) => voter !== this.#id && !this.#votes.has(voter));
   }
 
   /** Follows the core's state after a step. Returns true if the addresses to dial have changed. */
@@ -131,10 +131,7 @@ export class Relocation {
   }
 
   #isQuorumWithout(moverIds: readonly NodeId[]): boolean {
-    const { voters, votersOutgoing } = this.#core.activeConfiguration().configuration;
-    return [voters, votersOutgoing].every(
-      (ids) =>
-        ids.length === 0 || ids.filter((id) => moverIds.includes(id)).length * 2 < ids.length,
-    );
+    const { configuration } = this.#core.activeConfiguration();
+    return quorumValue(configuration, (nodeId) => Number(!moverIds.includes(nodeId))) === 1;
   }
 }
