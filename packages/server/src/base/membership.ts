@@ -1,11 +1,7 @@
-/** Classifies a node's membership, and explains to the operator why a node is excluded. */
-import { isRetiredId, type Exclusion, type NodeId, type RaftStatus } from "@raftarium/node";
+/** Explains to the operator why a node is excluded. */
+import type { Exclusion, NodeId, RaftStatus } from "@raftarium/node";
 
-/**
- * A node's membership. It is `awaited` until it learns that it was added, and `removed` once its
- * removal is committed.
- */
-export type MembershipState = "voter" | "learner" | "awaited" | Exclusion;
+export { membershipOf, type MembershipState } from "@raftarium/node";
 
 export type MembershipStatus = Pick<
   RaftStatus,
@@ -18,18 +14,6 @@ export type MembershipStatus = Pick<
   | "commitIndex"
   | "exclusion"
 >;
-
-export function membershipOf(status: Omit<MembershipStatus, "term" | "leaderId">): MembershipState {
-  const { id, role, configuration, configurationIndex, commitIndex, exclusion } = status;
-  if (exclusion !== undefined) return exclusion;
-  const { voters, votersOutgoing, learners } = configuration;
-  if (voters.includes(id) || votersOutgoing.includes(id)) return "voter";
-  if (learners.includes(id)) return "learner";
-  if (!isRetiredId(configuration, id)) return "awaited";
-  // A leader that is being removed leads until the removal is committed. An uncommitted removal may
-  // still be undone.
-  return role === "leader" || configurationIndex > commitIndex ? "voter" : "removed";
-}
 
 /** Explains why a node is excluded from the cluster, and how to bring it back. */
 export function exclusionText(exclusion: Exclusion, id: NodeId): string {

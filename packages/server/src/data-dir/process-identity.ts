@@ -1,7 +1,7 @@
 /** Identifies a process by its data directory's id and its incarnation. */
 import { randomInt } from "node:crypto";
 import { join } from "node:path";
-import { isBlank, loggedDirectory } from "@raftarium/node";
+import { isBlank, loggedDirectory, startPositionOf } from "@raftarium/node";
 import type { DirectoryId, LogIndex, Storage, Term } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
 import { damagedFileError, readNumberFile, writeDurably } from "../base/durable-file.ts";
@@ -26,17 +26,13 @@ export function identifyProcess(
   knownStartCount = 0,
 ): ProcessIdentity {
   const { dataDir, id } = config;
-  const { hardState, entries, snapshot } = recovered;
   const isNew = isBlank(recovered);
   const logged = loggedDirectory(recovered, id);
   return {
     incarnation: nextIncarnation(dataDir, isNew, knownStartCount),
     directoryId: directoryIdOf(dataDir, isNew, logged),
     isNew,
-    started: {
-      term: Math.max(hardState.term, snapshot?.term ?? 0),
-      index: entries.at(-1)?.index ?? snapshot?.index ?? 0,
-    },
+    started: startPositionOf(recovered),
   };
 }
 

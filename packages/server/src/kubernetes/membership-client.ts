@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { formatCallFailure, type ClientUser, type Outcome } from "@raftarium/client";
 import { connectNodes, type Connection } from "@raftarium/client/connect";
 import { credentialsOf } from "@raftarium/client/credentials";
+import { nextJoinStep } from "@raftarium/node/kubernetes";
 import type { Member } from "@raftarium/protocol/etcd";
 import type { NodeConfig } from "../config/load.ts";
 import { clientFilesOf } from "../net/tls-certificates.ts";
@@ -30,6 +31,8 @@ export interface MembershipClient {
     address: string,
     isCanceled: () => boolean,
   ): Promise<Pick<NodeConfig, "id" | "peers"> | null>;
+  /** Reads the ids of the members linearizably. Resolves to undefined if that fails. */
+  ids(): Promise<number[] | undefined>;
   /** Requests the promotion once. The leader rejects it while the learner is behind. */
   promote(id: number): Promise<void>;
   /**
@@ -75,25 +78,31 @@ export function connectToMembers(
     },
     async join(address, isCanceled) {
       const peerURLs = [`http://${address}`];
-      for (;;) {
-        if (isCanceled()) return null;
+      let hasRequestedAddition = false;
+      while (!isCanceled()) {
         const listed = await list();
-        const members = listed.outcome === "ok" ? listed.value.members : [];
-        const own = members.find((member) => addressOf(member) === address);
-        const peers = peersOf(members, own);
-        // A member without a name has never started, so an earlier attempt must have added it.
-        if (own?.name === "") return { id: Number(own.ID), peers };
-        if (own !== undefined) {
-          // The member at this address is an earlier instance of this pod, which lost its data or
-          // was not removed.
-          await wait(await client.memberRemove({ ID: own.ID }));
+        if (listed.outcome !== "ok") {
+          await wait(listed);
           continue;
         }
-        const added =
-          listed.outcome === "ok" ? await client.memberAdd({ peerURLs, isLearner: true }) : listed;
+        const members = listed.value.members.map(peerOf);
+        const peers = members.filter((member) => member.address !== address);
+        const step = nextJoinStep(address, members, hasRequestedAddition);
+        if (step.kind === "start") return { id: step.id, peers };
+        if (step.kind === "remove") {
+          await wait(await client.memberRemove({ ID: BigInt(step.id) }));
+          continue;
+        }
+        hasRequestedAddition = true;
+        const added = await client.memberAdd({ peerURLs, isLearner: true });
         if (added.outcome === "ok") return { id: Number(added.value.member?.ID), peers };
         await wait(added);
       }
+      return null;
+    },
+    async ids() {
+      const listed = await list();
+      return listed.outcome === "ok" ? listed.value.members.map(({ ID }) => Number(ID)) : undefined;
     },
     async promote(id) {
       await client.memberPromote({ ID: BigInt(id) });
@@ -111,12 +120,9 @@ export function connectToMembers(
   };
 }
 
-function peersOf(members: readonly Member[], own: Member | undefined): NodeConfig["peers"] {
-  const others = members.filter((member) => member !== own);
-  return others.map((member) => ({ id: Number(member.ID), address: addressOf(member) }));
+function peerOf({ ID, peerURLs }: Member): NodeConfig["peers"][number] {
+  return { id: Number(ID), address: (peerURLs[0] ?? "").replace(/^https?:\/\//, "") };
 }
-
-const addressOf = ({ peerURLs }: Member): string => (peerURLs[0] ?? "").replace(/^https?:\/\//, "");
 
 /** Returns the user for a cluster with auth enabled, from RAFTARIUM_USER and RAFTARIUM_PASSWORD. */
 function ownUser({

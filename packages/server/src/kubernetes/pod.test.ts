@@ -3,7 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { resetDataDirectory, ordinalAt, planPodStart, podOf, readPodMembership } from "./pod.ts";
+import { ordinalAt, planPodStart, podOf } from "@raftarium/node/kubernetes";
+import { resetDataDirectory, readPodMembership } from "./pod.ts";
 
 const peers = [0, 1, 2].map((ordinal) => {
   return { id: ordinal + 1, address: `my-raft-${ordinal}.my-raft.demo.svc:7101` };

@@ -5,18 +5,19 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeApi } from "@raftarium/node";
+import {
+  founderRecord,
+  nextPodStep,
+  shouldRemainMember,
+  silentPods,
+  type Pod,
+} from "@raftarium/node/kubernetes";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
-import { membershipOf } from "../base/membership.ts";
 import { connectToMembers, type MembershipClient } from "./membership-client.ts";
-import { ordinalAt, writePodMembership, type Pod } from "./pod.ts";
+import { readPodMembership, writePodMembership } from "./pod.ts";
 import { ownPod } from "./startup.ts";
-import {
-  shouldRemainMember,
-  inClusterApiServer,
-  readStatefulSet,
-  type ApiServer,
-} from "./stateful-set.ts";
+import { inClusterApiServer, readStatefulSet, type ApiServer } from "./stateful-set.ts";
 
 export { foundOnPod, resolvePodSettings, survivorSettings } from "./startup.ts";
 
@@ -38,7 +39,7 @@ const LEAVE_MS_MAX = 45_000;
 type Node = Pick<NodeApi<never>, "status">;
 
 /** Runs `request` with a client that is connected to the current members. */
-type WithMembers = (request: (members: MembershipClient) => Promise<void>) => Promise<void>;
+type WithMembers = <T>(request: (members: MembershipClient) => Promise<T>) => Promise<T>;
 
 /** Starts reconciling the membership. Returns a hook to await before the node shuts down. */
 export function startReconciling(config: NodeConfig, node: Node, log: Log): () => Promise<void> {
@@ -46,15 +47,24 @@ export function startReconciling(config: NodeConfig, node: Node, log: Log): () =
   const server = inClusterApiServer(process.env);
   const withMembers: WithMembers = async (request) => {
     const { addresses } = node.status().configuration;
-    const others = Object.values(addresses).filter((at) => at !== "" && at !== pod.address);
+    // The log of a node that has not caught up may name no current member.
+    const known = new Set([
+      ...Object.values(addresses),
+      ...config.peers.map(({ address }) => address),
+    ]);
+    const others = [...known].filter((at) => at !== "" && at !== pod.address);
     const members = connectToMembers(config, [...others, pod.address], (text) => log.info(text));
-    await request(members).finally(() => members.close());
+    return request(members).finally(() => members.close());
   };
   // Report a missing Role now. Otherwise it would go unnoticed until a pod fails to remove itself.
   readStatefulSet(server, pod.set).catch(({ message }: Error) => log.warn(message));
-  const stopReconciling = runPeriodically(RECONCILE_INTERVAL_MS, log, () =>
-    reconcileSelf(config, node, withMembers, log),
-  );
+  let known = readPodMembership(config.dataDir);
+  const stopReconciling = runPeriodically(RECONCILE_INTERVAL_MS, log, async () => {
+    const record = known ?? founderRecord(node.status(), config.peers);
+    if (record !== null && known === null) writePodMembership(config.dataDir, record);
+    known = record;
+    await reconcileSelf(config, node, withMembers, log);
+  });
   const stopSweeping = runPeriodically(SWEEP_INTERVAL_MS, log, () =>
     sweep(pod, server, node, withMembers, log),
   );
@@ -67,19 +77,24 @@ export function startReconciling(config: NodeConfig, node: Node, log: Log): () =
   };
 }
 
-/**
- * Asks for promotion if this node is a learner. If it was removed, exits so that the pod rejoins as
- * a new member.
- */
+/** Performs the step that `nextPodStep` returns. Rejects with a warning to log. */
 async function reconcileSelf(
   { id, dataDir }: NodeConfig,
   node: Node,
   withMembers: WithMembers,
   log: Log,
 ): Promise<void> {
-  const membership = membershipOf(node.status());
-  if (membership === "learner") await withMembers((members) => members.promote(id));
-  if (membership !== "removed" && membership !== "forgotten") return;
+  const status = node.status();
+  let step = nextPodStep(status);
+  if (step === "list") step = nextPodStep(status, await withMembers((members) => members.ids()));
+  if (step === "promote") await withMembers((members) => members.promote(id));
+  if (step === "warn") {
+    throw new Error(
+      `expected node ${id} among the members, but the other pods do not list it; if they have ` +
+        "the cluster's data, delete this pod and its volume, so that it joins as a new member",
+    );
+  }
+  if (step !== "rejoin") return;
   log.warn("exiting in order to rejoin as a new member");
   writePodMembership(dataDir, { id: null });
   process.exit(1);
@@ -96,13 +111,11 @@ async function sweep(
   withMembers: WithMembers,
   log: Log,
 ): Promise<void> {
-  const { role, progress, configuration } = node.status();
-  const inactive = progress.filter(({ recentlyActive }) => !recentlyActive);
-  if (role !== "leader" || inactive.length === 0) return;
+  const silent = silentPods(node.status(), pod);
+  if (silent.length === 0) return;
   const set = await readStatefulSet(server, pod.set);
-  for (const { nodeId } of inactive) {
-    const ordinal = ordinalAt(configuration.addresses[nodeId] ?? "", pod.set);
-    if (ordinal === null || shouldRemainMember(ordinal, set)) continue;
+  for (const { nodeId, ordinal } of silent) {
+    if (shouldRemainMember(ordinal, set)) continue;
     log.info({ nodeId }, `removing a member: ${pod.set}-${ordinal} was scaled down`);
     await withMembers((members) => members.remove(nodeId, 0));
   }

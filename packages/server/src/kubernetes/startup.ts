@@ -1,13 +1,13 @@
 /** Determines which member a pod is, for its node and for the commands that work on its volume. */
 import { hostname } from "node:os";
+import { planPodStart, podOf } from "@raftarium/node/kubernetes";
+import type { Pod, PodPlan, PodSettings } from "@raftarium/node/kubernetes";
 import { hasStartedBefore } from "../base/incarnation.ts";
 import type { Log } from "../base/logger.ts";
 import { reachableMembers } from "../commands/recover.ts";
 import type { NodeConfig } from "../config/load.ts";
 import { connectToMembers } from "./membership-client.ts";
-import { planPodStart, podOf, readPodMembership } from "./pod.ts";
-import { resetDataDirectory, writePodMembership } from "./pod.ts";
-import type { Pod, PodPlan, PodSettings } from "./pod.ts";
+import { readPodMembership, resetDataDirectory, writePodMembership } from "./pod.ts";
 
 /** Describes this pod. Kubernetes sets a pod's name as the host name of each of its containers. */
 export function ownPod({ peers }: NodeConfig): Pod {

@@ -5,11 +5,7 @@
 import { readFileSync } from "node:fs";
 import { request } from "node:https";
 import { join } from "node:path";
-
-/** The fields of an apps/v1 StatefulSet that are used here. */
-export interface StatefulSet {
-  readonly spec: { readonly replicas?: number; readonly ordinals?: { readonly start?: number } };
-}
+import type { StatefulSet } from "@raftarium/node/kubernetes";
 
 export interface ApiServer {
   readonly host: string;
@@ -26,17 +22,6 @@ export function inClusterApiServer({
   KUBERNETES_SERVICE_PORT: port = "443",
 }: NodeJS.ProcessEnv): ApiServer {
   return { host, port, account: "/var/run/secrets/kubernetes.io/serviceaccount" };
-}
-
-/**
- * Returns true if the pod with this ordinal should remain a member. All pods remain members if the
- * StatefulSet was scaled to zero or deleted, because their volumes are kept.
- */
-export function shouldRemainMember(ordinal: number, set: StatefulSet | null): boolean {
-  if (set === null) return true;
-  const { replicas = 1, ordinals } = set.spec;
-  const first = ordinals?.start ?? 0;
-  return replicas === 0 || (ordinal >= first && ordinal < first + replicas);
 }
 
 /** Resolves to the StatefulSet, or to null if it does not exist. Rejects if the request fails. */

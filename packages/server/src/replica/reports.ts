@@ -47,9 +47,9 @@ export function superviseReplica(
   // The file remembers a divergence that the stored state includes, which a replay would not find.
   const file = join(dataDir, "diverged");
   const forget = (): void => rmSync(file, { force: true });
-  const recorded = readNumberFile(file);
+  const recorded = readNumberFile(file, "restore that file");
   logReplica(replica, id, log);
-  replica.inspect(recovered, typeof recorded === "number" ? recorded : null);
+  replica.inspect(recovered, recorded);
   if (replica.verifier.divergedIndex === null) forget();
   replica.listeners.add({
     onDiverged(index) {

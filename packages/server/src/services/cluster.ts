@@ -41,6 +41,10 @@ export function clusterService(
   const header = (): ReturnType<typeof headerToWire> => headerToWire(0, headers.now());
   const members = (): Member[] => membersOf(node.configuration(), host);
   const list = () => ({ header: header(), members: members() });
+  const listCommitted: typeof list = () => ({
+    header: header(),
+    members: membersOf(node.configuration("committed"), host),
+  });
 
   return {
     memberList(call, done) {
@@ -51,7 +55,7 @@ export function clusterService(
           permission: { kind: "user" },
           serializable,
           describe: () => "list the members",
-          execute: list,
+          execute: serializable ? list : listCommitted,
         },
         call,
         done,

@@ -193,6 +193,8 @@ export class ConfigurationChain {
     const members = membersOf(after);
     for (const nodeId of membersOf(before))
       if (!members.includes(nodeId)) this.#removedIds.add(nodeId);
+    // A replacement may take the address of a removed member.
+    for (const nodeId of this.#removedIds) this.#addresses.delete(nodeId);
   }
 
   #fail(explanation: string, nodeIds: readonly number[]): void {

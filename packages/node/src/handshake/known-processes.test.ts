@@ -1,14 +1,13 @@
 /** Tests which earlier processes with a node's id can make its handshake fail. */
-import type { Hello } from "@raftarium/protocol";
+import type { ProcessHello } from "./known-processes.ts";
 import { expect, test } from "vitest";
-import { KnownProcesses } from "./handshake.ts";
+import { KnownProcesses } from "./known-processes.ts";
 
 const REGISTERED_ID = 102;
 
-function hello(incarnation: number, address: string, directoryId: number): Hello {
+function hello(incarnation: number, address: string, directoryId: number): ProcessHello {
   const sender = { address, directoryId, clusterId: 1, targetDirectoryId: 0 };
-  const ids = { source: 2, target: 1, incarnation, instance: 1000 + incarnation };
-  return { cluster: "test", version: 1, ...ids, sender };
+  return { source: 2, incarnation, instance: 1000 + incarnation, sender };
 }
 
 test.each([

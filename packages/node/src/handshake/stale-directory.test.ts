@@ -1,9 +1,9 @@
 /** Tests the detection of peers that restart from an older copy of their data directory. */
-import type { Envelope, Message } from "@raftarium/node";
-import type { Hello } from "@raftarium/protocol";
+import type { Envelope, Message } from "../index.ts";
+import type { ProcessHello } from "./known-processes.ts";
 import { expect, test } from "vitest";
 import { StaleDirectoryDetector } from "./stale-directory.ts";
-import { acknowledgment, envelope, vote, voteResponse } from "@raftarium/node/testing";
+import { acknowledgment, envelope, vote, voteResponse } from "../testing/envelopes.ts";
 
 const sender = {
   address: "two:1",
@@ -18,10 +18,15 @@ const from2 = (message: Message): Envelope => envelope(message, { source: 2, tar
 let instance = 0;
 
 /** Returns the Hello of a newly started process. */
-function hello(term: number, index: number, directoryId = 102): Hello {
+function hello(term: number, index: number, directoryId = 102): ProcessHello {
   instance += 1;
-  const whole = { cluster: "test", source: 2, target: 1, incarnation: 2, version: 1 };
-  return { ...whole, instance, sender: { ...sender, directoryId }, started: { term, index } };
+  return {
+    source: 2,
+    incarnation: 2,
+    instance,
+    sender: { ...sender, directoryId },
+    started: { term, index },
+  };
 }
 
 test("a peer that restarts with a shorter log or older term than it acknowledged is rejected for having a stale data directory", () => {

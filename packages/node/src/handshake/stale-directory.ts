@@ -4,14 +4,27 @@
  * in that term. A peer that restarts behind that point has lost data, so it could vote twice or
  * deny having entries that it acknowledged.
  */
-import { hasHost, isSameAddress } from "@raftarium/node";
-import type { Envelope, LogIndex, NodeId, Sender, Term } from "@raftarium/node";
-import type { Hello } from "@raftarium/protocol";
+import type { LogIndex, NodeId, RecoveredState, Term } from "@raftarium/raft";
+import { hasHost, isSameAddress } from "../addresses/endpoints.ts";
+import type { Sender } from "../addresses/types.ts";
+import type { Envelope } from "../ports.ts";
+import type { ProcessHello } from "./known-processes.ts";
 
 interface Acknowledged {
   readonly sender: Sender;
   readonly term: Term;
   readonly index: LogIndex;
+}
+
+/** Returns the term and the last log index that a process announces to have started with. */
+export function startPositionOf({ hardState, snapshot, entries }: RecoveredState): {
+  readonly term: Term;
+  readonly index: LogIndex;
+} {
+  return {
+    term: Math.max(hardState.term, snapshot?.term ?? 0),
+    index: entries.at(-1)?.index ?? snapshot?.index ?? 0,
+  };
 }
 
 export class StaleDirectoryDetector {
@@ -42,7 +55,7 @@ export class StaleDirectoryDetector {
    *
    * @param dialed the endpoint at which the peer responded, if this node opened the connection
    */
-  checkHello({ source, sender, started, instance }: Hello, dialed?: string): string | null {
+  checkHello({ source, sender, started, instance }: ProcessHello, dialed?: string): string | null {
     const acknowledged = this.#acknowledged.get(source);
     if (started === undefined || acknowledged === undefined) return null;
     // Leave a changed directory id to the Raft core, which knows each member's registered data

@@ -1,0 +1,57 @@
+/** Tells a peer's restart from a second process with the same id. */
+import type { LogIndex, NodeId, Term } from "@raftarium/raft";
+import { hasHost } from "../addresses/endpoints.ts";
+import type { Sender } from "../addresses/types.ts";
+
+/** The fields of a Hello frame that identify a process. */
+export interface ProcessHello {
+  readonly source: NodeId;
+  readonly incarnation: number;
+  readonly instance: number;
+  readonly sender?: Sender;
+  /** The term and the last log index that the process recovered at startup. */
+  readonly started?: { readonly term: Term; readonly index: LogIndex };
+}
+
+/**
+ * Remembers the latest process of each node at each address, to distinguish a duplicate node id from
+ * a restart or a reconnect.
+ */
+export class KnownProcesses {
+  readonly #latest = new Map<string, { readonly incarnation: number; readonly instance: number }>();
+
+  /**
+   * Returns the reason for rejecting the peer process that sent this Hello, or null to accept it.
+   * `connected` is true if a stream from the same node id and address is already open.
+   */
+  checkHello(hello: ProcessHello, connected: boolean): string | null {
+    const latest = this.#latest.get(processKeyOf(hello));
+    if (latest === undefined || hello.incarnation > latest.incarnation) return null;
+    if (hello.incarnation < latest.incarnation) {
+      return `cannot talk to node ${hello.source}: expected incarnation ${latest.incarnation} or later, got ${hello.incarnation}; either two nodes have this id, or it lost its data and needs a new id`;
+    }
+    if (hello.instance !== latest.instance && connected) {
+      return `cannot talk to node ${hello.source}: another process with this id is connected; give each node an id of its own`;
+    }
+    return null;
+  }
+
+  /**
+   * @param directoryId the node's registered directory id, or 0. A process with another directory is
+   *   not remembered, because its incarnation would lock out the member.
+   */
+  remember(hello: ProcessHello, directoryId = 0): void {
+    const { incarnation, instance, sender } = hello;
+    if (directoryId !== 0 && sender?.directoryId !== directoryId) return;
+    this.#latest.set(processKeyOf(hello), { incarnation, instance });
+  }
+}
+
+/**
+ * Returns a key that a process shares only with its restarts. An address without a host could also be
+ * that of a copy on another host, so such a process shares its key with no other.
+ */
+export function processKeyOf({ source, sender, instance }: ProcessHello): string {
+  const address = sender?.address ?? "";
+  return `${source} ${hasHost(address) ? address : instance}`;
+}

@@ -1,0 +1,86 @@
+/** Decides which membership changes bring a cluster in line with its StatefulSet. */
+import type { NodeId, RaftStatus } from "@raftarium/raft";
+import { membershipOf } from "../membership-state.ts";
+import { ordinalAt, type Pod, type PodMembership, type PodSettings } from "./pod.ts";
+
+/** The fields of an apps/v1 StatefulSet that are used here. */
+export interface StatefulSet {
+  readonly spec: { readonly replicas?: number; readonly ordinals?: { readonly start?: number } };
+}
+
+/**
+ * Returns true if the pod with this ordinal should remain a member. All pods remain members if the
+ * StatefulSet was scaled to zero or deleted, because their volumes are kept.
+ */
+export function shouldRemainMember(ordinal: number, set: StatefulSet | null): boolean {
+  if (set === null) return true;
+  const { replicas = 1, ordinals } = set.spec;
+  const first = ordinals?.start ?? 0;
+  return replicas === 0 || (ordinal >= first && ordinal < first + replicas);
+}
+
+/**
+ * Returns the record that lets a founder resume after an edit has removed it from `peers`. Returns
+ * null until the node has taken part in a cluster, because its file may still be corrected.
+ */
+export function founderRecord(
+  { id, term }: RaftStatus,
+  peers: PodSettings["peers"],
+): PodMembership | null {
+  return term === 0 ? null : { id, peers, isFounder: true };
+}
+
+export type JoinStep =
+  | { readonly kind: "add" }
+  | { readonly kind: "remove" | "start"; readonly id: NodeId };
+
+/**
+ * Returns the next step of a pod that is no member.
+ *
+ * @param members the result of a linearizable read
+ * @param hasRequestedAddition true if this process has performed an `add` step, with any outcome
+ */
+export function nextJoinStep(
+  address: string,
+  members: PodSettings["peers"],
+  hasRequestedAddition: boolean,
+): JoinStep {
+  const own = members.find((member) => member.address === address);
+  if (own === undefined) return { kind: "add" };
+  // A member that an earlier process added may have acknowledged entries that this volume lacks.
+  return { kind: hasRequestedAddition ? "start" : "remove", id: own.id };
+}
+
+/**
+ * Returns the next step of a running pod, or null if there is none.
+ * - `list`: The pod reads the members' ids linearizably, and calls this function again with them.
+ * - `promote`: The pod requests its promotion.
+ * - `rejoin`: The pod exits, and joins as a new member at its next start.
+ * - `warn`: The pod asks the operator to delete its volume.
+ */
+export function nextPodStep(
+  status: RaftStatus,
+  memberIds?: readonly NodeId[],
+): "list" | "promote" | "rejoin" | "warn" | null {
+  const membership = membershipOf(status);
+  if (membership === "removed" || membership === "forgotten") return "rejoin";
+  const isVoter = membership === "voter";
+  if (status.exclusion !== undefined || (isVoter && status.leaderId !== null)) return null;
+  // A removed node may know no current voter that could tell it of its removal.
+  if (memberIds === undefined) return "list";
+  // A voter keeps its data, because the list could come from a second cluster.
+  if (!memberIds.includes(status.id)) return isVoter ? "warn" : "rejoin";
+  return membership === "learner" ? "promote" : null;
+}
+
+/** Returns the pods that do not respond to this leader. It removes those that were scaled down. */
+export function silentPods(
+  { role, progress, configuration }: RaftStatus,
+  { set }: Pod,
+): { readonly nodeId: NodeId; readonly ordinal: number }[] {
+  if (role !== "leader") return [];
+  return progress.flatMap(({ nodeId, recentlyActive }) => {
+    const ordinal = ordinalAt(configuration.addresses[nodeId] ?? "", set);
+    return recentlyActive || ordinal === null ? [] : [{ nodeId, ordinal }];
+  });
+}
