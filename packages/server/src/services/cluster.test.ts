@@ -40,6 +40,17 @@ test("MemberList returns advertised client URLs, and no name or URL for an unsta
   ]);
 });
 
+test("a linearizable MemberList omits an addition that is not committed", async () => {
+  await using node = await serveScriptedNode(2);
+  const committed = node.api.configuration();
+  const active = { ...committed, learners: [4] };
+  node.api.configuration = (which) => (which === "committed" ? committed : active);
+  const list = (linearizable: boolean) =>
+    callUnary(node.client, Cluster.method.memberList, { linearizable });
+  expect((await list(false)).members).toHaveLength(4);
+  expect((await list(true)).members).toHaveLength(3);
+});
+
 test("an invalid membership change is rejected with etcd's error", async () => {
   await using node = await serveScriptedNode(2);
   const add = (url: string) =>

@@ -30,9 +30,9 @@ const OPERATOR_FAULTS: readonly FaultKind[] = [
   "move",
 ];
 
+const isKept = ({ kind }: { readonly kind: FaultKind }): boolean => !OPERATOR_FAULTS.includes(kind);
+
 export function overridesForStatefulSet({ faults, triggers }: Swarm): Partial<Swarm> {
-  const isKept = ({ kind }: { readonly kind: FaultKind }): boolean =>
-    !OPERATOR_FAULTS.includes(kind);
   return { faults: faults.filter(isKept), triggers: triggers.filter(isKept), editsFiles: false };
 }
 
@@ -43,8 +43,8 @@ export class VirtualStatefulSet {
   #replicas: number;
   #phase: "faulty" | "healed" | "stopped" = "faulty";
 
-  constructor(run: RunContext) {
-    this.#run = run;
+  constructor(run: RunContext, rng: RunContext["rng"]) {
+    this.#run = { ...run, rng };
     this.#peers = run.fleet.all.map(({ nodeId }) => ({ id: nodeId, address: addressOf(nodeId) }));
     this.#replicas = this.#peers.length;
     const length = this.#replicas + EXTRA_PODS;
