@@ -48,6 +48,16 @@ describe("keys and leases", () => {
     );
   });
 
+  test("a key that replaces an earlier one still counts after the client's role has ended", () => {
+    const script = registered();
+    const roleSinceUs = script.nowUs;
+    fail(script);
+    script.register("orders/2", "a2");
+    script.model.leases.roleEnded(roleSinceUs);
+    script.revoke("a1");
+    expect(run(script, 40, ["a2"])).toEqual([]);
+  });
+
   test("a lost key that returns without a lease is reported", () => {
     const script = registered();
     script.revoke("a1");
@@ -128,6 +138,16 @@ describe("watches", () => {
     },
   );
 
+  test("a watch that moves right after a change of role does not count twice", () => {
+    const script = new ScriptedCluster();
+    const first = script.watch();
+    script.model.watches.roleEnded();
+    fail(script);
+    script.watch();
+    first.end("closed", "stream");
+    expect(run(script, 40)).toEqual([]);
+  });
+
   test("a second watch need not return if the client has also closed one while healthy", () => {
     const script = new ScriptedCluster();
     script.watch();
@@ -167,6 +187,14 @@ describe("regular calls beside a lease", () => {
     expect(run(script, 40, ["a1"], () => script.read())).toEqual([
       expect.stringMatching(/^calls-not-resumed.*writes/u),
     ]);
+  });
+
+  test("the reads of a lock's queue may stop at a failure", () => {
+    const script = registered();
+    script.event({ kind: "lock-acquired", key: "locks/report/a1", leaseId: "a1" });
+    run(script, 12, ["a1"], () => script.read(singleKey("locks/report/a1")));
+    fail(script);
+    expect(run(script, 60, ["a1"])).toEqual([]);
   });
 
   test("reads that follow watch events may stop at a failure", () => {

@@ -51,7 +51,13 @@ export class Census {
 
   /** @param isDeliberate true if the client's workload changed the number, and no failure did. */
   record(group: CensusGroup, count: number, isDeliberate: boolean, now: Moment): void {
-    const counts = { count, steadyCount: Math.max(1, count), isVariable: false, hasGrown: false };
+    // After `clear`, the first number may include a watch or a lease that is being replaced.
+    const counts = {
+      count,
+      steadyCount: Math.max(1, count),
+      isVariable: count > 1,
+      hasGrown: false,
+    };
     const times = { createdAtUs: now.atUs, roseAtUs: now.atUs, since: now };
     const tally = this.#tallies.get(group.id) ?? { ...group, ...counts, ...times };
     this.#tallies.set(group.id, tally);

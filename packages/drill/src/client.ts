@@ -25,7 +25,7 @@ import {
   type ClientSituation,
 } from "./concern.ts";
 import { impactOf, suggestedFixFor, languageOf, type Language } from "./fixes.ts";
-import { isLockQueueKey } from "./keys.ts";
+import { isLockQueueKey, rangeEncloses } from "./keys.ts";
 import { renewalIntervalUs, type KeyRegistration } from "./lease-records.ts";
 import { LeaseTracker } from "./leases.ts";
 import { LoopDetector } from "./loops.ts";
@@ -152,8 +152,12 @@ export class ClientModel {
     if (["read", "write", "lease-granted", "lease-renewed"].includes(event.kind)) {
       this.calls.add(now, this.#disturbedAtUs);
     }
+    // A contender reads a lock's queue whenever the queue changes, which is no schedule.
+    const readsQueue =
+      event.kind === "read" &&
+      leases.locks().some((lock) => lock.rangeEnd !== "" && rangeEncloses(lock, event.range));
     for (const poll of this.polls) {
-      if (poll.kind === event.kind)
+      if (poll.kind === event.kind && !readsQueue)
         poll.add(now, this.#disturbedAtUs, watches.notifiedAtUs, this.hasStreams);
     }
     switch (event.kind) {

@@ -289,12 +289,14 @@ export class LeaseTracker {
 
   /**
    * Records the end of a role, such as leader. Keys put since `sinceUs` may have belonged to that
-   * role, so they need not be restored.
+   * role, so they need not be restored, unless they replace earlier keys.
    */
   roleEnded(sinceUs: number): void {
     this.#census.clear();
     for (const each of this.#registrations.values()) {
-      if (each.lock === null && each.putAtUs >= sinceUs) each.isOptional = true;
+      const isReplacement =
+        each.restoredAtUs !== null && this.#keysOf(each.kind).some((it) => it.putAtUs < sinceUs);
+      if (each.lock === null && each.putAtUs >= sinceUs && !isReplacement) each.isOptional = true;
     }
   }
 
