@@ -2,6 +2,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import {
+  appendFileSync,
   cpSync,
   mkdtempSync,
   readFileSync,
@@ -29,7 +30,7 @@ function copyLab(): string {
   return join(folder, "src");
 }
 
-function edit(file: string, from: string, to: string): void {
+function edit(file: string, from: string | RegExp, to: string): void {
   writeFileSync(file, readFileSync(file, "utf8").replaceAll(from, to));
 }
 
@@ -144,28 +145,50 @@ describe("with Go", { timeout: TIMEOUT_MS }, () => {
     expect(out).toContain("TestCorrect passed inconclusive TestElection passed skipped:");
   });
 
-  test("a hanging test is announced, and Ctrl-C names the deadlock, also in a symlinked folder", async () => {
+  test("the lock is inferred if the term is used only through accessors, and TryLock takes it", () => {
     const src = copyLab();
-    const cwd = join(src, "../link");
-    symlinkSync(src, cwd);
-    const command = ["go", "test", "./raft", "-run", "Deadlock"];
-    const child = spawn(process.execPath, [program, "--check", "--", ...command], {
-      cwd,
-      env: { ...process.env, PWD: cwd },
-    });
-    onTestFinished(() => void child.kill());
-    let out = "";
-    child.stdout.setEncoding("utf8").on("data", (text: string) => {
-      out += text;
-      if (out.includes("press Ctrl-C") && !child.killed) child.kill("SIGINT");
-    });
-    await once(child, "close");
-    expect(out.replaceAll(/\s+/g, " ")).toMatch(
-      new RegExp(
-        `deadlock .* took it at ${lineOf("hold")} .*waits to send on a channel at ${lineOf("apply")}. .* 1 at ${lineOf("wait")} `,
-      ),
-    );
+    const file = join(src, "raft/raft.go");
+    edit(file, "rf.Lock() // line: wait\n\tdefer rf.Unlock()", "");
+    edit(file, "rf.Lock()\n\trf.era++", "for !rf.TryLock() {}\n\trf.advance()");
+    edit(file, /rf\.era(?!, rf\.choice)/g, "rf.now()");
+    appendFileSync(file, "func (rf *Raft) now() int { return rf.era }\n");
+    appendFileSync(file, "func (rf *Raft) advance() { rf.era++ }\n");
+    const { code, out } = see(join(src, "raft"), ["--", "go", "test", "-run", "BlindVote"]);
+    expect(out).toContain("lock rf.Mutex held where the term is used");
+    expect(out).toContain("TestBlindVote passed vote for a less up-to-date log");
+    expect(code).toBe(1);
   });
+
+  test.each(["Lock", "RLock"])(
+    "a hanging test is announced, and Ctrl-C names the holder of %s, also in a symlinked folder",
+    async (method) => {
+      const src = copyLab();
+      const file = join(src, "raft/raft.go");
+      edit(file, "sync.Mutex", "sync.RWMutex");
+      // Either the holder or the waiter is a reader.
+      const reader = `() // line: ${method === "RLock" ? "hold" : "wait"}\n\tdefer rf.`;
+      edit(file, `Lock${reader}Unlock`, `RLock${reader}RUnlock`);
+      const cwd = join(src, "../link");
+      symlinkSync(src, cwd);
+      const command = ["go", "test", "./raft", "-run", "Deadlock"];
+      const child = spawn(process.execPath, [program, "--check", "--", ...command], {
+        cwd,
+        env: { ...process.env, PWD: cwd },
+      });
+      onTestFinished(() => void child.kill());
+      let out = "";
+      child.stdout.setEncoding("utf8").on("data", (text: string) => {
+        out += text;
+        if (out.includes("press Ctrl-C") && !child.killed) child.kill("SIGINT");
+      });
+      await once(child, "close");
+      expect(out.replaceAll(/\s+/g, " ")).toMatch(
+        new RegExp(
+          `deadlock .* took it at ${lineOf("hold")} .*waits to send on a channel at ${lineOf("apply")}. .* 1 at ${lineOf("wait")} `,
+        ),
+      );
+    },
+  );
 
   test("coverage is rejected with the reason", () => {
     const { code, err } = see(join(LAB, "raft"), ["--", "go", "test", "-coverprofile=c.out"]);

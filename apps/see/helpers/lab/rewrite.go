@@ -225,7 +225,9 @@ func (r *rewriter) hookStatements(statements []ast.Stmt) {
 		var targets []ast.Expr
 		switch s := statement.(type) {
 		case *ast.AssignStmt:
-			targets = s.Lhs
+			targets = append(r.writtenByCalls(s.Rhs...), s.Lhs...)
+		case *ast.ReturnStmt:
+			targets = r.writtenByCalls(s.Results...)
 		case *ast.IncDecStmt:
 			targets = []ast.Expr{s.X}
 		case *ast.SendStmt:
@@ -237,13 +239,7 @@ func (r *rewriter) hookStatements(statements []ast.Stmt) {
 				r.insert(s.Pos(), "raftariumReads();")
 			}
 		case *ast.ExprStmt:
-			if call, ok := s.X.(*ast.CallExpr); ok {
-				if variable, _, values := r.atomicCall(call); len(values) > 0 {
-					targets = []ast.Expr{variable}
-				} else if types.ExprString(call.Fun) == "copy" {
-					targets = call.Args[:1]
-				}
-			}
+			targets = r.writtenByCalls(s.X)
 		}
 		for _, target := range targets {
 			if address := r.tracedAddress(target); address != "" {
@@ -251,6 +247,20 @@ func (r *rewriter) hookStatements(statements []ast.Stmt) {
 			}
 		}
 	}
+}
+
+// writtenByCalls returns the destinations of those expressions that call copy or sync/atomic.
+func (r *rewriter) writtenByCalls(expressions ...ast.Expr) (targets []ast.Expr) {
+	for _, expression := range expressions {
+		if call, ok := expression.(*ast.CallExpr); ok {
+			if variable, _, values := r.atomicCall(call); len(values) > 0 {
+				targets = append(targets, variable)
+			} else if types.ExprString(call.Fun) == "copy" {
+				targets = append(targets, call.Args[0])
+			}
+		}
+	}
+	return targets
 }
 
 // tracedAddress returns the address of the traced field that an assignment changes, if there is one.

@@ -199,10 +199,13 @@ func (m *mapping) inferLock() binding {
 	for _, decl := range m.funcs {
 		weight := 1
 		var unlocked []types.Object
-		walk(decl.Body, func(node ast.Node) {
+		// The function may use the term only through accessors.
+		m.inspectCalls(decl, 1, func(node ast.Node) {
 			if name, ok := node.(*ast.Ident); ok && m.objectFor("term") != nil && m.info.Uses[name] == m.objectFor("term") {
 				weight = termWeight
 			}
+		})
+		walk(decl.Body, func(node ast.Node) {
 			if call, ok := node.(*ast.CallExpr); ok {
 				if lock := m.lockCall(call); lock != nil && lock.method == "Unlock" {
 					unlocked = append(unlocked, lock.object)
@@ -227,7 +230,7 @@ func (m *mapping) inferLock() binding {
 	return result
 }
 
-// A lockCall is a call of Lock or Unlock on a mutex, or of Wait on a sync.Cond.
+// A lockCall is a call that takes or releases a mutex, including Wait on a sync.Cond.
 type lockCall struct {
 	method   string
 	receiver ast.Expr
@@ -237,6 +240,15 @@ type lockCall struct {
 	of       types.Type
 }
 
+// syncMethods are the methods besides Lock and Unlock that the tracer wraps.
+var syncMethods = map[string]bool{
+	"(*sync.Cond).Wait":       true,
+	"(*sync.Mutex).TryLock":   true,
+	"(*sync.RWMutex).TryLock": true,
+	"(*sync.RWMutex).RLock":   true,
+	"(*sync.RWMutex).RUnlock": true,
+}
+
 func (l *lab) lockCall(call *ast.CallExpr) *lockCall {
 	selector, ok := call.Fun.(*ast.SelectorExpr)
 	if !ok || len(call.Args) > 0 || l.info.Selections[selector] == nil {
@@ -244,7 +256,7 @@ func (l *lab) lockCall(call *ast.CallExpr) *lockCall {
 	}
 	selection := l.info.Selections[selector]
 	method, ok := selection.Obj().(*types.Func)
-	if !ok || method.Pkg() == l.pkg || !(method.Name() == "Lock" || method.Name() == "Unlock" || method.FullName() == "(*sync.Cond).Wait") {
+	if !ok || method.Pkg() == l.pkg || !(method.Name() == "Lock" || method.Name() == "Unlock" || syncMethods[method.FullName()]) {
 		return nil
 	}
 	found := &lockCall{method.Name(), selector.X, "", l.objectOf(selector.X), selection.Recv()}

@@ -9,12 +9,21 @@ import (
 	"time"
 )
 
+type raftariumReadLocker interface {
+	RLock()
+	RUnlock()
+}
+
 type raftariumLock struct{ lock raftariumLocker }
+type raftariumReadLock struct{ lock raftariumReadLocker }
 type raftariumCond struct{ cond *sync.Cond }
 
-func raftariumLockOf(lock raftariumLocker) raftariumLock   { return raftariumLock{lock} }
-func raftariumUnlockOf(lock raftariumLocker) raftariumLock { return raftariumLock{lock} }
-func raftariumWaitOf(cond *sync.Cond) raftariumCond        { return raftariumCond{cond} }
+func raftariumLockOf(lock raftariumLocker) raftariumLock            { return raftariumLock{lock} }
+func raftariumUnlockOf(lock raftariumLocker) raftariumLock          { return raftariumLock{lock} }
+func raftariumTryLockOf(lock raftariumLocker) raftariumLock         { return raftariumLock{lock} }
+func raftariumRLockOf(lock raftariumReadLocker) raftariumReadLock   { return raftariumReadLock{lock} }
+func raftariumRUnlockOf(lock raftariumReadLocker) raftariumReadLock { return raftariumReadLock{lock} }
+func raftariumWaitOf(cond *sync.Cond) raftariumCond                 { return raftariumCond{cond} }
 
 // raftariumGoroutine returns the id of the calling goroutine, which Go reveals only in its stack.
 func raftariumGoroutine() string {
@@ -37,6 +46,30 @@ func (l raftariumLock) Unlock() {
 	l.lock.Unlock()
 }
 
+func (l raftariumLock) TryLock() bool {
+	isLocked := l.lock.(interface{ TryLock() bool }).TryLock()
+	if isLocked {
+		raftariumNodeOf(l.lock).setLocked(true, "", raftariumCallers())
+	}
+	return isLocked
+}
+
+func (l raftariumReadLock) RLock() {
+	n, goroutine, callers := raftariumNodeOf(l.lock), raftariumGoroutine(), raftariumCallers()
+	n.locally(func() { n.waiters[goroutine] = callers })
+	l.lock.RLock()
+	n.locally(func() {
+		delete(n.waiters, goroutine)
+		n.readers[goroutine], n.lockChanged = callers, time.Now()
+	})
+}
+
+func (l raftariumReadLock) RUnlock() {
+	n := raftariumNodeOf(l.lock)
+	n.locally(func() { delete(n.readers, raftariumGoroutine()) })
+	l.lock.RUnlock()
+}
+
 func (c raftariumCond) Wait() {
 	raftariumNodeOf(c.cond.L).setLocked(false, "", [2]uintptr{})
 	c.cond.Wait()
@@ -49,6 +82,10 @@ func (n *raftariumNode) setLocked(isLocked bool, goroutine string, callers [2]ui
 			goroutine = raftariumGoroutine()
 		}
 		delete(n.waiters, goroutine)
+		// A reader is left over if another goroutine has called RUnlock for it.
+		for reader := range n.readers {
+			delete(n.readers, reader)
+		}
 		n.isLocked, n.holder, n.lockedAt, n.lockChanged = isLocked, goroutine, callers, time.Now()
 		if !isLocked || n.isDirty || !n.isPrinted {
 			n.printState()

@@ -70,6 +70,8 @@ type raftariumNode struct {
 	waiters     map[string][2]uintptr
 	lockedAt    [2]uintptr
 	lockChanged time.Time
+	// readers holds the lines at which goroutines took the read lock that they still hold.
+	readers map[string][2]uintptr
 }
 
 // A raftariumSite records the lines that have assigned to a field.
@@ -97,6 +99,7 @@ func raftariumStart(peers interface{}, id int, applyCh interface{}) *raftariumNo
 		id: id, life: fmt.Sprint(os.Getpid(), "-", atomic.AddInt64(&raftariumStarts, 1)), first: 1,
 		sites: map[string]*raftariumSite{}, snapshotIndexes: map[int]bool{}, ledTerms: map[int]bool{},
 		votes: map[[2]int]bool{}, doubted: map[string]bool{}, waiters: map[string][2]uintptr{}, lockChanged: time.Now(),
+		readers: map[string][2]uintptr{},
 	}
 	ends := reflect.ValueOf(peers)
 	for peer := 0; peer < ends.Len(); peer++ {

@@ -31,7 +31,7 @@ func (n *raftariumNode) watchdog() {
 		time.Sleep(raftariumTick)
 		late := time.Since(before) - raftariumTick
 		before = time.Now()
-		if late > raftariumTick || ticks%50 == 0 {
+		if late > raftariumTick || ticks%25 == 0 {
 			n.printTick(late)
 		}
 		n.locally(func() {
@@ -59,10 +59,15 @@ func (n *raftariumNode) printBlocked() {
 		}
 	}
 	event := raftariumFields{"heldUs": time.Since(n.lockChanged).Microseconds(), "waiters": waiters, "holder": "unknown"}
-	if n.isLocked {
-		event["at"] = raftariumLines(n.lockedAt)
-		event["holder"], event["holderAt"] = raftariumActivity(n.holder)
-		if callers, isWaiting := n.waiters[n.holder]; isWaiting {
+	holder, lockedAt := n.holder, n.lockedAt
+	// A waiting writer keeps new readers out, so any remaining reader blocks it.
+	for reader, callers := range n.readers {
+		holder, lockedAt = reader, callers
+	}
+	if holder != "" {
+		event["at"] = raftariumLines(lockedAt)
+		event["holder"], event["holderAt"] = raftariumActivity(holder)
+		if callers, isWaiting := n.waiters[holder]; isWaiting {
 			event["holder"], event["holderAt"] = "relock", raftariumLines(callers)
 		}
 	}
