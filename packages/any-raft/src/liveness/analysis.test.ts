@@ -170,6 +170,40 @@ test("the steps of slow backtracking show nextIndex falling, and the line that s
   expect(finding?.source?.lines).toBe("raft.go:7");
 });
 
+test.each(["role", "term"])("a missing timeout names the line that changed the %s", (part) => {
+  const text = print((cluster, round) => {
+    if (round > 1) return;
+    campaign(cluster, 0, 1);
+    for (const voter of [1, 2])
+      cluster.send(0, voter, { Term: 1, LastLogIndex: 0, LastLogTerm: 0 });
+    cluster.print("state", 2, { role: "Follower", term: 1, vote: 0, at: { [part]: "raft.go:1" } });
+    cluster.print("send", 2, { to: 0, message: { Term: 1, VoteGranted: true }, at: "raft.go:2" });
+  });
+  expect(runOf(text).findings).toMatchObject([
+    { name: "no timeout", source: { lines: "raft.go:1" } },
+  ]);
+});
+
+test("uncounted votes are explained if each reply carries the voter's previous term", () => {
+  const text = print((cluster, Term) => {
+    campaign(cluster, 0, Term);
+    cluster.send(0, 1, { Term, LastLogIndex: 0, LastLogTerm: 0 });
+    cluster.state(1, { term: Term, vote: 0 });
+    cluster.send(1, 0, { Term: Term - 1, VoteGranted: true });
+  });
+  expect(namesIn(text)).toEqual(["uncounted votes"]);
+});
+
+test("a pause is not blamed on the nodes if the test ends before the tracer reports it", () => {
+  const cluster = new PrintedCluster();
+  cluster.print("tick", 0, { lateUs: 0 });
+  cluster.wait(16 * ROUND_US);
+  cluster.print("stop", 0, {});
+  const run = runOf(cluster.text);
+  expect(run.findings).toEqual([]);
+  expect(run.ending).toContain("The host delayed the test");
+});
+
 test("fast backtracking that has not finished is not explained", () => {
   const run = runOf(
     print(led([200], (cluster, round) => append(cluster, 200 - 10 * round, false))),

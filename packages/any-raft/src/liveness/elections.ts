@@ -83,9 +83,14 @@ function* uncountedVotes(
   votes: Votes,
 ): Generator<Stall> {
   const grants = votes.filter(({ isSent, summary }) => !isSent && summary.success);
+  // A voter may fill in its reply before it adopts the new term, so the request's term counts.
+  const requests = new Map(
+    votes.filter(({ isSent }) => isSent).map(({ id, request }) => [id, request]),
+  );
+  const termOf = (grant: MessageRecord): number => (requests.get(grant.id) ?? grant).summary.term;
   const won = attempts.flatMap((attempt) => {
     const { nodeId, term, untilUs } = attempt;
-    const own = grants.filter((each) => each.nodeId === nodeId && each.summary.term === term);
+    const own = grants.filter((each) => each.nodeId === nodeId && termOf(each) === term);
     const distinct = [...new Map(own.map((each) => [each.peerId, each])).values()];
     const waitedUs = period.runningUs(distinct[period.quorum - 2]?.atUs ?? untilUs, untilUs);
     return waitedUs > period.graceUs / 10 ? [{ attempt, distinct, waitedUs }] : [];
@@ -203,5 +208,10 @@ function* missingTimeouts(period: Period, ledUs: number): Generator<Stall> {
   const sinceUs = Math.max(ledUs, reset?.atUs ?? 0, attempt?.atUs ?? 0);
   if (idle.length === 0 || !period.isOverdue(sinceUs, REPEATS)) return;
   const sentence = `For the last ${formatDuration(period.toUs - sinceUs)}, ${naming.nodes(idleIds)} heard from no leader and could have won an election, but did not start one.`;
-  yield { name: "no timeout", sentence, evidence: [...idle, ...own.slice(-REPEATS)] };
+  // The line of a reply says nothing about the timer, which a change of role or term should start.
+  const replies = own.slice(-REPEATS).map((each) => ({ ...each, source: null }));
+  const changes = idle.map(({ nodeId, role, term }) =>
+    period.since(nodeId, (state) => state.role === role && state.term === term),
+  );
+  yield { name: "no timeout", sentence, evidence: [...changes, ...replies] };
 }

@@ -54,6 +54,8 @@ export interface NodeRecords {
 const RECORDS_MAX = 50_000;
 /** A program that runs at least this often is slow, but still takes the steps that are due. */
 const PAUSE_US_MIN = 100_000;
+/** The tracer ticks at least every 500 ms, so a longer silence means that the host paused it. */
+const TICK_GAP_US_MAX = 700_000;
 
 export class ProgressRecorder {
   readonly nodes = new Map<NodeId, NodeRecords>();
@@ -73,6 +75,7 @@ export class ProgressRecorder {
   timeoutUs: number | null = null;
   /** The records before this time are incomplete. */
   trimmedUs = 0;
+  #tickUs = Infinity;
 
   takeStep(step: NodeStep, event: JsonObject, atUs: number): void {
     const { nodeId, role, term, commitIndex, log } = step.node;
@@ -98,7 +101,9 @@ export class ProgressRecorder {
     this.printsCommit ||= "commit" in event;
     const isNewRole = role !== before.role || term !== before.term;
     const part = isNewRole ? "role" : commitIndex === before.commitIndex ? "log" : "commit";
-    this.#remember(states, { ...state, source: sourceLinesOfState(step.node, part) });
+    // The role has no line if it is written through a pointer, or has never been assigned.
+    const termSource = term === before.term ? null : sourceLinesOfState(step.node, "term");
+    this.#remember(states, { ...state, source: sourceLinesOfState(step.node, part) ?? termSource });
   }
 
   takeEvent(event: JsonObject, node: NodeState, atUs: number): void {
@@ -107,6 +112,8 @@ export class ProgressRecorder {
     this.hasTime ||= "us" in event;
     const { holds } = records;
     records.stopUs = node.isStopped ? Math.min(records.stopUs, atUs) : Infinity;
+    // A test that fails because of a pause may end before the tracer can report that pause.
+    if (atUs - this.#tickUs > TICK_GAP_US_MAX) this.#addDelay(this.#tickUs, atUs);
     if (raft === "applied") {
       const highest = Math.max(records.applied.index, integerOf(index) ?? 0);
       records.applied = {
@@ -122,10 +129,14 @@ export class ProgressRecorder {
     } else if (raft === "tick") {
       this.isTraced = true;
       this.tracesApplies ||= applies === true;
-      const fromUs = atUs - (integerOf(lateUs) ?? 0);
-      this.#addInterval(this.delays, fromUs, atUs);
-      this.#addInterval(this.pauses, fromUs + PAUSE_US_MIN, atUs);
+      this.#tickUs = atUs;
+      this.#addDelay(atUs - (integerOf(lateUs) ?? 0), atUs);
     }
+  }
+
+  #addDelay(fromUs: number, toUs: number): void {
+    this.#addInterval(this.delays, fromUs, toUs);
+    this.#addInterval(this.pauses, fromUs + PAUSE_US_MIN, toUs);
   }
 
   #addInterval(list: Interval[], sinceUs: number, toUs: number): void {

@@ -26,7 +26,8 @@ function describeHolder({ event: { at, holder, holderAt, waiters } }: LockHold):
   const lines = Object.entries(isJsonObject(waiters) ? waiters : {}).slice(0, WAITERS_MAX);
   const list = lines.map(([line, count]) => `${nodeNameOf(count)} at ${textOf(line)}`).join(", ");
   const waiting = list === "" ? "" : ` Goroutines that wait for it: ${list}.`;
-  if (at === undefined) return `It was taken by RLock, or during Make.${waiting}`;
+  if (at === undefined)
+    return `Its holder is unknown, and may have taken it during Make.${waiting}`;
   const activity = WAITS.get(textOf(holder)) ?? `is in the state "${textOf(holder)}"`;
   const where = textOf(holderAt) === "" ? "" : ` at ${textOf(holderAt)}`;
   return `The goroutine that took it at ${textOf(at)} ${activity}${where}.${waiting}`;

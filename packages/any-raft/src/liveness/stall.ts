@@ -23,7 +23,10 @@ const COMMIT: Link = ["A leader's entry on a majority is committed and applied."
 
 /** For each problem, the link that it breaks and its usual cause. */
 const PROBLEMS: Readonly<Record<LivenessProblem, readonly [Link, string]>> = {
-  deadlock: [RESPONSE, "Is the lock released on every path, and before each channel send?"],
+  deadlock: [
+    RESPONSE,
+    "Is the lock released on every path, before each channel send, and before each call that takes it again?",
+  ],
   "lock held": [RESPONSE, "Is the lock released before each RPC, sleep and channel send?"],
   "silent node": [RESPONSE, "Unless the test stopped it, does it wait for a lock or a channel?"],
   "no timeout": [ELECTION, "Does the timer always run? Refusing a vote must not reset it."],
@@ -31,7 +34,10 @@ const PROBLEMS: Readonly<Record<LivenessProblem, readonly [Link, string]>> = {
   "missing vote requests": [ELECTION, "Are all peers asked in parallel, with the new term?"],
   "refused votes": [ELECTION, "Does a new term clear votedFor? Is an equal log up to date?"],
   "split votes": [ELECTION, "Is the timeout chosen at random for each election, in a wide range?"],
-  "uncounted votes": [ELECTION, "Is each vote counted on arrival, including the candidate's own?"],
+  "uncounted votes": [
+    ELECTION,
+    "Is each vote counted on arrival, including the candidate's own? Does the reply carry the new term?",
+  ],
   "stale leader": [TERM, "Is the term of every request and reply compared with currentTerm?"],
   "stale term": [TERM, "Is the term of every request and reply compared with currentTerm?"],
   "silent leader": [HEARTBEAT, "Are heartbeats frequent, and sent without waiting for a reply?"],
@@ -52,7 +58,7 @@ const PROBLEMS: Readonly<Record<LivenessProblem, readonly [Link, string]>> = {
   "commit not propagated": [COMMIT, "Is leaderCommit sent and adopted, also in heartbeats?"],
   "missing apply": [
     COMMIT,
-    "Does each new commitIndex wake the applier, and does it get that far?",
+    "Does each new commitIndex wake the applier, and does it get that far? In an MIT lab, is CommandValid set?",
   ],
 };
 
