@@ -87,7 +87,30 @@ async function injectFaults(playground: Playground, page: Page): Promise<void> {
   });
 }
 
-/** Records a leader crash and the next election. */
+/** Wins the second challenge as a learner would, and calls `show` after each action. */
+async function winChallenge(page: Page, show: (ms: number) => Promise<void>): Promise<void> {
+  const button = (name: string | RegExp) => page.getByRole("button", { name, exact: true });
+  await page.goto(new URL("?challenge=blind-voter", page.url()).href);
+  await button("Hint").waitFor();
+  await button(/^Node 3, .*crashed/).hover();
+  await show(3000);
+  await button("Restart node 3").click();
+  await button(/^Node 3, .*running/).click();
+  const timeOut = page.getByRole("menuitem", { name: "Time out now" });
+  await timeOut.hover();
+  await show(1400);
+  await timeOut.click();
+  await button(/^Node 3, candidate/).waitFor();
+  await show(1000);
+  while ((await button(/^Node 3, leader/).count()) === 0) {
+    await button("Step").click();
+    await show(600);
+  }
+  await page.getByText("Goal reached").waitFor();
+  await show(4000);
+}
+
+/** Records a leader crash, the next election, and then a challenge. */
 async function recordFailover(playground: Playground, page: Page): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-frames-"));
   const frames: string[] = [];
@@ -112,6 +135,12 @@ async function recordFailover(playground: Playground, page: Page): Promise<void>
     while ((await newLeader.count()) === 0) await capture(1);
     await capture(FRAMES_AROUND);
     await playground.call("SetSpeed", { speed: 0.001 });
+    await winChallenge(page, async (ms) => {
+      await waitForAnimations(page);
+      await capture(1);
+      // img2webp takes a frame's duration as an option before its file.
+      frames.splice(-1, 0, "-d", String(ms));
+    });
     const options = ["-min_size", "-lossy", "-q", "60", "-m", "4", "-d", String(FRAME_MS)];
     await encodeWebp("failover", frames, options);
   } finally {
