@@ -3,7 +3,7 @@ import { BottomPanels } from "./panels/bottom.tsx";
 import { useBriefFirstScreen } from "./panels/first-screen.ts";
 import { SidePanels } from "./panels/side.tsx";
 import { TimelineBar } from "./panels/tape/tape.tsx";
-import { ErrorBoundary } from "./ui/error-boundary.tsx";
+import { ErrorBoundary, PageArea } from "./ui/error-boundary.tsx";
 import { openPanelsStore } from "./panels/sheets.ts";
 import { directionStore, useDirectedView } from "./state/direction.ts";
 import { IS_IN_IFRAME } from "./state/framed.ts";
@@ -39,26 +39,20 @@ export function App() {
         <TopBar />
         <Toolbar />
       </ErrorBoundary>
-      <main className="stage-area" aria-label="The cluster">
-        <ErrorBoundary>{stage ?? (isLogEnlarged ? <EnlargedLog /> : <Stage />)}</ErrorBoundary>
-      </main>
-      <aside className="side" aria-label="Client and details">
-        <ErrorBoundary>
-          <SidePanels />
-        </ErrorBoundary>
-      </aside>
+      <PageArea as="main" className="stage-area" label="The cluster">
+        {stage ?? (isLogEnlarged ? <EnlargedLog /> : <Stage />)}
+      </PageArea>
+      <PageArea as="aside" className="side" label="Client and details">
+        <SidePanels />
+      </PageArea>
       {view !== null ? null : (
         <>
-          <section className="log-area" aria-label="Logs">
-            <ErrorBoundary>
-              <BottomPanels />
-            </ErrorBoundary>
-          </section>
-          <section className="tape-area" aria-label="History">
-            <ErrorBoundary>
-              <TimelineBar />
-            </ErrorBoundary>
-          </section>
+          <PageArea className="log-area" label="Logs">
+            <BottomPanels />
+          </PageArea>
+          <PageArea className="tape-area" label="History">
+            <TimelineBar />
+          </PageArea>
           <ErrorBoundary>
             <StatusBar />
           </ErrorBoundary>

@@ -2,9 +2,10 @@
 import { formatNodes } from "@raftarium/narration";
 import { hasProcess, isExcluded, type ClusterView } from "@raftarium/observer";
 import { path } from "d3-path";
+import { textBox } from "./boxes.ts";
 import type { Palette } from "./palette.ts";
 import type { Pen } from "./pen.ts";
-import type { Layout, NodeId } from "./types.ts";
+import type { Layout, NodeId, NodeMark } from "./types.ts";
 
 export interface NodeGroup {
   readonly nodeIds: readonly NodeId[];
@@ -55,7 +56,11 @@ export function voterGroupsOf(view: ClusterView): readonly NodeGroup[] {
 export function outlinesOf(layout: Layout, groups: readonly NodeGroup[]): readonly OutlineMark[] {
   return groups.map(({ nodeIds }, rank) => {
     const corners = [...layout.positions.values()].filter(({ nodeId }) => nodeIds.includes(nodeId));
-    const radius = layout.timerRadius + 4 + 4 * (rank % DASHES.length);
+    // A hull stays inside the nodes' labels, and widens only to pass around an earlier one.
+    const inner = groups
+      .slice(0, rank)
+      .filter((group) => group.nodeIds.some((id) => nodeIds.includes(id)));
+    const radius = layout.timerRadius + 2 + 3 * inner.length;
     const hull = path();
     for (const [at, { x, y }] of corners.entries()) {
       const [before, after] = [corners.at(at - 1)!, corners[(at + 1) % corners.length]!];
@@ -66,6 +71,15 @@ export function outlinesOf(layout: Layout, groups: readonly NodeGroup[]): readon
     hull.closePath();
     return { path: hull.toString(), rank };
   });
+}
+
+/** Erases the outlines behind a node's status and term. */
+export function drawLabelBackdrop(pen: Pen, mark: NodeMark, { ground }: Palette): void {
+  // A label beside its node lies outside every hull.
+  if (mark.textAnchor !== "middle") return;
+  const { x, y, halfWidth, halfHeight } = textBox({ ...mark.wordAt, text: mark.word });
+  const corner = { x: x - halfWidth - 3, y: y - halfHeight };
+  pen.rect("backdrop", corner, 2 * halfWidth + 6, mark.termAt.y + 4 - corner.y, { fill: ground });
 }
 
 export function drawOutline(pen: Pen, mark: OutlineMark, { text }: Palette): void {

@@ -76,7 +76,8 @@ describe.each(CHALLENGES)("$name", ({ name, goal, missingRule, level }) => {
 
   test("a challenge's solution reaches the goal without the rule, and violates only that rule", () => {
     const [start, solution] = [referee.start(name), referee.solution(name)];
-    expect(referee.checkGoal(solution, goal, start.atUs)).not.toBeNull();
+    const { atUs } = referee.checkGoal(solution, goal, start.atUs)!;
+    expect(referee.lastViolation({ ...solution, atUs })?.rules[0]).toBe(missingRule);
     expect(new Set(violatedRulesOf(solution))).toEqual(new Set([missingRule]));
     if (level === "easy") expect(referee.countMoves(start, solution)).toBeLessThan(6);
   });
@@ -245,6 +246,21 @@ test("random actions after a win halt some nodes, but never show the text of an 
     lines.filter((line) => /Error|exception|threw|assert|stderr|undefined|\n/u.test(line)),
   ).toEqual([]);
   expect(lines.join()).toContain("halted");
+});
+
+test("undo reverts one Step at a time, and does not mistake an action or a wait for a Step", () => {
+  const start = referee.start("double-voter");
+  const observed = new ObservedRun(start.run, variants).replay(start);
+  observed.act({ kind: "campaign", nodeId: 1 });
+  observed.cluster.settle();
+  expect(referee.withoutLastStep(start, observed.moment)).toBeNull();
+  for (let count = 0; count < 6; count += 1) {
+    const { run, atUs } = observed.moment;
+    observed.cluster.next();
+    observed.cluster.settle();
+    expect(referee.withoutLastStep(start, observed.moment)).toEqual({ run, atUs });
+  }
+  expect(referee.withoutLastStep(start, later(observed.moment, 5000))).toBeNull();
 });
 
 test("undo reverts one wait, reconnect or action at a time, but never the challenge's setup", () => {

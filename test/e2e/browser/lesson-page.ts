@@ -22,20 +22,6 @@ async function inView(control: Locator, isHighlighted = true): Promise<Locator> 
 /** Activates a button, with the mouse or with the keyboard. */
 type Press = (control: Locator) => Promise<void>;
 
-async function sendRequest(page: Page, item: string, press: Press): Promise<void> {
-  const [, verb = "", key = "", value] = /^(Put|Get) ([\w-]+)(?: = (\w+))?/u.exec(item) ?? [];
-  const form = page.getByRole("form", { name: "Client" });
-  const button = await inView(form.getByRole("button", { name: verb, exact: true }));
-  await (await inView(form.getByLabel("Key"), false)).fill(key);
-  if (value !== undefined) await form.getByLabel("Value").fill(value);
-  for (const [, name = "", choice = ""] of item.matchAll(/(\w+): (node \d|\w+)/gu)) {
-    const select = await inView(form.getByLabel(name, { exact: true }), false);
-    const options = await select.locator("option").allTextContents();
-    await select.selectOption({ index: options.findIndex((text) => text.startsWith(choice)) });
-  }
-  await press(button);
-}
-
 async function chooseFromMenu(page: Page, node: Locator, item: string, press: Press) {
   await press(await inView(node));
   await press(await inView(page.getByRole("menuitem", { name: item })));
@@ -55,12 +41,14 @@ async function deliverInOppositeOrders(page: Page, press: Press): Promise<void> 
  */
 async function perform(page: Page, item: string, press: Press): Promise<void> {
   const [, name, value] = /set (.+) to (.+)\.$/u.exec(item) ?? [];
-  const [, button] = /^Press (Step|Freeze|Unfreeze|Partition|Heal all|Add node)/u.exec(item) ?? [];
+  const [, button] =
+    /^Press (Step|Freeze|Unfreeze|Partition|Heal all|Add node)/u.exec(item) ??
+    /^(Put|Get) /u.exec(item) ??
+    [];
   const [, verb] = /^(\w+) (?:every )?node/u.exec(item) ?? /choose (.+)\.$/u.exec(item) ?? [];
   const ownButton = page.locator(".checklist [aria-current=step] button");
   if ((await ownButton.count()) > 0) await press(await inView(ownButton, button !== "Step"));
   else if (item.startsWith("Deliver")) await deliverInOppositeOrders(page, press);
-  else if (/^(Put|Get) /u.test(item)) await sendRequest(page, item, press);
   else if (name !== undefined && value !== undefined) {
     await (await inView(page.locator(`[data-control="${name}"]`))).selectOption({ label: value });
   } else if (button !== undefined) {

@@ -52,7 +52,7 @@ export interface ChallengeState {
   /** The moves of the displayed run. */
   readonly moves: readonly DescribedMove[];
   /** The moves that the last undo took back, until the learner makes another. */
-  readonly undone: readonly DescribedMove[];
+  readonly undone: readonly Pick<DescribedMove, "text">[];
   readonly win: ChallengeWin | null;
   /** True once the run has continued past the win. */
   readonly hasRunOn: boolean;
@@ -177,27 +177,31 @@ export class ChallengeController {
 
   /**
    * Takes back the move at a position of the list, and all later ones. By default, that is the last
-   * action, or all the time that has passed since it.
+   * action, Step or wait.
    */
-  undo(position = -1): void {
+  undo(position?: number): void {
     this.stopReplay();
     this.#enqueue(async () => {
       const { hasRule, win } = this.state.get();
       // After a replay on correct Raft, which is not the learner's run, Undo returns to the win.
+      if (hasRule && win !== null) return this.#returnTo(win.end, []);
       const now = await this.#simulation.moment(null);
-      const undone = hasRule
-        ? []
-        : (await this.#simulation.referee("describeMoves", this.start, now)).slice(position);
-      if (!hasRule && undone.length === 0) return;
-      const target =
-        hasRule && win !== null
-          ? win.end
-          : await this.#simulation.referee("withoutLastMove", this.start, now, undone.length);
-      if (target === null) return;
-      this.state.change(NO_RESULT);
-      await this.#simulation.restart(target);
-      this.state.change({ undone });
+      if (position === undefined) {
+        const before = await this.#simulation.referee("withoutLastStep", this.start, now);
+        if (before !== null) return this.#returnTo(before, [{ text: "Step" }]);
+      }
+      const moves = await this.#simulation.referee("describeMoves", this.start, now);
+      const undone = moves.slice(position ?? -1);
+      if (undone.length === 0) return;
+      const end = await this.#simulation.referee("withoutLastMove", this.start, now, undone.length);
+      if (end !== null) await this.#returnTo(end, undone);
     });
+  }
+
+  async #returnTo(end: RunWithEndTime, undone: ChallengeState["undone"]): Promise<void> {
+    this.state.change(NO_RESULT);
+    await this.#simulation.restart(end);
+    this.state.change({ undone });
   }
 
   showSolution(): void {

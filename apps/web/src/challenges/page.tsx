@@ -129,7 +129,7 @@ function Buttons({ controller, state: { win, replay, outcome, hintCount } }: Pro
         )}
         <Button
           aria-keyshortcuts="Control+Z"
-          title="Takes back your last action, or the time since it (Ctrl+Z)"
+          title="Takes back your last action, Step or wait (Ctrl+Z)"
           onClick={() => controller.undo()}
         >
           Undo

@@ -8,7 +8,7 @@ import { MessageGlyphList } from "../stage/glyphs.tsx";
 import { SHAPES } from "../stage/legend.tsx";
 import { StageNotices } from "../stage/notes.tsx";
 import { Stage } from "../stage/stage.tsx";
-import { directionStore, useDirection } from "../state/direction.ts";
+import { directionStore, useDirection, withoutSymbols } from "../state/direction.ts";
 import { useSelector, useTimeline } from "../state/hooks.ts";
 import { LargeLog } from "./large-log.tsx";
 import { LogStage } from "./log-stage.tsx";
@@ -93,7 +93,9 @@ function DirectedStage({ marksOf, shows, hidden, legend, brokenProperty, ...log 
             <MarkLabel key={at} mark={mark} />
           ))}
       </div>
-      {hasLogs ? <LargeLog {...log} nodes={view.nodes} marks={marks} /> : null}
+      {hasLogs ? (
+        <LargeLog {...log} nodes={withoutSymbols(view, hidden).nodes} marks={marks} />
+      ) : null}
       {marks
         .filter(({ kind }) => kind === "decision")
         .map(({ text }) => (

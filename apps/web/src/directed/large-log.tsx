@@ -37,7 +37,7 @@ function Command({ entry }: { readonly entry: EntryView }) {
       : cellText(entry, COMMAND_LENGTH_MAX);
   const valueAt = text.indexOf("=") + 1 || text.length;
   return (
-    <small>
+    <small data-kind={entry.kind}>
       <span>
         {text.slice(0, valueAt)}
         <wbr />

@@ -2,9 +2,10 @@
  * Highlights the control that a lesson's next task needs, and brings it into view. A control takes
  * part by having its label in a `data-control` attribute.
  */
-import type { UiControl, ClientFormValues } from "@raftarium/lessons";
-import { useEffect, useRef, type RefObject } from "react";
+import type { UiControl } from "@raftarium/lessons";
+import { useLayoutEffect, useRef, type RefObject } from "react";
 import { openPanelsStore } from "../panels/sheets.ts";
+import { fillClientForm } from "../state/client-form.ts";
 
 /** How often to look for controls that have appeared or changed, such as the items of a menu. */
 const POLL_MS = 100;
@@ -13,24 +14,6 @@ const MARGIN_PX = 14;
 
 function find(label: string): HTMLElement | null {
   return document.querySelector(`[data-control="${label}"]`);
-}
-
-/** Returns the form's controls that do not have the wanted value yet, and then its button. */
-function formControlsOf(request: ClientFormValues): readonly (HTMLElement | null)[] {
-  const isPut = request.operation === "put";
-  const fields = [
-    ["Key", request.key],
-    ["Value", isPut ? request.value : null],
-    ["Endpoint", String(request.nodeId ?? "")],
-    ["Reads", isPut ? null : request.serializable ? "local" : "latest"],
-    ["Retry", isPut ? (request.once ? "exactly once" : "sent once") : null],
-  ] as const;
-  const unset = fields.flatMap(([label, wanted]) => {
-    const element = find(label);
-    const input = element?.querySelector("select") ?? (element as HTMLInputElement | null);
-    return wanted === null || input?.value === wanted ? [] : [element];
-  });
-  return [...unset, find(isPut ? "Put" : "Get")];
 }
 
 function elementsOf(control: UiControl): readonly (HTMLElement | null)[] {
@@ -47,7 +30,7 @@ function elementsOf(control: UiControl): readonly (HTMLElement | null)[] {
     case "setting":
       return [find(control.name) ?? find("Faults and settings")];
     case "request":
-      return formControlsOf(control.request);
+      return [find(control.request.operation === "put" ? "Put" : "Get")];
   }
 }
 
@@ -69,14 +52,13 @@ function highlight(control: UiControl, lesson: HTMLElement): () => void {
     for (const element of elements) element.toggleAttribute("data-highlight", true);
     marked = elements;
   };
+  let isFilled = false;
   const update = (): void => {
+    // Fill in the form only once, so that the user can try other values.
+    if (control.kind === "request") isFilled ||= fillClientForm(control.request);
     const elements = elementsOf(control).filter((element) => element !== null);
     // Scroll only for new controls, so that the user can scroll away to look at something else.
     const added = elements.filter((element) => !marked.includes(element));
-    for (const element of added) {
-      const disclosure = element.closest("details");
-      if (disclosure !== null) disclosure.open = true;
-    }
     mark(elements);
     for (const element of added) {
       // Show a node together with the rest of the cluster. A menu positions itself.
@@ -105,7 +87,8 @@ export function useHighlight(
   // Compare controls by value, because each update of the progress creates a new object.
   const json = JSON.stringify(control);
   const hasOpenedPanel = useRef(false);
-  useEffect(() => {
+  // A layout effect, so that the checklist never shows a task while the form has the previous one.
+  useLayoutEffect(() => {
     const current = JSON.parse(json) as UiControl | null;
     if (current?.kind === "setting") {
       hasOpenedPanel.current = true;

@@ -5,6 +5,7 @@
 import { customMachineOf } from "@raftarium/observer";
 import { Activity } from "react";
 import { FirstVisitBanner } from "../lessons/first-visit.tsx";
+import { PhoneLegend } from "../stage/legend.tsx";
 import { challengeNavigation } from "../state/challenge-navigation.ts";
 import { useDirectedView } from "../state/direction.ts";
 import { lessonNavigation } from "../state/lesson-navigation.ts";
@@ -48,6 +49,7 @@ export function SidePanels() {
   const rules = rulesOpen ? <RulesPanel /> : null;
   return (
     <>
+      {view === null ? <PhoneLegend /> : null}
       {shown !== "nothing" ? (
         <Lessons />
       ) : challenge.shown === "nothing" ? (

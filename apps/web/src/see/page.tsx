@@ -4,7 +4,7 @@
  */
 import { useEffect, useState } from "react";
 import { TimelineBar } from "../panels/tape/tape.tsx";
-import { ErrorBoundary } from "../ui/error-boundary.tsx";
+import { PageArea } from "../ui/error-boundary.tsx";
 import { Notices } from "../ui/notices.tsx";
 import { ShareMenu } from "../shell/share.tsx";
 import { ThemeToggle } from "./theme-toggle.tsx";
@@ -47,27 +47,19 @@ function Run() {
   return (
     <>
       <RunsPanel />
-      <main className="stage-area" aria-label="The nodes">
+      <PageArea as="main" className="stage-area" label="The nodes">
         <Caption />
-        <ErrorBoundary>
-          <OutputStage />
-        </ErrorBoundary>
-      </main>
-      <aside className="side">
-        <ErrorBoundary>
-          <TracePanel />
-        </ErrorBoundary>
-      </aside>
-      <section className="below" aria-label="Time and logs">
-        <ErrorBoundary>
-          <BottomTabs />
-        </ErrorBoundary>
-      </section>
-      <section className="tape-area" aria-label="History">
-        <ErrorBoundary>
-          <TimelineBar />
-        </ErrorBoundary>
-      </section>
+        <OutputStage />
+      </PageArea>
+      <PageArea as="aside" className="side">
+        <TracePanel />
+      </PageArea>
+      <PageArea className="below" label="Time and logs">
+        <BottomTabs />
+      </PageArea>
+      <PageArea className="tape-area" label="History">
+        <TimelineBar />
+      </PageArea>
     </>
   );
 }

@@ -5,7 +5,7 @@
 import { headlineOf, clusterSummaryOf, richText, spansToText } from "@raftarium/narration";
 import { currentViolationOf, type ClusterView } from "@raftarium/observer";
 import { useRef, useState } from "react";
-import { directionStore, useDirectedView } from "../state/direction.ts";
+import { directionStore, useDirectedView, withoutSymbols } from "../state/direction.ts";
 import { useThrottledView, useStore, useServices, useTimeline } from "../state/hooks.ts";
 import { RichText } from "../ui/rich-text.tsx";
 
@@ -19,12 +19,15 @@ export function Headline() {
     state.connection.state === "lost" ? state.connection.detail : "",
   );
   const { expectsViolations, headline: declared } = useStore(directionStore).view ?? {};
+  const directed = useDirectedView();
   const told = (each: ClusterView): ClusterView =>
-    expectsViolations === true ? { ...each, violations: [] } : each;
+    expectsViolations === true
+      ? { ...each, violations: [] }
+      : withoutSymbols(each, directed?.hidden);
   const broken = useTimeline((state) => currentViolationOf(told(state.view)) !== undefined);
   const headline = useTimeline((state) => declared ?? spansToText(headlineOf(told(state.view))));
   const view = told(useThrottledView().view);
-  const summaryOf = useDirectedView() === null ? clusterSummaryOf : headlineOf;
+  const summaryOf = directed === null ? clusterSummaryOf : headlineOf;
   const spans =
     declared === undefined
       ? summaryOf(

@@ -3,6 +3,7 @@
  * user drags to cut links.
  */
 import {
+  drawLabelBackdrop,
   drawLink,
   drawLinkLabels,
   drawNode,
@@ -83,6 +84,10 @@ export function StageSvgLayer(props: DrawingProps) {
       {outlinesOf(marks.layout, groups).map((mark) => (
         <SceneMark key={mark.rank} mark={mark} palette={palette} draw={drawOutline} />
       ))}
+      {groups.length > 0 &&
+        marks.nodes.map((mark) => (
+          <SceneMark key={mark.nodeId} mark={mark} palette={palette} draw={drawLabelBackdrop} />
+        ))}
       {/* Nine nodes have 36 links, so they share one tab stop. */}
       <g role="toolbar" aria-label="Links" onKeyDown={(event) => moveFocus(event, ".link-hit")}>
         {marks.links.map((mark, at) => (

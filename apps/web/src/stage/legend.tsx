@@ -1,7 +1,7 @@
 /** The legend of the cluster drawing, shown below the clients if there is room. */
 import type { Layout, NodeGroup } from "@raftarium/scene";
 import { MessageGlyphList, type GlyphMeaning } from "./glyphs.tsx";
-import { useCommands } from "../state/hooks.ts";
+import { useCommands, useMediaQuery } from "../state/hooks.ts";
 import { useClients } from "./clients.tsx";
 import { StageNotices } from "./notes.tsx";
 
@@ -44,4 +44,13 @@ export function Legend({
       </div>
     </div>
   );
+}
+
+/** Renders the legend below the stage of a phone, which has no room for it beside the nodes. */
+export function PhoneLegend() {
+  return useMediaQuery("(max-width: 719px)") ? (
+    <div className="legend">
+      <MessageGlyphList of={SHAPES} />
+    </div>
+  ) : null;
 }

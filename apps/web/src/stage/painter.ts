@@ -2,7 +2,7 @@
  * Paints the animated parts of the scene (messages, timers, pulses) on a canvas, once per frame.
  */
 import type { StageSymbol } from "@raftarium/lessons";
-import type { ClusterView, MessageFlight } from "@raftarium/observer";
+import type { MessageFlight } from "@raftarium/observer";
 import {
   drawHighlightedMessage,
   drawMotion,
@@ -20,6 +20,7 @@ import {
   type ClientMotion,
 } from "@raftarium/scene/clients";
 import { least } from "d3";
+import { withoutSymbols } from "../state/direction.ts";
 import type { TimelineFrame } from "../state/timeline.ts";
 import { canvasContextOf, createCanvasPen, resizeCanvas } from "./canvas-pen.ts";
 import type { StageComputer } from "./use-stage.ts";
@@ -54,18 +55,6 @@ function hasMoved(before: Motion, { messages, timers, pulses }: Motion): boolean
       return x !== other?.x || y !== other.y || opacity !== other.opacity;
     })
   );
-}
-
-/** Removes the timers and messages that a lesson has not introduced. Pending messages stay. */
-function withoutSymbols(view: ClusterView, hidden: readonly StageSymbol[] = []): ClusterView {
-  if (hidden.length === 0) return view;
-  const messages = [...view.messages].filter(
-    ([, { held, message }]) => held || !hidden.includes(message.kind),
-  );
-  const nodes = hidden.includes("timer")
-    ? view.nodes.map((node) => ({ ...node, timer: null }))
-    : view.nodes;
-  return { ...view, nodes, messages: new Map(messages) };
 }
 
 export function createStagePainter(canvas: HTMLCanvasElement, stageFor: StageComputer) {

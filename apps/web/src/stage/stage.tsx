@@ -23,6 +23,7 @@ import {
 import { reportResult } from "../ui/notices.tsx";
 import { lazyComponent } from "../ui/lazy-component.tsx";
 import { inspectClient } from "../panels/sheets.ts";
+import { withoutSymbols } from "../state/direction.ts";
 import { uiStore } from "../state/ui.ts";
 import {
   useCommands,
@@ -126,7 +127,7 @@ export function Stage({ directed }: { readonly directed?: RingDirection }) {
   const size = useMemo(() => ({ ...measured, isUnlabeled }), [measured, isUnlabeled]);
   const palette = usePalette();
   const [stageFor] = useState(createStageComputer);
-  const marks = useStage(stageFor, size);
+  const marks = useStage((view) => stageFor(withoutSymbols(view, directed?.hidden), size), size);
   const painter = usePainter(canvas, stageFor, size, palette, directed?.hidden);
   const popup = usePopup();
   const { open, show, close } = popup;

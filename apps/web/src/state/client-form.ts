@@ -1,40 +1,38 @@
 /**
- * Lets lessons submit requests through the client panel, so that the user sees the form filled in
- * and the response in its usual position.
+ * Lets lessons fill in the client panel and submit requests through it, so that the user sees each
+ * request and its response in their usual positions.
  */
 import type { ClientRequest } from "@raftarium/faults";
-import { useEffect, useEffectEvent, type RefObject } from "react";
+import type { ClientFormValues } from "@raftarium/lessons";
+import { useEffectEvent, useEffect } from "react";
 
-type SubmitHandler = (request: ClientRequest) => void;
+interface ClientForm {
+  readonly fill: (values: ClientFormValues) => void;
+  readonly send: (request: ClientRequest) => void;
+}
 
-let activeHandler: SubmitHandler | null = null;
+let form: ClientForm | null = null;
+
+/** Fills in the client panel. Returns false if the panel is not mounted. */
+export function fillClientForm(values: ClientFormValues): boolean {
+  form?.fill(values);
+  return form !== null;
+}
 
 /** Submits a request through the client panel. Returns false if the panel is not mounted. */
 export function submitViaClientForm(request: ClientRequest): boolean {
-  activeHandler?.(request);
-  return activeHandler !== null;
+  form?.send(request);
+  return fillClientForm(request);
 }
 
-/**
- * Registers the client panel as the handler for `submitViaClientForm`.
- * @param form the form whose fields are filled in with the request.
- */
-export function useClientFormHandler(
-  form: RefObject<HTMLFormElement | null>,
-  submit: SubmitHandler,
-): void {
-  const onSubmit = useEffectEvent((request: ClientRequest) => {
-    for (const name of ["key", "value"] as const) {
-      const field = form.current?.elements.namedItem(name);
-      if (request[name] !== "" && field instanceof HTMLTextAreaElement) field.value = request[name];
-    }
-    submit(request);
-  });
+/** Registers the calling component as the client panel. */
+export function useClientFormHandler(handler: ClientForm): void {
+  const fill = useEffectEvent(handler.fill);
+  const send = useEffectEvent(handler.send);
   useEffect(() => {
-    const handler: SubmitHandler = (request) => onSubmit(request);
-    activeHandler = handler;
+    form = { fill: (values) => fill(values), send: (request) => send(request) };
     return () => {
-      if (activeHandler === handler) activeHandler = null;
+      form = null;
     };
   }, []);
 }

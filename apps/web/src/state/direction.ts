@@ -1,5 +1,6 @@
 /** Holds the view with which the open lesson or challenge directs the page. */
-import type { StageView } from "@raftarium/lessons";
+import type { StageSymbol, StageView } from "@raftarium/lessons";
+import type { ClusterNode, ClusterView } from "@raftarium/observer";
 import { useLayoutEffect, type ReactNode } from "react";
 import { useSelector } from "./hooks.ts";
 import { createStore } from "./store.ts";
@@ -30,4 +31,21 @@ export function useDirection(direction: Pick<Direction, "view" | "stage">): void
     directionStore.change(direction);
     return () => directionStore.change({ view: null, stage: null });
   }, [direction]);
+}
+
+/** Removes the timers, roles and messages that a lesson has not introduced. Pending messages stay. */
+export function withoutSymbols(
+  view: ClusterView,
+  hidden: readonly StageSymbol[] = [],
+): ClusterView {
+  if (hidden.length === 0) return view;
+  const messages = [...view.messages].filter(
+    ([, { held, message }]) => held || !hidden.includes(message.kind),
+  );
+  const nodes = view.nodes.map((node): ClusterNode => ({
+    ...node,
+    timer: hidden.includes("timer") ? null : node.timer,
+    role: hidden.includes("pre-vote") && node.role === "pre-candidate" ? "follower" : node.role,
+  }));
+  return { ...view, nodes, messages: new Map(messages) };
 }

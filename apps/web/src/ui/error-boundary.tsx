@@ -39,3 +39,19 @@ export class ErrorBoundary extends Component<{ readonly children: ReactNode }, E
     );
   }
 }
+
+interface PageAreaProps {
+  readonly as?: "section" | "main" | "aside";
+  readonly className: string;
+  readonly label?: string;
+  readonly children: ReactNode;
+}
+
+/** Renders a landmark of the page's grid. If its content fails, the other areas keep working. */
+export function PageArea({ as: Tag = "section", className, label, children }: PageAreaProps) {
+  return (
+    <Tag className={className} aria-label={label}>
+      <ErrorBoundary>{children}</ErrorBoundary>
+    </Tag>
+  );
+}

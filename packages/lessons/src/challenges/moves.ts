@@ -21,7 +21,7 @@ export interface DescribedMove extends LearnerMove {
 }
 
 /** Even a frozen cluster lets this much time pass after an action, so that its disks can finish. */
-const SETTLE_US = 2000;
+export const SETTLE_US = 2000;
 
 /** Returns the moves that lead from `start` to `end`, whose actions begin with those of `start`. */
 export function learnerMovesOf(start: RunWithEndTime, end: RunWithEndTime): readonly LearnerMove[] {
@@ -57,6 +57,27 @@ export function withoutLastMove(
   if (first === undefined) return null;
   const actions = [...start.run.actions, ...moves.slice(0, -count).flatMap((move) => move.actions)];
   return { run: { ...end.run, actions }, atUs: first.fromUs };
+}
+
+/**
+ * Returns the run before its last press of Step, or null if it does not end with one. Steps are not
+ * recorded, so they are repeated from the last action.
+ */
+export function withoutLastStep(
+  start: RunWithEndTime,
+  { run, atUs: endUs }: RunWithEndTime,
+  variants: LoadedVariants,
+): RunWithEndTime | null {
+  const actedUs = Math.max(start.atUs, run.actions.at(-1)?.atUs ?? 0);
+  const { cluster } = new ObservedRun(run, variants).replay({ run, atUs: actedUs });
+  cluster.settle();
+  for (let atUs = -1; atUs < cluster.nowUs && cluster.nowUs < endUs;) {
+    atUs = cluster.nowUs;
+    cluster.next();
+    cluster.settle();
+    if (cluster.nowUs === endUs) return { run, atUs };
+  }
+  return null;
 }
 
 /** Returns the moves of a run, each described with the label of the UI control that performs it. */

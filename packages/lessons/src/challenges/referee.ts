@@ -8,7 +8,13 @@ import { CHALLENGES } from "./challenges.ts";
 import { replayWithRule, withMissingRule } from "./counterfactual.ts";
 import { GoalTracker } from "./goal-tracker.ts";
 import type { Goal } from "./goals.ts";
-import { describeMoves, learnerMovesOf, withoutLastMove } from "./moves.ts";
+import {
+  SETTLE_US,
+  describeMoves,
+  learnerMovesOf,
+  withoutLastMove,
+  withoutLastStep,
+} from "./moves.ts";
 import { ObservedRun, type RunWithEndTime } from "./observed-run.ts";
 
 export { trackGoal } from "./goal-tracker.ts";
@@ -38,15 +44,21 @@ export function createReferee(variants: LoadedVariants) {
       let last: RuleDecision | null = null;
       const take: RuleTracer["take"] = (observation) => {
         tracer.take(observation);
-        last = tracer.decisions.splice(0).findLast(({ effect }) => effect === "violated") ?? last;
+        last =
+          tracer.decisions
+            .splice(0)
+            .findLast(({ effect, fromUs }) => effect === "violated" && fromUs <= end.atUs) ?? last;
       };
-      new ObservedRun(end.run, variants, { take }).replay(end);
+      // A decision shows in the node's reply, which may still be waiting for the disk.
+      new ObservedRun(end.run, variants, { take }).replay({ ...end, atUs: end.atUs + SETTLE_US });
       return last;
     },
     countMoves: (start: RunWithEndTime, end: RunWithEndTime) => learnerMovesOf(start, end).length,
     describeMoves: (start: RunWithEndTime, end: RunWithEndTime) =>
       describeMoves(start, end, variants),
     withoutLastMove,
+    withoutLastStep: (start: RunWithEndTime, end: RunWithEndTime) =>
+      withoutLastStep(start, end, variants),
     withMissingRule: (end: RunWithEndTime, rule: RemovableRule | null) =>
       withMissingRule(end, rule, variants),
     replayWithRule: (start: RunWithEndTime, win: RunWithEndTime, goal: Goal) =>

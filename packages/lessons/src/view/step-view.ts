@@ -69,16 +69,11 @@ export function stepViewOf(progress: LessonProgress): StageView {
     stepsOf(lesson).slice(0, at + 1),
     course.slice(course.indexOf(step) + 1),
   ];
-  // The client form keeps its options between requests, so an option stays once it has appeared.
-  const options = earlier
-    .flatMap(({ tasks }) => tasks.flatMap(({ needs = [] }) => needs))
-    .filter((name) => name === "reads" || name === "retry");
   return {
     ...layout,
     ...(hidesHistory && { fromIndex: Math.max(1, committedIndex(startOf(progress))) }),
     controls: [
       ...step.tasks.flatMap(({ needs = [] }) => needs),
-      ...options,
       ...(progress.start.nodes.length > 1 ? (["endpoint"] as const) : []),
     ],
     hidden: later.flatMap(({ view }) => view.introduces ?? []),
