@@ -50,7 +50,7 @@ function Content({ bytes }: { readonly bytes: Uint8Array }) {
   );
 }
 
-export function BytesDialog({ name, bytes, onClose }: BytesDialogProps) {
+export default function BytesDialog({ name, bytes, onClose }: BytesDialogProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current?.showModal(), []);
   return createPortal(

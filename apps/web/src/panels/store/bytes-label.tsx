@@ -2,8 +2,10 @@
 import { parseLabel, sanitizeForDisplay } from "@raftarium/bytes";
 import { useState } from "react";
 import { TextButton } from "../../ui/button.tsx";
-import { BytesDialog } from "./bytes-dialog.tsx";
+import { lazyComponent } from "../../ui/lazy-component.tsx";
 import "./bytes.css";
+
+const BytesDialog = lazyComponent(() => import("./bytes-dialog.tsx"));
 
 interface BytesLabelProps {
   readonly name: "Key" | "Value";
