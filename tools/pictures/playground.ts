@@ -9,11 +9,11 @@ import { eventually } from "../../test/e2e/processes/spawn.ts";
 import { ROOT, encodeWebp, openPage, saveScreenshot } from "./screenshot.ts";
 
 /** The cluster time between two frames of the animation. */
-const FRAME_US = 5000;
+const FRAME_US = 10_000;
 /** The time for which a frame is shown. */
-const FRAME_MS = 70;
+const FRAME_MS = 130;
 /** The number of frames before the crash, and after the election. */
-const FRAMES_AROUND = 16;
+const FRAMES_AROUND = 7;
 /** The standard size of a link preview image. */
 const PREVIEW_SIZE = { width: 1200, height: 630 };
 const WRITES = ["a=1", "b=7", "k=q", "a=2", "b=8", "z=0", "a=3", "fig=1", "b=9", "n=4"];
@@ -141,7 +141,7 @@ async function recordFailover(playground: Playground, page: Page): Promise<void>
       // img2webp takes a frame's duration as an option before its file.
       frames.splice(-1, 0, "-d", String(ms));
     });
-    const options = ["-min_size", "-lossy", "-q", "60", "-m", "4", "-d", String(FRAME_MS)];
+    const options = ["-min_size", "-lossy", "-q", "45", "-m", "4", "-d", String(FRAME_MS)];
     await encodeWebp("failover", frames, options);
   } finally {
     rmSync(directory, { recursive: true, force: true });
