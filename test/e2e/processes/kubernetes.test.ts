@@ -7,6 +7,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Outcome } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
 import { createAuthority } from "@raftarium/grpc/testing";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
@@ -15,7 +16,7 @@ import { expect, onTestFinished } from "vitest";
 import { nodeProgram } from "./cluster.ts";
 import { mountTest } from "./mounts.ts";
 import { freePorts } from "@raftarium/supervisor";
-import { eventually, startChildProcess, type RunningProcess } from "./spawn.ts";
+import { eventually, retryOn, startChildProcess, type RunningProcess } from "./spawn.ts";
 
 const SERVICE_ACCOUNT_PATH = "/run/secrets/kubernetes.io/serviceaccount";
 
@@ -29,6 +30,14 @@ const POD_SCRIPT = `
   mkdir -p ${SERVICE_ACCOUNT_PATH}
   cp "$0/account/"* ${SERVICE_ACCOUNT_PATH}
   exec "$@"`;
+
+/** The failures of a call while pods start, exit or elect a leader. */
+const NO_LEADER = /unavailable|deadline exceeded|canceled|aborted|NGHTTP2|not leader/;
+
+function valueOf<Value>(result: Outcome<Value>): Value {
+  if (result.outcome !== "ok") throw new Error(`${result.code}: ${result.message}`);
+  return result.value;
+}
 
 /** Creates a mock StatefulSet whose pods the test starts and stops. */
 async function openStatefulSet() {
@@ -99,19 +108,21 @@ async function openStatefulSet() {
      */
     deleteVolume: (ordinal: number) =>
       rmSync(join(directory, `pod-${ordinal}`), { recursive: true }),
-    lead: (id: bigint) => expect.poll(() => client.moveLeader(id)).toMatchObject({ outcome: "ok" }),
+    lead: (id: bigint) =>
+      retryOn(NO_LEADER, `node ${id} to lead`, async () => {
+        valueOf(await client.moveLeader(id));
+        return true;
+      }),
     /**
      * Waits until the members are exactly the given ids, such as `1 4`, and all of them are voters.
      */
     voters: (expected: string) =>
-      expect
-        .poll(async () => {
-          const listed = await client.memberList({ linearizable: true });
-          if (listed.outcome !== "ok") return listed.message;
-          const { members } = listed.value;
-          return members.map(({ ID, isLearner }) => `${ID}${isLearner ? "?" : ""}`).join(" ");
-        })
-        .toBe(expected),
+      retryOn(NO_LEADER, `the voters ${expected}`, async () => {
+        const { members } = valueOf(await client.memberList({ linearizable: true }));
+        return (
+          members.map(({ ID, isLearner }) => `${ID}${isLearner ? "?" : ""}`).join(" ") === expected
+        );
+      }),
   };
 }
 

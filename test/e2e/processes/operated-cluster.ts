@@ -43,7 +43,7 @@ const UNAVAILABLE = /"code": ?(4|14)\b|fetch failed|TimeoutError/;
 const TEMPORARY = new RegExp(
   [
     UNAVAILABLE.source,
-    "unavailable|deadline_exceeded|no leader|not leader",
+    "unavailable|deadline exceeded|no leader|not leader",
     "not enough started members|in sync with leader",
   ].join("|"),
 );
