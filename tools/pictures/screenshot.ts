@@ -36,7 +36,7 @@ export async function saveScreenshot(page: Page, name: string): Promise<void> {
     await page.evaluate("document.fonts.ready.then(() => true)");
     await waitForAnimations(page);
     await page.screenshot({ path });
-    await encodeWebp(name, [path], ["-lossy", "-q", "70"]);
+    await encodeWebp(name, [path], ["-lossy", "-q", "88"]);
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
