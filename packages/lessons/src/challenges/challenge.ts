@@ -17,6 +17,8 @@ export interface Exercise {
   readonly goal: Goal;
   /** Each hint gives away a little more than the one before. */
   readonly hints: readonly string[];
+  /** If true, the learner may answer that the goal cannot be reached. */
+  readonly mayBeImpossible?: boolean;
 }
 
 /** A built-in exercise. Its text describes the situation but never how to solve it. */

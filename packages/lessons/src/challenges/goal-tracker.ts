@@ -16,6 +16,7 @@ import {
   type Observation,
 } from "@raftarium/observer";
 import type { Session } from "@raftarium/simulator/cluster";
+import { formatLogs } from "../questions/logs.ts";
 import { isMajority, termAt } from "../rules/decision.ts";
 import { formatWrite, RetryDetector } from "../rules/retries.ts";
 import { nodeMark, type StageMark } from "../view/stage-view.ts";
@@ -69,6 +70,8 @@ export class GoalTracker {
   /** For each pending read, the newest write of its key that was acknowledged before it began. */
   readonly #mustSee = new Map<string, Committed>();
   readonly #retries = new RetryDetector();
+  /** The number of elections that were won since the learner took over. */
+  #electionCount = 0;
 
   /** @param fromUs the virtual time at which the learner takes over. Earlier events do not count. */
   constructor(goal: Goal, fromUs: number) {
@@ -76,8 +79,15 @@ export class GoalTracker {
     this.#fromUs = fromUs;
   }
 
+  /** True once a goal that is limited to the next election can no longer be reached. */
+  get isPastLimit(): boolean {
+    const { kind, isNextElection } = this.#goal;
+    const countMax = kind === "elect" ? 0 : 1;
+    return isNextElection === true && this.reached === null && this.#electionCount > countMax;
+  }
+
   take(observation: Observation): void {
-    if (this.reached !== null) return;
+    if (this.reached !== null || this.isPastLimit) return;
     const found = nodeById(this.#fold.glance(), observation.nodeId);
     const before = found && { ...found };
     this.#fold.apply(observation);
@@ -87,13 +97,15 @@ export class GoalTracker {
     if (finding !== null && atUs >= this.#fromUs) this.reached = { ...finding, atUs };
   }
 
-  #check({ nodeId, body }: Observation, before: ClusterNode, view: ClusterView): Finding | null {
+  #check({ nodeId, timeUs, body }: Observation, before: ClusterNode, view: ClusterView): Finding | null {
     const goal = this.#goal;
     const node = nodeById(view, nodeId);
     if (node === undefined) return null;
     switch (body.kind) {
       case "role-changed": {
         if (body.role !== "leader") return null;
+        if (timeUs >= this.#fromUs && before.role !== "leader") this.#electionCount += 1;
+        if (goal.isNextElection === true && this.#electionCount > 1) return null;
         const other = this.#leaders.get(body.term) ?? before;
         const otherId = other.nodeId;
         this.#leaders.set(body.term, before);
@@ -126,6 +138,11 @@ export class GoalTracker {
         if (goal.kind === "overwrite-majority")
           this.#recordMajorities(node, before.durableIndex, view);
         return null;
+      case "log-appended": {
+        if (goal.kind !== "produce-logs") return null;
+        const logs = view.nodes.map(({ entries }) => entries.map(({ term }) => term));
+        return formatLogs(logs) === goal.logs ? { text: "Every node has the required log." } : null;
+      }
       case "log-truncated":
         for (const entry of before.entries.filter(({ index }) => index >= body.fromIndex)) {
           const holders = this.#onMajority.get(`${entry.index}.${entry.term}`);

@@ -38,16 +38,24 @@ export const GOALS = {
     text: "Overwrite an entry that was on a majority of the nodes.",
     isViolation: false,
   },
+  "produce-logs": { text: "Produce these logs.", isViolation: false },
 } as const;
 
 export type GoalKind = keyof typeof GOALS;
 
-export type Goal =
-  | { readonly kind: Exclude<GoalKind, "elect"> }
-  | { readonly kind: "elect"; readonly nodeId: number };
+export type Goal = Readonly<
+  | { kind: Exclude<GoalKind, "elect" | "produce-logs"> }
+  | { kind: "elect"; nodeId: number }
+  /** `logs` has one line for each node, with the terms of its entries, or `-` if it has none. */
+  | { kind: "produce-logs"; logs: string }
+> & {
+  /** If true, the goal counts only until a second leader is elected. */
+  readonly isNextElection?: boolean;
+};
 
 export function formatGoal(goal: Goal): string {
-  return goal.kind === "elect" ? `Make node ${goal.nodeId} the leader.` : GOALS[goal.kind].text;
+  const text = goal.kind === "elect" ? `Make node ${goal.nodeId} the leader.` : GOALS[goal.kind].text;
+  return goal.isNextElection === true ? `${text} Only the next leader to be elected counts.` : text;
 }
 
 /** Returns the name of the property that reaching the goal violates, if there is one. */

@@ -4,6 +4,7 @@
  */
 export type { Challenge, Exercise } from "./challenge.ts";
 export { CHALLENGES } from "./challenges.ts";
+export { feasibilityOf } from "./feasibility.ts";
 export type { GoalReached } from "./goal-tracker.ts";
 export { formatGoal, GOALS, propertyBrokenBy, type Goal, type GoalKind } from "./goals.ts";
 export type { DescribedMove } from "./moves.ts";

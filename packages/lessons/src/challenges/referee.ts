@@ -1,6 +1,7 @@
 /** The computations of a challenge that need a simulator. The web UI calls them in its worker. */
 import type { LoadedVariants } from "@raftarium/simulator/cluster";
 import type { RemovableRule } from "@raftarium/simulator/variants";
+import { demonstrate } from "../questions/demonstrate.ts";
 import type { RuleDecision } from "../rules/decision.ts";
 import { RuleTracer } from "../rules/tracer.ts";
 import { challengeSolutionOf, challengeStartOf, type Challenge } from "./challenge.ts";
@@ -38,6 +39,13 @@ export function createReferee(variants: LoadedVariants) {
       new ObservedRun(end.run, variants, tracker).replay(end);
       return tracker.reached;
     },
+    /** Returns true if a run has used up the one election to which its goal is limited. */
+    isPastLimit(end: RunWithEndTime, goal: Goal, fromUs: number): boolean {
+      const tracker = new GoalTracker(goal, fromUs);
+      new ObservedRun(end.run, variants, tracker).replay(end);
+      return tracker.isPastLimit;
+    },
+    demonstrate,
     /** Returns the last decision of a run that broke a rule, or null if there is none. */
     lastViolation(end: RunWithEndTime): RuleDecision | null {
       const tracer = new RuleTracer();
