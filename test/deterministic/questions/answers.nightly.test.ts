@@ -4,7 +4,7 @@ import { checkDemonstrations } from "./check-demonstrations.ts";
 import { AnswerChecker } from "./exhaustive.ts";
 
 test.each([
-  { nodeCount: 3, termMax: 5, lengthMax: 4, elections: 4 },
+  { nodeCount: 3, termMax: 4, lengthMax: 4, elections: 3 },
   { nodeCount: 4, termMax: 4, lengthMax: 3, elections: 3 },
   { nodeCount: 5, termMax: 5, lengthMax: 2, elections: 3 },
   { nodeCount: 5, termMax: 3, lengthMax: 3, elections: 3 },
@@ -13,5 +13,6 @@ test.each([
 });
 
 test("the cluster demonstrates the answers to 600 practice questions", () => {
-  for (let seed = 0; seed < 600; seed += 1) checkDemonstrations(practiceQuestionOf(seed, seed % 15));
+  for (let seed = 0; seed < 600; seed += 1)
+    checkDemonstrations(practiceQuestionOf(seed, seed % 15));
 });

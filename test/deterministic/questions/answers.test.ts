@@ -1,12 +1,26 @@
-import { CLUSTER_STARTED_US, feasibilityOf, parseStartingLogs, type Goal } from "../../../packages/lessons/src/challenges/index.ts";
-import { logLinesOf, practiceQuestionOf, QUESTION_KINDS, readQuestion, solveQuestion, wrongPartsOf, type SolvedQuestion } from "../../../packages/lessons/src/questions/index.ts";
+import {
+  CLUSTER_STARTED_US,
+  feasibilityOf,
+  parseStartingLogs,
+  type Goal,
+} from "../../../packages/lessons/src/challenges/index.ts";
+import {
+  logLinesOf,
+  practiceQuestionOf,
+  QUESTION_KINDS,
+  readQuestion,
+  solveQuestion,
+  wrongPartsOf,
+  type SolvedQuestion,
+} from "../../../packages/lessons/src/questions/index.ts";
 import { createReferee } from "../../../packages/lessons/src/challenges/referee.ts";
 import { expect, test } from "vitest";
 import { checkDemonstrations } from "./check-demonstrations.ts";
 import { AnswerChecker } from "./exhaustive.ts";
 
 const referee = createReferee(new Map());
-const FIGURE_7 = "1.1.1.4.4.5.5.6.6.6_1.1.1.4.4.5.5.6.6_1.1.1.4_1.1.1.4.4.5.5.6.6.6.6_1.1.1.4.4.5.5.6.6.6.7.7_1.1.1.4.4.4.4_1.1.1.2.2.2.3.3.3.3.3";
+const FIGURE_7 =
+  "1.1.1.4.4.5.5.6.6.6_1.1.1.4.4.5.5.6.6_1.1.1.4_1.1.1.4.4.5.5.6.6.6.6_1.1.1.4.4.5.5.6.6.6.7.7_1.1.1.4.4.4.4_1.1.1.2.2.2.3.3.3.3.3";
 
 function solve(query: string): SolvedQuestion {
   return solveQuestion(readQuestion(Object.fromEntries(new URLSearchParams(`question=${query}`))));
@@ -19,13 +33,19 @@ test.each([
 ])("every answer agrees with an exhaustive search within %j", (bounds) => {
   const { mismatches, checked, refused } = new AnswerChecker().checkAll(bounds);
   expect(mismatches).toEqual([]);
-  for (const kind of Object.keys(QUESTION_KINDS)) expect(checked[kind], kind).toBeGreaterThan(10 * (refused[kind] ?? 0));
+  // An even cluster also has entries on exactly half of its nodes, which are refused on purpose.
+  const ratioMin = bounds.nodeCount % 2 === 0 ? 1 : 10;
+  for (const kind of Object.keys(QUESTION_KINDS))
+    expect(checked[kind], kind).toBeGreaterThan(ratioMin * (refused[kind] ?? 0));
 });
 
 test.each([
   [`next-leader&logs=${FIGURE_7}&down=1`, "yes,,yes,yes,,"],
   [`request-vote&logs=${FIGURE_7}&down=1&from=2`, "yes,,,yes,yes"],
-  ["append-entries&logs=1.1.3_1_1.2_1.1.1_-&prev=1&count=1", "appends,overwrites,only accepts,rejects"],
+  [
+    "append-entries&logs=1.1.3_1_1.2_1.1.1_-&prev=1&count=1",
+    "appends,overwrites,only accepts,rejects",
+  ],
   ["append-entries&logs=1.2_1.1_-&prev=1&count=0", "only accepts,rejects"],
   ["possible-alone&logs=2.1_1.x.1_2.2.5", ",,yes"],
   ["possible-followers&logs=1.2.4_1.3.4_1.1.1.1_5", ",yes,yes"],
@@ -38,8 +58,11 @@ test.each([
 });
 
 test("an entry that every next leader has is unsafe if a voter's log can become less up to date", () => {
-  const question = solve("safe-entries&logs=1.1.4_1.3_2");
-  expect(question.parts[0]).toMatchObject({ verdict: "Entry 1 of term 1 is not safe.", reason: expect.stringContaining("a later election") });
+  const question = solve("safe-entries&logs=2_1.4_-_1.4_1.1.3");
+  expect(question.parts[1]).toMatchObject({
+    verdict: "Entry 1 of term 1 is not safe.",
+    reason: expect.stringContaining("a later election"),
+  });
   checkDemonstrations(question);
   const checker = new AnswerChecker();
   checker.checkSafeEntries(question.logs, 2);
@@ -47,11 +70,17 @@ test("an entry that every next leader has is unsafe if a voter's log can become 
 });
 
 test("any entry of a contradiction is accepted as its place, and no other", () => {
-  expect(solve("possible-logs&logs=1.1.3_1.2.3_1").parts[0]!.accepted).toEqual(["1.2", "1.3", "2.2", "2.3"]);
+  expect(solve("possible-logs&logs=1.1.3_1.2.3_1").parts[0]!.accepted).toEqual([
+    "1.2",
+    "1.3",
+    "2.2",
+    "2.3",
+  ]);
 });
 
 test.each([
   ["toString&logs=1_1", "one of the questions"],
+  ["safe-entries&logs=1_1_-_-", "on exactly half of the nodes"],
   ["next-leader", "Expected logs"],
   ["next-leader&logs=2.1_1", "These logs are impossible"],
   ["next-leader&logs=1_1&down=3", "a crashed node to be a number from 1 to 2"],
@@ -73,14 +102,20 @@ test("practice is deterministic and starts small, and the cluster demonstrates i
 });
 
 test("most practice questions about safe entries have an unsafe entry on a majority", () => {
-  const traps = Array.from({ length: 20 }, (_, seed) => practiceQuestionOf(seed, 3)).filter(({ parts }) => parts.some(({ reason }) => reason.startsWith("It is on a majority, but")));
+  const traps = Array.from({ length: 20 }, (_, seed) => practiceQuestionOf(seed, 3)).filter(
+    ({ parts }) => parts.some(({ reason }) => reason.startsWith("It is on a majority, but")),
+  );
   expect(traps.length).toBeGreaterThan(10);
 });
 
 test("a detour reaches a goal only if the goal is not limited to the next election", () => {
   const { end } = referee.demonstrate({
     logs: [[1], [1, 2], [1, 2]],
-    steps: [{ kind: "campaign", nodeId: 2 }, { kind: "replicate", nodeIds: [1], length: 3 }, { kind: "campaign", nodeId: 1 }],
+    steps: [
+      { kind: "campaign", nodeId: 2 },
+      { kind: "replicate", nodeIds: [1], length: 3 },
+      { kind: "campaign", nodeId: 1 },
+    ],
   });
   const goal = { kind: "elect", nodeId: 1, isNextElection: true } as const;
   expect(referee.checkGoal(end, { ...goal, isNextElection: false }, 0)).not.toBeNull();

@@ -14,7 +14,8 @@ export function checkDemonstrations({ kind, logs, parts, senderId = 1 }: SolvedQ
     const check = (value: unknown) => expect(value, `${JSON.stringify(logs)}: ${verdict}`);
     if (kind === "next-leader") check(nodes[nodeId - 1]!.role === "leader").toBe(isYes);
     else if (kind === "request-vote") check(nodes[nodeId - 1]!.votedFor === senderId).toBe(isYes);
-    else if (kind === "append-entries") check(marks).toContainEqual(expect.objectContaining({ nodeId, text: accepted[0] }));
+    else if (kind === "append-entries")
+      check(marks).toContainEqual(expect.objectContaining({ nodeId, text: accepted[0] }));
     else if (kind === "safe-entries") {
       const { nodeId: holderId, index } = choices[0]!.cells![0]!;
       check(after.some((log) => log[index - 1] === logs[holderId - 1]![index - 1])).toBe(isYes);

@@ -5,14 +5,29 @@
  * A state is the logs at the end of a term. In the next term, any node may campaign. A winner appends
  * any number of entries, and each follower receives any prefix of its log.
  */
-import { solveQuestion, UncertainAnswerError, type Log, type Logs, type Question, type SolvedQuestion } from "../../../packages/lessons/src/questions/index.ts";
+import {
+  solveQuestion,
+  UncertainAnswerError,
+  type Log,
+  type Logs,
+  type Question,
+  type SolvedQuestion,
+} from "../../../packages/lessons/src/questions/index.ts";
 import type { Message } from "../../../packages/raft/src/index.ts";
 import { append, vote } from "../../../packages/raft/src/testing/messages.ts";
-import { Driver, logOf, optionsFor, recovered, voters } from "../../../packages/raft/test/driver.ts";
+import {
+  Driver,
+  logOf,
+  optionsFor,
+  recovered,
+  voters,
+} from "../../../packages/raft/test/driver.ts";
 
 const TERM = 50;
 
-function memoized<Args extends unknown[], Result>(compute: (...args: Args) => Result): (...args: Args) => Result {
+function memoized<Args extends unknown[], Result>(
+  compute: (...args: Args) => Result,
+): (...args: Args) => Result {
   const known = new Map<string, Result>();
   return (...args) => {
     const key = args.join("|");
@@ -21,11 +36,14 @@ function memoized<Args extends unknown[], Result>(compute: (...args: Args) => Re
   };
 }
 
-const range = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, at) => from + at);
+const range = (from: number, to: number): number[] =>
+  Array.from({ length: to - from + 1 }, (_, at) => from + at);
 
 function coreOf(id: number, log: Log, nodeCount = 3): Driver {
   const initialConfiguration = voters(...range(1, nodeCount));
-  return new Driver(optionsFor(id, { initialConfiguration, recovered: recovered(TERM - 1, logOf(...log)) }));
+  return new Driver(
+    optionsFor(id, { initialConfiguration, recovered: recovered(TERM - 1, logOf(...log)) }),
+  );
 }
 
 function firstMessageOf(core: Driver, input: Parameters<Driver["step"]>[0]): Message {
@@ -41,12 +59,15 @@ const grants = memoized((voter: Log, candidate: Log): boolean => {
 const isElectedWith = memoized((otherVotes: number, nodeCount: number): boolean => {
   const core = coreOf(1, [], nodeCount);
   core.step({ kind: "campaign" });
-  for (const from of range(2, otherVotes + 1)) core.step({ kind: "message", from, message: vote(TERM, true) });
+  for (const from of range(2, otherVotes + 1))
+    core.step({ kind: "message", from, message: vote(TERM, true) });
   return core.raft.status().role === "leader";
 });
 
 function wins(logs: Logs, at: number, downAt = -1): boolean {
-  const others = logs.filter((log, each) => each !== at && each !== downAt && grants(log, logs[at]!));
+  const others = logs.filter(
+    (log, each) => each !== at && each !== downAt && grants(log, logs[at]!),
+  );
   return isElectedWith(others.length, logs.length);
 }
 
@@ -65,13 +86,20 @@ const outcomesOf = memoized((log: Log, leader: Log): Logs => {
 });
 
 /** Identifies a state regardless of the order of its nodes. */
-const keyOf = (logs: Logs): string => logs.map((log) => log.join("")).toSorted().join("_");
+const keyOf = (logs: Logs): string =>
+  logs
+    .map((log) => log.join(""))
+    .toSorted()
+    .join("_");
 
 function combinations(options: readonly Logs[]): Logs[] {
-  return options.reduce<Logs[]>((states, logs) => {
-    const all = states.flatMap((state) => logs.map((log) => [...state, log]));
-    return [...new Map(all.map((each) => [keyOf(each), each])).values()];
-  }, [[]]);
+  return options.reduce<Logs[]>(
+    (states, logs) => {
+      const all = states.flatMap((state) => logs.map((log) => [...state, log]));
+      return [...new Map(all.map((each) => [keyOf(each), each])).values()];
+    },
+    [[]],
+  );
 }
 
 /** A leader may append nothing, as in the paper or if it crashes before its no-op is durable. */
@@ -80,12 +108,19 @@ function successorsOf(logs: Logs, term: number, addedMax: (log: Log) => number):
     if (!wins(logs, at) || logs.findIndex((log) => log.join() === own.join()) < at) return [];
     return range(0, addedMax(own)).flatMap((count) => {
       const leader = [...own, ...range(1, count).map(() => term)];
-      return combinations(logs.map((log, each) => (each === at ? [leader] : outcomesOf(log, leader))));
+      return combinations(
+        logs.map((log, each) => (each === at ? [leader] : outcomesOf(log, leader))),
+      );
     });
   });
 }
 
-const entriesOf = (log: Log): string[] => log.map((term, at) => `Entry ${at + 1} of term ${term} is safe`);
+const entriesOf = (log: Log): string[] =>
+  log.map((term, at) => `Entry ${at + 1} of term ${term} is safe`);
+
+function common(lists: readonly (readonly string[])[]): readonly string[] {
+  return lists.reduce((kept, list) => kept.filter((entry) => list.includes(entry)));
+}
 
 const survivorCache = new Map<string, readonly string[]>();
 
@@ -94,7 +129,6 @@ function survivorsOf(logs: Logs, elections: number): readonly string[] {
   const key = `${keyOf(logs)} ${elections}`;
   const known = survivorCache.get(key);
   if (known !== undefined) return known;
-  const common = (lists: readonly (readonly string[])[]) => lists.reduce((kept, list) => kept.filter((entry) => list.includes(entry)));
   let found = common(logs.filter((_, at) => wins(logs, at)).map(entriesOf));
   // No leader can lack an entry that every node has.
   if (elections > 1 && found.length > common(logs.map(entriesOf)).length) {
@@ -135,13 +169,17 @@ export class AnswerChecker {
   readonly checked: Record<string, number> = {};
   readonly refused: Record<string, number> = {};
 
-  #check(question: Question, expected: (part: SolvedQuestion["parts"][number]) => boolean | string): void {
+  #check(
+    question: Question,
+    expected: (part: SolvedQuestion["parts"][number]) => boolean | string,
+  ): void {
     const { kind } = question;
     try {
       for (const part of solveQuestion(question).parts) {
         const value = expected(part);
         const computed = typeof value === "string" ? part.accepted[0] : part.accepted[0] === "yes";
-        if (computed !== value) this.mismatches.push(`${JSON.stringify(question)}: ${part.verdict}`);
+        if (computed !== value)
+          this.mismatches.push(`${JSON.stringify(question)}: ${part.verdict}`);
       }
       this.checked[kind] = (this.checked[kind] ?? 0) + 1;
     } catch (error) {
@@ -151,20 +189,25 @@ export class AnswerChecker {
   }
 
   checkSafeEntries(logs: Logs, elections: number): void {
-    this.#check({ kind: "safe-entries", logs }, ({ choices }) => survivorsOf(logs, elections).includes(choices[0]!.name));
+    this.#check({ kind: "safe-entries", logs }, ({ choices }) =>
+      survivorsOf(logs, elections).includes(choices[0]!.name),
+    );
   }
 
   #checkAppends(logs: Logs, senderId: number): void {
     const own = [...logs[senderId - 1]!, Math.max(...logs.flat()) + 1];
     for (const prevLogIndex of range(0, own.length)) {
       for (const entryCount of range(0, own.length - prevLogIndex)) {
-        this.#check({ kind: "append-entries", logs, senderId, prevLogIndex, entryCount }, ({ nodeId }) => {
-          const log = logs[nodeId! - 1]!;
-          const after = receive(log, own.slice(0, prevLogIndex + entryCount), prevLogIndex);
-          if (after === null) return "rejects";
-          if (log.some((term, at) => after[at] !== term)) return "overwrites";
-          return after.length > log.length ? "appends" : "only accepts";
-        });
+        this.#check(
+          { kind: "append-entries", logs, senderId, prevLogIndex, entryCount },
+          ({ nodeId }) => {
+            const log = logs[nodeId! - 1]!;
+            const after = receive(log, own.slice(0, prevLogIndex + entryCount), prevLogIndex);
+            if (after === null) return "rejects";
+            if (log.some((term, at) => after[at] !== term)) return "overwrites";
+            return after.length > log.length ? "appends" : "only accepts";
+          },
+        );
       }
     }
   }
@@ -174,13 +217,19 @@ export class AnswerChecker {
     const reachable = reachableStates(bounds);
     const pairs = new Set<string>();
     for (const logs of reachable.values()) {
-      logs.forEach((log, at) => logs.slice(0, at).forEach((other) => pairs.add(keyOf([log, other]))));
+      logs.forEach((log, at) =>
+        logs.slice(0, at).forEach((other) => pairs.add(keyOf([log, other]))),
+      );
       if (logs.flat().length === 0) continue;
       this.checkSafeEntries(logs, elections);
       this.#check({ kind: "next-leader", logs }, ({ nodeId }) => wins(logs, nodeId! - 1));
       logs.forEach((own, at) => {
-        this.#check({ kind: "next-leader", logs, down: [at + 1] }, ({ nodeId }) => wins(logs, nodeId! - 1, at));
-        this.#check({ kind: "request-vote", logs, senderId: at + 1 }, ({ nodeId }) => grants(logs[nodeId! - 1]!, own));
+        this.#check({ kind: "next-leader", logs, down: [at + 1] }, ({ nodeId }) =>
+          wins(logs, nodeId! - 1, at),
+        );
+        this.#check({ kind: "request-vote", logs, senderId: at + 1 }, ({ nodeId }) =>
+          grants(logs[nodeId! - 1]!, own),
+        );
         if (wins(logs, at)) this.#checkAppends(logs, at + 1);
       });
     }
@@ -192,7 +241,9 @@ export class AnswerChecker {
     for (const log of everyLog) {
       this.#check({ kind: "possible-alone", logs: [log] }, () => occurring.includes(log));
       for (const leader of occurring)
-        this.#check({ kind: "possible-followers", logs: [leader, log] }, () => pairs.has(keyOf([leader, log])));
+        this.#check({ kind: "possible-followers", logs: [leader, log] }, () =>
+          pairs.has(keyOf([leader, log])),
+        );
     }
     for (const logs of combinations(range(1, nodeCount).map(() => occurring)))
       this.#check({ kind: "possible-logs", logs }, () => reachable.has(keyOf(logs)));

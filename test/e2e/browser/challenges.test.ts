@@ -95,3 +95,40 @@ test("the exercise editor rejects impossible logs, and HTML in a title is render
   await button("Unfreeze").click();
   await says("Node 1 leads term 3");
 });
+
+test("a lecturer composes a set, and a student's link restores and grades the answers", async () => {
+  const createdLink = async () =>
+    (await page.getByRole("link", { name: "Try it" }).getAttribute("href"))!;
+  await page.goto(`${site.url}?compose`);
+  await page.getByRole("textbox", { name: "Logs" }).fill("1 1 2\n1 1\n1");
+  await page.getByLabel("Introduction").fill("<img src=x> Week 3");
+  await button("Add to the set").click();
+  await page.getByRole("link", { name: "Make an exercise" }).click();
+  await page.getByLabel("Title").fill("Elect");
+  await page.getByRole("textbox", { name: "Logs" }).fill("1 2\n1\n1");
+  await button("Create the link").click();
+  await button("Add to the set").click();
+  await page.getByText("Exercise: Elect").waitFor();
+
+  await page.goto(await createdLink());
+  await button("Start").click();
+  const question = page.getByRole("region", { name: "Question", exact: true });
+  await question.getByText("<img src=x> Week 3").waitFor();
+  for (const nodeId of [1, 2, 3])
+    await question.getByRole("checkbox", { name: `Node ${nodeId} can win` }).check();
+  await button("Check").click();
+  await question.getByText("Not correct").waitFor();
+  await question.getByText("It loses with 1 of 3 votes").waitFor();
+  await button("Next problem").click();
+  await choose(1, "Time out now");
+  await button("Unfreeze").click();
+  await says("Your answer is saved");
+  await page.getByRole("link", { name: "All problems" }).click();
+
+  const handedIn = await createdLink();
+  await page.evaluate("localStorage.clear()");
+  await page.goto(handedIn);
+  await page.getByText("1 of 2 correct").waitFor();
+  await page.goto(handedIn.slice(0, -20));
+  await page.getByText("This link is damaged").waitFor();
+});

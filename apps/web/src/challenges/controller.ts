@@ -56,6 +56,8 @@ export interface ChallengeState {
   readonly win: ChallengeWin | null;
   /** True once the run has continued past the win. */
   readonly hasRunOn: boolean;
+  /** True if the run has used up the one election that its goal allows. */
+  readonly isPastLimit: boolean;
   /** The replay that is running or has just ended, or null while the learner plays. */
   readonly replay: ChallengeReplay | null;
   /** True while the cluster runs correct Raft. */
@@ -80,6 +82,7 @@ const PLAYING_KEY = "raftarium.challenge-playing";
 const NO_RESULT = {
   undone: [],
   hasRunOn: false,
+  isPastLimit: false,
   win: null,
   replay: null,
   hasRule: false,
@@ -162,6 +165,10 @@ export class ChallengeController {
       if (this.state.get().hasRule || this.#simulation.state.get().isLoading) return;
       const now = await this.#simulation.moment(null);
       const moves = await this.#simulation.referee("describeMoves", this.start, now);
+      const { goal } = this.exercise;
+      const isPastLimit =
+        goal.isNextElection === true &&
+        (await this.#simulation.referee("isPastLimit", now, goal, this.start.atUs));
       const { win, moves: before } = this.state.get();
       const isPastWin =
         win !== null &&
@@ -169,6 +176,7 @@ export class ChallengeController {
           now.run.actions.length > win.end.run.actions.length);
       this.state.change({
         moves,
+        isPastLimit,
         hasRunOn: isPastWin,
         ...(moves.length > before.length && { undone: [] }),
       });

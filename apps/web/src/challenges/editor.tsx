@@ -2,6 +2,7 @@
 import "../styles/control.css";
 import {
   EXERCISE_LIMITS,
+  feasibilityOf,
   GOALS,
   readExercise,
   parseStartingLogs,
@@ -11,14 +12,16 @@ import {
 } from "@raftarium/lessons/challenges";
 import { RAFT_RULES } from "@raftarium/lessons/rules";
 import { isRemovableRule, REMOVABLE_RULES } from "@raftarium/simulator/variants";
-import { useEffect, useRef, useState, type ChangeEvent, type ReactNode } from "react";
+import { useEffect, useRef, useState, type ChangeEvent } from "react";
 import { messageOf } from "../commands/types.ts";
-import { copyText } from "../share/clipboard.ts";
+import { loadDraftSet, saveDraftSet } from "../questions/sets.ts";
 import { readSessionStorage, writeSessionStorage } from "../state/browser-storage.ts";
 import { closeChallenges } from "../state/challenge-navigation.ts";
 import { useServices, type AppServices } from "../state/hooks.ts";
+import { showNotice } from "../state/ui.ts";
 import { Button, TextButton } from "../ui/button.tsx";
 import { Panel } from "../ui/panel.tsx";
+import { CreatedLink, Field } from "./fields.tsx";
 import { encodeExercise, nodeIdsOf } from "./links.ts";
 
 const DRAFT_KEY = "raftarium.exercise";
@@ -32,6 +35,9 @@ const EMPTY_DRAFT = {
   goal: "elect",
   nodeId: "1",
   rule: "",
+  wantedLogs: "",
+  elections: "any",
+  answers: "run",
 };
 
 type Draft = typeof EMPTY_DRAFT;
@@ -54,7 +60,16 @@ async function startOf(
   const rule = isRemovableRule(draft.rule) ? draft.rule : null;
   if (draft.start === "logs") {
     const logs = parseStartingLogs(draft.logs);
-    const run = { seed: 42, nodeCount: logs.length, logs, basicElections: true, actions: [] };
+    // With one entry in each request, a student can stop replication at any index.
+    const batch = draft.goal === "produce-logs" && { entriesPerAppendMax: 1 };
+    const run = {
+      ...batch,
+      seed: 42,
+      nodeCount: logs.length,
+      logs,
+      basicElections: true,
+      actions: [],
+    };
     return { run: rule === null ? run : { ...run, missingRule: rule }, atUs: CLUSTER_STARTED_US };
   }
   if (simulation === null || simulation.origin !== null) {
@@ -70,11 +85,23 @@ async function startOf(
   );
 }
 
-async function createLink(draft: Draft, services: AppServices): Promise<string> {
+interface EditorResult {
+  readonly link?: string;
+  /** An error, or a warning if there is a link. */
+  readonly problem?: string;
+}
+
+async function createLink(draft: Draft, services: AppServices): Promise<EditorResult> {
   const start = await startOf(draft, services);
   const hints = draft.hints.split("\n").filter((line) => line.trim() !== "");
-  const goal = { kind: draft.goal, nodeId: Number(draft.nodeId) };
-  const exercise = readExercise({ ...draft, hints, goal }, nodeIdsOf(start));
+  const goal = {
+    kind: draft.goal,
+    nodeId: Number(draft.nodeId),
+    logs: draft.wantedLogs,
+    isNextElection: draft.elections === "next",
+  };
+  const mayBeImpossible = draft.answers === "either";
+  const exercise = readExercise({ ...draft, hints, goal, mayBeImpossible }, nodeIdsOf(start));
   const link = await encodeExercise(exercise, start);
   if (
     draft.start === "moment" &&
@@ -84,48 +111,30 @@ async function createLink(draft: Draft, services: AppServices): Promise<string> 
       "This moment has already reached the goal. Choose an earlier moment or another goal.",
     );
   }
-  return link;
-}
-
-function Field({
-  label,
-  note,
-  children,
-}: {
-  readonly label: string;
-  readonly note?: string;
-  readonly children: ReactNode;
-}) {
-  return (
-    <div>
-      <label className="control">
-        {label}
-        {children}
-      </label>
-      {note === undefined ? null : <p className="explanation">{note}</p>}
-    </div>
-  );
+  const feasibility = feasibilityOf(exercise.goal, start);
+  if (feasibility.kind === "impossible") {
+    const verdict = mayBeImpossible
+      ? "The right answer is “impossible”."
+      : "Warning: nobody can solve this, unless you accept “impossible” as an answer.";
+    return { link, problem: `${verdict} ${feasibility.reason}` };
+  }
+  return feasibility.kind === "possible"
+    ? { link }
+    : {
+        link,
+        problem: "Raftarium cannot prove that this goal can be reached, so try it yourself.",
+      };
 }
 
 function reveal(element: HTMLElement | null): void {
   element?.scrollIntoView({ block: "nearest" });
 }
 
-function CreatedLink({ link }: { readonly link: string }) {
-  const shown = useRef<HTMLElement>(null);
-  return (
-    <div ref={reveal} className="verdict">
-      <code ref={shown} className="link">
-        {link}
-      </code>
-      <p className="action-row">
-        <Button onClick={() => void copyText(link, shown.current)}>Copy the link</Button>
-        <a className="button" href={link} target="_blank" rel="noreferrer">
-          Try it
-        </a>
-      </p>
-    </div>
-  );
+function addToSet(link: string): void {
+  const { title, queries } = loadDraftSet();
+  if (saveDraftSet({ title, queries: [...queries, new URL(link).search.slice(1)] }))
+    location.assign("?compose");
+  else showNotice("This browser blocks storage. Copy the link, and add it under Write questions.");
 }
 
 interface StartFieldsProps {
@@ -165,10 +174,51 @@ function StartFields({ start, bind }: StartFieldsProps) {
   );
 }
 
+function GoalFields({ goal, bind }: Pick<Draft, "goal"> & Pick<StartFieldsProps, "bind">) {
+  return (
+    <>
+      <Field label="Goal">
+        <select {...bind("goal")}>
+          {Object.entries(GOALS).map(([kind, { text }]) => (
+            <option key={kind} value={kind}>
+              {text}
+            </option>
+          ))}
+        </select>
+      </Field>
+      {goal === "elect" ? (
+        <Field label="Node N">
+          <input {...bind("nodeId")} type="number" min={1} />
+        </Field>
+      ) : null}
+      {goal === "produce-logs" ? (
+        <Field
+          label="Logs to produce"
+          note="To ask how these logs can arise, start from empty logs. Each new leader appends one entry by itself."
+        >
+          <textarea {...bind("wantedLogs")} rows={5} spellCheck={false} data-logs="" />
+        </Field>
+      ) : null}
+      <Field label="Elections">
+        <select {...bind("elections")}>
+          <option value="any">any number</option>
+          <option value="next">only the next election</option>
+        </select>
+      </Field>
+      <Field label="Students answer with">
+        <select {...bind("answers")}>
+          <option value="run">a run</option>
+          <option value="either">a run, or “impossible”</option>
+        </select>
+      </Field>
+    </>
+  );
+}
+
 export function ExerciseEditor() {
   const services = useServices();
   const [draft, setDraft] = useState(loadDraft);
-  const [result, setResult] = useState<{ readonly link?: string; readonly problem?: string }>({});
+  const [result, setResult] = useState<EditorResult>({});
   const panel = useRef<HTMLElement>(null);
   useEffect(() => panel.current?.focus(), []);
   const bind = (name: keyof Draft) => ({
@@ -195,9 +245,8 @@ export function ExerciseEditor() {
         noValidate
         onSubmit={(event) => {
           event.preventDefault();
-          createLink(draft, services).then(
-            (link) => setResult({ link }),
-            (error: unknown) => setResult({ problem: messageOf(error) }),
+          createLink(draft, services).then(setResult, (error: unknown) =>
+            setResult({ problem: messageOf(error) }),
           );
         }}
       >
@@ -208,24 +257,11 @@ export function ExerciseEditor() {
           <textarea {...bind("text")} rows={3} />
         </Field>
         <StartFields start={draft.start} bind={bind} />
-        <Field label="Goal">
-          <select {...bind("goal")}>
-            {Object.entries(GOALS).map(([kind, { text }]) => (
-              <option key={kind} value={kind}>
-                {text}
-              </option>
-            ))}
-          </select>
-        </Field>
-        {draft.goal === "elect" ? (
-          <Field label="Node N">
-            <input {...bind("nodeId")} type="number" min={1} />
-          </Field>
-        ) : null}
+        <GoalFields goal={draft.goal} bind={bind} />
         <Field
           label="Missing rule"
           {...(isImpossible && {
-            note: "Correct Raft never reaches this goal. Choose a missing rule, unless that is the point.",
+            note: "Correct Raft never reaches this goal. Choose a missing rule, or accept “impossible” as an answer.",
           })}
         >
           <select {...bind("rule")}>
@@ -249,7 +285,12 @@ export function ExerciseEditor() {
               {result.problem}
             </p>
           )}
-          {result.link === undefined ? null : <CreatedLink link={result.link} />}
+          {result.link === undefined ? null : (
+            <div ref={reveal} className="verdict">
+              <CreatedLink link={result.link} />
+              <Button onClick={() => addToSet(result.link!)}>Add to the set</Button>
+            </div>
+          )}
         </div>
       </form>
     </Panel>

@@ -3,7 +3,12 @@
  * `exercise` parameter. A solution is the link of a challenge or an exercise with a `solution` parameter.
  */
 import { readActions } from "@raftarium/faults/read-actions";
-import { readExercise, type Exercise, type RunWithEndTime } from "@raftarium/lessons/challenges";
+import {
+  feasibilityOf,
+  readExercise,
+  type Exercise,
+  type RunWithEndTime,
+} from "@raftarium/lessons/challenges";
 import { messageOf } from "../commands/types.ts";
 import {
   compress,
@@ -26,21 +31,29 @@ function checkDuration(what: string, us: number): void {
   );
 }
 
-async function withParameter(
+function checkGradable({ goal, mayBeImpossible }: Exercise, start: RunWithEndTime): void {
+  if (mayBeImpossible !== true || feasibilityOf(goal, start).kind !== "unknown") return;
+  throw new Error(
+    "Raftarium cannot prove whether this goal can be reached, so it cannot grade “impossible”. Let students answer only with a run.",
+  );
+}
+
+export async function withParameter(
   base: string,
   name: string,
   value: unknown,
   advice: string,
+  lengthMax = URL_LENGTH_MAX,
 ): Promise<string> {
   const url = new URL(base);
   url.searchParams.set(name, await compress(JSON.stringify(value)));
-  if (url.href.length <= URL_LENGTH_MAX) return url.href;
+  if (url.href.length <= lengthMax) return url.href;
   throw new Error(
-    `Expected a link of at most ${URL_LENGTH_MAX} characters, but it has ${url.href.length}. ${advice}`,
+    `Expected a link of at most ${lengthMax} characters, but it has ${url.href.length}. ${advice}`,
   );
 }
 
-async function readParameter<Result>(
+export async function readParameter<Result>(
   text: string,
   read: (input: unknown) => Result,
 ): Promise<Result> {
@@ -66,6 +79,7 @@ export function nodeIdsOf({ run }: RunWithEndTime): readonly number[] {
 
 export async function encodeExercise(exercise: Exercise, start: RunWithEndTime): Promise<string> {
   checkDuration("a start", start.atUs);
+  checkGradable(exercise, start);
   const advice = "Shorten the text, or prepare the moment with fewer actions.";
   const base = await encodeRunUrl({ ...start, traceHash: null }, location.href);
   if (base === null) throw new Error(`This moment does not fit into a link. ${advice}`);
@@ -86,22 +100,22 @@ export async function decodeExercise(
   const exercise = await readParameter(parameters.get("exercise") ?? "", (input) =>
     readExercise(input, nodeIdsOf(start)),
   );
+  checkGradable(exercise, start);
   return { exercise, start };
 }
 
 /** Returns the link of this page's challenge, with the actions that lead from `start` to `end`. */
-export function encodeSolution(start: RunWithEndTime, end: RunWithEndTime): Promise<string> {
+export function encodeSolution(
+  start: RunWithEndTime,
+  end: RunWithEndTime,
+  base = location.href,
+): Promise<string> {
   const actions = end.run.actions
     .slice(start.run.actions.length)
     .map(({ atUs, action }) => ({ atUs: atUs - start.atUs, action }));
   const durationUs = end.atUs - start.atUs;
   checkDuration("a solution", durationUs);
-  return withParameter(
-    location.href,
-    "solution",
-    { actions, durationUs },
-    "Solve it with fewer actions.",
-  );
+  return withParameter(base, "solution", { actions, durationUs }, "Solve it with fewer actions.");
 }
 
 /**

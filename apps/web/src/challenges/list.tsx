@@ -28,6 +28,12 @@ export function ChallengeList({ problem }: { readonly problem: string }) {
         </p>
       )}
       <p className="introduction">
+        <a className="button" href="?practice">
+          Practice
+        </a>{" "}
+        exam questions about logs, or take a challenge.
+      </p>
+      <p className="introduction">
         Each cluster lacks one rule of Raft. You control its network and its clocks: break it.
         {solvedCount === 0 ? "" : ` You have solved ${solvedCount} of ${CHALLENGES.length}.`}
       </p>
@@ -47,9 +53,14 @@ export function ChallengeList({ problem }: { readonly problem: string }) {
           );
         })}
       </ol>
-      <Button onClick={() => challengeNavigation.change({ shown: "editor" })}>
-        Make an exercise
-      </Button>
+      <p className="action-row">
+        <Button onClick={() => challengeNavigation.change({ shown: "editor" })}>
+          Make an exercise
+        </Button>
+        <a className="button" href="?compose">
+          Write questions
+        </a>
+      </p>
     </Panel>
   );
 }

@@ -1,4 +1,5 @@
 /** Lists the moves of a challenge: the learner's own, which can be undone, or those of a replay. */
+import { leaderOf } from "@raftarium/observer";
 import { useEffect } from "react";
 import type { Simulation } from "../sources/simulation.ts";
 import { useStore, useTimeline } from "../state/hooks.ts";
@@ -18,9 +19,12 @@ interface MovesProps {
 
 export function Moves({ controller, simulation }: MovesProps) {
   const { replay, hasRule, author, undone, moves: played } = useStore(controller.state);
-  // The simulation's state changes with every action, and a frozen view with every step.
+  // The simulation's state changes with every action, and a frozen view with every step. While time
+  // runs, an election may use up the limit of the goal.
   const run = useStore(simulation.state);
-  const version = useTimeline(({ view }) => (view.frozen ? view.version : null));
+  const version = useTimeline(({ view }) =>
+    view.frozen ? view.version : `leader ${leaderOf(view)?.term}`,
+  );
   useEffect(() => {
     if (!run.isLoading && version !== 0) controller.listMoves();
   }, [controller, run, version]);

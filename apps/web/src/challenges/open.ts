@@ -2,6 +2,7 @@
 import { CHALLENGES } from "@raftarium/lessons/challenges";
 import type { SavedSession } from "@raftarium/simulator/cluster";
 import { messageOf } from "../commands/types.ts";
+import { openSet } from "../questions/sets.ts";
 import type { SharedRun } from "../sources/simulation-url.ts";
 import { whenReady, type Simulation } from "../sources/simulation.ts";
 import { createStore } from "../state/store.ts";
@@ -21,13 +22,23 @@ export const openedChallenge = createStore<OpenChallenge>({
   problem: "",
 });
 
+/** In the link of a problem set, `exercise` is the number of one of its problems. */
+async function exerciseOf(parameters: URLSearchParams): ReturnType<typeof decodeExercise> {
+  if (!parameters.has("set")) return decodeExercise(parameters);
+  const item = (await openSet(parameters)).items[Number(parameters.get("exercise")) - 1];
+  if (item !== undefined && "exercise" in item) return item;
+  throw new Error(
+    "This link is damaged: expected 'exercise' to be the number of an exercise in the set.",
+  );
+}
+
 async function createController(
   simulation: Simulation,
   parameters: URLSearchParams,
 ): Promise<ChallengeController> {
   const name = parameters.get("challenge");
   if (name === null) {
-    const { exercise, start } = await decodeExercise(parameters);
+    const { exercise, start } = await exerciseOf(parameters);
     return new ChallengeController(simulation, exercise, null, start);
   }
   const challenge = CHALLENGES.find((each) => each.name === name);

@@ -18,6 +18,7 @@ import { GlossaryText } from "../ui/glossary-text.tsx";
 import { reportResult } from "../ui/notices.tsx";
 import { isTyping } from "../ui/shortcuts.ts";
 import type { ChallengeController, ChallengeState, ChallengeWin } from "./controller.ts";
+import { ExerciseAnswer } from "./exercise-answer.tsx";
 import { encodeSolution } from "./links.ts";
 import { Moves } from "./moves.tsx";
 import { formatActionCount } from "./progress.ts";
@@ -42,6 +43,11 @@ function Briefing({ controller: { exercise, challenge, start }, state }: Props) 
       <p className="report goal">
         <b>Goal:</b> <GlossaryText>{formatGoal(exercise.goal)}</GlossaryText>
       </p>
+      {exercise.goal.kind === "produce-logs" ? (
+        <p className="wanted-logs">
+          {exercise.goal.logs.split("\n").map((log, at) => `node ${at + 1}: ${log}\n`)}
+        </p>
+      ) : null}
       {extra === undefined || state.replay?.isRunning === true ? null : (
         <Button className="extra" onClick={() => reportResult(commands.act(extra.action))}>
           {extra.label}
@@ -59,7 +65,7 @@ function Briefing({ controller: { exercise, challenge, start }, state }: Props) 
 
 function Result({
   controller: { challenge, exercise, start },
-  state: { win, hasRule, outcome, problem },
+  state: { win, hasRule, outcome, problem, isPastLimit },
 }: Props) {
   const isDeadEnd = useTimeline(
     ({ view: { nodes } }) => nodes.length > 0 && challenge?.deadEnd?.isReached(nodes) === true,
@@ -85,6 +91,13 @@ function Result({
     );
   }
   if (hasRule) return null;
+  if (isPastLimit)
+    return (
+      <p className="verdict">
+        Another leader has been elected, so this run no longer counts. Take back some actions, or
+        start over.
+      </p>
+    );
   if (win === null) {
     return isDeadEnd ? (
       <p className="verdict">
@@ -286,6 +299,7 @@ export function ChallengePage({
         </div>
         <Moves controller={controller} simulation={simulation} />
       </div>
+      {challenge === null ? <ExerciseAnswer controller={controller} win={win} /> : null}
       <div className="steps">
         <Buttons {...props} />
       </div>

@@ -20,6 +20,11 @@ export interface LargeLogProps extends Pick<StageView, "cells" | "fromIndex"> {
   readonly marks: readonly StageMark[];
   /** Renders the controls that cover a row's node. */
   readonly renderControls?: (nodeId: number) => ReactNode;
+  /** These render the inputs of a question: beside a row, and over a cell. */
+  readonly renderRemark?: (nodeId: number) => ReactNode;
+  readonly renderCell?: (nodeId: number, index: number) => ReactNode;
+  /** Shows exactly this many indexes, even if they do not fit. */
+  readonly columnCount?: number;
 }
 
 /** The smallest useful width of a cell, and the share of the width that the cells may take. */
@@ -47,13 +52,13 @@ function Command({ entry }: { readonly entry: EntryView }) {
   );
 }
 
-interface CellProps {
+interface CellProps extends Pick<LargeLogProps, "renderCell"> {
   readonly node: ClusterNode;
   readonly column: LogColumn;
   readonly marks: readonly StageMark[];
 }
 
-function Cell({ node, column: { from, to }, marks }: CellProps) {
+function Cell({ node, column: { from, to }, marks, renderCell }: CellProps) {
   const entry = from === to ? entryAt(node, from) : undefined;
   const isCommitted = from <= node.commitIndex;
   const mark = marks
@@ -65,6 +70,9 @@ function Cell({ node, column: { from, to }, marks }: CellProps) {
         from <= node.lastIndex ? (
           "⋯"
         ) : null
+      ) : entry.term === 0 ? (
+        // Only the impossible logs of a question have gaps.
+        <span role="img" aria-label="no entry" />
       ) : (
         <div
           className={isCommitted ? "log-entry committed" : "log-entry"}
@@ -84,16 +92,17 @@ function Cell({ node, column: { from, to }, marks }: CellProps) {
         </span>
       )}
       {mark?.text ? <span className="tag">{mark.text}</span> : null}
+      {renderCell?.(node.nodeId, from)}
     </div>
   );
 }
 
-interface RowProps extends Omit<CellProps, "column"> {
+interface RowProps
+  extends Omit<CellProps, "column">, Pick<LargeLogProps, "renderControls" | "renderRemark"> {
   readonly columns: readonly LogColumn[];
-  readonly controls: ReactNode;
 }
 
-function Row({ node, columns, marks, controls }: RowProps) {
+function Row({ node, columns, marks, renderControls, renderRemark, ...cell }: RowProps) {
   const { nodeId, term, snapshotIndex } = node;
   const status = nodeStatus(node);
   const note = marks.findLast((mark) => mark.kind === "node" && mark.nodeId === nodeId);
@@ -103,7 +112,7 @@ function Row({ node, columns, marks, controls }: RowProps) {
       <div role="rowheader">
         <div className="badge" {...hueOf(term)}>
           {nodeId}
-          {controls}
+          {renderControls?.(nodeId)}
         </div>
         <span className="role">
           {status} <small>term {term}</small>
@@ -120,28 +129,39 @@ function Row({ node, columns, marks, controls }: RowProps) {
         </div>
       )}
       {columns.slice(compacted).map((column) => (
-        <Cell key={column.from} node={node} column={column} marks={marks} />
+        <Cell key={column.from} node={node} column={column} marks={marks} {...cell} />
       ))}
       <div role="cell" className="verdict-cell">
         {note && <MarkLabel mark={note} />}
+        {renderRemark?.(nodeId)}
       </div>
     </div>
   );
 }
 
-export function LargeLog({ nodes, marks, cells, fromIndex = 1, renderControls }: LargeLogProps) {
+export function LargeLog({
+  nodes,
+  marks,
+  cells,
+  fromIndex = 1,
+  columnCount,
+  ...renderers
+}: LargeLogProps) {
   const element = useRef<HTMLDivElement>(null);
   const fitting = Math.floor((useSize(element).width * CELLS_SHARE) / CELL_WIDTH_MIN);
   const fits = nodes.every(({ lastIndex }) => lastIndex - fromIndex < fitting);
   const marked = marks
     .flatMap((mark) => ("index" in mark ? mark.index : []))
     .concat(nodes.filter(hasSnapshot).map(({ snapshotIndex }) => snapshotIndex));
-  const columns = logColumnsOf(
-    nodes,
-    marked,
-    fromIndex,
-    fits ? fitting : Math.min(ABRIDGED_COLUMNS_MAX, Math.ceil(fitting / 2)),
-  );
+  const columns =
+    columnCount !== undefined
+      ? Array.from({ length: columnCount }, (_, at) => ({ from: at + 1, to: at + 1 }))
+      : logColumnsOf(
+          nodes,
+          marked,
+          fromIndex,
+          fits ? fitting : Math.min(ABRIDGED_COLUMNS_MAX, Math.ceil(fitting / 2)),
+        );
   const frames = marks.filter((mark) => mark.kind === "column");
   const isNarrow = ({ from }: LogColumn) =>
     cells === "writes" && !nodes.some((node) => entryAt(node, from)?.intent?.writes[0]);
@@ -175,13 +195,7 @@ export function LargeLog({ nodes, marks, cells, fromIndex = 1, renderControls }:
           </div>
         </div>
         {nodes.map((node) => (
-          <Row
-            key={node.nodeId}
-            node={node}
-            columns={columns}
-            marks={marks}
-            controls={renderControls?.(node.nodeId)}
-          />
+          <Row key={node.nodeId} node={node} columns={columns} marks={marks} {...renderers} />
         ))}
       </div>
       <p className="log-key">

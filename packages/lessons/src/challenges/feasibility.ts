@@ -1,6 +1,13 @@
 /** Decides whether the goal of an exercise can be reached, where that can be proved. */
 import { capitalized } from "@raftarium/narration";
-import { canWin, latestTermOf, parseLogs, quorumOf, startsWith, type Logs } from "../questions/logs.ts";
+import {
+  canWin,
+  latestTermOf,
+  parseLogs,
+  quorumOf,
+  startsWith,
+  type Logs,
+} from "../questions/logs.ts";
 import { findHistory, structuralContradictionsOf } from "../questions/possible-logs.ts";
 import { safePrefixOf } from "../questions/safe-entries.ts";
 import { explainElection } from "../questions/solve.ts";
@@ -13,7 +20,9 @@ export type Feasibility =
   | { readonly kind: "impossible"; readonly reason: string };
 
 const impossible = (reason: string): Feasibility => ({ kind: "impossible", reason });
-const possibleIf = (isProved: boolean): Feasibility => ({ kind: isProved ? "possible" : "unknown" });
+const possibleIf = (isProved: boolean): Feasibility => ({
+  kind: isProved ? "possible" : "unknown",
+});
 
 function prefixesOf(logs: Logs): Logs {
   return logs.flatMap((log) => log.map((_, at) => log.slice(0, at + 1)));
@@ -21,9 +30,13 @@ function prefixesOf(logs: Logs): Logs {
 
 function feasibilityOfLogs(goal: Logs, start: Logs, isNextElection: boolean): Feasibility {
   const latestTerm = latestTermOf(start);
-  const stale = prefixesOf(goal).find((prefix) => prefix.at(-1)! <= latestTerm && !start.some((log) => startsWith(log, prefix)));
+  const stale = prefixesOf(goal).find(
+    (prefix) => prefix.at(-1)! <= latestTerm && !start.some((log) => startsWith(log, prefix)),
+  );
   if (stale !== undefined)
-    return impossible(`No node starts with the entries ${stale.join(" ")}, and term ${stale.at(-1)} is over.`);
+    return impossible(
+      `No node starts with the entries ${stale.join(" ")}, and term ${stale.at(-1)} is over.`,
+    );
   if (isNextElection && new Set(goal.flat().filter((term) => term > latestTerm)).size > 1)
     return impossible("Entries of two new terms need two elections.");
   const { prefix } = safePrefixOf(start);
@@ -40,7 +53,8 @@ export function feasibilityOf(goal: Goal, { run, atUs }: RunWithEndTime): Feasib
   const [contradiction] = structuralContradictionsOf(wanted);
   if (contradiction !== undefined) return impossible(capitalized(contradiction.text));
   const { logs, actions } = run;
-  if (logs === undefined || actions.length > 0 || atUs > CLUSTER_STARTED_US || logs.length === 1) return { kind: "unknown" };
+  if (logs === undefined || actions.length > 0 || atUs > CLUSTER_STARTED_US || logs.length === 1)
+    return { kind: "unknown" };
   const isNextElection = goal.isNextElection === true;
   if (goal.kind === "produce-logs") return feasibilityOfLogs(wanted, logs, isNextElection);
   if (goal.kind === "elect" && isNextElection && !canWin(logs, goal.nodeId))

@@ -97,7 +97,11 @@ export class GoalTracker {
     if (finding !== null && atUs >= this.#fromUs) this.reached = { ...finding, atUs };
   }
 
-  #check({ nodeId, timeUs, body }: Observation, before: ClusterNode, view: ClusterView): Finding | null {
+  #check(
+    { nodeId, timeUs, body }: Observation,
+    before: ClusterNode,
+    view: ClusterView,
+  ): Finding | null {
     const goal = this.#goal;
     const node = nodeById(view, nodeId);
     if (node === undefined) return null;

@@ -54,7 +54,8 @@ export type Goal = Readonly<
 };
 
 export function formatGoal(goal: Goal): string {
-  const text = goal.kind === "elect" ? `Make node ${goal.nodeId} the leader.` : GOALS[goal.kind].text;
+  const text =
+    goal.kind === "elect" ? `Make node ${goal.nodeId} the leader.` : GOALS[goal.kind].text;
   return goal.isNextElection === true ? `${text} Only the next leader to be elected counts.` : text;
 }
 

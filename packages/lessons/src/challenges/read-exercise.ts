@@ -40,10 +40,14 @@ function readGoal(input: unknown, nodeIds: readonly number[]): Goal {
   if (kind === "produce-logs") {
     const wanted = parseLogs(readText(logs, "list of logs", EXERCISE_LIMITS.text));
     if (wanted.length !== nodeIds.length)
-      fail(`a log to produce for each of the ${nodeIds.length} nodes`, `there are ${wanted.length}`);
+      fail(
+        `a log to produce for each of the ${nodeIds.length} nodes`,
+        `there are ${wanted.length}`,
+      );
     return { kind, logs: formatLogs(wanted), ...limit };
   }
-  if (kind !== "elect") return { kind: kind as Exclude<GoalKind, "elect" | "produce-logs">, ...limit };
+  if (kind !== "elect")
+    return { kind: kind as Exclude<GoalKind, "elect" | "produce-logs">, ...limit };
   const found = nodeIds.find((each) => each === nodeId);
   return found === undefined
     ? fail(`the goal to name one of the nodes ${nodeIds.join(", ")}`, "it does not")

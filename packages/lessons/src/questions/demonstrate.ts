@@ -6,7 +6,14 @@ import { CLUSTER_STARTED_US } from "../challenges/read-exercise.ts";
 import { ChallengeScript } from "../challenges/script.ts";
 import { formatEntries } from "../rules/decision.ts";
 import { nodeMark, type StageMark } from "../view/stage-view.ts";
-import { commonLengthOf, latestTermOf, quorumOf, startsWith, type Log, type PlanStep } from "./logs.ts";
+import {
+  commonLengthOf,
+  latestTermOf,
+  quorumOf,
+  startsWith,
+  type Log,
+  type PlanStep,
+} from "./logs.ts";
 import type { Plan } from "./question.ts";
 import { formatComparison } from "./solve.ts";
 
@@ -70,20 +77,28 @@ class Demonstrator {
   }
 
   #record(caption: string, marks: readonly StageMark[]): void {
-    this.frames.push({ caption, marks, nodes: this.run.view.nodes });
+    const { nodes } = this.run.view;
+    const crashes = nodes.flatMap((node) =>
+      hasProcess(node) ? [] : nodeMark(node.nodeId, "", "crashed"),
+    );
+    this.frames.push({ caption, nodes, marks: [...crashes, ...marks] });
   }
 
   /** Returns the oldest message of the current term between the sender and another node. */
   #nextMessage(nodeId: number): MessageFlight {
     const found = this.run.messages.find(
-      ({ source, target, message }) => message.term === this.#term && [source, target].includes(nodeId),
+      ({ source, target, message }) =>
+        message.term === this.#term && [source, target].includes(nodeId),
     );
     if (found === undefined) throw new Error(`expected a message of node ${nodeId}, found none`);
     return found;
   }
 
   #deliver(nodeId: number): void {
-    this.run.act({ kind: "step", step: { what: "deliver", messageId: this.#nextMessage(nodeId).id } });
+    this.run.act({
+      kind: "step",
+      step: { what: "deliver", messageId: this.#nextMessage(nodeId).id },
+    });
   }
 
   #campaign(nodeId: number, term: number): void {
@@ -104,7 +119,9 @@ class Demonstrator {
     const voters = receiverIds.filter((each) => this.#node(each).votedFor === nodeId);
     const marks = receiverIds.map((each) => {
       const reason = formatComparison(this.#log(each), own);
-      return voters.includes(each) ? nodeMark(each, `votes for ${nodeId}`, reason, "yes") : nodeMark(each, "denies its vote", reason, "no");
+      return voters.includes(each)
+        ? nodeMark(each, `votes for ${nodeId}`, reason, "yes")
+        : nodeMark(each, "denies its vote", reason, "no");
     });
     for (const each of receiverIds) this.#deliver(each);
     const wins = this.#node(nodeId).role === "leader";
@@ -113,14 +130,19 @@ class Demonstrator {
     const result = wins ? `wins with ${tally}, and appends a no-op` : `loses with ${tally}`;
     this.#record(`Node ${nodeId} ${cause} and campaigns in term ${term}. It ${result}.`, [
       ...marks,
-      nodeMark(nodeId, wins ? "elected" : "not elected", `${tally}, needs ${this.#quorum}`),
+      nodeMark(
+        nodeId,
+        wins ? "elected" : "not elected",
+        `has ${voters.length + 1}, needs ${this.#quorum}`,
+      ),
     ]);
   }
 
   #write(length: number): void {
     const nodeId = this.#senderId;
     const before = this.#log(nodeId);
-    for (let index = before.length + 1; index <= length; index += 1) this.#script.put(String(index), { nodeId });
+    for (let index = before.length + 1; index <= length; index += 1)
+      this.#script.put(String(index), { nodeId });
     this.#record(`Clients write to node ${nodeId}.`, this.#changesOf(nodeId, before));
   }
 
@@ -152,9 +174,19 @@ class Demonstrator {
     const after = this.#log(nodeId);
     const kept = commonLengthOf(before, after);
     if (kept === after.length) return [nodeMark(nodeId, "only accepts", "keeps its log")];
-    if (kept === before.length) return [nodeMark(nodeId, "appends", formatEntries(kept + 1, after.length))];
-    const cells = before.map((formerTerm, at): StageMark => ({ kind: "cell", nodeId, index: at + 1, text: "", formerTerm }));
-    return [nodeMark(nodeId, "overwrites", `deletes ${formatEntries(kept + 1, before.length)}`), ...cells.slice(kept)];
+    if (kept === before.length)
+      return [nodeMark(nodeId, "appends", formatEntries(kept + 1, after.length))];
+    const cells = before.map((formerTerm, at): StageMark => ({
+      kind: "cell",
+      nodeId,
+      index: at + 1,
+      text: "",
+      formerTerm,
+    }));
+    return [
+      nodeMark(nodeId, "overwrites", `deletes ${formatEntries(kept + 1, before.length)}`),
+      ...cells.slice(kept),
+    ];
   }
 }
 

@@ -70,7 +70,10 @@ function electionContradictionsOf(logs: Logs): Contradiction[] {
   const term = latestTermOf(logs);
   const leader = logs.find((log) => log.includes(term)) ?? [];
   const before = leader.slice(0, leader.indexOf(term));
-  const refusers = nodesWhere(logs, (log) => lastTermOf(log) < term && compareLogs(log, before) > 0);
+  const refusers = nodesWhere(
+    logs,
+    (log) => lastTermOf(log) < term && compareLogs(log, before) > 0,
+  );
   if (logs.length - refusers.length >= quorumOf(logs)) return [];
   const cells = [...nodesWhere(logs, (log) => log.includes(term)), ...refusers].flatMap((nodeId) =>
     cellsOf(nodeId, commonLengthOf(logs[nodeId - 1]!, before) + 1, logs[nodeId - 1]!.length),
@@ -139,7 +142,11 @@ export function findHistory(logs: Logs): readonly PlanStep[] | null {
     const length = Math.max(...logs.map((log) => log.lastIndexOf(term) + 1));
     const nodeIds = nodesWhere(logs, (log) => log[length - 1] === term);
     const after = logs[nodeIds[0]! - 1]!.slice(0, length);
-    return nodeIds.map((nodeId) => ({ nodeId, after, before: after.slice(0, after.indexOf(term)) }));
+    return nodeIds.map((nodeId) => ({
+      nodeId,
+      after,
+      before: after.slice(0, after.indexOf(term)),
+    }));
   });
   const choices = candidates.reduce<Leadership[][]>(
     (earlier, next) =>

@@ -52,7 +52,8 @@ function runWith(leaderIds: readonly number[], start: Logs): PlanStep[] | null {
     logs[nodeId - 1] = own;
     steps.push({ kind: "campaign", nodeId });
     const nodeIds = nodesWhere(logs, (_, each) => !leaderIds.includes(each, at));
-    if (at === leaderIds.length - 1) return [...steps, { kind: "replicate", nodeIds, length: own.length }];
+    if (at === leaderIds.length - 1)
+      return [...steps, { kind: "replicate", nodeIds, length: own.length }];
     for (const voterId of nodeIds) {
       const log = logs[voterId - 1]!;
       const cut = own.slice(0, commonLengthOf(own, log) + 1);

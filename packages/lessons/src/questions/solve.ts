@@ -4,7 +4,14 @@ import { formatEntries } from "../rules/decision.ts";
 import type { StageMark } from "../view/stage-view.ts";
 import { canWin, commonLengthOf, fail, lastTermOf, latestTermOf, nodesWhere } from "./logs.ts";
 import { quorumOf, startsWith, votersFor, type Log, type Logs } from "./logs.ts";
-import { checkLogs, contradictionsBetween, contradictionsOf, contradictionsWithin, findHistory, type Contradiction } from "./possible-logs.ts";
+import {
+  checkLogs,
+  contradictionsBetween,
+  contradictionsOf,
+  contradictionsWithin,
+  findHistory,
+  type Contradiction,
+} from "./possible-logs.ts";
 import type { Part, Plan, Question, QuestionKind, SolvedQuestion } from "./question.ts";
 import { findOverwrite, rivalOf, safePrefixOf } from "./safe-entries.ts";
 
@@ -12,12 +19,18 @@ type Solution = Omit<SolvedQuestion, keyof Question> & { readonly logs?: Logs };
 
 /** Thrown if neither answer can be proved. Such a question is never asked. */
 export class UncertainAnswerError extends Error {
-  constructor(whether: string) {
-    super(`Raftarium cannot prove whether ${whether}, so it does not ask this. Change the logs.`);
+  constructor(whether: string, advice = "Change the logs.") {
+    super(`Raftarium cannot prove whether ${whether}, so it does not ask this. ${advice}`);
   }
 }
 
-function checkboxOf(nodeId: number, isTrue: boolean, text: string, opposite: string, subject = `Node ${nodeId}`): Omit<Part, "reason"> {
+function checkboxOf(
+  nodeId: number,
+  isTrue: boolean,
+  text: string,
+  opposite: string,
+  subject = `Node ${nodeId}`,
+): Omit<Part, "reason"> {
   return {
     nodeId,
     choices: [{ value: "yes", name: `${subject} ${text}`, text }],
@@ -31,7 +44,8 @@ function electionOf({ logs, down = [] }: Question, nodeId: number): Plan {
 }
 
 function describeCluster({ logs, down = [] }: Question): string {
-  const crashed = down.length === 0 ? "" : `, of which ${formatNodes(down)} crashed for good`;
+  const crashed =
+    down.length === 0 ? "" : `, of which ${formatNodes(down)} crashed and cannot vote`;
   return `The cluster has ${logs.length} nodes${crashed}.`;
 }
 
@@ -39,8 +53,12 @@ export function explainElection(logs: Logs, nodeId: number, down: readonly numbe
   const voters = votersFor(logs, nodeId, down);
   const others = voters.filter((each) => each !== nodeId);
   const refusers = nodesWhere(logs, (_, each) => !voters.includes(each) && !down.includes(each));
-  const votes = others.length === 0 ? "only its own vote" : `${voters.length} votes, from itself and ${formatNodes(others)}`;
-  const behind = refusers.length === 0 ? "" : ` It is less up to date than ${formatNodes(refusers)}.`;
+  const votes =
+    others.length === 0
+      ? "only its own vote"
+      : `${voters.length} votes, from itself and ${formatNodes(others)}`;
+  const behind =
+    refusers.length === 0 ? "" : ` It is less up to date than ${formatNodes(refusers)}.`;
   return `It can get ${votes}, and needs ${quorumOf(logs)}.${behind}`;
 }
 
@@ -75,11 +93,29 @@ function entryPartOf(question: Question, prefix: Log): Part {
     return { ...part, reason, plan: electionOf(question, rivalId) };
   }
   const steps = findOverwrite(logs, prefix);
-  if (steps === null) throw new UncertainAnswerError(`${name.toLowerCase()} is safe`);
-  const copies = holders.length >= quorumOf(logs) ? "It is on a majority, but" : `It is on only ${holders.length} of ${logs.length} nodes, and`;
-  const when = canWin(logs, rivalId!) ? "the next election" : "a later election, after another leader has made a voter's log less up to date";
+  if (steps === null) {
+    // Half of the nodes can block every rival, but courses require a majority for a safe entry.
+    const advice =
+      2 * holders.length === logs.length
+        ? "It is on exactly half of the nodes: use an odd number of them."
+        : undefined;
+    throw new UncertainAnswerError(`${name.toLowerCase()} is safe`, advice);
+  }
+  const copies =
+    holders.length >= quorumOf(logs)
+      ? "It is on a majority, but"
+      : `It is on only ${holders.length} of ${logs.length} nodes, and`;
+  const when = canWin(logs, rivalId!)
+    ? "the next election"
+    : "a later election, after another leader has made a voter's log less up to date";
   const reason = `${copies} node ${rivalId}, which lacks it, can win ${when}.`;
-  return { choices, accepted: [""], verdict: `${name} is not safe.`, reason, plan: { logs, steps } };
+  return {
+    choices,
+    accepted: [""],
+    verdict: `${name} is not safe.`,
+    reason,
+    plan: { logs, steps },
+  };
 }
 
 function safeEntries(question: Question): Solution {
@@ -88,21 +124,36 @@ function safeEntries(question: Question): Solution {
   return {
     premise: `${describeCluster(question)} An entry is safe to apply if no future leader can overwrite it, whichever nodes crash and whichever messages are lost. No message is in flight.`,
     instruction: "Select every safe entry. A click selects all copies of an entry.",
-    parts: [...distinct.values()].toSorted((a, b) => a.length - b.length).map((prefix) => entryPartOf(question, prefix)),
+    parts: [...distinct.values()]
+      .toSorted((a, b) => a.length - b.length)
+      .map((prefix) => entryPartOf(question, prefix)),
   };
 }
 
 /** Explains the first contradiction, or else finds a run that produces the logs. */
-function evidenceOf([found]: readonly Contradiction[], logs: Logs): Pick<Part, "reason" | "marks" | "plan"> {
+function evidenceOf(
+  [found]: readonly Contradiction[],
+  logs: Logs,
+): Pick<Part, "reason" | "marks" | "plan"> {
   if (found !== undefined) {
-    const marks = found.cells.map((cell): StageMark => ({ kind: "cell", ...cell, text: "", tone: "violation" }));
+    const marks = found.cells.map((cell): StageMark => ({
+      kind: "cell",
+      ...cell,
+      text: "",
+      tone: "violation",
+    }));
     return { reason: capitalized(found.text), marks };
   }
   const steps = findHistory(logs);
   if (steps === null) throw new UncertainAnswerError("these logs can occur");
-  const leaders = steps.flatMap((step) => step.kind === "campaign" ? `node ${step.nodeId} leads term ${step.term}` : []);
+  const leaders = steps.flatMap((step) =>
+    step.kind === "campaign" ? `node ${step.nodeId} leads term ${step.term}` : [],
+  );
   if (leaders.length === 0) return { reason: "Every node starts with an empty log." };
-  return { reason: `For example, ${leaders.join(", then ")}.`, plan: { logs: logs.map(() => []), steps } };
+  return {
+    reason: `For example, ${leaders.join(", then ")}.`,
+    plan: { logs: logs.map(() => []), steps },
+  };
 }
 
 function possibleLogs(question: Question): Solution {
@@ -116,7 +167,9 @@ function possibleLogs(question: Question): Solution {
     })),
   );
   const name = "Yes, these logs can occur";
-  const accepted = found.flatMap(({ cells }) => cells.map((cell) => `${cell.nodeId}.${cell.index}`));
+  const accepted = found.flatMap(({ cells }) =>
+    cells.map((cell) => `${cell.nodeId}.${cell.index}`),
+  );
   const part = {
     choices: [...places, { value: "yes", name, text: name }],
     accepted: found.length === 0 ? ["yes"] : accepted,
@@ -132,10 +185,21 @@ function possibleLogs(question: Question): Solution {
 
 /** Judges a log beside that of `otherId`. The remaining nodes keep empty logs, and grant every vote. */
 function logPartOf(logs: Logs, nodeId: number, otherId = nodeId): Part {
-  const found = [...contradictionsWithin(logs[nodeId - 1]!, nodeId), ...contradictionsBetween(logs, otherId, nodeId)];
-  const cluster = Array.from({ length: Math.max(3, logs.length) }, (_, at) => [nodeId, otherId].includes(at + 1) ? logs[at]! : []);
+  const found = [
+    ...contradictionsWithin(logs[nodeId - 1]!, nodeId),
+    ...contradictionsBetween(logs, otherId, nodeId),
+  ];
+  const cluster = Array.from({ length: Math.max(3, logs.length) }, (_, at) =>
+    [nodeId, otherId].includes(at + 1) ? logs[at]! : [],
+  );
   return {
-    ...checkboxOf(nodeId, found.length === 0, "can occur", "cannot occur", `The log of node ${nodeId}`),
+    ...checkboxOf(
+      nodeId,
+      found.length === 0,
+      "can occur",
+      "cannot occur",
+      `The log of node ${nodeId}`,
+    ),
     ...evidenceOf(found, cluster),
   };
 }
@@ -143,7 +207,7 @@ function logPartOf(logs: Logs, nodeId: number, otherId = nodeId): Part {
 function possibleAlone({ logs }: Question): Solution {
   return {
     premise: "Each log comes from a different cluster, so do not compare them with each other.",
-    instruction: "Select every log that correct Raft can produce.",
+    instruction: "Select every log that Raft can produce.",
     parts: logs.map((_, at) => logPartOf(logs, at + 1)),
   };
 }
@@ -184,7 +248,8 @@ function requestVote(question: Question): Solution {
     parts: receiversOf(question).map((nodeId) => {
       const log = logs[nodeId - 1]!;
       const grants = votersFor(logs, senderId).includes(nodeId);
-      const reason = lastTermOf(log) === lastTermOf(own)
+      const reason =
+        lastTermOf(log) === lastTermOf(own)
           ? `The last terms are equal, so the lengths decide: its log ends at index ${log.length}, and the candidate's at index ${own.length}.`
           : `Its last term is ${lastTermOf(log)}, and the candidate's is ${lastTermOf(own)}. The later term is more up to date, whatever the lengths are.`;
       const plan = electionOf(question, senderId);
@@ -201,19 +266,30 @@ const APPEND_OUTCOMES = {
 } as const;
 
 /** @param sent the leader's log up to the last entry of the request. */
-function appendOutcomeOf(log: Log, sent: Log, prevLogIndex: number): [outcome: keyof typeof APPEND_OUTCOMES, reason: string] {
+function appendOutcomeOf(
+  log: Log,
+  sent: Log,
+  prevLogIndex: number,
+): [outcome: keyof typeof APPEND_OUTCOMES, reason: string] {
   const common = commonLengthOf(log, sent);
-  if (log.length < prevLogIndex) return ["rejects", `It has no entry at prevLogIndex ${prevLogIndex}.`];
+  if (log.length < prevLogIndex)
+    return ["rejects", `It has no entry at prevLogIndex ${prevLogIndex}.`];
   if (common < prevLogIndex) {
     const terms = `term ${log[prevLogIndex - 1]}, not ${sent[prevLogIndex - 1]}`;
     return ["rejects", `At prevLogIndex ${prevLogIndex} it has ${terms}.`];
   }
   const passes = "The consistency check passes";
   if (common === sent.length)
-    return ["only accepts", `${passes}, and no entry is new. Only a conflict with an entry of the request deletes anything.`];
+    return [
+      "only accepts",
+      `${passes}, and no entry is new. Only a conflict with an entry of the request deletes anything.`,
+    ];
   if (common === log.length)
     return ["appends", `${passes}, and it lacks ${formatEntries(common + 1, sent.length)}.`];
-  return ["overwrites", `${passes}, but at index ${common + 1} it has term ${log[common]}, not ${sent[common]}. It deletes ${formatEntries(common + 1, log.length)}.`];
+  return [
+    "overwrites",
+    `${passes}, but at index ${common + 1} it has term ${log[common]}, not ${sent[common]}. It deletes ${formatEntries(common + 1, log.length)}.`,
+  ];
 }
 
 function appendEntries(question: Question): Solution {
@@ -230,14 +306,24 @@ function appendEntries(question: Question): Solution {
   return {
     logs: logs.with(senderId - 1, own),
     premise: `Node ${senderId} has won term ${term}, and has appended a no-op. Suppose that each follower receives this request from it.`,
-    instruction: "Select one outcome for each follower. “Only accepts” means that the log does not change.",
+    instruction:
+      "Select one outcome for each follower. “Only accepts” means that the log does not change.",
     sender: { nodeId: senderId, role: "leader", term },
-    message: { term, prevLogIndex, prevLogTerm: own[prevLogIndex - 1] ?? 0, "entries (terms)": entries },
+    message: {
+      term,
+      prevLogIndex,
+      prevLogTerm: own[prevLogIndex - 1] ?? 0,
+      "entries (terms)": entries,
+    },
     parts: receivers.map((nodeId) => {
       const [outcome, reason] = appendOutcomeOf(logs[nodeId - 1]!, sent, prevLogIndex);
       return {
         nodeId,
-        choices: Object.keys(APPEND_OUTCOMES).map((text) => ({ value: text, name: `Node ${nodeId} ${text}`, text })),
+        choices: Object.keys(APPEND_OUTCOMES).map((text) => ({
+          value: text,
+          name: `Node ${nodeId} ${text}`,
+          text,
+        })),
         accepted: [outcome],
         verdict: `Node ${nodeId} ${APPEND_OUTCOMES[outcome]}.`,
         reason,
@@ -259,7 +345,8 @@ const SOLVERS: Record<QuestionKind, (question: Question) => Solution> = {
 
 /** Throws an error for the user if the question makes no sense, or its answer is not certain. */
 export function solveQuestion(question: Question): SolvedQuestion {
-  if (question.logs.length === 1 && question.kind !== "possible-alone") fail("at least two logs", "there is one");
+  if (question.logs.length === 1 && question.kind !== "possible-alone")
+    fail("at least two logs", "there is one");
   if (!question.kind.startsWith("possible-")) checkLogs(question.logs);
   const solution = SOLVERS[question.kind](question);
   if (solution.parts.length === 0) fail("a node or an entry to ask about", "there is none");

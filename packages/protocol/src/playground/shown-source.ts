@@ -7,6 +7,15 @@
  */
 export type UiDataSource = "lesson" | "simulation" | "life" | "recording" | "output" | "cluster";
 
+/** Returns true if the parameters select a page of questions. An exercise of a set is not one. */
+export function isQuestionsUrl(parameters: URLSearchParams): boolean {
+  const has = (name: string): boolean => parameters.has(name);
+  return (
+    ["question", "practice", "set", "compose"].some(has) &&
+    !["lesson", "challenge", "exercise"].some(has)
+  );
+}
+
 /**
  * Returns the data source that the query parameters select.
  *
@@ -14,7 +23,10 @@ export type UiDataSource = "lesson" | "simulation" | "life" | "recording" | "out
  */
 export function uiDataSourceOf(parameters: URLSearchParams, isStatic = false): UiDataSource {
   if (parameters.has("lesson") && (isStatic || !parameters.has("real"))) return "lesson";
-  if (["simulate", "challenge", "exercise"].some((name) => parameters.has(name)))
+  if (
+    ["simulate", "challenge", "exercise"].some((name) => parameters.has(name)) ||
+    isQuestionsUrl(parameters)
+  )
     return "simulation";
   if (parameters.has("life")) return "life";
   if (parameters.has("recording")) return "recording";

@@ -1,0 +1,152 @@
+/** Shows a problem set: its overview with the grades and the link to hand in, or one of its questions. */
+import { EXERCISE_LIMITS } from "@raftarium/lessons/challenges";
+import { QUESTION_KINDS } from "@raftarium/lessons/questions";
+import { useCallback, useState } from "react";
+import { CreatedLink, Field } from "../challenges/fields.tsx";
+import { useServices } from "../state/hooks.ts";
+import { showError } from "../state/ui.ts";
+import { Button, TextButton } from "../ui/button.tsx";
+import { focusPage, QuestionCard } from "./question.tsx";
+import {
+  encodeSubmission,
+  IMPOSSIBLE,
+  isCorrect,
+  recordAnswer,
+  saveSubmission,
+  setPageLink,
+  type OpenSet,
+  type SetItem,
+  type Submission,
+} from "./sets.ts";
+import { useItem } from "./use-item.ts";
+import { useResult } from "./use-result.ts";
+
+export function titleOf(item: SetItem): string {
+  return "parts" in item ? QUESTION_KINDS[item.kind] : `Exercise: ${item.exercise.title}`;
+}
+
+interface OverviewProps extends OpenSet {
+  readonly onOpen: (number: number) => void;
+  readonly onChange: (submission: Submission) => void;
+}
+
+function Overview({ title, items, queries, submission, onOpen, onChange }: OverviewProps) {
+  const { simulation } = useServices();
+  const { name, answers } = submission;
+  const grade = useCallback(
+    () =>
+      Promise.all(
+        answers.map(async (answer, at) => answer && isCorrect(items[at]!, answer, simulation!)),
+      ),
+    [answers, items, simulation],
+  );
+  const { value: grades, problem } = useResult(grade);
+  const link = useResult(useCallback(() => encodeSubmission(submission), [submission]));
+  const isStarted = answers.some((answer) => answer !== null);
+  const clear = () =>
+    confirm("Delete all answers to this set from this browser?") &&
+    onChange({ name: "", answers: items.map(() => null) });
+  return (
+    <section ref={focusPage} tabIndex={-1} aria-label="Problem set">
+      <h2>{title || "Problem set"}</h2>
+      <p className="premise" role="status">
+        {problem ??
+          (!isStarted
+            ? "Your first answer to each problem counts. At the end, you hand in one link."
+            : grades === undefined
+              ? "Checking the answers…"
+              : `${name && `${name}: `}${grades.filter(Boolean).length} of ${items.length} correct.`)}
+      </p>
+      <ol className="problems">
+        {items.map((item, at) => {
+          const isRight = grades?.[at] ?? null;
+          const solution = "parts" in item ? undefined : answers[at]?.[0];
+          return (
+            // oxlint-disable-next-line react/no-array-index-key -- a set can repeat a problem
+            <li key={at}>
+              <button type="button" className="problem-title" onClick={() => onOpen(at + 1)}>
+                {titleOf(item)}
+              </button>
+              {solution === IMPOSSIBLE
+                ? "“impossible”"
+                : solution && <a href={`?${queries[at]}&solution=${solution}`}>replay</a>}
+              <span data-correct={isRight}>
+                {isRight === null
+                  ? answers[at]
+                    ? "…"
+                    : "Not answered"
+                  : isRight
+                    ? "Correct"
+                    : "Not correct"}
+              </span>
+            </li>
+          );
+        })}
+      </ol>
+      {answers.includes(null) ? (
+        <Button className="primary" onClick={() => onOpen(answers.indexOf(null) + 1)}>
+          {isStarted ? "Continue" : "Start"}
+        </Button>
+      ) : null}
+      {isStarted ? (
+        <div className="card">
+          <h3>Hand in</h3>
+          <p>
+            This link contains your answers. Send it to your lecturer, or open it on another
+            computer to continue there.
+          </p>
+          <Field label="Your name">
+            <input
+              className="field"
+              value={name}
+              maxLength={EXERCISE_LIMITS.title}
+              onChange={({ target }) => onChange({ answers, name: target.value })}
+            />
+          </Field>
+          {link.value === undefined ? link.problem : <CreatedLink link={link.value} />}
+          <TextButton onClick={clear}>Delete my answers</TextButton>
+        </div>
+      ) : null}
+    </section>
+  );
+}
+
+export function SetPage({ set }: { readonly set: OpenSet }) {
+  const [submission, setSubmission] = useState(set.submission);
+  const [number, go] = useItem();
+  const { items, title } = set;
+  const item = items[number - 1];
+  const open = (next: number) =>
+    "exercise" in (items[next - 1] ?? {})
+      ? location.assign(setPageLink({ exercise: String(next) }))
+      : go(next);
+  if (item === undefined || "exercise" in item) {
+    const change = (changed: Submission) => {
+      setSubmission(changed);
+      saveSubmission(changed).catch(showError);
+    };
+    return <Overview {...set} submission={submission} onOpen={open} onChange={change} />;
+  }
+  const isLast = number === items.length;
+  return (
+    <>
+      <p className="position">
+        {title || "Problem set"} · {number} of {items.length} · your first answer counts
+        <TextButton onClick={() => go(0)}>All problems</TextButton>
+      </p>
+      <QuestionCard
+        key={number}
+        question={item}
+        recorded={submission.answers[number - 1] ?? null}
+        onCheck={(answer) => void recordAnswer(number - 1, answer).then(setSubmission, showError)}
+        next={
+          submission.answers[number - 1] && (
+            <Button className="primary" onClick={() => open(isLast ? 0 : number + 1)}>
+              {isLast ? "Finish" : "Next problem"}
+            </Button>
+          )
+        }
+      />
+    </>
+  );
+}
