@@ -315,7 +315,11 @@ describe("goals of exercises on correct Raft", () => {
   const reachedBy = (act: (script: ChallengeScript) => void): readonly string[] => {
     const end = play(start, act);
     const goals = (Object.keys(GOALS) as GoalKind[]).map((kind): Goal =>
-      kind === "elect" ? { kind, nodeId: 3 } : { kind },
+      kind === "elect"
+        ? { kind, nodeId: 3 }
+        : kind === "produce-logs"
+          ? { kind, logs: "1\n1\n1" }
+          : { kind },
     );
     return goals
       .filter((goal) => referee.checkGoal(end, goal, start.atUs) !== null)

@@ -49,6 +49,7 @@ test.each([
   ["append-entries&logs=1.2_1.1_-&prev=1&count=0", "only accepts,rejects"],
   ["possible-alone&logs=2.1_1.x.1_2.2.5", ",,yes"],
   ["possible-followers&logs=1.2.4_1.3.4_1.1.1.1_5", ",yes,yes"],
+  ["possible-logs&logs=1.1.1_1.1.1_1.1", "yes"],
   ["possible-logs&logs=2_2.2.3_2.2.6", "yes"],
 ])("the answer to %s is %s, and the cluster demonstrates it", (query, answer) => {
   const question = solve(query);

@@ -61,9 +61,12 @@ async function startOf(
   if (draft.start === "logs") {
     const logs = parseStartingLogs(draft.logs);
     // With one entry in each request, a student can stop replication at any index.
-    const batch = draft.goal === "produce-logs" && { entriesPerAppendMax: 1 };
+    const exact = draft.goal === "produce-logs" && {
+      entriesPerAppendMax: 1,
+      skipsRegistration: true,
+    };
     const run = {
-      ...batch,
+      ...exact,
       seed: 42,
       nodeCount: logs.length,
       logs,

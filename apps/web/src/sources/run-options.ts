@@ -21,6 +21,9 @@ export function readRunOptions(parameters: URLSearchParams): Partial<SimulatedRu
   const elections = parameters.get("elections");
   if (elections === "basic") options.basicElections = true;
   else if (elections !== null) fail("elections", "basic", elections);
+  const registration = parameters.get("registration");
+  if (registration === "off") options.skipsRegistration = true;
+  else if (registration !== null) fail("registration", "off", registration);
   const batch = parameters.get("batch");
   if (batch !== null) {
     const count = Number(batch);

@@ -39,7 +39,13 @@ class Demonstrator {
 
   constructor({ logs, down = [], appendRange }: Plan) {
     // With one entry in each request, replication can stop at any index.
-    const options = { seed: 42, basicElections: true, entriesPerAppendMax: 1, actions: [] };
+    const options = {
+      seed: 42,
+      basicElections: true,
+      skipsRegistration: true,
+      entriesPerAppendMax: 1,
+      actions: [],
+    };
     const run = { ...options, nodeCount: logs.length, logs, ...(appendRange && { appendRange }) };
     this.run = new ObservedRun(run, new Map());
     this.run.cluster.run(CLUSTER_STARTED_US);
