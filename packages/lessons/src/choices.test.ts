@@ -1,6 +1,7 @@
 /** Tests the predictions that the user makes before a lesson step. */
 import { expect, test } from "vitest";
 import { predictionChoiceOf, choosePrediction, openPredictionOf } from "./choices.ts";
+import { logMatchingLesson } from "./lessons/log-matching.ts";
 import { quorumLesson } from "./lessons/quorum.ts";
 import { plainText } from "./template.ts";
 import { Student } from "./testing/student.ts";
@@ -21,6 +22,17 @@ test("a prediction is open until the user chooses, skips it or acts on the clust
   expect(openPredictionOf(choosePrediction(student.progress, null))).toBeNull();
   student.act({ kind: "crash", nodeId: 1 });
   expect(openPredictionOf(student.progress)).toBeNull();
+});
+
+test("a selection of nodes is judged by the computed answer", () => {
+  const student = new Student(logMatchingLesson);
+  student.doItForMe();
+  student.next();
+  student.doItForMe();
+  const choose = (nodeIds: number[]) =>
+    predictionChoiceOf(choosePrediction(student.progress, nodeIds))!;
+  expect([[4, 5], [4], []].map((nodeIds) => choose(nodeIds).isRight)).toEqual([true, false, false]);
+  expect(plainText(choose([4, 5, 7]).misconception)).toContain("it has term 3, not 6");
 });
 
 test("a prediction is judged only after the step, and a wrong one gets its own explanation", () => {

@@ -1,18 +1,27 @@
 /** Tracks the user's predictions, and fills in their texts. */
+import { capitalized, formatNodes } from "@raftarium/narration";
+import type { Prediction, PredictionAnswer, PredictionOption } from "./prediction.ts";
 import { isStepComplete, currentStepOf, type LessonProgress } from "./progress.ts";
 import { fillTemplate, type LessonSpan } from "./template.ts";
 
 type Text = readonly LessonSpan[];
 
 /** Records the option that the user predicts for the current step. Null skips the prediction. */
-export function choosePrediction(progress: LessonProgress, option: number | null): LessonProgress {
+export function choosePrediction(
+  progress: LessonProgress,
+  option: PredictionAnswer | null,
+): LessonProgress {
   return { ...progress, choices: { ...progress.choices, [progress.at]: option } };
 }
 
 /** Returns the prediction to ask for now, or null. Acting on the cluster skips a prediction too. */
 export function openPredictionOf(
   progress: LessonProgress,
-): { readonly question: Text; readonly options: readonly Text[] } | null {
+): {
+  readonly question: Text;
+  readonly options: readonly Text[];
+  readonly nodeIds: readonly number[];
+} | null {
   const { at, attempt, choices, names, start } = progress;
   const { prediction, tasks } = currentStepOf(progress);
   const hasActed =
@@ -23,6 +32,7 @@ export function openPredictionOf(
   return {
     question: fillTemplate(prediction.question, names, start),
     options: prediction.options.map(({ text }) => fillTemplate(text, names, start)),
+    nodeIds: (prediction.nodes ?? []).map(({ nodeId }) => nodeId),
   };
 }
 
@@ -34,10 +44,24 @@ export interface PredictionChoice {
   readonly misconception: Text;
 }
 
+/** Turns a selection of nodes into an option, which explains the last mistake in it. */
+function optionOf(
+  { options, nodes = [] }: Prediction,
+  answer: PredictionAnswer,
+): PredictionOption | undefined {
+  if (typeof answer === "number") return options[answer];
+  const mistake = nodes.findLast(
+    ({ nodeId, isExpected }) => isExpected !== answer.includes(nodeId),
+  );
+  const text = answer.length === 0 ? "None." : `${capitalized(formatNodes(answer))}.`;
+  return { text, misconception: mistake?.explanation ?? null };
+}
+
 /** Returns the user's prediction for the current step, or null if there is none. */
 export function predictionChoiceOf(progress: LessonProgress): PredictionChoice | null {
   const { at, choices, results } = progress;
-  const option = currentStepOf(progress).prediction?.options[choices[at] ?? -1];
+  const { prediction } = currentStepOf(progress);
+  const option = prediction && optionOf(prediction, choices[at] ?? -1);
   if (option === undefined) return null;
   const result = results[at];
   const { names, view } = result ?? { names: progress.names, view: progress.start };

@@ -62,8 +62,26 @@ describe("lessons", () => {
   test.each(LESSONS)("lesson $name has predictions, each with one right option", (lesson) => {
     const rightCounts = stepsOf(lesson)
       .flatMap(({ prediction }) => prediction ?? [])
+      .filter(({ nodes }) => nodes === undefined)
       .map(({ options }) => options.filter(({ misconception }) => misconception === null).length);
     expect([...new Set(rightCounts)]).toEqual([1]);
+  });
+
+  test("no right option is the odd one out by its first word or by giving a reason", () => {
+    const forms = [
+      (text: string) => /\w+/.exec(text)?.[0],
+      (text: string) => /, (because|as) /.test(text),
+    ];
+    const recognizable = LESSONS.flatMap(stepsOf).flatMap(({ prediction }) => {
+      const options = prediction?.options ?? [];
+      const wrong = options.filter(({ misconception }) => misconception !== null);
+      const standsOut = forms.some((formOf) => {
+        const count = (some: typeof options) => new Set(some.map(({ text }) => formOf(text))).size;
+        return count(wrong) === 1 && count(options) === 2;
+      });
+      return standsOut ? [prediction?.question] : [];
+    });
+    expect(recognizable).toEqual([]);
   });
 
   test.each([

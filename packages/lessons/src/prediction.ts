@@ -1,4 +1,6 @@
 /** Defines the multiple-choice question that a step asks before the cluster shows the answer. */
+import type { Question } from "./questions/question.ts";
+import { solveQuestion } from "./questions/solve.ts";
 
 export interface PredictionOption {
   readonly text: string;
@@ -9,6 +11,25 @@ export interface PredictionOption {
 export interface Prediction {
   readonly question: string;
   readonly options: readonly PredictionOption[];
+  /** If given, the user selects any number of these nodes instead of one option. */
+  readonly nodes?: readonly { nodeId: number; isExpected: boolean; explanation: string }[];
+}
+
+/** The index of an option, or the ids of the selected nodes. */
+export type PredictionAnswer = number | readonly number[];
+
+/** Asks for the nodes for which the computed answer to a question about logs is one of `values`. */
+export function predictNodes(
+  text: string,
+  question: Question,
+  values: readonly string[] = ["yes"],
+): Prediction {
+  const nodes = solveQuestion(question).parts.map(({ nodeId, accepted, verdict, reason }) => ({
+    nodeId: nodeId!,
+    isExpected: values.includes(accepted[0]!),
+    explanation: `${verdict} ${reason}`,
+  }));
+  return { question: text, options: [], nodes };
 }
 
 /**

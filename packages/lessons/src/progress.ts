@@ -14,6 +14,7 @@ import {
   timeoutObstacle,
   type Obstacle,
 } from "./obstacles.ts";
+import type { PredictionAnswer } from "./prediction.ts";
 import { writesReceivedBy, type SketchDelivery } from "./sketch.ts";
 import type { UiControl, Task, TaskContext } from "./task.ts";
 import { fillTemplate, type LessonSpan } from "./template.ts";
@@ -71,8 +72,8 @@ export interface LessonProgress {
   /** The results of the completed steps, in order. */
   readonly results: readonly StepResult[];
   readonly attempt: StepAttempt;
-  /** By step, the index of the option that the user predicted, or null if the user skipped it. */
-  readonly choices: Readonly<Record<number, number | null>>;
+  /** By step, the answer that the user predicted, or null if the user skipped it. */
+  readonly choices: Readonly<Record<number, PredictionAnswer | null>>;
 }
 
 export const NEW_STEP_ATTEMPT: StepAttempt = {

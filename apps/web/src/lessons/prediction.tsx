@@ -1,19 +1,41 @@
 /** Renders a step's prediction: first the question, then the user's choice, and finally the verdict. */
-import type { PredictionChoice, LessonSpan } from "@raftarium/lessons";
+import type { PredictionAnswer, PredictionChoice, LessonSpan } from "@raftarium/lessons";
 import { useId } from "react";
 import { RichText } from "../ui/rich-text.tsx";
 
 interface PredictionProps {
   readonly question: readonly LessonSpan[];
   readonly options: readonly (readonly LessonSpan[])[];
-  readonly onChoose: (option: number) => void;
+  readonly nodeIds: readonly number[];
+  readonly onChoose: (answer: PredictionAnswer) => void;
+}
+
+function NodeSelection({ nodeIds, onChoose }: Pick<PredictionProps, "nodeIds" | "onChoose">) {
+  return (
+    <form
+      onSubmit={(event) => {
+        event.preventDefault();
+        onChoose(new FormData(event.currentTarget).getAll("node").map(Number));
+      }}
+    >
+      {nodeIds.map((nodeId) => (
+        <label key={nodeId} className="button">
+          <input type="checkbox" name="node" value={nodeId} /> Node {nodeId}
+        </label>
+      ))}
+      <span className="muted">Select any number, or none.</span>
+      <button type="submit" className="button">
+        Confirm
+      </button>
+    </form>
+  );
 }
 
 /**
  * Renders a prediction question. The options are not radio buttons, because the arrow keys already
  * navigate between the lesson's steps.
  */
-export function PredictionPrompt({ question, options, onChoose }: PredictionProps) {
+export function PredictionPrompt({ question, options, nodeIds, onChoose }: PredictionProps) {
   const id = useId();
   return (
     <div className="prediction" role="group" aria-labelledby={id}>
@@ -21,6 +43,7 @@ export function PredictionPrompt({ question, options, onChoose }: PredictionProp
         <b>Predict:</b> <RichText spans={question} />{" "}
         <span className="muted">(Next skips this.)</span>
       </p>
+      {nodeIds.length === 0 ? null : <NodeSelection nodeIds={nodeIds} onChoose={onChoose} />}
       {options.map((option, at) => (
         // oxlint-disable-next-line react/no-array-index-key -- options are identified only by their position
         <button key={at} type="button" onClick={() => onChoose(at)}>

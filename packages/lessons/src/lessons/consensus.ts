@@ -67,7 +67,7 @@ export const consensusLesson: Lesson = {
           "The same writes are not enough. The result also depends on their order.",
         ),
         wrongOption(
-          "Yes, because the write that was sent last wins.",
+          "Eventually, because the write that was sent last always wins.",
           "A replica sees only when a write arrives. The clients' clocks differ, so even " +
             "timestamps cannot tell which write was really sent last.",
         ),
@@ -125,7 +125,7 @@ export const consensusLesson: Lesson = {
     prediction: predict(
       "What will a get of `fruit` return?",
       wrongOption(
-        "An error, because the pear was sent only to node {leader}.",
+        "No such key, because the pear was sent only to node {leader}.",
         "A replica does not need to hear from the client. It gets every earlier write from the log.",
       ),
       rightOption("The pear, because the other two nodes have the log."),

@@ -187,7 +187,7 @@ export const figure8Lesson: Lesson = {
             "pear. It compares only the last entries of their logs.",
         ),
         wrongOption(
-          "No, because node {rival} has no pear and cannot win.",
+          "Only if disks fail, because node {rival} cannot win.",
           "A voter does not check that the candidate has all of its entries. A log that ends in " +
             "a later term counts as more up to date.",
         ),

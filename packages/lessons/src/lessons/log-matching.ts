@@ -4,7 +4,7 @@ import { all, not } from "../condition.ts";
 import { firstOwnEntry, hasEntryOnDisk, rejectedAppend } from "../conditions/logs.ts";
 import { converged, lostElection, leader, noLeader } from "../conditions/nodes.ts";
 import { stepRequirement, stillLeads, type Lesson } from "../lesson.ts";
-import { predict, rightOption, wrongOption } from "../prediction.ts";
+import { predict, predictNodes, rightOption, wrongOption } from "../prediction.ts";
 import { timeOut } from "../tasks/faults.ts";
 import { stepUntil, unfreeze, waitUntil } from "../tasks/time.ts";
 import { column, overwrites, votes, type Marker } from "../view/marks.ts";
@@ -91,19 +91,10 @@ export const logMatchingLesson: Lesson = {
       text:
         "Every AppendEntries names the entry that precedes the new ones. Here, " +
         "**prevLogIndex** is 10 and **prevLogTerm** is 6.",
-      prediction: predict(
-        "Node {f} has 11 entries. Will it accept the no-op?",
-        wrongOption(
-          "Yes, because it has an entry at index 10.",
-          "An index alone does not identify an entry. Leaders of different terms can put " +
-            "different entries at one index, so the term must match too.",
-        ),
-        wrongOption(
-          "Yes, because the leader's term is higher.",
-          "The higher term makes node {f} follow the leader. But appending after a different " +
-            "entry would leave it with a different history.",
-        ),
-        rightOption("No, because its entry 10 is from another term."),
+      prediction: predictNodes(
+        "Which followers will accept the no-op?",
+        { kind: "append-entries", logs: FIGURE_7 },
+        ["appends", "overwrites"],
       ),
       view: {
         shows: "logs",
@@ -194,18 +185,11 @@ export const logMatchingLesson: Lesson = {
     from: 0,
     title: "What if node 7 had timed out first?",
     text: "You are back at the start. Node {f} has more entries than nodes {leader+a+b+e}.",
-    prediction: predict(
-      "How many of the other nodes will vote for node {f}?",
-      wrongOption(
-        "All six, because it asks first.",
-        "Asking first is not enough. A voter also compares the candidate's log with its own.",
-      ),
-      wrongOption(
-        "At least those four, because its log is longer.",
-        "Voters compare the terms of the last entries first. Length only breaks a tie.",
-      ),
-      rightOption("None, because its last entry is too old."),
-    ),
+    prediction: predictNodes("Which of the other nodes will vote for node {f}?", {
+      kind: "request-vote",
+      logs: FIGURE_7,
+      senderId: 7,
+    }),
     view: { shows: "logs", cells: "terms", evidence: [refusals] },
     tasks: [timeOut("f", "node {f}"), stepUntil("the election is decided")],
     until: lostElection("f"),

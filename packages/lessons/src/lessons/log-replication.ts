@@ -66,7 +66,7 @@ export const logReplicationLesson: Lesson = {
       prediction: predict(
         "When will the client get its response?",
         wrongOption(
-          "Immediately, because a quorum has the entry.",
+          "When a quorum has the entry, which is already so.",
           "You can see every disk, but the leader cannot. It learns about the copies only from " +
             "the followers' replies.",
         ),

@@ -175,7 +175,7 @@ export const membershipLesson: Lesson = {
       ),
       rightOption("No, as they always share a node."),
       wrongOption(
-        "Yes, if the six nodes split three to three.",
+        "Rarely, as the six must split three to three.",
         "Three of six are only half. A quorum of six is four.",
       ),
     ),

@@ -68,7 +68,7 @@ export const preVoteLesson: Lesson = {
           "Node {a} does not need to win. Its higher term alone makes the leader step down.",
         ),
         wrongOption(
-          "Nothing, because a quorum still follows it.",
+          "It overrules node {a}, because it has a quorum.",
           "A quorum does not protect a leader from a higher term. Any reply that carries one " +
             "ends its leadership.",
         ),

@@ -41,7 +41,7 @@ export const quorumLesson: Lesson = {
             "leader is.",
         ),
         wrongOption(
-          "Yes, because all running nodes agree.",
+          "Only together, because all running nodes must agree.",
           "A quorum is a majority of all voters, including those that are down. No node can be " +
             "sure that another has crashed.",
         ),

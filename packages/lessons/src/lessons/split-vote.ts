@@ -75,16 +75,16 @@ export const splitVoteLesson: Lesson = {
       prediction: predict(
         "One running node has not voted yet. Who will win this term?",
         wrongOption(
-          "The candidate that gets that vote.",
+          "Whoever gets that vote will win.",
           "Having the most votes is not enough. A winner needs a quorum of all four nodes, " +
             "including the crashed one.",
         ),
         wrongOption(
-          "The candidate with the lower id.",
+          "The candidate with the lower id will win.",
           "Raft does not rank nodes. Each candidate has spent its one vote on itself, and " +
             "cannot give way in this term.",
         ),
-        rightOption("The term will have no winner."),
+        rightOption("Neither candidate will win."),
       ),
       view: { shows: "ring", marks: [votes], headline: "There is no leader." },
       tasks: [stepUntil("all votes are counted")],

@@ -71,7 +71,7 @@ export const unknownOutcomeLesson: Lesson = {
       prediction: predict(
         "Did the write take effect?",
         wrongOption(
-          "No, because the client got no response.",
+          "Not yet, because the client has no response.",
           "A missing response says nothing about the write. The failure can come before or " +
             "after the point of no return.",
         ),
@@ -111,6 +111,10 @@ export const unknownOutcomeLesson: Lesson = {
           "Repeating a put is harmless only if no other write comes between the two attempts.",
         ),
         rightOption("Pear, because the retry comes last in the log."),
+        wrongOption(
+          "Pear, because the older request has priority.",
+          "The age of a request does not matter. The nodes apply entries in log order.",
+        ),
         wrongOption(
           "Plum, because Raft detects the duplicate.",
           "To Raft, a retry is a new entry. Nothing in this request identifies it as a " +
