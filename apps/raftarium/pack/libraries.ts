@@ -15,6 +15,7 @@ export const BUNDLE_OPTIONS = {
   splitting: true,
   format: "esm",
   metafile: true,
+  minifySyntax: true,
   legalComments: "none",
   logLevel: "silent",
 } as const;
