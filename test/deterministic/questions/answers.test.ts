@@ -61,7 +61,7 @@ test.each([
 test("an entry that every next leader has is unsafe if a voter's log can become less up to date", () => {
   const question = solve("safe-entries&logs=2_1.4_-_1.4_1.1.3");
   expect(question.parts[1]).toMatchObject({
-    verdict: "Entry 1 of term 1 is not safe.",
+    verdict: "The entry at index 1 (term 1) is not safe.",
     reason: expect.stringContaining("a later election"),
   });
   checkDemonstrations(question);

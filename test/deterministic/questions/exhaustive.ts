@@ -116,7 +116,7 @@ function successorsOf(logs: Logs, term: number, addedMax: (log: Log) => number):
 }
 
 const entriesOf = (log: Log): string[] =>
-  log.map((term, at) => `Entry ${at + 1} of term ${term} is safe`);
+  log.map((term, at) => `The entry at index ${at + 1} (term ${term}) is safe`);
 
 function common(lists: readonly (readonly string[])[]): readonly string[] {
   return lists.reduce((kept, list) => kept.filter((entry) => list.includes(entry)));

@@ -123,7 +123,7 @@ test("a lecturer composes a set, and a student's link restores and grades the an
   await choose(1, "Time out now");
   await button("Unfreeze").click();
   await says("Your answer is saved");
-  await page.getByRole("link", { name: "All problems" }).click();
+  await page.getByRole("link", { name: "Continue or hand in" }).click();
 
   const handedIn = await createdLink();
   await page.evaluate("localStorage.clear()");

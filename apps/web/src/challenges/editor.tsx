@@ -159,7 +159,7 @@ function StartFields({ start, bind }: StartFieldsProps) {
       {start === "logs" ? (
         <Field
           label="Logs"
-          note="One line for each node, with the term of each entry. Write - for an empty log."
+          note="One line for each node, with the term of each entry. Write - for an empty log. The cluster on this page is not a preview."
         >
           <textarea {...bind("logs")} rows={5} spellCheck={false} data-logs="" />
         </Field>

@@ -61,6 +61,8 @@ interface CellProps extends Pick<LargeLogProps, "renderCell"> {
 function Cell({ node, column: { from, to }, marks, renderCell }: CellProps) {
   const entry = from === to ? entryAt(node, from) : undefined;
   const isCommitted = from <= node.commitIndex;
+  // A question gives only the terms.
+  const label = entry && (renderCell ? `term ${entry.term}` : cellLabel(entry, isCommitted));
   const mark = marks
     .filter((each) => each.kind === "cell")
     .findLast(({ nodeId, index }) => nodeId === node.nodeId && index === from);
@@ -77,8 +79,8 @@ function Cell({ node, column: { from, to }, marks, renderCell }: CellProps) {
         <div
           className={isCommitted ? "log-entry committed" : "log-entry"}
           role="img"
-          aria-label={cellLabel(entry, isCommitted)}
-          title={cellLabel(entry, isCommitted)}
+          aria-label={label}
+          title={label}
           {...hueOf(entry.term)}
         >
           <b>{entry.term}</b>
@@ -191,7 +193,7 @@ export function LargeLog({
             );
           })}
           <div role="columnheader">
-            <span className="visually-hidden">Remark</span>
+            <span className="visually-hidden">{renderers.renderRemark ? "Answer" : "Remark"}</span>
           </div>
         </div>
         {nodes.map((node) => (

@@ -50,13 +50,14 @@ export function Board({ question, answer, wrong, onChange }: BoardProps) {
   ) => {
     const isSelected = answer[at] === value;
     const isCheckbox = part.choices.length === 1;
+    const mistake = isSelected ? "wrong" : part.accepted.join() === value ? "missed" : undefined;
     return (
       <label
         key={name}
         htmlFor={`${id}${name}`.replaceAll(" ", "-")}
         className={text === undefined ? "cell-option" : "option"}
         data-selected={isSelected ? "" : undefined}
-        data-wrong={wrong?.includes(part) === true && (isCheckbox || isSelected) ? "" : undefined}
+        data-mistake={wrong?.includes(part) === true ? mistake : undefined}
       >
         {hasInput ? (
           <input
@@ -104,6 +105,9 @@ export function Board({ question, answer, wrong, onChange }: BoardProps) {
       />
       <p className="explanation">
         Each row is a node's log. The number and color of an entry give its term.
+        {wrong !== null && parts.some(({ marks }) => marks)
+          ? " Red outlines mark a contradiction."
+          : ""}
       </p>
       {choices
         .filter(({ part, cells }) => part.nodeId === undefined && cells === undefined)

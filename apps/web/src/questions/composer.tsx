@@ -17,6 +17,7 @@ import { Board } from "./board.tsx";
 import { Explanation, Statement } from "./question.tsx";
 import { titleOf } from "./set-page.tsx";
 import {
+  codeOf,
   decodeItem,
   encodeSet,
   linkTo,
@@ -88,7 +89,12 @@ function QuestionFields({
         label="Logs"
         note="One line for each node, with the term of each entry. Write - for an empty log, and x for a missing entry."
       >
-        <textarea {...bind("logs")} rows={5} spellCheck={false} data-logs="" />
+        <textarea
+          {...bind("logs")}
+          rows={Math.max(4, (form["logs"] ?? "").split("\n", 10).length)}
+          spellCheck={false}
+          data-logs=""
+        />
       </Field>
       <div className="field-pairs">
         {parametersOf(form).map((name) => (
@@ -156,6 +162,7 @@ function SetEditor({ set, onChange, onEdit }: SetEditorProps) {
   return (
     <section className="card" aria-label="Your set">
       <h3>Your set</h3>
+      {queries.length === 0 ? null : <p className="muted">Set code {codeOf(set)}</p>}
       <Field label="Title of the set">
         <input
           className="field"
@@ -266,6 +273,7 @@ export function Composer() {
           <Button className="primary" aria-disabled={question === undefined} onClick={add}>
             {editedAt === -1 ? "Add to the set" : `Save problem ${editedAt + 1}`}
           </Button>
+          {editedAt === -1 ? null : <Button onClick={() => setEdited("")}>Cancel</Button>}
           {question && (
             <a href={linkTo(query)} target="_blank" rel="noreferrer">
               Link to this question alone

@@ -73,25 +73,26 @@ export function focusPage(element: HTMLElement | null): void {
 
 interface QuestionProps {
   readonly question: SolvedQuestion;
-  /** The answer that was recorded for a set. It cannot be changed. */
+  /** The answer that was recorded for a set, or null if there is none yet. It is final. */
   readonly recorded?: Answer | null;
   readonly onCheck?: (answer: Answer, isCorrect: boolean) => void;
   /** The control that leads on, once the answer is checked. */
   readonly next: ReactNode;
 }
 
-export function QuestionCard({ question, recorded = null, onCheck, next }: QuestionProps) {
+export function QuestionCard({ question, recorded, onCheck, next }: QuestionProps) {
   const [draft, setDraft] = useState<Answer>([]);
-  const [phase, setPhase] = useState<"open" | "incomplete" | "checked">("open");
+  const [phase, setPhase] = useState<"open" | "incomplete" | "empty" | "checked">("open");
   const { parts, instruction } = question;
   const answer = recorded ?? draft;
-  const wrong = phase === "checked" || recorded !== null ? wrongPartsOf(question, answer) : null;
+  const wrong = phase === "checked" || recorded != null ? wrongPartsOf(question, answer) : null;
   const demonstrated =
     phase === "checked" ? wrong?.find(({ plan }) => plan !== undefined) : undefined;
   const check = () => {
     if (wrong !== null) return;
     if (parts.some(({ choices }, at) => choices.length > 1 && !answer[at]))
       return setPhase("incomplete");
+    if (recorded === null && phase !== "empty" && !answer.some(Boolean)) return setPhase("empty");
     setPhase("checked");
     onCheck?.(answer, wrongPartsOf(question, answer).length === 0);
   };
@@ -107,13 +108,16 @@ export function QuestionCard({ question, recorded = null, onCheck, next }: Quest
         question={question}
         answer={answer}
         wrong={wrong}
-        onChange={recorded === null ? change : null}
+        onChange={recorded == null ? change : null}
       />
       <div className="action-row grade">
         <Button className="primary" aria-disabled={wrong !== null} onClick={check}>
           Check
         </Button>
         <p role="status">
+          {phase === "empty"
+            ? "Nothing is selected. If your answer is “none”, press Check again."
+            : null}
           {phase === "incomplete" ? "Complete your answer first." : null}
           {wrong && (
             <b data-correct={wrong.length === 0}>

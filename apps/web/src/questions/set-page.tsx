@@ -8,6 +8,7 @@ import { showError } from "../state/ui.ts";
 import { Button, TextButton } from "../ui/button.tsx";
 import { focusPage, QuestionCard } from "./question.tsx";
 import {
+  codeOf,
   encodeSubmission,
   IMPOSSIBLE,
   isCorrect,
@@ -42,12 +43,19 @@ function Overview({ title, items, queries, submission, onOpen, onChange }: Overv
   );
   const { value: grades, problem } = useResult(grade);
   const link = useResult(useCallback(() => encodeSubmission(submission), [submission]));
-  const isStarted = answers.some((answer) => answer !== null);
+  const openCount = answers.filter((answer) => answer === null).length;
+  const isStarted = openCount < items.length;
+  // A lecturer who opens a finished link needs only the grades.
+  const [isReceived] = useState(() => {
+    const parameters = new URLSearchParams(location.search);
+    return openCount === 0 && parameters.has("answers") && !parameters.has("item");
+  });
   const clear = () =>
     confirm("Delete all answers to this set from this browser?") &&
     onChange({ name: "", answers: items.map(() => null) });
   return (
     <section ref={focusPage} tabIndex={-1} aria-label="Problem set">
+      <p className="position">Set code {codeOf({ title, queries })}</p>
       <h2>{title || "Problem set"}</h2>
       <p className="premise" role="status">
         {problem ??
@@ -55,7 +63,7 @@ function Overview({ title, items, queries, submission, onOpen, onChange }: Overv
             ? "Your first answer to each problem counts. At the end, you hand in one link."
             : grades === undefined
               ? "Checking the answers…"
-              : `${name && `${name}: `}${grades.filter(Boolean).length} of ${items.length} correct.`)}
+              : `${name && `${name}: `}${grades.filter(Boolean).length} of ${items.length} correct${openCount === 0 ? "" : `, ${openCount} not answered`}.`)}
       </p>
       <ol className="problems">
         {items.map((item, at) => {
@@ -89,23 +97,26 @@ function Overview({ title, items, queries, submission, onOpen, onChange }: Overv
         </Button>
       ) : null}
       {isStarted ? (
-        <div className="card">
-          <h3>Hand in</h3>
-          <p>
-            This link contains your answers. Send it to your lecturer, or open it on another
-            computer to continue there.
-          </p>
-          <Field label="Your name">
-            <input
-              className="field"
-              value={name}
-              maxLength={EXERCISE_LIMITS.title}
-              onChange={({ target }) => onChange({ answers, name: target.value })}
-            />
-          </Field>
-          {link.value === undefined ? link.problem : <CreatedLink link={link.value} />}
-          <TextButton onClick={clear}>Delete my answers</TextButton>
-        </div>
+        <details open={!isReceived}>
+          <summary>Hand in</summary>
+          <div className="card">
+            <p>
+              This link contains your answers. Send it to your lecturer, or open it on another
+              computer to continue there.
+            </p>
+            <Field label="Your name">
+              <input
+                className="field"
+                value={name}
+                maxLength={EXERCISE_LIMITS.title}
+                onChange={({ target }) => onChange({ answers, name: target.value })}
+              />
+            </Field>
+            <b>{`${name.trim() === "" ? "Enter your name before you copy the link. " : ""}${openCount === 0 ? "" : "Some problems have no answer yet."}`}</b>
+            {link.value === undefined ? link.problem : <CreatedLink link={link.value} />}
+            <TextButton onClick={clear}>Delete my answers</TextButton>
+          </div>
+        </details>
       ) : null}
     </section>
   );

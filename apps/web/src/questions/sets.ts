@@ -91,6 +91,15 @@ export async function decodeItem(query: string): Promise<SetItem> {
   return parameters.has("exercise") ? decodeExercise(parameters) : solveQuery(query);
 }
 
+/** Returns a short checksum, by which a lecturer notices answers to another version of a set. */
+export function codeOf({ queries }: ProblemSet): string {
+  const bytes = new TextEncoder().encode(queries.join());
+  return bytes
+    .reduce((hash, byte) => (hash * 257 + byte) % 999_983, 0)
+    .toString()
+    .padStart(6, "0");
+}
+
 export const linkTo = (query: string): string => new URL(`?${query}`, location.href).href;
 
 export function encodeSet(set: ProblemSet): Promise<string> {

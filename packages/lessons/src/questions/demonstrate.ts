@@ -4,7 +4,6 @@ import { hasProcess, nodeById, type ClusterNode, type MessageFlight } from "@raf
 import { ObservedRun, type RunWithEndTime } from "../challenges/observed-run.ts";
 import { CLUSTER_STARTED_US } from "../challenges/read-exercise.ts";
 import { ChallengeScript } from "../challenges/script.ts";
-import { formatEntries } from "../rules/decision.ts";
 import { nodeMark, type StageMark } from "../view/stage-view.ts";
 import {
   commonLengthOf,
@@ -165,6 +164,9 @@ class Demonstrator {
   }
 
   #append(): void {
+    // The question takes the election as given.
+    this.frames.length = 0;
+    this.#record(`Node ${this.#senderId} sends the request.`, []);
     const marks = this.#receiverIds().flatMap((nodeId) => {
       const before = this.#log(nodeId);
       const { prevLogIndex: index } = this.#nextMessage(nodeId).message;
@@ -180,8 +182,7 @@ class Demonstrator {
     const after = this.#log(nodeId);
     const kept = commonLengthOf(before, after);
     if (kept === after.length) return [nodeMark(nodeId, "only accepts", "keeps its log")];
-    if (kept === before.length)
-      return [nodeMark(nodeId, "appends", formatEntries(kept + 1, after.length))];
+    if (kept === before.length) return [nodeMark(nodeId, "appends", `from index ${kept + 1}`)];
     const cells = before.map((formerTerm, at): StageMark => ({
       kind: "cell",
       nodeId,
@@ -189,10 +190,7 @@ class Demonstrator {
       text: "",
       formerTerm,
     }));
-    return [
-      nodeMark(nodeId, "overwrites", `deletes ${formatEntries(kept + 1, before.length)}`),
-      ...cells.slice(kept),
-    ];
+    return [nodeMark(nodeId, "overwrites", `from index ${kept + 1}`), ...cells.slice(kept)];
   }
 }
 

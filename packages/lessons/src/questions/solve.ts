@@ -1,6 +1,5 @@
 /** Computes the answer to a question, with a reason and a demonstration for each part. */
 import { capitalized, formatNodes } from "@raftarium/narration";
-import { formatEntries } from "../rules/decision.ts";
 import type { StageMark } from "../view/stage-view.ts";
 import { canWin, commonLengthOf, fail, lastTermOf, latestTermOf, nodesWhere } from "./logs.ts";
 import { quorumOf, startsWith, votersFor, type Log, type Logs } from "./logs.ts";
@@ -79,7 +78,7 @@ function nextLeader(question: Question): Solution {
 function entryPartOf(question: Question, prefix: Log): Part {
   const { logs } = question;
   const index = prefix.length;
-  const name = `Entry ${index} of term ${lastTermOf(prefix)}`;
+  const name = `The entry at index ${index} (term ${lastTermOf(prefix)})`;
   const holders = nodesWhere(logs, (log) => startsWith(log, prefix));
   const cells = holders.map((nodeId) => ({ nodeId, index }));
   const choices = [{ value: "yes", name: `${name} is safe`, cells }];
@@ -162,7 +161,7 @@ function possibleLogs(question: Question): Solution {
   const places = logs.flatMap((log, row) =>
     log.map((_, at) => ({
       value: `${row + 1}.${at + 1}`,
-      name: `No, the contradiction is at entry ${at + 1} of node ${row + 1}`,
+      name: `No, the contradiction is at index ${at + 1} of node ${row + 1}`,
       cells: [{ nodeId: row + 1, index: at + 1 }],
     })),
   );
@@ -178,7 +177,7 @@ function possibleLogs(question: Question): Solution {
   };
   return {
     premise: `${describeCluster(question)} No node has gone beyond term ${latestTermOf(logs)}.`,
-    instruction: "Select “Yes”, or else an entry that is part of a contradiction.",
+    instruction: "Select “Yes”. To answer “no”, select an entry that is part of a contradiction.",
     parts: [part],
   };
 }
@@ -250,7 +249,7 @@ function requestVote(question: Question): Solution {
       const grants = votersFor(logs, senderId).includes(nodeId);
       const reason =
         lastTermOf(log) === lastTermOf(own)
-          ? `The last terms are equal, so the lengths decide: its log ends at index ${log.length}, and the candidate's at index ${own.length}.`
+          ? `The last terms are equal, so the lengths decide: its log ends at index ${log.length}, and the candidate's at index ${own.length}. The candidate's log must be at least as long.`
           : `Its last term is ${lastTermOf(log)}, and the candidate's is ${lastTermOf(own)}. The later term is more up to date, whatever the lengths are.`;
       const plan = electionOf(question, senderId);
       return { ...checkboxOf(nodeId, grants, "grants its vote", "denies its vote"), reason, plan };
@@ -285,10 +284,10 @@ function appendOutcomeOf(
       `${passes}, and no entry is new. Only a conflict with an entry of the request deletes anything.`,
     ];
   if (common === log.length)
-    return ["appends", `${passes}, and it lacks ${formatEntries(common + 1, sent.length)}.`];
+    return ["appends", `${passes}, and the entries from index ${common + 1} on are new.`];
   return [
     "overwrites",
-    `${passes}, but at index ${common + 1} it has term ${log[common]}, not ${sent[common]}. It deletes ${formatEntries(common + 1, log.length)}.`,
+    `${passes}, but at index ${common + 1} it has term ${log[common]}, not ${sent[common]}. It deletes its entries from there on.`,
   ];
 }
 
@@ -307,7 +306,7 @@ function appendEntries(question: Question): Solution {
     logs: logs.with(senderId - 1, own),
     premise: `Node ${senderId} has won term ${term}, and has appended a no-op. Suppose that each follower receives this request from it.`,
     instruction:
-      "Select one outcome for each follower. “Only accepts” means that the log does not change.",
+      "Select one outcome for each follower. “Only accepts” means that it replies with success, but its log does not change.",
     sender: { nodeId: senderId, role: "leader", term },
     message: {
       term,
