@@ -12,7 +12,10 @@ test.each([
   expect(new AnswerChecker().checkAll(bounds).mismatches).toEqual([]);
 });
 
-test("the cluster demonstrates the answers to 600 practice questions", () => {
-  for (let seed = 0; seed < 600; seed += 1)
-    checkDemonstrations(practiceQuestionOf(seed, seed % 15));
-});
+test.each(Array.from({ length: 15 }, (_, position) => position))(
+  "the cluster demonstrates the answer to practice question %i of 40 seeds",
+  (position) => {
+    for (let seed = position; seed < 600; seed += 15)
+      checkDemonstrations(practiceQuestionOf(seed, position));
+  },
+);
