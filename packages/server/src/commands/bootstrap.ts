@@ -23,7 +23,7 @@ export async function bootstrap(config: NodeConfig, log: Log): Promise<string> {
         `${action}: expected ${dataDir} to be empty, found a member's data; start it without --bootstrap`,
       );
     }
-    loadFounders({ ...config, bootstrap: true }, data.storage.recovered);
+    loadFounders({ ...config, bootstrap: true }, data.storage.recovered, true);
   } finally {
     await data.close();
   }

@@ -10,10 +10,11 @@ const ALONE = { peers: PEERS.slice(0, 1) };
 
 function createDirectory() {
   const dataDir = mkdtempSync(join(tmpdir(), "raftarium-founders-"));
-  const load = (term: number, edits = {}) =>
+  const load = (term: number, edits = {}, isCommanded = false) =>
     loadFounders(
       { dataDir, peers: PEERS, join: false, bootstrap: true, ...edits },
       { hardState: { term, votedFor: null, commitIndex: 0 }, snapshot: null, entries: [] },
+      isCommanded,
     );
   const votersAt = (term: number, edits = {}) => Object.keys(load(term, edits).founders).join();
   return { dataDir, load, votersAt };
@@ -26,9 +27,12 @@ test("a file can be corrected before the node's first term, and no edit changes 
 });
 
 test("with bootstrap: false, only a bootstrapped or joining directory starts", () => {
-  const { votersAt } = createDirectory();
+  const { load, votersAt } = createDirectory();
   expect(() => votersAt(0, { bootstrap: false })).toThrow("once with --bootstrap");
+  // An earlier start with the default settings is no bootstrap.
   votersAt(0);
+  expect(() => votersAt(0, { bootstrap: false })).toThrow("once with --bootstrap");
+  load(0, {}, true);
   expect(votersAt(0, { ...ALONE, bootstrap: false })).toBe("1,2,3");
   expect(createDirectory().votersAt(0, { join: true, bootstrap: false })).toBe("");
 });
