@@ -364,7 +364,8 @@ export class ReplicaCoordinator implements ReplicaPeer {
       for (const caller of callers.splice(0)) caller(result);
     };
     const isSaved = (): boolean => node.status().snapshotIndex >= replica.repairedIndex;
-    const hasDiverged = (): boolean => verifier.divergedIndex !== null;
+    const hasDiverged = (): boolean =>
+      verifier.divergedIndex !== null && !verifier.isCheckingRestored;
     const awaitSnapshot = (): void => {
       const relapse = new Error("the node has diverged again; correct the cause first");
       const end = (): void => finish(hasDiverged() ? relapse : this.#appliedIndex);

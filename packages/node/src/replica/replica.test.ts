@@ -4,6 +4,7 @@ import type { RecoveredState } from "@raftarium/raft";
 import type { StateMachine } from "../ports.ts";
 import { loggedCommand, openSession } from "../sessions/commands.ts";
 import { withSessions } from "../sessions/with-sessions.ts";
+import { runSteps } from "../steps.ts";
 import { REJECTED_CHECKSUM } from "./checksums.ts";
 import {
   EMPTY_CHECKPOINT,
@@ -151,8 +152,9 @@ test("a wrong state that was saved on a full disk is found after a restart", () 
 });
 
 describe("the hash in a snapshot", () => {
-  function replicaLosing(loss: number) {
+  function replicaLosing(loss: number, overrides = {}) {
     const each = replicaOf({
+      ...overrides,
       restore: () => ({ write: ([sum]) => void (each.state.sum = sum! - loss), end() {} }),
       *stateHash(): Generator<unknown, number> {
         const { sum } = each.state;
@@ -169,15 +171,24 @@ describe("the hash in a snapshot", () => {
   const snapshot = Buffer.concat([...chunks]);
 
   test("a repaired copy that has lost data diverges before it can vote or be saved", () => {
-    const { replica, apply } = replicaLosing(1);
+    const { replica } = replicaLosing(1);
     restore({ restore: () => replica.replaceState(5) }, snapshot, 5);
     expect(replica.maySnapshot(5)).toBe(false);
-    apply(checkpointOf({ startsHash: true }), 6);
+    runSteps(replica.replicated.applyInSteps!(add(4, 3), 6)!);
     expect(replica.verifier.divergedIndex).toBe(5);
   });
 
+  test("a divergence ends only when the repaired copy has been checked", () => {
+    const { replica } = replicaLosing(0);
+    replica.verifier.markDiverged(3, 4);
+    restore({ restore: () => replica.replaceState(5) }, snapshot, 5);
+    expect(replica.verifier.divergedIndex).toBe(3);
+    replica.verifier.stepHash();
+    expect(replica.verifier.divergedIndex).toBeNull();
+  });
+
   test("a node whose restore was corrected resumes, but does not count as verified", () => {
-    const restarted = replicaLosing(0);
+    const restarted = replicaLosing(0, { storedIndex: () => 5 });
     const recovered = { snapshot: { index: 5 }, entries: [] } as unknown as RecoveredState;
     restarted.replica.inspect(recovered, 5);
     restore(restarted, snapshot, 5);

@@ -182,6 +182,12 @@ export class Replica implements SnapshotGate {
         requireVersions(needed, index, this.versions);
       isFirst = false;
     }
+    // A state on disk that a faulty `restore` has damaged is rebuilt from the snapshot and the log.
+    const isInLog = this.startIndex <= Math.max(snapshotIndex, entries.at(-1)?.index ?? 0);
+    if (divergedIndex === snapshotIndex && isInLog && this.#machine.stateHash !== undefined) {
+      this.startIndex = 0;
+      this.verifier.storedIndex = 0;
+    }
     // A divergence after the stored state is found again by the replay, unless its cause is gone.
     const storedIndex = Math.max(this.startIndex, snapshotIndex);
     this.appliedIndex = snapshotIndex;
@@ -294,6 +300,12 @@ export class Replica implements SnapshotGate {
     index: LogIndex,
     context?: ApplyContext,
   ): Steps<Applied<Result>> | null {
+    // A restart could not repeat this check once a state on disk has changed.
+    if (this.verifier.isCheckingRestored) {
+      return this.#inSteps(index, this.verifier.finishHash(), () =>
+        this.#apply(bytes, index, context),
+      );
+    }
     // Fast path: only a checkpoint takes steps, unless the state machine has its own.
     if (this.#machine.applyInSteps === undefined && !isCheckpoint(bytes)) return null;
     if (index <= this.repairedIndex) return null;
@@ -504,8 +516,8 @@ export class Replica implements SnapshotGate {
         verifier.storedIndex = Math.max(this.startIndex, this.repairedIndex);
         verifier.reset(index);
         verifier.abandonAcknowledged();
-        if (isReplaced) verifier.markRepaired();
-        verifier.checkRestored(index, storedHashOf(start.view()));
+        if (isReplaced) this.needsRepair = false;
+        verifier.checkRestored(index, storedHashOf(start.view()), isReplaced);
         for (const listener of this.listeners) listener.onRestored?.(index);
       },
     };

@@ -180,9 +180,18 @@ export class Verifier {
     this.#startHash(index);
   }
 
-  /** Checks that `restore` has rebuilt the state that the snapshot's writer had. */
-  checkRestored(index: LogIndex, storedHash: number): void {
-    if (storedHash !== 0) this.#startHash(index, storedHash);
+  /**
+   * Checks that `restore` has rebuilt the state that the snapshot's writer had.
+   *
+   * @param isReplaced true if the state comes from another member. A divergence ends once it is checked.
+   */
+  checkRestored(index: LogIndex, storedHash: number, isReplaced: boolean): void {
+    if (storedHash !== 0 && this.canHash) this.#startHash(index, storedHash);
+    else if (isReplaced) this.markRepaired();
+  }
+
+  *finishHash(): Steps<void> {
+    while (this.stepHash()) yield;
   }
 
   get isCheckingRestored(): boolean {
@@ -220,13 +229,12 @@ export class Verifier {
   *applyCheckpoint(checkpoint: Checkpoint, index: LogIndex): Steps<void> {
     const state = this.#state;
     const { hashIndex, tiedIndex, disputed } = checkpoint;
-    while (this.isCheckingRestored && this.stepHash()) yield;
     const confirmsHash = hashIndex > 0 && hashIndex === state.hashIndex;
     if (confirmsHash) {
       // A node that has restored a later snapshot of the same state can still compare it.
       if (this.own.index !== hashIndex && state.commandIndex < hashIndex)
         this.#startHash(hashIndex);
-      while (this.stepHash()) yield;
+      yield* this.finishHash();
       state.hashIndex = 0;
     }
     this.#compareOutcomes(checkpoint, index);
