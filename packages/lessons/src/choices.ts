@@ -15,9 +15,7 @@ export function choosePrediction(
 }
 
 /** Returns the prediction to ask for now, or null. Acting on the cluster skips a prediction too. */
-export function openPredictionOf(
-  progress: LessonProgress,
-): {
+export function openPredictionOf(progress: LessonProgress): {
   readonly question: Text;
   readonly options: readonly Text[];
   readonly nodeIds: readonly number[];
