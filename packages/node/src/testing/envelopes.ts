@@ -45,3 +45,4 @@ export function snapshotChunk(offset: number, bytes: number): Message {
     done: false,
   };
 }
+export { encodeConfiguration } from "@raftarium/raft";

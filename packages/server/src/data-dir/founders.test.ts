@@ -2,6 +2,8 @@
 import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { foundingConfiguration } from "@raftarium/node";
+import { encodeConfiguration } from "@raftarium/node/testing";
 import { expect, test } from "vitest";
 import { loadFounders } from "./founders.ts";
 
@@ -49,6 +51,22 @@ test("a partial list of peers from version 0.3.0 does not shrink the voters", ()
   const { dataDir, votersAt } = createDirectory();
   writeFileSync(join(dataDir, "addresses"), '{"file":{"1":"host1:1"}}');
   expect(votersAt(1)).toBe("1,2,3");
+});
+
+test("an uncommitted configuration from version 0.3.0 does not let a partial file shrink the founders", () => {
+  const { dataDir } = createDirectory();
+  const file = { 1: "host1:1", 2: "host2:1" };
+  writeFileSync(join(dataDir, "addresses"), JSON.stringify({ file }));
+  const data = encodeConfiguration(foundingConfiguration(file));
+  const { founders } = loadFounders(
+    { dataDir, ...ALONE, join: false, bootstrap: true },
+    {
+      hardState: { term: 1, votedFor: 1, commitIndex: 0 },
+      snapshot: null,
+      entries: [{ kind: "configuration", index: 1, term: 1, data }],
+    },
+  );
+  expect(founders).toEqual(file);
 });
 
 test("a directory remembers that it comes from a version without directory ids", () => {

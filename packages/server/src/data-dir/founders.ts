@@ -39,7 +39,9 @@ export function loadFounders(
   const file = join(dataDir, "founders");
   const stored = readJsonFile(file, STORED_RECORD);
   const isUpgrade = stored === null && !isBlank(recovered);
-  const needsLast = isUpgrade && !loggedState(recovered).configuration;
+  // The founders apply again if an uncommitted configuration is truncated.
+  const entries = recovered.entries.filter(({ index }) => index <= recovered.hardState.commitIndex);
+  const needsLast = isUpgrade && !loggedState({ ...recovered, entries }).configuration;
   const last = needsLast ? readJsonFile(join(dataDir, "addresses"), LAST_PEERS) : null;
   // Either list may be partial, and omitting a founder would shrink the quorum.
   const settings = { ...config, peers: { ...configuredAddresses(config), ...last?.file } };
