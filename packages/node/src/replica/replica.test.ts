@@ -152,9 +152,8 @@ test("a wrong state that was saved on a full disk is found after a restart", () 
 });
 
 describe("the hash in a snapshot", () => {
-  function replicaLosing(loss: number, overrides = {}) {
+  function replicaLosing(loss: number) {
     const each = replicaOf({
-      ...overrides,
       restore: () => ({ write: ([sum]) => void (each.state.sum = sum! - loss), end() {} }),
       *stateHash(): Generator<unknown, number> {
         const { sum } = each.state;
@@ -188,7 +187,7 @@ describe("the hash in a snapshot", () => {
   });
 
   test("a node whose restore was corrected resumes, but does not count as verified", () => {
-    const restarted = replicaLosing(0, { storedIndex: () => 5 });
+    const restarted = replicaLosing(0);
     const recovered = { snapshot: { index: 5 }, entries: [] } as unknown as RecoveredState;
     restarted.replica.inspect(recovered, 5);
     restore(restarted, snapshot, 5);

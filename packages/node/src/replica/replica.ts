@@ -182,12 +182,6 @@ export class Replica implements SnapshotGate {
         requireVersions(needed, index, this.versions);
       isFirst = false;
     }
-    // A state on disk that a faulty `restore` has damaged is rebuilt from the snapshot and the log.
-    const isInLog = this.startIndex <= Math.max(snapshotIndex, entries.at(-1)?.index ?? 0);
-    if (divergedIndex === snapshotIndex && isInLog && this.#machine.stateHash !== undefined) {
-      this.startIndex = 0;
-      this.verifier.storedIndex = 0;
-    }
     // A divergence after the stored state is found again by the replay, unless its cause is gone.
     const storedIndex = Math.max(this.startIndex, snapshotIndex);
     this.appliedIndex = snapshotIndex;
@@ -300,12 +294,7 @@ export class Replica implements SnapshotGate {
     index: LogIndex,
     context?: ApplyContext,
   ): Steps<Applied<Result>> | null {
-    // A restart could not repeat this check once a state on disk has changed.
-    if (this.verifier.isCheckingRestored) {
-      return this.#inSteps(index, this.verifier.finishHash(), () =>
-        this.#apply(bytes, index, context),
-      );
-    }
+    if (this.verifier.isCheckingRestored) return this.#applyAfterCheck(bytes, index, context);
     // Fast path: only a checkpoint takes steps, unless the state machine has its own.
     if (this.#machine.applyInSteps === undefined && !isCheckpoint(bytes)) return null;
     if (index <= this.repairedIndex) return null;
@@ -317,6 +306,19 @@ export class Replica implements SnapshotGate {
     const entered = this.#enter(entry.timeMs, index, context);
     const steps = this.#sessions.applyInSteps!(entry.bytes, index, entered);
     return steps && this.#inSteps(index, steps, (applied) => this.#leave(index, applied));
+  }
+
+  /** Waits for the check of a restored state, which a restart cannot repeat once a state on disk has changed. */
+  *#applyAfterCheck(
+    bytes: Uint8Array,
+    index: LogIndex,
+    context?: ApplyContext,
+  ): Steps<Applied<Result>> {
+    this.#isMidEntry = true;
+    yield* this.verifier.finishHash();
+    this.#isMidEntry = false;
+    const steps = this.#applyInSteps(bytes, index, context);
+    return steps === null ? this.#apply(bytes, index, context) : yield* steps;
   }
 
   *#inSteps<Value>(
