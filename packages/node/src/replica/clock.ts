@@ -24,9 +24,16 @@ export function clockOffsetOf({ report, sentMs, receivedMs }: PollResult, epochM
  * always advance later. Clocks that are behind the log count only if they are the majority.
  *
  * @param loggedOffsetMs the amount by which the last timestamp is ahead of the leader's clock
+ * @param roundTripMs the longest round trip of the reports, by which a clock may appear to be behind
  */
-export function agreedOffsetOf(offsetsMs: readonly number[], loggedOffsetMs: number): number {
-  const current = offsetsMs.filter((each) => each >= loggedOffsetMs - 2 * CLOCK_TOLERANCE_MS);
+export function agreedOffsetOf(
+  offsetsMs: readonly number[],
+  loggedOffsetMs: number,
+  roundTripMs: number,
+): number {
+  const current = offsetsMs.filter(
+    (each) => each + roundTripMs >= loggedOffsetMs - 2 * CLOCK_TOLERANCE_MS,
+  );
   const isUsable = 2 * current.length >= offsetsMs.length;
   const sorted = (isUsable ? current : offsetsMs).toSorted((left, right) => left - right);
   return sorted[(sorted.length - 1) >> 1]!;

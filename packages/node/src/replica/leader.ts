@@ -243,15 +243,20 @@ export class ReplicaLeader {
     const configuration = node.configuration();
     const offsets = new Map([[this.#id, 0]]);
     let isComplete = true;
+    let roundTripMs = 0;
     for (const id of votersOf(configuration).filter((voter) => voter !== this.#id)) {
       const result = this.#polls.resultOf(id);
       if (result === null) isComplete &&= this.#polls.isSilent(id);
-      else if (result.report.clockMs > 0) offsets.set(id, clockOffsetOf(result, this.#epochMs));
+      else if (result.report.clockMs > 0) {
+        offsets.set(id, clockOffsetOf(result, this.#epochMs));
+        roundTripMs = Math.max(roundTripMs, result.receivedMs - result.sentMs);
+      }
     }
     const agreeing = [...offsets.keys()].filter((id) => offsets.get(id) === 0);
     if (isQuorum(configuration, agreeing)) this.#offsetMs = 0;
     else if (isComplete && isQuorum(configuration, [...offsets.keys()])) {
-      this.#offsetMs = agreedOffsetOf([...offsets.values()], replica.state.timeMs - ports.wallMs());
+      const loggedOffsetMs = replica.state.timeMs - ports.wallMs();
+      this.#offsetMs = agreedOffsetOf([...offsets.values()], loggedOffsetMs, roundTripMs);
     }
   }
 }

@@ -51,5 +51,9 @@ test.each([
   ["the only other clock is behind the log", [0, -1e9], 0, 0],
   ["the wrong clock has already frozen the time", [0, -1e9, -1e9], 0, -1e9],
 ])("the right clock counts if %s", (_, offsetsMs, loggedOffsetMs, expected) => {
-  expect(agreedOffsetOf(offsetsMs, loggedOffsetMs)).toBe(expected);
+  expect(agreedOffsetOf(offsetsMs, loggedOffsetMs, 0)).toBe(expected);
+});
+
+test("a delayed report does not make the only right clock look behind the log", () => {
+  expect(agreedOffsetOf([0, -1e9 - 4400], -1e9, 4400)).toBe(-1e9 - 4400);
 });
