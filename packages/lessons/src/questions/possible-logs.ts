@@ -9,7 +9,7 @@ import { nodesWhere, quorumOf, startsWith, type Log, type Logs, type PlanStep } 
 export interface Contradiction {
   /** The explanation, which starts in lowercase. */
   readonly text: string;
-  /** The entries that take part in the contradiction. */
+  /** The entries that form the contradiction. */
   readonly cells: readonly { readonly nodeId: number; readonly index: number }[];
 }
 
