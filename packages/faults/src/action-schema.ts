@@ -2,11 +2,13 @@
  * Zod schemas of all actions. They validate external input, and the types in action.ts are inferred
  * from them.
  */
-import type { DiskFault, LinkView, RaftTiming } from "@raftarium/observer";
+import type { LinkView, RaftTiming } from "@raftarium/observer";
 import * as z from "zod/mini";
+import { HOST_FAULTS } from "@raftarium/observer";
 import { CLIENT_FAULT_DESCRIPTIONS, type ClientFaultAction } from "./client-faults.ts";
 import { MESSAGE_KINDS } from "./link.ts";
 import { NODE_ACTIONS, type NodeActionKind } from "./node-actions.ts";
+import type { HostFaultAction } from "./host-faults.ts";
 
 const id = z.int().check(z.positive());
 const count = z.int().check(z.nonnegative());
@@ -24,17 +26,16 @@ const link = z.object({
   messageKinds: z.array(z.enum(MESSAGE_KINDS)),
 }) satisfies z.ZodMiniType<LinkView>;
 
-const disk = z.object({
-  delayMs: amount,
-  fail: z.boolean(),
-  full: z.boolean(),
-}) satisfies z.ZodMiniType<DiskFault>;
-
-/** A clock fault. A rate of 1 means no fault. */
-const clock = z.object({
-  /** The speed of the node's clock. For example, 1.2 makes ticks 20% faster. */
-  rate: amount,
-});
+const hostFaults = HOST_FAULTS.map(({ kind, none }) => {
+  const parameters = Object.entries(none).map(
+    ([name, value]) => [name, typeof value === "number" ? amount : z.boolean()] as const,
+  );
+  return z.object({
+    kind: z.literal(kind),
+    nodeId: id,
+    [kind]: z.object(Object.fromEntries(parameters)),
+  });
+}) as unknown as (z.ZodMiniType<HostFaultAction> & z.core.$ZodTypeDiscriminable)[];
 
 const timing = z.object({
   heartbeatMs: amount,
@@ -113,8 +114,7 @@ export const actionSchema = z.discriminatedUnion("kind", [
   /** Sets several links atomically and leaves all other links unchanged. */
   z.object({ kind: z.literal("links"), links: z.array(link) }),
   z.object({ kind: z.literal("partition"), groups: z.array(z.array(id)) }),
-  z.object({ kind: z.literal("disk"), nodeId: id, disk }),
-  z.object({ kind: z.literal("clock"), nodeId: id, clock }),
+  ...hostFaults,
   /** Makes exactly these members voters; all other members become learners. */
   z.object({ kind: z.literal("set-voters"), nodeIds: z.array(id) }),
   z.object({ kind: z.literal("timing"), timing }),

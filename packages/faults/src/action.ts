@@ -3,7 +3,7 @@
  * node count and a list of timed actions; the same list can be applied to real processes. The
  * fields are declared once, in action-schema.ts.
  */
-import type { DiskFault } from "@raftarium/observer";
+import type { HostFaultKind } from "@raftarium/observer";
 import type * as z from "zod/mini";
 import type { actionSchema } from "./action-schema.ts";
 
@@ -26,11 +26,10 @@ export type RpcAction = ActionOf<Exclude<ActionKind, "request">>;
 export type ClientRequest = ActionOf<"request">["request"];
 export type LongLivedClient = ActionOf<"client">["client"];
 export type ManualStep = ActionOf<"step">["step"];
-export type ClockFault = ActionOf<"clock">["clock"];
 export type ProcessFaultKind = "crash" | "restart" | "pause" | "resume" | "stop" | "wipe";
 
 /** An action that injects or removes a fault. */
-export type Fault = ActionOf<ProcessFaultKind | "link" | "partition" | "heal" | "disk" | "clock">;
+export type Fault = ActionOf<ProcessFaultKind | "link" | "partition" | "heal" | HostFaultKind>;
 
 export interface TimedAction {
   /**
@@ -40,9 +39,6 @@ export interface TimedAction {
   readonly atUs: number;
   readonly action: ClusterAction;
 }
-
-export const NO_DISK_FAULT: DiskFault = { delayMs: 0, fail: false, full: false };
-export const NO_CLOCK_FAULT: ClockFault = { rate: 1 };
 
 /** The reason why a put with a `fence` fails if its lock has been released. */
 export const STALE_FENCING_TOKEN_REASON = "the store rejected the stale fencing token";

@@ -6,7 +6,7 @@ import { formatAction, validateAction } from "./actions.ts";
 import { FaultError } from "./fault-error.ts";
 import { CUT } from "./link.ts";
 import { DEFAULT_TIMING } from "./timing.ts";
-import { NO_DISK_FAULT } from "./action.ts";
+import { NO_DISK_FAULT } from "./host-faults.ts";
 
 const NODES = [1, 2];
 const PUT: ClientRequest = {

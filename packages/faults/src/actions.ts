@@ -1,9 +1,10 @@
 /**
  * Defines the RPC name, description and validation of each action. Actions that take only a node id
- * are listed in node-actions.ts.
+ * are listed in node-actions.ts, and host faults have descriptors.
  */
 import { bytesOf, labelOf } from "@raftarium/bytes";
 import type { NodeId } from "@raftarium/raft";
+import type { HostFaultKind } from "@raftarium/observer";
 import type {
   ActionKind,
   ActionOf,
@@ -24,6 +25,13 @@ import {
 } from "./link.ts";
 import { NODE_ACTIONS, isNodeAction, type NodeActionKind } from "./node-actions.ts";
 import { validateTiming } from "./timing.ts";
+import {
+  hostFaultOf,
+  hostFaultRpcName,
+  isHostFault,
+  validateHostFault,
+  type HostFaultAction,
+} from "./host-faults.ts";
 
 interface ActionDefinition<Action> {
   /**
@@ -40,11 +48,6 @@ interface ActionDefinition<Action> {
   readonly check: (action: Action, nodeIds: readonly NodeId[]) => void;
 }
 
-/**
- * Limits of a clock's rate. Outside this range, timers would fire constantly or practically never.
- */
-export const CLOCK_RATE_MIN = 0.01;
-export const CLOCK_RATE_MAX = 100;
 export const REQUESTS_PER_SECOND_MAX = 100_000;
 const REQUEST_ID = /^[\w.-]{1,100}$/u;
 
@@ -52,6 +55,7 @@ const CLIENT_ID_LENGTH_MAX = 200;
 const CLIENT_NAME = /^[^\p{C}]{0,60}$/u;
 const LEASE_ID = /^-?[\da-f]{1,16}$/iu;
 
+const isHostFaultKind = (kind: ActionKind): kind is HostFaultKind => isHostFault({ kind });
 const noValidation = (): void => undefined;
 
 function nodeActionDefinition(kind: NodeActionKind): ActionDefinition<{ readonly nodeId: NodeId }> {
@@ -63,6 +67,18 @@ function nodeActionDefinition(kind: NodeActionKind): ActionDefinition<{ readonly
     check: (action, ids) => validateNodeId(describe(action), action.nodeId, ids),
   };
 }
+
+const HOST_FAULT_ACTION: ActionDefinition<HostFaultAction> = {
+  describe(action) {
+    const [fault, parameters] = hostFaultOf(action);
+    return `${fault.verb(parameters)} the ${action.kind} of node ${action.nodeId}`;
+  },
+  check(action, nodeIds) {
+    const operation = `set the ${action.kind} of node ${action.nodeId}`;
+    validateNodeId(operation, action.nodeId, nodeIds);
+    validateHostFault(operation, ...hostFaultOf(action));
+  },
+};
 
 const ACTIONS = {
   "add-node": { call: "addNode", describe: () => "add a node", check: noValidation },
@@ -96,31 +112,6 @@ const ACTIONS = {
       return `part ${groups.map((group) => group.join(", ")).join(" | ")}`;
     },
     check: ({ groups }, nodeIds) => validatePartition(groups, nodeIds),
-  },
-  disk: {
-    call: "setDisk",
-    describe({ nodeId, disk: { delayMs, fail, full } }) {
-      const what = fail ? "break" : full ? "fill" : delayMs > 0 ? "slow down" : "repair";
-      return `${what} the disk of node ${nodeId}`;
-    },
-    check({ nodeId, disk }, nodeIds) {
-      const what = `set the disk of node ${nodeId}`;
-      validateNodeId(what, nodeId, nodeIds);
-      validateNumberInRange(what, "delay_ms", disk.delayMs, Number.MAX_VALUE);
-    },
-  },
-  clock: {
-    call: "setClock",
-    describe({ nodeId, clock: { rate } }) {
-      const what = rate === 1 ? "set right" : rate > 1 ? "speed up" : "slow down";
-      return `${what} the clock of node ${nodeId}`;
-    },
-    check({ nodeId, clock: { rate } }, nodeIds) {
-      const what = `set the clock of node ${nodeId}`;
-      validateNodeId(what, nodeId, nodeIds);
-      if (rate >= CLOCK_RATE_MIN && rate <= CLOCK_RATE_MAX) return;
-      throwFaultError(what, `rate to be from ${CLOCK_RATE_MIN} to ${CLOCK_RATE_MAX}`, rate);
-    },
   },
   "set-voters": {
     call: "setVoters",
@@ -204,7 +195,9 @@ const ACTIONS = {
     check: ({ step }, nodeIds) => validateStep(step, nodeIds),
   },
 } as const satisfies {
-  readonly [Kind in Exclude<ActionKind, NodeActionKind>]: ActionDefinition<ActionOf<Kind>>;
+  readonly [Kind in Exclude<ActionKind, NodeActionKind | HostFaultKind>]: ActionDefinition<
+    ActionOf<Kind>
+  >;
 };
 
 /**
@@ -212,11 +205,13 @@ const ACTIONS = {
  * definition.
  */
 function definitionOf({ kind }: ClusterAction): ActionDefinition<ClusterAction> {
+  if (isHostFaultKind(kind)) return HOST_FAULT_ACTION as ActionDefinition<ClusterAction>;
   const found = isNodeAction(kind) ? nodeActionDefinition(kind) : ACTIONS[kind];
   return found as ActionDefinition<ClusterAction>;
 }
 
 export function rpcNameOf(kind: RpcAction["kind"]) {
+  if (isHostFaultKind(kind)) return hostFaultRpcName(kind);
   return isNodeAction(kind) ? NODE_ACTIONS[kind].call : ACTIONS[kind].call;
 }
 

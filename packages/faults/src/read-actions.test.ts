@@ -1,6 +1,6 @@
 /** Tests the validation of action lists from external sources. */
 import { expect, test } from "vitest";
-import { NO_DISK_FAULT } from "./action.ts";
+import { NO_DISK_FAULT } from "./host-faults.ts";
 import { CUT } from "./link.ts";
 import { NODE_ACTIONS } from "./node-actions.ts";
 import { readActions } from "./read-actions.ts";

@@ -4,6 +4,7 @@
  */
 import { isFaulty, type ClusterAction } from "@raftarium/faults";
 import {
+  activeHostFaults,
   formatList,
   hasProcess,
   leaderOf,
@@ -227,8 +228,7 @@ export function timeoutObstacle(view: ClusterView): Obstacle {
   const { nodes, links } = view;
   const causes = [
     [[...links.values()].some((link) => !link.cut && isFaulty(link)), "a link is slow or lossy"],
-    [nodes.some(({ disk }) => disk.delayMs > 0 || disk.fail || disk.full), "a disk is faulty"],
-    [nodes.some(({ clockRate }) => clockRate !== 1), "a clock runs at the wrong rate"],
+    ...nodes.flatMap(activeHostFaults).map(({ kind }) => [true, `a ${kind} is faulty`] as const),
     [[...view.messages.values()].some(({ held }) => held) && !view.frozen, "a message is on hold"],
   ] as const;
   const cause =

@@ -1,11 +1,23 @@
 /** Describes observations about processes, disks, clocks, links and cluster time. */
-import { isKnownViolation, linksByKey, formatList, type BodyOf } from "@raftarium/observer";
+import {
+  NO_HOST_FAULTS,
+  byHostFaultChange,
+  isSetTo,
+  type HostFaultKind,
+  isKnownViolation,
+  linksByKey,
+  type BodyOf,
+} from "@raftarium/observer";
 import { describeLinkChanges } from "./describe-links.ts";
 import { feedEvent, sharedEvent, type FeedEvent } from "./feed-event.ts";
 import type { ObservationDescribers, ObservationInContext } from "./feed-event.ts";
 import { richText, strong } from "./spans.ts";
 import { EXCLUDED_NODE_DESCRIPTIONS, speedText } from "./format.ts";
 import { invariantName } from "./invariant-names.ts";
+
+type HostFaultChange = {
+  [Kind in HostFaultKind]: ObservationInContext<`${Kind}-changed`>;
+}[HostFaultKind];
 
 function formatExit({ health, cause, lastWords }: BodyOf<"health-changed">): string {
   if (health === "stopped")
@@ -62,26 +74,11 @@ export const clusterDescribers: ObservationDescribers = {
   "node-removed": ({ nodeId }) => feedEvent(nodeId, [strong("was removed")]),
   excluded: ({ nodeId, body }) =>
     feedEvent(nodeId, [strong(EXCLUDED_NODE_DESCRIPTIONS[body.exclusion])]),
-  "disk-changed"({ nodeId, body: { disk }, node }) {
-    const { delayMs, fail, full } = disk;
-    const before = node?.disk ?? { delayMs: 0, fail: false, full: false };
-    if (before.delayMs === delayMs && before.fail === fail && before.full === full) return null;
-    const faults = [
-      ...(full ? ["is full"] : []),
-      ...(fail ? ["will fail the next write"] : []),
-      ...(delayMs > 0 ? [`takes ${delayMs} ms longer for each sync`] : []),
-    ];
-    const words =
-      faults.length === 0 ? "has a healthy disk" : `has a disk that ${formatList(faults)}`;
-    return feedEvent(nodeId, richText`${words}`);
-  },
-  "clock-changed"({ nodeId, body: { rate }, node }) {
-    if (rate === (node?.clockRate ?? 1)) return null;
-    if (rate === 1) return feedEvent(nodeId, richText`has a clock that runs at normal speed`);
-    const times = Number((rate > 1 ? rate : 1 / rate).toFixed(2));
-    const wrong = rate > 1 ? "fast" : "slow";
-    return feedEvent(nodeId, richText`has a clock that runs ${times} times too ${wrong}`);
-  },
+  ...byHostFaultChange((fault) => (change: HostFaultChange) => {
+    const parameters = fault.fromObservation(change.body);
+    if (isSetTo(change.node ?? NO_HOST_FAULTS, fault, parameters)) return null;
+    return feedEvent(change.nodeId, richText`${fault.event(parameters)}`);
+  }),
   "replacement-changed"({ body: { lostId, successorId, problem } }) {
     if (successorId !== null) {
       const successor = strong(`Node ${successorId}`);

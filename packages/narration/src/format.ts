@@ -1,5 +1,6 @@
 /** Formats node status labels and other phrases that several views share. */
 import {
+  activeHostFaults,
   voterSetsAt,
   hasProcess,
   nodesStoringEntry,
@@ -80,14 +81,8 @@ function baseStatusOf(node: ClusterNode): string {
   }
 }
 
-/** Returns short labels for the disk and clock faults that are injected into a node. */
-function injectedFaultLabels({ disk, clockRate }: ClusterNode): readonly string[] {
-  const faults: string[] = [];
-  if (disk.full) faults.push("disk full");
-  else if (disk.fail) faults.push("disk failing");
-  else if (disk.delayMs > 0) faults.push("slow disk");
-  if (clockRate !== 1) faults.push(clockRate > 1 ? "fast clock" : "slow clock");
-  return faults;
+function injectedFaultLabels(node: ClusterNode): readonly string[] {
+  return activeHostFaults(node).map((fault) => fault.label(fault.fromFields(node)));
 }
 
 /**

@@ -22,6 +22,7 @@ import {
   linksByKey,
   type ClusterView,
 } from "./view.ts";
+import { HOST_FAULTS } from "./host-faults/generic.ts";
 
 const NOTIFIED_IN_VIEW_MAX = 16;
 const NO_MESSAGES: ClusterView["messages"] = new Map();
@@ -50,8 +51,7 @@ export const EMPTY_VIEW: ClusterView = {
 const REPORTED_BY_OTHERS: ReadonlySet<ObservationKind> = new Set<ObservationKind>([
   "health-changed",
   "node-removed",
-  "disk-changed",
-  "clock-changed",
+  ...HOST_FAULTS.map(({ kind }) => `${kind}-changed` as const),
   "attached",
   "gap",
 ]);

@@ -11,7 +11,6 @@ import type { ClientOutage } from "./clients/outages.ts";
 import type { EntryView, NodeView } from "./node-view.ts";
 import type {
   BodyOf,
-  DiskFault,
   Health,
   LinkView,
   LoadView,
@@ -21,6 +20,7 @@ import type {
   RefusedVote,
   RequestOutcome,
 } from "./observation.ts";
+import type { HostFaults } from "./host-faults/descriptors.ts";
 
 export type ConnectionState = BodyOf<"connection-changed">["state"];
 export type DropReason = BodyOf<"message-dropped">["reason"];
@@ -49,7 +49,7 @@ export interface EarlierConfiguration {
 }
 
 /** A node's self-reported state (`NodeView`) combined with what its supervisor reports. */
-export interface ClusterNode extends NodeView {
+export interface ClusterNode extends NodeView, HostFaults {
   /**
    * False until the node has sent a full view in this incarnation. Until then, the other fields
    * hold the last known state.
@@ -97,10 +97,6 @@ export interface ClusterNode extends NodeView {
    * entries.
    */
   readonly takenBack?: { readonly fromIndex: LogIndex; readonly throughIndex: LogIndex };
-  /** The fault that is injected into the node's disk. */
-  readonly disk: DiskFault;
-  /** The rate of the node's clock, where 1 is normal speed. */
-  readonly clockRate: number;
   /**
    * The maximum error of an attached node's timestamps. Omitted for nodes that the supervisor
    * started.

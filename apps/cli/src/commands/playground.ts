@@ -3,6 +3,7 @@
  * cluster time.
  */
 import {
+  hostFaultAction,
   MESSAGE_KINDS,
   NODE_ACTIONS,
   SPEED_MAX,
@@ -15,6 +16,7 @@ import { rpcCallOfAction, type ActionCall } from "@raftarium/protocol/actions";
 import { Health, Role } from "@raftarium/protocol/observer";
 import { PlaygroundService, type GetClusterResponse } from "@raftarium/protocol/playground";
 import type { Command } from "commander";
+import { HOST_FAULTS, type AnyHostFault } from "@raftarium/observer";
 import { EXIT_CODE, type ExitCode } from "../exit-code.ts";
 import type { RunCommand, CommandContext } from "../context.ts";
 import { addClientFaultCommands } from "./client-faults.ts";
@@ -29,12 +31,6 @@ import {
 
 const { method } = PlaygroundService;
 
-interface DiskOptions {
-  readonly delay?: number;
-  readonly fail?: boolean;
-  readonly full?: boolean;
-}
-
 interface LinkOptions {
   readonly cut?: boolean;
   readonly delay?: number;
@@ -47,6 +43,26 @@ interface LinkOptions {
 
 /** Sends a playground request that has an empty response, and prints `done` on success. */
 type SendAction = (call: ActionCall, done: string) => Promise<void>;
+
+/** Adds an option or an argument for each parameter of the fault, and the action that sends them. */
+function defineHostFaultCommand(command: Command, fault: AnyHostFault, send: SendAction): void {
+  const parameters = { ...fault.none };
+  for (const [name, { usage, help, range }] of Object.entries(fault.parameters)) {
+    const [min, max] = range ?? [0, Number.MAX_VALUE];
+    const parse = usage.endsWith("<duration>") ? parseDuration : parseNumber(min, max);
+    const isFlag = typeof fault.none[name] === "boolean";
+    const store = (text: string) => (parameters[name] = isFlag || parse(text));
+    const description = range === undefined ? help : `${help}, from ${min} to ${max}`;
+    if (usage.startsWith("--")) command.option(usage, description, store);
+    else command.argument(usage, description, store);
+  }
+  command.action((nodeId: number) =>
+    send(
+      rpcCallOfAction(hostFaultAction(fault, nodeId, parameters)),
+      `${fault.kind} of node ${nodeId} ${fault.command.done(parameters)}`,
+    ),
+  );
+}
 
 export function addPlaygroundCommands(program: Command, run: RunCommand): void {
   const sendAction: SendAction = ({ method: called, request }, done) =>
@@ -86,30 +102,9 @@ export function addPlaygroundCommands(program: Command, run: RunCommand): void {
         return callPlayground(method.wipeNode, request, text, idJson);
       }),
   );
-  nodeCommand("disk", "inject disk faults into a node; without options, clear them")
-    .option(
-      "--delay <duration>",
-      "extra latency of each fsync in cluster time, such as 100ms",
-      parseDuration,
-    )
-    .option("--fail", "fail the next write, which makes the node exit")
-    .option("--full", "simulate a full disk")
-    .action((nodeId: number, { delay: delayMs = 0, fail = false, full = false }: DiskOptions) => {
-      const isHealthy = delayMs === 0 && !fail && !full;
-      const action = { kind: "disk", nodeId, disk: { delayMs, fail, full } } as const;
-      return sendAction(
-        rpcCallOfAction(action),
-        `disk of node ${nodeId} ${isHealthy ? "sound" : "set"}`,
-      );
-    });
-  nodeCommand("clock", "set the clock rate of a node (1 is normal, 1.2 is 20% fast)")
-    .argument("<rate>", "clock rate, from 0.01 to 100", parseNumber(0.01, 100))
-    .action((nodeId: number, rate: number) =>
-      sendAction(
-        rpcCallOfAction({ kind: "clock", nodeId, clock: { rate } }),
-        `clock of node ${nodeId} runs at ${rate}`,
-      ),
-    );
+  for (const fault of HOST_FAULTS) {
+    defineHostFaultCommand(nodeCommand(fault.kind, fault.command.help), fault, sendAction);
+  }
   program.commandsGroup("Playground network:");
   addLinkCommands(command, sendAction, run);
   program.commandsGroup("Playground clients:");

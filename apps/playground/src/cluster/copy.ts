@@ -10,6 +10,7 @@ import type { MessageInitShape } from "@bufbuild/protobuf";
 import { ConnectError } from "@connectrpc/connect";
 import { linkToWire } from "@raftarium/protocol";
 import type { CopyClusterResponseSchema, NodeCopySchema } from "@raftarium/protocol/playground";
+import { pickHostFaults } from "@raftarium/observer";
 import type { ClusterController } from "./cluster.ts";
 import { sleep } from "../base/clock.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
@@ -114,14 +115,12 @@ async function copyNodes(
     if (bytes > BYTES_MAX) {
       throw copyError(`expected at most ${BYTES_MAX / MB} MB on the nodes' disks, found more`);
     }
-    const { disk, clockRate = 1 } = nodeViews.get(nodeId) ?? {};
     nodes.push({
       nodeId: BigInt(nodeId),
       incarnation: BigInt(incarnation),
       directoryId: await directoryIdIn(directory),
       files,
-      ...(disk !== undefined && { disk }),
-      clockRate,
+      ...pickHostFaults(nodeViews.get(nodeId) ?? {}),
       memory: dumps.get(nodeId) ?? "",
     });
   }

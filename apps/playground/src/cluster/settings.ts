@@ -4,11 +4,10 @@
  */
 import { Code, ConnectError } from "@connectrpc/connect";
 import {
-  NO_CLOCK_FAULT,
-  NO_DISK_FAULT,
+  createHostFaultTable,
+  type HostFaultAction,
   createLinkTable,
   validateAction,
-  type Fault,
   type LinkView,
 } from "@raftarium/faults";
 import { clientSettingsToWire, linkToWire } from "@raftarium/protocol";
@@ -16,7 +15,6 @@ import { createClientSettings } from "./client-settings.ts";
 import { createConfigSync } from "./config-sync.ts";
 import type { NodeConnections } from "./connections.ts";
 import type { NodeLink } from "./node-link.ts";
-import type { ObservationStream } from "../observations/observation-stream.ts";
 import type { AttachedHooks, ProcessController } from "./processes.ts";
 import { sleep } from "../base/clock.ts";
 import { unavailable } from "../base/errors.ts";
@@ -44,7 +42,9 @@ export function createClusterSettings(
   const { stream } = options;
   const nodeIds = () => supervisor.views().map(({ nodeId }) => nodeId);
   const links = createLinkTable(nodeIds);
-  const hostFaults = createHostFaults(supervisor, stream);
+  const hostFaults = createHostFaultTable(({ nodeId }, change) =>
+    stream.emit(nodeId, supervisor.view(nodeId).incarnation, change),
+  );
   const { takesSettings, requireControl } = createControl(options, nodeIds);
 
   const configure = createConfigSync({
@@ -96,11 +96,11 @@ export function createClusterSettings(
     await configureAll(nodeIds());
   }
 
-  async function setHostFault(fault: HostFault): Promise<void> {
+  async function setHostFault(fault: HostFaultAction): Promise<void> {
     supervisor.view(fault.nodeId);
     validateAction(fault, nodeIds());
     requireControl(`change node ${fault.nodeId}'s ${fault.kind}`, [fault.nodeId]);
-    hostFaults.change(fault);
+    hostFaults.set(fault);
     await configureAll([fault.nodeId]);
   }
 
@@ -117,7 +117,6 @@ export function createClusterSettings(
     heal: () => changeLinks([], healAll),
     ...clients.actions,
     links: () => links.links(),
-    /** Sets a disk or clock fault on one node. */
     setHostFault,
     /** Sends the current settings to a node. Resolves immediately if the node is not running. */
     configure,
@@ -126,8 +125,8 @@ export function createClusterSettings(
      * Clears a node's injected write failure when its process exits, so that the next incarnation
      * can start.
      */
-    ended: hostFaults.ended,
-    /** Drops the link, disk and clock faults of a removed node. */
+    ended: hostFaults.processEnded,
+    /** Drops the link and host faults of a removed node. */
     forget(nodeId: number): void {
       hostFaults.forget(nodeId);
       links.prune();
@@ -200,38 +199,5 @@ function createControl({ attached }: ClusterSettingsOptions, nodeIds: () => read
       attached?.requireControl(operation, some);
       isUsed = true;
     },
-  };
-}
-
-type HostFault = Extract<Fault, { readonly kind: "disk" | "clock" }>;
-
-/** Tracks each node's disk and clock faults, and emits an observation for every change. */
-function createHostFaults(supervisor: Pick<ProcessController, "view">, stream: ObservationStream) {
-  const healthy = { disk: NO_DISK_FAULT, clockRate: NO_CLOCK_FAULT.rate };
-  const hostFaults = new Map<number, typeof healthy>();
-  const of = (nodeId: number) => hostFaults.get(nodeId) ?? healthy;
-  function change(fault: HostFault): void {
-    const { nodeId } = fault;
-    const before = of(nodeId);
-    const { incarnation } = supervisor.view(nodeId);
-    if (fault.kind === "disk") {
-      const { disk } = fault;
-      hostFaults.set(nodeId, { ...before, disk });
-      stream.emit(nodeId, incarnation, { kind: "disk-changed", disk });
-    } else if (fault.clock.rate !== before.clockRate) {
-      const { rate } = fault.clock;
-      hostFaults.set(nodeId, { ...before, clockRate: rate });
-      stream.emit(nodeId, incarnation, { kind: "clock-changed", rate });
-    }
-  }
-
-  return {
-    of,
-    change,
-    ended: (nodeId: number): void => {
-      const { disk } = of(nodeId);
-      if (disk.fail) change({ kind: "disk", nodeId, disk: { ...disk, fail: false } });
-    },
-    forget: (nodeId: number) => void hostFaults.delete(nodeId),
   };
 }

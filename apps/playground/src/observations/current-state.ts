@@ -1,5 +1,6 @@
 /** Converts a cluster view to observations, for subscribers that join late. */
 import {
+  HOST_FAULTS,
   nodeById,
   type ClusterView,
   type Observation,
@@ -38,8 +39,7 @@ export function stateAsObservations(
       state.push({ nodeId, incarnation, sequence: 0, timeUs: node.healthAtUs, body });
     const bug = node.bug === undefined ? {} : { bug: node.bug };
     ofProcess({ kind: "health-changed", health, pid, address, cause, lastWords, ...bug });
-    ofProcess({ kind: "disk-changed", disk: node.disk });
-    ofProcess({ kind: "clock-changed", rate: node.clockRate });
+    for (const fault of HOST_FAULTS) ofProcess(fault.toObservation(fault.fromFields(node)));
     if (node.clockErrorUs !== undefined) {
       const { clockErrorUs, program, trouble } = node;
       const member = program === undefined ? {} : { program, trouble: trouble ?? "" };

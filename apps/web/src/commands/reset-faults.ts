@@ -1,14 +1,9 @@
 /** Derives the actions that undo injected faults, for one category or for all of them. */
-import {
-  DEFAULT_TIMING,
-  NO_CLOCK_FAULT,
-  NO_DISK_FAULT,
-  isFaulty,
-  type ClusterAction,
-} from "@raftarium/faults";
+import { hostFaultAction, DEFAULT_TIMING, isFaulty, type ClusterAction } from "@raftarium/faults";
 import type { ClusterNode, ClusterView, RaftTiming } from "@raftarium/observer";
+import { activeHostFaults } from "@raftarium/observer";
 
-export type FaultCategory = "network" | "disks" | "clocks" | "timing" | "load";
+export type FaultCategory = "network" | "hosts" | "timing" | "load";
 
 export function timingOf(view: ClusterView): RaftTiming {
   return view.timing ?? DEFAULT_TIMING;
@@ -28,14 +23,10 @@ export function resetActions(category: FaultCategory, view: ClusterView): readon
   switch (category) {
     case "network":
       return [...view.links.values()].some(isFaulty) ? [{ kind: "heal" }] : [];
-    case "disks":
-      return view.nodes
-        .filter(hasDiskFault)
-        .map(({ nodeId }) => ({ kind: "disk", nodeId, disk: NO_DISK_FAULT }));
-    case "clocks":
-      return view.nodes
-        .filter(({ clockRate }) => clockRate !== NO_CLOCK_FAULT.rate)
-        .map(({ nodeId }) => ({ kind: "clock", nodeId, clock: NO_CLOCK_FAULT }));
+    case "hosts":
+      return view.nodes.flatMap((node) =>
+        activeHostFaults(node).map((fault) => hostFaultAction(fault, node.nodeId)),
+      );
     case "timing":
       return isDefault(timingOf(view)) ? [] : [{ kind: "timing", timing: DEFAULT_TIMING }];
     case "load": {
@@ -51,9 +42,9 @@ export function resumeOrRestartAction({ nodeId, health }: ClusterNode): ClusterA
   return health === "crashed" || health === "stopped" ? { kind: "restart", nodeId } : null;
 }
 
-const FAULT_CATEGORIES: readonly FaultCategory[] = ["network", "disks", "clocks", "timing", "load"];
+const FAULT_CATEGORIES: readonly FaultCategory[] = ["network", "hosts", "timing", "load"];
 
-/** Returns the actions that reset links, disks, clocks, timeouts and load. */
+/** Returns the actions that reset links, hosts, timeouts and load. */
 export function resetSettingsActions(view: ClusterView): readonly ClusterAction[] {
   return FAULT_CATEGORIES.flatMap((category) => resetActions(category, view));
 }

@@ -2,8 +2,9 @@
  * Decodes a copy of a live cluster, from which a simulation can continue. Each node's in-memory
  * state is serialized as text that only the same version can read.
  */
-import type { DiskFault, LinkView, RaftTiming } from "@raftarium/faults";
+import type { LinkView, RaftTiming } from "@raftarium/faults";
 import { parse, stringify } from "devalue";
+import { pickHostFaults, type HostFaults } from "@raftarium/observer";
 import type { CopyClusterResponse } from "../gen/raftarium/playground/v1/playground_pb.ts";
 import { linkFromWire, timingFromWire } from "./observation.ts";
 
@@ -22,7 +23,7 @@ export interface CopiedMemory<Process, Message> {
  */
 export interface CopiedCluster<Process, Message> {
   readonly cluster: string;
-  readonly nodes: readonly {
+  readonly nodes: readonly (HostFaults & {
     readonly nodeId: number;
     readonly incarnation: number;
     readonly directoryId: number;
@@ -31,10 +32,8 @@ export interface CopiedCluster<Process, Message> {
       readonly size: number;
       readonly bytes: Uint8Array;
     }[];
-    readonly disk: DiskFault;
-    readonly clockRate: number;
     readonly running: Process | null;
-  }[];
+  })[];
   /** The messages in flight, ordered by the time at which they are due. */
   readonly messages: readonly Message[];
   readonly links: readonly LinkView[];
@@ -51,17 +50,15 @@ export function copiedClusterFrom<Process, Message extends { readonly leftUs: nu
 ): CopiedCluster<Process, Message> {
   const { cluster, links, timing } = response;
   const messages: Message[] = [];
-  const nodes = response.nodes.map(({ memory, files, disk, clockRate, ...ids }) => {
+  const nodes = response.nodes.map(({ memory, files, ...node }) => {
     const copied = memory === "" ? null : (parse(memory) as CopiedMemory<Process, Message>);
     messages.push(...(copied?.messages ?? []));
-    const { delayMs = 0, fail = false, full = false } = disk ?? {};
     return {
-      nodeId: Number(ids.nodeId),
-      incarnation: Number(ids.incarnation),
-      directoryId: Number(ids.directoryId),
+      nodeId: Number(node.nodeId),
+      incarnation: Number(node.incarnation),
+      directoryId: Number(node.directoryId),
       files: files.map(({ path, size, data }) => ({ path, size: Number(size), bytes: data })),
-      disk: { delayMs, fail, full },
-      clockRate,
+      ...pickHostFaults(node satisfies Pick<typeof node, keyof HostFaults>),
       running: copied?.running ?? null,
     };
   });

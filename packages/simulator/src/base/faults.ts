@@ -2,27 +2,25 @@
  * Represents injected faults as plain data, so they can be recorded, replayed and shrunk. Faults
  * that also apply to real nodes use the types of packages/faults.
  */
-import type { DiskFault, LinkView } from "@raftarium/observer";
+import type { LinkView } from "@raftarium/observer";
+import type { ActionOf } from "@raftarium/faults";
 import type { TrapTarget } from "../environment/disk-trap.ts";
 import type { Probe } from "./probes.ts";
 import type { FaultKind } from "./swarm-settings.ts";
+import type { VirtualHostFaultAction } from "./host-faults.ts";
 
-/** Extends `DiskFault` with faults that only a virtual disk supports. */
-export interface VirtualDiskFault extends DiskFault {
-  /** If true, the disk accepts operations but completes none. */
-  readonly hangs?: boolean;
-  /** Free space that remains when a `full` fault begins. */
-  readonly roomBytes?: number;
-}
+/**
+ * One action of the nemesis: an action that any cluster accepts, or one that needs control over the
+ * environment.
+ */
+export type FaultAction = SharedAction | VirtualHostFaultAction | SimulatorAction;
 
-/** One action that the nemesis performs on the cluster. */
-export type FaultAction = Readonly<
-  | { kind: "clock"; nodeId: number; clock: { readonly rate: number } }
-  | { kind: "pause" | "campaign"; nodeId: number }
-  /** Transfers leadership to the given node. */
-  | { kind: "transfer-leadership"; nodeId: number }
-  | { kind: "links"; links: readonly LinkView[] }
-  | { kind: "disk"; nodeId: number; disk: VirtualDiskFault }
+type SharedAction =
+  | ActionOf<"links">
+  | ActionOf<"pause" | "campaign">
+  | ActionOf<"transfer-leadership">;
+
+type SimulatorAction = Readonly<
   /** Crashes the nodes in `victims`. Each restarts `restartUs` after the fault ends. */
   | {
       kind: "crash";

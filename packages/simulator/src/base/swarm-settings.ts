@@ -1,6 +1,7 @@
 /** Defines the fault kinds and the parameters of one simulation run. */
 
 import type { Probe, ProbeArea } from "./probes.ts";
+import { HOST_FAULT_KINDS } from "./host-faults.ts";
 
 export const FAULT_KINDS = [
   "crash",
@@ -17,11 +18,7 @@ export const FAULT_KINDS = [
   "one-way cut",
   "slow link",
   "leader hears late",
-  "slow disk",
-  "failing disk",
-  "full disk",
-  "hung disk",
-  "clock rate",
+  ...HOST_FAULT_KINDS,
   "clock jump",
   "partial cut",
   "bit rot",

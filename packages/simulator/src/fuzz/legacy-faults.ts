@@ -1,7 +1,8 @@
 /** Converts the fault formats of earlier releases to the current one. */
 import { CUT, NO_DISK_FAULT, NO_LINK_FAULT } from "@raftarium/faults";
 import type { LinkFault, LinkView } from "@raftarium/observer";
-import type { FaultAction, InjectedFault, VirtualDiskFault } from "../base/faults.ts";
+import type { FaultAction, InjectedFault } from "../base/faults.ts";
+import type { VirtualDiskFault } from "../base/host-faults.ts";
 
 type Pairs = readonly (readonly [source: number, target: number])[];
 

@@ -9,23 +9,7 @@ import type { FaultKind, FaultPlan, FaultTrigger } from "../base/swarm-settings.
 import type { NetworkSettings, Swarm } from "../base/swarm-settings.ts";
 import { FAULT_KINDS } from "../base/swarm-settings.ts";
 import { electionTimeoutUsOf, FOCUSES, US_PER_MS, sampleFaultPlans } from "./focus.ts";
-
-/** Faults that make lease reads unsafe, because they skew one node's clock. */
-const LEASE_BREAKERS: ReadonlySet<FaultKind> = new Set([
-  "pause",
-  "pause leader",
-  "clock rate",
-  "clock jump",
-]);
-
-/** Faults that crash exactly one process. */
-const SINGLE_CRASH_KINDS: ReadonlySet<FaultKind> = new Set([
-  "crash",
-  "crash leader",
-  "failing disk",
-  "snapshot interrupted",
-  "segment interrupted",
-]);
+import { FAULT_KIND_DESCRIPTORS } from "./fault-kinds.ts";
 
 /** The faults that a coverage point can trigger. A kind that is listed twice is chosen twice as often. */
 const TRIGGERED_KINDS: readonly FaultKind[] = [
@@ -214,9 +198,7 @@ function withCrashRateCap(swarm: Swarm): Swarm {
 
 /** Returns the number of processes that one fault of this kind crashes. */
 function crashCountOf(kind: FaultKind, nodeCount: number): number {
-  if (kind === "crash all") return nodeCount;
-  if (kind === "crash followers") return nodeCount - 1;
-  return SINGLE_CRASH_KINDS.has(kind) ? 1 : 0;
+  return FAULT_KIND_DESCRIPTORS[kind].crashCount?.(nodeCount) ?? 0;
 }
 
 /**
@@ -258,7 +240,7 @@ function responseBytesMaxOf(valueBytesMax: number): number {
 }
 
 function keepsLeases({ kind }: Pick<FaultPlan, "kind">): boolean {
-  return !LEASE_BREAKERS.has(kind);
+  return FAULT_KIND_DESCRIPTORS[kind].breaksLeases !== true;
 }
 
 function sampleNetwork(rng: Rng): NetworkSettings {

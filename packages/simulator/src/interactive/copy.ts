@@ -3,10 +3,10 @@
  * storage code opens the copied files as after a restart, and each node's in-memory state is
  * restored to the exact tick.
  */
-import { NO_CLOCK_FAULT, NO_DISK_FAULT } from "@raftarium/faults";
-import type { DiskFault, LinkView, RaftTiming } from "@raftarium/faults";
+import type { LinkView, RaftTiming } from "@raftarium/faults";
 import type { Envelope, NodeImage } from "@raftarium/node";
 import type { NodeView } from "@raftarium/observer";
+import { NO_HOST_FAULTS, type HostFaults } from "@raftarium/observer";
 import type { ConfigurationAt } from "../checks/configuration-chain.ts";
 import type { Fleet } from "../environment/fleet.ts";
 import type { ProcessOptions } from "../environment/process-ports.ts";
@@ -16,15 +16,13 @@ import type { Timeline } from "../base/timeline.ts";
 import type { DiskFile } from "../environment/virtual-disk.ts";
 import { DEFAULT_NODE_SETTINGS } from "./settings.ts";
 
-export interface CopiedNode {
+export interface CopiedNode extends HostFaults {
   readonly nodeId: number;
   /** Number of times that the node has been started. */
   readonly incarnation: number;
   /** The ID of the node's data directory. */
   readonly directoryId: number;
   readonly files: readonly DiskFile[];
-  readonly disk: DiskFault;
-  readonly clockRate: number;
   /** The node's in-memory state, or null if it was not running and only its disk was copied. */
   readonly running: CopiedProcess | null;
   /** The last observed view of a node that was not running, if there is one. */
@@ -129,8 +127,7 @@ export function copySimulatedCluster({ fleet, timeline, network }: CopyPorts): C
       incarnation,
       directoryId: disk.directoryId,
       files: disk.files(),
-      disk: NO_DISK_FAULT,
-      clockRate: NO_CLOCK_FAULT.rate,
+      ...NO_HOST_FAULTS,
       running: image && {
         image,
         tickLeftUs: nextTickUs - timeline.nowUs(),

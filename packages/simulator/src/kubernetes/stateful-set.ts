@@ -9,6 +9,7 @@ import type { RunContext } from "../clients/run-context.ts";
 import { addressOf, NODE_ID_LIMIT } from "../environment/fleet.ts";
 import { containsVoterMajority, requiredConfigurations } from "../fuzz/healing.ts";
 import { VirtualPod } from "./virtual-pod.ts";
+import { FAULT_KIND_DESCRIPTORS } from "../fuzz/fault-kinds.ts";
 
 const RECONCILE_US = 50_000;
 /** The probability of a fault in each reconciliation interval. */
@@ -18,19 +19,9 @@ const KILL_RATE = 0.2;
 const EXTRA_PODS = 2;
 const CONVERGENCE_US_MAX = 120_000_000;
 
-/** The faults in which an operator changes the membership. In a StatefulSet only the pods do so. */
-const OPERATOR_FAULTS: readonly FaultKind[] = [
-  "bit rot",
-  "lost directory",
-  "second founder",
-  "add member",
-  "remove member",
-  "swap members",
-  "copy",
-  "move",
-];
-
-const isKept = ({ kind }: { readonly kind: FaultKind }): boolean => !OPERATOR_FAULTS.includes(kind);
+/** In a StatefulSet, only the pods change the membership. */
+const isKept = ({ kind }: { readonly kind: FaultKind }): boolean =>
+  FAULT_KIND_DESCRIPTORS[kind].needsOperator !== true;
 
 export function overridesForStatefulSet({ faults, triggers }: Swarm): Partial<Swarm> {
   return { faults: faults.filter(isKept), triggers: triggers.filter(isKept), editsFiles: false };

@@ -3,7 +3,7 @@ import { INVARIANTS } from "@raftarium/checker";
 import { expect, test } from "vitest";
 import { invariantName } from "@raftarium/narration";
 import { explain } from "./explain.ts";
-import { describeFault } from "../base/describe-fault.ts";
+import { describeFault } from "../fuzz/fault-actions.ts";
 import { shrink } from "./shrinking.ts";
 import { simulate } from "../fuzz/simulation.ts";
 import type { SimulationOptions } from "../fuzz/simulation.ts";

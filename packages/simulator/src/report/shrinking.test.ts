@@ -1,6 +1,6 @@
 /** Tests replaying fault schedules and shrinking failing runs. */
 import { expect, test } from "vitest";
-import { describeFault } from "../base/describe-fault.ts";
+import { describeFault } from "../fuzz/fault-actions.ts";
 import { shrink } from "./shrinking.ts";
 import { simulate } from "../fuzz/simulation.ts";
 import type { SimulationOptions } from "../fuzz/simulation.ts";

@@ -3,7 +3,8 @@
  * load.
  */
 import "../../styles/control.css";
-import { NO_DISK_FAULT, type DiskFault, type RaftTiming } from "@raftarium/faults";
+import { hostFaultAction, type RaftTiming } from "@raftarium/faults";
+import { HOST_FAULTS } from "@raftarium/observer";
 import { CloseButton, TextButton } from "../../ui/button.tsx";
 import { NumberSelect, formatDelay, formatRate } from "../../ui/number-select.tsx";
 import { Panel } from "../../ui/panel.tsx";
@@ -77,60 +78,34 @@ function Network() {
   );
 }
 
-/**
- * The dropdown encodes a disk fault as one number: a delay in milliseconds, or one of these
- * negative codes.
- */
-const [FAILING, FULL] = [-1, -2];
-const DISKS = [0, 20, 100, 500, FULL, FAILING];
-const CLOCK_RATES = [0.5, 0.9, 1, 1.1, 2, 10];
-
-function diskNumber({ delayMs, fail, full }: DiskFault): number {
-  return fail ? FAILING : full ? FULL : delayMs;
-}
-
-function diskOf(number: number): DiskFault {
-  if (number === FAILING) return { ...NO_DISK_FAULT, fail: true };
-  return number === FULL ? { ...NO_DISK_FAULT, full: true } : { ...NO_DISK_FAULT, delayMs: number };
-}
-
-function formatDiskFault(number: number): string {
-  if (number === FAILING) return "fails once";
-  if (number === FULL) return "full";
-  return number === 0 ? "healthy" : `+${number} ms per write`;
-}
-
-const formatClockRate = (rate: number) => `${rate}×`;
-
 function DisksAndClocks() {
   const nodes = useTimeline((state) => state.view.nodes);
   const act = useActions();
   return (
-    <SettingsGroup title="Disks and clocks" categories={["disks", "clocks"]}>
+    <SettingsGroup title="Disks and clocks" categories={["hosts"]}>
       <div className="control-row machine muted" aria-hidden="true">
         <span />
-        <span>Disk</span>
-        <span>Clock</span>
+        {HOST_FAULTS.map(({ kind, dropdown }) => (
+          <span key={kind}>{dropdown.title}</span>
+        ))}
       </div>
-      {nodes.map(({ nodeId, disk, clockRate }) => (
-        <div key={nodeId} className="control-row machine">
-          <span>Node {nodeId}</span>
-          <NumberSelect
-            label=""
-            name={`Disk of node ${nodeId}`}
-            values={DISKS}
-            value={diskNumber(disk)}
-            format={formatDiskFault}
-            onChange={(number) => act([{ kind: "disk", nodeId, disk: diskOf(number) }])}
-          />
-          <NumberSelect
-            label=""
-            name={`Clock of node ${nodeId}`}
-            values={CLOCK_RATES}
-            value={clockRate}
-            format={formatClockRate}
-            onChange={(rate) => act([{ kind: "clock", nodeId, clock: { rate } }])}
-          />
+      {nodes.map((node) => (
+        <div key={node.nodeId} className="control-row machine">
+          <span>Node {node.nodeId}</span>
+          {HOST_FAULTS.map((fault) => {
+            const { title, values, encode, decode, format } = fault.dropdown;
+            return (
+              <NumberSelect
+                key={fault.kind}
+                label=""
+                name={`${title} of node ${node.nodeId}`}
+                values={values}
+                value={encode(fault.fromFields(node))}
+                format={(value) => format(decode(value))}
+                onChange={(value) => act([hostFaultAction(fault, node.nodeId, decode(value))])}
+              />
+            );
+          })}
         </div>
       ))}
     </SettingsGroup>

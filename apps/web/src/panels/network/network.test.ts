@@ -66,7 +66,10 @@ test("faults can be reset by category or all at once", () => {
     [0, { kind: "load-changed", load }],
     [0, links(cut(1, 2))],
   );
-  expect(resetActions("disks", broken)).toMatchObject([{ kind: "disk", nodeId: 2 }]);
+  expect(resetActions("hosts", broken)).toMatchObject([
+    { kind: "disk", nodeId: 2 },
+    { kind: "clock", nodeId: 4, clock: { rate: 1 } },
+  ]);
   expect(resetAllActions(broken).map(({ kind }) => kind)).toEqual([
     "heal",
     "disk",

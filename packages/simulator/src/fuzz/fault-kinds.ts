@@ -1,17 +1,135 @@
-/** Chooses the concrete action and targets for a fault, based on the cluster's current state. */
-import { CUT, NO_DISK_FAULT, NO_LINK_FAULT } from "@raftarium/faults";
+/** Describes each kind of fault that a seed can enable, and how its action and targets are sampled. */
+import { CUT, NO_LINK_FAULT } from "@raftarium/faults";
 import type { FaultTargets } from "../clients/operator.ts";
 import type { Rng } from "../base/rng.ts";
-import type { FaultAction, VirtualDiskFault } from "../base/faults.ts";
+import type { FaultAction } from "../base/faults.ts";
 import type { VirtualProcess } from "../environment/process.ts";
 import { chooseLostDirectory, chooseMove } from "./choose-identity-fault.ts";
 import type { FaultKind } from "../base/swarm-settings.ts";
+import { HOST_FAULT_KIND_DESCRIPTORS } from "../base/host-faults.ts";
 
 const RESTART_US_MAX = 20_000;
 /** Fraction of crashes before which the node ends its pending requests, as it does on SIGTERM. */
 const SHUTDOWN_SHARE = 0.15;
 
 type Pair = readonly [source: number, target: number];
+
+/** The state of the cluster from which the targets of one fault are chosen. */
+interface Candidates extends FaultTargets {
+  readonly processes: readonly VirtualProcess[];
+  readonly nodeIds: readonly number[];
+  readonly leader: VirtualProcess | undefined;
+  /** The leader's ID, or null if no leader is running. */
+  readonly leaderId: number | null;
+  readonly victimId: number | null;
+  /** Returns the victim if there is one, and otherwise a random running node. */
+  readonly anyId: () => number | null;
+}
+
+type FaultKindDescriptor = Readonly<
+  {
+    /** The name in reports, if it is not the kind. A kind keeps its wording because it is released. */
+    name?: string;
+    /** Returns the number of processes that one fault crashes. */
+    crashCount?: (nodeCount: number) => number;
+    /** True if the fault skews one node's clock, which makes lease reads unsafe. */
+    breaksLeases?: boolean;
+    /** True if an operator changes the membership as part of the fault. */
+    needsOperator?: boolean;
+  } &
+    /** Samples an action that suits any running node. */
+    (
+      | { sample: (rng: Rng) => UntargetedAction }
+      /** Chooses an action with its targets, or returns null if there are none. */
+      | { choose: (candidates: Candidates, rng: Rng) => FaultAction | null }
+    )
+>;
+
+export const FAULT_KIND_DESCRIPTORS: Readonly<Record<FaultKind, FaultKindDescriptor>> = {
+  crash: {
+    choose({ processes, anyId }, rng) {
+      const crashedId = anyId();
+      const victims = processes.filter(({ nodeId }) => nodeId === crashedId);
+      return crash(victims, rng);
+    },
+    crashCount: () => 1,
+  },
+  "crash leader": {
+    choose: ({ leader }, rng) => crash(leader === undefined ? [] : [leader], rng),
+    crashCount: () => 1,
+  },
+  "crash followers": {
+    choose: ({ leader, processes }, rng) =>
+      crash(leader === undefined ? [] : processes.filter((one) => one !== leader), rng),
+    crashCount: (nodeCount) => nodeCount - 1,
+  },
+  "crash all": {
+    choose: ({ processes }, rng) => crash(processes, rng),
+    crashCount: (nodeCount) => nodeCount,
+  },
+  pause: { sample: () => ({ kind: "pause" }), breaksLeases: true },
+  "pause leader": {
+    choose: ({ leaderId }) => onNode({ kind: "pause" }, leaderId),
+    breaksLeases: true,
+  },
+  partition: { choose: ({ nodeIds }, rng) => cut(partition(nodeIds, rng)) },
+  "isolate leader": { choose: ({ leaderId, nodeIds }) => cut(isolate(leaderId, nodeIds)) },
+  "isolate node": { choose: ({ anyId, nodeIds }) => cut(isolate(anyId(), nodeIds)) },
+  ring: { name: "ring partition", choose: ({ nodeIds }, rng) => cut(ring(nodeIds, rng)) },
+  bridge: { name: "bridge partition", choose: ({ nodeIds }, rng) => cut(bridge(nodeIds, rng)) },
+  "one-way cut": { choose: ({ nodeIds }, rng) => cut(oneWay(nodeIds, rng)) },
+  "partial cut": {
+    choose({ nodeIds }, rng) {
+      const rate = 0.1 + 0.6 * rng.fraction();
+      return cut(pairs(nodeIds, nodeIds).filter(([from, to]) => from !== to && rng.happens(rate)));
+    },
+  },
+  "slow link": { choose: ({ nodeIds }, rng) => slow(oneWay(nodeIds, rng), rng) },
+  "leader hears late": {
+    name: "delayed leader inbox",
+    choose: ({ leaderId, nodeIds }, rng) =>
+      leaderId === null ? null : slow(linksTo(leaderId, nodeIds), rng),
+  },
+  ...HOST_FAULT_KIND_DESCRIPTORS,
+  "clock jump": {
+    sample: (rng) => ({
+      kind: "clock jump",
+      ticks: (rng.happens(0.5) ? 1 : -1) * rng.integer(2, 60),
+    }),
+    breaksLeases: true,
+  },
+  "snapshot interrupted": interruption("snapshot interrupted"),
+  "segment interrupted": interruption("segment interrupted"),
+  "bit rot": membershipFault("bit rot"),
+  "second founder": { ...membershipFault("second founder"), name: "duplicate bootstrap" },
+  "add member": membershipFault("add member"),
+  "remove member": membershipFault("remove member"),
+  "swap members": membershipFault("swap members"),
+  "lost directory": { choose: chooseLostDirectory, needsOperator: true },
+  copy: {
+    name: "copied directory",
+    choose: (targets, rng) => chooseMove("copy", targets, rng),
+    needsOperator: true,
+  },
+  move: {
+    name: "address change",
+    choose: (targets, rng) => chooseMove("move", targets, rng),
+    needsOperator: true,
+  },
+  campaign: { name: "forced election", choose: campaignAgainst },
+  transfer: {
+    name: "leadership transfer",
+    choose: ({ leaderId, nodeIds }, rng) =>
+      leaderId === null ? null : { kind: "transfer-leadership", nodeId: rng.pick(nodeIds) },
+  },
+  "late handover": { name: "delayed leadership transfer", choose: handOverLate },
+};
+
+/** Returns the name under which reports show this kind of fault, or any other counted event. */
+export function faultName(kind: string): string {
+  const descriptors: Partial<Record<string, FaultKindDescriptor>> = FAULT_KIND_DESCRIPTORS;
+  return descriptors[kind]?.name ?? kind;
+}
 
 /**
  * Returns an action for the given kind of fault, or null if there is no suitable target.
@@ -33,85 +151,10 @@ export function chooseFaultAction(
     const running = processes.filter(({ health }) => health === "running");
     return running.length === 0 ? null : rng.pick(running).nodeId;
   };
-  switch (kind) {
-    case "crash": {
-      const crashedId = anyId();
-      return crash(
-        processes.filter(({ nodeId }) => nodeId === crashedId),
-        rng,
-      );
-    }
-    case "crash leader":
-      return crash(leader === undefined ? [] : [leader], rng);
-    case "crash followers": {
-      const followers = processes.filter((one) => one !== leader);
-      return leader === undefined ? null : crash(followers, rng);
-    }
-    case "crash all":
-      return crash(processes, rng);
-    case "pause":
-      return onNode({ kind }, anyId());
-    case "pause leader":
-      return onNode({ kind: "pause" }, leaderId);
-    case "partition":
-      return cut(partition(nodeIds, rng));
-    case "isolate leader":
-      return cut(isolate(leaderId, nodeIds));
-    case "isolate node":
-      return cut(isolate(anyId(), nodeIds));
-    case "ring":
-      return cut(ring(nodeIds, rng));
-    case "bridge":
-      return cut(bridge(nodeIds, rng));
-    case "one-way cut":
-      return cut(oneWay(nodeIds, rng));
-    case "slow link":
-      return slow(oneWay(nodeIds, rng), rng);
-    case "leader hears late":
-      return leaderId === null ? null : slow(linksTo(leaderId, nodeIds), rng);
-    case "slow disk":
-      return disk({ delayMs: rng.integer(1, rng.pick([20, 200, 1000])) }, anyId());
-    case "failing disk":
-      return disk({ fail: true }, anyId());
-    case "hung disk":
-      return disk({ hangs: true }, anyId());
-    case "full disk": {
-      const roomBytes = rng.integer(0, rng.pick([0, 0, 100, 10_000]));
-      return disk({ full: true, roomBytes }, anyId());
-    }
-    case "campaign":
-      return campaignAgainst(victimId, nodeIds, rng);
-    case "clock rate":
-      return onNode({ kind: "clock", clock: { rate: rng.pick([0.5, 0.8, 1.2, 2]) } }, anyId());
-    case "clock jump": {
-      const ticks = rng.happens(0.5) ? rng.integer(2, 60) : -rng.integer(2, 60);
-      return onNode({ kind, ticks }, anyId());
-    }
-    case "partial cut": {
-      const rate = 0.1 + 0.6 * rng.fraction();
-      return cut(pairs(nodeIds, nodeIds).filter(([from, to]) => from !== to && rng.happens(rate)));
-    }
-    case "snapshot interrupted":
-    case "segment interrupted": {
-      const step = rng.integer(0, 9);
-      return onNode({ kind, step, restartUs: rng.integer(0, RESTART_US_MAX) }, anyId());
-    }
-    case "bit rot":
-    case "second founder":
-    case "add member":
-    case "remove member":
-    case "swap members":
-      return chooseMembers(kind, targets, rng);
-    case "lost directory":
-      return chooseLostDirectory(targets, rng);
-    case "copy":
-    case "move":
-      return chooseMove(kind, targets, rng);
-    case "late handover":
-      return handOverLate(leaderId, nodeIds, targets.swarm, rng);
-    case "transfer":
-      return leaderId === null ? null : { kind: "transfer-leadership", nodeId: rng.pick(nodeIds) };
-  }
+  const descriptor = FAULT_KIND_DESCRIPTORS[kind];
+  if ("sample" in descriptor) return onNode(descriptor.sample(rng), anyId());
+  const candidates = { ...targets, processes, nodeIds, leader, leaderId, victimId, anyId };
+  return descriptor.choose(candidates, rng);
 }
 
 /** A single-node action without its `nodeId`. */
@@ -124,29 +167,27 @@ function onNode(action: UntargetedAction, nodeId: number | null): FaultAction | 
   return nodeId === null ? null : { nodeId, ...action };
 }
 
-function disk(fault: Partial<VirtualDiskFault>, nodeId: number | null): FaultAction | null {
-  return onNode({ kind: "disk", disk: { ...NO_DISK_FAULT, ...fault } }, nodeId);
+function interruption(kind: "snapshot interrupted" | "segment interrupted"): FaultKindDescriptor {
+  return {
+    sample: (rng) => ({ kind, step: rng.integer(0, 9), restartUs: rng.integer(0, RESTART_US_MAX) }),
+    crashCount: () => 1,
+  };
+}
+
+function membershipFault(kind: MembersKind): FaultKindDescriptor {
+  return { choose: (targets, rng) => chooseMembers(kind, targets, rng), needsOperator: true };
 }
 
 /** Makes a node other than `victimId` campaign, which ends the victim's term. */
-function campaignAgainst(
-  victimId: number | null,
-  nodeIds: readonly number[],
-  rng: Rng,
-): FaultAction | null {
+function campaignAgainst({ victimId, nodeIds }: Candidates, rng: Rng): FaultAction | null {
   const rivals = nodeIds.filter((nodeId) => nodeId !== victimId);
   return rivals.length === 0 ? null : { kind: "campaign", nodeId: rng.pick(rivals) };
 }
 
-function handOverLate(
-  leaderId: number | null,
-  nodeIds: readonly number[],
-  { electionTicksMax, tickUs }: FaultTargets["swarm"],
-  rng: Rng,
-): FaultAction | null {
+function handOverLate({ leaderId, nodeIds, swarm }: Candidates, rng: Rng): FaultAction | null {
   const others = nodeIds.filter((nodeId) => nodeId !== leaderId);
   if (leaderId === null || others.length === 0) return null;
-  const abortMs = Math.ceil((electionTicksMax * tickUs) / 1000);
+  const abortMs = Math.ceil((swarm.electionTicksMax * swarm.tickUs) / 1000);
   const [nodeId, delayMs] = [rng.pick(others), rng.integer(abortMs, 2 * abortMs)];
   const slow = { ...NO_LINK_FAULT, delayMs };
   const handover = {
