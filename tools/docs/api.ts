@@ -14,19 +14,19 @@ import { SESSION_LIMITS } from "../../packages/node/src/sessions/table.ts";
 import {
   authRequirementOf,
   type AuthRequirement,
-} from "../../packages/server/src/auth/permissions.ts";
+} from "../../packages/services/src/auth/permissions.ts";
 import { BODY_BYTES_MAX } from "../../packages/server/src/http/request-body.ts";
-import { SMALL_BYTES_MAX } from "../../packages/server/src/rpc/backpressure.ts";
+import { SMALL_BYTES_MAX } from "../../packages/services/src/rpc/backpressure.ts";
 import {
   FLAT_TXN_FIELDS_PER_OPERATION,
   TXN_FIELDS_MIN,
 } from "../../packages/server/src/rpc/request-limits.ts";
-import { STALLED_MS_MAX } from "../../packages/server/src/rpc/stream-budget.ts";
-import { AUTH_STORE_BYTES_MAX } from "../../packages/server/src/services/auth.ts";
-import { PEER_URLS_MAX } from "../../packages/server/src/services/cluster.ts";
-import { CLIENT_SERVICES } from "../../packages/server/src/services/index.ts";
-import { OPEN_RENEWALS_MAX } from "../../packages/server/src/services/lease.ts";
-import { SNAPSHOT_STREAMS_MAX } from "../../packages/server/src/services/snapshot-stream.ts";
+import { STALLED_MS_MAX } from "../../packages/services/src/rpc/stream-budget.ts";
+import { AUTH_STORE_BYTES_MAX } from "../../packages/services/src/handlers/auth.ts";
+import { PEER_URLS_MAX } from "../../packages/services/src/handlers/cluster.ts";
+import { CLIENT_SERVICES } from "../../packages/services/src/start.ts";
+import { OPEN_RENEWALS_MAX } from "../../packages/services/src/handlers/lease.ts";
+import { SNAPSHOT_STREAMS_MAX } from "../../packages/services/src/handlers/snapshot-stream.ts";
 import {
   FRAME_BYTES_MAX,
   REQUESTS_PER_CONNECTION_MAX,

@@ -8,6 +8,7 @@ import type { IncomingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import type { DescService } from "@bufbuild/protobuf";
 import { status as Status, type Server } from "@grpc/grpc-js";
 import { Chunks } from "@raftarium/protocol/chunks";
+import type { RpcError } from "@raftarium/protocol/rpc";
 import { CloseListeners, handlerOf } from "./call.ts";
 import type { BidiStreamCall, Caller, ClientCertificate, ServiceHandlers } from "./call.ts";
 import { connectionIdentityOf } from "./connection.ts";
@@ -257,7 +258,7 @@ class BidiCall implements BidiStreamCall<unknown, unknown>, Caller {
     this.#stream.on("drain", listener);
   }
 
-  end(error?: StatusError): void {
+  end(error?: RpcError): void {
     if (this.#hasEnded || this.cancelled) return;
     this.#hasEnded = true;
     this.#received = [];

@@ -1,6 +1,7 @@
 /** The `Call` adapter for grpc-js, which serves streams and every call that the fast path leaves to it. */
 import type { DescService } from "@bufbuild/protobuf";
 import type { Server, ServerDuplexStream } from "@grpc/grpc-js";
+import type { RpcError } from "@raftarium/protocol/rpc";
 import { handlerOf } from "./call.ts";
 import type {
   BidiStreamCall,
@@ -13,7 +14,7 @@ import { toClientCertificate } from "./connection.ts";
 import type { RequestDecoder } from "./decoding/decoder.ts";
 import { RELAYED_PEER_HEADER, SERVER_NAME_HEADER } from "./http2-streams.ts";
 import { addService, type ServiceImplementation } from "./service.ts";
-import type { StatusError } from "./status-error.ts";
+import { toStatusError } from "./status-error.ts";
 
 /**
  * The most general grpc-js call type. Each handler's own type exposes only the members that its
@@ -31,7 +32,9 @@ export function addHandlers<S extends DescService>(
   const entries = service.methods.map((method) => {
     const handle = handlerOf(handlers, method);
     const adapt = (call: NativeCall, done: Respond<unknown>): void =>
-      handle(new GrpcJsCall(call), done);
+      handle(new GrpcJsCall(call), (error, response) =>
+        done(error && toStatusError(error), response),
+      );
     return [method.localName, adapt];
   });
   addService(server, service, Object.fromEntries(entries) as ServiceImplementation<S>, decoder);
@@ -89,10 +92,10 @@ class GrpcJsCall implements Omit<BidiStreamCall<unknown, unknown>, "request">, C
     this.#call.on("drain", listener);
   }
 
-  end(error?: StatusError): void {
+  end(error?: RpcError): void {
     if (this.#call.writableEnded) return;
     if (error === undefined) this.#call.end();
-    else this.#call.emit("error", error);
+    else this.#call.emit("error", toStatusError(error));
   }
 
   onRequest(listener: (request: unknown) => void): void {

@@ -10,6 +10,7 @@ import { Metadata, status as Status, type Server } from "@grpc/grpc-js";
 import { LOG_INDEX_HEADER } from "@raftarium/protocol/headers";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { Chunks } from "@raftarium/protocol/chunks";
+import type { RpcError } from "@raftarium/protocol/rpc";
 import type { Call, Caller, ClientCertificate } from "./call.ts";
 import { connectionIdentityOf, type ConnectionIdentity } from "./connection.ts";
 import { parseDeadline } from "./deadline.ts";
@@ -161,7 +162,7 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
     if (this.#endedWhileWaiting) process.nextTick(() => this.handle());
   }
 
-  reject(error: StatusError): void {
+  reject(error: RpcError): void {
     this.#discardAndReject(error);
   }
 
@@ -300,7 +301,7 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
     for (const listener of listeners) listener();
   }
 
-  #discardAndReject(error: StatusError): void {
+  #discardAndReject(error: RpcError): void {
     this.#rest = null;
     this.stream.removeAllListeners("data").resume();
     this.#reject(error);
@@ -313,7 +314,7 @@ class FastPathCall implements Call, Caller, BudgetedRequest {
     return new StatusError(Status.INTERNAL, text, metadata);
   }
 
-  #reject(error: StatusError): void {
+  #reject(error: RpcError): void {
     if (this.responded || this.cancelled) return;
     this.responded = true;
     refuseStream(this.stream, error);

@@ -3,7 +3,7 @@ import { plainCopy, type NodeApi } from "@raftarium/node";
 import { memoryToText } from "@raftarium/protocol/cluster-copy";
 import type { LinkGate } from "@raftarium/transport";
 import type { NodeConfig } from "../config/load.ts";
-import type { TickSource } from "../runtime/tick-source.ts";
+import type { TickSource } from "@raftarium/services";
 
 export interface StateDumpOptions {
   readonly config: Pick<NodeConfig, "stateMachine" | "timing" | "limits">;

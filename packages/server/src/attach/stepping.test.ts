@@ -2,7 +2,8 @@
 import type { ObservationBody } from "@raftarium/observer";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { NodeStepper } from "./stepping.ts";
-import { TickSource } from "../runtime/tick-source.ts";
+import { TickSource } from "@raftarium/services";
+import { NODE_LOOP } from "../base/clock.ts";
 
 beforeEach(() => {
   vi.useFakeTimers();
@@ -33,6 +34,7 @@ function scripted(timeoutTicks: number, leaseReads = false) {
     for (let tick = 0; tick < count; tick += 1) node.tick();
   };
   const ticks = new TickSource({
+    loop: NODE_LOOP,
     tickMs: 10,
     onTick: advance,
     onElapsed: advance,

@@ -2,7 +2,7 @@
 import type { NodeApi } from "@raftarium/node";
 import type { MessageId, ObservationBody } from "@raftarium/observer";
 import type { LinkGate, StepAction } from "@raftarium/transport";
-import type { TickSource } from "../runtime/tick-source.ts";
+import type { TickSource } from "@raftarium/services";
 
 export interface NodeStepperOptions {
   readonly node: Pick<NodeApi<never>, "tick" | "campaign" | "waitsFor" | "basicStatus" | "observe">;

@@ -11,10 +11,9 @@ import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
 import { SEQUENCE_HEADER, SESSION_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { RenewalService, SessionService, TokenService } from "@raftarium/protocol/machine";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { failed } from "../base/errors.ts";
+import { failed, authRequirementOf } from "@raftarium/services";
 import { messageOfCancelReason } from "../testing/auth.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
-import { authRequirementOf } from "./permissions.ts";
 
 const secret = bytesOf("secret");
 const lease = 7n;

@@ -5,8 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ERRORS, createKv, encodeCommand, type UsersRequest } from "@raftarium/kv";
 import { expect, test } from "vitest";
-import { Authenticator } from "./principals.ts";
+import { Authenticator } from "@raftarium/services";
 import { createJwtProvider } from "./jwt.ts";
+import { NODE_LOOP } from "../base/clock.ts";
+import { createCryptography } from "./cryptography.ts";
 
 test("a JWT is verified with the public key, and expires when the auth store changes", () => {
   const directory = mkdtempSync(join(tmpdir(), "raftarium-jwt-"));
@@ -35,10 +37,18 @@ test("a JWT is verified with the public key, and expires when the auth store cha
   change("add-user", { user: "root", secret: "hash" });
   change("grant-role", { user: "root", role: "root" });
   change("enable", { secret: "signs" });
-  const token = new Authenticator(kv, { jwt: signing }).issueToken(kv.users().get("root")!);
+  const token = new Authenticator(kv, {
+    loop: NODE_LOOP,
+    crypto: createCryptography(),
+    jwt: signing,
+  }).issueToken(kv.users().get("root")!);
   const principalOf = (text: string): unknown => {
     const header = (name: string) => (name === "token" ? text : undefined);
-    return new Authenticator(kv, { jwt: checking }).authenticate({
+    return new Authenticator(kv, {
+      loop: NODE_LOOP,
+      crypto: createCryptography(),
+      jwt: checking,
+    }).authenticate({
       caller: { peer: "", certificate: undefined, header },
     });
   };

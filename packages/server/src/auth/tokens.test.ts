@@ -1,7 +1,8 @@
 /** Tests the signing and expiry of the built-in auth tokens. */
 import { expect, test } from "vitest";
 import { createKv, encodeCommand, type UsersRequest } from "@raftarium/kv";
-import { BuiltInTokenProvider } from "./tokens.ts";
+import { BuiltInTokenProvider } from "@raftarium/services";
+import { createCryptography } from "./cryptography.ts";
 
 const MINUTE_MS = 60_000;
 
@@ -18,6 +19,7 @@ function createFixture() {
     () =>
       new BuiltInTokenProvider(
         () => kv.users(),
+        createCryptography(),
         () => clock.nowMs,
       ),
   );

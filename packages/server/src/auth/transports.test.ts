@@ -29,13 +29,13 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { parseConfig } from "../config/load.ts";
 import { HttpConnections } from "../http/connections.ts";
 import { listenForConnections, splitByProtocol } from "../net/port.ts";
-import type { ServiceHost } from "../services/index.ts";
+import { authRequirementOf } from "@raftarium/services";
 import { messageOfCancelReason } from "../testing/auth.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
 import { userOfCertificate, createTlsListener } from "../net/tls-listener.ts";
 import { openCertificates } from "../net/tls-certificates.ts";
 import { createJwtProvider } from "./jwt.ts";
-import { authRequirementOf } from "./permissions.ts";
+import type { ServerHost } from "../services/host.ts";
 
 const NO_USER = "etcdserver: user name is empty";
 const DENIED = "etcdserver: permission denied";
@@ -126,7 +126,7 @@ interface SecureNode extends ServedNode {
 }
 
 /** Serves a scripted node behind the same TLS listener and protocol detection as a real node. */
-async function serve(id: number, host: Partial<ServiceHost>): Promise<SecureNode> {
+async function serve(id: number, host: Partial<ServerHost>): Promise<SecureNode> {
   const node = await serveScriptedNode(
     id,
     { certifiedName: userOfCertificate, ...host },
@@ -162,7 +162,7 @@ let all: Credential[];
 const asRoot = { metadata: new Metadata() };
 
 /** Passes a request to the leader as the peer stream does. */
-const sendToPeer: NonNullable<ServiceHost["sendToPeer"]> = (_target, request, onResponse) => {
+const sendToPeer: NonNullable<ServerHost["sendToPeer"]> = (_target, request, onResponse) => {
   const add: Parameters<typeof primary.services.handleForwarded>[2]["add"] = (answer, onSent) => {
     onResponse(answer);
     onSent?.();

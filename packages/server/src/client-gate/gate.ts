@@ -20,7 +20,7 @@ import {
 } from "@raftarium/observer";
 import type { ClientFault, ClientSettings, ClientView, ObservationBody } from "@raftarium/observer";
 import { FORWARDED_HEADER, PLAYGROUND_AGENT } from "@raftarium/protocol/headers";
-import { clientOf, setClientId } from "../rpc/client-info.ts";
+import { clientOf, setClientId } from "@raftarium/services";
 import type { ConnectionGate } from "../rpc/gate-hooks.ts";
 import { ClientConnection, type IdentifiedClient } from "./connection.ts";
 import { ProcessLookup, type ClientProcess } from "./process-lookup.ts";

@@ -3,7 +3,7 @@ import { fromBinary, type DescMethod } from "@bufbuild/protobuf";
 import { BinaryReader } from "@bufbuild/protobuf/wire";
 import { status as Status } from "@grpc/grpc-js";
 import { encodeResponse } from "@raftarium/grpc";
-import type { BidiStreamCall, Caller, StatusError } from "@raftarium/grpc";
+import type { BidiStreamCall, Caller, RpcError } from "@raftarium/grpc";
 import type { WatchNotice } from "@raftarium/kv";
 import type { ClientEventOf } from "@raftarium/observer";
 import {
@@ -13,7 +13,8 @@ import {
   WatchCreateRequest_FilterType as Filter,
 } from "@raftarium/protocol/etcd";
 import type { RangeRequest, WatchCreateRequest, WatchRequest } from "@raftarium/protocol/etcd";
-import type { WatchTap } from "../rpc/gate-hooks.ts";
+import type { WatchTap } from "@raftarium/services";
+import { statusName } from "@raftarium/protocol/rpc";
 import type { ClientConnection } from "./connection.ts";
 import type { ClientReporter } from "./reporter.ts";
 import { fitsEventKeyLimits, keySpanOf } from "./key-spans.ts";
@@ -30,8 +31,8 @@ interface StreamContext {
 }
 
 /** Returns the name of an error's status, or null if there is no error. */
-export function statusNameOf(error: StatusError | null | undefined): string | null {
-  return error === null || error === undefined ? null : Status[error.code];
+export function statusNameOf(error: RpcError | null | undefined): string | null {
+  return error === null || error === undefined ? null : statusName(error.code);
 }
 
 /** Wraps a streaming call so that it reports events. The handler serves the returned call. */
@@ -70,13 +71,13 @@ class TappedStream implements Stream {
     return this.call.write(response, onSent);
   }
 
-  end(error?: StatusError): void {
+  end(error?: RpcError): void {
     if (!this.hasEnded && !this.cancelled) this.onEnd(error);
     this.hasEnded = true;
     this.call.end(error);
   }
 
-  protected onEnd(error: StatusError | undefined): void {
+  protected onEnd(error: RpcError | undefined): void {
     const { method, reporter } = this.context;
     // The requests of a bidirectional stream were counted one by one.
     if (error === undefined && method.methodKind === "bidi_streaming") return;
@@ -140,7 +141,7 @@ class TappedRangeStream extends TappedStream {
     return super.write(response, onSent);
   }
 
-  protected override onEnd(error: StatusError | undefined): void {
+  protected override onEnd(error: RpcError | undefined): void {
     super.onEnd(error);
     if (error !== undefined) return;
     reportRead(this.context, this.request as unknown as RangeRequest, this.#summary);
@@ -238,7 +239,7 @@ class TappedWatch extends TappedStream implements WatchTap {
     this.context.connection.whenDelivered(() => this.#advance(watchId, revision, eventCount));
   }
 
-  protected override onEnd(error: StatusError | undefined): void {
+  protected override onEnd(error: RpcError | undefined): void {
     super.onEnd(error);
     const ending = { cause: "server", compactRevision: 0, reason: error?.details ?? "" } as const;
     this.context.connection.whenDelivered(() => this.#endAll(ending));

@@ -7,8 +7,7 @@ import { formatValue } from "@raftarium/node/machine";
 import { waitUntil } from "../base/clock.ts";
 import { listenForConnections } from "../net/port.ts";
 import type { ClusterOptions, NodeOrId, RequestOptions, TestCluster } from "./api.ts";
-import { RaftError } from "./errors.ts";
-import { checkRequestOptions, createRequestError } from "./local-client.ts";
+import { RaftError, checkRequestOptions, createRequestError } from "@raftarium/services";
 import { HostedNode } from "./node.ts";
 
 const NODES_MAX = 15;

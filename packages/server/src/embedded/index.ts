@@ -3,11 +3,18 @@
  * first use, so a module that only defines a state machine stays cheap to import.
  */
 import type { StateMachineDefinition } from "@raftarium/node/machine";
-import type { ByteNode, ByteStateMachine, ClusterOptions, EmbeddedNode } from "./api.ts";
-import type { KvNode, StartOptions, TestCluster } from "./api.ts";
+import type {
+  ByteNode,
+  ByteStateMachine,
+  ClusterOptions,
+  EmbeddedNode,
+  KvNode,
+  StartOptions,
+  TestCluster,
+} from "./api.ts";
 
 export type * from "./api.ts";
-export { RaftError, type RaftErrorCode } from "./errors.ts";
+export { RaftError, type RaftErrorCode } from "@raftarium/services";
 
 /** The version in `engines` of package.json, about which npm only warns. */
 const REQUIRED_NODE_VERSION = "24";

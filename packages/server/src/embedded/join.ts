@@ -1,16 +1,19 @@
 /** Adds a new node to a running cluster, given the address of any member. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
-import type { MessageShape } from "@bufbuild/protobuf";
-import { status as Status } from "@grpc/grpc-js";
+import type {
+  DescMessage,
+  DescMethodUnary,
+  MessageInitShape,
+  MessageShape,
+} from "@bufbuild/protobuf";
+import { Status } from "@raftarium/protocol/rpc";
 import { RETRY_MS } from "@raftarium/node";
 import { Cluster } from "@raftarium/protocol/etcd";
 import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
 import type { NodeConfig } from "../config/load.ts";
-import { PeerConnection, type PeerResult } from "../rpc/peer-connection.ts";
-import { clusterIdOf } from "../rpc/response-headers.ts";
+import { PeerConnection } from "../rpc/peer-connection.ts";
+import { clusterIdOf, RaftError, withoutEtcdPrefix, type PeerResult } from "@raftarium/services";
 import type { RunningServer } from "../start.ts";
-import { RaftError, withoutEtcdPrefix } from "./errors.ts";
 
 const CONNECT_MS = 2000;
 
@@ -56,8 +59,9 @@ export async function joinAsLearner(
     );
     connection.destroy();
     if (result.kind === "response") return fromBinary(method.output, result.message);
-    problem = result.kind === "error" ? withoutEtcdPrefix(result.details) : "it did not respond";
-    if (result.kind === "error" && result.code !== Status.UNAVAILABLE) throw refusal(problem);
+    problem =
+      result.kind === "error" ? withoutEtcdPrefix(result.error.details) : "it did not respond";
+    if (result.kind === "error" && result.error.code !== Status.UNAVAILABLE) throw refusal(problem);
     return null;
   }
 

@@ -8,16 +8,16 @@ import { connect, createServer as createTcpServer } from "node:net";
 import { Server } from "@grpc/grpc-js";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { parseAllDocuments } from "yaml";
-import type { ServiceHost } from "../services/index.ts";
 import { serveScriptedNode } from "../testing/scripted-node.ts";
 import { Gateway } from "./gateway.ts";
 import { HttpConnections, serveHttp2Requests } from "./connections.ts";
+import type { ServerHost } from "../services/host.ts";
 
 /** A response's status, and as much of its body as was read. */
 type HttpResult = readonly [status: number, text: string];
 
 async function serve(
-  overrides: Partial<ServiceHost> = {},
+  overrides: Partial<ServerHost> = {},
   listener: "handle" | "handleMonitoring" = "handle",
 ) {
   const node = await serveScriptedNode(1, overrides);

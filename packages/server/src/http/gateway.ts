@@ -1,8 +1,8 @@
 /** The node's HTTP API: etcd's JSON gateway, and its health, metrics and version endpoints. */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { status as Status } from "@grpc/grpc-js";
+import { Status } from "@raftarium/protocol/rpc";
 import { StatusError, type JsonCalls } from "@raftarium/grpc";
-import { API_VERSION } from "../base/api-version.ts";
+import { API_VERSION } from "@raftarium/services";
 import type { Metrics } from "../telemetry/metrics.ts";
 import { rejectionReasonOf } from "./origin-guard.ts";
 import { readBody } from "./request-body.ts";

@@ -6,7 +6,8 @@ import {
   COUNTED_BYTES_MIN,
   SMALL_BYTES_MAX,
   Backpressure,
-} from "./backpressure.ts";
+} from "@raftarium/services";
+import { NODE_LOOP } from "../base/clock.ts";
 
 const KIB = 1024;
 /** The size of a large response. Several of them fit in the budget of one event loop turn. */
@@ -65,7 +66,7 @@ function sendRequests(
 }
 
 test("a slow client gets responses up to its limit, and the rest as it reads", async () => {
-  const backpressure = new Backpressure(LIMITS);
+  const backpressure = new Backpressure(LIMITS, NODE_LOOP);
   const served = sendRequests(backpressure, "slow", 10);
   await settle();
   expect(served).toHaveLength(4);
@@ -82,7 +83,7 @@ test("a slow client gets responses up to its limit, and the rest as it reads", a
 });
 
 test("a new client is served while many slow clients hold buffered responses", async () => {
-  const backpressure = new Backpressure(LIMITS);
+  const backpressure = new Backpressure(LIMITS, NODE_LOOP);
   for (let client = 0; client < 12; client += 1) sendRequests(backpressure, `slow ${client}`, 100);
   await settle();
   expect(backpressure.bytes).toBeLessThan(LIMITS.unsentBytesMax);
@@ -93,7 +94,7 @@ test("a new client is served while many slow clients hold buffered responses", a
 });
 
 test("when the total limit is used up, small responses are sent and large ones are rejected", async () => {
-  const backpressure = new Backpressure(LIMITS);
+  const backpressure = new Backpressure(LIMITS, NODE_LOOP);
   for (let client = 0; client < 100; client += 1) sendRequests(backpressure, `slow ${client}`, 2);
   await settle();
   expect(backpressure.bytes).toBe(LIMITS.unsentBytesMax);
@@ -104,16 +105,19 @@ test("when the total limit is used up, small responses are sent and large ones a
 });
 
 test("a response of any size is sent as long as the total buffer limit is not used up", () => {
-  const backpressure = new Backpressure(LIMITS);
+  const backpressure = new Backpressure(LIMITS, NODE_LOOP);
   expect(backpressure.add(new FakeCall("one"), 10 * LIMITS.unsentBytesMax)).toBe(true);
   expect(backpressure.add(new FakeCall("two"), RESPONSE_BYTES)).toBe(false);
 });
 
 test("the response bytes per event loop turn are bounded, and clients are served round-robin", async () => {
-  const backpressure = new Backpressure({
-    unsentBytesPerClientMax: 2 ** 30,
-    unsentBytesMax: 2 ** 31,
-  });
+  const backpressure = new Backpressure(
+    {
+      unsentBytesPerClientMax: 2 ** 30,
+      unsentBytesMax: 2 ** 31,
+    },
+    NODE_LOOP,
+  );
   const first = sendRequests(backpressure, "first", 100);
   const second = sendRequests(backpressure, "second", 100);
   const perTurn = BYTES_PER_TURN_MAX / RESPONSE_BYTES;
@@ -125,7 +129,7 @@ test("the response bytes per event loop turn are bounded, and clients are served
 });
 
 test("canceled calls leave no state behind, whether they were waiting, buffered or not yet counted", async () => {
-  const backpressure = new Backpressure(LIMITS);
+  const backpressure = new Backpressure(LIMITS, NODE_LOOP);
   const served = sendRequests(backpressure, "gone", 4);
   const waiting = new FakeCall("gone");
   let wasResumed = false;
@@ -147,7 +151,10 @@ test("canceled calls leave no state behind, whether they were waiting, buffered 
 });
 
 test("a client's backpressure account is deleted if the client disconnects while its requests are waiting", async () => {
-  const backpressure = new Backpressure({ ...LIMITS, unsentBytesPerClientMax: SMALL_BYTES_MAX });
+  const backpressure = new Backpressure(
+    { ...LIMITS, unsentBytesPerClientMax: SMALL_BYTES_MAX },
+    NODE_LOOP,
+  );
   const [blocking] = sendRequests(backpressure, "gone", 1);
   const waiting = Array.from({ length: 50 }, () => new FakeCall("gone"));
   for (const call of waiting) {
@@ -164,7 +171,7 @@ test("a client's backpressure account is deleted if the client disconnects while
 });
 
 test("small responses are not counted against the limits", () => {
-  const backpressure = new Backpressure(LIMITS);
+  const backpressure = new Backpressure(LIMITS, NODE_LOOP);
   expect(backpressure.add(new FakeCall("one"), COUNTED_BYTES_MIN - 1)).toBe(true);
   expect([backpressure.bytes, backpressure.size]).toEqual([0, 0]);
 });

@@ -3,7 +3,7 @@ import type { DescMessage } from "@bufbuild/protobuf";
 import { DEFAULT_REQUEST_LIMITS, type RequestLimits } from "@raftarium/grpc";
 import { DEFAULT_LIMITS, ERRORS } from "@raftarium/kv";
 import { TxnRequestSchema } from "@raftarium/protocol/etcd";
-import type { HostedStateMachine } from "./host.ts";
+import type { HostedStateMachine } from "@raftarium/services";
 
 /**
  * The allowance on top of `requestBytesMax`, as in etcd. The services check the exact limit after

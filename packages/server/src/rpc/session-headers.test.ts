@@ -6,7 +6,7 @@ import { Cluster, KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { SessionService } from "@raftarium/protocol/machine";
 import { describe, expect, test } from "vitest";
-import { ERROR_MESSAGES } from "../base/errors.ts";
+import { ERROR_MESSAGES } from "@raftarium/services";
 import { rejectionOf, servePair, serveScriptedNode } from "../testing/scripted-node.ts";
 import type { ServedNode } from "../testing/scripted-node.ts";
 

@@ -1,8 +1,8 @@
 /** Tests the limits on the unread responses of streams. */
 import { Chunks, CloseListeners } from "@raftarium/grpc";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { Backpressure } from "./backpressure.ts";
-import { STALLED_MS_MAX, StreamBudget } from "./stream-budget.ts";
+import { Backpressure, STALLED_MS_MAX, StreamBudget } from "@raftarium/services";
+import { NODE_LOOP } from "../base/clock.ts";
 
 const MIB = 1024 * 1024;
 const LIMITS = { unsentBytesPerClientMax: 8 * MIB, unsentBytesMax: 64 * MIB };
@@ -12,7 +12,7 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 function setUp() {
-  const backpressure = new Backpressure(LIMITS);
+  const backpressure = new Backpressure(LIMITS, NODE_LOOP);
   const budget = new StreamBudget(backpressure);
   const open = (peer: string, sharesChunks = true) => {
     const closeListeners = new CloseListeners();

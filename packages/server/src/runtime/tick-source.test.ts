@@ -2,7 +2,8 @@
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { createConnection, createServer } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TickSource } from "./tick-source.ts";
+import { TickSource } from "@raftarium/services";
+import { NODE_LOOP } from "../base/clock.ts";
 
 test.each([
   [1, 10_000],
@@ -12,6 +13,7 @@ test.each([
 ])("at speed %d, a tick lasts a whole number of microseconds: %d", (speed, expected) => {
   const counts: number[] = [];
   const ticks = new TickSource({
+    loop: NODE_LOOP,
     tickMs: 10,
     onTick() {},
     onElapsed() {},
@@ -36,6 +38,7 @@ test("after an event loop stall, pending socket data is read before ticks are re
   await send();
   await expect.poll(() => events).toEqual(["received"]);
   const ticks = new TickSource({
+    loop: NODE_LOOP,
     tickMs: 10,
     onTick: (count) => events.push(`${count} ticks`),
     onElapsed: () => events.push("too early"),
@@ -56,6 +59,7 @@ test("catchUp does not report the tick at which a timer is due", async () => {
   const events: string[] = [];
   let due = 20;
   const ticks = new TickSource({
+    loop: NODE_LOOP,
     tickMs: 10,
     onTick: (count) => events.push(`woke after ${count}`),
     onElapsed(count) {
@@ -83,6 +87,7 @@ test("the tick source sleeps until a timer is due, and reports every tick exactl
   const reports: string[] = [];
   let due = 3;
   const ticks = new TickSource({
+    loop: NODE_LOOP,
     tickMs: 10,
     onTick: (count) => reports.push(`woke after ${count}`),
     onElapsed: (count) => reports.push(`caught up ${count}`),

@@ -6,7 +6,7 @@ import type { SnapshotResponse } from "@raftarium/protocol/etcd";
 import { callServerStream, callUnary } from "@raftarium/grpc";
 import { expect, test, vi } from "vitest";
 import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
-import { SNAPSHOT_STREAMS_MAX } from "./snapshot-stream.ts";
+import { SNAPSHOT_STREAMS_MAX } from "@raftarium/services";
 
 test("Status reports the version, leader, Raft position and database size", async () => {
   await using node = await serveScriptedNode(2);

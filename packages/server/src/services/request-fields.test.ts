@@ -19,7 +19,7 @@ import {
   type FieldTestSetup,
 } from "../testing/request-fields.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
-import { KV_SERVICES } from "./etcd.ts";
+import { KV_SERVICES } from "@raftarium/services";
 
 /** A scrypt hash of "old", with the lowest cost. */
 const HASH_OF_OLD = "$scrypt$N=2,r=1,p=1$c2FsdA$H-lh0QWSQTKrM87_Sgfq37w_q93EzzdtFrkCLoO8xpU";

@@ -6,12 +6,16 @@ import type { NodeApi, SessionNotice, StateMachine } from "@raftarium/node";
 import { StateMachineService } from "@raftarium/protocol/machine";
 import { expect, test } from "vitest";
 import { withSafeDescribe } from "../runtime/state-machine-loader.ts";
-import { describeQuery, stateMachineService } from "./state-machine.ts";
-import { ReadPath } from "../rpc/reads.ts";
-import { RpcTracker } from "../rpc/request.ts";
-import { Authenticator } from "../auth/principals.ts";
-import type { ServiceHost } from "../rpc/host.ts";
-import { WritePath } from "../rpc/writes.ts";
+import {
+  describeQuery,
+  stateMachineService,
+  ReadPath,
+  RpcTracker,
+  Authenticator,
+  WritePath,
+} from "@raftarium/services";
+import type { ServiceHost } from "@raftarium/services";
+import { NODE_LOOP } from "../base/clock.ts";
 
 /** A state machine that throws on an empty query. */
 const throwingMachine: StateMachine = {
@@ -28,8 +32,16 @@ const throwingMachine: StateMachine = {
 
 /** Returns the response, or the error's code, message and outcome. */
 function query(question: Uint8Array, serializable: boolean): unknown {
-  const host = { requestTimeoutMs: () => 1000, observing: () => false } as Partial<ServiceHost>;
-  const requests = new RpcTracker(host as ServiceHost, new Authenticator(null), () => undefined);
+  const host = {
+    loop: NODE_LOOP,
+    requestTimeoutMs: () => 1000,
+    observing: () => false,
+  } as Partial<ServiceHost>;
+  const requests = new RpcTracker(
+    host as ServiceHost,
+    new Authenticator(null, host as ServiceHost),
+    () => undefined,
+  );
   const node = {
     read: (done) => done({ kind: "ready", index: 1 }),
     basicStatus: () => ({ appliedIndex: 1 }),
@@ -64,7 +76,7 @@ function query(question: Uint8Array, serializable: boolean): unknown {
     received =
       error === null
         ? fromBinary(StateMachineService.method.query.output, new Uint8Array(answer as never))
-        : [error.code, error.details, error.metadata?.get("raftarium-outcome")];
+        : [error.code, error.details, [error.trailers["raftarium-outcome"]]];
   });
   requests.close();
   return received;

@@ -2,10 +2,10 @@
  * Logs unreachable peers and the reason why there is no leader: when a problem begins, once a
  * minute while it lasts, and when a peer recovers.
  */
-import type { Configuration, NodeId, RaftStatus } from "@raftarium/node";
+import { membershipOf, type Configuration, type NodeId, type RaftStatus } from "@raftarium/node";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
-import { awaitedVotersText, membershipOf, unexpectedAddressText } from "../base/membership.ts";
+import { awaitedVotersText, unexpectedAddressText } from "@raftarium/services";
 
 const CHECK_INTERVAL_MS = 1000;
 /**

@@ -11,8 +11,7 @@ import {
   type MetricSources,
   type RequestListener,
 } from "./metric-sources.ts";
-import { API_VERSION } from "../base/api-version.ts";
-import { goStatusName } from "../base/errors.ts";
+import { API_VERSION, goStatusName } from "@raftarium/services";
 
 const SERVICES: readonly DescService[] = [KV, Watch, Lease, Cluster, Maintenance, Auth];
 

@@ -1,6 +1,6 @@
 /** Tests the log lines about leader and membership changes. */
 import { expect, test } from "vitest";
-import { membershipOf } from "../base/membership.ts";
+import { membershipOf } from "@raftarium/node";
 import { createMembershipLog } from "./membership-log.ts";
 
 type Status = Parameters<ReturnType<typeof createMembershipLog>>[0];

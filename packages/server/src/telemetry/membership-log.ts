@@ -1,12 +1,7 @@
 /** Logs changes of the leader and of this node's membership. */
-import type { NodeId } from "@raftarium/node";
+import { membershipOf, type NodeId, type MembershipState } from "@raftarium/node";
 import type { Log } from "../base/logger.ts";
-import {
-  exclusionText,
-  membershipOf,
-  type MembershipState,
-  type MembershipStatus,
-} from "../base/membership.ts";
+import { exclusionText, type MembershipStatus } from "@raftarium/services";
 
 /**
  * Returns a function to call periodically with the node's status. It logs each change since the

@@ -6,7 +6,7 @@ import type { NodeApi, Replica } from "@raftarium/node";
 import type { OpenedStorage } from "@raftarium/storage";
 import type { PeerTransport } from "@raftarium/transport";
 import { Counter, Gauge, type Registry } from "prom-client";
-import type { ServiceHost } from "../rpc/host.ts";
+import type { ServiceHost } from "@raftarium/services";
 
 /**
  * Records a finished request. `method` is the RPC's name, and `code` is the name of its gRPC

@@ -3,7 +3,7 @@ import { Metadata } from "@grpc/grpc-js";
 import { Auth } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
-import type { ServiceHost } from "../services/index.ts";
+import type { ServiceHost } from "@raftarium/services";
 import { serveScriptedNode, type ServedNode } from "./scripted-node.ts";
 
 export const ROOT_LOGIN = { name: "root", password: "root's" };

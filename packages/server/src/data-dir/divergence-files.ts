@@ -1,0 +1,45 @@
+/** The files in which a node records a divergence of its state machine. */
+import { existsSync, rmSync } from "node:fs";
+import { rename, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { DivergenceRecord, Logger } from "@raftarium/services";
+import { readNumberFile, writeDurably } from "../base/durable-file.ts";
+
+export function divergenceRecordIn(dataDir: string): DivergenceRecord {
+  const file = join(dataDir, "diverged");
+  return {
+    read: () => readNumberFile(file, "restore that file"),
+    write(index) {
+      try {
+        writeDurably(file, `${index}\n`);
+      } catch (error) {
+        // A full disk does not stop a node. After a restart, the next hash finds the divergence.
+        if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
+      }
+    },
+    forget: () => rmSync(file, { force: true }),
+  };
+}
+
+/** Writes the backup of a diverged state, beside those of earlier repairs. */
+export async function keepBackup(
+  dataDir: string,
+  divergedIndex: number,
+  chunks: Iterable<Uint8Array>,
+  log: Logger | undefined,
+): Promise<Error | null> {
+  const stem = join(dataDir, `diverged-${divergedIndex}`);
+  let file = `${stem}.backup`;
+  for (let count = 2; existsSync(file); count += 1) file = `${stem}-${count}.backup`;
+  try {
+    await writeFile(`${file}.part`, chunks, { mode: 0o600, flush: true });
+    await rename(`${file}.part`, file);
+    log?.warn({}, `saved this node's state in ${file}; delete that file after inspecting it`);
+    return null;
+  } catch (cause) {
+    await Promise.allSettled([rm(`${file}.part`)]);
+    const message = `cannot keep this node's state in ${file}: ${(cause as Error).message}`;
+    log?.error({}, message);
+    return new Error(message, { cause });
+  }
+}

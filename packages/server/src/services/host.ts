@@ -1,0 +1,74 @@
+/** Gives the services the clocks, cryptography, files and connections of Node.js. */
+import { RETRY_MS } from "@raftarium/node";
+import type { HostedStateMachine, ServiceHost } from "@raftarium/services";
+import type { ConnectionTimeouts, PeerTransport } from "@raftarium/transport";
+import { createCryptography } from "../auth/cryptography.ts";
+import { isAddress } from "../base/address.ts";
+import { NODE_LOOP, nowUs } from "../base/clock.ts";
+import { backupOf, type BackupMetadata } from "../data-dir/backup-file.ts";
+import { keepBackup } from "../data-dir/divergence-files.ts";
+import type { ConnectionGate } from "../rpc/gate-hooks.ts";
+import { PeerConnection } from "../rpc/peer-connection.ts";
+
+/**
+ * The timeout for connecting to the leader, after which the request looks up the leader again. The
+ * next attempt opens a new connection, because TCP's own retries back off exponentially.
+ */
+const CONNECT_MS_MAX = 1000;
+
+type NodeJsPort =
+  | "loop"
+  | "nowUs"
+  | "retryMs"
+  | "crypto"
+  | "isAddress"
+  | "backup"
+  | "keepBackup"
+  | "connectToPeer";
+
+export interface ServerHost extends Omit<ServiceHost, NodeJsPort> {
+  readonly dataDir: string;
+  /** Only a playground's nodes have a client gate. */
+  readonly clientGate?: ConnectionGate | undefined;
+  /**
+   * The connect and silence timeouts of forwarding connections. They are omitted under a
+   * playground, which pauses nodes and slows their time. A connection may then stay silent until
+   * the request times out.
+   */
+  readonly timeouts?: ConnectionTimeouts;
+  /** Returns the TLS setup for a connection to a peer. If omitted, connections are plaintext. */
+  readonly secureFor?: PeerTransport["secureFor"];
+}
+
+export function serviceHostOf(host: ServerHost, hosted: HostedStateMachine): ServiceHost {
+  const { clusterName, dataDir, log, timeouts, secureFor } = host;
+  return {
+    ...host,
+    loop: NODE_LOOP,
+    nowUs,
+    retryMs: RETRY_MS,
+    crypto: createCryptography(),
+    isAddress,
+    backup: () => backupOf(backupMetadataOf(clusterName, hosted), hosted.machine.snapshot()),
+    keepBackup: (index, chunks, done) => void keepBackup(dataDir, index, chunks, log).then(done),
+    connectToPeer(peerId, address) {
+      if (!URL.canParse(`http://${address}`)) return null;
+      return new PeerConnection(address, {
+        connectMs: timeouts?.connectMs ?? CONNECT_MS_MAX,
+        silenceMs: timeouts?.silenceMs,
+        secure: secureFor?.(peerId),
+      });
+    },
+  };
+}
+
+function backupMetadataOf(cluster: string, hosted: HostedStateMachine): BackupMetadata {
+  const { kind } = hosted;
+  return {
+    cluster,
+    stateMachine: kind,
+    ...(kind === "custom" && hosted.name !== undefined && { stateMachineName: hosted.name }),
+    ...(kind === "kv" && { revision: hosted.machine.stats().revision }),
+    takenAt: new Date().toISOString(),
+  };
+}

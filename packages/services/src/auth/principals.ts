@@ -1,0 +1,150 @@
+/**
+ * Authenticates the principal of a call on any transport, and checks the principal's permissions.
+ */
+import { Status, RpcError, type Call, type Caller } from "@raftarium/protocol/rpc";
+import {
+  ERRORS,
+  type GuardedRequest,
+  type Principal,
+  type KvMachine,
+  type User,
+} from "@raftarium/kv";
+import { OPERATOR_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
+import { failed, kvFailure } from "../base/errors.ts";
+import type { Cryptography, JwtProvider } from "./cryptography.ts";
+import { BuiltInTokenProvider } from "./tokens.ts";
+import type { EventLoop } from "../base/event-loop.ts";
+
+/** The part of a call that carries its credentials. */
+export type CallWithCredentials = Pick<Call, "caller">;
+
+export interface AuthenticatorOptions {
+  readonly loop: EventLoop;
+  readonly crypto: Cryptography;
+  /**
+   * The secret of the playground that started this node, if any. A call that presents it has full
+   * access.
+   */
+  readonly operatorKey?: string | undefined;
+  /** Issues and verifies JWTs. Defaults to the cluster's built-in tokens. */
+  readonly jwt?: JwtProvider | undefined;
+  /**
+   * Returns the user name in a client's certificate. If omitted, certificates do not authenticate
+   * users.
+   */
+  readonly certifiedName?: ((call: CallWithCredentials) => string | undefined) | undefined;
+}
+
+const INVALID_TOKEN = failed(Status.UNAUTHENTICATED, "etcdserver: invalid auth token");
+
+export class Authenticator {
+  readonly tokens: BuiltInTokenProvider;
+  readonly #machine: Pick<KvMachine, "users" | "authorize" | "withPrincipal"> | null;
+  readonly #options: AuthenticatorOptions;
+  /** The principal of each open call. A call keeps its principal even if its token expires. */
+  readonly #principals = new WeakMap<Caller, Principal>();
+
+  /** @param machine the store that holds the users, or null to disable auth */
+  constructor(
+    machine: Pick<KvMachine, "users" | "authorize" | "withPrincipal"> | null,
+    options: AuthenticatorOptions,
+  ) {
+    this.#machine = machine;
+    this.#options = options;
+    this.tokens = new BuiltInTokenProvider(
+      () => machine!.users(),
+      options.crypto,
+      () => options.loop.wallMs(),
+    );
+  }
+
+  authenticate(call: CallWithCredentials): Principal | RpcError {
+    if (this.#machine?.users().isEnabled !== true) return "nobody";
+    const cached = this.#principals.get(call.caller);
+    if (cached !== undefined) return cached;
+    const principal = this.#resolve(call);
+    if (!(principal instanceof RpcError)) this.#principals.set(call.caller, principal);
+    return principal;
+  }
+
+  /** Returns the error to reject the call with, or null if its principal has the permission. */
+  authorize(call: CallWithCredentials, request: GuardedRequest): RpcError | null {
+    const principal = this.authenticate(call);
+    return principal instanceof RpcError ? principal : this.authorizePrincipal(principal, request);
+  }
+
+  /**
+   * Returns the principal whose permissions decide whether the call's open watches continue. As in
+   * etcd, watches survive a password change. Returns null if the client has to authenticate again.
+   */
+  principalOfOpenWatches(call: CallWithCredentials): Principal | null {
+    const users = this.#machine?.users();
+    if (users?.isEnabled !== true) return "nobody";
+    const principal = this.authenticate(call);
+    if (principal instanceof RpcError || principal === "nobody") return null;
+    // A deleted user cannot log in again, so return the old principal and let the permission check
+    // cancel the watches.
+    if (principal === "cluster" || users.get(principal.name) === undefined) return principal;
+    return users.ownerOf(principal) ?? null;
+  }
+
+  /** Returns null if the principal has the permission. */
+  authorizePrincipal(principal: Principal, request: GuardedRequest): RpcError | null {
+    const failure = this.#machine?.authorize(principal, request) ?? null;
+    return failure === null ? null : kvFailure(failure);
+  }
+
+  /**
+   * Attaches the principal to a command, for the permission check when the log entry is applied.
+   */
+  attachPrincipal(principal: Principal, command: Uint8Array): Uint8Array {
+    return this.#machine?.withPrincipal(principal, command) ?? command;
+  }
+
+  /**
+   * Issues a token for a user who has logged in.
+   *
+   * @throws RpcError if this node can only verify tokens
+   */
+  issueToken(user: User): string {
+    const { jwt } = this.#options;
+    if (jwt === undefined) return this.tokens.sign(user);
+    return jwt.sign({ username: user.name, revision: this.#machine!.users().revision });
+  }
+
+  /**
+   * Returns the token to send with a forwarded call, or undefined if the call has no credentials.
+   */
+  forwardingToken(call: CallWithCredentials): string | undefined {
+    const principal = this.authenticate(call);
+    // Forward the client's original token, because this node may not yet know that auth is enabled.
+    if (principal instanceof RpcError || principal === "nobody") return tokenIn(call);
+    return this.tokens.sign(principal);
+  }
+
+  #resolve(call: CallWithCredentials): Principal | RpcError {
+    const token = tokenIn(call);
+    const { operatorKey, certifiedName, jwt, crypto } = this.#options;
+    const users = this.#machine!.users();
+    if (token !== undefined) {
+      const claims = jwt?.read(token) ?? null;
+      if (claims === null) return this.tokens.read(token) ?? INVALID_TOKEN;
+      if (claims.revision < users.revision) return kvFailure(ERRORS.oldLogin);
+      return users.get(claims.username) ?? INVALID_TOKEN;
+    }
+    const presentedKey = call.caller.header(OPERATOR_HEADER);
+    if (operatorKey !== undefined && crypto.isEqual(presentedKey ?? "", operatorKey))
+      return "cluster";
+    return users.get(certifiedName?.(call) ?? "") ?? "nobody";
+  }
+}
+
+/**
+ * Returns the call's token. etcd's gRPC clients send it in `token`, and JSON clients in
+ * `authorization`. Python's etcd3 sends the header twice, and node:http2 joins the values with a
+ * comma.
+ */
+function tokenIn({ caller }: CallWithCredentials): string | undefined {
+  const token = caller.header(TOKEN_HEADER) ?? caller.header("authorization");
+  return token?.replace(/^Bearer |,.*$/gi, "");
+}

@@ -1,0 +1,536 @@
+/**
+ * Runs a host program's requests through the handlers that serve remote clients, without a socket.
+ * It queues requests until there is a leader, and adds timeouts and signals. `CallState` decides on
+ * retries and outcomes, as it does for a remote client.
+ */
+import { create, fromBinary } from "@bufbuild/protobuf";
+import type {
+  DescMessage,
+  DescMethodUnary,
+  MessageInitShape,
+  MessageShape,
+} from "@bufbuild/protobuf";
+import { CallState, SESSION_LIMITS, SessionPool, loggedCommand } from "@raftarium/node";
+import type {
+  FailureCause,
+  NodeApi,
+  ProposalOutcome,
+  SessionSlot,
+  ReplicaCoordinator,
+} from "@raftarium/node";
+import { formatValue } from "@raftarium/node/machine";
+import { ANSWERED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
+import { SessionService, StateMachineService } from "@raftarium/protocol/machine";
+import {
+  ERROR_MESSAGES,
+  exclusionErrorOf,
+  failureOf,
+  indeterminateErrorOf,
+  outcomeOf,
+  reasonOf,
+  requestEndOf,
+} from "../base/errors.ts";
+import type { Cancel } from "../base/event-loop.ts";
+import type { Signal } from "../base/signal.ts";
+import { LEARNER_NOT_READY_MESSAGE } from "../handlers/member-change.ts";
+import type { ServiceHost } from "../rpc/host.ts";
+import {
+  Status,
+  encodeMessage,
+  pathOf,
+  statusName,
+  type HeaderMap,
+  type RpcError,
+  type UnaryMethod,
+} from "@raftarium/protocol/rpc";
+import { RaftError, withoutEtcdPrefix, type RaftErrorCode } from "./errors.ts";
+import { LinkedList, type ListLink } from "./linked-list.ts";
+import { LocalCall, type RequestAttempt } from "./local-call.ts";
+import type { Executor } from "../base/coroutine.ts";
+
+/**
+ * - `proposal`: a command, which a session makes safe to repeat if it is forwarded
+ * - `write`: a write that is repeated only after a definite failure
+ * - `read`: a request that needs a leader and is always safe to repeat
+ * - `local`: a read of this node's own state
+ */
+export type RequestKind = "proposal" | "write" | "read" | "local";
+
+export interface LocalRequest<I extends DescMessage, O extends DescMessage> {
+  readonly kind: RequestKind;
+  /** Completes the phrase "cannot …" in errors. */
+  readonly action: string;
+  readonly method: DescMethodUnary<I, O>;
+  readonly message: MessageInitShape<I>;
+  readonly headers?: HeaderMap;
+}
+
+interface RequestOptions {
+  readonly signal?: Signal | undefined;
+  readonly timeoutMs?: number | undefined;
+}
+
+export interface LocalClientParts {
+  readonly node: NodeApi<unknown>;
+  readonly host: Pick<ServiceHost, "loop" | "retryMs" | "observing" | "requestEnded">;
+  /** The node's unary methods by gRPC path. */
+  readonly methods: ReadonlyMap<string, UnaryMethod>;
+  readonly coordinator: ReplicaCoordinator | null;
+  /** The default timeout of a request. */
+  readonly timeoutMs: number;
+  /** Further proposals wait while those in flight have this size. */
+  readonly bytesMax: number;
+}
+
+interface Operation {
+  readonly request: LocalRequest<DescMessage, DescMessage>;
+  readonly resolve: (response: never) => void;
+  readonly reject: (error: RaftError) => void;
+  readonly startedMs: number;
+  readonly timeoutMs: number;
+  readonly signal: Signal | undefined;
+  /** The operation's link in the list of pending operations. */
+  link: ListLink<Operation> | null;
+  /** The current attempt, or null while the operation waits. */
+  call: RequestAttempt | null;
+  /** The term in which the current attempt began. */
+  term: number;
+  slot: SessionSlot | null;
+  isAdmitted: boolean;
+  readonly state: CallState;
+  lastError: RpcError | null;
+}
+
+/** A proposal becomes a `session` call while it has a slot. */
+const CALL_KINDS = { proposal: "write", write: "write", read: "read", local: "read" } as const;
+const NO_HEADERS: HeaderMap = {};
+/** Further proposals wait in the node, so that a burst does not delay heartbeats. */
+const PROPOSALS_IN_FLIGHT_MAX = 4096;
+const LOCAL_WRITE = { isWrite: true, forwardedBy: null };
+
+export class LocalClient {
+  readonly #node: NodeApi<unknown>;
+  readonly #parts: LocalClientParts;
+  readonly #operations = new LinkedList<Operation>();
+  /** The operations that wait for a leader or a session, in the order of their arrival. */
+  readonly #waiting = new Set<Operation>();
+  /** The operations that wait for the timer after a failed attempt. */
+  readonly #pausing = new Set<Operation>();
+  /** One listener for each signal, because Node.js warns about more than ten. */
+  readonly #signals = new Map<Signal, { operations: Set<Operation>; onAbort: () => void }>();
+  readonly #sessions = new SessionPool(SESSION_LIMITS.answersPerSessionMax);
+  #isOpeningSession = false;
+  #isStarting = false;
+  /** The number and the total size of the proposals that were admitted and have not ended. */
+  #admittedCount = 0;
+  #admittedBytes = 0;
+  /** Stops the timer for deadlines and retries, which runs only while there are operations. */
+  #cancelTimer: Cancel | null = null;
+  /**
+   * The options (such as the cause) of the error that rejects all further requests. Null until the
+   * node is stopping.
+   */
+  #stopped: ErrorOptions | null = null;
+
+  constructor(parts: LocalClientParts) {
+    this.#node = parts.node;
+    this.#parts = parts;
+  }
+
+  get pendingCount(): number {
+    return this.#operations.size;
+  }
+
+  /** Returns the executor of a promise. It resolves with the response, or fails with a RaftError. */
+  call<I extends DescMessage, O extends DescMessage>(
+    request: LocalRequest<I, O>,
+    options: RequestOptions = {},
+  ): Executor<MessageShape<O>> {
+    return (resolve, reject) => {
+      checkRequestOptions(request.action, options);
+      const { signal, timeoutMs = this.#parts.timeoutMs } = options;
+      if (this.#stopped !== null)
+        throw createRequestError(request.action, "stopped", false, this.#stopped);
+      if (signal?.aborted === true) {
+        throw createRequestError(request.action, "aborted", false, { cause: signal.reason });
+      }
+      this.#add(request, resolve, reject, timeoutMs, signal);
+    };
+  }
+
+  /**
+   * Starts the operations that waited for a leader. Attempts at an earlier leader are repeated,
+   * because the connection to a paused or partitioned node stays open.
+   */
+  leaderChanged(): void {
+    const { leaderId, term } = this.#node.basicStatus();
+    if (leaderId === null) return;
+    this.#operations.forEach((operation) => {
+      if (operation.call === null || operation.term === term) return;
+      if (!operation.state.isRepeatable) return;
+      this.#withdraw(operation);
+      this.#attempt(operation);
+    });
+    this.#startWaiting();
+  }
+
+  /** Rejects all further requests. Pending ones continue. */
+  refuseNew(options: ErrorOptions): void {
+    this.#stopped = options;
+  }
+
+  /** Rejects all pending and further requests. */
+  close(options: ErrorOptions): void {
+    this.#stopped = options;
+    this.#waiting.clear();
+    this.#operations.forEach((operation) => this.#abandon(operation, "stopped", options));
+    this.#cancelTimer?.();
+  }
+
+  #add(
+    request: Operation["request"],
+    resolve: Operation["resolve"],
+    reject: Operation["reject"],
+    timeoutMs: number,
+    signal?: Signal,
+  ): void {
+    const operation: Operation = {
+      request,
+      resolve,
+      reject,
+      startedMs: this.#parts.host.loop.nowMs(),
+      timeoutMs,
+      signal,
+      link: null,
+      call: null,
+      term: 0,
+      slot: null,
+      isAdmitted: false,
+      state: new CallState(CALL_KINDS[request.kind]),
+      lastError: null,
+    };
+    if (signal !== undefined) this.#listen(signal, operation);
+    operation.link = this.#operations.add(operation);
+    const { loop, retryMs } = this.#parts.host;
+    this.#cancelTimer ??= loop.every(retryMs, () => this.#onTimer());
+    // Only proposals keep their order, so that a read does not wait for a session.
+    const mustQueue = request.kind === "proposal" && this.#waiting.size > 0;
+    if (mustQueue || !this.#tryStart(operation)) this.#waiting.add(operation);
+  }
+
+  #listen(signal: Signal, operation: Operation): void {
+    const known = this.#signals.get(signal);
+    if (known !== undefined) return void known.operations.add(operation);
+    const operations = new Set([operation]);
+    const onAbort = (): void => {
+      for (const each of operations) this.#abandon(each, "aborted", { cause: signal.reason });
+    };
+    signal.addEventListener("abort", onAbort);
+    this.#signals.set(signal, { operations, onAbort });
+  }
+
+  #onTimer(): void {
+    const nowMs = this.#parts.host.loop.nowMs();
+    const isAnyWaiting = this.#waiting.size + this.#pausing.size > 0;
+    const exclusion = isAnyWaiting ? exclusionErrorOf(this.#node) : null;
+    this.#operations.forEach((operation) => {
+      if (nowMs - operation.startedMs >= operation.timeoutMs) this.#expire(operation);
+      else if (exclusion !== null && operation.call === null) this.#fail(operation, exclusion);
+    });
+    const due = Array.from(this.#pausing);
+    this.#pausing.clear();
+    for (const operation of due) if (!this.#tryStart(operation)) this.#pausing.add(operation);
+    this.#startWaiting();
+    if (this.#operations.size > 0) return;
+    this.#cancelTimer?.();
+    this.#cancelTimer = null;
+  }
+
+  #startWaiting(): void {
+    // Guard against re-entry: a handler may respond synchronously, which calls this method again.
+    if (this.#isStarting) return;
+    this.#isStarting = true;
+    for (const operation of this.#waiting) {
+      if (!this.#tryStart(operation)) break;
+      this.#waiting.delete(operation);
+    }
+    this.#isStarting = false;
+  }
+
+  /** Returns false if the operation has to wait for a leader, a session or earlier proposals. */
+  #tryStart(operation: Operation): boolean {
+    const { kind } = operation.request;
+    const { leaderId, role } = this.#node.basicStatus();
+    if (kind !== "local" && leaderId === null) return false;
+    if (kind === "proposal" && operation.slot === null) {
+      if (!this.#admit(operation)) return false;
+      // Observers see only the requests that pass through a handler.
+      if (role === "leader" && !this.#parts.host.observing()) {
+        this.#proposeDirectly(operation);
+        return true;
+      }
+      operation.slot = this.#sessions.take();
+      if (operation.slot === null) {
+        this.#openSession();
+        return false;
+      }
+      operation.state.kind = "session";
+    }
+    this.#attempt(operation);
+    return true;
+  }
+
+  get #isFull(): boolean {
+    return (
+      this.#admittedCount >= PROPOSALS_IN_FLIGHT_MAX || this.#admittedBytes >= this.#parts.bytesMax
+    );
+  }
+
+  #admit(operation: Operation): boolean {
+    if (operation.isAdmitted) return true;
+    if (this.#isFull) return false;
+    operation.isAdmitted = true;
+    this.#admittedCount += 1;
+    this.#admittedBytes += commandOf(operation).length;
+    return true;
+  }
+
+  #openSession(): void {
+    if (this.#isOpeningSession || this.#sessions.isFull) return;
+    this.#isOpeningSession = true;
+    const method = SessionService.method.openSession;
+    const onOpened = ({ session }: { session: bigint }): void => {
+      this.#isOpeningSession = false;
+      this.#sessions.add(Number(session));
+      this.#startWaiting();
+    };
+    // A timeout while opening the session is ignored, because each proposal has its own timeout.
+    const onError = (error: RaftError): void => {
+      this.#isOpeningSession = false;
+      if (error.code !== "overloaded" && error.code !== "refused") return;
+      for (const operation of [...this.#pausing, ...this.#waiting]) {
+        if (operation.request.kind !== "proposal" || operation.slot !== null) continue;
+        this.#end(operation);
+        operation.reject(error);
+      }
+    };
+    // Repeating this request is harmless: an unused session is eventually evicted.
+    const request = { kind: "read", action: "propose", method, message: {} } as const;
+    this.#add(request, onOpened, onError, this.#parts.timeoutMs);
+  }
+
+  #attempt(operation: Operation): void {
+    const { request, slot } = operation;
+    operation.term = this.#node.basicStatus().term;
+    const { method } = request;
+    const headers = slot === null ? (request.headers ?? NO_HEADERS) : headersOf(slot);
+    const call = new LocalCall(create(method.input, request.message), headers);
+    operation.call = call;
+    this.#parts.methods.get(pathOf(method))!.handle(call, (error, response) => {
+      if (operation.call !== call) return;
+      operation.call = null;
+      call.end();
+      if (error !== null) return this.#onError(operation, error);
+      const bytes = encodeMessage(method.output, response as never);
+      this.#succeed(operation, fromBinary(method.output, bytes));
+    });
+  }
+
+  /**
+   * Fast path: the leader proposes without a call or an encoded response. It needs no session, because
+   * its own log tells it whether the entry was applied.
+   */
+  #proposeDirectly(operation: Operation): void {
+    const attempt: RequestAttempt = { isInFlight: true, end: ignore };
+    operation.call = attempt;
+    this.#parts.coordinator!.propose(loggedCommand(commandOf(operation), null), (outcome) => {
+      if (operation.call !== attempt) return;
+      operation.call = null;
+      const error = errorOfOutcome(outcome);
+      const seconds = (this.#parts.host.loop.nowMs() - operation.startedMs) / 1000;
+      const code = error === null ? "OK" : statusName(error.code);
+      this.#parts.host.requestEnded?.("Propose", code, seconds, LOCAL_WRITE);
+      if (error === null) this.#succeed(operation, outcome);
+      else this.#onError(operation, error);
+    });
+  }
+
+  #succeed(operation: Operation, response: object): void {
+    this.#end(operation);
+    operation.resolve(response as never);
+    if (this.#waiting.size > 0) this.#startWaiting();
+  }
+
+  #onError(operation: Operation, error: RpcError): void {
+    const { state, slot } = operation;
+    if (slot !== null && reasonOf(error) === "session-not-open") this.#sessions.remove(slot);
+    const next = state.record({ outcome: outcomeOf(error) ?? "failed", cause: causeOf(error) });
+    if (next === "give-up") return this.#fail(operation, error);
+    if (next === "retry") operation.lastError = error;
+    else {
+      this.#sessions.release(slot!);
+      operation.slot = null;
+      state.kind = "write";
+    }
+    this.#pausing.add(operation);
+  }
+
+  /** Ends the current attempt without waiting for its response. */
+  #withdraw(operation: Operation): void {
+    const { call, state } = operation;
+    operation.call = null;
+    if (call?.isInFlight === true) state.record({ outcome: "unknown", cause: "temporary" });
+    call?.end();
+  }
+
+  #expire(operation: Operation): void {
+    this.#withdraw(operation);
+    const { lastError, state } = operation;
+    if (state.outcome === "unknown") this.#abandon(operation, "timeout");
+    else if (lastError !== null && !isAboutLeader(lastError)) this.#fail(operation, lastError);
+    else this.#abandon(operation, this.#isQueued(operation) ? "overloaded" : "no-leader");
+  }
+
+  /** Returns true if a proposal waits only because too many earlier proposals are in flight. */
+  #isQueued({ request, isAdmitted }: Operation): boolean {
+    const hasLeader = this.#node.basicStatus().leaderId !== null;
+    return request.kind === "proposal" && !isAdmitted && this.#isFull && hasLeader;
+  }
+
+  #abandon(operation: Operation, code: keyof typeof REASONS, options?: ErrorOptions): void {
+    this.#withdraw(operation);
+    this.#end(operation);
+    const { request, state } = operation;
+    operation.reject(
+      createRequestError(request.action, code, state.outcome === "unknown", options),
+    );
+  }
+
+  #fail(operation: Operation, error: RpcError): void {
+    this.#end(operation);
+    const { request, state } = operation;
+    const message = `cannot ${request.action}: ${withoutEtcdPrefix(requestEndOf(error).detail)}`;
+    const code = codeOf(error, request.method);
+    operation.reject(new RaftError(code, state.outcome, message));
+  }
+
+  #end(operation: Operation): void {
+    const { slot, signal } = operation;
+    this.#operations.remove(operation.link!);
+    this.#waiting.delete(operation);
+    this.#pausing.delete(operation);
+    if (slot !== null) this.#sessions.release(slot);
+    if (operation.isAdmitted) {
+      this.#admittedCount -= 1;
+      this.#admittedBytes -= commandOf(operation).length;
+    }
+    if (signal === undefined) return;
+    const { operations, onAbort } = this.#signals.get(signal)!;
+    operations.delete(operation);
+    if (operations.size > 0) return;
+    this.#signals.delete(signal);
+    signal.removeEventListener("abort", onAbort);
+  }
+}
+
+function commandOf({ request }: Operation): Uint8Array {
+  return (request.message as { command: Uint8Array }).command;
+}
+
+function ignore(): void {}
+
+/** Returns the error that the Propose handler would send, or null if the command was applied. */
+function errorOfOutcome(outcome: ProposalOutcome<unknown>): RpcError | null {
+  switch (outcome.kind) {
+    case "applied":
+      return null;
+    case "refused":
+      return failureOf(outcome.reason);
+    case "superseded":
+      return failureOf("leader-changed");
+    case "unknown":
+      return indeterminateErrorOf("leader-failed");
+  }
+}
+
+function headersOf({ session, sequence, answeredThrough }: SessionSlot): HeaderMap {
+  return {
+    [SESSION_HEADER]: String(session),
+    [SEQUENCE_HEADER]: String(sequence),
+    [ANSWERED_HEADER]: String(answeredThrough),
+  };
+}
+
+function causeOf(error: RpcError): FailureCause {
+  const { code, details } = error;
+  const reason = reasonOf(error);
+  if (reason === "session-not-open" || details === ERROR_MESSAGES.answerForgotten)
+    return "session-lost";
+  if (code === Status.UNAVAILABLE) return reason === "removed" ? "permanent" : "temporary";
+  return details === ERROR_MESSAGES.tooManyRequests || details === LEARNER_NOT_READY_MESSAGE
+    ? "temporary"
+    : "permanent";
+}
+
+function isAboutLeader({ details }: RpcError): boolean {
+  const texts: string[] = [
+    ERROR_MESSAGES.noLeader,
+    ERROR_MESSAGES.notLeader,
+    ERROR_MESSAGES.leaderChanged,
+    ERROR_MESSAGES.timedOut,
+  ];
+  return texts.includes(details);
+}
+
+function codeOf(error: RpcError, method: DescMethodUnary): RaftErrorCode {
+  if (error.code === Status.RESOURCE_EXHAUSTED) return "overloaded";
+  if (error.code === Status.DATA_LOSS) return "diverged";
+  if (error.code !== Status.INVALID_ARGUMENT) {
+    return outcomeOf(error) === "unknown" ? "timeout" : "refused";
+  }
+  return method === StateMachineService.method.query ? "rejected" : "invalid";
+}
+
+const REASONS = {
+  "no-leader": "no leader was reachable in time; check that a majority of the nodes is running",
+  timeout: "no response arrived in time",
+  aborted: "the signal was aborted",
+  overloaded: "earlier proposals did not complete in time; propose fewer at once",
+  stopped: "the node has stopped",
+} as const;
+
+export function createRequestError(
+  action: string,
+  code: keyof typeof REASONS,
+  isDoubtful: boolean,
+  options?: ErrorOptions,
+): RaftError {
+  const warning = isDoubtful ? "; the request may still take effect" : "";
+  const message = `cannot ${action}: ${REASONS[code]}${warning}`;
+  return new RaftError(code, isDoubtful ? "unknown" : "failed", message, options);
+}
+
+/**
+ * Validates a request's options. Call this before the request can take effect.
+ *
+ * @throws RaftError if the options are invalid
+ */
+export function checkRequestOptions(action: string, options: unknown): void {
+  const problem = problemOf(options);
+  if (problem !== null) throw new RaftError("invalid", "failed", `cannot ${action}: ${problem}`);
+}
+
+function problemOf(options: unknown): string | null {
+  if (typeof options !== "object" || options === null) {
+    return `expected options such as { timeoutMs: 5000 }, got ${formatValue(options)}`;
+  }
+  const { signal, timeoutMs } = options as RequestOptions;
+  if (timeoutMs !== undefined && !(typeof timeoutMs === "number" && timeoutMs > 0)) {
+    return `expected timeoutMs to be a number above 0, got ${formatValue(timeoutMs)}`;
+  }
+  // `instanceof` would refuse a signal from a test runner's realm.
+  if (signal !== undefined && typeof signal?.addEventListener !== "function") {
+    return `expected signal to be an AbortSignal, got ${formatValue(signal)}`;
+  }
+  return null;
+}

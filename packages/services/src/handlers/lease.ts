@@ -1,0 +1,312 @@
+/**
+ * Implements etcdserverpb.Lease. Grants and revocations go through the log. Only the leader tracks
+ * the remaining TTLs, so other nodes forward renewals and TTL queries to it.
+ */
+import { create, type DescMessage, type DescMethodUnary } from "@bufbuild/protobuf";
+import type { MessageInitShape, MessageShape } from "@bufbuild/protobuf";
+import { Status, amendRequest } from "@raftarium/protocol/rpc";
+import type {
+  Chunks,
+  ServiceHandlers,
+  RpcError,
+  BidiStreamCall,
+  Call,
+} from "@raftarium/protocol/rpc";
+import {
+  Lessor,
+  type Command,
+  type GuardedRequest,
+  encodeCommand,
+  sortNames,
+  validate,
+  type KvResult,
+} from "@raftarium/kv";
+import type { NodeId, RequestDescription, Steps } from "@raftarium/node";
+import { Lease, LeaseKeepAliveRequestSchema } from "@raftarium/protocol/etcd";
+import type { LeaseKeepAliveRequest } from "@raftarium/protocol/etcd";
+import { headerToWire } from "@raftarium/protocol/kv";
+import { RenewalService } from "@raftarium/protocol/machine";
+import { fromBinaryString } from "@raftarium/bytes";
+import { clientOf } from "../rpc/client-info.ts";
+import { failed, kvFailure } from "../base/errors.ts";
+import type { HostedKv, ServiceHost } from "../rpc/host.ts";
+import { InnerCall } from "../rpc/inner-call.ts";
+import { encodeListResponse } from "../rpc/list-response.ts";
+import type { ReadPath } from "../rpc/reads.ts";
+import { setHeaderMemberId, type RpcTracker } from "../rpc/request.ts";
+import type { ResponseHeaders } from "../rpc/response-headers.ts";
+import type { AdmissionResult, WriteOperation, WritePath } from "../rpc/writes.ts";
+import type { StorageQuota } from "./quota.ts";
+
+/** The minimum TTL in seconds, as in etcd. A shorter lease would not survive a leader change. */
+const TTL_SECONDS_MIN = 2;
+/** The node stops reading a keep-alive stream while this many of its renewals await a response. */
+export const OPEN_RENEWALS_MAX = 512;
+const describeList = (): string => "list the leases";
+
+export interface LeaseServiceParts {
+  readonly hosted: HostedKv;
+  readonly host: ServiceHost;
+  readonly headers: ResponseHeaders;
+  readonly requests: Pick<RpcTracker, "authenticator">;
+  readonly reads: ReadPath;
+  readonly writes: WritePath;
+  readonly quota: StorageQuota;
+}
+
+export class LeaseService {
+  readonly handlers: ServiceHandlers<typeof Lease>;
+  readonly renewals: ServiceHandlers<typeof RenewalService>;
+  readonly #parts: LeaseServiceParts;
+  readonly lessor: Lessor;
+  readonly #stopExpiring: () => void;
+
+  constructor(parts: LeaseServiceParts) {
+    this.#parts = parts;
+    const { machine } = parts.hosted;
+    this.lessor = new (parts.host.substitutes?.Lessor ?? Lessor)(() => machine.leases());
+    this.#stopExpiring = parts.host.onTimeAdvance(() => this.#expireLeases());
+    const { writes, reads } = parts;
+    const { method } = Lease;
+    const timeToLive = this.#leaderOnly(
+      method.leaseTimeToLive,
+      "get the TTL of",
+      ({ ID, keys }) => (keys ? { kind: "lease-keys", id: ID } : { kind: "user" }),
+      (request, _call, contactedId) => this.#timeToLive(request.ID, request.keys, contactedId),
+    );
+    const renew = this.#leaderOnly(
+      RenewalService.method.renew,
+      "renew",
+      // Renewing a lease needs the same permission as revoking it.
+      ({ ID }) => ({ kind: "lease-revoke", id: ID }),
+      ({ ID }, call) => {
+        this.lessor.heldBy(ID, clientOf(call));
+        return { header: this.#header(), ID, TTL: BigInt(this.lessor.renew(ID)) };
+      },
+    );
+    this.handlers = {
+      leaseGrant: (call, done) => {
+        // Store the generated id in the request, so that if the request is forwarded, the leader
+        // grants the same id.
+        if (call.request.ID === 0n) amendRequest(call.request, { ID: newId(parts.host) });
+        const { ID: id, TTL } = call.request;
+        const ttl = Math.max(TTL_SECONDS_MIN, Number(TTL));
+        const command = { kind: "lease-grant", id, ttl } as const;
+        const refused = validate(command);
+        if (refused !== null) return done(kvFailure(refused));
+        const grant = this.#change(method.leaseGrant, command, (header) => {
+          this.lessor.heldBy(id, clientOf(call));
+          return { header, ID: id, TTL: BigInt(ttl) };
+        });
+        const admit = (): AdmissionResult =>
+          checkLeaseSupport(parts.hosted, parts.host) ??
+          (id < 0n ? checkNegativeIdSupport(parts.hosted, parts.host) : null) ??
+          parts.quota.admit(machine.costOf(command), call);
+        writes.write({ ...grant, admit }, call, done);
+      },
+      leaseRevoke: (call, done) => {
+        const command = { kind: "lease-revoke", id: call.request.ID } as const;
+        const revoke = this.#change(method.leaseRevoke, command, (header) => ({ header }));
+        writes.write(revoke, call, done);
+      },
+      leaseTimeToLive: (call, done) =>
+        writes.write({ ...timeToLive(call), mayHaveLargeResponse: call.request.keys }, call, done),
+      leaseLeases: (call, done) => {
+        const execute = () =>
+          encodeListResponse(
+            method.leaseLeases.output,
+            { header: this.#header() },
+            [...machine.leases().all()],
+            (leases) => ({ leases: leases.map(({ id }) => ({ ID: id })) }),
+          );
+        reads.read(
+          {
+            method: method.leaseLeases,
+            permission: { kind: "leases" },
+            serializable: false,
+            describe: describeList,
+            execute,
+          },
+          call,
+          done,
+        );
+      },
+      leaseKeepAlive: (call) => this.#keepAlive(call),
+    };
+    this.renewals = {
+      renew: (call, done) => writes.write(renew(call), call, done),
+    };
+  }
+
+  close(): void {
+    this.#stopExpiring();
+  }
+
+  #header(): ReturnType<typeof headerToWire> {
+    const { hosted, headers } = this.#parts;
+    return headerToWire(hosted.machine.stats().revision, headers.now());
+  }
+
+  #expireLeases(): void {
+    const { host, hosted } = this.#parts;
+    const { node, machine } = hosted;
+    this.lessor.keepTime(host.clusterMs(), {
+      basicStatus: () => node.basicStatus(),
+      propose: (command, done) => node.propose(machine.withPrincipal("cluster", command), done),
+    });
+  }
+
+  #change<O extends DescMessage>(
+    method: DescMethodUnary<DescMessage, O>,
+    command: Command,
+    toResponse: (header: ReturnType<typeof headerToWire>) => MessageInitShape<O>,
+  ): WriteOperation<O, KvResult> {
+    const { hosted, headers, host } = this.#parts;
+    return {
+      method,
+      kind: "command",
+      encode: () => encodeCommand(command),
+      describe: () => describeCommand(hosted, encodeCommand(command)),
+      admit: () => checkLeaseSupport(hosted, host),
+      toResponse: ({ result, term }, contactedId) =>
+        result.ok
+          ? toResponse(headerToWire(result.response.revision, headers.inTerm(term, contactedId)))
+          : kvFailure(result),
+    };
+  }
+
+  /**
+   * Defines a request that the leader serves without a log entry, after confirming its leadership.
+   */
+  #leaderOnly<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    verb: string,
+    permission: (request: MessageShape<I>) => GuardedRequest,
+    toResponse: (
+      request: MessageShape<I>,
+      call: Call,
+      contactedId: NodeId | null,
+    ) => MessageInitShape<O> | Steps<Chunks>,
+  ) {
+    const { authenticator } = this.#parts.requests;
+    return (call: Call<MessageShape<I>>): WriteOperation<O> => ({
+      method,
+      kind: "leader-read",
+      describe: () => ({
+        description: `${verb} lease ${leaseIdOf(call)}`,
+        intent: { writes: [], conditional: false, leaseId: leaseIdOf(call) },
+      }),
+      toResponse: (_applied, contactedId) => {
+        const refused = authenticator.authorize(call, permission(call.request));
+        if (refused !== null) return refused;
+        this.#expireLeases();
+        return toResponse(call.request, call, contactedId);
+      },
+    });
+  }
+
+  #timeToLive(id: bigint, withKeys: boolean, contactedId: NodeId | null) {
+    const remainingSeconds = this.lessor.left(id);
+    const lease = this.#parts.hosted.machine.leases().get(id);
+    if (remainingSeconds === null || lease === undefined)
+      return { header: this.#header(), ID: id, TTL: -1n };
+    const response = {
+      header: this.#header(),
+      ID: id,
+      TTL: BigInt(Math.floor(remainingSeconds)),
+      grantedTTL: BigInt(lease.ttl),
+    };
+    if (!withKeys) return response;
+    if (contactedId !== null) setHeaderMemberId(response, contactedId);
+    return withLeaseKeys(response, [...lease.keys]);
+  }
+
+  #keepAlive(call: BidiStreamCall<LeaseKeepAliveRequest>): void {
+    let openCount = 0;
+    let hasClientEnded = false;
+    const endIfDone = (): void => {
+      if (hasClientEnded && openCount === 0) call.end();
+    };
+    const onSent = (): void => {
+      openCount -= 1;
+      if (openCount === OPEN_RENEWALS_MAX / 2) this.#parts.host.loop.soon(() => call.resume());
+      endIfDone();
+    };
+    call.onRequest(({ ID }) => {
+      openCount += 1;
+      if (openCount >= OPEN_RENEWALS_MAX) call.pause();
+      const request = create(LeaseKeepAliveRequestSchema, { ID });
+      const inner = new InnerCall(request, call);
+      this.renewals.renew(inner, (error, response) => {
+        inner.end();
+        if (call.cancelled) return;
+        if (error === null) call.write(response as never, onSent);
+        else call.end(error);
+      });
+    });
+    call.onRequestsEnd(() => {
+      hasClientEnded = true;
+      endIfDone();
+    });
+  }
+}
+
+/**
+ * Returns an error if some cluster member is not known to run a version that supports leases,
+ * users, and transactions that put and delete the same key. An older member would apply such a
+ * command differently, so its state would diverge from that of the other members.
+ */
+export function checkLeaseSupport(
+  { machine }: HostedKv,
+  host: Pick<ServiceHost, "membersWithoutLeases">,
+): RpcError | null {
+  if (machine.leases().wereUsed || machine.users().wereUsed) return null;
+  const missing = host.membersWithoutLeases();
+  if (missing.length === 0) return null;
+  const nodes = missing.length === 1 ? `node ${missing[0]}` : `nodes ${missing.join(", ")}`;
+  const text =
+    "raftarium: the first lease, user or txn that puts a key it deletes needs every member to run this " +
+    `version, which is not confirmed for ${nodes}: start or upgrade each of these members, or remove it`;
+  return failed(Status.UNAVAILABLE, text);
+}
+
+/** Describes an encoded command of the key-value store for observers. */
+export function describeCommand(
+  { machine }: HostedKv,
+  command: Uint8Array,
+): Pick<RequestDescription, "description" | "intent"> {
+  const description = machine.describe(command);
+  const intent = machine.intent(command);
+  return intent === undefined ? { description } : { description, intent };
+}
+
+/** Older versions reject a negative id when they apply the grant, so their state would diverge. */
+function checkNegativeIdSupport({ machine }: HostedKv, host: ServiceHost): RpcError | null {
+  if (machine.leases().hadNegativeId) return null;
+  const unsupported = host.membersWithoutNegativeLeaseIds();
+  if (unsupported.length === 0) return null;
+  const nodes = unsupported.map((nodeId) => `node ${nodeId}`).join(", ");
+  const text =
+    "raftarium: the first lease with a negative id needs the support of every member, which is " +
+    `not confirmed for ${nodes}: start or upgrade each of these members, or use a positive id`;
+  return failed(Status.UNAVAILABLE, text);
+}
+
+function* withLeaseKeys(
+  response: MessageInitShape<typeof Lease.method.leaseTimeToLive.output>,
+  names: readonly string[],
+): Steps<Chunks> {
+  const { output } = Lease.method.leaseTimeToLive;
+  return yield* encodeListResponse(output, response, yield* sortNames(names), (slice) => ({
+    keys: slice.map(fromBinaryString),
+  }));
+}
+
+function leaseIdOf({ request }: Call): string {
+  return (request as { ID: bigint }).ID.toString(16);
+}
+
+function newId({ crypto }: ServiceHost): bigint {
+  const bits = crypto.randomBytes(8).reduce((high, byte) => (high << 8n) | BigInt(byte), 0n);
+  return BigInt.asUintN(63, bits) || 1n;
+}

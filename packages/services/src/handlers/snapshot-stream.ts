@@ -1,0 +1,128 @@
+/**
+ * Implements etcdserverpb.Maintenance.Snapshot, which streams a backup at the pace at which the
+ * client reads.
+ */
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { Status, type ServerStreamCall, type RpcError } from "@raftarium/protocol/rpc";
+import type { SnapshotRequest, SnapshotResponseSchema } from "@raftarium/protocol/etcd";
+import { headerToWire } from "@raftarium/protocol/kv";
+import { failed } from "../base/errors.ts";
+import { divergenceText } from "../replica/reports.ts";
+import type { HostedStateMachine, ServiceHost } from "../rpc/host.ts";
+import type { ResponseHeaders } from "../rpc/response-headers.ts";
+import { API_VERSION } from "../base/api-version.ts";
+import type { Cancel } from "../base/event-loop.ts";
+
+type SnapshotCall = ServerStreamCall<
+  SnapshotRequest,
+  MessageInitShape<typeof SnapshotResponseSchema>
+>;
+
+/**
+ * An open snapshot pins data in the store, so the stream is aborted if the client stops reading for
+ * this long.
+ */
+const IDLE_TIMEOUT_MS = 60_000;
+/** The limit on concurrent snapshots, each of which buffers chunks of several megabytes. */
+export const SNAPSHOT_STREAMS_MAX = 4;
+
+export interface SnapshotSource {
+  readonly host: ServiceHost;
+  readonly hosted: HostedStateMachine;
+  readonly headers: ResponseHeaders;
+}
+
+/** Returns the handler of the method. Calls beyond `SNAPSHOT_STREAMS_MAX` wait in the order of arrival. */
+export function snapshotHandler(source: SnapshotSource): (call: SnapshotCall) => void {
+  const active = new Set<SnapshotCall>();
+  const waiting = new Set<SnapshotCall>();
+  const startWaiting = (): void => {
+    for (const call of waiting) {
+      if (active.size >= SNAPSHOT_STREAMS_MAX) return;
+      waiting.delete(call);
+      active.add(call);
+      whenCurrent(source.hosted, (refusal) => {
+        if (call.cancelled) return;
+        if (refusal === null) return send(call, source, () => finish(call));
+        call.end(refusal);
+        finish(call);
+      });
+    }
+  };
+  const finish = (call: SnapshotCall): void => {
+    waiting.delete(call);
+    if (active.delete(call)) startWaiting();
+  };
+  return (call) => {
+    if (call.cancelled) return;
+    waiting.add(call);
+    call.onClose(() => finish(call));
+    startWaiting();
+  };
+}
+
+/**
+ * Calls `done` when the node has the cluster's data, or with the reason why it lacks them. A backup
+ * needs no quorum, so without a leader the node serves all that it knows to be committed.
+ */
+function whenCurrent(hosted: HostedStateMachine, done: (refusal: RpcError | null) => void): void {
+  const { node } = hosted;
+  const hasAllItKnows = (): boolean => {
+    const { id, leaderId, appliedIndex, commitIndex } = node.basicStatus();
+    return (leaderId ?? id) === id && appliedIndex >= Math.max(1, commitIndex);
+  };
+  const check = (hasRead: boolean): void => {
+    const { id, appliedIndex } = node.basicStatus();
+    if (hosted.kind === "custom") {
+      if (hasRead) hosted.replica.checkStartIndex(appliedIndex);
+      const { isQuarantined, divergedIndex } = hosted.replica.verifier;
+      if (isQuarantined) return done(failed(Status.DATA_LOSS, divergenceText(id, divergedIndex!)));
+    }
+    if (hasRead || hasAllItKnows()) return done(null);
+    const text =
+      `cannot take a backup: expected node ${id} to have the cluster's data, found that it has ` +
+      "not caught up; try again, or use another endpoint";
+    done(failed(Status.UNAVAILABLE, text));
+  };
+  if (node.basicStatus().leaderId === null || hasAllItKnows()) node.atRest(() => check(false));
+  else node.read(({ kind }) => node.atRest(() => check(kind === "ready")));
+}
+
+function send(
+  call: SnapshotCall,
+  { host, hosted, headers }: SnapshotSource,
+  onDone: () => void,
+): void {
+  const { machine } = hosted;
+  const revision = hosted.kind === "kv" ? hosted.machine.stats().revision : 0;
+  const header = headerToWire(revision, headers.now());
+  let leftBytes = machine.snapshotBytes?.() ?? 0;
+  const chunks = host.backup();
+  let cancelTimeout: Cancel | undefined;
+  const next = (): void => {
+    cancelTimeout?.();
+    if (call.cancelled) return;
+    const { value: chunk } = chunks.next();
+    if (chunk === undefined) return call.end();
+    const { bytes: blob, isLast } = chunk;
+    leftBytes = Math.max(1, leftBytes - blob.length);
+    cancelTimeout = host.loop.after(IDLE_TIMEOUT_MS, () => {
+      const text =
+        "raftarium: the snapshot was aborted, because the client has not read from it for a minute";
+      call.end(failed(Status.DEADLINE_EXCEEDED, text));
+      // Release the snapshot now: the call closes only if the client reads again, which it may
+      // never do.
+      release();
+    });
+    // Yield to the event loop between chunks.
+    const remainingBytes = BigInt(isLast ? 0 : leftBytes);
+    call.write({ header, remainingBytes, blob, version: API_VERSION }, () => host.loop.soon(next));
+  };
+  const release = (): void => {
+    cancelTimeout?.();
+    chunks.return(undefined);
+    onDone();
+  };
+  call.onClose(release);
+  next();
+}

@@ -1,0 +1,92 @@
+/**
+ * Implements raftarium.machine.v1.StateMachineService: opaque commands and queries for a custom
+ * state machine.
+ */
+import { Status, toRpcError, type ServiceHandlers, type RpcError } from "@raftarium/protocol/rpc";
+import type { Steps } from "@raftarium/node";
+import { decodeValue, formatValue } from "@raftarium/node/machine";
+import { StateMachineService } from "@raftarium/protocol/machine";
+import { decodedText } from "@raftarium/bytes";
+import { failed } from "../base/errors.ts";
+import { divergenceText } from "../replica/reports.ts";
+import type { HostedCustom } from "../rpc/host.ts";
+import type { ReadPath } from "../rpc/reads.ts";
+import type { WriteOperation, WritePath } from "../rpc/writes.ts";
+
+type Propose = typeof StateMachineService.method.propose;
+
+/** Larger queries are not decoded, which bounds the cost of describing one. */
+const DESCRIBED_BYTES_MAX = 4096;
+
+/** Returns the text of a query for observers, such as `query {id: 7}`. */
+export function describeQuery(question: Uint8Array, isDefined: boolean): string {
+  if (question.length === 0) return "query";
+  const bySize = `query of ${question.length} bytes`;
+  if (question.length > DESCRIBED_BYTES_MAX) return bySize;
+  try {
+    return `query ${formatValue(isDefined ? decodeValue(question) : decodedText(question))}`;
+  } catch {
+    return bySize;
+  }
+}
+
+export function stateMachineService(
+  { machine, isDefined, commandBytesMax, replica, node }: HostedCustom,
+  reads: ReadPath,
+  writes: WritePath,
+): ServiceHandlers<typeof StateMachineService> {
+  const proposal = (command: Uint8Array): WriteOperation<Propose["output"], Uint8Array> => ({
+    method: StateMachineService.method.propose,
+    kind: "command",
+    encode: () => command,
+    describe: () => ({ description: machine.describe(command) }),
+    mayHaveLargeResponse: true,
+    toResponse: ({ result, index, term }) => ({
+      result,
+      index: BigInt(index),
+      term: BigInt(term),
+      isConfirmed: replica.verifier.isConfirmed(index),
+    }),
+  });
+  return {
+    propose(call, done) {
+      const { command } = call.request;
+      if (command.length > commandBytesMax) {
+        const text = `cannot propose: expected at most ${commandBytesMax} bytes, got ${command.length}`;
+        done(failed(Status.INVALID_ARGUMENT, text));
+        return;
+      }
+      writes.write(proposal(command), call, done);
+    },
+    query(call, done) {
+      const { question, serializable } = call.request;
+      const describe = (): string => describeQuery(question, isDefined);
+      const execute = function* (): Steps<{ answer: Uint8Array } | RpcError> {
+        if (!serializable) replica.checkStartIndex(node.basicStatus().appliedIndex);
+        if (replica.verifier.isQuarantined) {
+          const text = divergenceText(node.basicStatus().id, replica.verifier.divergedIndex!);
+          return failed(Status.DATA_LOSS, text);
+        }
+        try {
+          const steps = machine.queryInSteps?.(question) ?? null;
+          return { answer: steps === null ? machine.query(question) : yield* steps };
+        } catch (error) {
+          // A state machine that throws on a client's query must not crash the node.
+          const text = `the state machine rejected the query: ${toRpcError(error).details}`;
+          return failed(Status.INVALID_ARGUMENT, text);
+        }
+      };
+      reads.read(
+        {
+          method: StateMachineService.method.query,
+          permission: { kind: "root" },
+          serializable,
+          describe,
+          execute,
+        },
+        call,
+        done,
+      );
+    },
+  };
+}

@@ -1,0 +1,291 @@
+/**
+ * Runs the wait queues behind locks and elections, by making KV calls and watches on behalf of
+ * waiting clients.
+ */
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { Status, type ServiceHandlers, type RpcError, type Call } from "@raftarium/protocol/rpc";
+import type * as Kv from "@raftarium/kv";
+import {
+  FifoSet,
+  abandonEntry,
+  dequeue,
+  queueRange,
+  enqueue,
+  waitUntilFirst,
+  type KvResponse,
+  type QueueProcedure,
+  type QueueWait,
+  type QueueTxn,
+  type QueueEntry,
+  type RangeRequest,
+  type Watch,
+  type Watches,
+  COMPARE_RESULTS,
+  SORT_ORDERS,
+  SORT_TARGETS,
+  type DeleteRangeRequest,
+  type PutRequest,
+} from "@raftarium/kv";
+import {
+  KV,
+  Lease,
+  Compare_CompareTarget as Target,
+  type Compare_CompareResult as Result,
+  type RangeRequest_SortOrder as Order,
+  type RangeRequest_SortTarget as Sort,
+  type RangeResponse,
+  type TxnResponse,
+} from "@raftarium/protocol/etcd";
+import type { ResponseHeader } from "@raftarium/protocol/etcd";
+import { failed, failureOf } from "../base/errors.ts";
+import { callInternally, type OuterCall } from "../rpc/inner-call.ts";
+import { sleep, spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
+import type { ServiceHost } from "../rpc/host.ts";
+
+/** The TTL in seconds of the lease that is granted for a request without one. */
+const DEFAULT_LEASE_TTL = 60n;
+/** The delay before a read of the queue is retried. */
+const RETRY_DELAY_MS = 100;
+/**
+ * The maximum number of waiting calls that continue in one turn of the event loop. One write can
+ * wake thousands, and each then reads its queue.
+ */
+const WAKE_UPS_PER_TURN_MAX = 32;
+
+export interface QueueEntryWithHeader extends QueueEntry {
+  readonly header: ResponseHeader | undefined;
+}
+
+interface ProcedureResult<Result> {
+  readonly result: Result;
+  /** The header of the last response. */
+  readonly header: ResponseHeader | undefined;
+}
+
+export class WaitQueues {
+  readonly #kv: ServiceHandlers<typeof KV>;
+  readonly #leases: ServiceHandlers<typeof Lease>;
+  readonly #host: ServiceHost;
+  readonly #watches: Watches;
+  /** The wake-up function of each waiting call. */
+  readonly #waiting = new Set<() => void>();
+  /** The calls that have seen a change and wait for their turn to continue. */
+  readonly #woken = new FifoSet<() => void>();
+  #isWaking = false;
+  #isClosed = false;
+
+  constructor(
+    kv: ServiceHandlers<typeof KV>,
+    leases: ServiceHandlers<typeof Lease>,
+    watches: Watches,
+    host: ServiceHost,
+  ) {
+    this.#host = host;
+    this.#kv = kv;
+    this.#leases = leases;
+    this.#watches = watches;
+  }
+
+  /**
+   * Fails all waiting calls, so that their clients retry at another node. Their queue entries last
+   * as long as their leases.
+   */
+  close(): void {
+    this.#isClosed = true;
+    for (const wake of this.#waiting) wake();
+  }
+
+  /**
+   * Adds the caller to the wait queue of a lock or election, and returns once the caller is first.
+   */
+  *join(
+    name: Uint8Array,
+    givenLease: bigint,
+    value: Uint8Array,
+    call: Call,
+  ): Coroutine<QueueEntryWithHeader> {
+    const lease = givenLease === 0n ? yield* this.#grant(call) : givenLease;
+    const { result: entry } = yield* this.#run(enqueue(name, lease, value), call);
+    const { waitForTurn = waitUntilFirst, abandonEntry: abandon = abandonEntry } =
+      this.#host.substitutes ?? {};
+    const wasThere = !call.cancelled;
+    try {
+      const { result: isFirst, header } = yield* this.#run(waitForTurn(name, entry), call);
+      if (!isFirst) throw failed(Status.UNKNOWN, "mutex: session is expired");
+      return { ...entry, header };
+    } catch (error) {
+      const cleanup = call.cancelled ? abandon(entry, wasThere) : null;
+      if (cleanup !== null) spawn(this.#txnIgnoringCancellation(call, cleanup), ignore, ignore);
+      throw error;
+    }
+  }
+
+  *#run<Result>(procedure: QueueProcedure<Result>, call: Call): Coroutine<ProcedureResult<Result>> {
+    let response: KvResponse | undefined;
+    let header: ResponseHeader | undefined;
+    for (;;) {
+      const step = procedure.next(response);
+      if (step.done === true) return { result: step.value, header };
+      const request = step.value;
+      if (request.kind === "change") {
+        yield* this.waitForChange(request, call);
+        response = undefined;
+      } else if (request.kind === "range") {
+        const found = yield* this.#read(request, call);
+        ({ header } = found);
+        response = fromRangeResponse(found);
+      } else {
+        const done = yield* this.txn(request, call);
+        ({ header } = done);
+        response = fromTxnResponse(done);
+      }
+    }
+  }
+
+  /** Deletes a queue entry, unless its key has been recreated since. */
+  leave(entry: Omit<QueueEntry, "lease">, call: Call) {
+    return this.#txnIgnoringCancellation(call, dequeue(entry));
+  }
+
+  /** Runs a txn as the caller, even if the call has been canceled. */
+  #txnIgnoringCancellation({ caller }: Call, txn: QueueTxn) {
+    return this.txn(txn, { caller, cancelled: false });
+  }
+
+  /** Reads the first entry in the wait queue of a lock or election. */
+  first(name: Uint8Array, call: Call): Coroutine<RangeResponse> {
+    const order = { sortOrder: "ascend", sortTarget: "create", limit: 1 } as const;
+    return this.#read({ kind: "range", ...queueRange(name), ...order }, call);
+  }
+
+  txn(txn: QueueTxn, call: OuterCall) {
+    return callInternally(KV.method.txn, this.#kv.txn, toTxnRequest(txn), call);
+  }
+
+  *waitForChange({ watched, fromRevision }: Omit<QueueWait, "kind">, call: Call): Coroutine {
+    this.assertActive(call);
+    let watches: readonly Watch[] = [];
+    let wake = ignore;
+    let stopListening = ignore;
+    yield* waitFor((resolve) => {
+      wake = resolve;
+      this.#waiting.add(wake);
+      stopListening = call.onClose(wake);
+      const add = (): void => this.#wakeInTurn(wake);
+      const listener = { isFull: false, add, flush: ignore, compacted: add, synced: ignore };
+      watches = watched.map((request) =>
+        this.#watches.open({ ...request, startRevision: fromRevision }, listener),
+      );
+    });
+    for (const watch of watches) watch.close();
+    stopListening();
+    this.#waiting.delete(wake);
+    this.#woken.delete(wake);
+    this.assertActive(call);
+  }
+
+  #wakeInTurn(wake: () => void): void {
+    this.#woken.add(wake);
+    if (this.#isWaking) return;
+    this.#isWaking = true;
+    this.#host.loop.soon(() => this.#wakeSome());
+  }
+
+  #wakeSome(): void {
+    this.#isWaking = this.#woken.size > 0;
+    if (!this.#isWaking) return;
+    for (let count = 0; count < WAKE_UPS_PER_TURN_MAX; count += 1) this.#woken.shift()?.();
+    this.#host.loop.soon(() => this.#wakeSome());
+  }
+
+  /** @throws RpcError if the call was canceled or the node is stopping */
+  assertActive(call: Call): void {
+    if (call.cancelled) throw failed(Status.CANCELLED, "context canceled");
+    if (this.#isClosed) throw failureOf("stopped");
+  }
+
+  /**
+   * Performs a read, retrying until there is a leader. Retrying a read is safe, and failing would
+   * be costly because the caller may have waited in the queue for a long time.
+   */
+  *#read(range: RangeRequest, call: Call): Coroutine<RangeResponse> {
+    for (;;) {
+      this.assertActive(call);
+      try {
+        return yield* callInternally(KV.method.range, this.#kv.range, toRangeRequest(range), call);
+      } catch (error) {
+        if ((error as RpcError).code !== Status.UNAVAILABLE) throw error;
+        yield* sleep(this.#host.loop, RETRY_DELAY_MS);
+      }
+    }
+  }
+
+  *#grant(call: Call): Coroutine<bigint> {
+    const request = { TTL: DEFAULT_LEASE_TTL };
+    return (yield* callInternally(Lease.method.leaseGrant, this.#leases.leaseGrant, request, call))
+      .ID;
+  }
+}
+
+const ignore = (): void => undefined;
+
+function toRangeRequest(request: RangeRequest): MessageInitShape<typeof KV.method.range.input> {
+  const { key, rangeEnd = NO_END, limit = 0, maxCreateRevision = 0 } = request;
+  return {
+    key,
+    rangeEnd,
+    limit: BigInt(limit),
+    maxCreateRevision: BigInt(maxCreateRevision),
+    sortOrder: SORT_ORDERS.indexOf(request.sortOrder ?? "none") as Order,
+    sortTarget: SORT_TARGETS.indexOf(request.sortTarget ?? "key") as Sort,
+  };
+}
+
+function toTxnRequest(txn: QueueTxn): MessageInitShape<typeof KV.method.txn.input> {
+  return {
+    compare: txn.compare.map(({ key, result, target, operand }) => ({
+      key,
+      result: COMPARE_RESULTS.indexOf(result) as Result,
+      target: target === "create" ? Target.CREATE : Target.MOD,
+      targetUnion: {
+        case: target === "create" ? "createRevision" : "modRevision",
+        value: BigInt(operand),
+      },
+    })),
+    success: txn.success.map(toRequestOp),
+    failure: txn.failure.map(toRequestOp),
+  };
+}
+
+function toRequestOp(operation: PutRequest | DeleteRangeRequest | RangeRequest) {
+  const { kind, key } = operation;
+  if (kind === "range") {
+    return { request: { case: "requestRange" as const, value: toRangeRequest(operation) } };
+  }
+  if (kind === "delete-range") {
+    return { request: { case: "requestDeleteRange" as const, value: { key } } };
+  }
+  const { value, lease = 0n } = operation;
+  return { request: { case: "requestPut" as const, value: { key, value, lease } } };
+}
+
+function fromRangeResponse({ header, kvs, more, count }: RangeResponse): Kv.RangeResponse {
+  const found = kvs.map((kv) => ({
+    ...kv,
+    createRevision: Number(kv.createRevision),
+    modRevision: Number(kv.modRevision),
+    version: Number(kv.version),
+  }));
+  const revision = Number(header?.revision ?? 0n);
+  return { kind: "range", revision, kvs: found, more, count: Number(count) };
+}
+
+/** Converts a txn response. Only its range results are kept, because wait queues use no others. */
+function fromTxnResponse({ header, succeeded, responses }: TxnResponse): Kv.TxnResponse {
+  const read = responses.flatMap(({ response }) =>
+    response.case === "responseRange" ? [fromRangeResponse(response.value)] : [],
+  );
+  return { kind: "txn", revision: Number(header?.revision ?? 0n), succeeded, responses: read };
+}
+
+const NO_END = new Uint8Array(0);

@@ -1,0 +1,54 @@
+/**
+ * Everything that decides what a node tells a client: the write and read paths, forwarding, the
+ * handlers of every service, permissions and the node's clock. The package performs no I/O, so
+ * packages/server and the simulator run the same code.
+ *
+ *     const services = startServices(host, hosted, (service, handlers) => { … });
+ *     handlers.put(call, done);    // the transport implements `Call`
+ *     services.close();            // fails the open requests
+ */
+export type { Cryptography, Claims, JwtProvider } from "./auth/cryptography.ts";
+export { authRequirementOf } from "./auth/permissions.ts";
+export { Authenticator } from "./auth/principals.ts";
+export { BuiltInTokenProvider } from "./auth/tokens.ts";
+export { API_VERSION } from "./base/api-version.ts";
+export { spawn } from "./base/coroutine.ts";
+export { failed, goStatusName, ERROR_MESSAGES } from "./base/errors.ts";
+export type { EventLoop } from "./base/event-loop.ts";
+export { exclusionText, unexpectedAddressText, awaitedVotersText } from "./base/membership.ts";
+export type { MembershipStatus } from "./base/membership.ts";
+export { RaftError, withoutEtcdPrefix, type RaftErrorCode } from "./embedded/errors.ts";
+export { LocalClient, createRequestError, checkRequestOptions } from "./embedded/local-client.ts";
+export { HistoryRetention } from "./handlers/auto-compaction.ts";
+export { diagnoseLocally } from "./handlers/diagnosis.ts";
+export { KV_SERVICES, type RegisterService } from "./handlers/etcd.ts";
+export { SNAPSHOT_STREAMS_MAX } from "./handlers/snapshot-stream.ts";
+export { describeQuery, stateMachineService } from "./handlers/state-machine.ts";
+export type { WatchTap } from "./handlers/watch.ts";
+export { divergenceText, tieText, disputeText, superviseReplica } from "./replica/reports.ts";
+export type { DivergenceRecord } from "./replica/reports.ts";
+export {
+  COUNTED_BYTES_MIN,
+  SMALL_BYTES_MAX,
+  BYTES_PER_TURN_MAX,
+  Backpressure,
+} from "./rpc/backpressure.ts";
+export { setClientId, clientOf } from "./rpc/client-info.ts";
+export { ForwardedCalls } from "./rpc/forwarded-calls.ts";
+export type {
+  HostedKv,
+  HostedCustom,
+  HostedStateMachine,
+  Logger,
+  BackupChunk,
+  ServiceHost,
+} from "./rpc/host.ts";
+export type { PeerRequest, PeerResult, PeerChannel } from "./rpc/peer-ports.ts";
+export { ReadPath } from "./rpc/reads.ts";
+export { RpcTracker } from "./rpc/request.ts";
+export { clusterIdOf } from "./rpc/response-headers.ts";
+export { STALLED_MS_MAX, StreamBudget } from "./rpc/stream-budget.ts";
+export { WritePath } from "./rpc/writes.ts";
+export { handOverLeadership } from "./runtime/handover.ts";
+export { TickSource, createNodeClock } from "./runtime/tick-source.ts";
+export { CLIENT_SERVICES, startServices, type NodeServices } from "./start.ts";

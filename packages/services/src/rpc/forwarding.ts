@@ -1,0 +1,191 @@
+/**
+ * Forwards a client's write from a follower to the leader, at most once. The write is sent only on
+ * an established connection, and is retried only if it is certain that the leader did not process
+ * it.
+ */
+import type { Message } from "@bufbuild/protobuf";
+import { Status, RpcError, encodeRequest, pathOf } from "@raftarium/protocol/rpc";
+import { endpointsOf } from "@raftarium/node";
+import type { ForwardFailure, LogIndex, NodeId, RoutedWrite } from "@raftarium/node";
+import {
+  adviceOf,
+  indeterminateErrorOf,
+  failed,
+  failureOf,
+  outcomeOf,
+  reasonOf,
+  unknown,
+} from "../base/errors.ts";
+import type { ServiceHost } from "./host.ts";
+import { FORWARDED_HEADER, LOG_INDEX_HEADER, TIMEOUT_HEADER } from "@raftarium/protocol/headers";
+import type { PeerChannel, PeerResult } from "./peer-ports.ts";
+import type { Rpc } from "./request.ts";
+
+type OnFailure = (failure: ForwardFailure<RpcError>) => void;
+
+/** Returns the time left until the request's deadline, in milliseconds. */
+function remainingMsOf({ deadlineMs, requests }: Rpc): number {
+  return Math.max(1, Math.ceil(deadlineMs - requests.nowMs()));
+}
+
+export class Forwarder {
+  readonly #host: ServiceHost;
+  readonly #addressOf: (nodeId: NodeId) => string | undefined;
+  readonly #onAcknowledged: (index: LogIndex) => void;
+  /** The connections to other nodes, by address. */
+  readonly #connections = new Map<string, PeerChannel>();
+
+  /** @param onAcknowledged receives the log index of each successful write, or 0 if the leader sent none */
+  constructor(
+    host: ServiceHost,
+    addressOf: (nodeId: NodeId) => string | undefined,
+    onAcknowledged: (index: LogIndex) => void,
+  ) {
+    this.#onAcknowledged = onAcknowledged;
+    this.#host = host;
+    this.#addressOf = addressOf;
+  }
+
+  /**
+   * Forwards a write. `onFailure` is called at most once, if the write does not get a successful
+   * response.
+   */
+  forward(
+    { request, ownCall }: RoutedWrite<RpcError, Rpc>,
+    leaderId: NodeId,
+    onFailure: OnFailure,
+  ): void {
+    if (!ownCall && this.#forwardOnStream(request, leaderId, onFailure)) return;
+    const address = this.#addressOf(leaderId);
+    if (address === undefined) onFailure(notSent());
+    else this.#forwardAsCall(endpointsOf(address), request, leaderId, onFailure);
+  }
+
+  /**
+   * Forwards a write as a gRPC call to the first of the leader's endpoints that accepts a
+   * connection.
+   */
+  #forwardAsCall(
+    [endpoint, ...others]: string[],
+    request: Rpc,
+    leaderId: NodeId,
+    onFailure: OnFailure,
+  ): void {
+    if (endpoint === undefined) return onFailure(notSent());
+    const connection = this.#connectionTo(leaderId, endpoint);
+    if (connection === null) return this.#forwardAsCall(others, request, leaderId, onFailure);
+    connection.whenReady((isReady) => {
+      if (request.over) return;
+      if (isReady) this.#send(connection, request, leaderId, onFailure);
+      else this.#forwardAsCall(others, request, leaderId, onFailure);
+    });
+  }
+
+  /**
+   * Gracefully closes the connections to a node that became unreachable, so that the next request
+   * opens a new connection.
+   */
+  unreachable(nodeId: NodeId): void {
+    for (const endpoint of endpointsOf(this.#addressOf(nodeId) ?? "")) {
+      // Requests that are in flight on the old connection can still complete.
+      this.#connections.get(endpoint)?.close();
+    }
+  }
+
+  close(): void {
+    for (const connection of this.#connections.values()) connection.close();
+  }
+
+  /** Forwards a write on the existing peer stream. Returns false if it could not be sent. */
+  #forwardOnStream(request: Rpc, leaderId: NodeId, onFailure: OnFailure): boolean {
+    const { sendToPeer, isCut } = this.#host;
+    if (sendToPeer === undefined) return false;
+    const forwarded = {
+      method: pathOf(request.method),
+      message: encodeRequest(request.method.input, request.call.request as Message),
+      patienceMs: remainingMsOf(request),
+      headers: request.forwardingHeaders(),
+    };
+    const sent = sendToPeer(leaderId, forwarded, (response) => {
+      // A cut link drops the response, so the request will time out.
+      if (request.finished || isCut?.(leaderId) === true) return;
+      if (response === null)
+        return onFailure(indeterminate(indeterminateErrorOf("connection-lost")));
+      const { code, details, headers } = response;
+      if (code !== Status.OK) {
+        const trailers = Object.fromEntries(headers.map(({ name, value }) => [name, value]));
+        return onFailure(failureOfError(new RpcError(code as Status, details, trailers)));
+      }
+      this.#onAcknowledged(response.logIndex ?? 0);
+      request.succeed(response.message);
+    });
+    if (sent) request.forwarded(leaderId);
+    return sent;
+  }
+
+  #send(connection: PeerChannel, request: Rpc, leaderId: NodeId, onFailure: OnFailure): void {
+    const headers: Record<string, string> = { [FORWARDED_HEADER]: String(this.#host.nodeId) };
+    for (const { name, value } of request.forwardingHeaders()) headers[name] = value;
+    const leftMs = remainingMsOf(request);
+    // A gRPC deadline would expire while cluster time is frozen, so send the timeout as a header
+    // instead.
+    const mayFreeze = this.#host.frozen !== undefined;
+    if (mayFreeze) headers[TIMEOUT_HEADER] = String(leftMs);
+    request.forwarded(leaderId);
+    const call = {
+      path: pathOf(request.method),
+      message: encodeRequest(request.method.input, request.call.request as Message),
+      headers,
+      timeoutMs: mayFreeze ? undefined : leftMs,
+    };
+    connection.call(call, (result) => {
+      // A cut link drops the response, so the request will time out.
+      if (request.finished || this.#host.isCut?.(leaderId) === true) return;
+      if (result.kind !== "response") return onFailure(failureOfCall(result));
+      this.#onAcknowledged(Number(result.trailers[LOG_INDEX_HEADER]) || 0);
+      // The leader has already put this node's id in the response header, so the response is
+      // relayed without being decoded.
+      request.succeed(result.message);
+    });
+  }
+
+  #connectionTo(leaderId: NodeId, address: string): PeerChannel | null {
+    const known = this.#connections.get(address);
+    if (known?.isClosed === false) return known;
+    const connection = this.#host.connectToPeer(leaderId, address);
+    if (connection !== null) this.#connections.set(address, connection);
+    return connection;
+  }
+}
+
+function failureOfCall(
+  result: Exclude<PeerResult, { kind: "response" }>,
+): ForwardFailure<RpcError> {
+  if (result.kind === "error") return failureOfError(result.error);
+  return result.kind === "unprocessed"
+    ? notSent()
+    : indeterminate(indeterminateErrorOf(result.kind));
+}
+
+/** Classifies the leader's error as a definite failure or an indeterminate outcome. */
+function failureOfError(error: RpcError): ForwardFailure<RpcError> {
+  const { code, details } = error;
+  const outcome = outcomeOf(error);
+  const reason = reasonOf(error);
+  if (outcome === "failed") {
+    const failure = failed(code, details, reason, adviceOf(error));
+    return { outcome, failure, isRetryable: code === Status.UNAVAILABLE };
+  }
+  if (code === Status.DEADLINE_EXCEEDED) return indeterminate(indeterminateErrorOf("timed-out"));
+  return indeterminate(
+    outcome === null ? indeterminateErrorOf("connection-lost") : unknown(details, code, reason),
+  );
+}
+
+function indeterminate(failure: RpcError): ForwardFailure<RpcError> {
+  return { outcome: "unknown", failure, isRetryable: false };
+}
+
+function notSent(): ForwardFailure<RpcError> {
+  return { outcome: "failed", failure: failureOf("no-leader"), isRetryable: true };
+}

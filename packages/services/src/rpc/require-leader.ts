@@ -1,0 +1,90 @@
+/**
+ * Implements etcd's `hasleader: true` header, with which a client prefers failing over to waiting
+ * at a node without a leader. As in etcd, a unary request is rejected immediately, while a stream
+ * survives an election.
+ */
+import type { DescService } from "@bufbuild/protobuf";
+import { LeaderlessTimer } from "@raftarium/node";
+import type { NodeApi } from "@raftarium/node";
+import { Auth } from "@raftarium/protocol/etcd";
+import { withPrecheck } from "@raftarium/protocol/rpc";
+import type { Call, ServerStreamCall, ServiceHandlers, RpcError } from "@raftarium/protocol/rpc";
+import { failureOf, exclusionErrorOf } from "../base/errors.ts";
+import type { ServiceHost } from "./host.ts";
+import type { Cancel } from "../base/event-loop.ts";
+
+/** The interval at which the node checks whether it has a leader. */
+const POLL_INTERVAL_MS = 500;
+
+export class RequireLeaderCheck {
+  readonly #node: Pick<NodeApi<unknown>, "basicStatus" | "status">;
+  readonly #host: Pick<ServiceHost, "requestTimeoutMs" | "frozen">;
+  readonly #streams = new Set<ServerStreamCall>();
+  readonly #leaderless = new LeaderlessTimer();
+  readonly close: Cancel;
+  #isLeaderlessTooLong = false;
+  /** True once this node has known a leader since it started. */
+  #hadLeader = false;
+
+  constructor(
+    node: Pick<NodeApi<unknown>, "basicStatus" | "status">,
+    host: Pick<ServiceHost, "loop" | "requestTimeoutMs" | "frozen">,
+  ) {
+    this.#node = node;
+    this.#host = host;
+    this.close = host.loop.every(POLL_INTERVAL_MS, () => this.#poll());
+  }
+
+  wrap<S extends DescService>(service: S, handlers: ServiceHandlers<S>): ServiceHandlers<S> {
+    return withPrecheck(service, handlers, (method) => (call) => {
+      if (call.caller.header("hasleader") !== "true") return;
+      if (method === Auth.method.authenticate) this.#admitLogin();
+      else this.#admit(call, method.methodKind !== "unary");
+    });
+  }
+
+  /**
+   * Admits a call, and tracks it if it is a stream.
+   *
+   * @throws RpcError if the node has no leader
+   */
+  #admit(call: Call, isStream: boolean): void {
+    const isMissing =
+      this.#node.basicStatus().leaderId === null && (!isStream || this.#isLeaderlessTooLong);
+    if (isMissing && this.#host.frozen?.() !== true) throw this.#noLeaderError();
+    if (!isStream) return;
+    const stream = call as ServerStreamCall;
+    this.#streams.add(stream);
+    call.onClose(() => this.#streams.delete(stream));
+  }
+
+  /**
+   * Lets a login wait for a leader, as a stream does. etcd's Go client logs in before it reopens a
+   * stream, using that stream's headers, and ends its watches if the login keeps failing. A login
+   * therefore waits during an election, and also after a restart, when etcd would not accept the
+   * connection yet.
+   * @throws RpcError if this node lost its leader too long ago
+   */
+  #admitLogin(): void {
+    const isMissing = this.#isLeaderlessTooLong && this.#node.basicStatus().leaderId === null;
+    if (isMissing && this.#hadLeader && this.#host.frozen?.() !== true) throw this.#noLeaderError();
+  }
+
+  #poll(): void {
+    if (this.#host.frozen?.() === true) return;
+    const { leaderId } = this.#node.basicStatus();
+    this.#hadLeader ||= leaderId !== null;
+    this.#isLeaderlessTooLong = this.#leaderless.update(
+      leaderId,
+      POLL_INTERVAL_MS,
+      this.#host.requestTimeoutMs(),
+    );
+    if (!this.#isLeaderlessTooLong) return;
+    for (const call of this.#streams) call.end(this.#noLeaderError());
+    this.#streams.clear();
+  }
+
+  #noLeaderError(): RpcError {
+    return exclusionErrorOf(this.#node) ?? failureOf("no-leader");
+  }
+}

@@ -1,0 +1,227 @@
+/**
+ * The write path. A write is validated, authenticated, admitted, encoded, dispatched and responded
+ * to, in that order. A follower stops after the second step, and forwards the client's request to
+ * the leader, which takes it through all steps.
+ */
+import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
+import { Status, RpcError, type Chunks, type Call, type Respond } from "@raftarium/protocol/rpc";
+import { ERRORS, type Principal } from "@raftarium/kv";
+import {
+  RequestDispatcher,
+  confirmLeadership,
+  isSessionNotice,
+  loggedCommand,
+  withSessionOwner,
+} from "@raftarium/node";
+import type {
+  LogIndex,
+  NodeApi,
+  NodeId,
+  ProposalOutcome,
+  RequestDescription,
+  RoutedWrite,
+  SessionPosition,
+  Steps,
+  Term,
+} from "@raftarium/node";
+import { Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
+import { MembershipService, StateMachineService } from "@raftarium/protocol/machine";
+import { AcknowledgedWrites } from "./acknowledged-writes.ts";
+import { failed, kvFailure, exclusionErrorOf } from "../base/errors.ts";
+import { Forwarder } from "./forwarding.ts";
+import { sessionPositionOf, sessionErrorOf } from "./session-headers.ts";
+import { Rpc, type RpcTracker } from "./request.ts";
+import type { Executor } from "../base/coroutine.ts";
+
+/** The result of a write, and the log entry that produced it. */
+export interface WriteResult<Result> {
+  readonly result: Result;
+  readonly index: LogIndex;
+  readonly term: Term;
+}
+
+/**
+ * The result of admitting a write: an error if it is rejected, a function that releases what it has
+ * reserved, or null if it reserved nothing.
+ */
+export type AdmissionResult = RpcError | (() => void) | null;
+
+/** What the leader does for a write. */
+export type LeaderAction =
+  /** Proposes a command for the state machine, or one that opens or closes a session. */
+  | { readonly kind: "command" | "session-command"; encode(): Uint8Array }
+  /** Confirms its leadership and appends nothing, so the request is idempotent. */
+  | { readonly kind: "leader-read" }
+  /** Changes the membership. `propose` either fails the RPC or calls `done`. */
+  | {
+      readonly kind: "membership";
+      propose(rpc: Rpc, done: (outcome: ProposalOutcome<unknown>) => void): void;
+    };
+
+/** One write, as its service defines it after checking the request's fields. */
+export type WriteOperation<O extends DescMessage, Result = unknown> = LeaderAction & {
+  readonly method: DescMethodUnary<DescMessage, O>;
+  /** True if the response may be large because it contains stored data. */
+  readonly mayHaveLargeResponse?: boolean;
+  /** Describes the write for observers. */
+  describe(): Pick<RequestDescription, "description" | "intent">;
+  /** Decides, before each proposal, whether the write may be proposed at the moment. */
+  admit?(): AdmissionResult;
+  /**
+   * Builds the response, incrementally if it may be large.
+   *
+   * @param contactedId the node that the client contacted, or null for this node
+   */
+  toResponse(
+    applied: WriteResult<Result>,
+    contactedId: NodeId | null,
+  ): MessageInitShape<O> | RpcError | Steps<Chunks> | Executor<MessageInitShape<O>>;
+};
+
+/** The services whose writes may be sent in a session, for deduplication. */
+const SERVICES_WITH_SESSIONS = new Set<object>([KV, StateMachineService]);
+/**
+ * The services whose writes are forwarded as separate gRPC calls. The peer stream closes when either
+ * node leaves the cluster, and older versions do not serve alarms on it.
+ */
+const SERVICES_WITH_OWN_CALLS = new Set<object>([Cluster, MembershipService, Maintenance]);
+
+/** A write between authentication and its response. */
+interface PendingWrite extends RoutedWrite<RpcError, Rpc> {
+  readonly operation: WriteOperation<DescMessage>;
+  readonly principal: Principal;
+  readonly position: SessionPosition | null;
+}
+
+type ProposingNode = Pick<
+  NodeApi<unknown>,
+  "addressOf" | "basicStatus" | "configuration" | "follow" | "propose" | "read" | "status"
+>;
+
+export class WritePath {
+  readonly #requests: RpcTracker;
+  readonly #node: ProposingNode;
+  readonly #proposer: Pick<ProposingNode, "propose">;
+  readonly #forwarder: Forwarder;
+  readonly dispatcher: RequestDispatcher<PendingWrite, RpcError>;
+  readonly acknowledged: AcknowledgedWrites;
+
+  /** @param propose replaces the node's own `propose` */
+  constructor(requests: RpcTracker, node: ProposingNode, propose?: ProposingNode["propose"]) {
+    this.#requests = requests;
+    this.#node = node;
+    this.#proposer = propose === undefined ? node : { propose };
+    const { host } = requests;
+    this.acknowledged = new AcknowledgedWrites(node, host);
+    this.#forwarder = new Forwarder(
+      host,
+      // A removed member's address is the empty string.
+      (nodeId) => node.addressOf(nodeId) || undefined,
+      (index) => this.acknowledged.record(index),
+    );
+    this.dispatcher = new (host.substitutes?.Attempts ?? RequestDispatcher)(node, {
+      later: (task) => void host.loop.after(host.retryMs, task),
+      forward: (write, leaderId, ended) => this.#forwarder.forward(write, leaderId, ended),
+      exclusion: () => exclusionErrorOf(node),
+    });
+  }
+
+  write<O extends DescMessage, Result>(
+    operation: WriteOperation<O, Result>,
+    call: Call,
+    done: Respond<MessageInitShape<O>>,
+  ): void {
+    const { method, kind, mayHaveLargeResponse = false } = operation;
+    const rpc = new Rpc(this.#requests, method, call, done);
+    rpc.start(() => ({ ...operation.describe(), write: true }));
+    if (rpc.finished) return;
+    // If an injected fault has cut the link from the forwarding node, drop the request without
+    // responding.
+    if (rpc.forwardedBy !== null && this.#requests.host.isCut?.(rpc.forwardedBy) === true) return;
+
+    // 1. Validate.
+    const position = sessionPositionOf(call.caller);
+    if (position instanceof RpcError) return rpc.fail(position);
+    if (position !== null && !SERVICES_WITH_SESSIONS.has(method.parent)) {
+      const text = `${method.name}: expected no session, got ${position.session}`;
+      return rpc.fail(failed(Status.INVALID_ARGUMENT, text));
+    }
+
+    // 2. Authenticate. Permissions are checked when the command is applied.
+    const { principal } = rpc;
+    if (principal instanceof RpcError) return rpc.fail(principal);
+
+    const write: PendingWrite = {
+      request: rpc,
+      operation,
+      principal,
+      position,
+      // On the peer stream, a large response would delay Raft's messages.
+      ownCall: mayHaveLargeResponse || SERVICES_WITH_OWN_CALLS.has(method.parent),
+      isIdempotent: kind === "leader-read",
+      attempt: () => this.#attempt(write),
+    };
+    if (mayHaveLargeResponse) rpc.whenWritable(() => this.#attempt(write));
+    else this.#attempt(write);
+  }
+
+  /** Runs the leader's steps. They are repeated if an attempt cannot have taken effect. */
+  #attempt(write: PendingWrite): void {
+    if (this.dispatcher.forwardToLeader(write)) return;
+    const { request: rpc, operation } = write;
+
+    // 3. Admit.
+    const release = operation.admit?.() ?? null;
+    if (release instanceof RpcError) return rpc.fail(release);
+
+    // 4. Encode.
+    const command = "encode" in operation ? this.#toLogged(write, operation.encode()) : null;
+
+    // 5. Dispatch.
+    const done = (outcome: ProposalOutcome<unknown>): void => {
+      release?.();
+      if (outcome.kind === "applied") this.#respond(write, outcome);
+      else this.dispatcher.retryOrFail(write, outcome);
+    };
+    if (command !== null) {
+      this.#proposer.propose(command, done, (index, term) => rpc.proposed(index, term));
+    } else if (operation.kind === "membership") operation.propose(rpc, done);
+    else confirmLeadership(this.#node, done);
+  }
+
+  // 6. Respond.
+  #respond({ request: rpc, operation, principal }: PendingWrite, applied: WriteResult<unknown>) {
+    const { result, index } = applied;
+    if (belongsToOtherUser(result, principal)) return rpc.fail(kvFailure(ERRORS.permissionDenied));
+    if (rpc.forwardedBy !== null && operation.kind !== "leader-read") rpc.call.setLogIndex?.(index);
+    rpc.respond(
+      operation.kind === "command" && isSessionNotice(result)
+        ? sessionErrorOf(result)
+        : operation.toResponse(applied, rpc.forwardedBy),
+    );
+  }
+
+  /** Prefixes a command with its principal and its position in a session. */
+  #toLogged({ operation, principal, position }: PendingWrite, command: Uint8Array): Uint8Array {
+    const user = typeof principal === "object" ? principal.name : "";
+    if (operation.kind === "session-command") return withSessionOwner(user, command);
+    const signed = this.#requests.authenticator.attachPrincipal(principal, command);
+    if (!SERVICES_WITH_SESSIONS.has(operation.method.parent)) return signed;
+    return withSessionOwner(position === null ? "" : user, loggedCommand(signed, position));
+  }
+
+  unreachable(nodeId: NodeId): void {
+    this.#forwarder.unreachable(nodeId);
+  }
+
+  close(): void {
+    this.#forwarder.close();
+    this.acknowledged.close();
+  }
+}
+
+/** Returns true if a deduplicated write's cached result belongs to a different user. */
+function belongsToOtherUser(result: unknown, principal: Principal): boolean {
+  const owner = (result as { readonly askedBy?: string } | null)?.askedBy;
+  return owner !== undefined && (typeof principal === "string" || principal.name !== owner);
+}

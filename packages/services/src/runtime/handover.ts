@@ -1,0 +1,52 @@
+/** Transfers leadership to the best successor before a node shuts down. */
+import type {
+  NodeApi,
+  NodeId,
+  PeerProgress,
+  RaftStatus,
+  ReplicaCoordinator,
+} from "@raftarium/node";
+import { waitFor, type Coroutine } from "../base/coroutine.ts";
+import { pollUntil, type EventLoop } from "../base/event-loop.ts";
+
+/** The time allowed for the leadership transfer. After it, the node shuts down regardless. */
+const TRANSFER_TIMEOUT_MS = 1500;
+const POLL_MS = 5;
+
+/**
+ * Transfers leadership. Returns when this node is no longer the leader, or after
+ * `TRANSFER_TIMEOUT_MS`.
+ */
+export function* handOverLeadership(
+  loop: EventLoop,
+  node: Pick<NodeApi<never>, "status" | "transferLeadership">,
+  coordinator?: ReplicaCoordinator | null,
+): Coroutine {
+  const startMs = loop.nowMs();
+  const waitUntil = (condition: () => boolean, deadlineMs: number): Coroutine<boolean> =>
+    waitFor((resolve) => pollUntil(loop, { intervalMs: POLL_MS, deadlineMs }, condition, resolve));
+  // Only this process knows which of the commands that it has acknowledged are not yet verified.
+  if (coordinator) yield* waitUntil(coordinator.settle(), startMs + TRANSFER_TIMEOUT_MS / 2);
+  const successor = successorOf(node.status());
+  if (successor === undefined) return;
+  node.transferLeadership(successor);
+  yield* waitUntil(() => node.status().role !== "leader", startMs + TRANSFER_TIMEOUT_MS);
+}
+
+/** Returns the best next leader, or undefined if this node does not lead or no voter is active. */
+function successorOf({ role, progress, configuration, id }: RaftStatus): NodeId | undefined {
+  if (role !== "leader") return undefined;
+  return progress
+    .filter(({ nodeId, recentlyActive }) => recentlyActive && configuration.voters.includes(nodeId))
+    .filter(({ nodeId }) => nodeId !== id)
+    .toSorted((a, b) => rank(b) - rank(a) || b.matchIndex - a.matchIndex)[0]?.nodeId;
+}
+
+/**
+ * Ranks a peer as a target for leadership transfer: returns its priority, or -1 if it lags or its
+ * disk is full. The caller breaks ties by the longest log.
+ */
+function rank({ state, priority, diskFull, gettingOn }: PeerProgress): number {
+  const keepsUp = state === "replicate" && gettingOn !== false;
+  return keepsUp && diskFull !== true ? priority : -1;
+}

@@ -1,0 +1,135 @@
+/** Assembles the client services of a node, behind the auth and `hasleader` checks. */
+import type { DescService } from "@bufbuild/protobuf";
+import type { NodeId, ReplicaCoordinator } from "@raftarium/node";
+import type { ObservationBody } from "@raftarium/observer";
+import { Cluster, Maintenance } from "@raftarium/protocol/etcd";
+import {
+  MembershipService,
+  ReplicaService,
+  SessionService,
+  StateMachineService,
+} from "@raftarium/protocol/machine";
+import type { ServiceHandlers } from "@raftarium/protocol/rpc";
+import { withAuthorization } from "./auth/authorize.ts";
+import { Authenticator } from "./auth/principals.ts";
+import { clusterService } from "./handlers/cluster.ts";
+import {
+  KV_SERVICES,
+  serveKvAsUnimplemented,
+  serveKv,
+  type RegisterService,
+} from "./handlers/etcd.ts";
+import { maintenanceService } from "./handlers/maintenance.ts";
+import { membershipService } from "./handlers/membership.ts";
+import { StorageQuota } from "./handlers/quota.ts";
+import { sessionService } from "./handlers/session.ts";
+import { stateMachineService } from "./handlers/state-machine.ts";
+import { unimplementedService } from "./handlers/unimplemented.ts";
+import { replicaService } from "./replica/service.ts";
+import { startCoordinator } from "./replica/start-coordinator.ts";
+import { ReadPath } from "./rpc/reads.ts";
+import { RpcTracker } from "./rpc/request.ts";
+import { RequireLeaderCheck } from "./rpc/require-leader.ts";
+import { ResponseHeaders } from "./rpc/response-headers.ts";
+import { WritePath } from "./rpc/writes.ts";
+import type { HostedStateMachine, ServiceHost } from "./rpc/host.ts";
+
+/** The services that reflection and the API reference list. */
+export const CLIENT_SERVICES: readonly DescService[] = [
+  ...KV_SERVICES,
+  StateMachineService,
+  SessionService,
+  MembershipService,
+  Cluster,
+  Maintenance,
+];
+
+export interface NodeServices {
+  /** Null for the key-value store. Proposals for a custom state machine must pass through it. */
+  readonly coordinator: ReplicaCoordinator | null;
+  /** Registers an additional service behind the same checks. */
+  readonly serve: RegisterService;
+  /** Reports that the connection to a peer broke or timed out. */
+  unreachable(nodeId: NodeId): void;
+  /** Returns the number of client requests whose response is not yet built or not yet sent. */
+  openCount(): number;
+  /**
+   * Fails all open requests. The outcome is `unknown` for those that may be in a log, and `failed`
+   * for the rest.
+   */
+  close(): void;
+}
+
+/** Makes a service reachable. `isForwardable` is true if peers may forward requests to it. */
+export type PublishService = <S extends DescService>(
+  service: S,
+  handlers: ServiceHandlers<S>,
+  isForwardable: boolean,
+) => void;
+
+export function startServices(
+  host: ServiceHost,
+  hosted: HostedStateMachine,
+  publish: PublishService,
+): NodeServices {
+  const { node } = hosted;
+  const authenticator = new Authenticator(hosted.kind === "kv" ? hosted.machine : null, host);
+  const requests = new RpcTracker(host, authenticator, (body: ObservationBody) =>
+    node.observe(body),
+  );
+  const headers = new ResponseHeaders(host.clusterName, host.nodeId, node);
+  const replication = hosted.kind === "custom" ? startCoordinator(hosted, host) : null;
+  const coordinator = replication?.coordinator ?? null;
+  const writes = new WritePath(requests, node, coordinator?.propose);
+  const reads = new ReadPath(requests, writes);
+  const quota = hosted.kind === "kv" ? new StorageQuota(hosted, host, authenticator.tokens) : null;
+  const parts = { headers, reads, writes };
+
+  const requireLeader = new RequireLeaderCheck(node, host);
+  const guard = <S extends DescService>(service: S, handlers: ServiceHandlers<S>) =>
+    requireLeader.wrap(service, withAuthorization(authenticator, service, handlers));
+  const serveLocally: RegisterService = (service, handlers) =>
+    publish(service, guard(service, handlers), false);
+  const serve: RegisterService = (service, handlers) =>
+    publish(service, guard(service, handlers), true);
+  const closeKv =
+    hosted.kind === "kv" && quota !== null
+      ? serveKv({ hosted, host, requests, quota, ...parts }, serve, serveLocally)
+      : serveKvAsUnimplemented(serveLocally, headers);
+  serve(
+    StateMachineService,
+    hosted.kind === "custom"
+      ? stateMachineService(hosted, reads, writes)
+      : unimplementedService(
+          StateMachineService,
+          "this cluster runs the key-value store: use the KV service",
+        ),
+  );
+  serve(
+    ReplicaService,
+    coordinator === null
+      ? unimplementedService(
+          ReplicaService,
+          "expected a custom state machine, found the key-value store",
+        )
+      : replicaService(coordinator),
+  );
+  serve(SessionService, sessionService(writes));
+  serve(MembershipService, membershipService(node, writes));
+  serve(Cluster, clusterService(node, headers, reads, writes, host));
+  serve(Maintenance, maintenanceService({ host, hosted, quota, ...parts }));
+  return {
+    serve: serveLocally,
+    coordinator,
+    unreachable: (nodeId) => writes.unreachable(nodeId),
+    openCount: () => requests.openCount,
+    close() {
+      closeKv();
+      replication?.close();
+      quota?.close();
+      requireLeader.close();
+      requests.close();
+      writes.close();
+    },
+  };
+}
