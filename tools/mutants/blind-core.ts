@@ -41,7 +41,7 @@ export const BLIND_CORE_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "membership.ts",
-        from: "if (!isSameSet(next.voters, voters)) return { ...next, votersOutgoing: voters };",
+        from: "if (!isSameSet(next.voters, voters)) return core.transitionTo(next);",
         to: `const added = next.voters.filter((nodeId) => !voters.includes(nodeId));
       const removed = voters.filter((nodeId) => !next.voters.includes(nodeId));
       if (added.length > 1 || removed.length > 1) return { ...next, votersOutgoing: voters };
@@ -138,7 +138,7 @@ export const BLIND_CORE_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "election.ts",
-        from: "!isMember(configuration, from) && !isUpToDate(core, message)",
+        from: "!isMember(configuration, from) && !core.isUpToDate(message)",
         to: "!isMember(configuration, from)",
       },
     ],
@@ -302,7 +302,7 @@ export const BLIND_CORE_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "replication.ts",
-        from: "core.log.term(index) === core.term",
+        from: "core.mayCommitByCounting(index)",
         to: "index >= core.termStartIndex - 1",
       },
     ],

@@ -103,7 +103,7 @@ export const BLIND_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "membership.ts",
-        from: "      if (!isSameSet(next.voters, voters)) return { ...next, votersOutgoing: voters };",
+        from: "      if (!isSameSet(next.voters, voters)) return core.transitionTo(next);",
         to: "      const addedCount = next.voters.filter((nodeId) => !voters.includes(nodeId)).length;\n      if (addedCount === 1) return next;\n      if (!isSameSet(next.voters, voters)) return { ...next, votersOutgoing: voters };",
       },
     ],

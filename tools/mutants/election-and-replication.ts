@@ -1,10 +1,33 @@
 /** Mutants for leader election and log replication. */
-import { VARIANTS } from "@raftarium/simulator/variants";
 import type { Mutant } from "./mutant.ts";
 
+/** Lets a follower overwrite a committed entry. Otherwise it would halt and hide the damage. */
+const OVERWRITE_COMMITTED = {
+  file: "core.ts",
+  from: "entries[0]!.index <= this.commitIndex",
+  to: "entries.at(-1)!.index < this.commitIndex",
+};
+
 export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
-  VARIANTS["commit-current-term"],
-  VARIANTS["persist-vote"],
+  {
+    bug: "a leader commits entries of earlier terms by counting replicas (section 5.4.2)",
+    packageName: "raft",
+    patches: [
+      { file: "replication.ts", from: " && core.mayCommitByCounting(index)", to: "" },
+      OVERWRITE_COMMITTED,
+    ],
+  },
+  {
+    bug: "a vote is not on disk before it is granted",
+    packageName: "raft",
+    patches: [
+      {
+        file: "persistence.ts",
+        from: "hardState: includesHardState ? core.submittedHardState : null,",
+        to: "hardState: includesHardState ? { ...core.submittedHardState, votedFor: null } : null,",
+      },
+    ],
+  },
   {
     bug: "a new term is not written to disk",
     packageName: "raft",
@@ -27,33 +50,77 @@ export const ELECTION_AND_REPLICATION_MUTANTS: readonly Mutant[] = [
       },
     ],
   },
-  VARIANTS["up-to-date"],
-  VARIANTS["terms-first"],
+  {
+    bug: "votes are given without looking at the candidate's log",
+    packageName: "raft",
+    patches: [
+      { file: "election.ts", from: "if (!core.isUpToDate(message))", to: "if (!mayVote)" },
+      OVERWRITE_COMMITTED,
+    ],
+  },
+  {
+    bug: "logs are compared by length only, not by last term",
+    packageName: "raft",
+    patches: [
+      { file: "core.ts", from: "lastLogTerm > lastTerm ||", to: "lastLogIndex > lastIndex ||" },
+      OVERWRITE_COMMITTED,
+    ],
+  },
   {
     bug: "a node votes for two candidates in one term",
     packageName: "raft",
     patches: [
       {
         file: "election.ts",
-        from: "core.votedFor === from ||",
+        from: "core.mayVoteAgain(from) ||",
         to: "core.leaderId === null ||",
       },
     ],
   },
-  VARIANTS["stale-replies"],
-  VARIANTS["truncate-on-conflict"],
+  {
+    bug: "votes of an earlier election are counted",
+    packageName: "raft",
+    patches: [
+      {
+        file: "core.ts",
+        from: "term === this.term + 1 : term === this.term;",
+        to: "term <= this.term + 1 : term <= this.term;",
+      },
+    ],
+  },
+  {
+    bug: "a follower truncates on every append, even without a conflict",
+    packageName: "raft",
+    patches: [
+      {
+        file: "follower.ts",
+        from: "core.logConflicts(index, term)",
+        to: "index > core.commitIndex",
+      },
+    ],
+  },
   {
     bug: "a follower keeps its own entry when it conflicts with the leader's",
     packageName: "raft",
     patches: [
       {
         file: "follower.ts",
-        from: "if ((log.term(index) ?? term) !== term) {",
+        from: "if (core.logConflicts(index, term)) {",
         to: "if (index > log.baseIndex && log.term(index) === null) {",
       },
     ],
   },
-  VARIANTS["consistency-check"],
+  {
+    bug: "prevLogIndex is checked, prevLogTerm is not",
+    packageName: "raft",
+    patches: [
+      {
+        file: "core.ts",
+        from: "log.term(prevLogIndex) === prevLogTerm;",
+        to: "log.term(prevLogIndex) !== null;",
+      },
+    ],
+  },
   {
     bug: "a follower commits beyond the last entry that the leader has sent it",
     packageName: "raft",

@@ -30,7 +30,7 @@ export const LATE_VOTE_MUTANTS: readonly Mutant[] = [
       {
         file: "election.ts",
         from: '  if (core.role !== (preVote ? "pre-candidate" : "candidate")) return;',
-        to: `  if (core.role === "pre-candidate" && !preVote && term === core.term) {
+        to: `  if (core.role === "pre-candidate" && !preVote && message.term === core.term) {
     if (!core.lateVotes.has(core.id) || core.lateVotes.has(from)) return;
     core.lateVotes.set(from, voteGranted);
     if (tally(core.configuration, core.lateVotes) !== "won") return;
@@ -50,7 +50,7 @@ export const LATE_VOTE_MUTANTS: readonly Mutant[] = [
       {
         file: "election.ts",
         from: '  if (core.role !== (preVote ? "pre-candidate" : "candidate")) return;',
-        to: `  if (core.role === "candidate" && preVote && voteGranted && term === core.term) {
+        to: `  if (core.role === "candidate" && preVote && voteGranted && message.term === core.term) {
     return recordVote(core, from, true);
   }
   if (core.role !== (preVote ? "pre-candidate" : "candidate")) return;`,

@@ -2,11 +2,20 @@
  * Mutants for a leader's duties other than log replication: reads, snapshots, membership changes
  * and timers.
  */
-import { VARIANTS } from "@raftarium/simulator/variants";
 import type { Mutant } from "./mutant.ts";
 
 export const LEADER_MUTANTS: readonly Mutant[] = [
-  VARIANTS["confirm-reads"],
+  {
+    bug: "a leader serves reads without confirming its leadership",
+    packageName: "raft",
+    patches: [
+      {
+        file: "reads.ts",
+        from: "if (core.confirmedRound() < reads.inflightRound) return;",
+        to: "",
+      },
+    ],
+  },
   {
     bug: "a leader serves reads before it has committed an entry of its own term",
     packageName: "raft",
@@ -180,9 +189,9 @@ export const LEADER_MUTANTS: readonly Mutant[] = [
     packageName: "raft",
     patches: [
       {
-        file: "election.ts",
-        from: "message.lastLogIndex >= lastIndex",
-        to: "message.lastLogIndex > lastIndex",
+        file: "core.ts",
+        from: "lastLogIndex >= lastIndex",
+        to: "lastLogIndex > lastIndex",
       },
     ],
   },

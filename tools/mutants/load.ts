@@ -17,7 +17,6 @@ import type * as Node from "@raftarium/node";
 import type * as Raft from "@raftarium/raft";
 import type * as Storage from "@raftarium/storage";
 import type { Sabotage } from "@raftarium/simulator";
-import { VARIANTS, type RemovableRule } from "@raftarium/simulator/variants";
 import type { Mutant } from "./mutant.ts";
 
 const PACKAGES = new URL("../../packages/", import.meta.url);
@@ -144,12 +143,6 @@ export async function loadMutant(mutant: Mutant): Promise<LoadedMutant> {
     loaded[Symbol.dispose]();
     throw error;
   }
-}
-
-/** Imports the variant of Raft that lacks a rule. */
-export async function loadVariant(rule: RemovableRule): Promise<Sabotage> {
-  using loaded = await loadMutant(VARIANTS[rule]);
-  return { ...loaded.sabotage, description: VARIANTS[rule].bug };
 }
 
 /** The exports of a patched package, which is the Raft, node, storage or key-value package. */

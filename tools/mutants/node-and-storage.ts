@@ -1,5 +1,4 @@
 /** Mutants outside the core: client responses, storage, sessions and the key-value store. */
-import { VARIANTS } from "@raftarium/simulator/variants";
 import type { Mutant } from "./mutant.ts";
 
 export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
@@ -85,7 +84,17 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
       },
     ],
   },
-  VARIANTS.deduplicate,
+  {
+    bug: "a retry is executed again",
+    packageName: "node",
+    patches: [
+      {
+        file: "sessions/deduplication.ts",
+        from: "tableOf().lookUp(session, sequence, answeredThrough, owner);",
+        to: '(tableOf().lookUp(session, sequence, answeredThrough, owner), { kind: "new" });',
+      },
+    ],
+  },
   {
     bug: "sessions are not restored from a snapshot, so a retry is executed again",
     packageName: "node",

@@ -4,7 +4,6 @@ import type * as Simulator from "@raftarium/simulator/cluster";
 import type { RemovableRule } from "@raftarium/simulator/variants";
 import type * as Challenges from "../../packages/lessons/src/challenges/index.ts";
 import type * as Referee from "../../packages/lessons/src/challenges/referee.ts";
-import type * as Mutants from "../mutants/load.ts";
 import type { Checkout } from "./checkout.ts";
 
 type Run = Challenges.RunWithEndTime;
@@ -101,12 +100,15 @@ async function recordSolutions(
   const { createReferee } = await checkout.load<typeof Referee>(
     "packages/lessons/src/challenges/referee.ts",
   );
-  const { loadVariant } = await checkout.load<typeof Mutants>("tools/mutants/load.ts");
-  const variants = new Map<RemovableRule, Simulator.Sabotage>();
-  const referee = createReferee(variants);
+  // Up to 0.3.0, the caller had to build each variant of Raft and pass it to the referee.
+  const { loadVariant } = await checkout.load<{
+    loadVariant?: (rule: RemovableRule) => Promise<unknown>;
+  }>("tools/mutants/load.ts");
+  const variants = new Map<RemovableRule, unknown>();
+  const referee = (createReferee as (loaded: typeof variants) => Referee.Referee)(variants);
   const solutions = [];
   for (const { name, title, goal, missingRule } of CHALLENGES) {
-    variants.set(missingRule, await loadVariant(missingRule));
+    variants.set(missingRule, await loadVariant?.(missingRule));
     const [start, end] = [referee.start(name), referee.solution(name)];
     openPage(`${BASE}?challenge=${name}`);
     const challengeUrl = await codec.encodeSolution(start, end);

@@ -1,8 +1,7 @@
 /** Plays every challenge on its variant of Raft and on correct Raft. */
-import { beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { createFeed, spansToText } from "@raftarium/narration";
 import { alignWithLeader, createFold, type Observation } from "@raftarium/observer";
-import type { Sabotage } from "@raftarium/simulator/cluster";
 import { createRng } from "@raftarium/simulator";
 import { SessionDriver } from "@raftarium/simulator/testing";
 import { REMOVABLE_RULES, type RemovableRule } from "@raftarium/simulator/variants";
@@ -18,14 +17,8 @@ import { ObservedRun } from "../../../packages/lessons/src/challenges/observed-r
 import { createReferee, trackGoal } from "../../../packages/lessons/src/challenges/referee.ts";
 import { ChallengeScript } from "../../../packages/lessons/src/challenges/script.ts";
 import { RuleTracer } from "../../../packages/lessons/src/rules/index.ts";
-import { loadVariant } from "../../../tools/mutants/load.ts";
 
-const variants = new Map<RemovableRule, Sabotage>();
-const referee = createReferee(variants);
-
-beforeAll(async () => {
-  for (const rule of REMOVABLE_RULES) variants.set(rule, await loadVariant(rule));
-});
+const referee = createReferee();
 
 /** The decision at which the replay of each solution on correct Raft stops. */
 const SAVED_BY: Readonly<Record<RemovableRule, RegExp>> = {
@@ -50,13 +43,13 @@ const later = (end: RunWithEndTime, us: number): RunWithEndTime => ({
 
 function violatedRulesOf(end: RunWithEndTime): readonly string[] {
   const tracer = new RuleTracer();
-  new ObservedRun(end.run, variants, tracer).replay(end);
+  new ObservedRun(end.run, tracer).replay(end);
   return tracer.decisions.flatMap(({ effect, rules }) => (effect === "violated" ? [rules[0]] : []));
 }
 
 /** Runs a script from the start of a challenge, like a learner who tries another solution. */
 function play(start: RunWithEndTime, act: (script: ChallengeScript) => void): RunWithEndTime {
-  const observed = new ObservedRun(start.run, variants).replay(start);
+  const observed = new ObservedRun(start.run).replay(start);
   act(new ChallengeScript(observed));
   return observed.moment;
 }
@@ -70,7 +63,7 @@ test("every rule that can be removed has a challenge", () => {
 describe.each(CHALLENGES)("$name", ({ name, goal, missingRule, level }) => {
   test("a challenge's initial state violates no invariant, and waiting does not reach the goal", () => {
     const start = referee.start(name);
-    expect(new ObservedRun(start.run, variants).replay(start).view.violations).toEqual([]);
+    expect(new ObservedRun(start.run).replay(start).view.violations).toEqual([]);
     expect(referee.checkGoal(later(start, 1_000_000), goal, start.atUs)).toBeNull();
   });
 
@@ -96,7 +89,6 @@ describe.each(CHALLENGES)("$name", ({ name, goal, missingRule, level }) => {
 test("a simulation session that plays the moves of a solution reproduces its run exactly", () => {
   const [start, solution] = [referee.start("replica-counter"), referee.solution("replica-counter")];
   const driver = new SessionDriver();
-  driver.variants.set("commit-current-term", variants.get("commit-current-term")!);
   driver.begin(start.run, start.atUs, { speed: 1, frozen: true });
   for (const { actions, untilUs } of referee.describeMoves(start, solution)) {
     driver.send({ kind: "play", id: 1, actions, untilUs, speed: 1 }).wait(0.2);
@@ -112,14 +104,13 @@ function eventsOf(end: RunWithEndTime): readonly string[] {
     feed.take(observation, () => fold.glance());
     fold.apply(observation);
   };
-  new ObservedRun(end.run, variants, { take }).replay(end);
+  new ObservedRun(end.run, { take }).replay(end);
   return feed.lines().map(({ words }) => spansToText(words));
 }
 
 /** Opens a run in a frozen session that tracks a goal, as the web UI's worker does. */
 function openWithGoal({ run, atUs }: RunWithEndTime, goal: Goal): SessionDriver {
   const driver = new SessionDriver();
-  for (const variant of variants) driver.variants.set(...variant);
   trackGoal(driver.session, goal, 0, () => undefined);
   driver.begin(run, atUs, { speed: 1, frozen: true });
   return driver;
@@ -134,7 +125,7 @@ test("the view and the feed show that the eager eraser deleted a committed entry
       .deliver({ kind: "append", from: 2, to: 1, isReply: true, isNewest: true })
       .deliver({ kind: "append", from: 1, to: 2 }),
   );
-  const { nodes } = alignWithLeader(new ObservedRun(end.run, variants).replay(end).view);
+  const { nodes } = alignWithLeader(new ObservedRun(end.run).replay(end).view);
   expect(nodes[1]).toMatchObject({ lastIndex: 3, commitIndex: 2 });
   expect(eventsOf(end)).toContain(
     "Node 2 truncated indexes 3 to 4, including a committed entry, although node 1's log matches there",
@@ -174,7 +165,7 @@ test("when the blind voter's run goes on, the write disappears from every log, a
   const goal = { kind: "lose-write" } as const;
   const end = later(referee.solution("blind-voter"), 200_000);
   const state = { reached: referee.checkGoal(end, goal, 0), hasRunOn: true, decision: null };
-  const { view } = new ObservedRun(end.run, variants).replay(end);
+  const { view } = new ObservedRun(end.run).replay(end);
   expect(challengeViewOf(goal, null, end, state).marksOf(view)).toContainEqual({
     kind: "column",
     index: 3,
@@ -184,7 +175,7 @@ test("when the blind voter's run goes on, the write disappears from every log, a
 
 test("a duplicate is a second pending message, which is delivered separately", () => {
   const start = referee.start("eager-eraser");
-  const run = new ObservedRun(start.run, variants).replay(start);
+  const run = new ObservedRun(start.run).replay(start);
   const toNode2 = () =>
     run.messages
       .filter(({ target }) => target === 2)
@@ -199,7 +190,7 @@ test.each(CHALLENGES.filter(({ deadEnd }) => deadEnd))(
   "$name reports a dead end once the cluster has recovered, but not on the way to its solution",
   ({ name, deadEnd, extraAction }) => {
     const start = referee.start(name);
-    const run = new ObservedRun(start.run, variants).replay(start);
+    const run = new ObservedRun(start.run).replay(start);
     for (const { actions, untilUs } of referee.describeMoves(start, referee.solution(name))) {
       expect(deadEnd!.isReached(run.view.nodes)).toBe(false);
       run.replay({ run: { ...start.run, actions }, atUs: untilUs });
@@ -208,9 +199,7 @@ test.each(CHALLENGES.filter(({ deadEnd }) => deadEnd))(
       play(start, (script) => script.restart(3).act(extraAction?.action ?? { kind: "heal" })),
       1_500_000,
     );
-    expect(
-      deadEnd!.isReached(new ObservedRun(start.run, variants).replay(recovered).view.nodes),
-    ).toBe(true);
+    expect(deadEnd!.isReached(new ObservedRun(start.run).replay(recovered).view.nodes)).toBe(true);
   },
 );
 
@@ -218,7 +207,7 @@ test("random actions after a win halt some nodes, but never show the text of an 
   const lines = CHALLENGES.flatMap(({ name }) =>
     Array.from({ length: Number(process.env["CHALLENGE_SEEDS"] ?? 2) }, (_, seed) => {
       const [rng, win] = [createRng(seed + 1), referee.solution(name)];
-      const run = new ObservedRun(win.run, variants).replay(win);
+      const run = new ObservedRun(win.run).replay(win);
       const script = new ChallengeScript(run);
       for (let count = 0; count < 60; count += 1) {
         const nodeId = rng.pick(run.cluster.nodeIds);
@@ -250,7 +239,7 @@ test("random actions after a win halt some nodes, but never show the text of an 
 
 test("undo reverts one Step at a time, and does not mistake an action or a wait for a Step", () => {
   const start = referee.start("double-voter");
-  const observed = new ObservedRun(start.run, variants).replay(start);
+  const observed = new ObservedRun(start.run).replay(start);
   observed.act({ kind: "campaign", nodeId: 1 });
   observed.cluster.settle();
   expect(referee.withoutLastStep(start, observed.moment)).toBeNull();

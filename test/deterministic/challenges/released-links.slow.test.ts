@@ -1,17 +1,14 @@
 /** Opens the links that earlier releases wrote, with the functions that the web UI uses. */
-import { momentOf, type Sabotage } from "@raftarium/simulator/cluster";
-import type { RemovableRule } from "@raftarium/simulator/variants";
+import { momentOf } from "@raftarium/simulator/cluster";
 import { describe, expect, test } from "vitest";
 import { CHALLENGES } from "../../../packages/lessons/src/challenges/index.ts";
 import { createReferee } from "../../../packages/lessons/src/challenges/referee.ts";
-import { loadVariant } from "../../../tools/mutants/load.ts";
 import { WORKING_TREE } from "../../../tools/release/checkout.ts";
 import { loadLinkCodec, type RecordedLinks } from "../../../tools/release/links.ts";
 import { releaseRecords } from "../../../tools/release/records.ts";
 
 const codec = await loadLinkCodec(WORKING_TREE);
-const variants = new Map<RemovableRule, Sabotage>();
-const referee = createReferee(variants);
+const referee = createReferee();
 
 const solutionOf = (url: string): string => new URL(url).searchParams.get("solution")!;
 
@@ -31,8 +28,7 @@ describe.each(releaseRecords())("a link of $version", (record) => {
   test.each(solutions)(
     "to the solution of $name reaches the goal, also as an exercise",
     async ({ name, challengeUrl, exerciseUrl }) => {
-      const { goal, missingRule } = CHALLENGES.find((each) => each.name === name)!;
-      if (!variants.has(missingRule)) variants.set(missingRule, await loadVariant(missingRule));
+      const { goal } = CHALLENGES.find((each) => each.name === name)!;
       const start = referee.start(name);
       const end = await codec.decodeSolution(solutionOf(challengeUrl), start);
       expect(referee.checkGoal(end, goal, start.atUs), "the challenge").not.toBeNull();

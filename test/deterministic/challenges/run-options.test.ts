@@ -1,7 +1,6 @@
 /** Tests the options of an interactive run: a missing rule and starting logs. */
 import { expect, test } from "vitest";
 import { SessionDriver } from "@raftarium/simulator/testing";
-import { loadVariant } from "../../../tools/mutants/load.ts";
 
 const RUN = { seed: 1, nodeCount: 3, actions: [], basicElections: true };
 
@@ -16,11 +15,9 @@ test("nodes start with the given logs, and the logs converge once a leader is el
   expect(driver.view.violations).toEqual([]);
 });
 
-test("every node of a run with a missing rule reports its bug", async () => {
+test("every node of a run with a missing rule reports its bug", () => {
   const driver = new SessionDriver();
   const run = { ...RUN, missingRule: "deduplicate" } as const;
-  expect(() => driver.begin(run, "leader")).toThrow("expected the variant 'deduplicate'");
-  driver.variants.set("deduplicate", await loadVariant("deduplicate"));
   const bugs = driver.begin(run, "leader").view.nodes.map(({ bug }) => bug);
   expect(bugs).toEqual(Array.from({ length: 3 }, () => "a retry is executed again"));
 });

@@ -79,7 +79,7 @@ describe("model checking of PreVote, five voters, snapshots and CheckQuorum", ()
         file: "election.ts",
         from: '  if (core.role !== (preVote ? "pre-candidate" : "candidate")) return;',
         to:
-          '  if (core.role === "candidate" && term === core.term) return recordVote(core, from, voteGranted);\n' +
+          '  if (core.role === "candidate" && message.term === core.term) return recordVote(core, from, voteGranted);\n' +
           '  if (core.role !== (preVote ? "pre-candidate" : "candidate")) return;',
       },
       PRE_VOTE_PRESET,

@@ -18,7 +18,7 @@ import { expect, test } from "vitest";
 import { checkDemonstrations } from "./check-demonstrations.ts";
 import { AnswerChecker } from "./exhaustive.ts";
 
-const referee = createReferee(new Map());
+const referee = createReferee();
 const FIGURE_7 =
   "1.1.1.4.4.5.5.6.6.6_1.1.1.4.4.5.5.6.6_1.1.1.4_1.1.1.4.4.5.5.6.6.6.6_1.1.1.4.4.5.5.6.6.6.7.7_1.1.1.4.4.4.4_1.1.1.2.2.2.3.3.3.3.3";
 

@@ -3,7 +3,7 @@ import type { SolvedQuestion } from "../../../packages/lessons/src/questions/ind
 import { createReferee } from "../../../packages/lessons/src/challenges/referee.ts";
 import { expect } from "vitest";
 
-const { demonstrate } = createReferee(new Map());
+const { demonstrate } = createReferee();
 
 export function checkDemonstrations({ kind, logs, parts, senderId = 1 }: SolvedQuestion): void {
   for (const { plan, nodeId = 1, accepted, choices, verdict } of parts) {

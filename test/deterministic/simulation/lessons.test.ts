@@ -12,7 +12,6 @@ import {
   stepsOf,
 } from "../../../packages/lessons/src/index.ts";
 import { Student } from "../../../packages/lessons/src/testing/index.ts";
-import { loadVariant } from "../../../tools/mutants/load.ts";
 
 interface Claim {
   readonly lesson: string;
@@ -144,10 +143,9 @@ function take(student: Student, { step, hasHappened }: Claim) {
   return student.isDone ? "complete" : "stuck";
 }
 
-test.each(CLAIMS)("lesson $lesson shows that $harm only without the rule $rule", async (claim) => {
+test.each(CLAIMS)("lesson $lesson shows that $harm only without the rule $rule", (claim) => {
   const lesson = LESSONS.find(({ name }) => name === claim.lesson)!;
   expect(stepsOf(lesson).map(({ title }) => title)).toContain(claim.step);
   expect(take(new Student(lesson), claim)).toBe("complete");
-  const variant = await loadVariant(claim.rule);
-  expect(take(new Student(lesson, lesson.seed, [claim.rule, variant]), claim)).toBe("harm");
+  expect(take(new Student(lesson, lesson.seed, claim.rule), claim)).toBe("harm");
 });

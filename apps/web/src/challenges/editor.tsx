@@ -80,7 +80,6 @@ async function startOf(
       "A link can repeat only a simulation that began with a seed. Prepare the moment in one.",
     );
   }
-  if (rule !== null) simulation.loadVariant(rule);
   return simulation.referee(
     "withMissingRule",
     await simulation.moment(timeline.getState().seekUs),

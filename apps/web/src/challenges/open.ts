@@ -47,7 +47,6 @@ async function createController(
       `There is no challenge '${name}'. There are: ${CHALLENGES.map((each) => each.name).join(", ")}.`,
     );
   }
-  simulation.loadVariant(challenge.missingRule);
   return new ChallengeController(
     simulation,
     challenge,

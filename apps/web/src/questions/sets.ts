@@ -174,7 +174,6 @@ export async function isCorrect(
   const [text = ""] = answer;
   if (text === IMPOSSIBLE) return feasibilityOf(exercise.goal, start).kind === "impossible";
   const end = await decodeSolution(text, start);
-  if (start.run.missingRule !== undefined) simulation.loadVariant(start.run.missingRule);
   return (await simulation.referee("checkGoal", end, exercise.goal, start.atUs)) !== null;
 }
 

@@ -14,7 +14,6 @@ export async function changeMissingRule(
   timeline: Timeline,
   rule: RemovableRule | null,
 ): Promise<void> {
-  if (rule !== null) simulation.loadVariant(rule);
   const shown = await simulation.moment(timeline.getState().seekUs);
   const changed = await simulation.referee("withMissingRule", shown, rule);
   await simulation.restart(changed);

@@ -1,7 +1,7 @@
 /** Defines exercises and challenges, and computes the runs in which a challenge starts and ends. */
 import type { ClusterAction } from "@raftarium/faults";
 import type { ClusterNode } from "@raftarium/observer";
-import type { LoadedVariants, Moment, SimulatedRun } from "@raftarium/simulator/cluster";
+import type { Moment, SimulatedRun } from "@raftarium/simulator/cluster";
 import type { RemovableRule } from "@raftarium/simulator/variants";
 import type { ControlName } from "../view/stage-view.ts";
 import { GoalTracker } from "./goal-tracker.ts";
@@ -45,10 +45,10 @@ export interface Challenge extends Exercise {
 }
 
 /** Runs a challenge's setup, and returns the moment at which the learner takes control. */
-export function challengeStartOf(challenge: Challenge, variants: LoadedVariants): Moment {
+export function challengeStartOf(challenge: Challenge): Moment {
   const { missingRule, cluster } = challenge;
   const options = { seed: 42, nodeCount: 3, basicElections: true, ...cluster };
-  const observed = new ObservedRun({ ...options, missingRule, actions: [] }, variants);
+  const observed = new ObservedRun({ ...options, missingRule, actions: [] });
   observed.cluster.run(CLUSTER_STARTED_US);
   challenge.setUp?.(new ChallengeScript(observed));
   const { run, atUs, traceHash } = observed.moment;
@@ -56,10 +56,10 @@ export function challengeStartOf(challenge: Challenge, variants: LoadedVariants)
 }
 
 /** Returns the moment at which the challenge's solution reaches the goal. */
-export function challengeSolutionOf(challenge: Challenge, variants: LoadedVariants): Moment {
-  const start = challengeStartOf(challenge, variants);
+export function challengeSolutionOf(challenge: Challenge): Moment {
+  const start = challengeStartOf(challenge);
   const tracker = new GoalTracker(challenge.goal, start.atUs);
-  const observed = new ObservedRun(start.run, variants, tracker).replay(start);
+  const observed = new ObservedRun(start.run, tracker).replay(start);
   const script = new ChallengeScript(observed, () => tracker.reached !== null);
   challenge.solve(script);
   script.waitForGoal();

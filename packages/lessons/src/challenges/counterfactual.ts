@@ -8,7 +8,6 @@ import {
   type MessageSummary,
   type Observation,
 } from "@raftarium/observer";
-import type { LoadedVariants } from "@raftarium/simulator/cluster";
 import type { RemovableRule } from "@raftarium/simulator/variants";
 import type { RuleDecision } from "../rules/decision.ts";
 import { RuleTracer } from "../rules/tracer.ts";
@@ -71,14 +70,12 @@ class Twins {
   constructor(
     { run }: RunWithEndTime,
     missingRule: RemovableRule | null,
-    variants: LoadedVariants,
     observers: readonly Observer[] = [],
   ) {
     const { missingRule: _, ...correct } = run;
-    this.#original = new ObservedRun(run, variants, observers[0]);
+    this.#original = new ObservedRun(run, observers[0]);
     this.twin = new ObservedRun(
       missingRule === null ? correct : { ...correct, missingRule },
-      variants,
       observers[1],
     );
   }
@@ -105,10 +102,9 @@ class Twins {
 export function withMissingRule(
   end: RunWithEndTime,
   missingRule: RemovableRule | null,
-  variants: LoadedVariants,
 ): RunWithEndTime {
   if (end.run.actions.some(({ action }) => action.kind === "step")) {
-    return new Twins(end, missingRule, variants).continueTo(end);
+    return new Twins(end, missingRule).continueTo(end);
   }
   const { missingRule: _, ...run } = end.run;
   return { run: missingRule === null ? run : { ...run, missingRule }, atUs: end.atUs };
@@ -134,7 +130,6 @@ export function replayWithRule(
   start: RunWithEndTime,
   win: RunWithEndTime,
   goal: Goal,
-  variants: LoadedVariants,
 ): CorrectRaftReplay {
   const rule = win.run.missingRule;
   const [faulty, correct, tracker] = [
@@ -151,7 +146,7 @@ export function replayWithRule(
       if (tracer === correct) tracker.take(observation);
     },
   });
-  const twins = new Twins(start, null, variants, [keepRelevant(faulty), keepRelevant(correct)]);
+  const twins = new Twins(start, null, [keepRelevant(faulty), keepRelevant(correct)]);
   const twinStart = twins.continueTo(start);
   correct.decisions.length = 0;
   const { run } = twins.continueTo(win);
@@ -166,17 +161,10 @@ export function replayWithRule(
     null;
   const reachesGoal = tracker.reached !== null;
   const stop = tracker.reached ?? decision ?? win;
-  const end = shortestRunWith(
-    run,
-    twinStart,
-    stop.atUs,
-    (tracer) =>
-      reachesGoal || decision === null
-        ? false
-        : tracer.decisions.some(
-            ({ atUs, text }) => atUs === decision.atUs && text === decision.text,
-          ),
-    variants,
+  const end = shortestRunWith(run, twinStart, stop.atUs, (tracer) =>
+    reachesGoal || decision === null
+      ? false
+      : tracer.decisions.some(({ atUs, text }) => atUs === decision.atUs && text === decision.text),
   );
   return { start: twinStart, end, decision: reachesGoal ? null : decision, reachesGoal };
 }
@@ -190,10 +178,9 @@ function shortestRunWith(
   start: RunWithEndTime,
   atUs: number,
   isDone: (tracer: RuleTracer) => boolean,
-  variants: LoadedVariants,
 ): RunWithEndTime {
   const tracer = new RuleTracer();
-  const observed = new ObservedRun(run, variants, tracer).replay(start);
+  const observed = new ObservedRun(run, tracer).replay(start);
   for (const timed of run.actions.slice(start.run.actions.length)) {
     if (timed.atUs > atUs) break;
     observed.cluster.run(timed.atUs);

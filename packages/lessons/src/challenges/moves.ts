@@ -5,7 +5,6 @@
 import { formatAction, type TimedAction } from "@raftarium/faults";
 import { capitalized, formatPendingEvent, messageStepName } from "@raftarium/narration";
 import { messageKey, type ClusterView } from "@raftarium/observer";
-import type { LoadedVariants } from "@raftarium/simulator/cluster";
 import { ObservedRun, type RunWithEndTime } from "./observed-run.ts";
 
 export interface LearnerMove {
@@ -66,10 +65,9 @@ export function withoutLastMove(
 export function withoutLastStep(
   start: RunWithEndTime,
   { run, atUs: endUs }: RunWithEndTime,
-  variants: LoadedVariants,
 ): RunWithEndTime | null {
   const actedUs = Math.max(start.atUs, run.actions.at(-1)?.atUs ?? 0);
-  const { cluster } = new ObservedRun(run, variants).replay({ run, atUs: actedUs });
+  const { cluster } = new ObservedRun(run).replay({ run, atUs: actedUs });
   cluster.settle();
   for (let atUs = -1; atUs < cluster.nowUs && cluster.nowUs < endUs;) {
     atUs = cluster.nowUs;
@@ -84,9 +82,8 @@ export function withoutLastStep(
 export function describeMoves(
   start: RunWithEndTime,
   end: RunWithEndTime,
-  variants: LoadedVariants,
 ): readonly DescribedMove[] {
-  const observed = new ObservedRun(start.run, variants).replay(start);
+  const observed = new ObservedRun(start.run).replay(start);
   return learnerMovesOf(start, end).map((move) => {
     const text = describe(move, observed.view);
     observed.replay({ run: { ...start.run, actions: move.actions }, atUs: move.untilUs });

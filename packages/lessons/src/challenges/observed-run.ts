@@ -8,7 +8,6 @@ import {
 } from "@raftarium/observer";
 import {
   createClusterForRun,
-  type LoadedVariants,
   type Moment,
   type SimulatedCluster,
   type SimulatedRun,
@@ -24,17 +23,13 @@ export class ObservedRun {
   readonly #fold = createFold();
 
   /** Creates the cluster of `run`, without performing its actions. */
-  constructor(
-    run: SimulatedRun,
-    variants: LoadedVariants,
-    observer?: { take(observation: Observation): void },
-  ) {
+  constructor(run: SimulatedRun, observer?: { take(observation: Observation): void }) {
     this.#run = run;
     const onObservation = (observation: Observation): void => {
       this.#fold.apply(observation);
       observer?.take(observation);
     };
-    this.cluster = createClusterForRun(run, onObservation, variants);
+    this.cluster = createClusterForRun(run, onObservation);
   }
 
   get view(): ClusterView {

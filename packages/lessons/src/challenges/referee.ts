@@ -1,6 +1,4 @@
 /** The computations of a challenge that need a simulator. The web UI calls them in its worker. */
-import type { LoadedVariants } from "@raftarium/simulator/cluster";
-import type { RemovableRule } from "@raftarium/simulator/variants";
 import { demonstrate } from "../questions/demonstrate.ts";
 import type { RuleDecision } from "../rules/decision.ts";
 import { RuleTracer } from "../rules/tracer.ts";
@@ -26,23 +24,20 @@ function challengeNamed(name: string): Challenge {
   return found;
 }
 
-/**
- * @param variants must contain a variant of Raft for every missing rule that the calls will use.
- */
-export function createReferee(variants: LoadedVariants) {
+export function createReferee() {
   return {
-    start: (name: string): RunWithEndTime => challengeStartOf(challengeNamed(name), variants),
-    solution: (name: string): RunWithEndTime => challengeSolutionOf(challengeNamed(name), variants),
+    start: (name: string): RunWithEndTime => challengeStartOf(challengeNamed(name)),
+    solution: (name: string): RunWithEndTime => challengeSolutionOf(challengeNamed(name)),
     /** Replays a run and returns how it reaches the goal after `fromUs`, or null. */
     checkGoal(end: RunWithEndTime, goal: Goal, fromUs: number) {
       const tracker = new GoalTracker(goal, fromUs);
-      new ObservedRun(end.run, variants, tracker).replay(end);
+      new ObservedRun(end.run, tracker).replay(end);
       return tracker.reached;
     },
     /** Returns true if a run has used up the one election to which its goal is limited. */
     isPastLimit(end: RunWithEndTime, goal: Goal, fromUs: number): boolean {
       const tracker = new GoalTracker(goal, fromUs);
-      new ObservedRun(end.run, variants, tracker).replay(end);
+      new ObservedRun(end.run, tracker).replay(end);
       return tracker.isPastLimit;
     },
     demonstrate,
@@ -58,19 +53,15 @@ export function createReferee(variants: LoadedVariants) {
             .findLast(({ effect, fromUs }) => effect === "violated" && fromUs <= end.atUs) ?? last;
       };
       // A decision shows in the node's reply, which may still be waiting for the disk.
-      new ObservedRun(end.run, variants, { take }).replay({ ...end, atUs: end.atUs + SETTLE_US });
+      new ObservedRun(end.run, { take }).replay({ ...end, atUs: end.atUs + SETTLE_US });
       return last;
     },
     countMoves: (start: RunWithEndTime, end: RunWithEndTime) => learnerMovesOf(start, end).length,
-    describeMoves: (start: RunWithEndTime, end: RunWithEndTime) =>
-      describeMoves(start, end, variants),
+    describeMoves,
     withoutLastMove,
-    withoutLastStep: (start: RunWithEndTime, end: RunWithEndTime) =>
-      withoutLastStep(start, end, variants),
-    withMissingRule: (end: RunWithEndTime, rule: RemovableRule | null) =>
-      withMissingRule(end, rule, variants),
-    replayWithRule: (start: RunWithEndTime, win: RunWithEndTime, goal: Goal) =>
-      replayWithRule(start, win, goal, variants),
+    withoutLastStep,
+    withMissingRule,
+    replayWithRule,
   };
 }
 

@@ -46,7 +46,7 @@ class Demonstrator {
       actions: [],
     };
     const run = { ...options, nodeCount: logs.length, logs, ...(appendRange && { appendRange }) };
-    this.run = new ObservedRun(run, new Map());
+    this.run = new ObservedRun(run);
     this.run.cluster.run(CLUSTER_STARTED_US);
     this.#script = new ChallengeScript(this.run);
     this.#quorum = quorumOf(logs);

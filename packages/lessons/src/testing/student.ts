@@ -5,6 +5,7 @@
 import type { ClusterAction } from "@raftarium/faults";
 import type { ClusterView } from "@raftarium/observer";
 import { SessionDriver } from "@raftarium/simulator/testing";
+import type { RemovableRule } from "@raftarium/simulator/variants";
 import { autoplayStep, type AutoplayMove } from "../autoplay.ts";
 import type { Lesson } from "../lesson.ts";
 import {
@@ -28,8 +29,6 @@ const SPEED = 1 / 5;
 const FRAME_S = 0.02;
 const MOVES_MAX = 10_000;
 
-type Variant = Parameters<SessionDriver["variants"]["set"]>;
-
 export class Student {
   readonly #driver = new SessionDriver();
   /** The progress through the lesson, or null during setup. */
@@ -38,11 +37,9 @@ export class Student {
   /** The number of times that a step was restarted, not counting the rewind to a question. */
   restarts = 0;
 
-  /** @param variant a rule that the cluster lacks, and the code of that variant. */
-  constructor(lesson: Lesson, seed = lesson.seed, variant?: Variant) {
+  constructor(lesson: Lesson, seed = lesson.seed, missingRule?: RemovableRule) {
     const { run, atUs } = lessonRunOf({ ...lesson, seed });
-    if (variant !== undefined) this.#driver.variants.set(...variant);
-    this.#driver.begin({ ...run, ...(variant && { missingRule: variant[0] }) }, atUs ?? "leader", {
+    this.#driver.begin({ ...run, ...(missingRule && { missingRule }) }, atUs ?? "leader", {
       speed: SPEED,
       frozen: true,
     });

@@ -1,7 +1,6 @@
 /** Drives a simulation session in tests as the web UI does, and collects its output. */
 import { createFold } from "@raftarium/observer";
 import type { ClusterView } from "@raftarium/observer";
-import type { Sabotage } from "../base/environment.ts";
 import type {
   MessageFromSession,
   Moment,
@@ -9,7 +8,6 @@ import type {
   MessageToSession,
 } from "../interactive/messages.ts";
 import { Session } from "../interactive/session.ts";
-import type { RemovableRule } from "../interactive/variants.ts";
 
 const SLOW = { speed: 1 / 20, frozen: false };
 
@@ -20,8 +18,6 @@ const SLOW = { speed: 1 / 20, frozen: false };
 export class SessionDriver {
   readonly received: MessageFromSession[] = [];
   nowMs = 1000;
-  /** Add a variant here before beginning a run that has a `missingRule`. */
-  readonly variants = new Map<RemovableRule, Sabotage>();
   #fold = createFold();
   readonly session = new Session(
     (message) => {
@@ -31,7 +27,6 @@ export class SessionDriver {
       for (const observation of message.observations) this.#fold.apply(observation);
     },
     () => this.nowMs,
-    this.variants,
   );
 
   get view(): ClusterView {
