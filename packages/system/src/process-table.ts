@@ -1,6 +1,7 @@
 /** Reads information about a process from /proc on Linux, and from ps(1) on other systems. */
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { hasExited, parseProcStat } from "./proc-stat.ts";
 
 export interface ProcessInfo {
   readonly pid: number;
@@ -42,21 +43,13 @@ function fromProc(pid: number): ProcessInfo | null {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
     const commandLine = readFileSync(`/proc/${pid}/cmdline`, "utf8");
-    // See proc(5). The second field is the program name in parentheses, which may contain any
-    // character.
-    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-    const [state = "", parentPid = ""] = fields;
+    const { state, parentPid, startTicks } = parseProcStat(stat);
     if (hasExited(state)) return null;
     // If a process has set its title, its whole command line is a single argument that contains
     // spaces.
     const [program = "", ...rest] = commandLine.split("\0");
     const leadingArgs = program.startsWith("/") ? [program] : program.split(" ");
-    return {
-      pid,
-      parentPid: Number(parentPid),
-      started: fields[19] ?? "",
-      argv: [...leadingArgs, ...rest],
-    };
+    return { pid, parentPid, started: String(startTicks), argv: [...leadingArgs, ...rest] };
   } catch (error) {
     const code = error instanceof Error && "code" in error ? error.code : "";
     if (code === "ENOENT" || code === "ESRCH") return null;
@@ -81,9 +74,4 @@ export async function readProcessWithPs(pid: number): Promise<ProcessInfo | null
   const [, parentPid = "", state = "", started = "", command = ""] = found;
   if (hasExited(state)) return null;
   return { pid, parentPid: Number(parentPid), started, argv: command.trim().split(/\s+/) };
-}
-
-/** Returns true if the process state is zombie or dead. */
-function hasExited(state: string): boolean {
-  return /^[ZX]/.test(state);
 }

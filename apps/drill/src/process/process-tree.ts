@@ -6,6 +6,7 @@
  * parent, or by a marker in the environment that they inherited.
  */
 import { readFileSync, readdirSync } from "node:fs";
+import { hasExited, readProcStat, type ProcStat } from "@raftarium/system/proc-stat";
 
 /** The environment variable that marks the processes of a tree. */
 export const TREE_MARKER_VARIABLE = "RAFTARIUM_DRILL_ID";
@@ -14,16 +15,6 @@ export const TREE_MARKER_VARIABLE = "RAFTARIUM_DRILL_ID";
 const MS_PER_TICK = 10;
 /** The maximum number of times that `force` scans for newly forked processes. */
 const KILL_ROUNDS_MAX = 20;
-
-interface ProcessEntry {
-  readonly pid: number;
-  readonly parentPid: number;
-  readonly sessionId: number;
-  /** The start time in ticks since boot. PIDs are reused, so it is part of the identity. */
-  readonly startTicks: number;
-  /** The CPU time of the process and of the children that it has waited for. */
-  readonly cpuTicks: number;
-}
 
 export class ProcessTree {
   /** The ids of the sessions and process groups that may still have members. */
@@ -81,12 +72,12 @@ export class ProcessTree {
     }
   }
 
-  #members(): readonly ProcessEntry[] | null {
+  #members(): readonly ProcStat[] | null {
     if (process.platform !== "linux") return null;
     const candidates = readdirSync("/proc")
       .filter((name) => /^\d+$/.test(name))
-      .flatMap((name) => readEntry(Number(name)) ?? [])
-      .filter(({ startTicks }) => startTicks >= this.#startTicksMin);
+      .flatMap((name) => readProcStat(Number(name)) ?? [])
+      .filter(({ state, startTicks }) => !hasExited(state) && startTicks >= this.#startTicksMin);
     // Forget sessions that have no processes left, as after a daemon has detached, because their
     // ids may be reused.
     const sessionIds = new Set(candidates.map(({ sessionId }) => sessionId));
@@ -100,39 +91,23 @@ export class ProcessTree {
     return [...members];
   }
 
-  #isMember({ pid, sessionId, startTicks }: ProcessEntry): boolean {
+  #isMember({ pid, sessionId, startTicks }: ProcStat): boolean {
     return (
       this.#rootPids.includes(sessionId) ||
       this.#known.get(pid) === startTicks ||
-      readProcFile(pid, "environ")?.includes(this.#marker) === true
+      readEnvironment(pid)?.includes(this.#marker) === true
     );
   }
 }
 
 /** Returns the start time of this process in ticks since boot, or 0 without /proc. */
 export function ownStartTicks(): number {
-  return readEntry(process.pid)?.startTicks ?? 0;
+  return readProcStat(process.pid)?.startTicks ?? 0;
 }
 
-/** Parses /proc/PID/stat (see proc(5)). Returns null if the process has exited or is a zombie. */
-function readEntry(pid: number): ProcessEntry | null {
-  const stat = readProcFile(pid, "stat");
-  if (stat === null) return null;
-  // The second field is the program name in parentheses, which may contain any character.
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  if (fields[0] === "Z" || fields[0] === "X") return null;
-  return {
-    pid,
-    parentPid: Number(fields[1]),
-    sessionId: Number(fields[3]),
-    startTicks: Number(fields[19]),
-    cpuTicks: fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks), 0),
-  };
-}
-
-function readProcFile(pid: number, name: string): string | null {
+function readEnvironment(pid: number): string | null {
   try {
-    return readFileSync(`/proc/${pid}/${name}`, "latin1");
+    return readFileSync(`/proc/${pid}/environ`, "latin1");
   } catch {
     // The process has exited, or belongs to another user.
     return null;

@@ -1,7 +1,7 @@
 /** Runs the drill's defect detector on users' own client programs, and emits its findings. */
-import { readFileSync } from "node:fs";
 import { ClientDefectDetector, createLiveFindings } from "@raftarium/drill";
 import type { DeleteRangeRequest, DeleteRangeResponse } from "@raftarium/protocol/etcd";
+import { readProcStat } from "@raftarium/system/proc-stat";
 import type { ObservationStream } from "./observation-stream.ts";
 
 const CHECK_MS = 250;
@@ -55,9 +55,7 @@ export function monitorClients(
 function isRunning(pid: number): boolean {
   try {
     if (process.platform !== "linux") return process.kill(pid, 0);
-    const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
-    // The state follows the command's name, which is in parentheses and may contain any character.
-    return "RSD".includes(stat.charAt(stat.lastIndexOf(")") + 2));
+    return /[RSD]/.test(readProcStat(pid)?.state ?? "");
   } catch {
     return false;
   }

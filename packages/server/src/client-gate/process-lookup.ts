@@ -8,6 +8,7 @@ import { readFileSync, readdirSync, readlinkSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { setImmediate } from "node:timers/promises";
+import { readProcStat } from "@raftarium/system/proc-stat";
 
 export interface ClientProcess {
   readonly pid: number;
@@ -151,12 +152,11 @@ export class ProcfsTables implements ProcessTables {
 
   processes(): Promise<(pid: number) => ProcessEntry | undefined> {
     return Promise.resolve((pid) => {
-      const stat = attempt(() => readFileSync(`/proc/${pid}/stat`, "utf8")) ?? "";
-      const [, name, parent, group] = /^\d+ \((.*)\) \S+ (\d+) (\d+)/su.exec(stat) ?? [];
-      if (name === undefined) return undefined;
+      const stat = readProcStat(pid);
+      if (stat === null) return undefined;
       // The name in `stat` is that of the main thread, which some runtimes rename.
-      const command = basename(attempt(() => readlinkSync(`/proc/${pid}/exe`)) ?? name);
-      return { pid, command, parentPid: Number(parent), groupPid: Number(group) };
+      const command = basename(attempt(() => readlinkSync(`/proc/${pid}/exe`)) ?? stat.name);
+      return { pid, command, parentPid: stat.parentPid, groupPid: stat.groupPid };
     });
   }
 }
