@@ -294,8 +294,8 @@ export const BLIND_CORE_MUTANTS: readonly Mutant[] = [
       },
     ],
   },
-  // The last inherited entry is committed by counting replicas, and a later leader can overwrite
-  // it.
+  // The last entry of an earlier term is committed by counting replicas, and a later leader can
+  // overwrite it (Figure 8).
   {
     bug: "the leader replaces the term lookup of the commit rule with an index comparison that is off by one",
     packageName: "raft",

@@ -4,7 +4,7 @@ import { print, runCommand, parseIntegerOption } from "../../test/support/comman
 import { loadMutant } from "../mutants/load.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { MUTANTS } from "../mutants/mutants.ts";
-import { describeCounterexample, searchSeed } from "./search.ts";
+import { describeCounterexample, findCounterexample } from "./search.ts";
 import { loadSpecification } from "./specification.ts";
 import { describeRejection, validateSeed } from "./validate.ts";
 
@@ -117,7 +117,7 @@ async function validate({ seeds, mutant }: Options): Promise<number> {
 function search({ seeds, removedRule }: Options): number {
   const spec = loadSpecification(removedRule);
   for (const seed of withProgress(seeds)) {
-    const counterexample = searchSeed(spec, seed);
+    const counterexample = findCounterexample(spec, seed);
     if (counterexample === null) continue;
     print(describeCounterexample(counterexample));
     return 1;

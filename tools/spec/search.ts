@@ -34,7 +34,7 @@ export interface Counterexample {
  * Runs random events of cluster.qnt, as its action `step` does. Each seed also has partitions and
  * its own weights for the kinds of events, because most bugs need many events of a few kinds.
  */
-export function searchSeed(spec: Specification, seed: number): Counterexample | null {
+export function findCounterexample(spec: Specification, seed: number): Counterexample | null {
   const rng = createRng(seed);
   const pick = <Item>(items: readonly Item[]): Item | undefined =>
     items[rng.integer(0, Math.max(0, items.length - 1))];

@@ -1,6 +1,17 @@
 /** Types for the assets that a playground needs: the node program and the web UI. */
-import type { WebUi } from "./gateway.ts";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Duplex } from "node:stream";
 import type { PlaygroundOptions } from "./base/options.ts";
+
+/** Serves the web UI, and handles every other request that is not an RPC. */
+export interface WebUi {
+  handle(request: IncomingMessage, response: ServerResponse): void;
+  /** Handles WebSocket upgrades, for hot reload. If omitted, upgrades are rejected. */
+  upgrade?(request: IncomingMessage, socket: Duplex, head: Buffer): void;
+  close(): Promise<void>;
+  /** Candidate URLs of the web UI's fonts, by family. The first URL that exists is used. */
+  readonly fonts?: Readonly<Record<string, readonly string[]>>;
+}
 
 /**
  * The programs that a playground runs and serves. A checkout builds them, and the npm package ships

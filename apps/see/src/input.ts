@@ -2,7 +2,7 @@
 import { createReadStream } from "node:fs";
 import { Readable, pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
-import type { Reader } from "@raftarium/any-raft";
+import type { RaftLogReader } from "@raftarium/any-raft";
 import { encodingOf } from "@raftarium/protocol/file-text";
 
 /** Thrown when the input cannot be read as text. */
@@ -93,7 +93,7 @@ async function* readText(file: string): AsyncGenerator<string> {
  * @throws UnreadableInputError
  */
 export async function readFilesInto(
-  reader: Reader,
+  reader: RaftLogReader,
   files: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {

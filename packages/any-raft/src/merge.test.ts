@@ -1,7 +1,7 @@
 /** Tests the merging of one source per node when the nodes' clocks are skewed. */
 import { spansToText } from "@raftarium/narration";
 import { expect, test } from "vitest";
-import { createReader, type Reader } from "./reader.ts";
+import { createReader, type RaftLogReader } from "./reader.ts";
 import { PrintedCluster } from "./testing/cluster.ts";
 
 /** Splits the output into one source per node, each with its own clock offset. */
@@ -16,7 +16,7 @@ function split({ lines }: PrintedCluster, shiftsUs: readonly number[]): readonly
 }
 
 /** Feeds the reader small chunks of whichever source it requests next. */
-function feed(reader: Reader, texts: readonly string[]): void {
+function feed(reader: RaftLogReader, texts: readonly string[]): void {
   const offsets = texts.map(() => 0);
   for (let source = reader.wants(); source !== null; source = reader.wants()) {
     const from = offsets[source] ?? 0;

@@ -24,7 +24,7 @@ test("a prediction is open until the user chooses, skips it or acts on the clust
   expect(openPredictionOf(student.progress)).toBeNull();
 });
 
-test("a selection of nodes is judged by the computed answer", () => {
+test("a selection of nodes is checked against the computed answer", () => {
   const student = new Student(logMatchingLesson);
   student.doItForMe();
   student.next();

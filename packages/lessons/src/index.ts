@@ -12,6 +12,7 @@ export type { PredictionAnswer } from "./prediction.ts";
 export * from "./progress.ts";
 export { setUpWhileFrozen, beginPreparedLesson, lessonRunOf, setUp } from "./setup.ts";
 export * from "./sketch.ts";
+export * from "./lessons/sketch-task.ts";
 export type { UiControl, ClientFormValues, LessonMove } from "./task.ts";
 export type { LessonSpan } from "./template.ts";
 export type * from "./view/stage-view.ts";

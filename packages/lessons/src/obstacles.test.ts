@@ -109,7 +109,7 @@ test("a lesson reports a step as overdue if it stays incomplete for an unknown r
   );
 });
 
-test("the lock lesson runs in real time, and keeps the user's speed in its question", () => {
+test("the lock lesson runs in real time, and its final step keeps the speed that the user chose", () => {
   const student = start("a-lock-that-expired", 2);
   expect(student.view.speed).toBe(1);
   student.perform({ kind: "speed", speed: 0.5 });

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { runQuint, SPEC_DIRECTORY } from "../../../tools/spec/quint.ts";
-import { describeCounterexample, searchSeed } from "../../../tools/spec/search.ts";
+import { describeCounterexample, findCounterexample } from "../../../tools/spec/search.ts";
 import { loadSpecification, type Specification } from "../../../tools/spec/specification.ts";
 import type { CoreTrace } from "../../../tools/spec/trace.ts";
 import { validateSeed } from "../../../tools/spec/validate.ts";
@@ -16,7 +16,7 @@ import { formatValue } from "../../../tools/spec/values.ts";
 function search(removedRule: string | null, runsMax: number) {
   const spec = loadSpecification(removedRule);
   for (let seed = 1; seed <= runsMax; seed += 1) {
-    const counterexample = searchSeed(spec, seed);
+    const counterexample = findCounterexample(spec, seed);
     if (counterexample !== null) return counterexample;
   }
   return null;

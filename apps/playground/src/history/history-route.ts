@@ -10,7 +10,7 @@ import {
 import { withoutKeys, type ClientHistory } from "./client-history.ts";
 import { sleep } from "../base/clock.ts";
 import { historyCoverageNotes, formatStaleReads } from "./history-notes.ts";
-import type { WebUi } from "../gateway.ts";
+import type { WebUi } from "../assets.ts";
 import type { ObservationStream } from "../observations/observation-stream.ts";
 
 /**

@@ -1,5 +1,5 @@
 /** Loads the web UI at its first request, because a checkout may have to build it first. */
-import type { WebUi } from "../gateway.ts";
+import type { WebUi } from "../assets.ts";
 
 export function lazyWebUi(load: () => Promise<WebUi>): WebUi {
   let loaded: Promise<WebUi> | undefined;

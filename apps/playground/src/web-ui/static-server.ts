@@ -4,7 +4,7 @@ import type { ServerResponse } from "node:http";
 import { join } from "node:path";
 import { queryParametersOf, uiDataSourceOf } from "@raftarium/protocol/shown-source";
 import sirv from "sirv";
-import type { WebUi } from "../gateway.ts";
+import type { WebUi } from "../assets.ts";
 
 /** The web UI's directory in the repository. */
 export const WEB_UI_DIRECTORY = "apps/web";

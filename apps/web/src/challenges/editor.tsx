@@ -117,7 +117,7 @@ async function createLink(draft: Draft, services: AppServices): Promise<EditorRe
   if (feasibility.kind === "impossible") {
     const verdict = mayBeImpossible
       ? "The right answer is “impossible”."
-      : "Warning: nobody can solve this, unless you accept “impossible” as an answer.";
+      : "Warning: this exercise has no solution, unless you accept “impossible” as an answer.";
     return { link, problem: `${verdict} ${feasibility.reason}` };
   }
   return feasibility.kind === "possible"

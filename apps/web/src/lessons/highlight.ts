@@ -61,7 +61,7 @@ function highlight(control: UiControl, lesson: HTMLElement): () => void {
     const added = elements.filter((element) => !marked.includes(element));
     mark(elements);
     for (const element of added) {
-      // Show a node together with the rest of the cluster. A menu positions itself.
+      // Show a node together with the rest of the cluster. Menus need no scrolling.
       const stage = element.closest<HTMLElement>(".stage");
       if (stage !== null) scrollIntoView(stage, lesson);
       if (element.closest("[role=menu], .lesson") === null) scrollIntoView(element, lesson);

@@ -3,7 +3,7 @@
  * text is read twice: once to summarize all runs, and once for the details of the open run. This
  * module does not depend on React.
  */
-import { createReader, mainFinding, type Reader, type Run } from "@raftarium/any-raft";
+import { createReader, mainFinding, type RaftLogReader, type Run } from "@raftarium/any-raft";
 import type { Observation } from "@raftarium/observer";
 import { messageOf } from "../commands/types.ts";
 import { createRecordingAppender } from "../sources/history.ts";
@@ -237,7 +237,7 @@ export class OutputController {
 
   /** Reads the output only until the run is over. */
   async #untilOver(
-    reader: Reader,
+    reader: RaftLogReader,
     signal: AbortSignal,
     isOver: () => boolean,
     onChunk: () => Promise<void>,

@@ -2,7 +2,7 @@
  * Provides a program's output from a file, pasted text or streaming URLs. The output can be read
  * repeatedly.
  */
-import type { NameMappings, Reader } from "@raftarium/any-raft";
+import type { NameMappings, RaftLogReader } from "@raftarium/any-raft";
 import { encodingOf } from "@raftarium/protocol/file-text";
 import { decompressedStream } from "@raftarium/recording/gzip";
 
@@ -64,7 +64,7 @@ function createChunkReader(open: ProgramOutput["parts"][number], signal: AbortSi
  */
 export async function readOutput(
   output: ProgramOutput,
-  reader: Reader,
+  reader: RaftLogReader,
   signal: AbortSignal,
   onChunk: () => Promise<void> | void,
 ): Promise<void> {

@@ -236,7 +236,7 @@ describe("restarts", () => {
     expect(first(spare)).toMatch(/^suspected restart without committed entries/);
   });
 
-  test("a restart with another entry at an acknowledged index names both terms", () => {
+  test("the finding names both terms if a restart changes an acknowledged entry", () => {
     const cluster = led([A]);
     cluster.start(1, 3, { term: 2, log: [C] });
     expect(first(cluster)).toContain(

@@ -5,21 +5,9 @@ import type { Moment, SimulatedRun } from "@raftarium/simulator/cluster";
 import type { RemovableRule } from "@raftarium/simulator/variants";
 import type { ControlName } from "../view/stage-view.ts";
 import { GoalTracker } from "./goal-tracker.ts";
-import type { Goal } from "./goals.ts";
 import { ObservedRun } from "./observed-run.ts";
-import { CLUSTER_STARTED_US } from "./read-exercise.ts";
+import { type Exercise, CLUSTER_STARTED_US } from "./read-exercise.ts";
 import { ChallengeScript } from "./script.ts";
-
-/** The task that a learner reads. All texts are plain text. */
-export interface Exercise {
-  readonly title: string;
-  readonly text: string;
-  readonly goal: Goal;
-  /** Each hint gives away a little more than the one before. */
-  readonly hints: readonly string[];
-  /** If true, the learner may answer that the goal cannot be reached. */
-  readonly mayBeImpossible?: boolean;
-}
 
 /** A built-in exercise. Its text describes the situation but never how to solve it. */
 export interface Challenge extends Exercise {

@@ -2,7 +2,8 @@
  * The texts and the validation of challenges and exercises. The code that simulates them is a separate entry
  * point, `referee.ts`.
  */
-export type { Challenge, Exercise } from "./challenge.ts";
+export type { Challenge } from "./challenge.ts";
+export type { Exercise } from "./read-exercise.ts";
 export { CHALLENGES } from "./challenges.ts";
 export { feasibilityOf } from "./feasibility.ts";
 export type { GoalReached } from "./goal-tracker.ts";

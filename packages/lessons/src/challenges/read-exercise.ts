@@ -5,8 +5,18 @@
 import type { StartingLogs } from "@raftarium/simulator/cluster";
 import { fail, formatLogs, LOG_LIMITS, parseLogs } from "../questions/logs.ts";
 import { checkLogs } from "../questions/possible-logs.ts";
-import type { Exercise } from "./challenge.ts";
 import { GOALS, type Goal, type GoalKind } from "./goals.ts";
+
+/** The task that a learner reads. All texts are plain text. */
+export interface Exercise {
+  readonly title: string;
+  readonly text: string;
+  readonly goal: Goal;
+  /** Each hint gives away a little more than the one before. */
+  readonly hints: readonly string[];
+  /** If true, the learner may answer that the goal cannot be reached. */
+  readonly mayBeImpossible?: boolean;
+}
 
 export const EXERCISE_LIMITS = {
   title: 80,

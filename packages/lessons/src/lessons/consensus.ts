@@ -5,7 +5,7 @@ import { converged, nodeHasHealth, leader, hasVoterCount } from "../conditions/n
 import { requestSucceeded } from "../conditions/requests.ts";
 import { stepRequirement, otherwise, when, type Lesson } from "../lesson.ts";
 import { predict, rightOption, wrongOption } from "../prediction.ts";
-import { deliveredInSameOrder, deliverInOppositeOrders } from "../sketch.ts";
+import { deliveredInSameOrder, deliverInOppositeOrders } from "./sketch-task.ts";
 import { addNode, crash, restart } from "../tasks/faults.ts";
 import { get, put } from "../tasks/requests.ts";
 import { waitUntil } from "../tasks/time.ts";

@@ -158,7 +158,7 @@ export const logMatchingLesson: Lesson = {
       prediction: predict(
         "Could an earlier entry still differ?",
         wrongOption(
-          "Yes, because nobody compared the earlier entries.",
+          "Yes, because no node compared the earlier entries.",
           "Each earlier entry passed the same check when it was appended.",
         ),
         rightOption("No, because each entry was checked in the same way."),

@@ -182,7 +182,7 @@ function possibleLogs(question: Question): Solution {
   };
 }
 
-/** Judges a log beside that of `otherId`. The remaining nodes keep empty logs, and grant every vote. */
+/** Checks a log against that of `otherId`. The remaining nodes keep empty logs, and grant every vote. */
 function logPartOf(logs: Logs, nodeId: number, otherId = nodeId): Part {
   const found = [
     ...contradictionsWithin(logs[nodeId - 1]!, nodeId),

@@ -4,7 +4,7 @@
  */
 import { EntryContext, StorableContext, type ApplyContext } from "../apply-context.ts";
 import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
-import type { Applied, StateMachine } from "../ports.ts";
+import type { Applied } from "../ports.ts";
 import { CHANGED_CHECKSUM, REJECTED_CHECKSUM, UNCHANGED_CHECKSUM } from "../replica/checksums.ts";
 import {
   missingVersionError,
@@ -12,7 +12,7 @@ import {
   type VersionedMachine,
 } from "../replica/versions.ts";
 import type { Steps } from "../steps.ts";
-import type { StateMachineSpec } from "./define.ts";
+import type { DefinedStateMachine, StateMachineSpec } from "./spec.ts";
 import { formatValue, stateRowsOf } from "./display.ts";
 import {
   decodeValue,
@@ -31,14 +31,6 @@ import {
   objectKindOf,
   type PlainObject,
 } from "./values.ts";
-
-/** One replica of a definition. Its commands, queries and results are encoded values. */
-export interface DefinedStateMachine extends StateMachine {
-  /** A new replica is at the latest version. */
-  readonly versions: StateMachineVersions;
-  /** Returns a description of the violation, or null if the invariant holds or there is none. */
-  checkInvariant(): string | null;
-}
 
 type Spec = StateMachineSpec<object, unknown, unknown, unknown, unknown, object>;
 

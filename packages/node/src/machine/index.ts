@@ -4,8 +4,8 @@
  * answers to its queries are for `decodeValue`.
  */
 export { defineStateMachine, isStateMachineDefinition, isStateMachineName } from "./define.ts";
-export type { StateMachineDefinition, StateMachineSpec } from "./define.ts";
-export type { DefinedStateMachine } from "./defined-replica.ts";
+export type { StateMachineDefinition } from "./define.ts";
+export type { DefinedStateMachine, StateMachineSpec } from "./spec.ts";
 export type { ApplyContext, SeededRandom } from "../apply-context.ts";
 export { readStateMachineModule } from "./module.ts";
 export type { StateMachineModule } from "./module.ts";

@@ -21,7 +21,7 @@ function electionUs({ messages, speed }: ClusterView, { leaderId, fromUs }: Lead
     requests.findLast(({ message }) => message.kind === kind)?.sentAtUs;
   const [preVoteUs, voteUs] = [lastSentUs("pre-vote"), lastSentUs("vote")];
   if (preVoteUs !== undefined) return fromUs - preVoteUs;
-  // In slow motion, the PreVote round trip is too old to be in the view, so estimate the election
+  // In slow motion, the view has already dropped the PreVote messages, so estimate the election
   // as twice the vote round trip.
   return voteUs === undefined ? (4 * DEFAULT_LATENCY_US) / speed : 2 * (fromUs - voteUs);
 }

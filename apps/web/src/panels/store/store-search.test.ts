@@ -41,7 +41,7 @@ test("key search returns all keys page by page, or only those with a prefix", as
   expect(some.table.rows[0]?.cells.map(({ state }) => state)).toEqual(["same", "same", "same"]);
 });
 
-test("a page of keys ends where the earliest truncated response ends, and lists the unresponsive nodes", () => {
+test("a page of keys omits keys that some node has not returned yet, and lists the unresponsive nodes", () => {
   const view = clusterOf([{ role: "leader" }, {}, {}]);
   const found = (keys: string, count: number, revision: number): KeyPage => ({
     rows: keys

@@ -1,0 +1,62 @@
+/** The types of a state machine's specification, and of the replicas that are built from it. */
+import type { ApplyContext, SeededRandom } from "../apply-context.ts";
+import type { StateMachine } from "../ports.ts";
+import type { StateMachineVersions } from "../replica/versions.ts";
+
+/** The argument of `defineStateMachine`. All functions must be synchronous. */
+export interface StateMachineSpec<
+  State extends object,
+  Command,
+  Result,
+  Query,
+  Answer,
+  Before extends object = never,
+> {
+  /**
+   * Identifies the state machine. A node refuses data directories, backups and peers with another
+   * name. A name has 1 to 64 letters, digits or `_ . / @ -`.
+   */
+  readonly name: string;
+  /**
+   * Defaults to 1. Raise it whenever `initial` or the effect of `apply` changes. The cluster switches
+   * to the new version at one log index, once every member has it.
+   */
+  readonly version?: number;
+  /**
+   * The unchanged definition of the previous version. It applies commands and answers queries until
+   * the cluster switches to this version.
+   */
+  readonly previous?: { readonly initial: () => Before; create(): DefinedStateMachine };
+  /**
+   * Converts the state of `previous` to this version's state. By default, the state stays as it is.
+   * Like `apply`, it must depend only on its arguments.
+   */
+  readonly migrate?: (state: NoInfer<Before>, context: ApplyContext) => NoInfer<State>;
+  /** Returns the state before the first command. */
+  readonly initial: () => State;
+  /**
+   * Changes the state in place, and returns the result for the proposer. It must depend only on its
+   * arguments: no I/O or outer variables, and the time and random numbers only from `context`. If it
+   * throws, its changes are discarded and the proposer gets the error.
+   */
+  readonly apply: (state: State, command: Command, context: ApplyContext) => Result;
+  /** Answers a query. Changes to the state are discarded. By default, the answer is the state. */
+  readonly query?: (state: State, query: Query) => Answer;
+  /** Returns a short text for a command in the web UI's log. */
+  readonly describe?: (command: NoInfer<Command>) => string;
+  /** Returns a random command for `raftarium simulate`. */
+  readonly generateCommand?: (random: SeededRandom) => NoInfer<Command>;
+  /**
+   * Is checked after every command by `raftarium simulate`. It reports a violation by throwing, or by
+   * returning false or a message.
+   */
+  readonly invariant?: (state: State) => boolean | string | undefined | void;
+}
+
+/** One replica of a definition. Its commands, queries and results are encoded values. */
+export interface DefinedStateMachine extends StateMachine {
+  /** A new replica is at the latest version. */
+  readonly versions: StateMachineVersions;
+  /** Returns a description of the violation, or null if the invariant holds or there is none. */
+  checkInvariant(): string | null;
+}
