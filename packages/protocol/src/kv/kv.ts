@@ -117,7 +117,7 @@ function compareFromWire(wire: Etcd.Compare): Kv.Compare | Kv.KvFailure {
   return { key, rangeEnd, result, target, operand: fits ? toSafeInteger(value) : 0 };
 }
 
-const OPERAND_FIELDS = {
+export const OPERAND_FIELDS = {
   version: "version",
   create: "createRevision",
   mod: "modRevision",

@@ -2,7 +2,8 @@
  * Sequential code that waits, without promises. A coroutine resumes inside the callback that it
  * waits for, so the simulator decides when it runs. `yield*` takes the place of `await`.
  */
-import type { EventLoop } from "./event-loop.ts";
+import type { Timers } from "./event-loop.ts";
+import type { Signal } from "./signal.ts";
 
 /** Starts an operation, like the executor of a promise. Only the first call of an argument counts. */
 export type Executor<Value> = (
@@ -17,8 +18,17 @@ export function* waitFor<Value = void>(operation: Executor<Value>): Coroutine<Va
   return (yield operation) as Value;
 }
 
-export function sleep(loop: EventLoop, ms: number): Coroutine {
-  return waitFor((resolve) => loop.after(ms, resolve));
+/** Waits for `ms` milliseconds, or until `signal` is aborted. */
+export function sleep(loop: Timers, ms: number, signal?: Signal): Coroutine {
+  return waitFor((resolve) => {
+    const finish = (): void => {
+      cancel();
+      signal?.removeEventListener("abort", finish);
+      resolve();
+    };
+    const cancel = loop.after(ms, finish);
+    signal?.addEventListener("abort", finish);
+  });
 }
 
 /** Runs a coroutine. Without `onError`, its exception reaches the caller that resumed it. */

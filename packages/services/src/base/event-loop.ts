@@ -13,6 +13,8 @@ export interface EventLoop {
   soon(task: () => void): void;
 }
 
+export type Timers = Pick<EventLoop, "nowMs" | "after">;
+
 /** Polls until the condition holds or `nowMs` reaches the deadline, and tells `done` which came first. */
 export function pollUntil(
   loop: EventLoop,

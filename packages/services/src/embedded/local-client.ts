@@ -19,7 +19,6 @@ import type {
   ReplicaCoordinator,
 } from "@raftarium/node";
 import { formatValue } from "@raftarium/node/machine";
-import { ANSWERED_HEADER, SEQUENCE_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
 import { SessionService, StateMachineService } from "@raftarium/protocol/machine";
 import {
   ERROR_MESSAGES,
@@ -47,6 +46,7 @@ import { RaftError, withoutEtcdPrefix, type RaftErrorCode } from "./errors.ts";
 import { LinkedList, type ListLink } from "./linked-list.ts";
 import { LocalCall, type RequestAttempt } from "./local-call.ts";
 import type { Executor } from "../base/coroutine.ts";
+import { sessionHeadersOf } from "../client/session.ts";
 
 /**
  * - `proposal`: a command, which a session makes safe to repeat if it is forwarded
@@ -323,7 +323,7 @@ export class LocalClient {
     const { request, slot } = operation;
     operation.term = this.#node.basicStatus().term;
     const { method } = request;
-    const headers = slot === null ? (request.headers ?? NO_HEADERS) : headersOf(slot);
+    const headers = slot === null ? (request.headers ?? NO_HEADERS) : sessionHeadersOf(slot);
     const call = new LocalCall(create(method.input, request.message), headers);
     operation.call = call;
     this.#parts.methods.get(pathOf(method))!.handle(call, (error, response) => {
@@ -451,14 +451,6 @@ function errorOfOutcome(outcome: ProposalOutcome<unknown>): RpcError | null {
     case "unknown":
       return indeterminateErrorOf("leader-failed");
   }
-}
-
-function headersOf({ session, sequence, answeredThrough }: SessionSlot): HeaderMap {
-  return {
-    [SESSION_HEADER]: String(session),
-    [SEQUENCE_HEADER]: String(sequence),
-    [ANSWERED_HEADER]: String(answeredThrough),
-  };
 }
 
 function causeOf(error: RpcError): FailureCause {

@@ -2,41 +2,20 @@
  * Runs the wait queues behind locks and elections, by making KV calls and watches on behalf of
  * waiting clients.
  */
-import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Status, type ServiceHandlers, type RpcError, type Call } from "@raftarium/protocol/rpc";
-import type * as Kv from "@raftarium/kv";
-import {
-  FifoSet,
-  abandonEntry,
-  dequeue,
-  queueRange,
-  enqueue,
-  waitUntilFirst,
-  type KvResponse,
-  type QueueProcedure,
-  type QueueWait,
-  type QueueTxn,
-  type QueueEntry,
-  type RangeRequest,
-  type Watch,
-  type Watches,
-  COMPARE_RESULTS,
-  SORT_ORDERS,
-  SORT_TARGETS,
-  type DeleteRangeRequest,
-  type PutRequest,
+import { FifoSet, abandonEntry, dequeue, queueRange, enqueue, waitUntilFirst } from "@raftarium/kv";
+import type {
+  KvResponse,
+  QueueProcedure,
+  QueueWait,
+  QueueTxn,
+  QueueEntry,
+  RangeRequest,
+  Watch,
+  Watches,
 } from "@raftarium/kv";
-import {
-  KV,
-  Lease,
-  Compare_CompareTarget as Target,
-  type Compare_CompareResult as Result,
-  type RangeRequest_SortOrder as Order,
-  type RangeRequest_SortTarget as Sort,
-  type RangeResponse,
-  type TxnResponse,
-} from "@raftarium/protocol/etcd";
-import type { ResponseHeader } from "@raftarium/protocol/etcd";
+import { KV, Lease, type RangeResponse, type ResponseHeader } from "@raftarium/protocol/etcd";
+import { fromKvResponse, toRangeRequest, toTxnRequest } from "@raftarium/protocol/kv-client";
 import { failed, failureOf } from "../base/errors.ts";
 import { callInternally, type OuterCall } from "../rpc/inner-call.ts";
 import { sleep, spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
@@ -133,11 +112,11 @@ export class WaitQueues {
       } else if (request.kind === "range") {
         const found = yield* this.#read(request, call);
         ({ header } = found);
-        response = fromRangeResponse(found);
+        response = fromKvResponse(found);
       } else {
         const done = yield* this.txn(request, call);
         ({ header } = done);
-        response = fromTxnResponse(done);
+        response = fromKvResponse(done);
       }
     }
   }
@@ -228,64 +207,3 @@ export class WaitQueues {
 }
 
 const ignore = (): void => undefined;
-
-function toRangeRequest(request: RangeRequest): MessageInitShape<typeof KV.method.range.input> {
-  const { key, rangeEnd = NO_END, limit = 0, maxCreateRevision = 0 } = request;
-  return {
-    key,
-    rangeEnd,
-    limit: BigInt(limit),
-    maxCreateRevision: BigInt(maxCreateRevision),
-    sortOrder: SORT_ORDERS.indexOf(request.sortOrder ?? "none") as Order,
-    sortTarget: SORT_TARGETS.indexOf(request.sortTarget ?? "key") as Sort,
-  };
-}
-
-function toTxnRequest(txn: QueueTxn): MessageInitShape<typeof KV.method.txn.input> {
-  return {
-    compare: txn.compare.map(({ key, result, target, operand }) => ({
-      key,
-      result: COMPARE_RESULTS.indexOf(result) as Result,
-      target: target === "create" ? Target.CREATE : Target.MOD,
-      targetUnion: {
-        case: target === "create" ? "createRevision" : "modRevision",
-        value: BigInt(operand),
-      },
-    })),
-    success: txn.success.map(toRequestOp),
-    failure: txn.failure.map(toRequestOp),
-  };
-}
-
-function toRequestOp(operation: PutRequest | DeleteRangeRequest | RangeRequest) {
-  const { kind, key } = operation;
-  if (kind === "range") {
-    return { request: { case: "requestRange" as const, value: toRangeRequest(operation) } };
-  }
-  if (kind === "delete-range") {
-    return { request: { case: "requestDeleteRange" as const, value: { key } } };
-  }
-  const { value, lease = 0n } = operation;
-  return { request: { case: "requestPut" as const, value: { key, value, lease } } };
-}
-
-function fromRangeResponse({ header, kvs, more, count }: RangeResponse): Kv.RangeResponse {
-  const found = kvs.map((kv) => ({
-    ...kv,
-    createRevision: Number(kv.createRevision),
-    modRevision: Number(kv.modRevision),
-    version: Number(kv.version),
-  }));
-  const revision = Number(header?.revision ?? 0n);
-  return { kind: "range", revision, kvs: found, more, count: Number(count) };
-}
-
-/** Converts a txn response. Only its range results are kept, because wait queues use no others. */
-function fromTxnResponse({ header, succeeded, responses }: TxnResponse): Kv.TxnResponse {
-  const read = responses.flatMap(({ response }) =>
-    response.case === "responseRange" ? [fromRangeResponse(response.value)] : [],
-  );
-  return { kind: "txn", revision: Number(header?.revision ?? 0n), succeeded, responses: read };
-}
-
-const NO_END = new Uint8Array(0);

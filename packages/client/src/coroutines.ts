@@ -1,0 +1,18 @@
+/** Runs the client's pure coroutines on the timers and promises of Node.js or a browser. */
+import { spawn, waitFor, type Coroutine, type Timers } from "@raftarium/services/client";
+
+export const TIMERS: Timers = {
+  nowMs: () => performance.now(),
+  after(delayMs, task) {
+    const timer = setTimeout(task, delayMs);
+    return () => clearTimeout(timer);
+  },
+};
+
+export function promiseOf<Value>(coroutine: Coroutine<Value>): Promise<Value> {
+  return new Promise((resolve, reject) => spawn(coroutine, resolve, reject));
+}
+
+export function resultOf<Value>(promise: Promise<Value>): Coroutine<Value> {
+  return waitFor((resolve, reject) => void promise.then(resolve, reject));
+}

@@ -1,0 +1,163 @@
+/** Unary calls with retries and failover between endpoints. A write is never applied twice. */
+import type {
+  DescMessage,
+  DescMethodUnary,
+  MessageInitShape,
+  MessageShape,
+} from "@bufbuild/protobuf";
+import { Retries, type CallKind } from "@raftarium/node/client";
+import { ADVICE_HEADER, REASON_HEADER } from "@raftarium/protocol/refusal";
+import type { HeaderMap } from "@raftarium/protocol/rpc";
+import { sleep, type Coroutine } from "../base/coroutine.ts";
+import type { Timers } from "../base/event-loop.ts";
+import type { Signal } from "../base/signal.ts";
+import { causeOfAttempt, nameOfCode, outcomeOfAttempt } from "./outcome.ts";
+import type { AttemptError, Failure, Outcome } from "./outcome.ts";
+
+export interface AttemptSettings {
+  readonly timeoutMs: number;
+  readonly signal: Signal | undefined;
+  readonly headers: HeaderMap | undefined;
+}
+
+/** A connection to one node. Both methods throw an AttemptError. */
+export interface CallEndpoint {
+  readonly name: string;
+  /** Waits until the node is known to respond. */
+  ready(timeoutMs: number, signal: Signal | undefined): Coroutine;
+  unary<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+    settings: AttemptSettings,
+  ): Coroutine<MessageShape<O>>;
+}
+
+export interface RetryOptions {
+  /** The timeout for a call, including all retries. Defaults to 10 seconds. */
+  readonly timeoutMs?: number;
+  /**
+   * The timeout for one attempt of a read, after which the next endpoint is tried. The timeout
+   * grows each time all endpoints have been tried.
+   */
+  readonly readAttemptMs?: number;
+  /**
+   * A call fails once no endpoint has accepted a connection for this long. Defaults to `timeoutMs`.
+   */
+  readonly connectMs?: number;
+  /** The delay after all endpoints have been tried, before they are tried again. */
+  readonly retryMs?: number;
+}
+
+export interface CallerOptions extends RetryOptions {
+  readonly endpoints: readonly CallEndpoint[];
+  readonly timers: Timers;
+  readonly signal?: Signal;
+  /** Replaces the retry policy, so that a simulation can plant a bug in it. */
+  readonly Retries?: typeof Retries | undefined;
+}
+
+export interface CallSettings {
+  readonly timeoutMs?: number;
+  readonly signal?: Signal;
+  /** Sends the request only to the endpoint with this name. */
+  readonly endpoint?: string;
+  /** Request headers to send with each attempt. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** The maximum number of attempts, even if the timeout has not expired. */
+  readonly attemptsMax?: number;
+}
+
+/** Makes a unary call, retrying as `Retries` allows. Failures are returned as outcomes, not thrown. */
+export type UnaryCaller = <I extends DescMessage, O extends DescMessage>(
+  method: DescMethodUnary<I, O>,
+  request: MessageInitShape<I>,
+  kind: CallKind,
+  settings?: CallSettings,
+) => Coroutine<Outcome<MessageShape<O>>>;
+
+export const DEFAULT_TIMEOUT_MS = 10_000;
+export const DEFAULT_READ_ATTEMPT_MS = 2000;
+const RETRY_MS = 50;
+/** How long a unary call waits for an endpoint to become ready before it tries the next one. */
+const READY_TIMEOUT_MS = 1000;
+
+/**
+ * Creates the function that makes unary calls. Each call first tries the endpoint that responded
+ * most recently.
+ */
+export function createCaller(options: CallerOptions): UnaryCaller {
+  const {
+    endpoints,
+    timeoutMs = DEFAULT_TIMEOUT_MS,
+    readAttemptMs = DEFAULT_READ_ATTEMPT_MS,
+  } = options;
+  const { timers, retryMs = RETRY_MS, connectMs = Infinity } = options;
+  if (endpoints.length === 0) {
+    throw new Error("cannot create a client: expected at least one endpoint, got none");
+  }
+  let preferred = 0;
+
+  const indexOf = (name: string): number => {
+    const index = endpoints.findIndex((endpoint) => endpoint.name === name);
+    if (index >= 0) return index;
+    const known = endpoints.map((endpoint) => endpoint.name).join(", ");
+    throw new Error(`unknown endpoint ${name}: expected one of ${known}`);
+  };
+
+  return function* (method, request, kind, settings = {}) {
+    const startedMs = timers.nowMs();
+    const deadlineMs = startedMs + (settings.timeoutMs ?? timeoutMs);
+    const { signal = options.signal, headers, attemptsMax = Infinity } = settings;
+    const chosen = settings.endpoint === undefined ? null : indexOf(settings.endpoint);
+    const first = chosen ?? preferred;
+    const endpointCount = chosen === null ? endpoints.length : 1;
+    const limits = { startedMs, deadlineMs, retryMs, readAttemptMs, connectMs, attemptsMax };
+    const retries = new (options.Retries ?? Retries)({ kind, endpointCount, ...limits });
+    for (;;) {
+      const { attempts } = retries;
+      const at = chosen ?? (first + attempts - 1) % endpoints.length;
+      const endpoint = endpoints[at]!;
+      const remainingMs = (): number => Math.max(1, Math.ceil(deadlineMs - timers.nowMs()));
+      const hasAlternative = endpointCount > 1 && attempts < attemptsMax;
+      let wasSent = false;
+      try {
+        const readyMs = Math.min(remainingMs(), hasAlternative ? READY_TIMEOUT_MS : Infinity);
+        yield* endpoint.ready(readyMs, signal);
+        wasSent = true;
+        const attemptMs = Math.min(remainingMs(), retries.attemptTimeoutMs);
+        const value = yield* endpoint.unary(method, request, {
+          signal,
+          timeoutMs: attemptMs,
+          headers,
+        });
+        if (chosen === null) preferred = at;
+        return { outcome: "ok", value, endpoint: endpoint.name, attempts };
+      } catch (reason) {
+        const error = reason as AttemptError;
+        const advice = error.trailers[ADVICE_HEADER];
+        const attempt = {
+          outcome: wasSent ? outcomeOfAttempt(error) : "failed",
+          cause: causeOfAttempt(error),
+          isConnected: error.isUnsent !== true,
+          isRemoved: error.trailers[REASON_HEADER] === "removed",
+        };
+        // Make the next call start at another endpoint, even if this call cannot be retried.
+        if (attempt.cause === "temporary" && chosen === null && preferred === at) {
+          preferred = (at + 1) % endpoints.length;
+        }
+        const pauseMs = retries.next(attempt, timers.nowMs());
+        const failure: Failure = {
+          outcome: retries.outcome,
+          code: nameOfCode(error.code),
+          message: error.details,
+          ...(advice !== undefined && { advice }),
+          endpoint: endpoint.name,
+          attempts,
+        };
+        if (pauseMs === null || signal?.aborted === true) return failure;
+        if (pauseMs > 0) yield* sleep(timers, pauseMs, signal);
+        if (retries.isTooLate(pauseMs, timers.nowMs())) return failure;
+      }
+    }
+  };
+}

@@ -1,0 +1,12 @@
+/**
+ * The decisions of the client library, without I/O. packages/client runs them on Connect transports,
+ * and the simulator on its virtual connections.
+ */
+export { sleep, spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
+export type { Timers } from "../base/event-loop.ts";
+export type { Controller, Signal } from "../base/signal.ts";
+export * from "./calls.ts";
+export * from "./lease.ts";
+export * from "./outcome.ts";
+export * from "./session.ts";
+export * from "./watch.ts";

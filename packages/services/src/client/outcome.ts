@@ -1,0 +1,104 @@
+/** Classifies the result of a call as ok, definitely failed, or unknown. */
+import type { FailureCause } from "@raftarium/node/client";
+import { OUTCOME_HEADER, REASON_HEADER } from "@raftarium/protocol/refusal";
+import { Status, statusName, type RpcError } from "@raftarium/protocol/rpc";
+
+export type Outcome<Value> =
+  | {
+      readonly outcome: "ok";
+      readonly value: Value;
+      /** The name of the endpoint that responded. */
+      readonly endpoint: string;
+      readonly attempts: number;
+    }
+  | Failure;
+
+export interface Failure {
+  /**
+   * `failed` means that the request has not taken effect and never will. `unknown` means that it
+   * may have taken effect or may still do so, which only a read can determine.
+   */
+  readonly outcome: "failed" | "unknown";
+  /** The name of the gRPC status code, such as `unavailable`. */
+  readonly code: string;
+  readonly message: string;
+  /** A human-readable suggestion from the node on how to fix the error. */
+  readonly advice?: string;
+  /** The name of the endpoint of the last attempt. */
+  readonly endpoint: string;
+  readonly attempts: number;
+}
+
+/** The error of one attempt, from the node or from the connection. */
+export interface AttemptError extends Pick<RpcError, "code" | "details" | "trailers"> {
+  /** True if no connection was established. */
+  readonly isUnsent?: boolean;
+  /** True if the transport guarantees that the node has not processed the request. */
+  readonly isUnprocessed?: boolean;
+}
+
+/** Formats a failure's message, followed by the node's advice if there is any. */
+export function formatCallFailure({
+  message,
+  advice,
+}: {
+  readonly message: string;
+  readonly advice?: string | null;
+}): string {
+  return typeof advice === "string" ? `${message}: ${advice}` : message;
+}
+
+/** The status codes with which a server rejects a request without applying it. */
+const REJECTION_CODES: ReadonlySet<Status> = new Set([
+  Status.INVALID_ARGUMENT,
+  Status.NOT_FOUND,
+  Status.ALREADY_EXISTS,
+  Status.PERMISSION_DENIED,
+  Status.FAILED_PRECONDITION,
+  Status.OUT_OF_RANGE,
+  Status.UNIMPLEMENTED,
+  Status.UNAUTHENTICATED,
+]);
+
+/**
+ * Returns whether a write attempt that ended with `error` definitely failed or has an unknown
+ * outcome.
+ */
+export function outcomeOfAttempt(error: AttemptError): "failed" | "unknown" {
+  const outcome = error.trailers[OUTCOME_HEADER];
+  if (outcome === "failed" || outcome === "unknown") return outcome;
+  if (error.isUnprocessed === true || isTooLargeForNode(error)) return "failed";
+  return REJECTION_CODES.has(error.code) ? "failed" : "unknown";
+}
+
+/** Classifies the error of an attempt for the retry policy. */
+export function causeOfAttempt(error: AttemptError): FailureCause {
+  const { code } = error;
+  if (error.trailers[REASON_HEADER] === "session-not-open" || code === Status.ALREADY_EXISTS)
+    return "session-lost";
+  // Only these two codes prove that the state machine rejected the command. A node may send any
+  // other code without consulting the log, for example for an expired token.
+  if (code === Status.NOT_FOUND || code === Status.OUT_OF_RANGE) return "state-machine";
+  const isPermanent =
+    isTooLargeForNode(error) || code === Status.DATA_LOSS || REJECTION_CODES.has(code);
+  return isPermanent ? "permanent" : "temporary";
+}
+
+/**
+ * Returns true if the node's gRPC library rejected the request for its size. No handler ran, so the
+ * trailers carry no outcome. Connect uses a different message for a response that is too large for
+ * the client.
+ */
+function isTooLargeForNode(error: AttemptError): boolean {
+  return (
+    error.code === Status.RESOURCE_EXHAUSTED &&
+    error.details.startsWith("Received message larger than max")
+  );
+}
+
+/** Returns the readable name of a status code, such as `deadline exceeded`. */
+export function nameOfCode(code: number): string {
+  return code === Status.CANCELLED
+    ? "canceled"
+    : statusName(code).toLowerCase().replaceAll("_", " ");
+}
