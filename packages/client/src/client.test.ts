@@ -125,7 +125,9 @@ describe("writes", () => {
     });
     const result = client.put({ key: KEY });
     while (vi.getTimerCount() === 0) await new Promise((resolve) => setImmediate(resolve));
-    vi.advanceTimersByTime(950);
+    const lateClock = vi.spyOn(performance, "now").mockReturnValue(performance.now() + 950);
+    onTestFinished(() => lateClock.mockRestore());
+    vi.advanceTimersToNextTimer();
     expect(await result).toMatchObject({ outcome: "failed", attempts: 1 });
   });
 

@@ -19,6 +19,7 @@ export { exclusionText, unexpectedAddressText, awaitedVotersText } from "./base/
 export type { MembershipStatus } from "./base/membership.ts";
 export { RaftError, withoutEtcdPrefix, type RaftErrorCode } from "./embedded/errors.ts";
 export { LocalClient, createRequestError, checkRequestOptions } from "./embedded/local-client.ts";
+export type { LocalRequest } from "./embedded/local-client.ts";
 export { HistoryRetention } from "./handlers/auto-compaction.ts";
 export { diagnoseLocally } from "./handlers/diagnosis.ts";
 export { KV_SERVICES, type RegisterService } from "./handlers/etcd.ts";
@@ -43,7 +44,7 @@ export type {
   BackupChunk,
   ServiceHost,
 } from "./rpc/host.ts";
-export type { PeerRequest, PeerResult, PeerChannel } from "./rpc/peer-ports.ts";
+export type { SendToPeer, PeerRequest, PeerResult, PeerChannel } from "./rpc/peer-ports.ts";
 export { ReadPath } from "./rpc/reads.ts";
 export { RpcTracker } from "./rpc/request.ts";
 export { clusterIdOf } from "./rpc/response-headers.ts";

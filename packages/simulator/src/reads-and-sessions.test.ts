@@ -1,11 +1,13 @@
 /** Tests that lease reads and sessions pass simulation when correct and are caught when broken. */
 import type { withSessions } from "@raftarium/node";
 import { describe, expect, test } from "vitest";
+import { NO_LINK_FAULT } from "@raftarium/faults";
 import { createRng } from "./base/rng.ts";
 import type { Sabotage } from "./base/environment.ts";
 import { simulate } from "./fuzz/simulation.ts";
 import { sampleSwarm, withOverrides } from "./fuzz/swarm.ts";
 import type { FaultKind, FaultPlan, Swarm } from "./base/swarm-settings.ts";
+import { RELIABLE_NETWORK } from "./base/swarm-settings.ts";
 
 const SECONDS = 8;
 const MS = 1000;
@@ -65,11 +67,28 @@ const withoutDeduplication: typeof withSessions = (machine) => ({
 describe("lease reads", () => {
   const preset = { ...BUSY, leaseReads: true, sessions: false };
 
-  test("stale lease reads are detected when clocks jump", () => {
-    const jumping = { ...preset, faults: faults("clock jump", "isolate leader") };
-    const found = findViolation(60, jumping);
-    expect(found).toMatch(/^(read quorum|leader lease): /);
-  });
+  test.each([false, true])(
+    "stale lease reads are detected if an isolated leader's clock stops (sleeping clock: %s)",
+    (sleepsBetweenTicks) => {
+      const overrides = { ...preset, sleepsBetweenTicks, faults: [], network: RELIABLE_NETWORK };
+      const during = { atUs: 1500 * MS, untilUs: 4000 * MS };
+      const invariants = [1, 2, 3].flatMap((nodeId) => {
+        const links = [1, 2, 3].flatMap((other) => [
+          { ...NO_LINK_FAULT, cut: true, source: nodeId, target: other },
+          { ...NO_LINK_FAULT, cut: true, source: other, target: nodeId },
+        ]);
+        const schedule = [
+          { ...during, fault: "clock jump", deed: { kind: "clock jump", nodeId, ticks: -60 } },
+          { ...during, fault: "isolate node", deed: { kind: "links", links } },
+        ] as const;
+        return (
+          simulate({ seed: 1, nodeCount: 3, seconds: 4, overrides, schedule }).violation
+            ?.invariant ?? []
+        );
+      });
+      expect(invariants).toEqual([expect.stringMatching(/^(read quorum|leader lease)$/)]);
+    },
+  );
 
   test("lease reads cause no violation when clocks are accurate", () => {
     expect(findViolation(4, { ...preset, faults: faults("crash leader", "isolate leader") })).toBe(

@@ -76,15 +76,26 @@ function* keepAlive(
 ): Coroutine {
   const { signal } = lostController;
   let renewedMs = sentMs;
+  let dueMs = sentMs + ttlMs / 3;
+  const expiryMs = (): number => renewedMs + realTtlMs();
+  // The expiry has a timer of its own, so that no pause or slow call can delay `lost`.
+  function* expire(): Coroutine {
+    while (!signal.aborted && timers.nowMs() < expiryMs()) {
+      yield* sleep(timers, Math.min(expiryMs() - timers.nowMs(), ttlMs), signal);
+    }
+    lostController.abort();
+  }
+  spawn(expire());
   while (!signal.aborted) {
-    yield* sleep(timers, ttlMs / 3, signal);
+    yield* sleep(timers, Math.max(0, dueMs - timers.nowMs()), signal);
     const startedMs = timers.nowMs();
-    const timeoutMs = renewedMs + realTtlMs() - startedMs;
+    const timeoutMs = expiryMs() - startedMs;
     if (signal.aborted || timeoutMs <= 0) break;
     const { renew } = RenewalService.method;
     const renewed = yield* call(renew, { ID: id }, "repeatable", { timeoutMs, signal });
-    if (renewed.outcome === "ok" && renewed.value.TTL > 0n) renewedMs = startedMs;
-    else if (renewed.outcome === "ok" || timers.nowMs() >= renewedMs + realTtlMs()) break;
+    if (renewed.outcome !== "ok") dueMs = timers.nowMs() + RETRY_DELAY_MS;
+    else if (renewed.value.TTL > 0n) [renewedMs, dueMs] = [startedMs, startedMs + ttlMs / 3];
+    else break;
   }
   lostController.abort();
 }

@@ -180,7 +180,8 @@ export class TickSource {
     // Add half a tick, because sums of fractional intervals may fall just short of a whole tick.
     const catchUpLimitAt = this.#wakeAt + (CATCH_UP_TICKS_MAX + 0.5) * interval;
     const count = this.#countUntil(Math.min(now, catchUpLimitAt));
-    this.#dueAt += interval * Math.max(0, 1 + Math.floor((now - this.#dueAt) / interval));
+    if (now > catchUpLimitAt)
+      this.#dueAt += interval * Math.max(0, 1 + Math.floor((now - this.#dueAt) / interval));
     if (count > 0) this.#report(count);
     // A callback may have stopped or rescheduled the source.
     if (this.#isRunning && this.#cancelTimer === null && this.#pendingWake === null) this.#sleep();

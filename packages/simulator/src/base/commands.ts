@@ -1,6 +1,5 @@
 /** Converts client actions to key-value commands, and responses to comparable results. */
 import type { Action, KeyValue, Value } from "@raftarium/linearizability";
-import { encodeCommand, encodePut } from "@raftarium/kv";
 import type {
   Compare,
   KvResponse,
@@ -8,6 +7,7 @@ import type {
   OperationResponse,
   RangeRequest,
   RangeResponse,
+  DeleteRangeRequest,
 } from "@raftarium/kv";
 import { isDeleteAll, type ComparableResult } from "../checks/reference-model.ts";
 import { decodeAscii, encodeAscii } from "./text.ts";
@@ -25,61 +25,58 @@ export function keysRead(action: Action): readonly string[] | null {
   return action.reads.map(({ key }) => key);
 }
 
-/** Encodes a command that deletes all workload keys. */
-export function encodeDeleteAll(requestId: number): Uint8Array {
+/** Returns a command that deletes all workload keys. */
+export function deleteAllOf(requestId: number): DeleteRangeRequest {
   const [key, rangeEnd] = [encodeAscii(KEY_PREFIX), encodeAscii(`${KEY_PREFIX}~${requestId}`)];
-  return encodeCommand({ kind: "delete-range", key, rangeEnd });
+  return { kind: "delete-range", key, rangeEnd };
 }
 
 /**
- * Encodes an action as a command, or returns null for a read. The bytes are unique per request, so
+ * Returns the request for an action. The bytes of a write are unique per request, so
  * a log entry identifies its request.
  * @param isRetry true if the action is a retry, whose bytes must differ from the earlier request's.
  */
-export function encodeAction(
-  action: Action,
-  requestId: number,
-  isRetry: boolean,
-): Uint8Array | null {
-  if (keysRead(action) !== null) return null;
+export function operationOf(action: Action, requestId: number, isRetry: boolean): Operation {
+  const keys = keysRead(action);
+  if (keys !== null) return rangeRequestOf(...keys);
   // This extra comparison makes the encoded command unique. It is always true, because no client
   // writes such a key.
   const mark = isRetry ? [compareOf({ key: `request ${requestId}`, value: null })] : [];
   switch (action.kind) {
     case "get":
-      return null;
+      return rangeRequestOf(action.key);
     case "put":
-      if (!isRetry) return encodePut(encodeAscii(action.key), encodeAscii(action.value));
-      return encodeCommand({
+      if (!isRetry) return writeOf(action);
+      return {
         kind: "txn",
         compare: mark,
         success: [writeOf(action)],
         failure: [],
-      });
+      };
     case "delete":
       // The request id in the range end makes the encoded command unique. The range still contains
       // no other workload key.
-      return encodeCommand({
+      return {
         kind: "delete-range",
         key: encodeAscii(action.key),
         rangeEnd: encodeAscii(`${action.key}\0${requestId}`),
-      });
+      };
     case "cas":
-      return encodeCommand({
+      return {
         kind: "txn",
         compare: [...mark, compareOf({ key: action.key, value: action.expected })],
         success: [writeOf({ key: action.key, value: action.value })],
         failure: [rangeRequestOf(action.key)],
-      });
+      };
     case "txn":
       if (isDeleteAll(action)) {
         const put = action.writes.find(({ value }) => value !== null);
-        if (put === undefined) return encodeDeleteAll(requestId);
+        if (put === undefined) return deleteAllOf(requestId);
         const all = { key: encodeAscii(KEY_PREFIX), rangeEnd: Uint8Array.of(0) };
         const success: Operation[] = [{ kind: "delete-range", ...all }, writeOf(put)];
-        return encodeCommand({ kind: "txn", compare: mark, success, failure: [] });
+        return { kind: "txn", compare: mark, success, failure: [] };
       }
-      return encodeCommand({
+      return {
         kind: "txn",
         compare: [...mark, ...action.compare.map(compareOf)],
         success: [
@@ -87,7 +84,7 @@ export function encodeAction(
           ...action.reads.map(({ key }) => rangeRequestOf(key)),
         ],
         failure: action.reads.map(({ key }) => rangeRequestOf(key)),
-      });
+      };
   }
 }
 

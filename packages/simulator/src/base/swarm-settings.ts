@@ -75,6 +75,30 @@ export interface NetworkSettings {
   readonly cutsStopFlying: boolean;
 }
 
+export const RELIABLE_NETWORK: NetworkSettings = {
+  delayUsMin: 500,
+  jitterUs: 1000,
+  dropRate: 0,
+  duplicateRate: 0,
+  reorder: false,
+  cutsStopFlying: true,
+};
+
+/** The limits and timeouts of a node's services, named as in its configuration file. */
+export interface ServiceSettings {
+  readonly requestTimeoutMs: number;
+  readonly watchProgressIntervalMs: number;
+  readonly historyMsMin: number;
+  readonly unsentBytesPerClientMax: number;
+  readonly unsentBytesMax: number;
+  readonly watchBytesPerClientMax: number;
+  readonly watchBytesMax: number;
+  readonly requestBytesMax: number;
+  readonly txnOperationsMax: number;
+  readonly responseBytesMax: number;
+  readonly quotaBytes: number;
+}
+
 /** Settings that apply to every node and its disk. */
 export interface NodeSettings {
   readonly tickUs: number;
@@ -128,6 +152,12 @@ export interface NodeSettings {
   readonly wideSteps: number;
   /** Fraction of the changes to a disk after which a recovery from it is checked. Defaults to 0. */
   readonly recoveryCheckRate?: number;
+  /** The settings of the services that differ from the defaults. */
+  readonly services?: Partial<ServiceSettings>;
+  /** If true, nodes run the production clock, which sleeps until a timer is due. */
+  readonly sleepsBetweenTicks?: boolean;
+  /** If true, the messages between nodes pass through the wire codecs. Client calls always do. */
+  readonly encodesMessages?: boolean;
 }
 
 export interface Swarm extends NodeSettings {

@@ -1,9 +1,9 @@
 /** Tests the reference model against the real key-value state machine. */
-import { createKv } from "@raftarium/kv";
+import { createKv, encodeCommand } from "@raftarium/kv";
 import type { Action } from "@raftarium/linearizability";
 import { expect, test } from "vitest";
 import { createRng } from "../base/rng.ts";
-import { toActionResult, encodeAction } from "../base/commands.ts";
+import { toActionResult, operationOf } from "../base/commands.ts";
 import { ReferenceModel } from "./reference-model.ts";
 import { sampleAction } from "../clients/workload.ts";
 
@@ -20,7 +20,8 @@ test("the reference model and the real state machine return the same results for
         index,
         lastSeen,
       );
-      const command = encodeAction(action, index, index % 3 === 0);
+      const operation = operationOf(action, index, index % 3 === 0);
+      const command = operation.kind === "range" ? null : encodeCommand(operation);
       model.apply(command === null ? null : action);
       if (command === null) continue;
       const { result } = kv.apply(command, index);

@@ -3,7 +3,7 @@
  * every result that any node computes: versions, revisions, leases, previous values and ranges.
  */
 import { decodeCommand } from "@raftarium/kv";
-import type { KeyCommand, KvResult, Operation, RangeRequest } from "@raftarium/kv";
+import type { KeyCommand, KvResult, Operation, RangeRequest, TxnRequest } from "@raftarium/kv";
 import { ReferenceModel as FullModel } from "@raftarium/kv/testing";
 import { readCommand } from "@raftarium/node";
 import { decodeAscii } from "../base/text.ts";
@@ -50,8 +50,10 @@ export class StoreModel {
   }
 
   /** Like `checkResult`, for a read from a node that has applied the log through `lastIndex`. */
-  checkRange(request: RangeRequest, result: KvResult): string | null {
-    return differenceOf(formatResult(result), formatResult(this.#model.range(request)));
+  checkRange(request: RangeRequest | TxnRequest, result: KvResult): string | null {
+    const expected =
+      request.kind === "txn" ? this.#model.apply(request) : this.#model.range(request);
+    return differenceOf(formatResult(result), formatResult(expected));
   }
 }
 
@@ -123,9 +125,10 @@ function formatResult(result: { ok: true; response: unknown } | { ok: false; mes
   return result.ok ? formatResponse(result.response as AnyResponse) : `"${result.message}"`;
 }
 
-function formatResponse(response: AnyResponse): string {
+function formatResponse(response: AnyResponse, isNested = false): string {
   const { kind, revision, prevKv, prevKvs = [], kvs = [], responses = [] } = response;
-  const head = `${kind} at revision ${revision}`;
+  // As in etcd, the response to a nested txn has no revision.
+  const head = isNested && kind === "txn" ? kind : `${kind} at revision ${revision}`;
   switch (kind) {
     case "put":
       return prevKv ? `${head} replacing ${formatRow(prevKv)}` : head;
@@ -137,7 +140,7 @@ function formatResponse(response: AnyResponse): string {
     }
     case "txn": {
       const outcome = response.succeeded === true ? "succeeded" : "failed";
-      return `${head} that ${outcome} [${responses.map(formatResponse).join(", ")}]`;
+      return `${head} that ${outcome} [${responses.map((inner) => formatResponse(inner, true)).join(", ")}]`;
     }
     default:
       return head;

@@ -1,8 +1,8 @@
 /**
  * A simulated client that reads historical revisions from any node and occasionally compacts them.
  */
-import { encodeCompaction } from "../checks/compaction-model.ts";
 import type { RunContext } from "./run-context.ts";
+import { VirtualClient, onceAt } from "./virtual-client.ts";
 
 const COMPACTION_SHARE = 0.1;
 /** Fraction of compactions at the current revision, which also discard the latest tombstones. */
@@ -16,6 +16,7 @@ const REVISIONS_BACK = [1, 3, 10, 50];
 /** Starts the client and returns a function that stops it. */
 export function startHistoryReader(run: RunContext): () => void {
   const { timeline, rng, counts, responseChecker, fleet, swarm } = run;
+  const client = new VirtualClient(run, "history reader");
   let stopped = swarm.pastReadUs === 0;
 
   function scheduleNext(): void {
@@ -31,9 +32,11 @@ export function startHistoryReader(run: RunContext): () => void {
     if (process.isLeader() && rng.happens(COMPACTION_SHARE)) {
       counts.add("client had revisions forgotten");
       const isFull = rng.happens(FULL_COMPACTION_SHARE);
-      const command = encodeCompaction(isFull ? responseChecker.revision() : revision);
-      process.inside(({ node }) => node.propose(command, () => undefined));
-      return;
+      const command = {
+        kind: "compact",
+        revision: isFull ? responseChecker.revision() : revision,
+      } as const;
+      return client.send(command, onceAt(process.nodeId, "write"));
     }
     const key = `k${rng.integer(1, swarm.keyCount)}`;
     const result = process.readAtRevision(key, revision);

@@ -6,10 +6,10 @@
 import type { InvariantChecker } from "@raftarium/checker";
 import { encodeCommand } from "@raftarium/kv";
 import type { Fleet } from "../environment/fleet.ts";
-import type { ServiceObserver, TickCount } from "../environment/kv-services.ts";
+import type { Revoker, TickCount } from "../base/environment.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
 
-type Revocation = Parameters<ServiceObserver["revokes"]>[1] & { readonly atTicks: number };
+type Revocation = Revoker & { readonly atTicks: number };
 
 /** The tick count of every node at one point in time. */
 type TickCounts = ReadonlyMap<TickCount, number>;
@@ -63,7 +63,7 @@ export class LeaseChecker {
     this.#leases.get(id)!.isGivenUp = true;
   }
 
-  revokes(command: Uint8Array, by: Parameters<ServiceObserver["revokes"]>[1]): void {
+  revokes(command: Uint8Array, by: Revoker): void {
     const lease = this.#leases.get(this.#byRevocation.get(fingerprintOf(command)) ?? 0n);
     lease?.revocations.push({ ...by, atTicks: by.ticks.count });
   }

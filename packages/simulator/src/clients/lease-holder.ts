@@ -1,20 +1,21 @@
-/** A simulated client that keeps a lease alive and uses it to acquire a lock. */
-import { encodeCommand, type Command } from "@raftarium/kv";
-import type { NodeRequest, NodeReply } from "../environment/requests.ts";
-import type { LockResult } from "../environment/kv-services.ts";
+/** A model of another project's client, which holds a lease and a lock and may renew too late. */
+import type { KeyCommand } from "@raftarium/kv";
+import { Lease } from "@raftarium/protocol/etcd";
+import { Lock } from "@raftarium/protocol/lock";
+import { RenewalService } from "@raftarium/protocol/machine";
+import type { AttemptError } from "@raftarium/services/client";
 import type { Timeline } from "../base/timeline.ts";
-import type { Endpoints } from "./endpoints.ts";
-import type { ClientCall, VirtualClient } from "./virtual-client.ts";
+import type { VirtualClient, CallPlan, Reply } from "./virtual-client.ts";
+import type { Fleet } from "../environment/fleet.ts";
 
 export interface LeaseHolderPorts {
   readonly timeline: Timeline;
-  readonly fleet: Endpoints;
+  readonly fleet: Pick<Fleet, "all">;
   readonly client: VirtualClient;
-  readonly linkUs: () => number;
   /** Returns the node to contact in the given attempt. */
   readonly nodeOf: (attempt: number) => number | null;
-  /** Optional client name, shown in the web UI. */
-  readonly name?: string;
+  /** Returns true if the next renewal should use a keep-alive stream. */
+  readonly usesStream?: () => boolean;
 }
 
 export interface LeaseHolderListener {
@@ -26,7 +27,6 @@ export interface LeaseHolderListener {
 
 const RENEWALS_PER_TTL = 3;
 const RETRY_MS = 200;
-const EMPTY_REQUEST = { command: null, range: null, serializable: false, requestId: null };
 
 export class LeaseHolder {
   readonly id: bigint;
@@ -52,30 +52,44 @@ export class LeaseHolder {
   /** Requests the lease and calls `granted` with the outcome. */
   grant(granted: (isGranted: boolean) => void): void {
     const ttl = this.#ttlUs / 1_000_000;
-    this.#requestLease(this.#write({ kind: "lease-grant", id: this.id, ttl }), (isRenewed) => {
+    const renewed = this.#beginRenewal();
+    this.put({ kind: "lease-grant", id: this.id, ttl }, ({ outcome }) => {
+      const isRenewed = outcome === "ok";
+      if (isRenewed) renewed();
       this.isHolding = isRenewed;
       if (isRenewed) this.#scheduleRenewal();
       granted(isRenewed);
     });
   }
 
-  /**
-   * Sends a grant or renewal. On success, the TTL is counted from the time the request was sent.
-   */
-  #requestLease(
-    nodeRequest: ClientCall["nodeRequest"],
-    callback: (isRenewed: boolean) => void,
-  ): void {
+  /** Returns the callback for a successful grant or renewal, whose TTL counts from now. */
+  #beginRenewal(): () => void {
     const sentUs = this.#ports.timeline.nowUs();
     const renewed = this.#listener.renewing();
-    this.call(nodeRequest, this.#ttlUs / 1000, (reply) => {
-      const isOver = reply.outcome !== "ok" || isExpired(reply);
-      if (!isOver) {
-        this.aliveUntilUs = sentUs + this.#ttlUs;
-        renewed();
-      }
-      callback(!isOver);
-    });
+    return () => {
+      this.aliveUntilUs = sentUs + this.#ttlUs;
+      renewed();
+    };
+  }
+
+  #sendRenewal(done: (isRenewed: boolean) => void): void {
+    const { client, nodeOf, usesStream } = this.#ports;
+    const request = { ID: this.id };
+    if (usesStream?.() !== true) {
+      return client.call(RenewalService.method.renew, request, this.#plan(), (reply) =>
+        done(reply.outcome === "ok" && reply.value.TTL > 0n),
+      );
+    }
+    let isRenewed = false;
+    const stream = client.open(
+      nodeOf(1),
+      { method: Lease.method.leaseKeepAlive },
+      {
+        response: ({ TTL }) => void (isRenewed ||= TTL > 0n),
+        end: () => done(isRenewed),
+      },
+    );
+    for (const message of [request, request, null]) stream.send(message);
   }
 
   #scheduleRenewal(): void {
@@ -90,7 +104,9 @@ export class LeaseHolder {
    * Renews the lease, and then calls `alive` if the client still believes that it holds the lease.
    */
   renew(alive: () => void): void {
-    this.#requestLease({ ...EMPTY_REQUEST, renews: this.id }, (isRenewed) => {
+    const renewed = this.#beginRenewal();
+    this.#sendRenewal((isRenewed) => {
+      if (isRenewed) renewed();
       if (!this.isHolding) return;
       if (isRenewed || this.#ports.timeline.nowUs() < this.aliveUntilUs) return alive();
       this.isHolding = false;
@@ -99,62 +115,32 @@ export class LeaseHolder {
   }
 
   /** Sends a write that is safe to retry. */
-  put(command: Command, callback: (reply: NodeReply) => void): void {
-    this.call(this.#write(command), this.#ttlUs / 1000, callback);
+  put(command: KeyCommand, callback?: (reply: Reply<unknown>) => void): void {
+    this.#ports.client.send(command, this.#plan(), callback);
   }
 
-  #write(command: Command): ClientCall["nodeRequest"] {
-    return { ...EMPTY_REQUEST, command: encodeCommand(command) };
-  }
-
-  call(
-    nodeRequest: Omit<NodeRequest, "timeoutMs">,
-    timeoutMs: number,
-    callback: (reply: NodeReply) => void,
-  ): void {
-    const { client, nodeOf, fleet, name } = this.#ports;
+  #plan(): CallPlan {
+    const { nodeOf, fleet } = this.#ports;
+    const timeoutMs = this.#ttlUs / 1000;
     const times = { timeoutMs, attemptMs: timeoutMs / 4, retryMs: RETRY_MS, attemptsMax: Infinity };
-    const nodeCount = fleet.all.length;
-    client.call(
-      {
-        kind: "repeatable",
-        nodeRequest: { ...nodeRequest, client: name },
-        nodeOf,
-        nodeCount,
-        ...times,
-      },
-      callback,
-    );
+    return { kind: "repeatable", nodeOf, nodeCount: fleet.all.length, ...times };
   }
 
   /**
-   * Waits for a lock at one node. The callback receives null if the connection fails. The client
-   * can then retry at another node and keeps its position in the wait queue.
+   * Waits for a lock at one node, and calls back with its key. After an error, the client can retry
+   * at another node and keeps its position in the wait queue.
    */
-  lock(nodeId: number, name: Uint8Array, callback: (result: LockResult | null) => void): void {
-    const { timeline, fleet, linkUs, name: client } = this.#ports;
-    let isOver = false;
-    let leave: (() => void) | null = null;
-    const end = (result: LockResult | null): void => {
-      timeline.after(linkUs(), () => {
-        if (isOver) return;
-        isOver = true;
-        this.#cancelLock = null;
-        hangUp?.();
-        callback(result);
-      });
-    };
-    const process = fleet.find(nodeId);
-    const hangUp = process?.connect(() => end(null)) ?? null;
-    if (hangUp === null) return end(null);
-    this.#cancelLock = () => {
-      isOver = true;
-      hangUp();
-      process?.inside(() => leave?.());
-    };
-    process?.inside(({ handler }) => {
-      if (!isOver) leave = handler.services.lock(name, this.id, end, client);
+  lock(
+    nodeId: number,
+    name: Uint8Array,
+    callback: (result: Uint8Array | AttemptError) => void,
+  ): void {
+    const request = { method: Lock.method.lock, message: { name, lease: this.id } };
+    const call = this.#ports.client.open(nodeId, request, {
+      response: ({ key }) => callback(key),
+      end: (error) => error && callback(error),
     });
+    this.#cancelLock = () => call.cancel();
   }
 
   cancelLock(): void {
@@ -167,8 +153,4 @@ export class LeaseHolder {
     this.isHolding = false;
     this.cancelLock();
   }
-}
-
-function isExpired(reply: Extract<NodeReply, { outcome: "ok" }>): boolean {
-  return reply.response?.kind === "renewed" && reply.response.ttl === 0;
 }

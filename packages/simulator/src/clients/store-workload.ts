@@ -1,16 +1,34 @@
 /**
  * A client that uses the whole key-value API on keys of its own: nested transactions, every kind of
  * comparison, sorted and filtered ranges, previous values and leases. The store model checks the
- * result that each node computes, so the client does not wait for responses.
+ * result that each node computes, and each response.
  */
-import { DEFAULT_LIMITS, encodeCommand, runToCompletion, validate } from "@raftarium/kv";
-import { COMPARE_RESULTS, SORT_ORDERS, SORT_TARGETS } from "@raftarium/kv";
-import type { Compare, KeyCommand, KeyValue, KvMachine, KvResult } from "@raftarium/kv";
-import type { Operation, PutRequest, RangeRequest, TxnRequest } from "@raftarium/kv";
+import {
+  DEFAULT_LIMITS,
+  runToCompletion,
+  validate,
+  COMPARE_RESULTS,
+  SORT_ORDERS,
+  SORT_TARGETS,
+  isReadOnly,
+} from "@raftarium/kv";
+import type {
+  Compare,
+  KeyCommand,
+  KeyValue,
+  KvMachine,
+  KvResult,
+  Operation,
+  PutRequest,
+  RangeRequest,
+  TxnRequest,
+} from "@raftarium/kv";
 import type { Rng } from "../base/rng.ts";
 import { encodeAscii } from "../base/text.ts";
 import { leaderOf } from "../environment/fleet.ts";
 import type { RunContext } from "./run-context.ts";
+import { VirtualClient, onceAt } from "./virtual-client.ts";
+import type { KvRequest } from "./kv-requests.ts";
 
 /**
  * This workload's keys, which sort between the lock workload's and the key-value workload's keys.
@@ -24,12 +42,32 @@ const TTL = 100_000;
 const NESTING_MAX = 2;
 /** The number of keys that one bulk write creates. A few such writes outgrow an index page. */
 const BULK_KEYS = 120;
+/** The errors that depend on faults and load, and not on the store. */
+const TRANSIENT_CODES = new Set(["unavailable", "deadline exceeded", "resource exhausted"]);
 
 /** Starts the client and returns a function that stops it. */
 export function startStoreWorkload(run: RunContext): () => void {
   const { timeline, rng, fleet, swarm, responseChecker } = run;
   let stopped = swarm.storeCommandUs === 0;
   let bulkWritesLeft = swarm.bulkWrites;
+  const client = new VirtualClient(run, "store client");
+
+  function send(request: KvRequest): void {
+    const isRead = request.kind === "range" || (request.kind === "txn" && isReadOnly(request));
+    const rejection = validate(request, DEFAULT_LIMITS);
+    // As in etcd, a txn without operations is serializable, so its response may be stale.
+    if (request.kind === "txn" && request.success.length + request.failure.length === 0) return;
+    const check = isRead
+      ? responseChecker.expectStoreRead(request)
+      : responseChecker.expectStoreCommand(request);
+    const { nodeId } = (rng.happens(0.5) && leaderOf(fleet)) || rng.pick(fleet.all);
+    client.send(request, onceAt(nodeId, isRead ? "read" : "write"), (reply) => {
+      if (reply.outcome === "ok") return check({ ok: true, response: reply.value });
+      const { code, message } = reply;
+      if (message === rejection?.message || TRANSIENT_CODES.has(code)) return;
+      check({ ok: false, code: "invalid-argument", message });
+    });
+  }
 
   function act(): void {
     if (stopped) return;
@@ -44,14 +82,11 @@ export function startStoreWorkload(run: RunContext): () => void {
         responseChecker.checkRange(nodeId, running.machine.appliedIndex, range, read);
       });
     }
-    const leader = leaderOf(fleet);
-    if (leader === null) return;
+    if (leaderOf(fleet) === null) return;
+    if (rng.happens(0.3)) send(sampler.range());
     const isBulk = bulkWritesLeft > 0 && rng.happens(0.3);
     if (isBulk) bulkWritesLeft -= 1;
-    const command = isBulk ? sampler.bulkWrite() : sampler.command();
-    if (validate(command, DEFAULT_LIMITS) !== null) return;
-    responseChecker.expectStoreCommand(command);
-    leader.inside(({ node }) => node.propose(encodeCommand(command), () => undefined));
+    send(isBulk ? sampler.bulkWrite() : sampler.command());
   }
 
   if (!stopped) timeline.after(1, act);

@@ -1,29 +1,42 @@
-/** A simulated client that sends requests to nodes and retries with the real client's logic. */
-import type { CallKind, FailureCause, Retries } from "@raftarium/node";
+/** Runs the client library's calls over simulated connections, and checks the outcomes that it reports. */
+import type { DescMessage, DescMethodUnary, MessageShape } from "@bufbuild/protobuf";
+import type { KvResponse } from "@raftarium/kv";
+import type { CallKind } from "@raftarium/node";
+import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
+import { Status, type HeaderMap } from "@raftarium/protocol/rpc";
+import { createCaller, spawn, waitFor } from "@raftarium/services/client";
+import type {
+  AttemptError,
+  CallEndpoint,
+  Outcome,
+  RetryOptions,
+  Signal,
+  Timers,
+  UnaryCaller,
+} from "@raftarium/services/client";
+import type { CallRequest, Dial, OpenCall } from "../base/calls.ts";
+import type { Environment } from "../base/environment.ts";
 import type { Rng } from "../base/rng.ts";
-import type { CauseMonitor } from "../causes/monitor.ts";
 import type { Fleet } from "../environment/fleet.ts";
-import type { NodeRequest, NodeRejection, NodeReply } from "../environment/requests.ts";
-import type { Timeline } from "../base/timeline.ts";
-import type { Endpoints } from "./endpoints.ts";
+import { dialerOf } from "../server/dial.ts";
+import { responseOf, rpcOf, type KvRequest } from "./kv-requests.ts";
 
-export interface VirtualClientPorts {
-  readonly timeline: Timeline;
+export interface VirtualClientPorts extends Pick<Environment, "timeline" | "sabotage" | "monitor"> {
   readonly fleet: Fleet;
-  /** Returns the one-way latency between the client and a node. */
-  readonly linkUs: () => number;
-  readonly Retries: typeof Retries;
-  readonly monitor?: CauseMonitor | undefined;
+  /** Samples the latency between the client and a node. Without it, there is no latency. */
+  readonly rng?: Rng;
+  /** Defaults to direct connections. */
+  readonly dial?: Dial;
+  /** The headers of every call. */
+  readonly headers?: HeaderMap;
+  /** The name under which observers see the client, if they do. */
+  readonly name?: string;
 }
 
-/** Returns a latency sampler for a client that runs on the same host as the nodes. */
-export function createLinkLatency(rng: Rng): () => number {
-  return () => 20 + rng.tail(300);
-}
-
-export interface ClientCall {
+/** Where a call goes, and for how long it is retried. */
+export interface CallPlan {
   readonly kind: CallKind;
-  readonly nodeRequest: Omit<NodeRequest, "timeoutMs">;
+  readonly headers?: HeaderMap | undefined;
   /** Returns the node for the given 1-based attempt, or null if no node is available. */
   readonly nodeOf: (attempt: number) => number | null;
   /** Number of nodes that the attempts rotate through. */
@@ -35,77 +48,207 @@ export interface ClientCall {
   readonly attemptsMax: number;
 }
 
-/** The node that received a call's last attempt, and the total number of attempts. */
-export interface CallSummary {
-  readonly nodeId: number | null;
-  readonly attempts: number;
+/** Returns the plan for a single attempt at one node. */
+export function onceAt(nodeId: number, kind: CallKind, timeoutMs = 5000): CallPlan {
+  return {
+    kind,
+    nodeOf: () => nodeId,
+    nodeCount: 1,
+    timeoutMs,
+    attemptMs: timeoutMs,
+    retryMs: 0,
+    attemptsMax: 1,
+  };
 }
 
-const NO_NODE = "cannot ask any node: none is running; restart one";
-const NO_RESPONSE = "no answer came in time";
+/** The outcome of a call, and the node of its last attempt. */
+export type Reply<Value> = Outcome<Value> & { readonly nodeId: number | null };
 
-type CallPorts = Omit<VirtualClientPorts, "fleet"> & { readonly fleet: Endpoints };
+export interface StreamListener<Response> {
+  response(message: Response): void;
+  end(error: AttemptError | null): void;
+  /** Returns the time that the client takes to read a response before it reads the next. */
+  readUs?(message: Response): number;
+}
+
+type Request<O extends DescMessage> = Omit<CallRequest, "peer"> & {
+  readonly method: { readonly output: O };
+};
+
+const TIMED_OUT = {
+  code: Status.DEADLINE_EXCEEDED,
+  details: "no answer came in time",
+  trailers: {},
+};
+const CANCELED = { code: Status.CANCELLED, details: "the call was canceled", trailers: {} };
 
 export class VirtualClient {
-  readonly #ports: CallPorts;
+  readonly timers: Timers;
+  readonly #ports: VirtualClientPorts;
+  readonly #peer: string;
+  readonly #dial: Dial;
 
-  constructor(ports: CallPorts) {
+  /** @param peer identifies the client's connections, which have budgets of their own */
+  constructor(ports: VirtualClientPorts, peer: string) {
+    const { timeline, dial, fleet } = ports;
     this.#ports = ports;
-  }
-
-  /**
-   * Performs a call with retries. If it does not succeed and any attempt may have taken effect, the
-   * outcome is unknown.
-   */
-  call(call: ClientCall, callback: (reply: NodeReply, ended: CallSummary) => void): void {
-    const { timeline } = this.#ports;
-    const nowMs = (): number => timeline.nowUs() / 1000;
-    const startedMs = nowMs();
-    const deadlineMs = startedMs + call.timeoutMs;
-    const { kind, nodeCount: endpointCount, retryMs, attemptMs: readAttemptMs, attemptsMax } = call;
-    const times = { startedMs, deadlineMs, retryMs, readAttemptMs, connectMs: Infinity };
-    const retries = new this.#ports.Retries({ kind, endpointCount, attemptsMax, ...times });
-    let wasUnknown = false;
-    const attempt = (): void => {
-      const { attempts } = retries;
-      const nodeId = call.nodeOf(attempts);
-      const timeoutMs = Math.min(deadlineMs - nowMs(), retries.attemptTimeoutMs);
-      this.#sendAttempt(nodeId, { ...call.nodeRequest, timeoutMs }, (reply, isConnected) => {
-        if (reply.outcome === "ok") return callback(reply, { nodeId, attempts });
-        const cause = causeOf(reply);
-        const isRemoved = reply.isRemoved === true;
-        const { outcome } = reply;
-        const pauseMs = retries.next({ outcome, cause, isConnected, isRemoved }, nowMs());
-        const giveUp = (): void => {
-          // A rejection by the state machine is the definite result of all attempts, so it needs no
-          // check.
-          if (wasUnknown && cause !== "state-machine") this.#checkGivingUp(reply, retries.outcome);
-          callback({ ...reply, outcome: retries.outcome }, { nodeId, attempts });
-        };
-        // A lost session does not make this attempt's outcome unknown. The node reports it as
-        // unknown only because the node cannot know about earlier attempts.
-        wasUnknown ||= kind !== "read" && outcome === "unknown" && cause !== "session-lost";
-        if (pauseMs === null) return giveUp();
-        if (wasUnknown) this.#checkRetry(kind);
-        timeline.after(Math.round(pauseMs * 1000), () =>
-          retries.isTooLate(pauseMs, nowMs()) ? giveUp() : attempt(),
-        );
-      });
+    this.#peer = peer;
+    this.#dial = dial ?? dialerOf(fleet);
+    this.timers = {
+      nowMs: () => timeline.nowUs() / 1000,
+      after(ms, task) {
+        let isCanceled = false;
+        timeline.after(Math.ceil(ms * 1000), () => isCanceled || task());
+        return () => (isCanceled = true);
+      },
     };
-    attempt();
   }
 
-  /** Checks the decision to retry a write after an attempt that may have taken effect. */
-  #checkRetry(kind: CallKind): void {
-    this.#ports.monitor?.probes.reach("a client retries after an unknown outcome");
-    if (kind === "write") this.#report("repeats a write without a session");
+  /** Opens a call of any kind. Messages keep their order in each direction. */
+  open<O extends DescMessage>(
+    nodeId: number | null,
+    request: Request<O>,
+    listener: StreamListener<MessageShape<O>>,
+  ): OpenCall {
+    const { name, headers } = this.#ports;
+    const [toNode, toClient] = [this.#createLink(), this.#createLink()];
+    let call: OpenCall | null = null;
+    let isOver = false;
+    const cancel = (): void => {
+      if (!isOver) toNode(() => call?.cancel());
+      isOver = true;
+    };
+    const end = (error: AttemptError | null): void => {
+      if (isOver) return;
+      cancel();
+      listener.end(error);
+    };
+    const response = (message: MessageShape<O>, onRead: () => void): void =>
+      toClient(() => {
+        if (!isOver) listener.response(message);
+        if (!isOver) onRead();
+      }, listener.readUs?.(message));
+    const sent = {
+      ...request,
+      peer: this.#peer,
+      name,
+      headers: { ...headers, ...request.headers },
+    };
+    toNode(() => {
+      if (nodeId !== null)
+        call = this.#dial(nodeId, sent, { response, end: (error) => toClient(() => end(error)) });
+      if (call === null) end(refusedBy(nodeId));
+    });
+    return { send: (message) => toNode(() => call?.send(message)), cancel };
   }
 
-  /**
-   * Checks the outcome that is reported for a write after an attempt that may have taken effect.
-   */
-  #checkGivingUp(last: NodeRejection, reported: NodeRejection["outcome"]): void {
-    if (last.outcome === "failed") {
+  #createLink(): (arrive: () => void, extraUs?: number) => void {
+    const { timeline, rng } = this.#ports;
+    let lastUs = 0;
+    return (arrive, extraUs = 0) => {
+      const latencyUs = rng === undefined ? 0 : 20 + rng.tail(300);
+      lastUs = Math.max(lastUs, timeline.nowUs() + latencyUs) + extraUs;
+      timeline.after(lastUs - timeline.nowUs(), arrive);
+    };
+  }
+
+  /** Returns the client library's function for unary calls, with the current nodes as its endpoints. */
+  createCaller(options: RetryOptions = {}): UnaryCaller {
+    const { fleet, rng, sabotage } = this.#ports;
+    const nodes = rng?.shuffled(fleet.all) ?? fleet.all;
+    const endpoints = nodes.map(({ nodeId }) => this.#endpoint(String(nodeId), () => nodeId));
+    return createCaller({ ...options, endpoints, timers: this.timers, Retries: sabotage.Retries });
+  }
+
+  #endpoint(
+    name: string,
+    nodeOf: () => number | null,
+    onError?: (error: AttemptError) => void,
+  ): CallEndpoint {
+    return {
+      name,
+      *ready() {},
+      unary: (method, message, { signal, ...settings }) =>
+        waitFor((resolve, reject) =>
+          this.#attempt(nodeOf(), { method, message, ...settings }, signal, resolve, (error) => {
+            onError?.(error);
+            reject(error);
+          }),
+        ),
+    };
+  }
+
+  #attempt<O extends DescMessage>(
+    nodeId: number | null,
+    request: Request<O>,
+    signal: Signal | undefined,
+    resolve: (response: MessageShape<O>) => void,
+    reject: (error: AttemptError) => void,
+  ): void {
+    const finish = <Value>(settle: (value: Value) => void, value: Value): void => {
+      cancelTimeout();
+      signal?.removeEventListener("abort", onAbort);
+      call.cancel();
+      settle(value);
+    };
+    const onAbort = (): void => finish(reject, CANCELED);
+    signal?.addEventListener("abort", onAbort);
+    const cancelTimeout = this.timers.after(request.timeoutMs!, () => finish(reject, TIMED_OUT));
+    const call = this.open<O>(nodeId, request, {
+      response: (message) => finish(resolve, message),
+      end: (error) => finish(reject, error!),
+    });
+  }
+
+  /** Makes a unary call with retries. */
+  call<O extends DescMessage>(
+    method: DescMethodUnary<DescMessage, O>,
+    message: object,
+    plan: CallPlan,
+    done: (reply: Reply<MessageShape<O>>) => void,
+  ): void {
+    const { monitor, sabotage } = this.#ports;
+    const { kind, nodeCount, retryMs, attemptMs: readAttemptMs, headers = {} } = plan;
+    let nodeId: number | null = null;
+    const errors: AttemptError[] = [];
+    const isInDoubt = (): boolean => kind !== "read" && errors.some(mayTakeEffect);
+    const nodeOf = (): number | null => {
+      if (isInDoubt()) {
+        monitor?.probes.reach("a client retries after an unknown outcome");
+        if (kind === "write") this.#report("repeats a write without a session");
+      }
+      return (nodeId = plan.nodeOf(errors.length + 1));
+    };
+    const endpoint = this.#endpoint("", nodeOf, (error) => errors.push(error));
+    const endpoints = Array.from({ length: nodeCount }, () => endpoint);
+    const caller = createCaller({
+      endpoints,
+      timers: this.timers,
+      retryMs,
+      readAttemptMs,
+      Retries: sabotage.Retries,
+    });
+    spawn(caller(method, message as never, kind, { ...plan, headers }), (reply) => {
+      if (reply.outcome !== "ok" && isInDoubt()) this.#checkGivingUp(errors.at(-1)!, reply.outcome);
+      done({ ...reply, nodeId });
+    });
+  }
+
+  /** Like `call`, for a request in the store's own types. */
+  send(request: KvRequest, plan: CallPlan, done?: (reply: Reply<KvResponse>) => void): void {
+    const { method, message } = rpcOf(request);
+    this.call(method, message, plan, (reply) =>
+      done?.(
+        reply.outcome === "ok" ? { ...reply, value: responseOf(request, reply.value) } : reply,
+      ),
+    );
+  }
+
+  /** Checks the outcome that is reported for a write after an attempt that may have taken effect. */
+  #checkGivingUp(last: AttemptError, reported: "failed" | "unknown"): void {
+    // A rejection by the state machine is the definite result of all attempts.
+    if (last.code === Status.NOT_FOUND || last.code === Status.OUT_OF_RANGE) return;
+    if (!mayTakeEffect(last)) {
       this.#ports.monitor?.probes.reach("a client gives up after an unknown outcome and a failure");
     }
     if (reported === "failed") this.#report("reports a write as failed");
@@ -115,42 +258,18 @@ export class VirtualClient {
     const explanation = `a client ${decision}, although an earlier attempt may have taken effect`;
     this.#ports.monitor?.report({ invariant: "request outcome", explanation, nodeIds: [] });
   }
-
-  /** Sends one attempt to one node. */
-  #sendAttempt(
-    nodeId: number | null,
-    nodeRequest: NodeRequest,
-    end: (reply: NodeReply, isConnected: boolean) => void,
-  ): void {
-    const { timeline, fleet, linkUs } = this.#ports;
-    let isOver = false;
-    const settle = (reply: NodeReply, isConnected = true): void => {
-      if (isOver) return;
-      isOver = true;
-      end(reply, isConnected);
-    };
-    const refused = (message: string): void => settle(retryableRejection("failed", message), false);
-    if (nodeId === null) return refused(NO_NODE);
-    timeline.after(Math.round(nodeRequest.timeoutMs * 1000), () =>
-      settle(retryableRejection("unknown", NO_RESPONSE)),
-    );
-    timeline.after(linkUs(), () => {
-      const isAccepted = fleet.find(nodeId)?.ask(nodeRequest, null, (reply) => {
-        const lost = `node ${nodeId} ended before it answered`;
-        timeline.after(linkUs(), () => settle(reply ?? retryableRejection("unknown", lost)));
-      });
-      if (isAccepted !== true) {
-        refused(`cannot ask node ${nodeId}: expected it to be running, but it is not`);
-      }
-    });
-  }
 }
 
-function causeOf({ notice, isFinal }: NodeRejection): FailureCause {
-  if (notice !== undefined) return "session-lost";
-  return isFinal === true ? "state-machine" : "temporary";
+function mayTakeEffect({ code, trailers, isUnsent }: AttemptError): boolean {
+  // A node calls the outcome in a lost session unknown only because there may be earlier attempts.
+  const isSessionLost = code === Status.FAILED_PRECONDITION || code === Status.ALREADY_EXISTS;
+  return isUnsent !== true && trailers[OUTCOME_HEADER] !== "failed" && !isSessionLost;
 }
 
-function retryableRejection(outcome: NodeRejection["outcome"], message: string): NodeRejection {
-  return { outcome, message, isRetryable: true };
+function refusedBy(nodeId: number | null): AttemptError {
+  const details =
+    nodeId === null
+      ? "cannot ask any node: none is running; restart one"
+      : `cannot ask node ${nodeId}: expected it to be running, but it is not`;
+  return { code: Status.UNAVAILABLE, details, trailers: {}, isUnsent: true, isUnprocessed: true };
 }

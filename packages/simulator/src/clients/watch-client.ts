@@ -1,84 +1,46 @@
-/** A simulated watch client that reconnects to other nodes and resumes exactly as etcd's Go client does. */
-import type {
-  KvEvent,
-  WatchCreation,
-  WatchEvents,
-  WatchNotice,
-  WatchStream,
-  WatchSender,
-} from "@raftarium/kv";
-import { clientIdentityOf } from "../environment/requests.ts";
-import type { Endpoints, StreamServices } from "./endpoints.ts";
-import type { Timeline } from "../base/timeline.ts";
+/** A simulated watch client. It resumes as the client library does, or exactly as etcd's Go client does. */
+import type { WatchCreation } from "@raftarium/kv";
+import {
+  Watch,
+  WatchCreateRequest_FilterType as Filter,
+  type WatchResponse,
+} from "@raftarium/protocol/etcd";
+import {
+  CompactedError,
+  REQUIRE_LEADER,
+  resumeRevision,
+  type AttemptError,
+} from "@raftarium/services/client";
+import type { OpenCall } from "../base/calls.ts";
+import type { VirtualClient } from "./virtual-client.ts";
 
 export interface WatchClientPorts {
-  readonly timeline: Timeline;
-  readonly fleet: Endpoints;
-  /** Returns the latency of a response to the client. Responses stay in order. */
-  readonly linkUs: () => number;
+  readonly client: VirtualClient;
+  readonly usesLibrary?: boolean;
   /** Returns the time that the client takes to read one response before it reads the next. */
-  readonly readUs: () => number;
-  /**
-   * Size of each event for flow control, excluding its value. The node stops sending while too many bytes are unread.
-   */
-  readonly eventBytes: number;
+  readonly readUs?: () => number;
   /**
    * The number of watches on the stream, all with the same range and start. The client follows one
    * of them, and the others compete with it for the stream. Defaults to 1.
    */
   readonly watchCount?: number;
-  /** Returns true if the node's memory budget should refuse a response for a while. */
-  readonly isOverBudget?: () => boolean;
-  /** Optional client name, shown in the web UI. */
-  readonly name?: string;
 }
+
+/** Receives events, a progress response or a cancellation. Fragments are already joined. */
+export type OnWatchResponse = (response: WatchResponse) => void;
 
 export interface WatchClientListener {
   /** Called for each connection, with the first revision that its watch must deliver. */
-  created(firstRevision: number): void;
-  /** Called for a progress response or a cancellation. */
-  onNotice(notice: WatchNotice): void;
-  onEvents(events: readonly KvEvent[]): void;
+  created?(firstRevision: number): void;
+  readonly onResponse: OnWatchResponse;
   /** Called for each of the other watches on the stream. Returns the listener for that watch. */
-  otherCreated?(firstRevision: number): Pick<WatchClientListener, "onNotice" | "onEvents">;
-  /**
-   * Called when the node fails or closes the stream. The caller should `connect` to another node.
-   */
-  lost(): void;
+  otherCreated?(firstRevision: number): OnWatchResponse;
+  /** Called when the node fails or closes the stream. The caller should `connect` to another node. */
+  lost(error: AttemptError | null): void;
 }
 
 /** The watch id in a response that applies to the whole stream rather than to one watch. */
 const NO_WATCH = -1n;
-
-class EventBatch implements WatchEvents {
-  readonly events: KvEvent[] = [];
-  readonly #eventBytes: number;
-
-  constructor(eventBytes: number) {
-    this.#eventBytes = eventBytes;
-  }
-
-  get length(): number {
-    return this.events.reduce((sum, { kv }) => sum + this.#eventBytes + (kv?.value.length ?? 0), 0);
-  }
-
-  add(event: KvEvent): void {
-    this.events.push(event);
-  }
-}
-
-interface Connection {
-  isOver: boolean;
-  /** True once the followed watch is canceled. Progress of the stream then no longer applies to it. */
-  isCanceled: boolean;
-  /** The time at which the client will have read all responses sent so far. */
-  readUs: number;
-  stream: WatchStream<EventBatch> | null;
-  /** The start revision that the watches were created with. */
-  startRevision: number;
-  readonly others: Map<bigint, Pick<WatchClientListener, "onNotice" | "onEvents">>;
-  hangUp: () => void;
-}
 
 export class WatchClient {
   /** The start revision of the next connection, or 0 to start after the node's current revision. */
@@ -88,167 +50,103 @@ export class WatchClient {
   readonly #ports: WatchClientPorts;
   readonly #creation: WatchCreation;
   readonly #listener: WatchClientListener;
-  #connection: Connection | null = null;
+  /** The id of the watch that the client follows. */
+  readonly #watchId: bigint;
+  #stream: OpenCall | null = null;
 
   constructor(ports: WatchClientPorts, creation: WatchCreation, listener: WatchClientListener) {
     this.#ports = ports;
     this.#creation = creation;
     this.#listener = listener;
+    this.#watchId = BigInt(Math.floor((ports.watchCount ?? 1) / 2));
   }
 
   /** Connects to a node, closing the current connection first. */
   connect(nodeId: number): void {
     this.disconnect();
-    const { timeline, fleet, linkUs, name } = this.#ports;
-    const connection: Connection = {
-      isOver: false,
-      isCanceled: false,
-      readUs: 0,
-      stream: null,
-      startRevision: 0,
-      others: new Map(),
-      hangUp: () => undefined,
-    };
-    this.#connection = connection;
+    const { client, readUs, watchCount = 1 } = this.#ports;
     this.nodeId = nodeId;
-    const lost = (): void => this.#deliver(connection, NO_WATCH, () => this.#lost(connection));
-    timeline.after(linkUs(), () => {
-      const process = fleet.find(nodeId);
-      const hangUp = process?.connect(lost) ?? null;
-      if (hangUp === null) return lost();
-      connection.hangUp = hangUp;
-      process?.inside(({ handler }) => {
-        if (connection.isOver) return;
-        const stream = handler.services.watch(
-          this.#senderTo(connection),
-          lost,
-          clientIdentityOf(name),
-        );
-        connection.stream = stream;
-        connection.startRevision = this.next;
-        for (let count = 0; count < (this.#ports.watchCount ?? 1); count += 1) {
-          stream.create({ ...this.#creation, startRevision: this.next });
-        }
-      });
-    });
+    this.#stream = client.open(
+      nodeId,
+      { method: Watch.method.watch, headers: REQUIRE_LEADER },
+      {
+        response: this.#createReceiver(this.next),
+        end: (error) => this.#listener.lost(error),
+        // Responses for the other watches take no time to read, so that a slow client still makes progress.
+        readUs: ({ watchId }) =>
+          watchId === NO_WATCH || watchId === this.#watchId ? (readUs?.() ?? 0) : 0,
+      },
+    );
+    const { noPut, noDelete } = this.#creation;
+    const filters = [...(noPut ? [Filter.NOPUT] : []), ...(noDelete ? [Filter.NODELETE] : [])];
+    const value = { ...this.#creation, filters, startRevision: BigInt(this.next) };
+    for (let count = 0; count < watchCount; count += 1)
+      this.#stream.send({ requestUnion: { case: "createRequest", value } });
   }
 
   /** Requests a progress notification, which the node sends once the stream has caught up. */
   requestProgress(): void {
-    const { stream = null } = this.#connection ?? {};
-    if (stream !== null) this.#inside(() => stream.requestProgress());
+    this.#stream?.send({ requestUnion: { case: "progressRequest", value: {} } });
   }
 
-  /** Makes the node send the periodic progress notifications that its watches have asked for. */
-  triggerPeriodicProgress(): void {
-    const { stream = null } = this.#connection ?? {};
-    if (stream !== null) this.#inside(() => stream.notifyProgress());
+  /** Cancels one of the competing watches, unless `watchId` is the followed one. */
+  cancelOther(watchId: bigint): void {
+    if (watchId !== this.#watchId)
+      this.#stream?.send({ requestUnion: { case: "cancelRequest", value: { watchId } } });
   }
 
   disconnect(): void {
-    const connection = this.#connection;
-    this.#connection = null;
-    if (connection === null) return;
-    connection.isOver = true;
-    connection.hangUp();
-    const { stream } = connection;
-    if (stream === null) return;
-    this.#inside((services) => services.closeStream(stream));
+    this.#stream?.cancel();
+    this.#stream = null;
   }
 
-  #inside(task: (services: StreamServices) => void): void {
-    this.#ports.fleet.find(this.nodeId)?.inside(({ handler }) => task(handler.services));
-  }
-
-  #lost(connection: Connection): void {
-    connection.isOver = true;
-    connection.hangUp();
-    this.#connection = null;
-    this.#listener.lost();
-  }
-
-  /**
-   * Updates the revision at which the watch resumes, in the same way as etcd's Go client. That
-   * client trusts the server, so a progress response sets the resume revision even if it moves
-   * backward. A watch without a start revision resumes at the revision of its creation, not after
-   * it.
-   */
-  #updateResumeRevision({ created, canceled, compactRevision = 0n, revision }: WatchNotice): void {
-    if (canceled === true) this.next = Number(compactRevision);
-    else if (created !== true) this.next = revision + 1;
-    else if (this.next === 0) this.next = revision;
-  }
-
-  /** The id of the watch that the client follows. */
-  get #watchId(): bigint {
-    return BigInt(Math.floor((this.#ports.watchCount ?? 1) / 2));
-  }
-
-  #senderTo(connection: Connection): WatchSender<EventBatch> {
-    const { timeline, linkUs, isOverBudget } = this.#ports;
-    return {
-      budget: {
-        admit: (_bytes, retry) => {
-          if (isOverBudget?.() !== true) return true;
-          timeline.after(linkUs(), () => this.#acknowledgeRead(connection, retry));
-          return false;
-        },
-        reserve: () => null,
-        release: () => undefined,
-      },
-      begin: () => new EventBatch(this.#ports.eventBytes),
-      send: (notice, taken) =>
-        this.#deliver(connection, notice.watchId, () => {
-          this.#receiveNotice(connection, notice);
-          this.#acknowledgeRead(connection, taken);
-        }),
-      sendEvents: (watchId, { events }, _isPart, taken) =>
-        this.#deliver(connection, watchId, () => {
-          if (watchId === this.#watchId) {
-            this.next = events.at(-1)!.revision + 1;
-            this.#listener.onEvents(events);
-          } else connection.others.get(watchId)?.onEvents(events);
-          this.#acknowledgeRead(connection, taken);
-        }),
+  #createReceiver(startRevision: number): OnWatchResponse {
+    const listeners = new Map<bigint, OnWatchResponse | undefined>();
+    const fragments = new Map<bigint, WatchResponse["events"]>();
+    return (received) => {
+      const { watchId, created, canceled, fragment, header } = received;
+      const events = [...(fragments.get(watchId) ?? []), ...received.events];
+      fragments.set(watchId, fragment ? events : []);
+      if (fragment) return;
+      const response = { ...received, events };
+      const firstRevision = startRevision || Number(header!.revision) + 1;
+      if (watchId === NO_WATCH) for (const listener of listeners.values()) listener?.(response);
+      else if (!created) listeners.get(watchId)?.(response);
+      else if (watchId !== this.#watchId)
+        listeners.set(watchId, this.#listener.otherCreated?.(firstRevision));
+      else {
+        this.#advance(response);
+        this.#listener.created?.(firstRevision);
+        listeners.set(watchId, (next) => {
+          this.#advance(next);
+          this.#listener.onResponse(next);
+        });
+      }
+      if (canceled) listeners.delete(watchId);
     };
   }
 
-  #receiveNotice(connection: Connection, notice: WatchNotice): void {
-    const { others, startRevision } = connection;
-    const { watchId, created = false, canceled = false, revision } = notice;
-    const firstRevision = startRevision || revision + 1;
-    if (watchId === this.#watchId || watchId === NO_WATCH) {
-      if (watchId === NO_WATCH) for (const other of others.values()) other.onNotice(notice);
-      if (connection.isCanceled) return;
-      connection.isCanceled = canceled;
-      this.#updateResumeRevision(notice);
-      if (created) this.#listener.created(firstRevision);
-      else this.#listener.onNotice(notice);
-    } else if (created) {
-      const other = this.#listener.otherCreated?.(firstRevision);
-      if (other !== undefined) others.set(watchId, other);
-    } else {
-      others.get(watchId)?.onNotice(notice);
-      if (canceled) others.delete(watchId);
+  #advance(response: WatchResponse): void {
+    const resume = this.#ports.usesLibrary === true ? resumeRevision : resumeRevisionInGo;
+    try {
+      this.next = Number(resume(response, BigInt(this.next)));
+    } catch (error) {
+      if (!(error instanceof CompactedError)) throw error;
+      this.next = Number(error.revision);
     }
   }
+}
 
-  /** Tells the node that the client has read a response, which releases backpressure. */
-  #acknowledgeRead(connection: Connection, taken: () => void): void {
-    if (connection.isOver) return;
-    this.#inside(() => {
-      if (!connection.isOver) taken();
-    });
-  }
-
-  #deliver(connection: Connection, watchId: bigint, task: () => void): void {
-    const { timeline, linkUs, readUs } = this.#ports;
-    const nowUs = timeline.nowUs();
-    // Responses for the other watches take no time to read, so that a slow client still makes progress.
-    const isOther = watchId !== NO_WATCH && watchId !== this.#watchId;
-    connection.readUs = Math.max(connection.readUs, nowUs + linkUs()) + (isOther ? 0 : readUs());
-    timeline.after(connection.readUs - nowUs, () => {
-      if (!connection.isOver) task();
-    });
-  }
+/**
+ * etcd's Go client trusts the server, so a progress response sets the resume revision even if it
+ * moves backward. A watch without a start revision resumes at the revision of its creation, not
+ * after it.
+ */
+function resumeRevisionInGo(
+  { created, canceled, compactRevision, header, events }: WatchResponse,
+  next: bigint,
+): bigint {
+  if (canceled) return compactRevision;
+  if (created) return next || header!.revision;
+  return (events.at(-1)?.kv?.modRevision ?? header!.revision) + 1n;
 }

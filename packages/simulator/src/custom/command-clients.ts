@@ -1,27 +1,29 @@
 /**
  * Runs the workload for a custom state machine. Each client proposes one generated command at a
- * time, using the real client's retry logic. The scenario checks the results.
+ * time, through the client library or the embedded client. The scenario checks the results.
  */
 import {
-  loggedCommand,
-  openSession,
-  Retries,
-  SessionPool,
-  type SessionSlot,
-} from "@raftarium/node";
+  SessionService,
+  StateMachineService,
+  type ProposeResponse,
+  type QueryResponse,
+} from "@raftarium/protocol/machine";
+import { WriteNumbers } from "@raftarium/services/client";
 import type { RunContext } from "../clients/run-context.ts";
-import { VirtualClient, createLinkLatency, type ClientCall } from "../clients/virtual-client.ts";
-import type { NodeReply } from "../environment/requests.ts";
+import { VirtualClient, onceAt, type CallPlan } from "../clients/virtual-client.ts";
 import { formatThrownValue } from "./machine.ts";
-import type { MachineScenario } from "./hosted-machine.ts";
+import type { MachineScenario, ReplicaHosts } from "./hosted-machine.ts";
+import { EmbeddedClients, type LocalOutcome } from "./embedded-clients.ts";
 
 interface Worker {
   readonly number: number;
-  readonly sessions: SessionPool;
+  session: { readonly id: bigint; readonly numbers: WriteNumbers } | null;
   operationCount: number;
 }
 
 const TRACE_RESPONSE = 16;
+/** Fraction of commands that a linearizable query accompanies. */
+const QUERY_SHARE = 0.2;
 const RETRY_MS = 200;
 /** The pause after a failed request, and between checks of whether the workload is still paused. */
 const BACK_OFF_US = 100_000;
@@ -33,17 +35,20 @@ export class CommandClients {
   acknowledgedCount = 0;
   readonly #run: RunContext;
   readonly #scenario: MachineScenario;
+  readonly #hosts: ReplicaHosts;
+  readonly #embedded: EmbeddedClients;
   readonly #client: VirtualClient;
   #stopped = false;
   #paused = false;
 
-  constructor(run: RunContext, scenario: MachineScenario) {
-    const { timeline, fleet, rng, swarm } = run;
+  constructor(run: RunContext, hosts: ReplicaHosts) {
     this.#run = run;
-    this.#scenario = scenario;
-    this.#client = new VirtualClient({ timeline, fleet, linkUs: createLinkLatency(rng), Retries });
-    for (let number = 1; number <= swarm.clientCount; number += 1) {
-      this.#scheduleNext({ number, sessions: new SessionPool(1), operationCount: 0 }, 0);
+    this.#hosts = hosts;
+    this.#scenario = hosts.scenario;
+    this.#client = new VirtualClient(run, "client");
+    this.#embedded = new EmbeddedClients(run);
+    for (let number = 1; number <= run.swarm.clientCount; number += 1) {
+      this.#scheduleNext({ number, session: null, operationCount: 0 }, 0);
     }
   }
 
@@ -62,9 +67,8 @@ export class CommandClients {
     const attemptUs = Math.max(swarm.requestTimeoutUs, electionUs);
     const timeoutMs = Math.min(attemptUs, PROBE_ELECTIONS * electionUs) / 1000;
     const attempt = (count: number): void => {
-      const nodeOf = (): number => nodeIds[count % nodeIds.length]!;
-      this.#propose(0, null, { timeoutMs, nodeOf, nodeCount: 1, attemptsMax: 1 }, (reply) => {
-        if (reply.outcome === "ok") acknowledged(reply.index);
+      this.#propose(0, onceAt(nodeIds[count % nodeIds.length]!, "write", timeoutMs), (index) => {
+        if (index !== null) acknowledged(index);
         else timeline.after(BACK_OFF_US, () => attempt(count + 1));
       });
     };
@@ -76,13 +80,16 @@ export class CommandClients {
     timeline.after(1 + pauseUs + rng.tail(swarm.thinkUs), () => {
       if (this.#stopped) return;
       if (this.#paused) return this.#scheduleNext(worker, BACK_OFF_US);
-      const slot = worker.sessions.take();
-      if (swarm.sessions && slot === null) return this.#openSession(worker);
+      if (rng.happens(QUERY_SHARE)) this.#query();
+      const isEmbedded = rng.happens(0.5);
+      if (swarm.sessions && worker.session === null) return this.#openSession(worker);
       // In a session, the client resends a command until it knows the outcome.
-      this.#propose(worker.number, slot, { kind: slot === null ? "write" : "session" }, (reply) => {
-        if (slot !== null) worker.sessions.release(slot);
-        if (reply.outcome !== "ok") {
-          if (slot !== null) worker.sessions.remove(slot);
+      const write = worker.session?.numbers.next(worker.session.id);
+      const plan = { ...this.#plan(write ? "session" : "write"), headers: write?.headers };
+      this.#propose(worker.number, isEmbedded ? null : plan, (index) => {
+        write?.ended();
+        if (index === null) {
+          if (!isEmbedded) worker.session = null;
           return this.#scheduleNext(worker, BACK_OFF_US);
         }
         worker.operationCount += 1;
@@ -93,28 +100,52 @@ export class CommandClients {
   }
 
   #openSession(worker: Worker): void {
-    this.#call(openSession(), {}, (reply) => {
-      if (reply.outcome === "ok") worker.sessions.add(reply.index);
+    this.#client.call(SessionService.method.openSession, {}, this.#plan("repeatable"), (reply) => {
+      if (reply.outcome === "ok")
+        worker.session = { id: reply.value.session, numbers: new WriteNumbers() };
       this.#scheduleNext(worker, reply.outcome === "ok" ? 0 : BACK_OFF_US);
     });
   }
 
-  #propose(
-    number: number,
-    slot: SessionSlot | null,
-    call: Partial<ClientCall>,
-    done: (reply: NodeReply) => void,
-  ): void {
+  #query(): void {
+    const check = this.#scenario.checks?.expectQuery();
+    if (check === undefined) return;
+    const { query: method } = StateMachineService.method;
+    const done = (reply: LocalOutcome<QueryResponse>): void => {
+      if (reply.outcome === "ok") check(reply.value.answer);
+    };
+    if (this.#run.rng.happens(0.5)) this.#client.call(method, {}, this.#plan("read"), done);
+    else this.#embedded.call({ kind: "read", action: "query", method, message: {} }, done);
+  }
+
+  /**
+   * Proposes a new command, and calls back with its log index if it is acknowledged.
+   *
+   * @param plan null to use the embedded client
+   */
+  #propose(number: number, plan: CallPlan | null, done: (index: number | null) => void): void {
     const command = this.#generate();
     if (command === null) return;
     this.operationCount += 1;
-    this.#call(loggedCommand(command, slot), call, (reply) => {
-      if (reply.outcome === "ok") this.acknowledgedCount += 1;
-      this.#run.log?.(
-        `client ${number} proposes ${this.#scenario.describe(command)}: ${reply.outcome}`,
-      );
-      done(reply);
-    });
+    const { trace, log } = this.#run;
+    const { checks } = this.#scenario;
+    const onReply = (reply: LocalOutcome<ProposeResponse>): void => {
+      const index = reply.outcome === "ok" ? Number(reply.value.index) : null;
+      trace.record(TRACE_RESPONSE, command.length, reply.outcome.length, index ?? 0);
+      log?.(`client ${number} proposes ${this.#scenario.describe(command)}: ${reply.outcome}`);
+      if (reply.outcome === "ok") {
+        this.acknowledgedCount += 1;
+        const leader = this.#hosts.leaders.get(Number(reply.value.term))!;
+        checks?.recordResult(leader, command, { ...reply.value, index: index! });
+      } else if (reply.outcome === "failed") checks?.recordFailure(command);
+      done(index);
+    };
+    const { propose: method } = StateMachineService.method;
+    if (plan !== null) return this.#client.call(method, { command }, plan, onReply);
+    this.#embedded.call(
+      { kind: "proposal", action: "propose", method, message: { command } },
+      onReply,
+    );
   }
 
   /** Returns a new command, or null after reporting that the generator threw. */
@@ -129,24 +160,18 @@ export class CommandClients {
     }
   }
 
-  #call(command: Uint8Array, call: Partial<ClientCall>, done: (reply: NodeReply) => void): void {
-    const { fleet, swarm, rng, trace } = this.#run;
+  #plan(kind: CallPlan["kind"]): CallPlan {
+    const { fleet, swarm, rng } = this.#run;
     const nodeIds = rng.shuffled(fleet.all.map(({ nodeId }) => nodeId));
     const attemptMs = swarm.requestTimeoutUs / 1000;
-    const defaults: ClientCall = {
-      kind: "write",
-      nodeRequest: { command, range: null, serializable: false, requestId: null },
+    return {
+      kind,
       nodeOf: (attempt) => nodeIds[attempt % nodeIds.length]!,
       nodeCount: nodeIds.length,
-      timeoutMs: attemptMs * (call.kind === "session" ? nodeIds.length : 1),
+      timeoutMs: attemptMs * (kind === "session" ? nodeIds.length : 1),
       attemptMs,
       retryMs: RETRY_MS,
       attemptsMax: Infinity,
     };
-    this.#client.call({ ...defaults, ...call }, (reply) => {
-      const index = reply.outcome === "ok" ? reply.index : 0;
-      trace.record(TRACE_RESPONSE, command.length, reply.outcome.length, index);
-      done(reply);
-    });
   }
 }

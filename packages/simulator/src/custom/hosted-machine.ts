@@ -1,16 +1,15 @@
 /**
- * Runs the real `Replica` and `ReplicaCoordinator` on the simulated nodes, with virtual clocks and
- * peers. A scenario supplies the state machine, acts as the operator, and checks the outcome.
+ * Gives the simulated nodes a custom state machine. A scenario supplies it, acts as the operator, and
+ * checks the outcome.
  */
-import { PEER_TIMEOUT_MS, Replica, ReplicaCoordinator, isSessionNotice } from "@raftarium/node";
-import type { ReplicaNode, ReplicaPeer, Reply, StateMachine } from "@raftarium/node";
-import type { CustomMachineHost, HostedCoordinator, HostedMachine } from "../base/environment.ts";
+import { Replica } from "@raftarium/node";
+import type { ReplicaCoordinator, ReplicaNode, StateMachine } from "@raftarium/node";
+import { superviseReplica } from "@raftarium/services";
+import type { CustomMachineHost, HostedMachine } from "../base/environment.ts";
 import type { Rng } from "../base/rng.ts";
 import type { RunContext } from "../clients/run-context.ts";
 import type { VirtualProcess } from "../environment/process.ts";
-
-/** The real server ticks its coordinator about once per heartbeat. */
-const TICKS_PER_STEP = 4;
+import { loggerOf } from "../server/virtual-server.ts";
 
 /** One incarnation of a node. */
 export interface ReplicaProcess extends CustomMachineHost {
@@ -26,13 +25,26 @@ export interface HealedMembers {
   expect(description: string, isMet: () => boolean, extraUs: number): boolean;
 }
 
+export interface ClientChecks {
+  /** Records the result of a command that `leader` appended. */
+  recordResult(
+    leader: ReplicaProcess,
+    command: Uint8Array,
+    applied: { index: number; result: Uint8Array; isConfirmed: boolean },
+  ): void;
+  /** Records that a command has definitely failed. */
+  recordFailure(command: Uint8Array): void;
+  /** Returns the function that checks the answer to a linearizable query that begins now. */
+  expectQuery(): (answer: Uint8Array) => void;
+}
+
 export interface MachineScenario {
   /** Schedules the operator's actions. */
   start(run: RunContext, hosts: ReplicaHosts): void;
   createMachine(host: CustomMachineHost): { machine: StateMachine; isDefined: boolean };
   onStarted(process: ReplicaProcess): void;
-  /** Is called when a leader gives a client the result of a command. */
-  onResult?(process: ReplicaProcess, command: Uint8Array, index: number, result: Uint8Array): void;
+  /** Checks what clients are told, if the scenario knows what its commands do. */
+  readonly checks?: ClientChecks;
   wallMs(nodeId: number): number;
   generateCommand(rng: Rng): Uint8Array;
   describe(command: Uint8Array): string;
@@ -47,14 +59,14 @@ export interface MachineScenario {
 export class ReplicaHosts {
   readonly scenario: MachineScenario;
   readonly #runOf: () => RunContext;
-  readonly #rng: Rng;
+  /** The leader of each term in which a command was appended. */
+  readonly leaders = new Map<number, ReplicaProcess>();
   readonly #processes = new WeakMap<object, ReplicaProcess>();
   /** The content of each server's `diverged` file. */
   readonly #divergedIndexes = new Map<number, number>();
 
-  constructor(scenario: MachineScenario, rng: Rng, runOf: () => RunContext) {
+  constructor(scenario: MachineScenario, runOf: () => RunContext) {
     this.scenario = scenario;
-    this.#rng = rng;
     this.#runOf = runOf;
   }
 
@@ -68,88 +80,36 @@ export class ReplicaHosts {
     const { machine, isDefined } = this.scenario.createMachine(host);
     const replica = new Replica(machine, { nodeId, isDefined, monotonicMs: this.#nowMs });
     const files = this.#divergedIndexes;
-    replica.inspect(recovered, files.get(serverId) ?? null);
-    if (replica.verifier.divergedIndex === null) files.delete(serverId);
-    replica.listeners.add({
-      onDiverged: (index) => files.set(serverId, index),
-      onRepaired: () => files.delete(serverId),
-    });
-    return { replica, connect: (node) => this.#connect({ ...host, machine, replica, node }) };
+    const record = {
+      read: () => files.get(serverId) ?? null,
+      write: (index: number) => void files.set(serverId, index),
+      forget: () => void files.delete(serverId),
+    };
+    superviseReplica(replica, nodeId, record, recovered, loggerOf(nodeId, this.#runOf().log));
+    return {
+      replica,
+      machine,
+      isDefined,
+      wallMs: () => this.scenario.wallMs(nodeId),
+      onStarted: (node, coordinator) => this.#add({ ...host, machine, replica, node, coordinator }),
+    };
   };
 
   readonly #nowMs = (): number => this.#runOf().timeline.nowUs() / 1000;
 
-  #connect(parts: Omit<ReplicaProcess, "coordinator">): HostedCoordinator {
-    const { timeline, log } = this.#runOf();
-    const { nodeId, node, replica, enter } = parts;
-    const rng = this.#rng;
-    const coordinator = new ReplicaCoordinator(node, replica, {
-      stateChunkBytes: rng.pick([500, 4000, 1 << 18]),
-      peer: (peerId) => this.#clientOf(process, peerId),
-      clusterMs: this.#nowMs,
-      monotonicMs: this.#nowMs,
-      wallMs: () => this.scenario.wallMs(nodeId),
-      randomSeed: () => rng.integer(0, 2 ** 47 - 1),
-      defer: (task) => timeline.after(rng.tail(100), () => enter(task)),
-      keepState: (_index, done) => timeline.after(rng.tail(10_000), () => enter(() => done(null))),
-      log: (_level, message) => log?.(`node ${nodeId} logs: ${message}`),
-    });
-    const process: ReplicaProcess = { ...parts, coordinator };
+  #add(process: ReplicaProcess): void {
+    const { node, isImpostor } = process;
     this.#processes.set(node, process);
-    if (!process.isImpostor) this.scenario.onStarted(process);
-    let tickCount = 0;
-    return {
-      tick: () => void ((tickCount += 1) % TICKS_PER_STEP === 0 && coordinator.tick()),
-      propose: (command, done, onAccepted) =>
-        coordinator.propose(
-          command,
-          (outcome) => {
-            if (outcome.kind !== "applied") return done(outcome);
-            const { index, result } = outcome;
-            if (isSessionNotice(result)) return done({ ...outcome, result });
-            this.scenario.onResult?.(process, command, index, result);
-            // The request handler is written for the key-value store, and only acknowledges the write.
-            const response = { kind: "put", revision: index, prevKv: null } as const;
-            done({ ...outcome, result: { ok: true, response } });
-          },
-          onAccepted,
-        ),
-    };
-  }
-
-  #clientOf({ nodeId, node, enter }: ReplicaProcess, peerId: number): ReplicaPeer {
-    const { timeline, network, fleet } = this.#runOf();
-    const address = node.addressOf(peerId);
-    const target = fleet.processes.find(
-      (each) => each.nodeId === peerId && each.address === address,
-    );
-    const call = <Value>(
-      serve: (peer: ReplicaPeer, reply: Reply<Value>) => void,
-      reply: Reply<Value>,
-    ): void => {
-      let isOpen = true;
-      const finish = (result: Value | Error = NO_RESPONSE): void => {
-        if (isOpen) enter(() => reply(result));
-        isOpen = false;
-        disconnect?.();
-      };
-      const peer = this.find(target);
-      const disconnect = target?.connect(() => timeline.soon(finish));
-      timeline.after(disconnect ? 1000 * PEER_TIMEOUT_MS : 0, finish);
-      if (!disconnect || peer === undefined) return;
-      const respond: Reply<Value> = (result) => network.pass(peerId, nodeId, () => finish(result));
-      network.pass(nodeId, peerId, () => peer.enter(() => serve(peer.coordinator, respond)));
-    };
-    return {
-      poll: (request, reply) => call((peer, respond) => peer.poll(request, respond), reply),
-      readState: (request, reply) =>
-        call((peer, respond) => peer.readState(request, respond), reply),
-      override: (request, reply) => call((peer, respond) => peer.override(request, respond), reply),
-    };
+    if (isImpostor) return;
+    this.scenario.onStarted(process);
+    const propose = node.propose.bind(node);
+    node.propose = (command, done, onAccepted) =>
+      propose(command, done, (index, term) => {
+        this.leaders.set(term, process);
+        onAccepted?.(index, term);
+      });
   }
 }
-
-const NO_RESPONSE = new Error("the node did not respond");
 
 /** Restarts a process, as a deployment does. A stopped one gets the new release when it starts. */
 export function redeploy(process: VirtualProcess): void {

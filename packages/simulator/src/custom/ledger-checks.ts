@@ -1,10 +1,9 @@
 /** Checks a ledger's replicas against the guarantees for state machines in docs/internals/safety.md. */
-import { readCommand, readReplicaEntry, runSteps, type Steps } from "@raftarium/node";
+import { readReplicaEntry, runSteps, type Steps, type StateMachine } from "@raftarium/node";
 import { decodeOutcome, decodeValue } from "@raftarium/node/machine";
-import type { StateMachine } from "@raftarium/node";
 import type { RunContext } from "../clients/run-context.ts";
-import type { ReplicaProcess } from "./hosted-machine.ts";
-import { ledgerText, readLedger, type LedgerCommand } from "./ledger.ts";
+import type { ReplicaProcess, ClientChecks } from "./hosted-machine.ts";
+import { ledgerText, readLedger, type LedgerCommand, type Ledger } from "./ledger.ts";
 
 interface Response {
   readonly id: number;
@@ -14,7 +13,7 @@ interface Response {
   readonly leader: ReplicaProcess;
 }
 
-export class LedgerChecks {
+export class LedgerChecks implements ClientChecks {
   /** False as long as every release that has run gives the same states. */
   mayDiffer = false;
   readonly #run: RunContext;
@@ -23,6 +22,7 @@ export class LedgerChecks {
   /** The nodes that had each state, by the index of a comparison. */
   readonly #holders = new Map<number, Map<string, Set<number>>>();
   readonly #responses: Response[] = [];
+  readonly #failedIds: number[] = [];
 
   constructor(run: RunContext) {
     this.#run = run;
@@ -63,20 +63,29 @@ export class LedgerChecks {
     };
   }
 
-  recordResult(
-    leader: ReplicaProcess,
-    logged: Uint8Array,
-    index: number,
-    result: Uint8Array,
-  ): void {
-    const { id } = decodeValue(
-      (readCommand(logged) as { command: Uint8Array }).command,
-    ) as LedgerCommand;
-    const outcome = decodeOutcome(result);
+  readonly recordResult: ClientChecks["recordResult"] = (leader, command, applied) => {
+    const { id } = decodeValue(command) as LedgerCommand;
+    const outcome = decodeOutcome(applied.result);
     const amount = "value" in outcome ? (outcome.value as number) : null;
-    if (amount !== null || leader.replica.verifier.isConfirmed(index)) {
-      this.#responses.push({ id, index, amount, leader });
-    }
+    if (amount !== null || applied.isConfirmed)
+      this.#responses.push({ id, index: applied.index, amount, leader });
+  };
+
+  recordFailure(command: Uint8Array): void {
+    this.#failedIds.push((decodeValue(command) as LedgerCommand).id);
+  }
+
+  expectQuery(): (answer: Uint8Array) => void {
+    const last = this.#responses.findLast(({ amount }) => amount !== null);
+    return (answer) => {
+      if (
+        this.mayDiffer ||
+        last === undefined ||
+        (decodeValue(answer) as Ledger).bookings.has(last.id)
+      )
+        return;
+      this.fail(`a query misses command ${last.id}, which was acknowledged before the query began`);
+    };
   }
 
   /** Checks the final state against everything that clients were told. */
@@ -84,7 +93,15 @@ export class LedgerChecks {
     { nodeId, machine, replica }: ReplicaProcess,
     running: readonly ReplicaProcess[],
   ): void {
-    const { bookings, migrationCount } = readLedger(machine);
+    const { bookings, migrationCount, duplicateId } = readLedger(machine);
+    if (duplicateId !== undefined)
+      this.fail(`node ${nodeId} applied command ${duplicateId} twice`, nodeId);
+    const failedId = this.#failedIds.find((id) => bookings.has(id));
+    if (failedId !== undefined)
+      this.fail(
+        `command ${failedId} was reported as failed, but node ${nodeId} has booked it`,
+        nodeId,
+      );
     if (migrationCount > 1)
       this.fail(`node ${nodeId} ran one migration ${migrationCount} times`, nodeId);
     for (const { id, index, amount, leader } of this.#responses) {

@@ -35,7 +35,7 @@ export class LedgerScenario implements MachineScenario {
   readonly #rng: Rng;
   #run!: RunContext;
   #hosts!: ReplicaHosts;
-  #checks!: LedgerChecks;
+  checks!: LedgerChecks;
   readonly #releases = new Map<number, LedgerRelease>();
   /** The release of the nodes that got no other one. */
   readonly #base: LedgerRelease;
@@ -70,7 +70,7 @@ export class LedgerScenario implements MachineScenario {
   }
 
   start(run: RunContext, hosts: ReplicaHosts): void {
-    [this.#run, this.#hosts, this.#checks] = [
+    [this.#run, this.#hosts, this.checks] = [
       run,
       hosts,
       new LedgerChecks({ ...run, rng: this.#rng }),
@@ -91,7 +91,7 @@ export class LedgerScenario implements MachineScenario {
     const version = Math.max(release.version, this.#versionMin);
     // A node that lacks a working migration cannot follow a switch, so the operator corrects it.
     const { migration } = this.#versionMin > 1 ? this.#base : release;
-    this.#checks.mayDiffer ||= release.bug !== null;
+    this.checks.mayDiffer ||= release.bug !== null;
     const usable = migration === "throws" ? 1 : version;
     this.#usable.set(serverId, usable);
     this.#offered.set(nodeId, Math.max(usable, this.#offered.get(nodeId) ?? 1));
@@ -100,7 +100,7 @@ export class LedgerScenario implements MachineScenario {
   }
 
   onStarted(process: ReplicaProcess): void {
-    this.#checks.watch(process);
+    this.checks.watch(process);
     const { node } = process;
     const propose = node.propose.bind(node);
     node.propose = (bytes, ...callbacks) => {
@@ -110,9 +110,6 @@ export class LedgerScenario implements MachineScenario {
       propose(bytes, ...callbacks);
     };
   }
-
-  readonly onResult: LedgerChecks["recordResult"] = (...result) =>
-    this.#checks.recordResult(...result);
 
   wallMs(nodeId: number): number {
     const skewMs = nodeId === this.#clock.nodeId ? this.#clock.skewMs : 0;
@@ -137,7 +134,7 @@ export class LedgerScenario implements MachineScenario {
 
   heal(healed: HealedMembers): boolean {
     this.#healed = healed;
-    if (!this.#checks.mayDiffer) return true;
+    if (!this.checks.mayDiffer) return true;
     // A difference that is found later, once enough members have caught up, is repaired then.
     const repair = (): void => {
       this.#repairAll(healed.members());
@@ -153,11 +150,11 @@ export class LedgerScenario implements MachineScenario {
     if (!this.#waitFor("be verified", (each) => isVerified(each, checker.commitIndex))) return;
     const members = this.#members();
     if (new Set(members.map(({ machine }) => ledgerText(machine))).size > 1) {
-      this.#checks.fail("all healed members are verified, but their states differ");
+      this.checks.fail("all healed members are verified, but their states differ");
     }
     const [first] = members;
     if (first === undefined) return;
-    this.#checks.checkResponses(first, members);
+    this.checks.checkResponses(first, members);
     if (!this.#isFrozen(first)) return;
     this.#run.counts.add("replicas: time reset");
     this.#waitFor("reset the time", (each) => {
@@ -215,7 +212,7 @@ export class LedgerScenario implements MachineScenario {
     const { voters } = leader.node.configuration();
     const unready = voters.find((id) => (this.#offered.get(id) ?? 1) < version);
     if (unready !== undefined && !leader.replica.isEmpty) {
-      this.#checks.fail(
+      this.checks.fail(
         `node ${leader.nodeId} switches to version ${version}, which node ${unready} never could run`,
       );
     }
@@ -230,7 +227,7 @@ export class LedgerScenario implements MachineScenario {
     // Nobody can check the clock of the only voter.
     this.#clock.wasUnchecked ||= node.configuration().voters.length === 1;
     if (timeMs <= this.wallMs(0) + DAY_MS || this.#clock.wasUnchecked) return;
-    this.#checks.fail(`node ${nodeId} gives a command the time of the one wrong clock`, nodeId);
+    this.checks.fail(`node ${nodeId} gives a command the time of the one wrong clock`, nodeId);
   }
 
   #isFrozen({ replica }: ReplicaProcess): boolean {

@@ -27,6 +27,8 @@ export interface Ledger {
   bookings: Map<number, Booking>;
   last: Booking | null;
   migrationCount: number;
+  /** The id of a command that was booked twice. */
+  duplicateId?: number;
 }
 
 const initial = (): Ledger => ({ bookings: new Map(), last: null, migrationCount: 0 });
@@ -47,6 +49,7 @@ export function createLedger(
       given < 0 ? bug !== "accepts refunds" : bug === "rejects payments" && given === 1;
     if (isRefused) throw new Error(isRefactored ? "refused" : "invalid amount");
     const amount = bug === "other amount" && given === 1 ? 100 : given;
+    if (state.bookings.has(id)) state.duplicateId = id;
     if (isRefactored) {
       state.last = { atMs, amount };
       if (id % 8 === 0) state.bookings = new Map(state.bookings);

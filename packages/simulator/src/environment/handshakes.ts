@@ -9,7 +9,7 @@ import { isReply } from "@raftarium/observer";
 import { instanceOf } from "../base/server-identity.ts";
 import { createViolationReporter } from "../base/violation-reporter.ts";
 import type { VirtualProcess } from "./process.ts";
-import type { RunningNode } from "./running-node.ts";
+import type { RunningNode } from "./process-ports.ts";
 
 /** The state that a process's transport keeps about its peers. */
 interface PeerRecords {

@@ -2,7 +2,7 @@
 import { fingerprintOf } from "../base/trace-hash.ts";
 import { concatenateBytes } from "../checks/divergence.ts";
 import type { VirtualProcess } from "../environment/process.ts";
-import type { RunningNode } from "../environment/running-node.ts";
+import type { RunningNode } from "../environment/process-ports.ts";
 
 /** Returns the size and hash of the state machine's snapshot, which must be equal on every node. */
 export function snapshotFingerprintOf(running: RunningNode | null | undefined): string {

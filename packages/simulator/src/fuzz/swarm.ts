@@ -5,9 +5,14 @@
  */
 import { PROBES, PROBES_BY_AREA } from "../base/probes.ts";
 import type { Rng } from "../base/rng.ts";
-import type { FaultKind, FaultPlan, FaultTrigger } from "../base/swarm-settings.ts";
-import type { NetworkSettings, Swarm } from "../base/swarm-settings.ts";
 import { FAULT_KINDS } from "../base/swarm-settings.ts";
+import type {
+  FaultKind,
+  FaultPlan,
+  FaultTrigger,
+  NetworkSettings,
+  Swarm,
+} from "../base/swarm-settings.ts";
 import { electionTimeoutUsOf, FOCUSES, US_PER_MS, sampleFaultPlans } from "./focus.ts";
 import { FAULT_KIND_DESCRIPTORS } from "./fault-kinds.ts";
 
@@ -137,6 +142,13 @@ function sampleBase(rng: Rng, nodeCount: number): Swarm {
     bulkWrites: 0,
     watcherCount: hasServiceClients ? rng.integer(0, 2) : 0,
     lockUserCount: hasServiceClients ? rng.pick([0, 2]) : 0,
+    sleepsBetweenTicks: rng.happens(0.3),
+    encodesMessages: rng.happens(0.1),
+    services: {
+      requestTimeoutMs: rng.pick([3000, 5000, 5000]),
+      watchProgressIntervalMs: rng.pick([700, 1500, 600_000]),
+      historyMsMin: rng.pick([0, 0, 0, 2000]),
+    },
   };
 }
 

@@ -3,7 +3,7 @@ import { leaderOf, nodeById } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { createRng } from "../base/rng.ts";
 import { SessionDriver } from "../testing/session-driver.ts";
-import { SimulatedCluster } from "./cluster.ts";
+import { SimulatedCluster } from "./index.ts";
 import { COPY_RESTORED_US } from "./copy.ts";
 import type { ClusterCopy } from "./copy.ts";
 

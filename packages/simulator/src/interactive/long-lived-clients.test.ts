@@ -2,7 +2,7 @@
 import type { ClientFaultAction, ClusterAction, LongLivedClient } from "@raftarium/faults";
 import { clientById, createFold, locksOf } from "@raftarium/observer";
 import { expect, test } from "vitest";
-import { SimulatedCluster } from "./cluster.ts";
+import { SimulatedCluster } from "./index.ts";
 
 const SECOND = 1_000_000;
 

@@ -3,7 +3,7 @@ import type { ClientRequest, ClusterAction } from "@raftarium/faults";
 import { createFold, leaderOf, nodeById } from "@raftarium/observer";
 import type { ClusterNode, ClusterView, Observation } from "@raftarium/observer";
 import type { RequestResult } from "../interactive/client.ts";
-import { SimulatedCluster } from "../interactive/cluster.ts";
+import { SimulatedCluster } from "../interactive/index.ts";
 import type { ActionResult } from "../interactive/membership.ts";
 import type { Sabotage } from "../base/environment.ts";
 

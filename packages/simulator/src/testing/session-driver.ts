@@ -7,7 +7,7 @@ import type {
   SimulatedRun,
   MessageToSession,
 } from "../interactive/messages.ts";
-import { Session } from "../interactive/session.ts";
+import { Session } from "../interactive/index.ts";
 
 const SLOW = { speed: 1 / 20, frozen: false };
 

@@ -1,0 +1,81 @@
+/** Makes requests as a program that embeds a node does, with the real embedded client. */
+import type { DescMessage, MessageShape } from "@bufbuild/protobuf";
+import { LocalClient, type LocalRequest, type RaftError } from "@raftarium/services";
+import { createController } from "../base/controller.ts";
+import type { RunContext } from "../clients/run-context.ts";
+import type { RunningNode } from "../environment/process-ports.ts";
+
+export type LocalOutcome<Value> =
+  | { readonly outcome: "ok"; readonly value: Value }
+  | { readonly outcome: "failed" | "unknown" };
+
+/** Fraction of requests whose signal is aborted. */
+const ABORT_SHARE = 0.15;
+
+export class EmbeddedClients {
+  readonly #run: RunContext;
+  readonly #clients = new WeakMap<RunningNode, LocalClient>();
+
+  constructor(run: RunContext) {
+    this.#run = run;
+  }
+
+  /** Makes a request inside a random process. Its outcome is unknown if the process exits. */
+  call<I extends DescMessage, O extends DescMessage>(
+    request: LocalRequest<I, O>,
+    done: (outcome: LocalOutcome<MessageShape<O>>) => void,
+  ): void {
+    const { rng, fleet } = this.#run;
+    const process = rng.pick(fleet.all);
+    const hangUp = process.connect(() => done({ outcome: "unknown" }));
+    if (hangUp === null) return done({ outcome: "failed" });
+    const finish: typeof done = (outcome) => {
+      hangUp();
+      done(outcome);
+    };
+    process.inside((running) => {
+      const controller = createController();
+      const isAborted = rng.happens(ABORT_SHARE);
+      if (isAborted)
+        running.server().host.loop.after(rng.tail(rng.pick([5, 500])), () => controller.abort());
+      const execute = this.#clientOf(running).call(
+        request,
+        isAborted ? { signal: controller.signal } : {},
+      );
+      execute(
+        (value) => finish({ outcome: "ok", value }),
+        (error) => finish(error as RaftError),
+      );
+    });
+  }
+
+  #clientOf(running: RunningNode): LocalClient {
+    const known = this.#clients.get(running);
+    if (known !== undefined) return known;
+    const { rng, swarm } = this.#run;
+    const { node } = running;
+    const {
+      host,
+      forwarded: { methods },
+      services: { coordinator },
+    } = running.server();
+    // The client takes another path while it is observed, and a real observer must not change the run.
+    const isObserved = rng.happens(0.3);
+    const client = new LocalClient({
+      node,
+      methods,
+      coordinator,
+      host: { ...host, observing: () => isObserved },
+      timeoutMs: swarm.requestTimeoutUs / 1000,
+      bytesMax: rng.pick([1, 2 ** 20]),
+    });
+    let seen = node.basicStatus();
+    host.onTimeAdvance(() => {
+      const before = seen;
+      seen = node.basicStatus();
+      if (seen.term !== before.term || seen.leaderId !== before.leaderId) client.leaderChanged();
+    });
+    this.#clients.set(running, client);
+    return client;
+  }
+}

@@ -1,0 +1,23 @@
+/** The part of an interactive cluster that only requests need: its clients and the nodes' services. */
+import { OPERATOR_HEADER } from "@raftarium/protocol/headers";
+import type { VirtualClientPorts } from "../clients/virtual-client.ts";
+import { OPERATOR_KEY, startServer } from "../server/virtual-server.ts";
+import { InteractiveClient } from "./client.ts";
+import { LongLivedClients } from "./long-lived-clients.ts";
+import { createMaintenance } from "./maintenance.ts";
+import type { ClusterServices } from "./options.ts";
+
+export class ClientSide {
+  readonly startServer: typeof startServer = startServer;
+  readonly user: InteractiveClient;
+  readonly longLived: LongLivedClients;
+  readonly maintain: ReturnType<typeof createMaintenance>;
+
+  constructor(given: VirtualClientPorts, emit: ClusterServices["emit"]) {
+    // The cluster may be a copy of one that has auth enabled.
+    const ports = { ...given, headers: { [OPERATOR_HEADER]: OPERATOR_KEY } };
+    this.user = new InteractiveClient(ports);
+    this.longLived = new LongLivedClients(ports, emit);
+    this.maintain = createMaintenance(ports);
+  }
+}

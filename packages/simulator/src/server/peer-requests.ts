@@ -1,0 +1,76 @@
+/** Carries the requests that the services of one node send to those of another. */
+import type { ForwardedResponse } from "@raftarium/protocol";
+import { LOG_INDEX_HEADER } from "@raftarium/protocol/headers";
+import { RpcError, Status } from "@raftarium/protocol/rpc";
+import type { PeerResult, SendToPeer, ServiceHost } from "@raftarium/services";
+import type { ServerParts } from "../environment/fleet.ts";
+
+/** The transport fails a request whose link stays silent for this long beyond its timeout. */
+const SILENCE_MS = 1000;
+
+export function peerPortsOf({
+  process: { nodeId },
+  running: { node, enter },
+  fleet,
+  ports,
+}: ServerParts): Pick<ServiceHost, "sendToPeer" | "connectToPeer"> {
+  const { network, timeline, monitor, transcode = (frame) => frame } = ports;
+
+  const sendToPeer: SendToPeer = (peerId, sent, done) => {
+    let isOpen = true;
+    const finish = (response: ForwardedResponse | null): void => {
+      if (!isOpen) return;
+      isOpen = false;
+      hangUp?.();
+      enter(() => done(response));
+    };
+    const peer = fleet.router.listenerAt(peerId, node.addressOf(peerId));
+    const hangUp = peer?.connect(() => finish(null));
+    if (!peer || !hangUp) return false;
+    const running = peer.running!;
+    timeline.after(1000 * (sent.patienceMs + SILENCE_MS), () => finish(null));
+    const responder = {
+      over: false,
+      add(response: ForwardedResponse, onSent?: () => void): void {
+        const { answers } = transcode({ kind: "answers", answers: [response] });
+        network.pass(peerId, nodeId, () => finish(answers[0]!));
+        onSent?.();
+      },
+    };
+    const { requests } = transcode({ kind: "requests", requests: [{ ...sent, id: 1 }] });
+    network.pass(nodeId, peerId, () =>
+      running.enter(() => {
+        running.server().forwarded.handle(nodeId, requests[0]!, responder);
+        if (peer.isLeader() && /\.(KV|StateMachineService)\//.test(sent.method)) {
+          monitor?.probes.reach("a leader appends a forwarded write", peerId);
+        }
+      }),
+    );
+    return true;
+  };
+
+  return {
+    sendToPeer,
+    connectToPeer: (peerId, address) => ({
+      // Each call gets a new connection, because an address may pass to another member.
+      isClosed: true,
+      whenReady: (done) => done(Boolean(fleet.router.listenerAt(peerId, address)?.running)),
+      call({ path: method, message, headers: given, timeoutMs }, done) {
+        const headers = Object.entries(given).map(([name, value]) => ({ name, value }));
+        const request = { method, message, headers, patienceMs: timeoutMs! };
+        const isSent = sendToPeer(peerId, request, (response) => done(resultOf(response)));
+        if (!isSent) done({ kind: "unprocessed" });
+      },
+      close() {},
+    }),
+  };
+}
+
+function resultOf(response: ForwardedResponse | null): PeerResult {
+  if (response === null) return { kind: "connection-lost" };
+  const { code, details, message, headers, logIndex } = response;
+  if (code === Status.OK)
+    return { kind: "response", message, trailers: { [LOG_INDEX_HEADER]: String(logIndex) } };
+  const trailers = Object.fromEntries(headers.map(({ name, value }) => [name, value]));
+  return { kind: "error", error: new RpcError(code as Status, details, trailers) };
+}
