@@ -21,7 +21,7 @@ node, storage and kv. Every source file counts, except tests and their helpers.
 Prints Markdown tables. The exit code is that of \`pnpm simulate\`.
 `;
 
-const PACKAGES = ["raft", "node", "storage", "kv"];
+const PACKAGES = ["raft", "node", "storage", "kv", "services"];
 const ROOT = realpathSync(join(import.meta.dirname, "../.."));
 const SAVE_COUNTS = new URL("save-counts.ts", import.meta.url).href;
 
