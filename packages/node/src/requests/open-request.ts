@@ -1,6 +1,6 @@
 /**
  * The lifecycle of client requests on one node, without I/O: deadlines, the error that a failed
- * request gets, and observations. The server (packages/server) and the simulator subclass it to
+ * request gets, and observations. packages/services subclasses it to
  * receive requests and send responses.
  */
 import type { BodyOf, ClientView, ObservationBody } from "@raftarium/observer";
@@ -138,7 +138,9 @@ export abstract class RequestTracker<Failure> {
     for (const request of this.#open.slice()) {
       request.deadlineMs += frozenMs;
       if (request.hasClientTimeout) request.rejectAtMs += frozenMs;
-      if (nowMs >= request.dueMs) request.expire("timed-out");
+      // Nothing else would end a canceled request that has no deadline.
+      const isAbandoned = request.deadlineMs === Infinity && request.over;
+      if (nowMs >= request.dueMs || isAbandoned) request.expire("timed-out");
       else nextMs = Math.min(nextMs, request.dueMs);
     }
     return nextMs;

@@ -90,6 +90,7 @@ export class WaitQueues {
     const wasThere = !call.cancelled;
     try {
       const { result: isFirst, header } = yield* this.#run(waitForTurn(name, entry), call);
+      this.assertActive(call);
       if (!isFirst) throw failed(Status.UNKNOWN, "mutex: session is expired");
       return { ...entry, header };
     } catch (error) {
@@ -114,7 +115,8 @@ export class WaitQueues {
         ({ header } = found);
         response = fromKvResponse(found);
       } else {
-        const done = yield* this.txn(request, call);
+        // Without the response, the entry of a client that has left could not be removed.
+        const done = yield* this.#txnIgnoringCancellation(call, request);
         ({ header } = done);
         response = fromKvResponse(done);
       }
@@ -188,10 +190,12 @@ export class WaitQueues {
    * be costly because the caller may have waited in the queue for a long time.
    */
   *#read(range: RangeRequest, call: Call): Coroutine<RangeResponse> {
+    // A canceled read would end only at its timeout, and delay the removal of the entry.
+    const outer = { caller: call.caller, cancelled: false };
     for (;;) {
       this.assertActive(call);
       try {
-        return yield* callInternally(KV.method.range, this.#kv.range, toRangeRequest(range), call);
+        return yield* callInternally(KV.method.range, this.#kv.range, toRangeRequest(range), outer);
       } catch (error) {
         if ((error as RpcError).code !== Status.UNAVAILABLE) throw error;
         yield* sleep(this.#host.loop, RETRY_DELAY_MS);

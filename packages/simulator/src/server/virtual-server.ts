@@ -113,6 +113,11 @@ function hostOf(parts: ServerParts, settings: ServiceSettings, tickListeners: Se
     running: { storage },
     ports: { swarm, observer, sabotage },
   } = parts;
+  const { fleet } = parts;
+  const without = (feature: (typeof fleet.missingFeatures)[number]) => (): number[] =>
+    fleet.missingFeatures.includes(feature)
+      ? fleet.all.map(({ nodeId }) => nodeId).filter((id) => id !== process.nodeId)
+      : [];
   return {
     clusterName: "simulated",
     nodeId: process.nodeId,
@@ -135,8 +140,9 @@ function hostOf(parts: ServerParts, settings: ServiceSettings, tickListeners: Se
     diskBytes: () => storage.stats().diskBytes,
     diskFreeBytes: () => 2 ** 30,
     diskFull: () => process.isDiskFull(),
-    membersWithoutLeases: () => [],
-    membersWithoutNegativeLeaseIds: () => [],
+    membersWithoutLeases: without("leases"),
+    membersWithoutNegativeLeaseIds: without("negative lease ids"),
+    membersWithoutAlarms: without("alarms"),
   } satisfies Partial<ServiceHost>;
 }
 

@@ -1,0 +1,246 @@
+/** The scripts for large responses, backups, invalid requests, the quota and alarms. */
+import { createKv } from "@raftarium/kv";
+import { Election } from "@raftarium/protocol/election";
+import {
+  AlarmRequest_AlarmAction as Action,
+  AlarmType,
+  KV,
+  Lease,
+  Maintenance,
+  Watch,
+  RangeRequest_SortOrder as Order,
+  RangeRequest_SortTarget as Target,
+} from "@raftarium/protocol/etcd";
+import { SESSION_HEADER } from "@raftarium/protocol/headers";
+import { toTxnRequest } from "@raftarium/protocol/kv-client";
+import { SessionService, StateMachineService } from "@raftarium/protocol/machine";
+import { sessionHeadersOf, type Coroutine } from "@raftarium/services/client";
+import { encodeAscii } from "../base/text.ts";
+import { under, watchOf, type ApiClient } from "./api-client.ts";
+
+/** The limits of a run with API scripts, which are low enough to reach. */
+export const SCRIPT_LIMITS = {
+  requestBytesMax: 20_000,
+  txnOperationsMax: 8,
+  quotaBytes: 150_000,
+  watchBytesPerClientMax: 60_000,
+} as const;
+
+const { method: maintenance } = Maintenance;
+
+function valueOf({ run: { rng } }: ApiClient, length: number): Uint8Array {
+  return encodeAscii(
+    String(rng.fraction())
+      .repeat(length / 8 + 1)
+      .slice(0, length),
+  );
+}
+
+export function* rangeScript(api: ApiClient): Coroutine {
+  const { rng } = api.run;
+  const all = under("r");
+  const slowly = { readUs: rng.pick([0, 100_000]) };
+  const watch = yield* api.open(
+    Watch.method.watch,
+    watchOf({ ...all, startRevision: 1n, fragment: true }),
+    slowly,
+  );
+  const rows = ["r", "r\0", "ra", "rb", "rc"].map((key) => ({
+    key: encodeAscii(key),
+    value: valueOf(api, rng.pick([10, 3000, 17_000])),
+  }));
+  for (const row of rows) yield* api.call(KV.method.put, row);
+  const rowsOf = (kvs: readonly (typeof rows)[0][]): unknown =>
+    kvs.map(({ key, value }) => [key, value]);
+
+  const { nodeId } = rng.pick(api.run.fleet.all);
+  const reads = [];
+  for (let count = 0; count < 3; count += 1)
+    reads.push(yield* api.open(KV.method.range, all, { ...slowly, nodeId }));
+  for (const read of reads) {
+    if ((yield* api.statusOf(read)).startsWith("raftarium: too many responses")) continue;
+    api.expect("a range", rowsOf((yield* api.responsesOf(read))[0]!.kvs), rows);
+  }
+  const events = () => watch.responses.flatMap((response) => response.events.map(({ kv }) => kv!));
+  yield* api.until("the events of a slow watch", () => events().length >= rows.length);
+  api.expect("the events", rowsOf(events()), rows);
+  watch.cancel();
+
+  const limit = rng.pick([0, 0, 3]);
+  const request = {
+    ...all,
+    limit: BigInt(limit),
+    sortTarget: rng.pick([Target.KEY, Target.KEY, Target.MOD]),
+  };
+  const stream = yield* api.open(KV.method.rangeStream, request, slowly);
+  yield* api.until("the first chunk", () => stream.responses.length > 0);
+  // The stream must stay at the revision of its first chunk.
+  yield* api.call(KV.method.deleteRange, all);
+  const chunks = (yield* api.responsesOf(stream)).map(({ rangeResponse }) => rangeResponse!);
+  api.expect(
+    "a streamed range",
+    rowsOf(chunks.flatMap(({ kvs }) => kvs)),
+    rows.slice(0, limit || undefined),
+  );
+  api.expect(
+    "its count and whether it has more",
+    [chunks.at(-1)!.count, chunks.at(-1)!.more],
+    [rows.length, limit > 0],
+  );
+}
+
+export function* backupScript(api: ApiClient): Coroutine {
+  const key = encodeAscii("b");
+  const { revision } = (yield* api.call(KV.method.put, { key, value: key })).header!;
+  const { hash } = yield* api.call(maintenance.hashKV, { revision });
+  const value = valueOf(api, 500);
+  yield* api.call(KV.method.put, { key, value });
+  api.expect(
+    "the hash of a past revision",
+    (yield* api.call(maintenance.hashKV, { revision })).hash,
+    hash,
+  );
+  api.expect(
+    "whether a put kept the hash",
+    (yield* api.call(maintenance.hash, {})).hash === hash,
+    false,
+  );
+  const backup = yield* api.open(maintenance.snapshot, {}, { readUs: 2000 });
+  yield* api.until("the first chunk", () => backup.responses.length > 0);
+  yield* api.call(KV.method.deleteRange, { key });
+  const restored = createKv();
+  const restore = restored.restore();
+  for (const { blob } of yield* api.responsesOf(backup)) restore.write(blob);
+  restore.end();
+  const found = restored.range({ kind: "range", key });
+  api.expect("a value in a backup", found.ok && found.response.kvs[0]?.value, value);
+  const { nodeId } = api.run.rng.pick(api.run.fleet.all);
+  for (const { header } of [
+    yield* api.call(maintenance.status, {}, { nodeId }),
+    yield* api.call(KV.method.put, { key }, { nodeId }),
+  ]) {
+    api.expect(
+      "the member and the recency of a header",
+      [header!.memberId, header!.revision > revision],
+      [nodeId, true],
+    );
+  }
+}
+
+export function* invalidRequestScript(api: ApiClient): Coroutine {
+  const key = encodeAscii("i");
+  const put = { kind: "put", key, value: key } as const;
+  const txnOf = (length: number) =>
+    toTxnRequest({
+      kind: "txn",
+      compare: [],
+      success: Array.from({ length }, () => put),
+      failure: [],
+    });
+  const inSession = { headers: sessionHeadersOf({ session: 1, sequence: 1, answeredThrough: 0 }) };
+  const steps = [
+    api.rejects(/key is not provided/, KV.method.put, {}),
+    api.rejects(/key is not provided/, KV.method.range, {}),
+    api.rejects(/key is not provided/, KV.method.deleteRange, {}),
+    api.rejects(/value is provided/, KV.method.put, { ...put, ignoreValue: true }),
+    api.rejects(/lease is provided/, KV.method.put, { key, lease: 1n, ignoreLease: true }),
+    api.rejects(/too large/, KV.method.put, {
+      key,
+      value: new Uint8Array(SCRIPT_LIMITS.requestBytesMax),
+    }),
+    api.rejects(/too many operations/, KV.method.txn, txnOf(SCRIPT_LIMITS.txnOperationsMax + 1)),
+    api.rejects(/duplicate key/, KV.method.txn, txnOf(2)),
+    api.rejects(/key not found/, KV.method.txn, { success: [{}] }),
+    api.rejects(/future revision/, KV.method.compact, { revision: 2n ** 60n }),
+    api.rejects(/future revision/, maintenance.hashKV, { revision: 10_000n }),
+    api.rejects(/too large lease TTL/, Lease.method.leaseGrant, { TTL: 2n ** 60n }),
+    api.rejects(/expected a whole number/, KV.method.put, put, {
+      headers: { [SESSION_HEADER]: "1" },
+    }),
+    api.rejects(/expected a whole number/, SessionService.method.closeSession, {
+      session: 2n ** 60n,
+    }),
+    api.rejects(/expected no session/, Lease.method.leaseGrant, { TTL: 5n }, inSession),
+    api.rejects(/must be provided/, Election.method.proclaim, {}),
+    api.rejects(/must be provided/, Election.method.resign, {}),
+    api.rejects(/downgrade target/, maintenance.downgrade, {
+      version: api.run.rng.pick(["3.5", ""]),
+    }),
+    api.rejects(/use the KV service/, StateMachineService.method.propose, {}),
+  ];
+  for (const step of api.run.rng.shuffled(steps).slice(0, 8)) yield* step;
+  api.expect(
+    "the keys that invalid requests wrote",
+    (yield* api.call(KV.method.range, { key })).count,
+    0,
+  );
+  // A write whose client has left must not stay open at the node.
+  (yield* api.open(KV.method.deleteRange, { key })).cancel();
+  const sorted = yield* api.open(KV.method.rangeStream, { key, sortOrder: Order.DESCEND });
+  api.expect(
+    "the error of a sorted stream",
+    yield* api.statusOf(sorted),
+    "RangeStream does not support custom sort orders",
+  );
+
+  const large = watchOf({ key: new Uint8Array(SCRIPT_LIMITS.watchBytesPerClientMax) });
+  const watch = yield* api.open(Watch.method.watch, large);
+  for (const value of [
+    { key, watchId: 5n },
+    { key, watchId: 5n },
+    { key, rangeEnd: key },
+  ])
+    watch.send(watchOf(value));
+  yield* api.until("four responses to watches", () => watch.responses.length === 4);
+  api.expect(
+    "the refusals of watches",
+    watch.responses.map(({ canceled }) => canceled),
+    [true, false, true, true],
+  );
+  watch.cancel();
+}
+
+export function* quotaScript(api: ApiClient): Coroutine {
+  const key = encodeAscii("q");
+  const value = valueOf(api, 15_000);
+  let bytes = 0;
+  for (
+    ;
+    (yield* api.attempt(KV.method.put, { key, value })).outcome === "ok";
+    bytes += value.length
+  ) {
+    api.expect(
+      "whether the store is within its quota",
+      bytes + value.length <= SCRIPT_LIMITS.quotaBytes,
+      true,
+    );
+  }
+  const { alarms } = yield* api.call(maintenance.alarm, {});
+  api.expect("the first alarm", alarms[0]?.alarm, AlarmType.NOSPACE);
+  const { errors } = yield* api.call(maintenance.status, {});
+  api.expect("whether the status has the alarm", errors.join().includes("NOSPACE"), true);
+  yield* api.rejects(/space exceeded/, KV.method.put, { key });
+  yield* api.rejects(/space exceeded/, Lease.method.leaseGrant, { TTL: 5n });
+  const { header, prevKvs } = yield* api.call(KV.method.deleteRange, { key, prevKv: true });
+  api.expect("the number of applied puts", prevKvs[0]?.version, bytes / value.length);
+  yield* api.call(KV.method.compact, { revision: header!.revision });
+  yield* api.call(maintenance.defragment, {});
+  for (const { alarm, memberID } of (yield* api.call(maintenance.alarm, {})).alarms) {
+    yield* api.call(maintenance.alarm, { action: Action.DEACTIVATE, alarm, memberID });
+  }
+  yield* api.call(KV.method.put, { key, value });
+
+  const corrupt = { alarm: AlarmType.CORRUPT, memberID: 1n };
+  yield* api.call(maintenance.alarm, { ...corrupt, action: Action.ACTIVATE });
+  yield* api.call(maintenance.alarm, { ...corrupt, action: Action.DEACTIVATE, memberID: 2n });
+  yield* api.rejects(/corrupt cluster/, KV.method.deleteRange, { key });
+  api.expect(
+    "the NOSPACE alarms",
+    (yield* api.call(maintenance.alarm, { alarm: AlarmType.NOSPACE })).alarms,
+    [],
+  );
+  // In half of the runs the alarm stays, so that snapshots and restarts have to keep it.
+  if (api.run.rng.happens(0.5)) return;
+  yield* api.call(maintenance.alarm, { ...corrupt, action: Action.DEACTIVATE });
+  yield* api.call(KV.method.deleteRange, { key });
+}
