@@ -1,5 +1,5 @@
 /** Patches a temporary copy of a package's source and imports the copy. */
-import type { Patch } from "./mutant.ts";
+import type { Patch, Mutant } from "./mutant.ts";
 import {
   mkdtempSync,
   readFileSync,
@@ -17,7 +17,6 @@ import type * as Node from "@raftarium/node";
 import type * as Raft from "@raftarium/raft";
 import type * as Storage from "@raftarium/storage";
 import type { Sabotage } from "@raftarium/simulator";
-import type { Mutant } from "./mutant.ts";
 
 const PACKAGES = new URL("../../packages/", import.meta.url);
 
@@ -163,6 +162,11 @@ function selectComponents({ packageName }: Mutant, loaded: PatchedExports): Sabo
         Turns: required(loaded.CooperativeScheduler),
         BoundedStream: required(loaded.BoundedStream),
       };
+    case "services":
+    case "protocol":
+      throw new Error(
+        `expected a bug in raft, node, storage or kv, got one in ${packageName}; add --ordinary`,
+      );
     case "storage":
       return { openStorage: required(loaded.openStorage) };
     case "kv":

@@ -12,7 +12,8 @@ export interface Patch {
 export interface Bug {
   /** A one-sentence description of the bug. */
   readonly bug: string;
-  readonly packageName: "raft" | "node" | "storage" | "kv";
+  /** Only `pnpm mutants --ordinary` can plant a bug in services or protocol. */
+  readonly packageName: "raft" | "node" | "storage" | "kv" | "services" | "protocol";
   readonly patches: readonly Patch[];
 }
 

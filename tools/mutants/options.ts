@@ -133,7 +133,7 @@ function isBug(value: unknown): value is Bug {
   const { bug, packageName = "", patches } = (value ?? {}) as Partial<Bug>;
   return (
     typeof bug === "string" &&
-    ["raft", "node", "storage", "kv"].includes(packageName) &&
+    ["raft", "node", "storage", "kv", "services", "protocol"].includes(packageName) &&
     Array.isArray(patches) &&
     patches.length > 0 &&
     (patches as Bug["patches"]).every(({ file, from, to }) =>

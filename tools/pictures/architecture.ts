@@ -18,8 +18,10 @@ type Box = readonly [
 type Arrow = readonly [path: string, label?: string, labelX?: number, labelY?: number];
 
 const BOXES: readonly Box[] = [
-  [20, 140, "client", "etcd v3 API", "other"],
-  [230, 140, "server", "gRPC, auth, limits", "other"],
+  [20, 56, "connection", "HTTP/2, TLS, login", "other"],
+  [20, 140, "client", "retries, sessions, leases", "pure"],
+  [230, 56, "server", "gRPC, JSON, admission", "other"],
+  [230, 140, "services", "etcd v3 API, auth, quota", "pure"],
   [460, 140, "node + raft", "inputs in, effects out", "pure"],
   [710, 56, "storage", "WAL and snapshots", "pure"],
   [710, 140, "transport", "streams to peers", "other"],
@@ -31,7 +33,9 @@ const BOXES: readonly Box[] = [
 ];
 
 const ARROWS: readonly Arrow[] = [
-  ["M170 167H230", "Put", 190, 159],
+  ["M95 140V110"],
+  ["M305 110V140", "Call", 322, 129],
+  ["M170 83H230", "Put", 190, 75],
   ["M380 167H460", "propose", 420, 159],
   ["M610 152H640V83H710", "persist", 675, 75],
   ["M610 167H710", "send", 675, 159],
@@ -70,7 +74,7 @@ export function drawArchitecture(): void {
     text(
       226,
       44,
-      "One node's process. The blue parts are pure: no clock, randomness or I/O.",
+      "One node's process. The blue parts are pure and run in the simulator; the white parts perform I/O.",
       'font-size="13" text-anchor="start"',
     ),
     ...BOXES.flatMap(drawBox),

@@ -194,11 +194,11 @@ export function formatCoverageWarning(
  */
 export function failureUrl(
   options: SimulateCommandOptions,
-  { seed, nodeCount }: SeedFailure,
+  { seed, nodeCount, traceHash }: SeedFailure,
 ): string | null {
   if (options.stateMachine !== null) return null;
   const address = new URL(options.webUrl);
-  address.search = `life=${seed}&nodes=${nodeCount}&seconds=${options.seconds}`;
+  address.search = `life=${seed}&nodes=${nodeCount}&seconds=${options.seconds}&trace=${traceHash}`;
   return address.href;
 }
 

@@ -26,6 +26,18 @@ test("a held lease measures its TTL in cluster time when the cluster is slowed d
   expect(await isLostAfter(1 / 20)).toBe(false);
 });
 
+test("a lease is lost at the end of its TTL if a renewal fails just before that", async () => {
+  const call = async ({ localName }: { localName: string }) =>
+    localName === "renew"
+      ? new Promise((done) => setTimeout(done, 1950, { outcome: "failed" }))
+      : { outcome: "ok", value: { ID: 1n, TTL: 3n } };
+  const held = await holdLease({ call } as unknown as RaftClient);
+  await vi.advanceTimersByTimeAsync(2999);
+  expect(held).toMatchObject({ value: { lost: { aborted: false } } });
+  await vi.advanceTimersByTimeAsync(1);
+  expect(held).toMatchObject({ value: { lost: { aborted: true } } });
+});
+
 test("lock fails if its lease was not renewed in time, even though its key still exists", async () => {
   const value = { ID: 1n, TTL: 2n, key: new Uint8Array(), kvs: [{ createRevision: 7n }] };
   const client = {

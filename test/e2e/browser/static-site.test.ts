@@ -93,6 +93,13 @@ test("the static site loads under 300 kB of gzipped code, simulator included, be
   expect(gzippedSizes.reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(300_000);
 });
 
+test("a link to a seed's run says so if another version made it", async () => {
+  await visit(async (page) => {
+    await page.getByText("Another version made this link").waitFor();
+    await expect.poll(() => leader(page).count()).toBe(1);
+  }, `${url}?life=1&nodes=1&seconds=3&trace=0`);
+});
+
 test("the simulated cluster serves a write, survives a leader crash and can start an alternative run from a past state", async () => {
   await visit(async (page) => {
     await leader(page).first().waitFor();

@@ -7,16 +7,20 @@ import { NODES_MAX } from "@raftarium/faults";
 import type { Observation } from "@raftarium/observer";
 import { recordedCommands } from "../commands/types.ts";
 import type { ObservationSource } from "./source.ts";
+import { showNotice } from "../state/ui.ts";
 
 export interface SeededRun {
   readonly seed: number;
   readonly nodeCount: number;
   readonly seconds: number;
+  /** The hash of the run for which the link was made. Links of 0.3.0 and earlier have none. */
+  readonly traceHash: string | null;
 }
 
 export type SeededRunMessage =
   | { readonly observations: readonly Observation[] }
-  | { readonly simulatedUs: number };
+  | { readonly simulatedUs: number; readonly traceHash: string }
+  | { readonly kind: "load-failed" };
 
 /** Parses the run's parameters from the URL, or returns null if the URL specifies no seeded run. */
 export function parseSeededRun(parameters: URLSearchParams): SeededRun | null {
@@ -26,6 +30,7 @@ export function parseSeededRun(parameters: URLSearchParams): SeededRun | null {
     seed: Number(seed),
     nodeCount: Number(parameters.get("nodes") ?? 5),
     seconds: Number(parameters.get("seconds") ?? 20),
+    traceHash: parameters.get("trace"),
   };
 }
 
@@ -47,7 +52,7 @@ export function createSeededRunSource(run: SeededRun): ObservationSource {
         timeline.setConnection({ state: "lost", detail: `This link is damaged: ${problem}.` });
         return () => undefined;
       }
-      const worker = new Worker(new URL("./seeded-run-worker.ts", import.meta.url), {
+      const worker = new Worker(new URL("./simulation-worker.ts", import.meta.url), {
         type: "module",
       });
       timeline.begin([], performance.now(), null);
@@ -57,12 +62,24 @@ export function createSeededRunSource(run: SeededRun): ObservationSource {
           return;
         }
         worker.terminate();
+        if ("kind" in data)
+          return timeline.setConnection({
+            state: "lost",
+            detail: "The simulator could not be loaded. Reload the page.",
+          });
+        if (data.traceHash !== run.traceHash) {
+          showNotice(
+            run.traceHash === null
+              ? "If another version made this link, its seed gave a different run there."
+              : "Another version made this link, and its seed gave a different run there.",
+          );
+        }
         timeline.end();
         timeline.setConnection({ state: "recorded", detail: "This life is over." });
         timeline.seek(data.simulatedUs);
       });
       // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
-      worker.postMessage(run);
+      worker.postMessage({ kind: "seeded-run", run });
       return () => worker.terminate();
     },
   };

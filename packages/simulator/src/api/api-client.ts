@@ -135,6 +135,7 @@ export class ApiClient {
     options: StepOptions = {},
   ): Coroutine<ScriptedStream<MessageShape<O>>> {
     const { nodeId, hasRestarted } = yield* this.#findCurrentNode(options);
+    this.run.log?.(`script opens ${method.name} at node ${nodeId}`);
     const { headers = AS_OPERATOR, readUs = 0 } = options;
     const call = this.connection.open<O>(
       nodeId,

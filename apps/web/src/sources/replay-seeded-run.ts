@@ -1,4 +1,4 @@
-/** The worker that replays one seeded run of `pnpm simulate` and posts its observations. */
+/** Replays one seeded run of `pnpm simulate` inside the simulation worker, and posts its observations. */
 import type { Observation } from "@raftarium/observer";
 import { observeRun } from "@raftarium/simulator";
 import type { SeededRunMessage, SeededRun } from "./seeded-run.ts";
@@ -8,14 +8,14 @@ const BATCH_MAX = 4000;
 
 const post = (message: SeededRunMessage): void => postMessage(message);
 
-addEventListener("message", ({ data }: MessageEvent<SeededRun>) => {
+export function replaySeededRun(run: SeededRun): void {
   let observations: Observation[] = [];
-  const { simulatedUs } = observeRun(data, (observation) => {
+  const { simulatedUs, traceHash } = observeRun(run, (observation) => {
     observations.push(observation);
     if (observations.length < BATCH_MAX) return;
     post({ observations });
     observations = [];
   });
   post({ observations });
-  post({ simulatedUs });
-});
+  post({ simulatedUs, traceHash });
+}
