@@ -41,6 +41,19 @@ async function choose(nodeId: number, item: string): Promise<void> {
   await page.getByRole("menuitem", { name: item }).click();
 }
 
+test.each(["lesson=a-write", "challenge=double-voter"])(
+  "?%s never shows the playground's layout while it loads",
+  async (query) => {
+    await using fresh = await browser.newPage();
+    await fresh.addInitScript(`new MutationObserver(() => {
+    window.hadPlayground ||= document.querySelector(".page:not([data-directed])") !== null;
+  }).observe(document, { subtree: true, childList: true, attributes: true })`);
+    await fresh.goto(`${site.url}?${query}`);
+    await fresh.locator(".page[data-directed]").waitFor({ timeout: ACTION_TIMEOUT_MS });
+    expect(await fresh.evaluate("window.hadPlayground")).toBe(false);
+  },
+);
+
 test("a learner solves a challenge, replays it with the rule restored, and shares a link to the solution", async () => {
   await page.goto(site.url);
   await button("Challenges").click();

@@ -26,6 +26,12 @@ const RulesPanel = lazyComponent(() => import("../rules/rules-panel.tsx"));
 const Challenges = lazyComponent(() => import("../challenges/challenges.tsx"));
 const Lessons = lazyComponent(() => import("../lessons/lessons.tsx"));
 
+/** Loads the panel of the lesson or challenge that the URL names. Returns null if it names none. */
+export function preloadGuide(): Promise<unknown> | null {
+  if (lessonNavigation.get().shown === "lesson") return Lessons.preload();
+  return challengeNavigation.get().shown === "challenge" ? Challenges.preload() : null;
+}
+
 /** Renders the client form that suits the cluster's state machine. */
 function ClientForm() {
   const isCustom = useTimeline(({ view }) => customMachineOf(view) !== undefined);

@@ -10,7 +10,7 @@ export function lazyComponent<Props extends object>(
   load: () => Promise<{ readonly default: ComponentType<Props> }>,
 ) {
   let loaded: ComponentType<Props> | null = null;
-  return function LazyComponent(props: Props) {
+  function LazyComponent(props: Props) {
     const [Loaded, setLoaded] = useState<ComponentType<Props> | null>(() => loaded);
     const [tries, setTries] = useState(1);
     const [failed, setFailed] = useState(false);
@@ -39,5 +39,12 @@ export function lazyComponent<Props extends object>(
         This part could not be loaded: the server does not respond, or it has a newer version.
       </ErrorFallback>
     );
-  };
+  }
+  /** Loads the code before the first render. After a failure, that render tries again. */
+  const preload = (): Promise<unknown> =>
+    load().then(
+      ({ default: part }) => (loaded = part),
+      () => null,
+    );
+  return Object.assign(LazyComponent, { preload });
 }
