@@ -38,6 +38,11 @@ export class Checkout {
     return JSON.parse(this.read("package.json")) as Checkout["manifest"];
   }
 
+  /** Returns true if this checkout has a later version than the given one. */
+  isAfter(version: string): boolean {
+    return this.manifest.version.localeCompare(version, "en", { numeric: true }) > 0;
+  }
+
   /** Imports a module. The caller names its type, because the compiler cannot see a release. */
   load<Module>(file: string): Promise<Module> {
     return import(pathToFileURL(this.path(file)).href) as Promise<Module>;

@@ -1,9 +1,10 @@
-/** Lets a release write share links, exercise links and the solution links of its challenges. */
+/** Lets a release write share links, exercises, problem sets and the solutions of its challenges. */
 import type { ClusterAction } from "@raftarium/faults";
 import type * as Simulator from "@raftarium/simulator/cluster";
 import type { RemovableRule } from "@raftarium/simulator/variants";
 import type * as Challenges from "../../packages/lessons/src/challenges/index.ts";
 import type * as Referee from "../../packages/lessons/src/challenges/referee.ts";
+import type * as Questions from "../../packages/lessons/src/questions/index.ts";
 import type { Checkout } from "./checkout.ts";
 
 type Run = Challenges.RunWithEndTime;
@@ -28,8 +29,37 @@ export interface RecordedLinks {
     readonly challengeUrl: string;
     readonly exerciseUrl: string;
   }[];
+  /** Students' links to problem sets, with the right values of each part of each question. */
+  readonly submissions?: readonly { readonly url: string; readonly opened: OpenedSet }[];
 }
 
+interface Submission {
+  readonly name: string;
+  readonly answers: readonly (Questions.Answer | null)[];
+}
+
+type SetItem = Questions.SolvedQuestion | { readonly exercise: Challenges.Exercise };
+
+/** The functions of the web UI that write and read problem sets. */
+interface SetCodec {
+  encodeSet(set: { title: string; queries: readonly string[] }): Promise<string>;
+  encodeSubmission(submission: Submission): Promise<string>;
+  decodeItem(query: string): Promise<SetItem>;
+  openSet(parameters: URLSearchParams): Promise<{ items: SetItem[]; submission: Submission }>;
+  codeOf(set: object): string;
+}
+
+type OpenedSet = Awaited<ReturnType<typeof openSubmission>>;
+
+const SET_LINKS = "apps/web/src/questions/sets.ts";
+const QUESTION_LOGS = ["1.1.2_1.1_1", "1.1.3.3_1.1.2_1.1.3_1_1.1"];
+const IMPOSSIBLE_LOGS = "1.1.3_1.2.3_2.1";
+const QUESTION_ARGUMENTS: Readonly<Record<string, string>> = {
+  down: "3",
+  from: "1",
+  prev: "2",
+  count: "1",
+};
 const BASE = "http://localhost:7100/";
 const CHALLENGE_LINKS = "apps/web/src/challenges/links.ts";
 
@@ -77,6 +107,11 @@ const ACTIONS: readonly ClusterAction[] = [
   { kind: "set-voters", nodeIds: [1, 2, 3] },
   { kind: "step", step: { what: "fire-timer", nodeId: 1 } },
 ];
+/** This action was released together with the questions. */
+const COPY_STEP: ClusterAction = {
+  kind: "step",
+  step: { what: "copy", messageId: { source: 1, incarnation: 1, sequence: 1 } },
+};
 
 export async function loadLinkCodec(checkout: Checkout): Promise<LinkCodec> {
   return {
@@ -124,6 +159,71 @@ async function recordSolutions(
   return solutions;
 }
 
+/** Opens a student's link, and returns everything on which its grade depends. */
+export async function openSubmission(checkout: Checkout, url: string) {
+  const sets = await checkout.load<SetCodec>(SET_LINKS);
+  const set = await sets.openSet(new URL(url).searchParams);
+  const items = set.items.map((item) =>
+    "parts" in item
+      ? item.parts.map(({ accepted }) => [...new Set(accepted)].toSorted())
+      : item.exercise,
+  );
+  return { code: sets.codeOf(set), submission: set.submission, items };
+}
+
+/** Answers a set with every kind of question, and with exercises that use the options of goals. */
+async function recordSubmission(checkout: Checkout, codec: LinkCodec) {
+  const sets = await checkout.load<SetCodec>(SET_LINKS);
+  const { QUESTION_KINDS, QUESTION_PARAMETERS } = await checkout.load<typeof Questions>(
+    "packages/lessons/src/questions/index.ts",
+  );
+  const queries = (Object.keys(QUESTION_KINDS) as Questions.QuestionKind[]).flatMap((kind) => {
+    const options = (QUESTION_PARAMETERS[kind] ?? []).map(
+      (name) => `&${name}=${QUESTION_ARGUMENTS[name]}`,
+    );
+    const [plain, detailed] = QUESTION_LOGS.map((logs) => `question=${kind}&logs=${logs}`);
+    const impossible = kind.startsWith("possible")
+      ? [`question=${kind}&logs=${IMPOSSIBLE_LOGS}`]
+      : [];
+    return [plain!, ...impossible, `${detailed}&text=Decide.${options.join("")}`];
+  });
+  openPage(BASE);
+  const run = {
+    seed: 1,
+    nodeCount: 3,
+    actions: [],
+    logs: [[1, 2], [1, 2], [1]],
+    skipsRegistration: true,
+  };
+  const goals: readonly Challenges.Goal[] = [
+    { kind: "elect", nodeId: 3, isNextElection: true },
+    { kind: "produce-logs", logs: "1 2\n1 2\n-" },
+  ];
+  for (const goal of goals) {
+    const exercise = {
+      title: "Exercise",
+      text: "Try it.",
+      goal,
+      hints: [],
+      mayBeImpossible: goal.kind === "elect",
+    };
+    queries.push(
+      new URL(await codec.encodeExercise(exercise, { run, atUs: 10_000 })).search.slice(1),
+    );
+  }
+  const answers = (await Promise.all(queries.map((query) => sets.decodeItem(query)))).map((item) =>
+    "parts" in item
+      ? item.parts.map(({ accepted }) => accepted[0]!)
+      : item.exercise.mayBeImpossible
+        ? ["impossible"]
+        : null,
+  );
+  openPage(await sets.encodeSet({ title: "Homework", queries }));
+  const url = await sets.encodeSubmission({ name: "Ann", answers });
+  Reflect.deleteProperty(globalThis, "location");
+  return { url, opened: await openSubmission(checkout, url) };
+}
+
 export async function recordLinks(checkout: Checkout): Promise<RecordedLinks> {
   const codec = await loadLinkCodec(checkout);
   const { momentOf } = await checkout.load<typeof Simulator>(
@@ -131,7 +231,8 @@ export async function recordLinks(checkout: Checkout): Promise<RecordedLinks> {
   );
   // The options of a run were released together with the challenges.
   const hasChallenges = checkout.sources.has(CHALLENGE_LINKS);
-  const actions = ACTIONS.map((action, position) => ({
+  const hasQuestions = checkout.isAfter("0.3.0");
+  const actions = [...ACTIONS, ...(hasQuestions ? [COPY_STEP] : [])].map((action, position) => ({
     atUs: 1_000_000 + position * 200_000,
     action,
   }));
@@ -148,5 +249,6 @@ export async function recordLinks(checkout: Checkout): Promise<RecordedLinks> {
       moments.map(async (moment) => ({ url: await codec.encodeRunUrl(moment, BASE), moment })),
     ),
     solutions: hasChallenges ? await recordSolutions(checkout, codec) : [],
+    ...(hasQuestions && { submissions: [await recordSubmission(checkout, codec)] }),
   };
 }

@@ -1,6 +1,6 @@
 /** Lets a release write data directories with the custom state machines of machines.ts. */
 import { deepStrictEqual } from "node:assert";
-import { cpSync, readdirSync } from "node:fs";
+import { cpSync, globSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type * as Server from "../../apps/raftarium/libraries/server.ts";
@@ -8,11 +8,16 @@ import { eventually } from "../../test/e2e/processes/spawn.ts";
 import type { Checkout } from "./checkout.ts";
 import type * as Machines from "./machines.ts";
 import { onlyNodeOptions } from "./store-data.ts";
+import { HASH_FORMS } from "./machines.ts";
 
 export interface MachineSetup {
   /** The name of the data directory. */
   readonly name: string;
-  readonly machine: "values" | "values, version 2" | "journal" | "journal with context";
+  readonly machine:
+    | "values"
+    | "values, version 2"
+    | "journal"
+    | `journal with ${"context" | "hash" | "context and hash"}`;
 }
 
 export interface RecordedMachine extends MachineSetup {
@@ -24,7 +29,7 @@ export interface RecordedMachine extends MachineSetup {
 
 /** A node of either kind of state machine. */
 interface MachineNode extends AsyncDisposable {
-  readonly node: Pick<Server.EmbeddedNode, "status" | "snapshot">;
+  readonly node: Pick<Server.EmbeddedNode, "status" | "snapshot" | "repair" | "resetTime">;
   readonly commandNames: readonly string[];
   propose(name: string): Promise<unknown>;
   state(): Promise<readonly string[]>;
@@ -56,7 +61,7 @@ export async function startMachine(
   }
   const stateMachine = {
     name: "journal",
-    create: () => machines.createJournal(machine !== "journal"),
+    create: () => machines.createJournal(machine.includes("context"), machine.includes("hash")),
   };
   const node = await server.startNode({ ...options, stateMachine });
   return {
@@ -86,10 +91,33 @@ export async function proposeAll(running: MachineNode): Promise<string[]> {
   return accepted;
 }
 
+/** Proposes a command, and waits until the log has the state's hash, which later releases must match. */
+async function confirmHash(running: MachineNode): Promise<void> {
+  const { appliedIndex } = running.node.status();
+  await running.propose(running.commandNames[0]!);
+  await eventually(
+    "a confirmed hash",
+    () => (running.node.status().verifiedIndex ?? 0) > appliedIndex,
+  );
+}
+
+async function confirmHashes(running: MachineNode): Promise<void> {
+  for (const _ of HASH_FORMS) await confirmHash(running);
+}
+
+/** Makes the state of a diverged node the cluster's, and logs a reset of the time too. */
+async function repair({ node }: MachineNode): Promise<void> {
+  await eventually("the divergence", () => node.status().divergedIndex !== null);
+  await node.repair({ from: 1 });
+  await node.resetTime();
+}
+
+/** @param prepare runs before the first command. */
 async function recordMachine(
   server: typeof Server,
   folder: string,
   setup: MachineSetup,
+  prepare?: (running: MachineNode) => Promise<void>,
 ): Promise<RecordedMachine> {
   const dataDir = join(folder, setup.name);
   const inSnapshot = setup.name.endsWith("snapshot");
@@ -97,6 +125,7 @@ async function recordMachine(
   {
     await using running = await startMachine(server, folder, setup, inSnapshot ? 5 : undefined);
     const proposeFirst = (): Promise<unknown> => running.propose(running.commandNames[0]!);
+    await prepare?.(running);
     await proposeFirst();
     const version = setup.machine === "values, version 2" ? 2 : 1;
     await eventually(
@@ -111,11 +140,22 @@ async function recordMachine(
       );
     if (inSnapshot)
       await eventually("a snapshot of all commands", () => proposeFirst().then(isSaved));
+    else if (running.node.status().verification === "state") await confirmHash(running);
     recorded = { ...setup, accepted, state: await running.state() };
   }
   await using restarted = await startMachine(server, folder, setup);
   deepStrictEqual(await restarted.state(), recorded.state);
   return recorded;
+}
+
+/** Returns a function that replaces the snapshots of a data directory with its present ones. */
+function saveSnapshots(dataDir: string): () => void {
+  const list = () => globSync("snapshot-*", { cwd: dataDir }).map((file) => join(dataDir, file));
+  const saved = list().map((path) => [path, readFileSync(path)] as const);
+  return () => {
+    for (const path of list()) rmSync(path);
+    for (const [path, data] of saved) writeFileSync(path, data);
+  };
 }
 
 /** Writes the data directories and a copy of machines.ts into a folder. */
@@ -126,7 +166,7 @@ export async function recordMachines(
   const server = await checkout.load<typeof Server>("apps/raftarium/libraries/server.ts");
   cpSync(join(import.meta.dirname, "machines.ts"), join(folder, "machines.mts"));
   // Versions and the context of byte-level machines were released together.
-  const hasVersions = checkout.manifest.version !== "0.2.0";
+  const hasVersions = checkout.isAfter("0.2.0");
   const journal = hasVersions ? "journal with context" : "journal";
   const recorded = [];
   for (const storage of ["log", "snapshot"]) {
@@ -137,7 +177,18 @@ export async function recordMachines(
     if (!hasVersions) continue;
     const name = `migrated-${storage}`;
     await recordMachine(server, folder, { name, machine: "values" });
+    const restoreSnapshots = saveSnapshots(join(folder, name));
     recorded.push(await recordMachine(server, folder, { name, machine: "values, version 2" }));
+    // Undo the snapshot that follows the switch, so that later releases run `migrate` themselves.
+    if (storage === "log" && checkout.isAfter("0.3.0")) restoreSnapshots();
   }
-  return recorded;
+  // Hashes of states and repairs were released together.
+  if (!checkout.isAfter("0.3.0")) return recorded;
+  const machine = "journal with context and hash";
+  for (const name of ["hashed-log", "hashed-snapshot"])
+    recorded.push(await recordMachine(server, folder, { name, machine }, confirmHashes));
+  // The second machine replays the commands of the first one to another state.
+  const name = "repaired";
+  await recordMachine(server, folder, { name, machine: "journal with hash" });
+  return [...recorded, await recordMachine(server, folder, { name, machine }, repair)];
 }

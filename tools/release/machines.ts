@@ -163,18 +163,40 @@ export function defineValues(
         ...spec,
         version,
         previous,
-        migrate: (state) => ({ ...state, migrated: Object.keys(state).length }),
+        // Release 0.3.0 passes no context.
+        migrate: (state, context?: Context) => ({
+          ...state,
+          migrated: Object.keys(state).length,
+          ...(context && { "context of migrate": [useContext(context), context] }),
+        }),
       });
 }
 
+/** The forms that `stateHash` can return. A journal uses the next one after each command. */
+export const HASH_FORMS: readonly ((
+  hash: number,
+) => ReturnType<NonNullable<StateMachine["stateHash"]>>)[] = [
+  Number,
+  BigInt,
+  String,
+  (hash) => Buffer.from(`${hash}`),
+  function* (hash) {
+    yield;
+    return hash;
+  },
+];
+
 /** Returns a byte-level machine whose state is a line for each call of `apply`. */
-export function createJournal(hasContext: boolean): StateMachine {
+export function createJournal(hasContext: boolean, hasHash = false): StateMachine {
   let journal = "";
   return {
     apply(command, index, context) {
       journal += `${show([[...command], index, hasContext && useContext(context!)])}\n`;
       return { result: command, changes: [], ...(hasContext && { checksum: journal.length }) };
     },
+    ...(hasHash && {
+      stateHash: () => HASH_FORMS[journal.split("\n").length % HASH_FORMS.length]!(journal.length),
+    }),
     query: () => Buffer.from(journal),
     describe: () => "a command",
     rows: () => [],

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { CHALLENGES } from "../../../packages/lessons/src/challenges/index.ts";
 import { createReferee } from "../../../packages/lessons/src/challenges/referee.ts";
 import { WORKING_TREE } from "../../../tools/release/checkout.ts";
-import { loadLinkCodec, type RecordedLinks } from "../../../tools/release/links.ts";
+import { loadLinkCodec, openSubmission, type RecordedLinks } from "../../../tools/release/links.ts";
 import { releaseRecords } from "../../../tools/release/records.ts";
 
 const codec = await loadLinkCodec(WORKING_TREE);
@@ -13,7 +13,7 @@ const referee = createReferee();
 const solutionOf = (url: string): string => new URL(url).searchParams.get("solution")!;
 
 describe.each(releaseRecords())("a link of $version", (record) => {
-  const { shares, solutions } = record.json("links.json") as RecordedLinks;
+  const { shares, solutions, submissions = [] } = record.json("links.json") as RecordedLinks;
 
   // A seed's run may change. The web UI says so, for which it needs the link's trace hash.
   test.each(shares)(
@@ -22,6 +22,13 @@ describe.each(releaseRecords())("a link of $version", (record) => {
       const opened = await codec.decodeRunUrl(new URL(url).searchParams);
       expect(opened).toMatchObject(moment);
       expect(() => momentOf(opened.run, opened.atUs)).not.toThrow();
+    },
+  );
+
+  test.each(submissions)(
+    "to a problem set has the same answers and the same key",
+    async ({ url, opened }) => {
+      expect(await openSubmission(WORKING_TREE, url)).toMatchObject(opened);
     },
   );
 
