@@ -1,13 +1,11 @@
 /** Generates the tables of the client API's methods and limits from the server's own definitions. */
 import type { DescMethod } from "@bufbuild/protobuf";
 import { AlarmRequest_AlarmAction as AlarmAction } from "@raftarium/protocol/etcd";
-import {
-  EAGER_DECODE_FIELDS_MAX,
-  QUEUED_BYTES_MAX,
-} from "../../packages/grpc/src/decoding/decoder.ts";
+import { TURN_MS_MAX } from "../../packages/grpc/src/admission/admission-queue.ts";
+import { GRPC_JS_MESSAGE_BYTES_MAX } from "../../packages/server/src/services/index.ts";
 import { SCALAR_LENGTH_MAX } from "../../packages/grpc/src/decoding/json-scanner.ts";
 import { DEFAULT_REQUEST_LIMITS, NESTING_MAX } from "../../packages/grpc/src/decoding/limits.ts";
-import { QUEUE_BUDGET_MULTIPLE } from "../../packages/grpc/src/request-budget.ts";
+import { QUEUE_BUDGET_MULTIPLE } from "../../packages/grpc/src/admission/request-budget.ts";
 import { ALARMS_MAX } from "../../packages/kv/src/quota/alarms.ts";
 import { RESPONSE_BYTES_MAX } from "../../packages/kv/src/types.ts";
 import { SESSION_LIMITS } from "../../packages/node/src/sessions/table.ts";
@@ -103,9 +101,14 @@ const LIMITS: readonly (readonly [limit: string, value: string, consequence: str
   ["peer URLs of a member", formatCount(PEER_URLS_MAX), INVALID],
   ["revisions, versions and node ids", "2^53 - 1", "a larger revision is a future revision"],
   [
-    `undecoded requests of over ${EAGER_DECODE_FIELDS_MAX} fields`,
-    formatBytes(QUEUED_BYTES_MAX),
-    TOO_MANY_REQUESTS,
+    "health, observer or control request",
+    formatBytes(GRPC_JS_MESSAGE_BYTES_MAX),
+    "`RESOURCE_EXHAUSTED`",
+  ],
+  [
+    "milliseconds of client work per event loop turn",
+    formatCount(TURN_MS_MAX),
+    "the node stops reading, and serves connections round-robin",
   ],
   [
     "requests in progress",

@@ -1,60 +1,54 @@
 /** Reads a client's address and certificate from its connection. */
-import type { Http2Session } from "node:http2";
-import type { Socket } from "node:net";
+import type { IncomingMessage } from "node:http";
+import type { Http2ServerRequest, Http2Session } from "node:http2";
+import { Duplex } from "node:stream";
 import type { PeerCertificate, TLSSocket } from "node:tls";
-import type { Caller, ClientCertificate } from "./call.ts";
+import type { Caller } from "./call.ts";
 
-export type ConnectionIdentity = Pick<Caller, "peer" | "certificate">;
+export interface ConnectionIdentity extends Pick<Caller, "peer" | "certificate"> {
+  /** The TLS server name (SNI) that the client asked for; "" if none, and null without TLS. */
+  readonly serverName: string | null;
+}
 
-const CLOSED: ConnectionIdentity = { peer: "unknown", certificate: undefined };
+type Connection = Http2Session | Duplex;
 
-/**
- * The flow-control window that the streams of a connection share. Each stream keeps the default of
- * 64 KiB, which bounds what a client can send while its request waits.
- */
-const CONNECTION_WINDOW_BYTES = 1024 * 1024;
+const CLOSED: ConnectionIdentity = { peer: "unknown", certificate: undefined, serverName: null };
 
-/**
- * Caches each session's address and certificate, because parsing a certificate takes longer than
- * serving a request.
- */
-const connections = new WeakMap<Http2Session, ConnectionIdentity>();
+/** Caches the identities, because parsing a certificate takes longer than serving a request. */
+const identities = new WeakMap<Connection, ConnectionIdentity>();
 
-/** The client address of each HTTP/2 session that runs on a stream that relays a socket. */
-export const relayedClientAddresses = new WeakMap<Http2Session, string>();
-
-/**
- * Returns the cached client address and certificate of an HTTP/2 session. The first call also
- * widens the session's flow-control window, for which the grpc-js server has no option.
- * @param session undefined if the connection has closed
- */
-export function connectionIdentityOf(session: Http2Session | undefined): ConnectionIdentity {
-  if (session === undefined) return CLOSED;
-  let connection = connections.get(session);
-  if (connection === undefined) {
-    if (session.destroyed) return CLOSED;
-    const peer = relayedClientAddresses.get(session);
-    connection = peer === undefined ? describe(session.socket) : { peer, certificate: undefined };
-    connections.set(session, connection);
-    session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
+/** @param connection undefined if it has closed */
+export function connectionIdentityOf(connection: Connection | undefined): ConnectionIdentity {
+  if (connection === undefined) return CLOSED;
+  let identity = identities.get(connection);
+  if (identity === undefined) {
+    if (connection.destroyed) return CLOSED;
+    identity = describe(
+      (connection instanceof Duplex ? connection : connection.socket) as TLSSocket,
+    );
+    identities.set(connection, identity);
   }
-  return connection;
+  return identity;
 }
 
-function describe(socket: Socket | TLSSocket): ConnectionIdentity {
-  const { remoteAddress = "unknown", remotePort = 0 } = socket;
+/** Returns the identity of the connection on which an HTTP/1.1 or HTTP/2 request arrived. */
+export function requestIdentityOf(
+  request: IncomingMessage | Http2ServerRequest,
+): ConnectionIdentity {
+  return connectionIdentityOf("stream" in request ? request.stream.session : request.socket);
+}
+
+/** Gives a stream or a session the identity of the connection below it, which it would hide. */
+export function inheritIdentity(upper: Connection, lower: Duplex): void {
+  identities.set(upper, connectionIdentityOf(lower));
+}
+
+function describe(socket: TLSSocket): ConnectionIdentity {
+  const { remoteAddress = "unknown", remotePort = 0, encrypted, authorized, servername } = socket;
   const peer = `${remoteAddress}:${remotePort}`;
-  const tls = socket as TLSSocket;
-  if (!tls.authorized) return { peer, certificate: undefined };
-  const serverName = typeof tls.servername === "string" ? tls.servername : "";
-  return { peer, certificate: toClientCertificate(tls.getPeerCertificate(), serverName) };
-}
-
-export function toClientCertificate(
-  certificate: Partial<PeerCertificate> | null | undefined,
-  serverName: string,
-): ClientCertificate | undefined {
-  if (certificate?.subject === undefined) return undefined;
-  const name = certificate.subject.CN;
-  return { commonName: typeof name === "string" ? name : undefined, serverName };
+  if (!encrypted) return { peer, certificate: undefined, serverName: null };
+  const serverName = typeof servername === "string" ? servername : "";
+  const { subject }: Partial<PeerCertificate> = authorized ? socket.getPeerCertificate() : {};
+  const commonName = typeof subject?.CN === "string" ? subject.CN : undefined;
+  return { peer, certificate: subject && { commonName, serverName }, serverName };
 }

@@ -1,4 +1,4 @@
-/** The `Call` adapter for grpc-js, which serves streams and every call that the fast path leaves to it. */
+/** The `Call` adapter for grpc-js, which serves every call that the fast path leaves to it. */
 import type { DescService } from "@bufbuild/protobuf";
 import type { Server, ServerDuplexStream } from "@grpc/grpc-js";
 import type { RpcError } from "@raftarium/protocol/rpc";
@@ -10,9 +10,9 @@ import type {
   Respond,
   ServiceHandlers,
 } from "./call.ts";
-import { toClientCertificate } from "./connection.ts";
+import type { ConnectionIdentity } from "./connection.ts";
 import type { RequestDecoder } from "./decoding/decoder.ts";
-import { RELAYED_PEER_HEADER, SERVER_NAME_HEADER } from "./http2-streams.ts";
+import { IDENTITY_HEADER } from "./http2-streams.ts";
 import { addService, type ServiceImplementation } from "./service.ts";
 import { toStatusError } from "./status-error.ts";
 
@@ -43,23 +43,17 @@ export function addHandlers<S extends DescService>(
 class GrpcJsCall implements Omit<BidiStreamCall<unknown, unknown>, "request">, Caller {
   readonly request: unknown;
   readonly caller: Caller = this;
+  readonly peer: string;
   readonly certificate: ClientCertificate | undefined;
   readonly #call: NativeCall;
 
   constructor(call: NativeCall) {
     this.#call = call;
     this.request = call.request;
-    // Read the certificate now, because cleanup, such as leaving a lock's wait queue, may run after
-    // the connection has closed.
-    const serverName = this.header(SERVER_NAME_HEADER);
-    this.certificate =
-      serverName === undefined
-        ? undefined
-        : toClientCertificate(call.getAuthContext().sslPeerCertificate, serverName);
-  }
-
-  get peer(): string {
-    return this.header(RELAYED_PEER_HEADER) ?? this.#call.getPeer();
+    const json = decodeURIComponent(this.header(IDENTITY_HEADER) ?? "{}");
+    const { peer = call.getPeer(), certificate } = JSON.parse(json) as Partial<ConnectionIdentity>;
+    this.peer = peer;
+    this.certificate = certificate;
   }
 
   header(name: string): string | undefined {

@@ -52,4 +52,4 @@ export { STALLED_MS_MAX, StreamBudget } from "./rpc/stream-budget.ts";
 export { WritePath } from "./rpc/writes.ts";
 export { handOverLeadership } from "./runtime/handover.ts";
 export { TickSource, createNodeClock } from "./runtime/tick-source.ts";
-export { CLIENT_SERVICES, startServices, type NodeServices } from "./start.ts";
+export { CLIENT_SERVICES, startServices, type NodeServices, type PublishService } from "./start.ts";

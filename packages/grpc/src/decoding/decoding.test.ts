@@ -1,10 +1,9 @@
-/** Tests the scans of requests against the generated decoders, and the queue of expensive requests. */
+/** Tests the scans of requests against the generated decoders. */
 import { create, fromBinary, fromJsonString, toBinary, toJsonString } from "@bufbuild/protobuf";
 import { TxnRequestSchema, WatchRequestSchema, type TxnRequest } from "@raftarium/protocol/etcd";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { StatusError } from "../status-error.ts";
-import { DeferredRequest, RequestDecoder, type UndecodableRequest } from "./decoder.ts";
+import { RequestDecoder, type UndecodableRequest } from "./decoder.ts";
 import { readMessages } from "./json-reader.ts";
 import { scanJson } from "./json-scanner.ts";
 import { DEFAULT_REQUEST_LIMITS, type RequestLimits } from "./limits.ts";
@@ -109,7 +108,7 @@ test("the JSON reader returns the same message as the generated parser for any t
     if (errorOf(() => (expected = fromJsonString(TxnRequestSchema, body.toString(), options))))
       return;
     const [read] = readMessages(TxnRequestSchema, body, new RequestDecoder());
-    expect(read instanceof DeferredRequest ? read.decode() : read).toEqual(expected);
+    expect(read).toEqual(expected);
   });
   fc.assert(property, { numRuns: 500 });
 });
@@ -150,18 +149,4 @@ test("a request that exceeds a limit is never decoded", () => {
   const read = new RequestDecoder().protobufReader(TxnRequestSchema, () => expect.unreachable());
   const request = read(repeated([0x0a, 0], 2000));
   expect((request as UndecodableRequest).error.details).toContain("1024 elements");
-});
-
-test("expensive requests are served in order, one per turn, until their queue is full", async () => {
-  const decoder = new RequestDecoder();
-  const served: number[] = [];
-  const errors = [0, 1, 2].map((id) => {
-    const request = decoder.decodeOrDefer(4000, 30 * 2 ** 20, () => ({})) as DeferredRequest;
-    return request.enqueue(() => served.push(id));
-  });
-  expect(errors).toEqual([null, null, expect.any(StatusError)]);
-  await new Promise(setImmediate);
-  expect(served).toEqual([0]);
-  await new Promise(setImmediate);
-  expect(served).toEqual([0, 1]);
 });

@@ -9,7 +9,7 @@ import { NESTING_MAX, undecodedRequestError } from "./limits.ts";
 /**
  * Yields the messages in a request body, and reads each only when it is asked for. The body may be
  * empty, hold one message or, for a streaming call, hold several in a row. Like
- * `RequestDecoder.protobufReader`, it yields a placeholder for an invalid or expensive message.
+ * `RequestDecoder.protobufReader`, it yields a placeholder for an invalid message.
  */
 export function* readMessages(
   desc: DescMessage,
@@ -24,16 +24,9 @@ export function* readMessages(
   };
   try {
     for (let at = skipSpace(body, 0); at < body.length;) {
-      const { end, fields, hasLargeInteger } = scanJson(desc, body, at, limits);
-      const text = body.subarray(at, end);
-      yield decoder.decodeOrDefer(fields, body.length, () => {
-        try {
-          const value = parse(text.toString(), hasLargeInteger);
-          return fromJson(desc, value, { ignoreUnknownFields: true, recursionLimit: NESTING_MAX });
-        } catch (error) {
-          return toPlaceholder(error);
-        }
-      });
+      const { end, hasLargeInteger } = scanJson(desc, body, at, limits);
+      const value = parse(body.toString("utf8", at, end), hasLargeInteger);
+      yield fromJson(desc, value, { ignoreUnknownFields: true, recursionLimit: NESTING_MAX });
       at = skipSpace(body, end);
     }
   } catch (error) {

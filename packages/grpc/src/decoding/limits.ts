@@ -1,6 +1,7 @@
 /** The limits on the shape of a request, and the counter that enforces them while a request is scanned. */
-import { Metadata, status as Status } from "@grpc/grpc-js";
+import { Metadata } from "@grpc/grpc-js";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
+import { Status } from "@raftarium/protocol/rpc";
 import { StatusError } from "../status-error.ts";
 
 /** The maximum depth of nested messages in a request. Each nested transaction adds two levels. */

@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { Server, ServerCredentials, type ServerOptions } from "@grpc/grpc-js";
 import { onTestFinished } from "vitest";
 import { KV } from "@raftarium/protocol/etcd";
-import { addHandlers, RequestBudget, serveUnaryFastPath, unaryMethods } from "../index.ts";
+import { FastPath, RequestBudget, createAdmission } from "../index.ts";
 import type { ServiceHandlers } from "../index.ts";
 
 /** Starts listening on a free loopback port and returns the port. */
@@ -22,7 +22,7 @@ export async function bindGrpcServer(server: Server, address = "127.0.0.1:0"): P
 
 export type PutHandler = ServiceHandlers<typeof KV>["put"];
 
-/** Starts a KV server that handles Put on the unary fast path and shuts down when the test ends. */
+/** Starts a KV server that handles Put on the fast path and shuts down when the test ends. */
 export async function servePuts(
   put: PutHandler,
   options: ServerOptions = {},
@@ -32,10 +32,8 @@ export async function servePuts(
   const others = { range: other, rangeStream: other, deleteRange: other, txn: other };
   const handlers = { put, ...others, compact: other };
   const server = new Server({ "grpc.enable_channelz": 0, ...options });
-  addHandlers(server, KV, handlers);
-  const methods = unaryMethods(KV, handlers).map((method) => [method.path, method] as const);
   const budget = new RequestBudget(budgetBytes);
-  serveUnaryFastPath(server, new Map(methods), messageBytesMax, budget);
+  new FastPath(server, createAdmission({ messageBytesMax, budget })).add(KV, handlers);
   onTestFinished(() => server.forceShutdown());
   return { server, address: await bindGrpcServer(server), budget };
 }

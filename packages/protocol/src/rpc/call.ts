@@ -119,7 +119,7 @@ export type AnyHandler = (call: Call, done: Respond<unknown>) => void;
 export interface UnaryMethod {
   /** The gRPC method path, such as `/etcdserverpb.KV/Put`. */
   readonly path: string;
-  /** Decodes a request. An invalid or expensive one yields a placeholder, which `handle` resolves. */
+  /** Decodes a request. An invalid one yields a placeholder, which `handle` rejects. */
   read(bytes: Uint8Array): unknown;
   readonly handle: AnyHandler;
   write(response: unknown): Uint8Array;

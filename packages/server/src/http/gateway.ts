@@ -1,7 +1,7 @@
 /** The node's HTTP API: etcd's JSON gateway, and its health, metrics and version endpoints. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { Status } from "@raftarium/protocol/rpc";
-import { StatusError, type JsonCalls } from "@raftarium/grpc";
+import { StatusError, requestIdentityOf, type JsonCalls } from "@raftarium/grpc";
 import { API_VERSION } from "@raftarium/services";
 import type { Metrics } from "../telemetry/metrics.ts";
 import { rejectionReasonOf } from "./origin-guard.ts";
@@ -53,7 +53,8 @@ export class Gateway {
   #admit(request: IncomingMessage, response: ServerResponse): boolean {
     response.setHeader("x-content-type-options", "nosniff");
     // Over TLS, the client has already checked the host name against the node's certificate.
-    const isOwnName = "encrypted" in request.socket ? () => true : this.#options.isOwnName;
+    const isSecure = requestIdentityOf(request).serverName !== null;
+    const isOwnName = isSecure ? () => true : this.#options.isOwnName;
     const reason = rejectionReasonOf(request, isOwnName);
     if (reason === null) return true;
     request.resume();

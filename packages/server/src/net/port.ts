@@ -11,6 +11,7 @@
 import { lookup } from "node:dns/promises";
 import { createServer, type AddressInfo, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import { isPeerPreface, mayBePeer } from "@raftarium/transport";
 import { splitAddress } from "../base/address.ts";
 
 type ConnectionHandler = (connection: Duplex) => void;
@@ -27,6 +28,13 @@ const HTTP2_START = Buffer.from("PRI ");
  */
 export const TCP_KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 30_000 } as const;
 
+interface ProtocolHandlers {
+  readonly http1: ConnectionHandler;
+  readonly http2: ConnectionHandler;
+  /** Takes the HTTP/2 connections of peer streams. By default, `http2` does. */
+  readonly peer?: ConnectionHandler;
+}
+
 const ignore = (): void => undefined;
 
 /**
@@ -34,12 +42,16 @@ const ignore = (): void => undefined;
  */
 export function splitByProtocol(
   connection: Duplex,
-  { http1, http2 }: { readonly http1: ConnectionHandler; readonly http2: ConnectionHandler },
+  { http1, http2, peer }: ProtocolHandlers,
 ): void {
   dispatchByFirstBytes(connection, (start) => {
     const length = Math.min(start.length, HTTP2_START.length);
     if (!start.subarray(0, length).equals(HTTP2_START.subarray(0, length))) return http1;
-    return length < HTTP2_START.length ? null : http2;
+    if (length < HTTP2_START.length) return null;
+    if (peer === undefined || !mayBePeer(connection)) return http2;
+    const isPeer = isPeerPreface(start);
+    if (isPeer === null) return null;
+    return isPeer ? peer : http2;
   });
 }
 

@@ -2,14 +2,12 @@
 import { once } from "node:events";
 import { connect, constants, type ClientHttp2Session } from "node:http2";
 import { connect as connectSocket, createServer } from "node:net";
-import { gzipSync } from "node:zlib";
-import { create, toBinary } from "@bufbuild/protobuf";
 import { Client, Metadata, credentials, status } from "@grpc/grpc-js";
 import type { ServerOptions, ServiceError } from "@grpc/grpc-js";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { KV } from "@raftarium/protocol/etcd";
-import { listenOnLoopback, servePuts, type PutHandler } from "./testing/servers.ts";
-import { StatusError, callUnary } from "./index.ts";
+import { listenOnLoopback, servePuts, type PutHandler } from "../testing/servers.ts";
+import { StatusError, callUnary } from "../index.ts";
 
 const key = new TextEncoder().encode("fruit");
 /**
@@ -45,10 +43,8 @@ const errorOf = (call: Promise<unknown>): Promise<ServiceError> =>
     (error: unknown) => error as ServiceError,
   );
 
-test("calls take the fast path with any compression, and a request may not expand beyond the size limit", async () => {
-  const usedGrpcJs: boolean[] = [];
+test("calls may use any compression, and a request may not expand beyond the size limit", async () => {
   const { dial } = await serve((call, done) => {
-    usedGrpcJs.push(call.constructor.name === "GrpcJsCall");
     expect(call.caller.header("raftarium-session")).toBe("7");
     expect(call.caller.peer).toMatch(/^127\.0\.0\.1:\d+$/);
     expect(Math.abs(call.deadlineMs - Date.now() - 60_000)).toBeLessThan(30_000);
@@ -66,29 +62,6 @@ test("calls take the fast path with any compression, and a request may not expan
       details: expect.stringContaining("larger than") as string,
     });
   }
-  expect(usedGrpcJs).toEqual([false, false, false]);
-});
-
-test("large compressed requests that arrive together are served in separate event loop turns", async () => {
-  let turn = 0;
-  const turns: number[] = [];
-  const put: PutHandler = (_call, done) => {
-    turns.push(turn);
-    setImmediate(() => (turn += 1));
-    done(null, {});
-  };
-  const { address } = await servePuts(put, {}, { messageBytesMax: 2 ** 21, budgetBytes: 2 ** 26 });
-  const request = create(KV.method.put.input, { key, value: new Uint8Array(2 ** 20) });
-  const compressed = gzipSync(toBinary(KV.method.put.input, request));
-  const prefix = Buffer.of(1, 0, 0, 0, 0);
-  prefix.writeUInt32BE(compressed.length, 1);
-  const session = openSession(address);
-  const send = (): Promise<unknown> => {
-    const stream = session.request({ ...PUT, "grpc-encoding": "gzip" });
-    return once(stream.resume().end(Buffer.concat([prefix, compressed])), "close");
-  };
-  await Promise.all(Array.from({ length: 16 }, send));
-  expect(new Set(turns).size).toBe(16);
 });
 
 test("a call does not close until the client has read its response", async () => {

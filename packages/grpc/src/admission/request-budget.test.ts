@@ -6,9 +6,9 @@ import { Client, credentials, status } from "@grpc/grpc-js";
 import { KV, PutRequestSchema } from "@raftarium/protocol/etcd";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { CHECK_INTERVAL_MS, RequestBudget, type BudgetReservation } from "./request-budget.ts";
-import { callUnary } from "./service.ts";
-import { StatusError } from "./status-error.ts";
-import { servePuts, type PutHandler } from "./testing/servers.ts";
+import { callUnary } from "../service.ts";
+import { StatusError } from "../status-error.ts";
+import { servePuts, type PutHandler } from "../testing/servers.ts";
 
 /** Creates a budget of 100 bytes. A request's connection is the first letter of its name. */
 function createBudget() {

@@ -5,14 +5,8 @@ import { connect, constants, type IncomingHttpHeaders } from "node:http2";
 import { Server, status as Status } from "@grpc/grpc-js";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { Watch, type WatchRequest } from "@raftarium/protocol/etcd";
-import {
-  Chunks,
-  RequestBudget,
-  RequestDecoder,
-  serveBidiFastPath,
-  type BidiStreamCall,
-} from "./index.ts";
-import { bindGrpcServer } from "./testing/servers.ts";
+import { Chunks, RequestBudget, FastPath, createAdmission, type BidiStreamCall } from "../index.ts";
+import { bindGrpcServer } from "../testing/servers.ts";
 
 const MESSAGE_BYTES_MAX = 10_000;
 
@@ -30,8 +24,8 @@ async function openCall(headers: IncomingHttpHeaders = {}) {
     call.onRequestsEnd(() => call.end());
   };
   const budget = new RequestBudget(MESSAGE_BYTES_MAX);
-  const options = { decoder: new RequestDecoder(), budget, messageBytesMax: MESSAGE_BYTES_MAX };
-  serveBidiFastPath(server, Watch, { watch }, options);
+  const admission = createAdmission({ budget, messageBytesMax: MESSAGE_BYTES_MAX });
+  new FastPath(server, admission).add(Watch, { watch });
   onTestFinished(() => server.forceShutdown());
   const session = connect(`http://${await bindGrpcServer(server)}`);
   onTestFinished(() => session.destroy());

@@ -5,7 +5,7 @@
  */
 import { Metadata, status as Status } from "@grpc/grpc-js";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
-import { StatusError } from "./status-error.ts";
+import { StatusError } from "../status-error.ts";
 
 /**
  * The smallest request that counts against the budget. A smaller one takes less memory than its

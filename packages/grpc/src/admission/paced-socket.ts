@@ -1,0 +1,104 @@
+/**
+ * A client's connection, whose bytes reach the HTTP server in slices that the admission queue
+ * schedules. Given the socket itself, node:http2 parses all that has arrived and cannot be paused.
+ * Creating the streams of a few thousand calls then takes as long as an election timeout.
+ */
+import type { Socket } from "node:net";
+import { Duplex } from "node:stream";
+import { connectionIdentityOf, inheritIdentity } from "../connection.ts";
+import type { AdmissionQueue } from "./admission-queue.ts";
+
+/** A slice holds about 100 small calls. */
+export const SLICE_BYTES = 4096;
+/** The approximate number of bytes of small calls that are parsed in a millisecond. */
+const PARSED_BYTES_PER_MS = 1024;
+/** Writes of up to this total size are joined, which costs less than passing on each of them. */
+const JOINED_BYTES_MAX = 64 * 1024;
+
+type Done = (error?: Error | null) => void;
+
+export class PacedSocket extends Duplex {
+  readonly #socket: Duplex;
+  readonly #queue: AdmissionQueue;
+  readonly #peer: string;
+  /** The received bytes that the server has not been given. The socket is paused meanwhile. */
+  #unread: Buffer | null = null;
+  /** True while the server has paused this stream and has not taken the last slice. */
+  #isBlocked = false;
+
+  constructor(socket: Duplex, queue: AdmissionQueue) {
+    super({ allowHalfOpen: false, readableHighWaterMark: 1 });
+    this.#socket = socket;
+    this.#queue = queue;
+    this.#peer = connectionIdentityOf(socket).peer;
+    inheritIdentity(this, socket);
+    socket.on("data", (bytes: Buffer) => {
+      this.#unread = bytes;
+      queue.run(this.#peer, this.#passSlice);
+      if (this.#unread !== null || this.#isBlocked) socket.pause();
+    });
+    // An error is always followed by the "close" event.
+    socket.on("error", () => undefined);
+    socket.on("timeout", () => this.emit("timeout"));
+    // Closing a connection cancels all of its calls, which is client work too.
+    socket.on("close", () => queue.enqueue(this.#peer, () => this.destroy()));
+  }
+
+  /** The HTTP/1.1 server calls this, as on a socket. */
+  setTimeout(timeoutMs: number): this {
+    (this.#socket as Socket).setTimeout(timeoutMs);
+    return this;
+  }
+
+  /** The HTTP/1.1 server calls this after a connection's last response, as on a socket. */
+  destroySoon(): void {
+    this.end(() => this.destroy());
+  }
+
+  readonly #passSlice = (): void => {
+    if (this.destroyed) return;
+    const bytes = this.#unread!;
+    const isLast = bytes.length <= SLICE_BYTES;
+    this.#unread = isLast ? null : bytes.subarray(SLICE_BYTES);
+    this.#isBlocked = !this.push(isLast ? bytes : bytes.subarray(0, SLICE_BYTES));
+    // The server parses a buffered slice whenever it resumes, which the queue cannot schedule.
+    if (this.#isBlocked) this.#queue.charge(this.readableLength / PARSED_BYTES_PER_MS);
+    else this.#continue();
+  };
+
+  #continue(): void {
+    if (this.#unread === null) this.#socket.resume();
+    else this.#queue.enqueueLast(this.#peer, this.#passSlice);
+  }
+
+  override _read(): void {
+    if (!this.#isBlocked) return;
+    this.#isBlocked = false;
+    this.#continue();
+  }
+
+  override _writev(writes: { chunk: Buffer }[], done: Done): void {
+    const socket = this.#socket;
+    const chunks = writes.map(({ chunk }) => chunk);
+    // A failed write closes the socket, which closes this stream.
+    const onWritten = (): void => done();
+    if (this.writableLength <= JOINED_BYTES_MAX) {
+      socket.write(chunks.length === 1 ? chunks[0] : Buffer.concat(chunks), onWritten);
+      return;
+    }
+    const last = chunks.pop();
+    socket.cork();
+    for (const chunk of chunks) socket.write(chunk);
+    socket.write(last, onWritten);
+    socket.uncork();
+  }
+
+  override _final(done: Done): void {
+    this.#socket.end(() => done());
+  }
+
+  override _destroy(error: Error | null, done: Done): void {
+    this.#socket.destroy();
+    done(error);
+  }
+}
