@@ -81,18 +81,23 @@ export function isEqual(left: unknown, right: unknown): boolean {
 
 /** Returns the Quint expression for a value. An array becomes a list. */
 export function formatValue(value: unknown): string {
-  const list = (items: Iterable<unknown>): string => Array.from(items, formatValue).join(", ");
+  return formatWith(value, formatValue);
+}
+
+/** Like `formatValue`, but `formatPart` returns the expressions for the value's elements or fields. */
+export function formatWith(value: unknown, formatPart: (part: unknown) => string): string {
+  const list = (items: Iterable<unknown>): string => Array.from(items, formatPart).join(", ");
   if (typeof value !== "object") return JSON.stringify(value);
   if (Array.isArray(value)) return `[${list(value)}]`;
   if (value instanceof ValueSet) return `Set(${list(value.items)})`;
   if (value instanceof Map) {
-    return `Map(${[...value].map((pair) => pair.map(formatValue).join(" -> ")).join(", ")})`;
+    return `Map(${[...value].map((pair) => pair.map(formatPart).join(" -> ")).join(", ")})`;
   }
   const record = value as Record<string, unknown>;
   if (typeof record["tag"] === "string") {
     const { tag, value: payload } = value as Variant;
-    return payload === UNIT ? tag : `${tag}(${formatValue(payload)})`;
+    return payload === UNIT ? tag : `${tag}(${formatPart(payload)})`;
   }
-  const fields = Object.entries(record).map(([name, field]) => `${name}: ${formatValue(field)}`);
+  const fields = Object.entries(record).map(([name, field]) => `${name}: ${formatPart(field)}`);
   return `{ ${fields.join(", ")} }`;
 }
