@@ -116,8 +116,8 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "startup.ts",
-        from: "if (recorded !== null &&",
-        to: "if (join && recorded !== null &&",
+        from: "if (record !== null) return record;",
+        to: "if (record !== null) return join ? record : { ...record, founders: peers };",
       },
     ],
   },
@@ -127,10 +127,15 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "startup.ts",
-        from: "if (recorded !== null &&",
-        to: "if (!join && recorded !== null &&",
+        from: "if (record !== null)",
+        to: "if (!join && record !== null)",
       },
     ],
+  },
+  {
+    bug: "an upgrade takes the founders from a partial file",
+    packageName: "node",
+    patches: [{ file: "startup.ts", from: "{ ...peers, ...lastPeers }", to: "peers" }],
   },
   {
     bug: "no directory is registered while a founder has not started",

@@ -7,13 +7,13 @@ import { createRaft } from "../addresses/address-filter.ts";
 import { endpointsOf } from "../addresses/endpoints.ts";
 import type { Effect, Input, Raft, RaftOptions } from "../addresses/types.ts";
 import { createRandom } from "../random.ts";
-import { foundersAtStart, foundingConfiguration } from "../startup.ts";
+import { foundersAtStart, foundingConfiguration, type FoundingRecord } from "../startup.ts";
 
 export interface DataDirectory {
   readonly directoryId: number;
   hardState: HardState;
   entries: readonly Entry[];
-  founders: Addresses | null;
+  record: FoundingRecord | null;
   incarnation: number;
 }
 
@@ -71,11 +71,12 @@ export class AddressCluster {
       directoryId: 100 + this.#startCount,
       hardState: { term: 0, votedFor: null, commitIndex: 0 },
       entries: [],
-      founders: null,
+      record: null,
       incarnation: 0,
     };
     const recovered = { hardState: own.hardState, snapshot: null, entries: [...own.entries] };
-    own.founders = foundersAtStart({ peers, join, bootstrap: true }, own.founders, recovered)!;
+    const files = { record: own.record, lastPeers: {}, hasId: true };
+    own.record = foundersAtStart({ peers, join, bootstrap: true }, files, recovered)!;
     own.incarnation += 1;
     const raft = createRaft({
       ...TEST_RAFT_SETTINGS,
@@ -85,7 +86,7 @@ export class AddressCluster {
       incarnation: own.incarnation,
       configuredAddresses: peers,
       registersEarly: true,
-      initialConfiguration: foundingConfiguration(own.founders),
+      initialConfiguration: foundingConfiguration(own.record.founders),
       recovered,
       random: createRandom(this.#startCount),
       ...overrides,

@@ -2,8 +2,9 @@
 import { resolve } from "node:path";
 import { isBlank } from "@raftarium/node";
 import type { Log } from "../base/logger.ts";
+import { configuredAddresses } from "../config/configured-members.ts";
 import type { NodeConfig } from "../config/load.ts";
-import { loadFounders } from "../data-dir/founders.ts";
+import { writeFounders } from "../data-dir/founders.ts";
 import { openDataDirectory } from "../data-dir/open.ts";
 
 /** Returns the report to print. Rejects with a message for the operator if the node has data. */
@@ -23,7 +24,8 @@ export async function bootstrap(config: NodeConfig, log: Log): Promise<string> {
         `${action}: expected ${dataDir} to be empty, found a member's data; start it without --bootstrap`,
       );
     }
-    loadFounders({ ...config, bootstrap: true }, data.storage.recovered, true);
+    const founders = configuredAddresses(config);
+    writeFounders(dataDir, { founders, predatesIds: false, isProvisional: false });
   } finally {
     await data.close();
   }

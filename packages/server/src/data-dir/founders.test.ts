@@ -5,18 +5,17 @@ import { join } from "node:path";
 import { foundingConfiguration } from "@raftarium/node";
 import { encodeConfiguration } from "@raftarium/node/testing";
 import { expect, test } from "vitest";
-import { loadFounders } from "./founders.ts";
+import { loadFounders, writeFounders } from "./founders.ts";
 
 const PEERS = [1, 2, 3].map((id) => ({ id, address: `host${id}:1` }));
 const ALONE = { peers: PEERS.slice(0, 1) };
 
 function createDirectory() {
   const dataDir = mkdtempSync(join(tmpdir(), "raftarium-founders-"));
-  const load = (term: number, edits = {}, isCommanded = false) =>
+  const load = (term: number, edits = {}) =>
     loadFounders(
       { dataDir, peers: PEERS, join: false, bootstrap: true, ...edits },
       { hardState: { term, votedFor: null, commitIndex: 0 }, snapshot: null, entries: [] },
-      isCommanded,
     );
   const votersAt = (term: number, edits = {}) => Object.keys(load(term, edits).founders).join();
   return { dataDir, load, votersAt };
@@ -29,12 +28,12 @@ test("a file can be corrected before the node's first term, and no edit changes 
 });
 
 test("with bootstrap: false, only a bootstrapped or joining directory starts", () => {
-  const { load, votersAt } = createDirectory();
+  const { dataDir, load, votersAt } = createDirectory();
   expect(() => votersAt(0, { bootstrap: false })).toThrow("once with --bootstrap");
   // An earlier start with the default settings is no bootstrap.
   votersAt(0);
   expect(() => votersAt(0, { bootstrap: false })).toThrow("once with --bootstrap");
-  load(0, {}, true);
+  writeFounders(dataDir, { ...load(0), isProvisional: false });
   expect(votersAt(0, { ...ALONE, bootstrap: false })).toBe("1,2,3");
   expect(createDirectory().votersAt(0, { join: true, bootstrap: false })).toBe("");
 });
@@ -44,7 +43,11 @@ test("a directory of version 0.3.0 keeps the peers of its last start", () => {
   writeFileSync(join(dataDir, "identity"), "7\n");
   writeFileSync(join(dataDir, "addresses"), '{"file":{"1":"a:1","2":"b:1"},"settled":[1,2]}');
   expect(votersAt(1, { join: true })).toBe("");
-  expect(load(1, ALONE)).toEqual({ founders: { 1: "a:1", 2: "b:1" }, predatesIds: false });
+  expect(load(1, ALONE)).toEqual({
+    founders: { 1: "a:1", 2: "b:1" },
+    predatesIds: false,
+    isProvisional: false,
+  });
 });
 
 test("a partial list of peers from version 0.3.0 does not shrink the voters", () => {
@@ -74,6 +77,14 @@ test("a directory remembers that it comes from a version without directory ids",
   load(1);
   writeFileSync(join(dataDir, "identity"), "7\n");
   expect(load(1).predatesIds).toBe(true);
+});
+
+test("the record's format and checksum are stable", () => {
+  const { dataDir, votersAt } = createDirectory();
+  const text =
+    '{"founders":{"7":"a:1"},"predatesIds":true,"isProvisional":false,"checksum":1573110823}';
+  writeFileSync(join(dataDir, "founders"), text);
+  expect(votersAt(1)).toBe("7");
 });
 
 test("a changed digit in the record fails the start", () => {

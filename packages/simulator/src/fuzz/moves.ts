@@ -45,6 +45,8 @@ export function editConfigurationFiles(
 export function applyFileEdit({ fleet }: Cluster, nodeId: number, edit: FileEdit): void {
   const editor = fleet.find(nodeId);
   if (editor === undefined || editor.isImpostor) return;
+  // For half of the nodes, an edit coincides with an upgrade.
+  if (nodeId % 2 === 0) editor.founders = { ...editor.founders, isUpgraded: true };
   const { address, file, initialConfiguration } = editor;
   const { [nodeId]: _own, ...others } = file.peers;
   switch (edit) {
