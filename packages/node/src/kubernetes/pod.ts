@@ -65,12 +65,15 @@ export type PodPlan =
   | { readonly kind: "found"; readonly settings: PodSettings; readonly isFirst: boolean }
   | { readonly kind: "join" };
 
+/** A volume is `blank` if a node has started on it, but has neither voted nor heard of a term. */
+export type VolumeState = "empty" | "blank" | "used";
+
 /** Decides how a pod starts, from its configuration file and from the content of its volume. */
 export function planPodStart(
   pod: Pod,
   { peers, join: joins, bootstrap }: Omit<PodSettings, "id">,
   known: PodMembership | null,
-  hasRun: boolean,
+  volume: VolumeState,
 ): PodPlan {
   const founder = peers.find(({ address }) => address === pod.address);
   if (known !== null && known.id !== null) {
@@ -81,7 +84,7 @@ export function planPodStart(
   }
   if (known !== null || founder === undefined) return { kind: "join" };
   const settings = { id: founder.id, join: false, bootstrap: bootstrap && !joins, peers };
-  if (hasRun) return { kind: "resume", settings };
-  if (!settings.bootstrap) return { kind: "join" };
+  if (volume !== "used" && !settings.bootstrap) return { kind: "join" };
+  if (volume !== "empty") return { kind: "resume", settings };
   return { kind: "found", settings, isFirst: hasLowestOrdinal(pod, peers) };
 }

@@ -38,17 +38,20 @@ test("resetting the data directory deletes the old member's data, even at the ro
 });
 
 test.each([
-  ["an empty volume", {}, null, false, "found"],
-  ["an empty volume and join: true", { join: true }, null, false, "join"],
-  ["an empty volume and bootstrap: false", { bootstrap: false }, null, false, "join"],
-  ["a founder's data and bootstrap: false", { bootstrap: false }, null, true, "resume"],
-  ["a removed member's data", {}, { id: null }, true, "join"],
-])("the start of the first pod with %s", (_, edits, known, hasRun, kind) => {
+  ["an empty volume", {}, null, "empty", "found"],
+  ["an empty volume and join: true", { join: true }, null, "empty", "join"],
+  ["an empty volume and bootstrap: false", { bootstrap: false }, null, "empty", "join"],
+  ["a founder's data and bootstrap: false", { bootstrap: false }, null, "used", "resume"],
+  ["a removed member's data", {}, { id: null }, "used", "join"],
+  ["a blank log", {}, null, "blank", "resume"],
+  ["a blank log and join: true", { join: true }, null, "blank", "join"],
+  ["a blank log and bootstrap: false", { bootstrap: false }, null, "blank", "join"],
+] as const)("the start of the first pod with %s", (_, edits, known, volume, kind) => {
   const file = {
     peers: [{ id: 1, address: "db-0.db:7101" }],
     join: false,
     bootstrap: true,
     ...edits,
   };
-  expect(planPodStart(podOf("db-0", file.peers), file, known, hasRun).kind).toBe(kind);
+  expect(planPodStart(podOf("db-0", file.peers), file, known, volume).kind).toBe(kind);
 });

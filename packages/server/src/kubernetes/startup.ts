@@ -1,11 +1,13 @@
 /** Determines which member a pod is, for its node and for the commands that work on its volume. */
 import { hostname } from "node:os";
+import { isBlank } from "@raftarium/node";
 import { planPodStart, podOf } from "@raftarium/node/kubernetes";
 import type { Pod, PodPlan, PodSettings } from "@raftarium/node/kubernetes";
 import { hasStartedBefore } from "../base/incarnation.ts";
 import type { Log } from "../base/logger.ts";
 import { reachableMembers } from "../commands/recover.ts";
 import type { NodeConfig } from "../config/load.ts";
+import { openDataDirectory } from "../data-dir/open.ts";
 import { connectToMembers } from "./membership-client.ts";
 import { readPodMembership, resetDataDirectory, writePodMembership } from "./pod.ts";
 
@@ -14,21 +16,27 @@ export function ownPod({ peers }: NodeConfig): Pod {
   return podOf(process.env["HOSTNAME"] ?? hostname(), peers);
 }
 
-function planOf(config: NodeConfig): PodPlan {
+function planOf(config: NodeConfig, isBlankVolume = false): PodPlan {
   const { dataDir } = config;
-  return planPodStart(
-    ownPod(config),
-    config,
-    readPodMembership(dataDir),
-    hasStartedBefore(dataDir),
-  );
+  const volume = isBlankVolume ? "blank" : hasStartedBefore(dataDir) ? "used" : "empty";
+  return planPodStart(ownPod(config), config, readPodMembership(dataDir), volume);
+}
+
+/** Returns true if the volume has no `member.json`, and a founder has left a blank log in it. */
+async function hasBlankLog(config: NodeConfig, log: Log): Promise<boolean> {
+  const plan = planOf(config);
+  if (plan.kind !== "resume" || readPodMembership(config.dataDir) !== null) return false;
+  const data = await openDataDirectory({ ...config, ...plan.settings }, log, null);
+  const { recovered } = data.storage;
+  await data.close();
+  return isBlank(recovered);
 }
 
 /** Determines which member this pod is. A new pod waits until it is added or bootstrapped. */
 export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<PodSettings> {
   const { peers, dataDir } = config;
   const pod = ownPod(config);
-  const plan = planOf(config);
+  const plan = planOf(config, await hasBlankLog(config, log));
   const others = peers.map(({ address }) => address).filter((address) => address !== pod.address);
   if (plan.kind === "resume" || (plan.kind === "found" && others.length === 0))
     return plan.settings;
@@ -86,7 +94,10 @@ export async function foundOnPod(
         "a pod with an empty volume joins that cluster by itself",
     );
   }
-  const membership = { id: 1, peers: [{ id: 1, address: ownPod(config).address }] };
+  // A log belongs to the node id that created it, even while it is blank.
+  const plan = planOf(config);
+  const id = plan.kind === "resume" ? plan.settings.id : 1;
+  const membership = { id, peers: [{ id, address: ownPod(config).address }] };
   const report = await prepare({ ...config, ...membership, join: false });
   // The pod's waiting node starts as soon as this file exists.
   writePodMembership(config.dataDir, membership);

@@ -16,8 +16,8 @@ test.each<[string, Rules]>([
   [
     "a founder's id comes only from peers",
     {
-      planPodStart: (pod, file, known, hasRun) =>
-        planPodStart(pod, file, known !== null && "isFounder" in known ? null : known, hasRun),
+      planPodStart: (pod, file, known, volume) =>
+        planPodStart(pod, file, known !== null && "isFounder" in known ? null : known, volume),
     },
   ],
   [
@@ -25,6 +25,13 @@ test.each<[string, Rules]>([
     {
       planPodStart: (pod, file, ...volume) =>
         planPodStart(pod, { ...file, bootstrap: true }, ...volume),
+    },
+  ],
+  [
+    "a founder resumes with a blank log",
+    {
+      planPodStart: (pod, file, known, volume) =>
+        planPodStart(pod, file, known, volume === "blank" ? "used" : volume),
     },
   ],
   [

@@ -16,6 +16,8 @@ const RECONCILE_US = 50_000;
 const FAULT_RATE = 0.1;
 /** The probability in each interval that the grace period of a scaled-down pod ends. */
 const KILL_RATE = 0.2;
+/** The share of the runs in which one founder misses the founding, if the others are a majority. */
+const BLANK_FOUNDER_RATE = 0.25;
 const EXTRA_PODS = 2;
 const CONVERGENCE_US_MAX = 120_000_000;
 
@@ -40,6 +42,9 @@ export class VirtualStatefulSet {
     this.#replicas = this.#peers.length;
     const length = this.#replicas + EXTRA_PODS;
     this.#pods = Array.from({ length }, (_, at) => new VirtualPod(run, at + 1));
+    if (this.#replicas >= 3 && rng.happens(BLANK_FOUNDER_RATE)) {
+      rng.pick(this.#pods.slice(0, this.#replicas)).missFounding();
+    }
     run.timeline.after(RECONCILE_US, () => this.#step());
   }
 
@@ -111,7 +116,9 @@ export class VirtualStatefulSet {
       for (const pod of this.#pods) pod.kill();
     } else {
       const victim = rng.pick(this.#pods);
-      const survivors = this.#pods.flatMap((pod) => (pod === victim ? [] : (pod.node ?? [])));
+      const survivors = this.#pods.flatMap((pod) =>
+        pod === victim || pod.isBlank ? [] : (pod.node ?? []),
+      );
       if (!containsVoterMajority(survivors, requiredConfigurations(fleet.all, chain.committed)))
         return;
       log?.(`pod ${victim.pod.name} loses its volume`);

@@ -4,6 +4,7 @@ import type { Pod, PodMembership, PodSettings, StatefulSet } from "@raftarium/no
 import { membersOf, type ConfigurationChange } from "@raftarium/raft";
 import type { RunContext } from "../clients/run-context.ts";
 import { addressOf, leaderOf } from "../environment/fleet.ts";
+import { loadFounders, NO_FOUNDING_FILES } from "../environment/founding-files.ts";
 import type { VirtualProcess } from "../environment/process.ts";
 
 type Peers = PodSettings["peers"];
@@ -14,6 +15,8 @@ export class VirtualPod {
   node: VirtualProcess | null;
   /** The content of `member.json`. */
   known: PodMembership | null = null;
+  /** True if the node in the volume has never taken part in the cluster. */
+  isBlank = false;
   state: "absent" | "joining" | "running" = "absent";
   readonly #run: RunContext;
   readonly #rules: typeof production;
@@ -29,10 +32,25 @@ export class VirtualPod {
     this.node = run.fleet.find(ordinal) ?? null;
   }
 
+  /** Leaves the volume of a founder that ran with the default settings, and reached no other pod. */
+  missFounding(): void {
+    const node = this.node!;
+    const blank = {
+      hardState: { term: 0, votedFor: null, commitIndex: 0 },
+      snapshot: null,
+      entries: [],
+    };
+    node.file = { ...node.file, bootstrap: true };
+    node.founders = loadFounders(node.file, NO_FOUNDING_FILES, blank).files;
+    this.isBlank = true;
+    this.kill();
+  }
+
   /** Starts the container with these `peers` in its file. */
   start(peers: Peers): void {
     const file = { peers, join: false, bootstrap: false };
-    const plan = this.#rules.planPodStart(this.pod, file, this.known, this.node !== null);
+    const volume = this.node === null ? "empty" : this.isBlank ? "blank" : "used";
+    const plan = this.#rules.planPodStart(this.pod, file, this.known, volume);
     this.#hasRequestedAddition = false;
     this.state = plan.kind === "join" ? "joining" : "running";
     if (plan.kind === "join") return;
@@ -64,6 +82,7 @@ export class VirtualPod {
   loseVolume(): void {
     this.kill();
     this.node = null;
+    this.isBlank = false;
     this.known = null;
   }
 
@@ -141,13 +160,15 @@ export class VirtualPod {
   #change(change: Exclude<ConfigurationChange, { kind: "replace" }>): void {
     const { fleet, counts } = this.#run;
     const leader = leaderOf(fleet);
-    if (leader === null) return;
-    // The server refuses a change unless a majority of the resulting voters is running.
-    const voters = leader.configuration.configuration.voters.filter((id) => id !== change.nodeId);
-    if (change.kind === "promote") voters.push(change.nodeId);
-    if (voters.filter((id) => fleet.isUsable(id)).length * 2 <= voters.length) return;
-    leader.changeMembers(change, (result) => {
-      if (result === "done") counts.add(`membership: ${change.kind}`);
+    // A busy leader checks the request when it gets to it, and a voter may be lost by then.
+    leader?.inside(({ node }) => {
+      // The server refuses a change unless a majority of the resulting voters is running.
+      const voters = leader.configuration.configuration.voters.filter((id) => id !== change.nodeId);
+      if (change.kind === "promote") voters.push(change.nodeId);
+      if (voters.filter((id) => fleet.isUsable(id)).length * 2 <= voters.length) return;
+      node.changeConfiguration(change, ({ kind }) => {
+        if (kind === "applied") counts.add(`membership: ${change.kind}`);
+      });
     });
   }
 }
