@@ -127,8 +127,8 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "startup.ts",
-        from: "if (record !== null)",
-        to: "if (!join && record !== null)",
+        from: "if (isBlank(recovered)) {",
+        to: "if (join && record !== null) return { ...record, founders: {} };\n  if (isBlank(recovered)) {",
       },
     ],
   },

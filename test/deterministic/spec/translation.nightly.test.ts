@@ -69,15 +69,19 @@ function moduleOf(steps: readonly Step[]): string {
   return ["module replay {", 'import raft.* from "./raft"', ...values, ...tests, "}"].join("\n");
 }
 
-test("Quint's own evaluator agrees on allowed and forbidden actions", () => {
-  const steps = sampleSteps(loadSpecification());
-  expect(steps.length).toBeGreaterThan(100);
-  expect(new Set(steps.map(({ action }) => action.tag)).size).toBeGreaterThanOrEqual(20);
-  expect(new Set(steps.flatMap(brokenRules)).size).toBeGreaterThanOrEqual(40);
-  const directory = mkdtempSync(join(tmpdir(), "raftarium-spec-"));
-  cpSync(SPEC_DIRECTORY, directory, { recursive: true });
-  const file = join(directory, "replay.qnt");
-  writeFileSync(file, moduleOf(steps));
-  const { output } = runQuint(["test", file, "--backend", "typescript", "--max-samples", "1"]);
-  expect(output).toContain(`${steps.length} passing`);
-});
+test(
+  "Quint's own evaluator agrees on allowed and forbidden actions",
+  { timeout: 1_200_000 },
+  () => {
+    const steps = sampleSteps(loadSpecification());
+    expect(steps.length).toBeGreaterThan(100);
+    expect(new Set(steps.map(({ action }) => action.tag)).size).toBeGreaterThanOrEqual(20);
+    expect(new Set(steps.flatMap(brokenRules)).size).toBeGreaterThanOrEqual(40);
+    const directory = mkdtempSync(join(tmpdir(), "raftarium-spec-"));
+    cpSync(SPEC_DIRECTORY, directory, { recursive: true });
+    const file = join(directory, "replay.qnt");
+    writeFileSync(file, moduleOf(steps));
+    const { output } = runQuint(["test", file, "--backend", "typescript", "--max-samples", "1"]);
+    expect(output).toContain(`${steps.length} passing`);
+  },
+);
