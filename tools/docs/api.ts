@@ -70,7 +70,7 @@ const TOO_MANY_REQUESTS = "`too many requests`";
 const TOO_MANY_OPERATIONS = "`too many operations in txn request`";
 
 const { sessionsMax, bytesMax, answersPerSessionMax, bytesPerSessionMax } = SESSION_LIMITS;
-const SMALL = formatBytes(SMALL_BYTES_MAX);
+const SMALL = formatBytes(SMALL_BYTES_MAX.value);
 
 const LIMITS: readonly (readonly [limit: string, value: string, consequence: string])[] = [
   [
@@ -122,10 +122,10 @@ const LIMITS: readonly (readonly [limit: string, value: string, consequence: str
   ],
   [
     "unanswered renewals on a keep-alive stream",
-    formatCount(OPEN_RENEWALS_MAX),
+    formatCount(OPEN_RENEWALS_MAX.value),
     "the node stops reading the stream",
   ],
-  ["concurrent snapshot streams", formatCount(SNAPSHOT_STREAMS_MAX), "further ones wait"],
+  ["concurrent snapshot streams", formatCount(SNAPSHOT_STREAMS_MAX.value), "further ones wait"],
   [
     "milliseconds until a request's outcome",
     setting("timing.requestTimeoutMs"),
@@ -156,7 +156,7 @@ const LIMITS: readonly (readonly [limit: string, value: string, consequence: str
   [
     "unread watch events of all connections",
     "half of all unread responses",
-    `events over ${SMALL} wait; streams unread for ${STALLED_MS_MAX / 1000} s are reset`,
+    `events over ${SMALL} wait; streams unread for ${STALLED_MS_MAX.value / 1000} s are reset`,
   ],
   [
     "watches of a connection",

@@ -43,8 +43,8 @@ export const NODE_AND_STORAGE_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "snapshot/snapshot-writer.ts",
-        from: "if (chunk.done || this.#unsyncedBytes >= BYTES_PER_SYNC) {",
-        to: "if (this.#unsyncedBytes >= BYTES_PER_SYNC) {",
+        from: "if (chunk.done || this.#unsyncedBytes >= BYTES_PER_SYNC.value) {",
+        to: "if (this.#unsyncedBytes >= BYTES_PER_SYNC.value) {",
       },
     ],
   },

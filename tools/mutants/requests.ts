@@ -113,7 +113,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "requests/cooperative-scheduler.ts",
-        from: "while (this.#waiting.length > 0 && this.#usedMs < TURN_MS_MAX)",
+        from: "while (this.#waiting.length > 0 && this.#usedMs < TURN_MS_MAX.value)",
         to: "while (this.#waiting.length > 0)",
       },
     ],

@@ -1,4 +1,5 @@
 /** Building blocks for incremental work: tasks, work budgets and an incremental sort. */
+import { knob } from "@raftarium/bytes";
 import type { KeyValue } from "./types.ts";
 
 /**
@@ -8,7 +9,7 @@ import type { KeyValue } from "./types.ts";
 export type Steps<Result> = Generator<undefined, Result, undefined>;
 
 /** The work budget of one step, about a millisecond. One unit is the cost of counting a key. */
-export const WORK_UNITS_PER_STEP = 8192;
+export const WORK_UNITS_PER_STEP = knob("steps.workUnitsPerStep", 8192, [10, 50, 400]);
 /** Work units for reading one key. Copying `BYTES_PER_WORK_UNIT` bytes costs one more unit. */
 export const WORK_UNITS_PER_READ = 8;
 export const BYTES_PER_WORK_UNIT = 64;
@@ -26,7 +27,7 @@ const MERGE_WORK = 4;
  * budget throughout.
  */
 export class WorkBudget {
-  #remaining = WORK_UNITS_PER_STEP;
+  #remaining = WORK_UNITS_PER_STEP.value;
   /** The size of the key-value pairs in the response so far. */
   responseBytes = 0;
   /** The size of the pairs that the current range has buffered for sorting. */
@@ -68,7 +69,7 @@ export class WorkBudget {
    */
   *rest(): Steps<void> {
     yield;
-    this.#remaining = WORK_UNITS_PER_STEP;
+    this.#remaining = WORK_UNITS_PER_STEP.value;
     this.responseBytesMax = Math.min(this.responseBytesMax, this.#bytesAvailable?.() ?? Infinity);
   }
 }
@@ -80,7 +81,7 @@ export function runToCompletion<Result>(steps: Steps<Result>): Result {
   return step.value;
 }
 
-const RUN_LENGTH = 512;
+const RUN_LENGTH = knob("steps.runLength", 512, [2, 8]);
 
 /**
  * Returns the indexes 0 to `count - 1` in sorted order, using an incremental stable merge sort. It
@@ -93,15 +94,15 @@ export function* sortIndexes(
 ): Steps<Uint32Array> {
   const inOrder = (left: number, right: number): number => compare(left, right) || left - right;
   let from = new Uint32Array(count);
-  for (let start = 0; start < count; start += RUN_LENGTH) {
-    const run = from.subarray(start, start + RUN_LENGTH);
+  for (let start = 0; start < count; start += RUN_LENGTH.value) {
+    const run = from.subarray(start, start + RUN_LENGTH.value);
     for (let at = 0; at < run.length; at += 1) run[at] = start + at;
     run.sort(inOrder);
     budget.spend(run.length * WORK_UNITS_PER_READ);
     if (budget.isDue) yield* budget.rest();
   }
   let to = new Uint32Array(count);
-  for (let length = RUN_LENGTH; length < count; length *= 2) {
+  for (let length = RUN_LENGTH.value; length < count; length *= 2) {
     for (let start = 0; start < count; start += 2 * length) {
       yield* merge(from, to, start, length, inOrder, budget);
     }

@@ -1,4 +1,5 @@
 /** Periodically proposes the state machine's maintenance command, such as an MVCC compaction. */
+import { knob } from "@raftarium/bytes";
 import type { LogIndex } from "@raftarium/raft";
 import type { NodeApi } from "./api.ts";
 import type { StateMachine } from "./ports.ts";
@@ -9,7 +10,7 @@ const MAINTENANCE_ENTRIES = 500;
  * Maintenance is also checked after this many bytes of commands, because 500 large commands could
  * exhaust memory.
  */
-const MAINTENANCE_BYTES = 8 * 1024 * 1024;
+const MAINTENANCE_BYTES = knob("node.maintenanceBytes", 8 * 1024 * 1024, [200, 5000]);
 
 /**
  * Makes the leader propose its state machine's maintenance command, so that all replicas apply it
@@ -25,7 +26,10 @@ export function createMaintenance(
   let checkedBytes = 0;
   let proposed = false;
   return (appliedIndex, appliedBytes) => {
-    if (appliedIndex - checkedIndex < entries && appliedBytes - checkedBytes < MAINTENANCE_BYTES)
+    if (
+      appliedIndex - checkedIndex < entries &&
+      appliedBytes - checkedBytes < MAINTENANCE_BYTES.value
+    )
       return;
     checkedIndex = appliedIndex;
     checkedBytes = appliedBytes;

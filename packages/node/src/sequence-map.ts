@@ -1,10 +1,11 @@
 /** An array-backed map for mostly ascending integer keys. */
+import { knob } from "@raftarium/bytes";
 
 /**
  * The array is compacted once the empty elements at its start number at least this many and make up
  * half of the array.
  */
-const EMPTY_MAX = 64;
+const EMPTY_MAX = knob("sequenceMap.emptyMax", 64, [1, 4]);
 
 /**
  * A map for integer keys that are added and removed in roughly ascending order, such as the ids of
@@ -89,7 +90,7 @@ export class SequenceMap<Value> {
   #advance(): void {
     const { length } = this.#values;
     while (this.#start < length && this.#values[this.#start] === undefined) this.#start += 1;
-    if (this.#start < EMPTY_MAX || this.#start * 2 < length) return;
+    if (this.#start < EMPTY_MAX.value || this.#start * 2 < length) return;
     this.#values.copyWithin(0, this.#start);
     this.#values.length = length - this.#start;
     this.#base += this.#start;

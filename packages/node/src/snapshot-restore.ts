@@ -1,9 +1,10 @@
 /** Restores the state machine from a snapshot in storage. */
+import { knob } from "@raftarium/bytes";
 import type { LogIndex } from "@raftarium/raft";
 import type { StateMachine, Storage } from "./ports.ts";
 
 /** The size of each read from storage during a restore. */
-const CHUNK_BYTES = 256 * 1024;
+const CHUNK_BYTES = knob("restore.chunkBytes", 256 * 1024, [7, 100, 4000]);
 
 /**
  * Streams the durable snapshot at `index` into the state machine.
@@ -19,7 +20,7 @@ export function restoreSnapshot<Result>(
 ): void {
   const restoring = machine.restore(index);
   const next = (offset: number): void => {
-    storage.readSnapshotChunk(index, offset, CHUNK_BYTES, (data, last) => {
+    storage.readSnapshotChunk(index, offset, CHUNK_BYTES.value, (data, last) => {
       if (data === null) {
         restoring.abort?.();
         return done(false);

@@ -3,21 +3,22 @@
  * nothing in Raft slows it down when only its own disk lags, and its unwritten entries would grow
  * without bound.
  */
+import { knob } from "@raftarium/bytes";
 import type { Entry, NodeId, RaftStatus } from "@raftarium/raft";
 
 /** Proposals wait while more than this many bytes of entries are queued for the disk. */
-export const BACKLOG_BYTES_MAX = 16 * 1024 * 1024;
+export const BACKLOG_BYTES_MAX = knob("node.backlogBytesMax", 16 * 1024 * 1024, [200, 2000]);
 /** The approximate memory that an entry takes in addition to its data. */
 const ENTRY_OVERHEAD_BYTES = 64;
 /** A full backlog that completes no write for this many election timeouts counts as a hung disk. */
-export const HUNG_DISK_ELECTION_TIMEOUTS = 5;
+export const HUNG_DISK_ELECTION_TIMEOUTS = knob("node.hungDiskElectionTimeouts", 5, [1, 2]);
 
 export class WriteBacklog {
   #bytes = 0;
   #stuckTicks = 0;
 
   get isFull(): boolean {
-    return this.#bytes > BACKLOG_BYTES_MAX;
+    return this.#bytes > BACKLOG_BYTES_MAX.value;
   }
 
   /** Counts a write that has started, and returns the size to pass to `remove`. */
@@ -39,7 +40,7 @@ export class WriteBacklog {
    */
   tick(count: number, electionTicks: number): boolean {
     this.#stuckTicks += count;
-    if (this.#stuckTicks < HUNG_DISK_ELECTION_TIMEOUTS * electionTicks) return false;
+    if (this.#stuckTicks < HUNG_DISK_ELECTION_TIMEOUTS.value * electionTicks) return false;
     this.#stuckTicks = 0;
     return true;
   }

@@ -2,6 +2,7 @@
  * MVCC compaction: the compact command, and the policy for automatic compaction. A compaction only
  * raises the oldest readable revision. `Store.prune` frees the memory later, a little at a time.
  */
+import { knob } from "@raftarium/bytes";
 import { encodeCommand } from "../codec/command.ts";
 import { ERRORS } from "../errors.ts";
 import type { KvResult } from "../types.ts";
@@ -16,7 +17,7 @@ export interface CompactionOptions {
 
 const HISTORY_REVISIONS_MAX = 10_000;
 
-const HISTORY_BYTES_MAX = 64 * 1024 * 1024;
+const HISTORY_BYTES_MAX = knob("compaction.historyBytesMax", 64 * 1024 * 1024, [300, 5000]);
 
 /** Executes a compact command. Fails if `revision` is already compacted or in the future. */
 export function compact(store: Store, revision: number): KvResult {
@@ -36,7 +37,7 @@ export function dueCompaction(
   keptRevision: number,
 ): Uint8Array | null {
   const { historyRevisionsMax = HISTORY_REVISIONS_MAX } = options;
-  const { historyBytesMax = HISTORY_BYTES_MAX } = options;
+  const { historyBytesMax = HISTORY_BYTES_MAX.value } = options;
   const first = Math.max(compactedRevision, 1);
   let target = revision - historyRevisionsMax;
   // If the retained history exceeds its memory limit, compact the older half.

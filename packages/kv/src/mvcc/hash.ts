@@ -1,5 +1,5 @@
 /** Computes a checksum of the store at a revision, for comparing replicas (etcd's HashKV). */
-import { ByteWriter, crc32c } from "@raftarium/bytes";
+import { ByteWriter, crc32c, knob } from "@raftarium/bytes";
 import { writeLeaseId } from "./entry-codec.ts";
 import { checkRevision, visitRange } from "./range.ts";
 import { BYTES_PER_WORK_UNIT, WorkBudget, WORK_UNITS_PER_READ, type Steps } from "../steps.ts";
@@ -8,7 +8,7 @@ import type { KeyValue, KvFailure } from "../types.ts";
 
 const ALL = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
 /** Encoded keys are buffered up to this size before they are hashed. */
-const CHUNK_BYTES = 64 * 1024;
+const CHUNK_BYTES = knob("kvHash.chunkBytes", 64 * 1024, [16, 500]);
 
 export interface KvHash {
   readonly ok: true;
@@ -40,7 +40,7 @@ export function* hashAt(store: Store, requestedRevision: number): Steps<KvHash |
  */
 function* hashKeys(store: Store, revision: number): Steps<number> {
   const budget = new WorkBudget();
-  const writer = new ByteWriter(CHUNK_BYTES);
+  const writer = new ByteWriter(CHUNK_BYTES.value);
   let hash = 0;
   const flush = (): void => {
     hash = crc32c(writer.view(), 0, writer.length, hash);
@@ -51,7 +51,7 @@ function* hashKeys(store: Store, revision: number): Steps<number> {
     writer.bytes(kv.key).varint(kv.createRevision).varint(kv.modRevision).varint(kv.version);
     writer.bytes(kv.value);
     writeLeaseId(writer, kv.lease ?? 0n);
-    if (writer.length >= CHUNK_BYTES) flush();
+    if (writer.length >= CHUNK_BYTES.value) flush();
     return true;
   };
   yield* visitRange(store, ALL, revision, budget, visit);

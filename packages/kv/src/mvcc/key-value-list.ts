@@ -4,19 +4,18 @@
  *
  *     key  value  create revision  mod revision  version
  */
-import { ByteReader, ByteWriter, compareBytes } from "@raftarium/bytes";
-import { PACKED_BYTES_MAX } from "./packed-keys.ts";
+import { ByteReader, ByteWriter, compareBytes, knob } from "@raftarium/bytes";
 import { WORK_UNITS_PER_READ, sortIndexes, type WorkBudget, type Steps } from "../steps.ts";
 import type { KeyValue, SortTarget } from "../types.ts";
 
-const BLOCK_BYTES = 64 * 1024;
+const BLOCK_BYTES = knob("kvList.blockBytes", 64 * 1024, [4020, 4500]);
 /** Upper bound on the encoded size of one pair. */
-const ENTRY_BYTES_MAX = 2 * PACKED_BYTES_MAX;
+const ENTRY_BYTES_MAX = 4000;
 /** A response with at most this many pairs gets a plain array instead of a lazy one. */
-const EAGER_LENGTH_MAX = 1024;
+const EAGER_LENGTH_MAX = knob("kvList.eagerLengthMax", 1024, [1, 4]);
 
 /** The length of each inner array of `#positions`. */
-const POSITIONS_PER_ARRAY = 4096;
+const POSITIONS_PER_ARRAY = knob("kvList.positionsPerArray", 4096, [2, 16]);
 
 export class KeyValueList implements Iterable<KeyValue> {
   /**
@@ -34,16 +33,16 @@ export class KeyValueList implements Iterable<KeyValue> {
   readonly add = (kv: KeyValue): void => {
     const { key, value, createRevision, modRevision, version, lease } = kv;
     this.byteCount += key.length + value.length;
-    if (key.length + value.length > PACKED_BYTES_MAX || lease !== undefined) {
+    if (key.length + value.length > ENTRY_BYTES_MAX / 2 || lease !== undefined) {
       this.#addPosition(-this.#large.push(kv));
       return;
     }
     let block = this.#blocks.at(-1);
-    if (block === undefined || block.length > BLOCK_BYTES - ENTRY_BYTES_MAX) {
-      block = new ByteWriter(this.#blocks.length === 0 ? undefined : BLOCK_BYTES);
+    if (block === undefined || block.length > BLOCK_BYTES.value - ENTRY_BYTES_MAX) {
+      block = new ByteWriter(this.#blocks.length === 0 ? undefined : BLOCK_BYTES.value);
       this.#blocks.push(block);
     }
-    this.#addPosition((this.#blocks.length - 1) * BLOCK_BYTES + block.length);
+    this.#addPosition((this.#blocks.length - 1) * BLOCK_BYTES.value + block.length);
     block.bytes(key).bytes(value).varint(createRevision).varint(modRevision).varint(version);
   };
 
@@ -122,18 +121,20 @@ export class KeyValueList implements Iterable<KeyValue> {
   }
 
   #positionOf(index: number): number {
-    return this.#positions[Math.floor(index / POSITIONS_PER_ARRAY)]![index % POSITIONS_PER_ARRAY]!;
+    return this.#positions[Math.floor(index / POSITIONS_PER_ARRAY.value)]![
+      index % POSITIONS_PER_ARRAY.value
+    ]!;
   }
 
   #addPosition(position: number): void {
-    if (this.length % POSITIONS_PER_ARRAY === 0) this.#positions.push([]);
+    if (this.length % POSITIONS_PER_ARRAY.value === 0) this.#positions.push([]);
     this.#positions.at(-1)!.push(position);
     this.length += 1;
   }
 
   #readerAt(position: number): ByteReader {
-    const block = this.#blocks[Math.floor(position / BLOCK_BYTES)]!;
-    return new ByteReader(block.view(), position % BLOCK_BYTES);
+    const block = this.#blocks[Math.floor(position / BLOCK_BYTES.value)]!;
+    return new ByteReader(block.view(), position % BLOCK_BYTES.value);
   }
 }
 
@@ -169,7 +170,7 @@ export function withKeyValueList<Response extends object, Name extends string>(
   found: KeyValueList,
 ): Response & { readonly [name in Name]: readonly KeyValue[] } {
   // Fast path for short responses, because defining a property takes longer than finding a key.
-  if (found.length <= EAGER_LENGTH_MAX) {
+  if (found.length <= EAGER_LENGTH_MAX.value) {
     (response as Record<string, unknown>)[name] = found.list();
     return response as never;
   }

@@ -2,13 +2,14 @@
  * An index of items sorted by name. It is a sorted array split into chunks, so an insertion shifts
  * at most one chunk and a lookup takes two binary searches.
  */
+import { knob } from "@raftarium/bytes";
 import { partitionPoint } from "./binary-search.ts";
 
 export interface HasName {
   readonly name: string;
 }
 
-const CHUNK_LENGTH_MAX = 512;
+const CHUNK_LENGTH_MAX = knob("orderedIndex.chunkLengthMax", 512, [2, 8]);
 
 export class OrderedIndex<Item extends HasName> {
   /** Invariant: no chunk is empty, and all names in a chunk sort before those in the next chunk. */
@@ -41,10 +42,10 @@ export class OrderedIndex<Item extends HasName> {
     const at = Math.max(0, this.#chunkOf(item.name));
     const chunk = this.#chunks[at] as Item[];
     chunk.splice(lowerBound(chunk, item.name), 0, item);
-    if (chunk.length <= CHUNK_LENGTH_MAX) return;
+    if (chunk.length <= CHUNK_LENGTH_MAX.value) return;
     // For ascending inserts, split at the end so that chunks stay full rather than half full.
     const ascending = at === this.#chunks.length - 1 && chunk.at(-1) === item;
-    const kept = ascending ? CHUNK_LENGTH_MAX : CHUNK_LENGTH_MAX / 2;
+    const kept = ascending ? CHUNK_LENGTH_MAX.value : CHUNK_LENGTH_MAX.value / 2;
     this.#chunks.splice(at + 1, 0, chunk.splice(kept));
   }
 

@@ -3,7 +3,7 @@ import { fromBinaryString, ByteWriter, bytesOf, nameOf } from "@raftarium/bytes"
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { newestVersionOf, writeEntry } from "./entry-codec.ts";
-import { PACKED_BYTES_MAX, PackedKeys } from "./packed-keys.ts";
+import { packedBytesMax, PackedKeys } from "./packed-keys.ts";
 
 function entryOf(name: string, valueLength: number): Uint8Array {
   const writer = new ByteWriter();
@@ -25,7 +25,7 @@ const step = fc.record({
   name: fc
     .tuple(fc.constantFrom("a", "b", "x".repeat(200)), fc.nat(400))
     .map(([prefix, number]) => `${prefix}${number}`),
-  valueLength: fc.oneof(fc.nat(40), fc.nat(PACKED_BYTES_MAX - 250)),
+  valueLength: fc.oneof(fc.nat(40), fc.nat(packedBytesMax() - 250)),
 });
 
 const someSteps = fc.array(step, { maxLength: 400 });

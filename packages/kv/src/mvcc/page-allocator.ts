@@ -3,6 +3,7 @@
  * short-lived arrays do not fragment their memory. A freed allocation is reused for another page of
  * the same size.
  */
+import { knob } from "@raftarium/bytes";
 
 /** A region of a block that one page uses. */
 export interface Allocation {
@@ -13,7 +14,7 @@ export interface Allocation {
 
 /** Every allocation size is a multiple of this. */
 const STEP_BYTES = 1024;
-const BLOCK_BYTES_MAX = 1024 * 1024;
+const BLOCK_BYTES_MAX = knob("pageAllocator.blockBytesMax", 1024 * 1024, [8192]);
 
 /** The free list for allocations of one size. */
 interface SizeClass {
@@ -59,6 +60,6 @@ function addBlock(sizeClass: SizeClass, size: number): void {
     sizeClass.free.push({ block, start, size });
   sizeClass.allocationsPerBlock = Math.min(
     sizeClass.allocationsPerBlock * 2,
-    Math.floor(BLOCK_BYTES_MAX / size),
+    Math.floor(BLOCK_BYTES_MAX.value / size),
   );
 }

@@ -4,6 +4,7 @@
  * One task builds one batch at a time, so the memory in use does not grow with the number of
  * watches. Owners take turns, as do the watches of each owner.
  */
+import { knob } from "@raftarium/bytes";
 import type { Store } from "../mvcc/store.ts";
 import { BYTES_PER_WORK_UNIT, WORK_UNITS_PER_READ, WorkBudget, type Steps } from "../steps.ts";
 import {
@@ -19,9 +20,9 @@ import { SharedCompactionHold } from "./shared-hold.ts";
 import type { Watcher } from "./watcher.ts";
 
 /** Target size of a batch of events. A batch exceeds it to finish its last revision. */
-export const CATCH_UP_BATCH_BYTES = 256 * 1024;
+export const CATCH_UP_BATCH_BYTES = knob("watch.catchUpBatchBytes", 256 * 1024, [40, 300]);
 /** A watch's turn ends after this many revisions, even if none of them matched. */
-const BATCH_REVISIONS_MAX = 4096;
+const BATCH_REVISIONS_MAX = knob("watch.batchRevisionsMax", 4096, [1, 4]);
 
 export interface CatchUpPorts {
   store(): Store;
@@ -151,9 +152,9 @@ export class WatchCatchUp {
     if (next <= lastScanned) {
       const history = new HistoryReader(store);
       const wants = containsKey(watch.range);
-      const last = Math.min(lastScanned, next + BATCH_REVISIONS_MAX);
+      const last = Math.min(lastScanned, next + BATCH_REVISIONS_MAX.value);
       for (; next <= Math.min(last, newest()); next += 1) {
-        if (bytes >= CATCH_UP_BATCH_BYTES || watch.isClosed) break;
+        if (bytes >= CATCH_UP_BATCH_BYTES.value || watch.isClosed) break;
         yield* visitEvents(history, next, wants, budget, take);
       }
     }
@@ -165,7 +166,7 @@ export class WatchCatchUp {
       let lastRevision = 0;
       for (const event of events) {
         // A revision is never split across batches.
-        if (bytes >= CATCH_UP_BATCH_BYTES && event.revision !== lastRevision) {
+        if (bytes >= CATCH_UP_BATCH_BYTES.value && event.revision !== lastRevision) {
           next = event.revision;
           break;
         }

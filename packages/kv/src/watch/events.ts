@@ -1,5 +1,5 @@
 /** Derives watch events from the MVCC history, in write order. */
-import { ByteReader, ByteWriter, compareBytes, nameOf } from "@raftarium/bytes";
+import { ByteReader, ByteWriter, compareBytes, knob, nameOf } from "@raftarium/bytes";
 import { endNameOf } from "../key-range.ts";
 import type { ChangedKey } from "../mvcc/changed-keys.ts";
 import { KeyValueList } from "../mvcc/key-value-list.ts";
@@ -70,7 +70,7 @@ function versionsOf(store: Store, name: string, from: number, through: number): 
 }
 
 /** `HistoryReader` caches the versions of a key that has more later versions than this. */
-const LATER_VERSIONS_MAX = 64;
+const LATER_VERSIONS_MAX = knob("watch.laterVersionsMax", 64, [1, 3]);
 
 /**
  * Looks up versions for a caller that reads revisions in ascending order while holding the store.
@@ -92,7 +92,7 @@ export class HistoryReader {
     // Reload at the last cached revision, which may have gained versions since it was cached.
     if (versions === undefined || versions.at(-1)!.modRevision <= revision) {
       versions = versionsOf(this.store, name, revision, Infinity);
-      if (versions.length > LATER_VERSIONS_MAX) this.#longHistories.set(name, versions);
+      if (versions.length > LATER_VERSIONS_MAX.value) this.#longHistories.set(name, versions);
     }
     const start = partitionPoint(versions, ({ modRevision }) => modRevision < revision);
     const end = partitionPoint(versions, ({ modRevision }) => modRevision <= revision);
@@ -134,7 +134,7 @@ export function sizeOfEvent({ key, kv, prevKv }: KvEvent): number {
 }
 
 /** The events of a revision that wrote more keys than this are sorted incrementally. */
-const SORTED_AT_ONCE_MAX = 256;
+const SORTED_AT_ONCE_MAX = knob("watch.sortedAtOnceMax", 256, [1, 4]);
 const ORDER_BYTES = 4;
 
 /**
@@ -149,7 +149,7 @@ export function* visitEvents(
   take: (event: KvEvent) => void,
 ): Steps<void> {
   const { changed } = history.store;
-  if (changed.hasMoreThan(SORTED_AT_ONCE_MAX, revision)) {
+  if (changed.hasMoreThan(SORTED_AT_ONCE_MAX.value, revision)) {
     return yield* visitManyEvents(history, revision, wants, budget, take);
   }
   const events: KvEvent[] = [];

@@ -1,4 +1,5 @@
 /** The client's side of sessions (thesis, section 6.3): sequence numbers and their acknowledgment. */
+import { knob } from "@raftarium/bytes";
 import type { SessionPosition } from "../sessions/commands.ts";
 
 /** Numbers the writes of one session. Several may be in flight, and they may end in any order. */
@@ -35,7 +36,7 @@ export interface SessionSlot extends SessionPosition {
 }
 
 /** The most sessions that one pool opens, because all clients share the cluster's session limit. */
-const SESSIONS_MAX = 16;
+const SESSIONS_MAX = knob("sessionPool.sessionsMax", 16, [1, 2]);
 
 /**
  * The open sessions of one client. A session caches a limited number of results, so many concurrent
@@ -50,7 +51,7 @@ export class SessionPool {
   }
 
   get isFull(): boolean {
-    return this.#sessions.length >= SESSIONS_MAX;
+    return this.#sessions.length >= SESSIONS_MAX.value;
   }
 
   /** True if `take` would return a slot. */

@@ -7,7 +7,7 @@
  * a list that holds the state. An item is `[id]` for a known object, `["map"]` or another kind for a
  * new container, and otherwise a value in the encoding of commands.
  */
-import { ByteWriter } from "@raftarium/bytes";
+import { ByteWriter, knob } from "@raftarium/bytes";
 import { fromJson, fromUtf8, toJson, toUtf8 } from "./encoding.ts";
 import { append, contentsOf, emptyContainerOf, isLeaf, isObject, objectKindOf } from "./values.ts";
 
@@ -16,7 +16,7 @@ const HEADER = "raftarium state 1";
 const HEADER_PATTERN = /^raftarium state 1(?: version (\d+))?$/;
 const NEWLINE = 0x0a;
 /** The approximate size of a chunk. */
-const CHUNK_BYTES = 32 * 1024;
+const CHUNK_BYTES = knob("machineSnapshot.chunkBytes", 32 * 1024, [30, 200]);
 const ITEM_BYTES = 12;
 
 /** Reads the state as it was when the writer was created, while commands continue to change it. */
@@ -73,7 +73,7 @@ export class SnapshotWriter implements IterableIterator<Uint8Array> {
         const isSized = typeof value === "string" || value instanceof Uint8Array;
         bytes += ITEM_BYTES + (isSized ? value.length : 0);
         // A record must not end between a key and its value.
-        if (bytes < CHUNK_BYTES || (at % 2 === 0 && at + 1 < contents.length)) continue;
+        if (bytes < CHUNK_BYTES.value || (at % 2 === 0 && at + 1 < contents.length)) continue;
         yield toUtf8(`${JSON.stringify(records)}\n`);
         [records, record, bytes] = [[], null, 0];
       }

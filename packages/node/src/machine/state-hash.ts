@@ -6,14 +6,17 @@
  * The log stores these hashes, so a change to this function needs a new cluster version.
  */
 /* oxlint-disable no-restricted-globals -- Dates are data here, and the clock is never read. */
-import { crc32c } from "@raftarium/bytes";
+import { crc32c, knob } from "@raftarium/bytes";
 import type { Steps } from "../steps.ts";
 import { isObject, objectKindOf, unsupportedValueError, type PlainObject } from "./values.ts";
 
 /** The work of one step. A unit of work is one value, or 32 bytes of a long one. */
-const STEP_WORK = 16_384;
-/** Cheaper objects are hashed again for each reference, because caching every object would stall. */
-const CACHED_WORK_MIN = 256;
+const STEP_WORK = knob("stateHash.stepWork", 16_384, [4, 32]);
+/**
+ * Cheaper objects are hashed again for each reference, because caching every object would stall. The
+ * hash of a state with a cycle depends on this value.
+ */
+const CACHED_WORK_MIN = knob("stateHash.cachedWorkMin", 256, [2, 8]);
 
 /** A shallow copy of an object. */
 interface Contents {
@@ -60,7 +63,7 @@ export class StateHasher {
 
   /** Returns true when the hash is complete. A recursion could overflow the stack. */
   #step(): boolean {
-    const endWork = this.#work + STEP_WORK;
+    const endWork = this.#work + STEP_WORK.value;
     for (let frame = this.#stack.at(-1); frame !== undefined; this.#work += 1) {
       if (this.#work >= endWork) return false;
       frame = frame.position < frame.values.length ? this.#addNextValue(frame) : this.#leave(frame);
@@ -89,7 +92,7 @@ export class StateHasher {
     const contents = this.#preserved.get(object) ?? this.#copy(object);
     const { hash, values, work } = contents;
     // A later write to a large object must not copy it again.
-    if (work >= STEP_WORK) this.#preserved.set(object, contents);
+    if (work >= STEP_WORK.value) this.#preserved.set(object, contents);
     const startWork = this.#work;
     const frame = { object, values, path, startWork, position: 0, hash, isKnown: false };
     this.#work += work;
@@ -98,7 +101,7 @@ export class StateHasher {
   }
 
   #leave({ object, hash, startWork, isKnown }: Frame): Frame | undefined {
-    if (this.#work - startWork >= CACHED_WORK_MIN) this.#known.set(object, hash);
+    if (this.#work - startWork >= CACHED_WORK_MIN.value) this.#known.set(object, hash);
     else if (isKnown) this.#known.delete(object);
     this.#stack.pop();
     const parent = this.#stack.at(-1);
@@ -124,7 +127,7 @@ export class StateHasher {
         const map = object as Map<unknown, unknown>;
         const lists = [[...map.keys()], [...map.values()]];
         // These lists never change, so large ones serve as their own copies.
-        for (const values of map.size >= STEP_WORK ? lists : []) {
+        for (const values of map.size >= STEP_WORK.value ? lists : []) {
           this.#preserved.set(values, { hash: mixText(0, "array"), values, work: map.size });
         }
         return { hash, values: lists, work: map.size };

@@ -2,6 +2,7 @@
  * The work of a custom state machine's leader during one term. It polls the members, and appends the
  * entries of entries.ts one at a time, so that each decision is based on all earlier ones.
  */
+import { knob } from "@raftarium/bytes";
 import { membersOf, votersOf, type LogIndex, type NodeId, type Term } from "@raftarium/raft";
 import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import { decideCheckpoint, type Survey } from "./checkpoints.ts";
@@ -14,7 +15,7 @@ import type { Replica } from "./replica.ts";
 import { planFirstSwitch, planSwitch } from "./switches.ts";
 
 /** The number of entries that one poll and one checkpoint can cover. */
-export const CHECKSUMS_MAX = 16_384;
+export const CHECKSUMS_MAX = knob("replica.checksumsMax", 16_384, [8, 16]);
 /** Hashes are this many times their own cost apart, so that they take 2.5 % of the time. */
 const HASH_SPACING = 40;
 
@@ -140,9 +141,9 @@ export class ReplicaLeader {
     const { verifier, state } = replica;
     const { firstIndex, count } = verifier.pending;
     const isUrgent = this.isHurried || (verifier.hasOutcomeWaiters && state.tiedIndex === 0);
-    const isFull = count >= CHECKSUMS_MAX && state.tiedIndex === 0;
+    const isFull = count >= CHECKSUMS_MAX.value && state.tiedIndex === 0;
     if (this.#poll.count === 0 && count > 0 && (isUrgent || isFull || this.#isDue("checksums"))) {
-      this.#poll = { ...this.#poll, firstIndex, count: Math.min(count, CHECKSUMS_MAX) };
+      this.#poll = { ...this.#poll, firstIndex, count: Math.min(count, CHECKSUMS_MAX.value) };
       this.#lastMs.checksums = ports.clusterMs();
     }
     const survey = this.#survey();

@@ -1,4 +1,5 @@
 /** Decides when a cluster switches to a later cluster version or state machine version. */
+import { knob } from "@raftarium/bytes";
 import { membersOf } from "@raftarium/raft";
 import { CLUSTER_VERSION, LATEST_CLUSTER_VERSION } from "../cluster-version.ts";
 import type { Steps } from "../steps.ts";
@@ -8,7 +9,7 @@ import type { Replica } from "./replica.ts";
 import type { Versions } from "./versions.ts";
 
 /** A trial that failed is repeated this often while the state changes. */
-const TRIAL_RETRY_MS = 60_000;
+const TRIAL_RETRY_MS = knob("replica.trialRetryMs", 60_000, [2000]);
 /** The pause between the two runs of a trial, so that a `migrate` that reads a clock sees it advance. */
 const TRIAL_PAUSE_MS = 20;
 
@@ -106,7 +107,8 @@ export class MigrationTrial {
     const { state, versions } = this.#replica;
     if (this.#steps !== null || version <= state.version || version > versions.latest) return;
     const [atMs, last] = [this.#ports.clusterMs(), this.#started];
-    const isOutdated = state.commandIndex > last.commandIndex && atMs >= last.atMs + TRIAL_RETRY_MS;
+    const isOutdated =
+      state.commandIndex > last.commandIndex && atMs >= last.atMs + TRIAL_RETRY_MS.value;
     if (version === last.version && !(this.result.trialError !== "" && isOutdated)) return;
     this.#started = { version, commandIndex: state.commandIndex, atMs };
     this.#steps = this.#run(version);

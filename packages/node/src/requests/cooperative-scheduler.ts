@@ -3,13 +3,14 @@
  * time budget per event loop turn in round-robin order, so that timers, peers and other clients are
  * served in between.
  */
+import { knob } from "@raftarium/bytes";
 import type { Steps } from "../steps.ts";
 
 /**
  * The time budget for all steps in one event loop turn, in milliseconds. A single step takes about
  * 1 ms.
  */
-const TURN_MS_MAX = 4;
+const TURN_MS_MAX = knob("scheduler.turnMsMax", 4, [25]);
 
 export function isSteps<Result = unknown>(value: unknown): value is Steps<Result> {
   return typeof (value as Partial<Steps<Result>> | null)?.next === "function";
@@ -57,7 +58,7 @@ export class CooperativeScheduler {
       return step.done !== true;
     };
     // Queue the task if this turn's budget is spent, or if it needs more than one step.
-    if (this.#usedMs >= TURN_MS_MAX || this.#runTimed(runStep)) this.#waiting.push(runStep);
+    if (this.#usedMs >= TURN_MS_MAX.value || this.#runTimed(runStep)) this.#waiting.push(runStep);
     if (this.#usedMs > 0 || this.#waiting.length > 0) this.#scheduleTurn();
   }
 
@@ -72,7 +73,7 @@ export class CooperativeScheduler {
 
   /** Runs one step now, or returns null if this turn's time is used up. */
   stepIfTimeLeft<Result>(steps: Steps<Result>): IteratorResult<undefined, Result> | null {
-    if (this.#usedMs >= TURN_MS_MAX) return null;
+    if (this.#usedMs >= TURN_MS_MAX.value) return null;
     const step = this.#runTimed(() => steps.next());
     if (this.#usedMs > 0) this.#scheduleTurn();
     return step;
@@ -95,7 +96,7 @@ export class CooperativeScheduler {
     this.#ports.soon(() => {
       this.#isScheduled = false;
       this.#usedMs = 0;
-      while (this.#waiting.length > 0 && this.#usedMs < TURN_MS_MAX) {
+      while (this.#waiting.length > 0 && this.#usedMs < TURN_MS_MAX.value) {
         const runStep = this.#waiting.shift() as RunStep;
         if (this.#runTimed(runStep)) this.#waiting.push(runStep);
       }

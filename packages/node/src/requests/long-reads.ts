@@ -2,10 +2,11 @@
  * Limits the concurrency of reads that take more than one step. The size of a response is unknown
  * until it is built, so memory is bounded by running one such read per client and a few in total.
  */
+import { knob } from "@raftarium/bytes";
 import type { Steps } from "../steps.ts";
 import { isSteps, type CooperativeScheduler } from "./cooperative-scheduler.ts";
 
-const CONCURRENT_READS_MAX = 4;
+const CONCURRENT_READS_MAX = knob("longReads.concurrentReadsMax", 4, [1, 2]);
 
 interface ReadRequest {
   /** Identifies the client's connection. */
@@ -50,7 +51,8 @@ export class LongReadLimiter {
     }
     if (first.done === true) return respond(first.value);
     const { client } = request;
-    const hasFreeSlot = this.#clients.size < CONCURRENT_READS_MAX && !this.#clients.has(client);
+    const hasFreeSlot =
+      this.#clients.size < CONCURRENT_READS_MAX.value && !this.#clients.has(client);
     // The read is running or queued, so from now on only the client's own deadline applies.
     request.deadlineMs = Infinity;
     if (!hasFreeSlot) {
@@ -87,7 +89,7 @@ export class LongReadLimiter {
 
   /** Returns the index of the first waiting read that can start, or -1 if there is none. */
   #next(): number {
-    if (this.#clients.size >= CONCURRENT_READS_MAX) return -1;
+    if (this.#clients.size >= CONCURRENT_READS_MAX.value) return -1;
     return this.#waiting.findIndex(({ client }) => !this.#clients.has(client));
   }
 }

@@ -2,6 +2,7 @@
  * Writes a peer's bounded message queue to a stream, respecting backpressure. When a stream breaks,
  * its provider (packages/transport or the simulator) attaches a new one.
  */
+import { knob } from "@raftarium/bytes";
 import type { Envelope } from "../ports.ts";
 import { OutboundQueue, envelopeBytesOf, type QueueLimits } from "./outbound-queue.ts";
 
@@ -21,7 +22,7 @@ export interface BoundedStreamCallbacks {
 }
 
 /** Maximum bytes buffered in the stream. Further messages wait in the queue. */
-const UNWRITTEN_BYTES_MAX = 256 * 1024;
+const UNWRITTEN_BYTES_MAX = knob("peerStream.unwrittenBytesMax", 256 * 1024, [500, 8000]);
 
 export class BoundedStream {
   readonly #ports: BoundedStreamCallbacks;
@@ -79,7 +80,7 @@ export class BoundedStream {
   #pump(): void {
     const sink = this.#sink;
     if (sink === null) return;
-    while (!this.#full && this.#unwrittenBytes < UNWRITTEN_BYTES_MAX) {
+    while (!this.#full && this.#unwrittenBytes < UNWRITTEN_BYTES_MAX.value) {
       const envelope = this.queue.shift(!this.#chunkUnwritten);
       if (envelope === undefined) return;
       this.#write(sink, envelope);

@@ -1,6 +1,7 @@
 /**
  * A bounded queue of messages to one peer, in which snapshot chunks do not block other messages.
  */
+import { knob } from "@raftarium/bytes";
 import type { Envelope } from "../ports.ts";
 import { messageKindOf } from "@raftarium/observer";
 
@@ -14,7 +15,7 @@ export interface QueueLimits {
 /** The approximate size of an envelope without its payload. */
 const OVERHEAD_BYTES = 64;
 /** A waiting snapshot chunk is sent after at most this many other messages. */
-const URGENT_PER_CHUNK = 8;
+const URGENT_PER_CHUNK = knob("peerStream.urgentPerChunk", 8, [1, 2]);
 
 /**
  * Keeps two queues: one for snapshot chunks, and one for all other messages, which have priority
@@ -58,7 +59,7 @@ export class OutboundQueue {
    * still being written.
    */
   shift(chunkAllowed: boolean): Envelope | undefined {
-    const chunkTurn = this.#urgent.length === 0 || this.#urgentSinceChunk >= URGENT_PER_CHUNK;
+    const chunkTurn = this.#urgent.length === 0 || this.#urgentSinceChunk >= URGENT_PER_CHUNK.value;
     const fromChunks = chunkAllowed && chunkTurn && this.#chunks.length > 0;
     const next = takeFirst(fromChunks ? this.#chunks : this.#urgent);
     if (next === undefined) return undefined;

@@ -2,6 +2,7 @@
  * Encodes watch responses. Events are encoded in segments, and all watches that receive the same
  * events share the segments, so a response adds only its own id to them.
  */
+import { knob } from "@raftarium/bytes";
 import type { KvEvent } from "@raftarium/kv";
 import { ChunkWriter, Chunks } from "../base/chunks.ts";
 import { encodeHeader } from "./incremental-codec.ts";
@@ -10,13 +11,13 @@ import type { ResponderIdentity } from "./kv.ts";
 /** The approximate encoded size of a key-value pair, excluding its key and value. */
 const KEY_VALUE_BYTES = 32;
 /** A segment ends at either limit, which bounds the work of encoding one. */
-const SEGMENT_EVENTS_MAX = 256;
-const SEGMENT_BYTES_MAX = 256 * 1024;
+const SEGMENT_EVENTS_MAX = knob("watchEncoder.segmentEventsMax", 256, [1, 3]);
+const SEGMENT_BYTES_MAX = knob("watchEncoder.segmentBytesMax", 256 * 1024, [50, 500]);
 /** The cache of segments is emptied when it exceeds either limit. */
-const CACHED_SEGMENTS_MAX = 256;
-const CACHED_BYTES_MAX = 8 * 1024 * 1024;
+const CACHED_SEGMENTS_MAX = knob("watchEncoder.cachedSegmentsMax", 256, [2]);
+const CACHED_BYTES_MAX = knob("watchEncoder.cachedBytesMax", 8 * 1024 * 1024, [300]);
 /** A smaller segment is copied into one array, so that it does not retain a large write buffer. */
-const JOINED_BYTES_MAX = 16 * 1024;
+const JOINED_BYTES_MAX = knob("watchEncoder.joinedBytesMax", 16 * 1024, [50]);
 
 interface Segment {
   readonly events: readonly KvEvent[];
@@ -67,9 +68,12 @@ export class WatchResponseEncoder {
     const writer = new ChunkWriter();
     for (const event of events) writer.event(11, event, withPrevious);
     const encoded = writer.finish();
-    const isJoined = encoded.list.length > 1 && encoded.length < JOINED_BYTES_MAX;
+    const isJoined = encoded.list.length > 1 && encoded.length < JOINED_BYTES_MAX.value;
     const chunks = isJoined ? [encoded.join()] : encoded.list;
-    if (this.#segmentCount >= CACHED_SEGMENTS_MAX || this.#cachedBytes >= CACHED_BYTES_MAX) {
+    if (
+      this.#segmentCount >= CACHED_SEGMENTS_MAX.value ||
+      this.#cachedBytes >= CACHED_BYTES_MAX.value
+    ) {
       this.#segments.clear();
       this.#segmentCount = 0;
       this.#cachedBytes = 0;
@@ -103,7 +107,10 @@ export class WatchEventBatch {
   }
 
   add(event: KvEvent): void {
-    if (this.#unencoded.length >= SEGMENT_EVENTS_MAX || this.#unencodedBytes >= SEGMENT_BYTES_MAX) {
+    if (
+      this.#unencoded.length >= SEGMENT_EVENTS_MAX.value ||
+      this.#unencodedBytes >= SEGMENT_BYTES_MAX.value
+    ) {
       this.encode();
     }
     const bytes = sizeOf(event, this.#withPrevious);

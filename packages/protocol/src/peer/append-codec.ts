@@ -3,6 +3,7 @@
  * a leader encodes every entry once per peer. The bytes are identical to those of the generated
  * code, which handles all other messages.
  */
+import { knob } from "@raftarium/bytes";
 import type { AppendEntries, AppendEntriesResponse, Entry, EntryKind } from "@raftarium/raft";
 import type { Envelope } from "./envelope.ts";
 import { EntryKind as WireKind } from "../gen/raftarium/raft/v1/raft_pb.ts";
@@ -37,7 +38,7 @@ const KINDS: readonly (EntryKind | undefined)[] = [undefined, "command", "no-op"
 const ENTRY_BYTES_MAX = 40;
 const FRAME_BYTES_MAX = 160;
 /** Below this size, copying an entry is cheaper than writing it to the stream separately. */
-const ZERO_COPY_BYTES_MIN = 64 * 1024;
+const ZERO_COPY_BYTES_MIN = knob("appendEncoder.zeroCopyBytesMin", 64 * 1024, [20, 500]);
 
 /**
  * Encodes an AppendEntries request or response. Returns null for other messages, and for invalid
@@ -54,8 +55,8 @@ export function encodeAppendFrame(envelope: Envelope): Uint8Array<ArrayBuffer> |
 export function encodeLargeAppendFrame(envelope: Envelope): Uint8Array[] | null {
   const { message } = envelope;
   if (message.type !== "append-entries") return null;
-  if (!message.entries.some(({ data }) => data.length >= ZERO_COPY_BYTES_MIN)) return null;
-  return writeFrame(envelope, ZERO_COPY_BYTES_MIN)?.finishBuffers() ?? null;
+  if (!message.entries.some(({ data }) => data.length >= ZERO_COPY_BYTES_MIN.value)) return null;
+  return writeFrame(envelope, ZERO_COPY_BYTES_MIN.value)?.finishBuffers() ?? null;
 }
 
 function writeFrame(envelope: Envelope, sharedBytesMin: number): WireWriter | null {

@@ -99,9 +99,9 @@ test("when the total limit is used up, small responses are sent and large ones a
   await settle();
   expect(backpressure.bytes).toBe(LIMITS.unsentBytesMax);
   const call = new FakeCall("other");
-  expect(backpressure.add(call, SMALL_BYTES_MAX + 1)).toBe(false);
-  expect(backpressure.add(call, SMALL_BYTES_MAX)).toBe(true);
-  expect(backpressure.reason(call)).toContain(`${SMALL_BYTES_MAX} bytes on this connection`);
+  expect(backpressure.add(call, SMALL_BYTES_MAX.value + 1)).toBe(false);
+  expect(backpressure.add(call, SMALL_BYTES_MAX.value)).toBe(true);
+  expect(backpressure.reason(call)).toContain(`${SMALL_BYTES_MAX.value} bytes on this connection`);
 });
 
 test("a response of any size is sent as long as the total buffer limit is not used up", () => {
@@ -120,7 +120,7 @@ test("the response bytes per event loop turn are bounded, and clients are served
   );
   const first = sendRequests(backpressure, "first", 100);
   const second = sendRequests(backpressure, "second", 100);
-  const perTurn = BYTES_PER_TURN_MAX / RESPONSE_BYTES;
+  const perTurn = BYTES_PER_TURN_MAX.value / RESPONSE_BYTES;
   expect([first.length, second.length]).toEqual([perTurn, 0]);
   await turn();
   expect([first.length, second.length]).toEqual([perTurn * 1.5, perTurn * 0.5]);
@@ -152,7 +152,7 @@ test("canceled calls leave no state behind, whether they were waiting, buffered 
 
 test("a client's backpressure account is deleted if the client disconnects while its requests are waiting", async () => {
   const backpressure = new Backpressure(
-    { ...LIMITS, unsentBytesPerClientMax: SMALL_BYTES_MAX },
+    { ...LIMITS, unsentBytesPerClientMax: SMALL_BYTES_MAX.value },
     NODE_LOOP,
   );
   const [blocking] = sendRequests(backpressure, "gone", 1);
@@ -172,6 +172,6 @@ test("a client's backpressure account is deleted if the client disconnects while
 
 test("small responses are not counted against the limits", () => {
   const backpressure = new Backpressure(LIMITS, NODE_LOOP);
-  expect(backpressure.add(new FakeCall("one"), COUNTED_BYTES_MIN - 1)).toBe(true);
+  expect(backpressure.add(new FakeCall("one"), COUNTED_BYTES_MIN.value - 1)).toBe(true);
   expect([backpressure.bytes, backpressure.size]).toEqual([0, 0]);
 });

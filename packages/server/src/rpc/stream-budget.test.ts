@@ -50,7 +50,7 @@ test("the streams of a connection use at most half of its limit, and waiting str
   const { backpressure, open } = setUp();
   const streams = times(20, () => open("slow"));
   for (const stream of streams) stream.send(LARGE);
-  vi.advanceTimersByTime(10 * STALLED_MS_MAX);
+  vi.advanceTimersByTime(10 * STALLED_MS_MAX.value);
   expect(sentBy(streams)).toBe(4);
   expect(backpressure.bytesOf("slow")).toBeGreaterThan(4 * MIB);
   for (let round = 0; round < 5; round += 1) {
@@ -122,7 +122,7 @@ test("stalled clients that use up the node's limit are aborted in favor of a wai
   const { backpressure, open } = setUp();
   const stalled = times(11, (at) => open(`stalled ${at}`, false));
   for (const stream of stalled) stream.send(LARGE);
-  vi.advanceTimersByTime(2 * STALLED_MS_MAX);
+  vi.advanceTimersByTime(2 * STALLED_MS_MAX.value);
   expect(stalled.some(({ isAborted }) => isAborted)).toBe(false);
   stalled[0]!.read();
   stalled[0]!.send(LARGE);

@@ -69,14 +69,14 @@ test("a snapshot stream beyond the limit starts when an earlier one ends", async
     machine.apply(encodePut(bytesOf(`key ${count}`), new Uint8Array(300_000)), 1);
   }
   const started = vi.spyOn(machine, "snapshot");
-  const streams = Array.from({ length: SNAPSHOT_STREAMS_MAX + 1 }, () =>
+  const streams = Array.from({ length: SNAPSHOT_STREAMS_MAX.value + 1 }, () =>
     callServerStream(client, Maintenance.method.snapshot, {}).on("error", () => undefined),
   );
   // The server handles the calls of a connection in order, so it has seen all streams by now.
   await callUnary(client, Maintenance.method.status, {});
-  await expect.poll(() => started.mock.calls.length).toBe(SNAPSHOT_STREAMS_MAX);
+  await expect.poll(() => started.mock.calls.length).toBe(SNAPSHOT_STREAMS_MAX.value);
   streams[0]!.cancel();
-  await expect.poll(() => started.mock.calls.length).toBe(SNAPSHOT_STREAMS_MAX + 1);
+  await expect.poll(() => started.mock.calls.length).toBe(SNAPSHOT_STREAMS_MAX.value + 1);
   for (const stream of streams) stream.cancel();
 });
 

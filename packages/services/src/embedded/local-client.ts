@@ -3,6 +3,7 @@
  * It queues requests until there is a leader, and adds timeouts and signals. `CallState` decides on
  * retries and outcomes, as it does for a remote client.
  */
+import { knob } from "@raftarium/bytes";
 import { create, fromBinary } from "@bufbuild/protobuf";
 import type {
   DescMessage,
@@ -105,7 +106,7 @@ interface Operation {
 const CALL_KINDS = { proposal: "write", write: "write", read: "read", local: "read" } as const;
 const NO_HEADERS: HeaderMap = {};
 /** Further proposals wait in the node, so that a burst does not delay heartbeats. */
-const PROPOSALS_IN_FLIGHT_MAX = 4096;
+const PROPOSALS_IN_FLIGHT_MAX = knob("embedded.proposalsInFlightMax", 4096, [1, 3]);
 const LOCAL_WRITE = { isWrite: true, forwardedBy: null };
 
 export class LocalClient {
@@ -282,7 +283,8 @@ export class LocalClient {
 
   get #isFull(): boolean {
     return (
-      this.#admittedCount >= PROPOSALS_IN_FLIGHT_MAX || this.#admittedBytes >= this.#parts.bytesMax
+      this.#admittedCount >= PROPOSALS_IN_FLIGHT_MAX.value ||
+      this.#admittedBytes >= this.#parts.bytesMax
     );
   }
 

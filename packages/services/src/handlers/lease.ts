@@ -26,7 +26,7 @@ import { Lease, LeaseKeepAliveRequestSchema } from "@raftarium/protocol/etcd";
 import type { LeaseKeepAliveRequest } from "@raftarium/protocol/etcd";
 import { headerToWire } from "@raftarium/protocol/kv";
 import { RenewalService } from "@raftarium/protocol/machine";
-import { fromBinaryString } from "@raftarium/bytes";
+import { fromBinaryString, knob } from "@raftarium/bytes";
 import { clientOf } from "../rpc/client-info.ts";
 import { failed, kvFailure } from "../base/errors.ts";
 import type { HostedKv, ServiceHost } from "../rpc/host.ts";
@@ -41,7 +41,7 @@ import type { StorageQuota } from "./quota.ts";
 /** The minimum TTL in seconds, as in etcd. A shorter lease would not survive a leader change. */
 const TTL_SECONDS_MIN = 2;
 /** The node stops reading a keep-alive stream while this many of its renewals await a response. */
-export const OPEN_RENEWALS_MAX = 512;
+export const OPEN_RENEWALS_MAX = knob("lease.openRenewalsMax", 512, [2]);
 const describeList = (): string => "list the leases";
 
 export interface LeaseServiceParts {
@@ -229,12 +229,13 @@ export class LeaseService {
     };
     const onSent = (): void => {
       openCount -= 1;
-      if (openCount === OPEN_RENEWALS_MAX / 2) this.#parts.host.loop.soon(() => call.resume());
+      if (openCount === OPEN_RENEWALS_MAX.value / 2)
+        this.#parts.host.loop.soon(() => call.resume());
       endIfDone();
     };
     call.onRequest(({ ID }) => {
       openCount += 1;
-      if (openCount >= OPEN_RENEWALS_MAX) call.pause();
+      if (openCount >= OPEN_RENEWALS_MAX.value) call.pause();
       const request = create(LeaseKeepAliveRequestSchema, { ID });
       const inner = new InnerCall(request, call);
       this.renewals.renew(inner, (error, response) => {

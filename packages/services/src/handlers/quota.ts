@@ -3,6 +3,7 @@
  * would exceed its quota, and any node raises it once the replicated writes have exceeded its own.
  * Only the alarm in the log decides the result of a command, so the quotas of nodes may differ.
  */
+import { knob } from "@raftarium/bytes";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { Status, type Call, type RpcError } from "@raftarium/protocol/rpc";
 import { ERRORS, encodeCommand } from "@raftarium/kv";
@@ -16,7 +17,7 @@ import type { AdmissionResult } from "../rpc/writes.ts";
 import { pollUntil } from "../base/event-loop.ts";
 
 /** The number of pruning steps, of at most a millisecond each, to run at once when space is needed. */
-const RECLAIM_STEPS = 8;
+const RECLAIM_STEPS = knob("quota.reclaimSteps", 8, [1]);
 const RECLAIM_POLL_MS = 1;
 const RAISE_RETRY_MS = 100;
 
@@ -99,7 +100,7 @@ export class StorageQuota {
   }
 
   #reclaim(): boolean {
-    for (let step = 0; step < RECLAIM_STEPS; step += 1)
+    for (let step = 0; step < RECLAIM_STEPS.value; step += 1)
       if (this.#hosted.machine.reclaim()) return true;
     return false;
   }

@@ -1,4 +1,5 @@
 /** Implements KV.RangeStream, which returns a range at one revision in chunks of bounded size. */
+import { knob } from "@raftarium/bytes";
 import { fromBinary, type MessageInitShape } from "@bufbuild/protobuf";
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { Status, encodeMessage, toRpcError } from "@raftarium/protocol/rpc";
@@ -20,8 +21,8 @@ import { spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
 /**
  * The target size of a chunk. The first chunk has few keys, because their size is not known yet.
  */
-const CHUNK_BYTES = 1024 * 1024;
-const FIRST_CHUNK_KEYS = 100;
+const CHUNK_BYTES = knob("rangeStream.chunkBytes", 1024 * 1024, [64, 1000]);
+const FIRST_CHUNK_KEYS = knob("rangeStream.firstChunkKeys", 100, [1, 3]);
 
 type Call = ServerStreamCall<RangeRequest, MessageInitShape<typeof RangeStreamResponseSchema>>;
 type RangeHandler = MethodHandler<typeof KV.method.range>;
@@ -63,7 +64,7 @@ function* sendInKeyOrder(call: Call, range: RangeHandler): Coroutine {
   let { key, revision, serializable } = call.request;
   let header: RangeResponse["header"];
   let sent = 0;
-  let keys = Math.min(FIRST_CHUNK_KEYS, wanted);
+  let keys = Math.min(FIRST_CHUNK_KEYS.value, wanted);
   while (!call.cancelled) {
     const chunkRequest = { ...call.request, key, revision, serializable, limit: BigInt(keys) };
     let found: RangeResponse;
@@ -89,7 +90,11 @@ function* sendInKeyOrder(call: Call, range: RangeHandler): Coroutine {
     key = new Uint8Array(kvs.at(-1)!.key.length + 1);
     key.set(kvs.at(-1)!.key);
     const bytes = kvs.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 1);
-    keys = Math.min(Math.ceil((kvs.length * CHUNK_BYTES) / bytes), 100 * kvs.length, wanted - sent);
+    keys = Math.min(
+      Math.ceil((kvs.length * CHUNK_BYTES.value) / bytes),
+      100 * kvs.length,
+      wanted - sent,
+    );
   }
 }
 
@@ -123,7 +128,7 @@ function* splitResponse(encoded: Uint8Array): Generator<Uint8Array> {
     const [field, wireType] = reader.tag();
     if (wireType === WireType.Varint) reader.uint64();
     else reader.bytes();
-    if (field !== RangeResponseSchema.field.kvs.number || fieldStart - start < CHUNK_BYTES)
+    if (field !== RangeResponseSchema.field.kvs.number || fieldStart - start < CHUNK_BYTES.value)
       continue;
     yield encoded.subarray(start, fieldStart);
     start = fieldStart;

@@ -2,6 +2,7 @@
  * Implements etcdserverpb.Maintenance.Snapshot, which streams a backup at the pace at which the
  * client reads.
  */
+import { knob } from "@raftarium/bytes";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Status, type ServerStreamCall, type RpcError } from "@raftarium/protocol/rpc";
 import type { SnapshotRequest, SnapshotResponseSchema } from "@raftarium/protocol/etcd";
@@ -24,7 +25,7 @@ type SnapshotCall = ServerStreamCall<
  */
 const IDLE_TIMEOUT_MS = 60_000;
 /** The limit on concurrent snapshots, each of which buffers chunks of several megabytes. */
-export const SNAPSHOT_STREAMS_MAX = 4;
+export const SNAPSHOT_STREAMS_MAX = knob("backup.snapshotStreamsMax", 4, [1]);
 
 export interface SnapshotSource {
   readonly host: ServiceHost;
@@ -38,7 +39,7 @@ export function snapshotHandler(source: SnapshotSource): (call: SnapshotCall) =>
   const waiting = new Set<SnapshotCall>();
   const startWaiting = (): void => {
     for (const call of waiting) {
-      if (active.size >= SNAPSHOT_STREAMS_MAX) return;
+      if (active.size >= SNAPSHOT_STREAMS_MAX.value) return;
       waiting.delete(call);
       active.add(call);
       whenCurrent(source.hosted, (refusal) => {

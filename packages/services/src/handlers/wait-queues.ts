@@ -2,6 +2,7 @@
  * Runs the wait queues behind locks and elections, by making KV calls and watches on behalf of
  * waiting clients.
  */
+import { knob } from "@raftarium/bytes";
 import { Status, type ServiceHandlers, type RpcError, type Call } from "@raftarium/protocol/rpc";
 import { FifoSet, abandonEntry, dequeue, queueRange, enqueue, waitUntilFirst } from "@raftarium/kv";
 import type {
@@ -29,7 +30,7 @@ const RETRY_DELAY_MS = 100;
  * The maximum number of waiting calls that continue in one turn of the event loop. One write can
  * wake thousands, and each then reads its queue.
  */
-const WAKE_UPS_PER_TURN_MAX = 32;
+const WAKE_UPS_PER_TURN_MAX = knob("waitQueues.wakeUpsPerTurnMax", 32, [1]);
 
 export interface QueueEntryWithHeader extends QueueEntry {
   readonly header: ResponseHeader | undefined;
@@ -175,7 +176,7 @@ export class WaitQueues {
   #wakeSome(): void {
     this.#isWaking = this.#woken.size > 0;
     if (!this.#isWaking) return;
-    for (let count = 0; count < WAKE_UPS_PER_TURN_MAX; count += 1) this.#woken.shift()?.();
+    for (let count = 0; count < WAKE_UPS_PER_TURN_MAX.value; count += 1) this.#woken.shift()?.();
     this.#host.loop.soon(() => this.#wakeSome());
   }
 

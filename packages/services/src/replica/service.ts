@@ -32,8 +32,8 @@ export function replicaService(
 ): ServiceHandlers<typeof ReplicaService> {
   return {
     getReplica({ request }, done) {
-      if (request.count > CHECKSUMS_MAX) {
-        const text = `count: expected at most ${CHECKSUMS_MAX}, got ${request.count}`;
+      if (request.count > CHECKSUMS_MAX.value) {
+        const text = `count: expected at most ${CHECKSUMS_MAX.value}, got ${request.count}`;
         return done(failed(Status.INVALID_ARGUMENT, text));
       }
       const indexes = {

@@ -1,10 +1,11 @@
 /** Runs a `ReplicaCoordinator` with the host's clocks, peers and files. */
+import { knob } from "@raftarium/bytes";
 import { ReplicaCoordinator } from "@raftarium/node";
 import type { HostedCustom, ServiceHost } from "../rpc/host.ts";
 import { observeDivergence } from "./reports.ts";
 import { replicaClient, type Enter } from "./service.ts";
 
-const STATE_CHUNK_BYTES = 256 * 1024;
+const STATE_CHUNK_BYTES = knob("replica.stateChunkBytes", 256 * 1024, [200, 1000]);
 
 export function startCoordinator(
   hosted: HostedCustom,
@@ -17,7 +18,7 @@ export function startCoordinator(
     if (!isClosed) (host.guard?.(task) ?? task)();
   };
   const coordinator = new ReplicaCoordinator(node, replica, {
-    stateChunkBytes: STATE_CHUNK_BYTES,
+    stateChunkBytes: STATE_CHUNK_BYTES.value,
     peer: (nodeId) => replicaClient(host, nodeId, enter),
     clusterMs: host.clusterMs,
     monotonicMs: () => host.loop.nowMs(),

@@ -3,6 +3,7 @@
  * connection has too many buffered bytes, its further requests wait while those of other
  * connections proceed. The responses of streams count too; see stream-budget.ts.
  */
+import { knob } from "@raftarium/bytes";
 import type { Call } from "@raftarium/protocol/rpc";
 import type { EventLoop } from "../base/event-loop.ts";
 
@@ -17,12 +18,12 @@ export interface BackpressureLimits {
  * The minimum size of a response that counts toward the limits. Most responses are smaller, and
  * take less memory than the call itself.
  */
-export const COUNTED_BYTES_MIN = 1024;
+export const COUNTED_BYTES_MIN = knob("backpressure.countedBytesMin", 1024, [1, 50]);
 /**
  * Responses up to this size, such as to a put or a single-key get, are sent even if the total limit
  * is used up.
  */
-export const SMALL_BYTES_MAX = 64 * 1024;
+export const SMALL_BYTES_MAX = knob("backpressure.smallBytesMax", 64 * 1024, [100, 1000]);
 
 /** The share of the remaining total limit that one connection may use. */
 const REMAINING_SHARE_MAX = 0.25;
@@ -30,7 +31,7 @@ const REMAINING_SHARE_MAX = 0.25;
  * The maximum number of response bytes built per turn of the event loop, so that other work is not
  * starved. Building 1 MiB takes a few milliseconds.
  */
-export const BYTES_PER_TURN_MAX = 2 * 1024 * 1024;
+export const BYTES_PER_TURN_MAX = knob("backpressure.bytesPerTurnMax", 2 * 1024 * 1024, [50, 2000]);
 
 /** The part of a call that backpressure needs. */
 export type BackpressureCall = Pick<Call, "caller" | "cancelled" | "onClose">;
@@ -95,9 +96,9 @@ export class Backpressure {
   add(call: BackpressureCall, bytes: number): boolean {
     // Do not count a canceled call, because it holds no memory and would never report that it has
     // closed.
-    if (bytes < COUNTED_BYTES_MIN || call.cancelled) return true;
+    if (bytes < COUNTED_BYTES_MIN.value || call.cancelled) return true;
     const account = this.#accountOf(call);
-    if (bytes > SMALL_BYTES_MAX && !this.#maySend(account)) return false;
+    if (bytes > SMALL_BYTES_MAX.value && !this.#maySend(account)) return false;
     this.#accounts.set(account.peer, account);
     account.bytes += bytes;
     this.bytes += bytes;
@@ -171,8 +172,8 @@ export class Backpressure {
 
   /** Returns true if a response may be built for this connection. */
   #hasCapacity({ bytes }: Account): boolean {
-    if (this.#bytesInTurn >= BYTES_PER_TURN_MAX) return false;
-    return bytes < SMALL_BYTES_MAX || bytes < this.connectionBytesMax;
+    if (this.#bytesInTurn >= BYTES_PER_TURN_MAX.value) return false;
+    return bytes < SMALL_BYTES_MAX.value || bytes < this.connectionBytesMax;
   }
 
   /**

@@ -1,9 +1,10 @@
 /** Encodes a response with a long list without blocking the event loop. */
+import { knob } from "@raftarium/bytes";
 import type { DescMessage, MessageInitShape } from "@bufbuild/protobuf";
 import { Chunks, encodeMessage } from "@raftarium/protocol/rpc";
 import type { Steps } from "@raftarium/node";
 
-const ITEMS_PER_STEP = 512;
+const ITEMS_PER_STEP = knob("listResponse.itemsPerStep", 512, [1, 2]);
 
 /**
  * Encodes `head`, and then the message that `messageOf` returns for each slice of the items.
@@ -16,9 +17,9 @@ export function* encodeListResponse<D extends DescMessage, Item>(
   messageOf: (slice: readonly Item[]) => MessageInitShape<D>,
 ): Steps<Chunks> {
   const list = [encodeMessage(desc, head)];
-  for (let at = 0; at < items.length; at += ITEMS_PER_STEP) {
+  for (let at = 0; at < items.length; at += ITEMS_PER_STEP.value) {
     if (at > 0) yield;
-    list.push(encodeMessage(desc, messageOf(items.slice(at, at + ITEMS_PER_STEP))));
+    list.push(encodeMessage(desc, messageOf(items.slice(at, at + ITEMS_PER_STEP.value))));
   }
   return new Chunks(list);
 }

@@ -2,11 +2,12 @@
  * Bounds the memory for the responses to writes that read ranges. Such a response is built when the
  * write is applied, which cannot wait for memory, so the write waits before it is proposed.
  */
+import { knob } from "@raftarium/bytes";
 import type { Call, Respond } from "@raftarium/protocol/rpc";
 import type { EventLoop } from "../base/event-loop.ts";
 
 /** A write whose response cannot exceed this size needs no reservation. */
-const UNRESERVED_BYTES_MAX = 256 * 1024;
+const UNRESERVED_BYTES_MAX = knob("reservations.unreservedBytesMax", 256 * 1024, [0, 500]);
 
 type ReservingCall = Pick<Call, "cancelled" | "onClose">;
 
@@ -29,7 +30,7 @@ export class ResponseReservations {
     done: Respond<Response>,
     write: (done: Respond<Response>) => void,
   ): void {
-    if (bytes <= UNRESERVED_BYTES_MAX) return write(done);
+    if (bytes <= UNRESERVED_BYTES_MAX.value) return write(done);
     if (call.cancelled) return;
     let heldBytes = 0;
     const waiter = {

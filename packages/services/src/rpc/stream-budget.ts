@@ -6,6 +6,7 @@
  * A stream asks before it sends. If it is refused, it drops the response and builds it again when
  * its turn comes, so a waiting stream holds no memory.
  */
+import { knob } from "@raftarium/bytes";
 import type { MessageInitShape, DescMessage } from "@bufbuild/protobuf";
 import { Chunks, type ServerStreamCall } from "@raftarium/protocol/rpc";
 import { FifoSet } from "@raftarium/kv";
@@ -20,7 +21,7 @@ const STREAM_SHARE_MIN = 0.125;
  * A stream without unread responses may always send this much, so that stalled streams do not delay
  * the ordinary events of other streams on their connection.
  */
-const ALWAYS_ADMITTED_BYTES = 4 * 1024;
+const ALWAYS_ADMITTED_BYTES = knob("streamBudget.alwaysAdmittedBytes", 4 * 1024, [20, 100]);
 /**
  * Streams without unread responses may still send one response per poll until their connection uses
  * this share of its limit, because the connection's stalled streams may never free memory.
@@ -30,21 +31,21 @@ const IDLE_STREAM_SHARE = 0.75;
  * The largest response that `IDLE_STREAM_SHARE` admits. It fits a batch of ordinary events from the
  * history.
  */
-const IDLE_RESPONSE_BYTES_MAX = 512 * 1024;
+const IDLE_RESPONSE_BYTES_MAX = knob("streamBudget.idleResponseBytesMax", 512 * 1024, [100, 1000]);
 /** The approximate memory of a buffered response, excluding its bytes. */
 const RESPONSE_OVERHEAD_BYTES = 1024;
 /** A chunk of at least this size counts once against the node's limit, however many streams send it. */
-const SHARED_BYTES_MIN = 16 * 1024;
+const SHARED_BYTES_MIN = knob("streamBudget.sharedBytesMin", 16 * 1024, [16, 500]);
 /** A transport that copies responses needs up to this many times their size, as for JSON text. */
 const COPY_FACTOR = 3;
 /** The maximum number of streams that are resumed in one turn of the event loop. */
-const RESUMED_PER_TURN_MAX = 256;
+const RESUMED_PER_TURN_MAX = knob("streamBudget.resumedPerTurnMax", 256, [1, 2]);
 const POLL_INTERVAL_MS = 100;
 /**
  * While streams wait for the node's limit, a stream whose client has read nothing for this long is
  * aborted. Otherwise a few stalled clients would block large events for everyone.
  */
-export const STALLED_MS_MAX = 10_000;
+export const STALLED_MS_MAX = knob("streamBudget.stalledMsMax", 10_000, [1000]);
 
 export type BudgetedCall = Pick<
   ServerStreamCall<unknown, MessageInitShape<DescMessage>>,
@@ -116,14 +117,14 @@ export class StreamBudget {
 
   /** Returns true if the connection may buffer more, assuming that it already has `moreBytes`. */
   hasCapacity({ peer, bytes }: Connection, moreBytes = 0): boolean {
-    if (bytes + moreBytes < SMALL_BYTES_MAX) return true;
+    if (bytes + moreBytes < SMALL_BYTES_MAX.value) return true;
     const limit = this.#backpressure.connectionBytesMax;
     return bytes + moreBytes < limit * STREAM_SHARE && this.#backpressure.bytesOf(peer) < limit;
   }
 
   #fitsIdle({ connection, unreadCount }: StreamAccount, bytes: number, moreBytes = 0): boolean {
-    if (unreadCount > 0 || bytes > IDLE_RESPONSE_BYTES_MAX) return false;
-    if (bytes <= ALWAYS_ADMITTED_BYTES) return true;
+    if (unreadCount > 0 || bytes > IDLE_RESPONSE_BYTES_MAX.value) return false;
+    if (bytes <= ALWAYS_ADMITTED_BYTES.value) return true;
     const limit = this.#backpressure.connectionBytesMax * IDLE_STREAM_SHARE;
     return this.#backpressure.bytesOf(connection.peer) + moreBytes < limit;
   }
@@ -141,11 +142,11 @@ export class StreamBudget {
    */
   admit(stream: StreamAccount, bytes: number, isResumed: boolean): boolean {
     const { connection } = stream;
-    if (bytes <= ALWAYS_ADMITTED_BYTES && stream.unreadCount === 0) return true;
+    if (bytes <= ALWAYS_ADMITTED_BYTES.value && stream.unreadCount === 0) return true;
     const hasCapacity =
       this.hasCapacity(connection) || (isResumed && this.#fitsIdle(stream, bytes));
     if (hasCapacity && (isResumed || connection.waiting.size === 0)) {
-      if (bytes <= SMALL_BYTES_MAX) return true;
+      if (bytes <= SMALL_BYTES_MAX.value) return true;
       if (this.#hasNodeCapacity() && (isResumed || !this.#isContended)) return true;
       this.#isContended = true;
     }
@@ -187,10 +188,10 @@ export class StreamBudget {
     this.#isContended = false;
     for (const connection of this.#waiting) {
       let bytes = 0;
-      while (resumed.length < RESUMED_PER_TURN_MAX && this.hasCapacity(connection, bytes)) {
+      while (resumed.length < RESUMED_PER_TURN_MAX.value && this.hasCapacity(connection, bytes)) {
         const stream = connection.waiting.shift();
         if (stream === undefined) break;
-        if (stream.wantedBytes > SMALL_BYTES_MAX && !this.#hasNodeCapacity(nodeBytes)) {
+        if (stream.wantedBytes > SMALL_BYTES_MAX.value && !this.#hasNodeCapacity(nodeBytes)) {
           this.#isContended = true;
           connection.waiting.add(stream);
           break;
@@ -229,7 +230,7 @@ export class StreamBudget {
       if (this.hasCapacity(connection)) continue;
       let bytes = 0;
       for (const stream of connection.waiting) {
-        if (resumed.length === RESUMED_PER_TURN_MAX) break;
+        if (resumed.length === RESUMED_PER_TURN_MAX.value) break;
         if (!this.#fitsIdle(stream, stream.wantedBytes, bytes)) continue;
         resumed.push(stream);
         bytes += stream.wantedBytes;
@@ -242,10 +243,10 @@ export class StreamBudget {
   }
 
   #abortStalled(): void {
-    const stalledSinceMs = this.loop.nowMs() - STALLED_MS_MAX;
+    const stalledSinceMs = this.loop.nowMs() - STALLED_MS_MAX.value;
     let count = 0;
     for (const stream of this.#streams) {
-      if (this.#hasNodeCapacity() || count === RESUMED_PER_TURN_MAX) return;
+      if (this.#hasNodeCapacity() || count === RESUMED_PER_TURN_MAX.value) return;
       const { call, unreadCount, lastReadMs } = stream;
       if (unreadCount === 0 || lastReadMs > stalledSinceMs || call.abort === undefined) continue;
       call.abort();
@@ -325,7 +326,7 @@ export class StreamAccount {
     const clientBytes = RESPONSE_OVERHEAD_BYTES + encoded.length * (isShared ? 1 : COPY_FACTOR);
     const sharedChunks =
       isShared && encoded instanceof Chunks
-        ? encoded.list.filter(({ length }) => length >= SHARED_BYTES_MIN)
+        ? encoded.list.filter(({ length }) => length >= SHARED_BYTES_MIN.value)
         : [];
     const ownBytes = sharedChunks.reduce((rest, { length }) => rest - length, clientBytes);
     return { clientBytes, ownBytes, sharedChunks };

@@ -2,6 +2,7 @@
  * Converts wall-clock time into ticks of cluster time, at any speed. While no timer is due, the
  * source sleeps and then reports the elapsed ticks together, so an idle node uses little CPU.
  */
+import { knob } from "@raftarium/bytes";
 import type { NodeApi } from "@raftarium/node";
 import type { Cancel, EventLoop } from "../base/event-loop.ts";
 
@@ -11,7 +12,7 @@ import type { Cancel, EventLoop } from "../base/event-loop.ts";
  */
 const CATCH_UP_TICKS_MAX = 2;
 /** The longest sleep, even if no timer is due. */
-const SLEEP_MS_MAX = 250;
+const SLEEP_MS_MAX = knob("tickSource.sleepMsMax", 250, [5000, 1000]);
 /**
  * The tolerance for floating-point error: a tick with only this fraction left counts as elapsed.
  */
@@ -153,7 +154,7 @@ export class TickSource {
    * Returns the time at which `ticks` more ticks will have elapsed, capped by the longest sleep.
    */
   #wakeFor(ticks: number): number {
-    const ticksMax = Math.floor(SLEEP_MS_MAX / this.#intervalMs);
+    const ticksMax = Math.floor(SLEEP_MS_MAX.value / this.#intervalMs);
     return this.#dueAt + (Math.max(1, Math.min(ticks, ticksMax)) - 1) * this.#intervalMs;
   }
 

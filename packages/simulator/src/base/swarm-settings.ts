@@ -1,5 +1,6 @@
 /** Defines the fault kinds and the parameters of one simulation run. */
 
+import type { KnobValues } from "@raftarium/bytes";
 import type { Probe, ProbeArea } from "./probes.ts";
 import { HOST_FAULT_KINDS } from "./host-faults.ts";
 
@@ -164,6 +165,8 @@ export interface Swarm extends NodeSettings {
   readonly nodeCount: number;
   /** The part of the system that the settings stress, or "mixed" if they favor none. */
   readonly focus: ProbeArea | "watches and locks" | "store" | "mixed";
+  /** The knobs that differ from their production values. */
+  readonly knobs?: KnobValues;
   readonly network: NetworkSettings;
   /** Number of unread messages at which a stream applies backpressure. */
   readonly unreadMax: number;

@@ -3,8 +3,9 @@
  * and sets their intensity. Such varied runs find more bugs than runs that all use the same mix
  * (swarm testing: Groce et al., ISSTA 2012). Most seeds then focus on one part of the system.
  */
+import { bytesOf, crc32c, listKnobs, type KnobValues } from "@raftarium/bytes";
 import { PROBES, PROBES_BY_AREA } from "../base/probes.ts";
-import type { Rng } from "../base/rng.ts";
+import { createRng, type Rng } from "../base/rng.ts";
 import { FAULT_KINDS } from "../base/swarm-settings.ts";
 import type {
   FaultKind,
@@ -74,6 +75,7 @@ export function sampleSwarm(rng: Rng, nodeCount: number): Swarm {
     faults: focused.faults.filter(isAllowed),
     triggers: [...focused.triggers, ...sampleTriggers(focused, rng)].filter(isAllowed),
     answerBytesMax: responseBytesMaxOf(focused.valueBytesMax),
+    knobs: sampleKnobs(focused, rng),
   };
   return withCrashRateCap(withOperationRateCap(swarm));
 }
@@ -165,6 +167,20 @@ function sampleSnapshotTransfer(swarm: Swarm, rng: Rng): Partial<Swarm> {
   const readsSlowly = rng.happens(swarm.focus === "snapshots" ? 0.7 : 0.15);
   const snapshotReadUsMax = readsSlowly ? rng.pick([1, 4]) * electionTimeoutUsOf(swarm) : 0;
   return { snapshotChunkBytes: rng.pick([16, 64]) * 1024, snapshotReadUsMax };
+}
+
+/** Samples each knob from its own RNG, so that adding a knob changes the value of no other. */
+function sampleKnobs({ valueBytesMax, bulkWrites }: Swarm, rng: Rng): KnobValues {
+  const seed = rng.integer(1, 2 ** 48);
+  const share = rng.pick([0, 0.2, 0.5, 0.9]);
+  // The smallest values would divide a large state into too many steps.
+  const isLarge = valueBytesMax >= 1000 || bulkWrites > 0;
+  const values: Record<string, number> = {};
+  for (const { name, simulatedValues } of listKnobs()) {
+    const own = createRng(seed, crc32c(bytesOf(name)));
+    if (own.happens(share)) values[name] = own.pick(simulatedValues.slice(isLarge ? -1 : 0));
+  }
+  return values;
 }
 
 /** Samples the faults that follow coverage points. Most belong to the coverage points of the run's focus. */

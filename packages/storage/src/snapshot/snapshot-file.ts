@@ -1,4 +1,5 @@
 /** Opens, verifies and reads completed snapshot files. */
+import { knob } from "@raftarium/bytes";
 import type { SnapshotMetadata } from "@raftarium/node";
 
 import type { DiskFile } from "../disk.ts";
@@ -22,7 +23,7 @@ import type { StorageIo } from "../storage-io.ts";
 import { wait, type Coroutine } from "../coroutine.ts";
 
 /** The number of blocks verified per read during opening (1 MiB). */
-const BLOCKS_PER_READ = 16;
+const BLOCKS_PER_READ = knob("snapshot.blocksPerRead", 16, [1, 3]);
 
 interface ParsedHeader {
   readonly metadata: SnapshotMetadata;
@@ -61,7 +62,10 @@ export class SnapshotFile {
     this.#headerBytes = headerBytes;
     this.size = size;
     this.fileBytes =
-      headerBytes + size + Math.ceil(size / BLOCK_DATA_BYTES) * BLOCK_PREFIX_BYTES + FOOTER_BYTES;
+      headerBytes +
+      size +
+      Math.ceil(size / BLOCK_DATA_BYTES.value) * BLOCK_PREFIX_BYTES +
+      FOOTER_BYTES;
   }
 
   /**
@@ -71,19 +75,23 @@ export class SnapshotFile {
   read(offset: number, bytesMax: number, done: (data: Uint8Array, last: boolean) => void): void {
     const end = Math.min(this.size, offset + bytesMax);
     const last = end === this.size;
-    const first = Math.floor(offset / BLOCK_DATA_BYTES);
-    const count = end > offset ? Math.floor((end - 1) / BLOCK_DATA_BYTES) - first + 1 : 0;
+    const first = Math.floor(offset / BLOCK_DATA_BYTES.value);
+    const count = end > offset ? Math.floor((end - 1) / BLOCK_DATA_BYTES.value) - first + 1 : 0;
     this.streaming = !last;
     this.#readBlocks(first, count, (data) => {
-      const start = offset - first * BLOCK_DATA_BYTES;
+      const start = offset - first * BLOCK_DATA_BYTES.value;
       done(data.subarray(start, start + end - offset), last);
     });
   }
 
   /** Verifies the checksum of every block, reading 1 MiB at a time. */
   *verify(): Coroutine {
-    for (let first = 0; first * BLOCK_DATA_BYTES < this.size; first += BLOCKS_PER_READ) {
-      yield* wait((next) => this.#readBlocks(first, BLOCKS_PER_READ, () => next()));
+    for (
+      let first = 0;
+      first * BLOCK_DATA_BYTES.value < this.size;
+      first += BLOCKS_PER_READ.value
+    ) {
+      yield* wait((next) => this.#readBlocks(first, BLOCKS_PER_READ.value, () => next()));
     }
   }
 
@@ -106,7 +114,7 @@ export class SnapshotFile {
    */
   #readBlocks(first: number, count: number, done: (data: Uint8Array) => void): void {
     const start = blockOffset(this.#headerBytes, first);
-    const end = Math.min(first + count, Math.ceil(this.size / BLOCK_DATA_BYTES));
+    const end = Math.min(first + count, Math.ceil(this.size / BLOCK_DATA_BYTES.value));
     let length = 0;
     for (let number = first; number < end; number += 1) {
       length += BLOCK_PREFIX_BYTES + blockLength(this.size, number);

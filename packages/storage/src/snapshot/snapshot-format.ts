@@ -14,7 +14,16 @@
  * The header's checksum does not cover the format version. A later format must compute the checksum
  * differently, because a header with a valid checksum and another version counts as corrupt.
  */
-import { ByteReader, ByteWriter, crc32c, getU32, getU64, putU32, putU64 } from "@raftarium/bytes";
+import {
+  ByteReader,
+  ByteWriter,
+  crc32c,
+  getU32,
+  getU64,
+  knob,
+  putU32,
+  putU64,
+} from "@raftarium/bytes";
 import type { Configuration, Identities, NodeId, SnapshotMetadata } from "@raftarium/node";
 
 import { FORMAT_VERSION } from "../wal/records.ts";
@@ -24,9 +33,9 @@ const HEADER_MAGIC = 0x6e53_6652;
 const FOOTER_MAGIC = 0x6553_6652;
 
 export const HEADER_PREFIX_BYTES = 16;
-export const BLOCK_DATA_BYTES = 64 * 1024;
+/** The production value is part of the format. Only simulated disks have smaller blocks. */
+export const BLOCK_DATA_BYTES = knob("snapshot.blockDataBytes", 64 * 1024, [32, 100, 1024]);
 export const BLOCK_PREFIX_BYTES = 8;
-const BLOCK_BYTES = BLOCK_PREFIX_BYTES + BLOCK_DATA_BYTES;
 export const FOOTER_BYTES = 24;
 /** No real configuration needs a header this large, so a longer one counts as corrupt. */
 export const HEADER_BYTES_MAX = 1024 * 1024;
@@ -123,7 +132,7 @@ function getById<Value>(reader: ByteReader, read: () => Value): Record<NodeId, V
 
 /** Returns the file offset of block `number`. */
 export function blockOffset(headerBytes: number, number: number): number {
-  return headerBytes + number * BLOCK_BYTES;
+  return headerBytes + number * (BLOCK_PREFIX_BYTES + BLOCK_DATA_BYTES.value);
 }
 
 export function blockPrefix(number: number, data: Uint8Array): Uint8Array {
@@ -169,5 +178,5 @@ export function decodeFooter(bytes: Uint8Array): { blockCount: number; size: num
 
 /** Returns the data length of block `number` in a snapshot of `size` bytes. */
 export function blockLength(size: number, number: number): number {
-  return Math.min(BLOCK_DATA_BYTES, size - number * BLOCK_DATA_BYTES);
+  return Math.min(BLOCK_DATA_BYTES.value, size - number * BLOCK_DATA_BYTES.value);
 }

@@ -1,16 +1,17 @@
 /** Monitors free disk space so that the next snapshot always fits. */
+import { knob } from "@raftarium/bytes";
 import type { SnapshotChunk } from "@raftarium/node";
 
 import type { SnapshotStore } from "./snapshot-store.ts";
 import type { StorageIo } from "../storage-io.ts";
 
 /** After a write, free space is checked again within this many ticks. */
-const TICKS_PER_CHECK = 50;
+const TICKS_PER_CHECK = knob("headroom.ticksPerCheck", 50, [2, 10]);
 /**
  * The number of ticks that storage is given to delete the old log after it installs a received
  * snapshot.
  */
-const TICKS_TO_SETTLE = 20;
+const TICKS_TO_SETTLE = knob("headroom.ticksToSettle", 20, [2, 5]);
 /**
  * An early snapshot is worthwhile only if the log written since the last snapshot is at least 1/8
  * of the next snapshot's size.
@@ -46,7 +47,7 @@ export class SnapshotHeadroom {
    * disk that is already full.
    */
   #uncheckedBytes = 1;
-  #ticks = TICKS_PER_CHECK;
+  #ticks = TICKS_PER_CHECK.value;
   /**
    * Ticks remaining until free space checks resume. They are suspended because the disk briefly
    * holds both a received snapshot and the log that it replaces.
@@ -95,7 +96,7 @@ export class SnapshotHeadroom {
     this.#settlingTicks = Math.max(0, this.#settlingTicks - count);
     if (this.#uncheckedBytes === 0) return;
     this.#ticks += count;
-    if (this.#ticks >= TICKS_PER_CHECK) this.#check();
+    if (this.#ticks >= TICKS_PER_CHECK.value) this.#check();
   }
 
   onSnapshotStarted(): void {
@@ -115,7 +116,7 @@ export class SnapshotHeadroom {
    * discarded for lack of space.
    */
   onSnapshotFinished(origin: SnapshotChunk["origin"], installed: boolean): void {
-    if (origin === "received") this.#settlingTicks = installed ? TICKS_TO_SETTLE : 0;
+    if (origin === "received") this.#settlingTicks = installed ? TICKS_TO_SETTLE.value : 0;
     if (!installed) return;
     this.#bytesSinceSnapshot -= this.#coveredBytes;
     this.#coveredBytes = 0;
