@@ -1,6 +1,7 @@
 /** Defines the fault kinds and the parameters of one simulation run. */
 
 import type { KnobValues } from "@raftarium/bytes";
+import type { SessionLimits } from "@raftarium/node";
 import type { Probe, ProbeArea } from "./probes.ts";
 import { HOST_FAULT_KINDS } from "./host-faults.ts";
 
@@ -110,6 +111,8 @@ export interface NodeSettings {
   readonly priorities: boolean;
   /** If true, nodes run a pre-vote round before they campaign. */
   readonly preVote: boolean;
+  /** If true, a leader steps down when it loses contact with a majority. Defaults to true. */
+  readonly checkQuorum?: boolean;
   /**
    * If true, leaders serve lease reads. This is safe only if clocks run at nearly the same rate.
    */
@@ -117,11 +120,14 @@ export interface NodeSettings {
   readonly entriesPerAppendMax: number;
   readonly bytesPerAppendMax: number;
   readonly inflightAppendsMax: number;
+  readonly inflightBytesMax?: number;
   /** Limit on uncommitted bytes, above which a leader rejects proposals. */
   readonly uncommittedBytesMax: number;
   readonly snapshotChunkBytes: number;
   readonly trailingEntries: number;
   readonly snapshotEntries: number;
+  readonly snapshotBytes?: number;
+  readonly firstSnapshotFraction?: number;
   /** Number of revisions that the key-value store keeps before it requests a compaction. */
   readonly historyRevisionsMax: number;
   /** Number of applied entries between checks of whether the state machine needs compaction. */
@@ -131,6 +137,8 @@ export interface NodeSettings {
   readonly answersPerSessionMax: number;
   /** Upper bound on the size of a response that a session caches. */
   readonly answerBytesMax: number;
+  /** The limits on cached responses. By default, no session reaches them. */
+  readonly sessionBytes?: Pick<SessionLimits, "bytesMax" | "bytesPerSessionMax"> | null;
   readonly syncUsMin: number;
   /** Mean of the long-tailed part of the fsync latency. */
   readonly syncJitterUs: number;
@@ -144,6 +152,7 @@ export interface NodeSettings {
    */
   readonly snapshotWriteUs: number;
   readonly segmentBytes: number;
+  readonly reserveBytes?: number;
   /** Delay before a request that found no leader is retried. */
   readonly retryUs: number;
   /**

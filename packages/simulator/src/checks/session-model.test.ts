@@ -3,20 +3,20 @@ import { loggedCommand, openSession, withSessions } from "@raftarium/node";
 import type { StateMachine } from "@raftarium/node";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { SessionModel } from "./session-model.ts";
+import { SessionModel, type SessionModelLimits } from "./session-model.ts";
 
 const SAME = { encode: (result: Uint8Array) => result, decode: (bytes: Uint8Array) => bytes };
 
 /** Returns a function that applies a command to the real session layer and returns its verdict. */
-function machineWith(limits: { sessionsMax: number; answersPerSessionMax: number }) {
+function machineWith(limits: SessionModelLimits) {
   let wasApplied = false;
   const inner = {
-    apply() {
+    apply(command: Uint8Array) {
       wasApplied = true;
-      return { result: new Uint8Array(0), changes: [] };
+      return { result: command, changes: [] };
     },
   } as unknown as StateMachine;
-  const bytes = { bytesMax: 1 << 20, bytesPerSessionMax: 1 << 20 };
+  const bytes = limits.sessionBytes ?? { bytesMax: 1 << 20, bytesPerSessionMax: 1 << 20 };
   const machine = withSessions(inner, SAME, { ...limits, ...bytes });
   return (command: Uint8Array, index: number): string => {
     wasApplied = false;
@@ -32,6 +32,7 @@ test("the session model and the real session layer agree on every random log", (
     {
       weight: 4,
       arbitrary: fc.record({
+        bytes: fc.integer({ min: 1, max: 60 }),
         session: fc.integer({ min: 1, max: 10 }),
         sequence: fc.integer({ min: 1, max: 5 }),
         answeredThrough: fc.integer({ min: 0, max: 5 }),
@@ -39,6 +40,7 @@ test("the session model and the real session layer agree on every random log", (
     },
   );
   const limits = fc.record({
+    sessionBytes: fc.option(fc.record({ bytesMax: fc.nat(300), bytesPerSessionMax: fc.nat(200) })),
     sessionsMax: fc.integer({ min: 1, max: 3 }),
     answersPerSessionMax: fc.integer({ min: 1, max: 3 }),
   });
@@ -52,8 +54,8 @@ test("the session model and the real session layer agree on every random log", (
           model.open(index);
           expect(apply(openSession(), index)).toBe("opened");
         } else {
-          const command = loggedCommand(Uint8Array.of(1), position);
-          expect(model.apply(position)).toBe(apply(command, index));
+          const command = loggedCommand(new Uint8Array(position.bytes), position);
+          expect(model.apply(position, () => position.bytes)).toBe(apply(command, index));
         }
       }
     }),

@@ -93,7 +93,8 @@ export class LedgerChecks implements ClientChecks {
     { nodeId, machine, replica }: ReplicaProcess,
     running: readonly ReplicaProcess[],
   ): void {
-    const { bookings, migrationCount, duplicateId } = readLedger(machine);
+    const { bookings, migrationCount, duplicateId, notes } = readLedger(machine);
+    if (notes.violation !== undefined) this.fail(`node ${nodeId} has wrong notes: ${notes.violation}`, nodeId);
     if (duplicateId !== undefined)
       this.fail(`node ${nodeId} applied command ${duplicateId} twice`, nodeId);
     const failedId = this.#failedIds.find((id) => bookings.has(id));

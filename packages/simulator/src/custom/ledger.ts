@@ -1,6 +1,7 @@
 /** The state machine of the seeds that test upgrades and divergence, in all its releases. */
 import { decodeValue, defineStateMachine, type DefinedStateMachine } from "@raftarium/node/machine";
 import type { ApplyContext, StateMachine } from "@raftarium/node";
+import { createNotes, editNotes, editNotesInvalidly, type Notes } from "./ledger-notes.ts";
 
 export interface LedgerRelease {
   /** Version 2 has a migration, which version 3 inherits through a spread. */
@@ -26,12 +27,13 @@ interface Booking {
 export interface Ledger {
   bookings: Map<number, Booking>;
   last: Booking | null;
+  notes: Notes;
   migrationCount: number;
   /** The id of a command that was booked twice. */
   duplicateId?: number;
 }
 
-const initial = (): Ledger => ({ bookings: new Map(), last: null, migrationCount: 0 });
+const initial = (): Ledger => ({ bookings: new Map(), last: null, notes: createNotes(), migrationCount: 0 });
 
 /** @param isBugTriggered returns false while the environment hides the release's bug */
 export function createLedger(
@@ -42,12 +44,16 @@ export function createLedger(
   const apply = (
     state: Ledger,
     { id, amount: given }: LedgerCommand,
-    { timeMs: atMs }: ApplyContext,
+    { timeMs: atMs, random }: ApplyContext,
   ): number => {
     const bug = isBugTriggered() ? release.bug : null;
     const isRefused =
       given < 0 ? bug !== "accepts refunds" : bug === "rejects payments" && given === 1;
-    if (isRefused) throw new Error(isRefactored ? "refused" : "invalid amount");
+    editNotes(state.notes, random);
+    if (isRefused) {
+      if (random.happens(0.5)) throw new Error(isRefactored ? "refused" : "invalid amount");
+      editNotesInvalidly(state.notes, random);
+    }
     const amount = bug === "other amount" && given === 1 ? 100 : given;
     if (state.bookings.has(id)) state.duplicateId = id;
     if (isRefactored) {

@@ -75,6 +75,7 @@ export function sampleSwarm(rng: Rng, nodeCount: number): Swarm {
     faults: focused.faults.filter(isAllowed),
     triggers: [...focused.triggers, ...sampleTriggers(focused, rng)].filter(isAllowed),
     answerBytesMax: responseBytesMaxOf(focused.valueBytesMax),
+    ...sampleLimits(focused, rng),
     knobs: sampleKnobs(focused, rng),
   };
   return withCrashRateCap(withOperationRateCap(swarm));
@@ -169,6 +170,24 @@ function sampleSnapshotTransfer(swarm: Swarm, rng: Rng): Partial<Swarm> {
   return { snapshotChunkBytes: rng.pick([16, 64]) * 1024, snapshotReadUsMax };
 }
 
+/** Samples the settings that no focus depends on. */
+function sampleLimits({ leaseReads, sessions, valueBytesMax, services }: Swarm, rng: Rng): Partial<Swarm> {
+  // This is about the size of a command, and of a cached response.
+  const bytes = 50 + valueBytesMax;
+  const sessionBytes = { bytesPerSessionMax: rng.integer(32, 2 * bytes), bytesMax: rng.pick([2, 4, 100]) * bytes };
+  const unsent = { unsentBytesPerClientMax: rng.pick([200, 4000]), unsentBytesMax: rng.pick([2000, 20_000]) };
+  return {
+    // A leader lease depends on CheckQuorum.
+    checkQuorum: leaseReads || rng.happens(0.85),
+    inflightBytesMax: rng.happens(0.25) ? 3 * bytes : 1 << 20,
+    snapshotBytes: rng.happens(0.15) ? 5 * bytes : 1 << 20,
+    firstSnapshotFraction: rng.pick([1, 1, 0.6]),
+    reserveBytes: rng.pick([4096, 4096, 8192]),
+    sessionBytes: sessions && rng.happens(0.4) ? sessionBytes : null,
+    services: { ...services, ...(rng.happens(0.3) && unsent) },
+  };
+}
+
 /** Samples each knob from its own RNG, so that adding a knob changes the value of no other. */
 function sampleKnobs({ valueBytesMax, bulkWrites }: Swarm, rng: Rng): KnobValues {
   const seed = rng.integer(1, 2 ** 48);
@@ -239,7 +258,7 @@ export function withOverrides(swarm: Swarm, overrides: Partial<Swarm>): Swarm {
   const triggers = overrides.triggers ?? (overrides.faults === undefined ? swarm.triggers : []);
   const leaseReads =
     overrides.leaseReads ??
-    (changed.leaseReads && [...changed.faults, ...triggers].every(keepsLeases));
+    (changed.leaseReads && changed.checkQuorum !== false && [...changed.faults, ...triggers].every(keepsLeases));
   // Client sessions deduplicate retries, so overriding `retryRate` disables sessions unless
   // `sessions` is also given.
   const sessions = overrides.sessions ?? (overrides.retryRate === undefined && changed.sessions);
@@ -253,6 +272,9 @@ export function withOverrides(swarm: Swarm, overrides: Partial<Swarm>): Swarm {
     overrides.recovers ?? (overrides.faults === undefined && swarm.recovers === true);
   return {
     ...changed,
+    checkQuorum: overrides.checkQuorum ?? (leaseReads || swarm.checkQuorum !== false),
+    // An overridden interval decides alone when snapshots are taken.
+    ...(overrides.snapshotEntries !== undefined && { snapshotBytes: overrides.snapshotBytes ?? 1 << 20 }),
     recovers,
     triggers,
     leaseReads,
