@@ -11,7 +11,8 @@ import type { Branch, FileCoverage } from "./branches.ts";
 const USAGE = `usage: pnpm simulate:coverage [options]
 
 Runs \`pnpm simulate\` on instrumented code, and reports the branch coverage of the packages raft,
-node, storage and kv. Every source file counts, except tests and their helpers.
+node, storage, kv and services. Every source file counts, except tests and their helpers. The last
+table also omits the files that only serve observers.
 
   --seeds N    the number of seeds (default 1000)
   --jobs N     the number of seeds to run in parallel (default: number of CPUs)
@@ -22,6 +23,12 @@ Prints Markdown tables. The exit code is that of \`pnpm simulate\`.
 `;
 
 const PACKAGES = ["raft", "node", "storage", "kv", "services"];
+/** The files that only describe a node to observers, which ordinary seeds do not have. */
+const OBSERVERS = [
+  "packages/node/src/observations/",
+  "packages/node/src/machine/display.ts",
+  "packages/kv/src/inspect/",
+];
 const ROOT = realpathSync(join(import.meta.dirname, "../.."));
 const SAVE_COUNTS = new URL("save-counts.ts", import.meta.url).href;
 
@@ -95,11 +102,13 @@ function printUncovered(files: readonly CoveredFile[]): void {
 }
 
 function printTables(files: readonly CoveredFile[]): void {
-  const printTable = (heading: string, prefixes: readonly string[]): void => {
+  const printTable = (heading: string, prefixes: readonly string[], counted = files): void => {
     print(markdownRow([heading, "branches", "taken", "coverage"]));
     print(markdownRow(["---", "---:", "---:", "---:"]));
     for (const prefix of prefixes) {
-      const all = files.flatMap(({ path, branches }) => (path.startsWith(prefix) ? branches : []));
+      const all = counted.flatMap(({ path, branches }) =>
+        path.startsWith(prefix) ? branches : [],
+      );
       if (all.length === 0) continue;
       const taken = all.filter(({ count }) => count > 0).length;
       const percent = ((100 * taken) / all.length).toFixed(1);
@@ -111,5 +120,11 @@ function printTables(files: readonly CoveredFile[]): void {
     "File",
     files.map(({ path }) => path),
   );
-  printTable("Package", [...PACKAGES.map((name) => `packages/${name}`), ""]);
+  const packages = [...PACKAGES.map((name) => `packages/${name}`), ""];
+  printTable("Package", packages);
+  printTable(
+    "Package without observers",
+    packages,
+    files.filter(({ path }) => !OBSERVERS.some((prefix) => path.startsWith(prefix))),
+  );
 }

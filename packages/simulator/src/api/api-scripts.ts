@@ -65,6 +65,7 @@ export function overridesForScripts(sampled: Swarm, rng: Rng): Partial<Swarm> {
     pastReadUs: 0,
     storeCommandUs: 0,
     wideSteps: 0,
+    sessionBytes: null,
     // The scripts write large values, and compact the history themselves.
     valueBytesMax: SCRIPT_LIMITS.requestBytesMax,
     historyRevisionsMax: 1_000_000,

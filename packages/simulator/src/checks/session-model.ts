@@ -5,7 +5,10 @@
 import type { SessionPosition } from "@raftarium/node";
 import type { NodeSettings } from "../base/swarm-settings.ts";
 
-export type SessionModelLimits = Pick<NodeSettings, "sessionsMax" | "answersPerSessionMax" | "sessionBytes">;
+export type SessionModelLimits = Pick<
+  NodeSettings,
+  "sessionsMax" | "answersPerSessionMax" | "sessionBytes"
+>;
 
 /** The bytes that each cached response counts in addition to its own. */
 const OVERHEAD_BYTES = 32;
@@ -48,12 +51,16 @@ export class SessionModel {
   }
 
   /** Applies a committed command of a session. `execute` returns the size of a new command's response. */
-  apply({ session: id, sequence, answeredThrough }: SessionPosition, execute: () => number): SessionVerdict {
+  apply(
+    { session: id, sequence, answeredThrough }: SessionPosition,
+    execute: () => number,
+  ): SessionVerdict {
     const session = this.#sessions.find((one) => one.id === id);
     if (session === undefined) return "expired";
     this.#sessions = [...this.#sessions.filter((one) => one !== session), session];
     discardResponses(session, Math.min(answeredThrough, sequence - 1));
-    if (session.cached.has(sequence)) return session.cached.get(sequence) === null ? "forgotten" : "answered";
+    if (session.cached.has(sequence))
+      return session.cached.get(sequence) === null ? "forgotten" : "answered";
     if (sequence <= session.discardedThrough) return "forgotten";
     const { answersPerSessionMax, sessionBytes } = this.#limits;
     const [bytes, bytesMax] = [execute(), sessionBytes?.bytesPerSessionMax ?? Infinity];
@@ -83,6 +90,6 @@ function cachedBytesOf(sessions: readonly Session[]): number {
 function discardResponses(session: Session, discardedThrough: number): void {
   session.discardedThrough = Math.max(session.discardedThrough, discardedThrough);
   for (const sequence of session.cached.keys()) {
- if (sequence <= session.discardedThrough) session.cached.delete(sequence);
-}
+    if (sequence <= session.discardedThrough) session.cached.delete(sequence);
+  }
 }

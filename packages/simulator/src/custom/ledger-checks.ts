@@ -94,7 +94,8 @@ export class LedgerChecks implements ClientChecks {
     running: readonly ReplicaProcess[],
   ): void {
     const { bookings, migrationCount, duplicateId, notes } = readLedger(machine);
-    if (notes.violation !== undefined) this.fail(`node ${nodeId} has wrong notes: ${notes.violation}`, nodeId);
+    if (notes.violation !== undefined)
+      this.fail(`node ${nodeId} has wrong notes: ${notes.violation}`, nodeId);
     if (duplicateId !== undefined)
       this.fail(`node ${nodeId} applied command ${duplicateId} twice`, nodeId);
     const failedId = this.#failedIds.find((id) => bookings.has(id));

@@ -33,7 +33,12 @@ export interface Ledger {
   duplicateId?: number;
 }
 
-const initial = (): Ledger => ({ bookings: new Map(), last: null, notes: createNotes(), migrationCount: 0 });
+const initial = (): Ledger => ({
+  bookings: new Map(),
+  last: null,
+  notes: createNotes(),
+  migrationCount: 0,
+});
 
 /** @param isBugTriggered returns false while the environment hides the release's bug */
 export function createLedger(

@@ -54,6 +54,7 @@ export function overridesForCustomMachine(sampled: Swarm): Partial<Swarm> {
     storeCommandUs: 0,
     wideSteps: 0,
     keyCount: 0,
+    sessionBytes: null,
     valueBytesMax: 8,
     historyRevisionsMax: 1_000_000,
     // Take snapshots in every run, and use large chunks because the size of the state is unknown.

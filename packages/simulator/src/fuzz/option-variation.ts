@@ -2,27 +2,67 @@
  * Records how seeds vary each option of the simulated packages. An option with the name of a `Swarm`
  * field is sampled. Any other one is a compile error until it is listed here.
  */
-import type { KvLimits, KvOptions } from "@raftarium/kv";
+import type { createKv, KvLimits } from "@raftarium/kv";
 import type { RaftNodeOptions, Replica, SessionLimits } from "@raftarium/node";
 import type { StorageOptions } from "@raftarium/storage";
 import type { ServiceSettings, Swarm } from "../base/swarm-settings.ts";
 
-type Option = keyof (RaftNodeOptions & RaftNodeOptions["raft"] & ConstructorParameters<typeof Replica>[1] & SessionLimits & StorageOptions & KvOptions & KvLimits & ServiceSettings);
+type Option = keyof (RaftNodeOptions &
+  RaftNodeOptions["raft"] &
+  ConstructorParameters<typeof Replica>[1] &
+  SessionLimits &
+  StorageOptions &
+  NonNullable<Parameters<typeof createKv>[0]> &
+  KvLimits &
+  ServiceSettings);
 
 /** Identities, ports, groups of options, and options for observers. */
-type NoSetting = "id" | "nodeId" | "cluster" | "random" | "disk" | "monotonicMs" | "onFatal" | "onConfiguration" | "raft" | "limits" | "stateMachineView";
+type NoSetting =
+  | "id"
+  | "nodeId"
+  | "cluster"
+  | "random"
+  | "disk"
+  | "monotonicMs"
+  | "onFatal"
+  | "onConfiguration"
+  | "raft"
+  | "limits"
+  | "stateMachineView";
 
 /** Faults, the operator and the scenario change these during a run. */
-type VariedByRun = "incarnation" | "directoryId" | "initialConfiguration" | "address" | "configuredAddresses" | "declaredMoves" | "forcesMove" | "isDefined";
+type VariedByRun =
+  | "incarnation"
+  | "directoryId"
+  | "initialConfiguration"
+  | "address"
+  | "configuredAddresses"
+  | "declaredMoves"
+  | "forcesMove"
+  | "isDefined";
 
 /** These follow from `Swarm.priorities` and `Swarm.sessionBytes`, or their default is a knob. */
-type VariedIndirectly = "priority" | "bytesMax" | "bytesPerSessionMax" | "turnsPerBatch" | "historyBytesMax";
+type VariedIndirectly =
+  | "priority"
+  | "bytesMax"
+  | "bytesPerSessionMax"
+  | "turnsPerBatch"
+  | "historyBytesMax";
 
 /** `sampleSwarm` sets these in `Swarm.services`. */
-type SampledForServices = "requestTimeoutMs" | "watchProgressIntervalMs" | "historyMsMin" | "unsentBytesPerClientMax" | "unsentBytesMax";
+type SampledForServices =
+  | "requestTimeoutMs"
+  | "watchProgressIntervalMs"
+  | "historyMsMin"
+  | "unsentBytesPerClientMax"
+  | "unsentBytesMax";
 
 /** The API scripts lower these, because the other clients expect their requests to be accepted. */
-type VariedByApiScripts = "quotaBytes" | "requestBytesMax" | "txnOperationsMax" | "watchBytesPerClientMax";
+type VariedByApiScripts =
+  | "quotaBytes"
+  | "requestBytesMax"
+  | "txnOperationsMax"
+  | "watchBytesPerClientMax";
 
 interface Fixed {
   image: "Only the interactive copy of a real cluster sets it.";
@@ -36,7 +76,14 @@ interface Fixed {
   heapQuotaBytes: "It raises the same alarm as quotaBytes.";
 }
 
-type Decided = keyof Swarm | NoSetting | VariedByRun | VariedIndirectly | SampledForServices | VariedByApiScripts | keyof Fixed;
+type Decided =
+  | keyof Swarm
+  | NoSetting
+  | VariedByRun
+  | VariedIndirectly
+  | SampledForServices
+  | VariedByApiScripts
+  | keyof Fixed;
 
 type ExpectNone<Names extends never> = Names;
 export type UndecidedOptions = ExpectNone<Exclude<Option, Decided>>;

@@ -76,7 +76,7 @@ export function sampleSwarm(rng: Rng, nodeCount: number): Swarm {
     triggers: [...focused.triggers, ...sampleTriggers(focused, rng)].filter(isAllowed),
     answerBytesMax: responseBytesMaxOf(focused.valueBytesMax),
     ...sampleLimits(focused, rng),
-    knobs: sampleKnobs(focused, rng),
+    knobs: sampleKnobs(rng),
   };
   return withCrashRateCap(withOperationRateCap(swarm));
 }
@@ -171,11 +171,20 @@ function sampleSnapshotTransfer(swarm: Swarm, rng: Rng): Partial<Swarm> {
 }
 
 /** Samples the settings that no focus depends on. */
-function sampleLimits({ leaseReads, sessions, valueBytesMax, services }: Swarm, rng: Rng): Partial<Swarm> {
+function sampleLimits(
+  { leaseReads, sessions, valueBytesMax, services }: Swarm,
+  rng: Rng,
+): Partial<Swarm> {
   // This is about the size of a command, and of a cached response.
   const bytes = 50 + valueBytesMax;
-  const sessionBytes = { bytesPerSessionMax: rng.integer(32, 2 * bytes), bytesMax: rng.pick([2, 4, 100]) * bytes };
-  const unsent = { unsentBytesPerClientMax: rng.pick([200, 4000]), unsentBytesMax: rng.pick([2000, 20_000]) };
+  const sessionBytes = {
+    bytesPerSessionMax: rng.integer(32, 2 * bytes),
+    bytesMax: rng.pick([2, 4, 100]) * bytes,
+  };
+  const unsent = {
+    unsentBytesPerClientMax: rng.pick([200, 4000]),
+    unsentBytesMax: rng.pick([2000, 20_000]),
+  };
   return {
     // A leader lease depends on CheckQuorum.
     checkQuorum: leaseReads || rng.happens(0.85),
@@ -189,15 +198,13 @@ function sampleLimits({ leaseReads, sessions, valueBytesMax, services }: Swarm, 
 }
 
 /** Samples each knob from its own RNG, so that adding a knob changes the value of no other. */
-function sampleKnobs({ valueBytesMax, bulkWrites }: Swarm, rng: Rng): KnobValues {
+function sampleKnobs(rng: Rng): KnobValues {
   const seed = rng.integer(1, 2 ** 48);
   const share = rng.pick([0, 0.2, 0.5, 0.9]);
-  // The smallest values would divide a large state into too many steps.
-  const isLarge = valueBytesMax >= 1000 || bulkWrites > 0;
   const values: Record<string, number> = {};
   for (const { name, simulatedValues } of listKnobs()) {
     const own = createRng(seed, crc32c(bytesOf(name)));
-    if (own.happens(share)) values[name] = own.pick(simulatedValues.slice(isLarge ? -1 : 0));
+    if (own.happens(share)) values[name] = own.pick(simulatedValues);
   }
   return values;
 }
@@ -258,7 +265,9 @@ export function withOverrides(swarm: Swarm, overrides: Partial<Swarm>): Swarm {
   const triggers = overrides.triggers ?? (overrides.faults === undefined ? swarm.triggers : []);
   const leaseReads =
     overrides.leaseReads ??
-    (changed.leaseReads && changed.checkQuorum !== false && [...changed.faults, ...triggers].every(keepsLeases));
+    (changed.leaseReads &&
+      changed.checkQuorum !== false &&
+      [...changed.faults, ...triggers].every(keepsLeases));
   // Client sessions deduplicate retries, so overriding `retryRate` disables sessions unless
   // `sessions` is also given.
   const sessions = overrides.sessions ?? (overrides.retryRate === undefined && changed.sessions);
@@ -272,9 +281,12 @@ export function withOverrides(swarm: Swarm, overrides: Partial<Swarm>): Swarm {
     overrides.recovers ?? (overrides.faults === undefined && swarm.recovers === true);
   return {
     ...changed,
+    knobs: overrides.knobs ?? knobsForStateSize(changed),
     checkQuorum: overrides.checkQuorum ?? (leaseReads || swarm.checkQuorum !== false),
     // An overridden interval decides alone when snapshots are taken.
-    ...(overrides.snapshotEntries !== undefined && { snapshotBytes: overrides.snapshotBytes ?? 1 << 20 }),
+    ...(overrides.snapshotEntries !== undefined && {
+      snapshotBytes: overrides.snapshotBytes ?? 1 << 20,
+    }),
     recovers,
     triggers,
     leaseReads,
@@ -282,6 +294,13 @@ export function withOverrides(swarm: Swarm, overrides: Partial<Swarm>): Swarm {
     snapshotReadUsMax,
     answerBytesMax,
   };
+}
+
+/** Gives a large state each changed knob's last value, because the others would take too many steps. */
+function knobsForStateSize({ knobs = {}, valueBytesMax, bulkWrites }: Swarm): KnobValues {
+  if (valueBytesMax < 600 && bulkWrites === 0) return knobs;
+  const changed = listKnobs().filter(({ name }) => name in knobs);
+  return Object.fromEntries(changed.map((each) => [each.name, each.simulatedValues.at(-1)!]));
 }
 
 /** Returns an upper bound on the size of a response, which has at most two values and a header. */
