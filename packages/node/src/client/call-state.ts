@@ -47,9 +47,9 @@ export class CallState {
       // Only the lost session's response cache could tell whether an earlier attempt was applied.
       return this.outcome === "failed" ? "new-session" : "give-up";
     }
-    // A duplicate gets the cached result, so a rejection by the state machine proves that no
-    // earlier attempt took effect either.
-    if (cause === "state-machine") this.outcome = "failed";
+    // In a session a duplicate gets the cached result, so a rejection by the state machine proves that
+    // no earlier attempt took effect either.
+    if (cause === "state-machine" && this.kind === "session") this.outcome = "failed";
     if (outcome === "unknown" && this.kind !== "read") this.outcome = "unknown";
     const isSafe = this.isRepeatable || this.outcome === "failed";
     return cause === "temporary" && isSafe ? "retry" : "give-up";

@@ -229,7 +229,8 @@ export class VirtualClient {
       Retries: sabotage.Retries,
     });
     spawn(caller(method, message as never, kind, { ...plan, headers }), (reply) => {
-      if (reply.outcome !== "ok" && isInDoubt()) this.#checkGivingUp(errors.at(-1)!, reply.outcome);
+      if (reply.outcome !== "ok" && isInDoubt())
+        this.#checkGivingUp(kind, errors.at(-1)!, reply.outcome);
       done({ ...reply, nodeId });
     });
   }
@@ -245,9 +246,10 @@ export class VirtualClient {
   }
 
   /** Checks the outcome that is reported for a write after an attempt that may have taken effect. */
-  #checkGivingUp(last: AttemptError, reported: "failed" | "unknown"): void {
-    // A rejection by the state machine is the definite result of all attempts.
-    if (last.code === Status.NOT_FOUND || last.code === Status.OUT_OF_RANGE) return;
+  #checkGivingUp(kind: CallKind, last: AttemptError, reported: "failed" | "unknown"): void {
+    // In a session, a rejection by the state machine is the definite result of all attempts.
+    const isRejected = last.code === Status.NOT_FOUND || last.code === Status.OUT_OF_RANGE;
+    if (isRejected && kind === "session") return;
     if (!mayTakeEffect(last)) {
       this.#ports.monitor?.probes.reach("a client gives up after an unknown outcome and a failure");
     }
