@@ -133,7 +133,7 @@ export interface Permission {
 }
 
 /** A change to the auth store: users, roles, permissions, or whether auth is enabled. */
-export interface UsersRequest {
+export interface AuthRequest {
   readonly kind: "users";
   readonly action:
     | "enable"
@@ -178,7 +178,7 @@ export type KeyCommand =
   | LeaseRevokeRequest;
 
 /** Any command that is replicated through the log. */
-export type Command = KeyCommand | UsersRequest | AlarmRequest;
+export type Command = KeyCommand | AuthRequest | AlarmRequest;
 
 export interface RangeResponse {
   readonly kind: "range";

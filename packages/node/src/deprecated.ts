@@ -6,7 +6,12 @@ import type {
   RequestDescription,
   RequestMetadata,
 } from "./requests/open-request.ts";
+import { encodeCloseSession, encodeOpenSession } from "./sessions/commands.ts";
 
+/** @deprecated Use `encodeOpenSession`. */
+export const openSession = encodeOpenSession;
+/** @deprecated Use `encodeCloseSession`. */
+export const closeSession = encodeCloseSession;
 /** @deprecated Use `confirmLeadership`. */
 export const askAsLeader = confirmLeadership;
 export {

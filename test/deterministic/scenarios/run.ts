@@ -1,5 +1,5 @@
 /** Runs a scenario's commands on the real core and records their output. */
-import { loggedCommand, openSession } from "@raftarium/node";
+import { loggedCommand, encodeOpenSession } from "@raftarium/node";
 import type { ConfigurationChange } from "@raftarium/raft";
 import { parseScenario, renderBlock } from "./parser.ts";
 import { ScenarioCluster } from "./cluster.ts";
@@ -53,7 +53,7 @@ function command(cluster: ScenarioCluster, name: string, args: readonly string[]
       for (const text of args.slice(1)) cluster.propose(parseInteger(first), text);
       return;
     case "open":
-      return cluster.proposeBytes(parseInteger(first), openSession());
+      return cluster.proposeBytes(parseInteger(first), encodeOpenSession());
     case "once": {
       const [session, sequence, text = ""] = args.slice(1);
       const position = {

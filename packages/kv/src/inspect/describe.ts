@@ -2,7 +2,7 @@
 import { bytesOf, labelOf, textOf } from "@raftarium/bytes";
 import { decodeCommand } from "../codec/command.ts";
 import { isUnbounded, isPrefixRange, isWholeStore } from "../key-range.ts";
-import type { Command, Compare, KeyRange, Operation, TxnRequest, UsersRequest } from "../types.ts";
+import type { Command, Compare, KeyRange, Operation, TxnRequest, AuthRequest } from "../types.ts";
 
 const TEXT_LENGTH_MAX = 96;
 
@@ -51,7 +51,7 @@ function describe(command: Command | Operation, format: Format): string {
 }
 
 /** Describes an auth command without its password hash or signing key. */
-function describeUsers(request: UsersRequest, format: Format): string {
+function describeUsers(request: AuthRequest, format: Format): string {
   const { action, permission } = request;
   const user = format(bytesOf(request.user ?? ""));
   const role = format(bytesOf(request.role ?? ""));

@@ -207,8 +207,9 @@ class AddressFilter {
   }
 
   /**
-   * Handles a request from an unexpected address. A leader moves the member there if it may.
-   * Otherwise a candidate gets a rejection, whose sender metadata names the expected address.
+   * Handles a request from an unexpected address. A leader proposes that address if
+   * `mayMoveMember` allows it. Otherwise a candidate gets a rejection, whose sender metadata names
+   * the expected address.
    */
   #turnAway({ from, message }: MessageInput, sender: Sender, address: string): readonly Effect[] {
     const core = this.#core;

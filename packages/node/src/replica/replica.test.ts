@@ -2,7 +2,7 @@
 import { describe, expect, test, vi } from "vitest";
 import type { RecoveredState } from "@raftarium/raft";
 import type { StateMachine } from "../ports.ts";
-import { loggedCommand, openSession } from "../sessions/commands.ts";
+import { loggedCommand, encodeOpenSession } from "../sessions/commands.ts";
 import { withSessions } from "../sessions/with-sessions.ts";
 import { runSteps } from "../steps.ts";
 import { REJECTED_CHECKSUM } from "./checksums.ts";
@@ -59,7 +59,7 @@ const add = (amount: number, sequence: number): Uint8Array =>
     5,
     loggedCommand(Uint8Array.of(amount), { session: 2, sequence, answeredThrough: 0 }),
   );
-const LOG = [SWITCH, timestampedEntry(5, openSession()), add(1, 1), add(2, 2), add(2, 2)];
+const LOG = [SWITCH, timestampedEntry(5, encodeOpenSession()), add(1, 1), add(2, 2), add(2, 2)];
 
 function restore(target: Pick<StateMachine<unknown>, "restore">, bytes: Uint8Array, index: number) {
   const restoring = target.restore(index);

@@ -3,9 +3,9 @@ import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { StateMachine } from "../ports.ts";
 import {
-  closeSession,
+  encodeCloseSession,
   loggedCommand,
-  openSession,
+  encodeOpenSession,
   withSessionOwner,
   readCommand,
 } from "./commands.ts";
@@ -61,7 +61,7 @@ class Harness {
   }
 
   open(): number {
-    const opened = this.apply(openSession());
+    const opened = this.apply(encodeOpenSession());
     if (!("session" in opened) || opened.session !== "opened")
       throw new Error("expected the session to open");
     return opened.id;
@@ -143,13 +143,13 @@ describe("session deduplication (thesis §6.3)", () => {
     for (const bytes of [[0], [0, 9], [0, 1, 1], [0, 2, 1], [0, 3, 1, 2, 3]]) {
       expect(harness.apply(Uint8Array.from(bytes))).toEqual({ session: "malformed" });
     }
-    const negative = closeSession(-1);
+    const negative = encodeCloseSession(-1);
     expect(harness.apply(negative)).toEqual({ session: "malformed" });
   });
 
   test("only its owner can use or close an owned session, even after a restore", () => {
     const harness = new Harness();
-    expect(harness.apply(withSessionOwner("ann", openSession()))).toEqual({
+    expect(harness.apply(withSessionOwner("ann", encodeOpenSession()))).toEqual({
       session: "opened",
       id: 1,
     });
@@ -158,16 +158,16 @@ describe("session deduplication (thesis §6.3)", () => {
       harness.apply(withSessionOwner(owner, loggedCommand(Uint8Array.of(5), position)));
     expect(add("ann")).toEqual(Uint8Array.of(5));
     for (const other of ["", "bob"]) {
-      expect(harness.apply(withSessionOwner(other, closeSession(1)))).toEqual({
+      expect(harness.apply(withSessionOwner(other, encodeCloseSession(1)))).toEqual({
         session: "closed",
       });
       expect(add(other)).toEqual({ session: "expired" });
       harness.restore(harness.snapshot(), 3);
       expect(add("ann")).toEqual(Uint8Array.of(5));
     }
-    harness.apply(withSessionOwner("ann", closeSession(1)));
+    harness.apply(withSessionOwner("ann", encodeCloseSession(1)));
     expect(add("ann")).toEqual({ session: "expired" });
-    for (const malformed of [Uint8Array.of(1), withSessionOwner("bob", openSession())]) {
+    for (const malformed of [Uint8Array.of(1), withSessionOwner("bob", encodeOpenSession())]) {
       expect(harness.apply(withSessionOwner("ann", malformed))).toEqual({ session: "malformed" });
     }
   });
@@ -179,8 +179,8 @@ describe("session deduplication (thesis §6.3)", () => {
       "add 5 (session 7, no. 3)",
     );
     expect(machine.describe(loggedCommand(Uint8Array.of(5), null))).toBe("add 5");
-    expect(machine.describe(openSession())).toBe("open a session");
-    expect(machine.describe(closeSession(7))).toBe("close session 7");
+    expect(machine.describe(encodeOpenSession())).toBe("open a session");
+    expect(machine.describe(encodeCloseSession(7))).toBe("close session 7");
   });
 });
 
@@ -206,8 +206,8 @@ describe("session eviction", () => {
   test("a command in a closed session is rejected as expired", () => {
     const harness = new Harness();
     const session = harness.open();
-    expect(harness.apply(closeSession(session))).toEqual({ session: "closed" });
-    expect(harness.apply(closeSession(session))).toEqual({ session: "closed" });
+    expect(harness.apply(encodeCloseSession(session))).toEqual({ session: "closed" });
+    expect(harness.apply(encodeCloseSession(session))).toEqual({ session: "closed" });
     expect(harness.add(session, 1, 1)).toBe("expired");
     expect(harness.inner.sum()).toBe(0);
   });
@@ -270,7 +270,7 @@ describe("session snapshots", () => {
     const session = harness.open();
     harness.add(session, 1, 5);
     const chunks = harness.machine.snapshot();
-    harness.apply(closeSession(session));
+    harness.apply(encodeCloseSession(session));
     const other = new Harness();
     other.restore(Uint8Array.from([...chunks].flatMap((chunk) => [...chunk])), 100);
     expect(other.add(session, 1, 5)).toBe(5);
@@ -291,8 +291,8 @@ describe("session snapshots", () => {
 
   test("a replica restored in the middle of the log agrees with one that applied the whole log", () => {
     const step = fc.oneof(
-      fc.constant(openSession()),
-      fc.integer({ min: 1, max: 12 }).map(closeSession),
+      fc.constant(encodeOpenSession()),
+      fc.integer({ min: 1, max: 12 }).map(encodeCloseSession),
       fc
         .record({
           session: fc.integer({ min: 1, max: 12 }),

@@ -3,7 +3,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ERRORS, createKv, encodeCommand, type UsersRequest } from "@raftarium/kv";
+import { ERRORS, createKv, encodeCommand, type AuthRequest } from "@raftarium/kv";
 import { expect, test } from "vitest";
 import { Authenticator } from "@raftarium/services";
 import { createJwtProvider } from "./jwt.ts";
@@ -29,7 +29,7 @@ test("a JWT is verified with the public key, and expires when the auth store cha
   );
 
   const kv = createKv();
-  const change = (action: UsersRequest["action"], fields: Partial<UsersRequest>): void =>
+  const change = (action: AuthRequest["action"], fields: Partial<AuthRequest>): void =>
     void kv.apply(
       kv.withPrincipal("cluster", encodeCommand({ kind: "users", action, ...fields })),
       1,

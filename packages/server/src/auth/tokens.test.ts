@@ -1,6 +1,6 @@
 /** Tests the signing and expiry of the built-in auth tokens. */
 import { expect, test } from "vitest";
-import { createKv, encodeCommand, type UsersRequest } from "@raftarium/kv";
+import { createKv, encodeCommand, type AuthRequest } from "@raftarium/kv";
 import { BuiltInTokenProvider } from "@raftarium/services";
 import { createCryptography } from "./cryptography.ts";
 
@@ -8,7 +8,7 @@ const MINUTE_MS = 60_000;
 
 function createFixture() {
   const kv = createKv();
-  const change = (action: UsersRequest["action"], facts: Partial<UsersRequest> = {}): void => {
+  const change = (action: AuthRequest["action"], facts: Partial<AuthRequest> = {}): void => {
     const { result } = kv.apply(encodeCommand({ kind: "users", action, ...facts }), 1);
     expect(result).toMatchObject({ ok: true });
   };

@@ -1,6 +1,6 @@
 /** Tests what happens to open watches when auth is enabled or a user changes. */
 import { status as Status, type Metadata, type ServiceError } from "@grpc/grpc-js";
-import { bytesOf, encodeCommand, textOf, type UsersRequest } from "@raftarium/kv";
+import { bytesOf, encodeCommand, textOf, type AuthRequest } from "@raftarium/kv";
 import { Auth, KV, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
 import { callBidiStream, callUnary } from "@raftarium/grpc";
 import { TOKEN_HEADER } from "@raftarium/protocol/headers";
@@ -95,7 +95,7 @@ test("deleting a user cancels the user's watches", async () => {
 test("a new user does not inherit the watches of a deleted user with the same name", async () => {
   await using node = await serveWithAuth();
   const { asRoot, watch } = await annWatches(node);
-  const changes: Omit<UsersRequest, "kind">[] = [
+  const changes: Omit<AuthRequest, "kind">[] = [
     { action: "set-password", user: "ann", secret: "second" },
     { action: "delete-user", user: "ann" },
     { action: "add-user", user: "ann", secret: "third" },

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { bytesOf, encodePut } from "@raftarium/kv";
-import { loggedCommand, openSession, type Envelope } from "@raftarium/node";
+import { loggedCommand, encodeOpenSession, type Envelope } from "@raftarium/node";
 import { envelope } from "@raftarium/node/testing";
 import { describe, expect, test, vi } from "vitest";
 import { backupOf } from "./backup-file.ts";
@@ -45,7 +45,7 @@ const load = (stateMachine: string) => loadStateMachine(configOf(stateMachine), 
 /** Returns a snapshot whose session table is several hundred bytes long. */
 async function snapshotOf(stateMachine: string): Promise<Buffer> {
   const { replicated } = await load(stateMachine);
-  for (let index = 1; index <= 20; index += 1) replicated.apply(openSession(), index);
+  for (let index = 1; index <= 20; index += 1) replicated.apply(encodeOpenSession(), index);
   return Buffer.concat([...replicated.snapshot()]);
 }
 
@@ -135,7 +135,7 @@ describe("a directory with a record", () => {
 describe("a directory without a record", () => {
   const inSession = loggedCommand(PUT, { session: 1, sequence: 1, answeredThrough: 0 });
   test.each([
-    ["the store's commands", () => [openSession(), inSession], "kv", UNNAMED],
+    ["the store's commands", () => [encodeOpenSession(), inSession], "kv", UNNAMED],
     ["the store's snapshot", () => snapshotOf("kv"), "kv", UNNAMED],
     ["a module's commands", () => [ADD, PUT, ADD], UNNAMED, "kv"],
     ["a module's snapshot", () => snapshotOf(UNNAMED), UNNAMED, "kv"],

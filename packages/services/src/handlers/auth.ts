@@ -18,7 +18,7 @@ import {
   type KvResult,
   PERMISSION_TYPES,
   type Permission,
-  type UsersRequest,
+  type AuthRequest,
 } from "@raftarium/kv";
 import type { Permission as WirePermission } from "@raftarium/protocol/auth";
 import { Auth } from "@raftarium/protocol/etcd";
@@ -288,7 +288,7 @@ const COMMANDS: {
   readonly [Name in WriteMethod]: (
     request: RequestOf<Name>,
     crypto: Cryptography,
-  ) => Omit<UsersRequest, "kind">;
+  ) => Omit<AuthRequest, "kind">;
 } = {
   authEnable: (_request, crypto) => ({
     action: "enable",

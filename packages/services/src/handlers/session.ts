@@ -4,18 +4,23 @@
  */
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { Status, type ServiceHandlers } from "@raftarium/protocol/rpc";
-import { closeSession, isSessionNotice, openSession, type SessionNotice } from "@raftarium/node";
+import {
+  encodeCloseSession,
+  isSessionNotice,
+  encodeOpenSession,
+  type SessionNotice,
+} from "@raftarium/node";
 import { SessionService } from "@raftarium/protocol/machine";
 import { failed } from "../base/errors.ts";
 import type { WriteOperation, WritePath } from "../rpc/writes.ts";
 
 export function sessionService(writes: WritePath): ServiceHandlers<typeof SessionService> {
   const { method } = SessionService;
-  const open = operationOf(method.openSession, openSession(), "open a session", (notice) =>
+  const open = operationOf(method.openSession, encodeOpenSession(), "open a session", (notice) =>
     notice.session === "opened" ? { session: BigInt(notice.id) } : null,
   );
   const close = (session: number) =>
-    operationOf(method.closeSession, closeSession(session), "close a session", (notice) =>
+    operationOf(method.closeSession, encodeCloseSession(session), "close a session", (notice) =>
       notice.session === "closed" ? {} : null,
     );
   return {

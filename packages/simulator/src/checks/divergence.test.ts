@@ -2,7 +2,7 @@
 import { createInvariantChecker } from "@raftarium/checker";
 import { createKv, decodeResult, encodeCommand, encodePut, encodeResult } from "@raftarium/kv";
 import type { KvMachine } from "@raftarium/kv";
-import { loggedCommand, openSession, withSessions } from "@raftarium/node";
+import { loggedCommand, encodeOpenSession, withSessions } from "@raftarium/node";
 import { expect, test } from "vitest";
 import { createAgreementChecker } from "./state-machine-agreement.ts";
 import { simulate } from "../fuzz/simulation.ts";
@@ -21,10 +21,10 @@ function snapshotAfter(...commands: readonly Uint8Array[]): Uint8Array {
 }
 
 test.each([
-  [[openSession()], [openSession()], null],
+  [[encodeOpenSession()], [encodeOpenSession()], null],
   [
-    [openSession(), openSession(), inSession(1, 1)],
-    [openSession(), openSession(), inSession(2, 1)],
+    [encodeOpenSession(), encodeOpenSession(), inSession(1, 1)],
+    [encodeOpenSession(), encodeOpenSession(), inSession(2, 1)],
     "session 1 in LRU order is ID 2 (cached responses: none, discarded through: 0) " +
       "instead of ID 1 (cached responses: none, discarded through: 0)",
   ],

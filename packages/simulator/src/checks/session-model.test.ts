@@ -1,5 +1,5 @@
 /** Tests the reference model of sessions against the real session layer. */
-import { loggedCommand, openSession, withSessions } from "@raftarium/node";
+import { loggedCommand, encodeOpenSession, withSessions } from "@raftarium/node";
 import type { StateMachine } from "@raftarium/node";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
@@ -52,7 +52,7 @@ test("the session model and the real session layer agree on every random log", (
         const index = at + 1;
         if (position === null) {
           model.open(index);
-          expect(apply(openSession(), index)).toBe("opened");
+          expect(apply(encodeOpenSession(), index)).toBe("opened");
         } else {
           const command = loggedCommand(new Uint8Array(position.bytes), position);
           expect(model.apply(position, () => position.bytes)).toBe(apply(command, index));
