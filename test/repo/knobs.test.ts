@@ -28,6 +28,11 @@ test("each numeric constant is a knob, or fixed-constants.txt says why it is not
   expect(found.toSorted()).toEqual(listed.toSorted());
 });
 
+test("no comparison has an unnamed threshold", () => {
+  const found = sources.filter(({ text }) => / [<>]=? [1-9][\d_]{2,}/.test(text));
+  expect(found.map(({ module }) => module)).toEqual([]);
+});
+
 test("no two knobs have the same name", () => {
   const names = sources.flatMap(({ text }) =>
     Array.from(text.matchAll(/\bknob\(\s*"(.+?)"/g), ([, name]) => name),

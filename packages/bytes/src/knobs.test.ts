@@ -16,5 +16,7 @@ test("the production values are restored if the function throws", () => {
 });
 
 test("the list depends neither on the order of declarations nor on copies", () => {
-  expect(listKnobs().map(({ name }) => name)).toEqual(["first", "second"]);
+  // Other test files in this process may have declared knobs too.
+  const listed = listKnobs().filter((each) => knobs.includes(each));
+  expect(listed.map(({ name }) => name)).toEqual(["first", "second"]);
 });

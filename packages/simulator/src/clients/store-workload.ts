@@ -33,7 +33,7 @@ import type { KvRequest } from "./kv-requests.ts";
 /**
  * This workload's keys, which sort between the lock workload's and the key-value workload's keys.
  */
-const KEYS = ["d", "d\0", "da", "daa", "db", "db\xff", "dc", "d\xff"].map(encodeAscii);
+const KEYS = ["d", "d\0", "da", "daa", "db", "db\xff", "dc".repeat(70), "d\xff"].map(encodeAscii);
 const KEYS_END = encodeAscii("e");
 const VALUES = ["", "a", "ab", "b", "\xc8"].map(encodeAscii);
 const LEASE_IDS = [5n, -5n, 2n ** 60n + 1n];
@@ -83,7 +83,9 @@ export function startStoreWorkload(run: RunContext): () => void {
       });
     }
     if (leaderOf(fleet) === null) return;
-    if (rng.happens(0.3)) send(sampler.range());
+    // Concurrent reads compete for a node's slots for long reads.
+    for (let count = rng.happens(0.2) ? rng.integer(1, 3) : 0; count > 0; count -= 1)
+      send(sampler.range());
     const isBulk = bulkWritesLeft > 0 && rng.happens(0.3);
     if (isBulk) bulkWritesLeft -= 1;
     send(isBulk ? sampler.bulkWrite() : sampler.command());

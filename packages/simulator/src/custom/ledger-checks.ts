@@ -38,7 +38,7 @@ export class LedgerChecks implements ClientChecks {
     machine.stateHash = () => {
       const hash = runSteps(stateHash());
       this.#recordHash(nodeId, replica.verifier.own.index, machine, hash);
-      return afterSteps(rng.happens(0.2) ? rng.integer(1, 50) : 0, hash);
+      return rng.happens(0.2) ? delayed(stateHash(), rng.integer(1, 50)) : hash;
     };
     const onDifference = (kind: string) => (index: number) => {
       counts.add(`replicas: ${kind}`);
@@ -150,8 +150,9 @@ export class LedgerChecks implements ClientChecks {
   }
 }
 
-/** Delays a hash, as a large state would. */
-function* afterSteps(count: number, hash: number): Steps<number> {
+/** Pauses a hash after its first step, so that commands change the state that it is reading. */
+function* delayed(hash: Steps<number>, count: number): Steps<number> {
+  const first = hash.next();
   for (let left = count; left > 0; left -= 1) yield;
-  return hash;
+  return first.done === true ? first.value : yield* hash;
 }

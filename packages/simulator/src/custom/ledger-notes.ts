@@ -37,7 +37,12 @@ const EDITS: readonly Edit[] = [
   ({ set }, key) => [set.delete(key), ...set.add(key + 1).entries(), ...set.values()],
   ({ set, map }, key) => (set.has(key) ? set : map).clear(),
   ({ fields }, key, value) => (fields[key % 2 === 0 ? key : `$${key}`] = value),
-  ({ fields }, key) => [key in fields, Reflect.deleteProperty(fields, key), fields[key]],
+  ({ fields }, key) => [
+    key in fields,
+    Reflect.deleteProperty(fields, key),
+    fields[key],
+    Object.keys(fields),
+  ],
   ({ date }, key) => date.setTime(key || Number.NaN),
   ({ bytes }, key) => bytes.fill(key, key),
 ];

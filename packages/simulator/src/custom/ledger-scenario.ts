@@ -2,12 +2,14 @@
  * The operator of a ledger. It deploys upgrades, rollbacks, refactorings, broken migrations and faulty
  * releases, sets one clock wrong, and repairs nodes. In the end it follows the upgrade guide.
  */
-import { readReplicaEntry } from "@raftarium/node";
+import { CLUSTER_VERSION, readReplicaEntry } from "@raftarium/node";
 import { decodeValue, encodeValue, formatValue } from "@raftarium/node/machine";
+import { membersOf } from "@raftarium/raft";
 import type { CustomMachineHost } from "../base/environment.ts";
 import type { Rng } from "../base/rng.ts";
 import type { RunContext } from "../clients/run-context.ts";
 import type { VirtualProcess } from "../environment/process.ts";
+import { asByteLevel, type LedgerFile } from "./byte-level-ledger.ts";
 import {
   redeploy,
   type HealedMembers,
@@ -51,6 +53,12 @@ export class LedgerScenario implements MachineScenario {
   readonly #usable = new Map<number, number>();
   readonly #offered = new Map<number, number>();
   readonly #repairing = new Set<ReplicaProcess>();
+  readonly #kind: "defined" | "byte-level" | "on disk";
+  readonly #files = new Map<number, LedgerFile>();
+  /** The cluster versions that followers report in turn, as during upgrades of Raftarium itself. */
+  readonly #olderClusterVersions: number[];
+  /** True until a cluster that began with older versions has switched to the latest one. */
+  #isUpgrading: boolean;
   #isStopped = false;
   #commandCount = 0;
   #healed: HealedMembers | null = null;
@@ -61,7 +69,13 @@ export class LedgerScenario implements MachineScenario {
       ...FIRST_RELEASE,
       migration: rng.happens(0.3) ? "throws for some states" : "works",
     };
+    this.#kind = rng.pick(["defined", "defined", "defined", "byte-level", "on disk"]);
     this.#faultyIds = rng.pick([[], [1], [2], [1, 2, 3, 4, 5]]);
+    // Older cluster versions compare no hashes, so they run only without faulty releases.
+    this.#olderClusterVersions = [CLUSTER_VERSION.plain, CLUSTER_VERSION.timestamps].filter(
+      () => this.#faultyIds.length === 0 && rng.happens(0.6),
+    );
+    this.#isUpgrading = this.#olderClusterVersions.length > 0;
     this.#clock = { nodeId: rng.integer(1, 3), skewMs: 0, wasUnchecked: false };
     this.#areBugsTransient = rng.happens(0.6);
     for (const nodeId of this.#faultyIds) {
@@ -77,7 +91,8 @@ export class LedgerScenario implements MachineScenario {
     ];
     const act = (): void => {
       if (this.#isStopped) return;
-      this.#act(this.#rng.pick(run.fleet.all));
+      if (!this.#isUpgrading) this.#act(this.#rng.pick(run.fleet.all));
+      else if (this.#rng.happens(0.15)) this.#olderClusterVersions.shift();
       run.timeline.after(this.#rng.integer(0, 1.5 * ACTION_US), act);
     };
     run.timeline.after(ACTION_US, act);
@@ -96,12 +111,29 @@ export class LedgerScenario implements MachineScenario {
     this.#usable.set(serverId, usable);
     this.#offered.set(nodeId, Math.max(usable, this.#offered.get(nodeId) ?? 1));
     const machine = createLedger({ ...release, version, migration }, () => !this.#isStopped);
-    return { machine, isDefined: true };
+    if (this.#kind === "defined") return { machine, isDefined: true };
+    const file = this.#files.get(serverId) ?? { index: 0, chunks: [] };
+    this.#files.set(serverId, file);
+    return {
+      machine: asByteLevel(machine, this.#kind === "on disk" ? file : null, this.#rng),
+      isDefined: false,
+    };
   }
 
   onStarted(process: ReplicaProcess): void {
     this.checks.watch(process);
-    const { node } = process;
+    const { node, coordinator, replica } = process;
+    replica.listeners.add({ onSwitched: () => (this.#isUpgrading &&= !replica.verifier.canHash) });
+    const poll = coordinator.poll.bind(coordinator);
+    coordinator.poll = (request, reply) =>
+      poll(request, (report) => {
+        const [clusterVersion] = this.#olderClusterVersions;
+        reply(
+          report instanceof Error || clusterVersion === undefined
+            ? report
+            : { ...report, clusterVersion },
+        );
+      });
     const propose = node.propose.bind(node);
     node.propose = (bytes, ...callbacks) => {
       const entry = readReplicaEntry(bytes);
@@ -126,6 +158,7 @@ export class LedgerScenario implements MachineScenario {
 
   stop(): void {
     this.#isStopped = true;
+    this.#olderClusterVersions.length = 0;
     this.#clock.skewMs = 0;
     if (this.#areBugsTransient) return;
     for (const [nodeId, { bug }] of this.#releases)
@@ -146,8 +179,15 @@ export class LedgerScenario implements MachineScenario {
   }
 
   finish(): void {
-    const { checker } = this.#run;
-    if (!this.#waitFor("be verified", (each) => isVerified(each, checker.commitIndex))) return;
+    const { checker, chain } = this.#run;
+    // The cluster version that compares hashes is adopted only once every member responds.
+    const isStuck = (): boolean =>
+      this.#isUpgrading && this.#members().length < membersOf(chain.committed.configuration).length;
+    const isFinal = (each: ReplicaProcess): boolean =>
+      isStuck()
+        ? each.node.basicStatus().appliedIndex >= checker.commitIndex
+        : isVerified(each, checker.commitIndex);
+    if (!this.#waitFor("be verified", isFinal)) return;
     const members = this.#members();
     if (new Set(members.map(({ machine }) => ledgerText(machine))).size > 1) {
       this.checks.fail("all healed members are verified, but their states differ");
@@ -178,7 +218,7 @@ export class LedgerScenario implements MachineScenario {
       "repair",
     ] as const);
     if (action === "roll out") {
-      this.#targetVersion = Math.min(3, this.#versionMin + 1);
+      this.#targetVersion = this.#kind === "defined" ? Math.min(3, this.#versionMin + 1) : 1;
       for (const each of this.#run.fleet.all) {
         const migration = rng.happens(0.1) ? "throws" : this.#base.migration;
         const deploy = (): void => {

@@ -304,6 +304,9 @@ const storage: ApplyFocus = (swarm, rng) => {
     historyRevisionsMax: 1,
     maintenanceEntries: 8,
     snapshotPieceBytes: rng.pick([512, 256 * 1024]),
+    triggers: rng.happens(0.4)
+      ? [triggerOf(swarm, "a follower starts to receive a snapshot", "full disk", 3)]
+      : [],
     recoveryCheckRate: isExhaustive ? 1 : 0.025,
     storeCommandUs: 0,
     faults: [
@@ -383,7 +386,7 @@ const store: ApplyFocus = (swarm, rng) => {
     snapshotEntries: rng.pick([10, 20]),
     ...(bulkWrites > 0 && { snapshotPieceBytes: 4096 }),
     pastReadUs: rng.pick([100, 300]) * US_PER_MS,
-    watcherCount: rng.pick([0, 0, 1]),
+    watcherCount: rng.pick([0, 1, 2]),
     faults: sampleFaultPlans(swarm, rng, ["crash", "isolate node"], { share: 0.8, every: 5 }),
   };
 };
