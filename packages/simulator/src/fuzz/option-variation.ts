@@ -70,7 +70,7 @@ interface Fixed {
   registersEarly: "It is false only beside a release without directory ids.";
   addressHints: "It is deprecated and has no effect.";
   namedAddresses: "It is another way to state declaredMoves.";
-  verifiedSnapshotBytesMax: "The check of bit rot expects opening to detect all corruption.";
+  verifiedSnapshotBytesMax: "The recovery check relies on opening to verify the snapshot.";
   responseBytesMax: "The reference model does not predict which responses are too large.";
   watchBytesMax: "It refuses a watch in the same way as watchBytesPerClientMax.";
   heapQuotaBytes: "It raises the same alarm as quotaBytes.";
