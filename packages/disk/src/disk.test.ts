@@ -11,12 +11,12 @@ import { fileURLToPath } from "node:url";
 import { NO_DISK_FAULT } from "@raftarium/faults";
 import { openStorage } from "@raftarium/storage";
 import type { Disk, DiskError, DiskFile, OpenedStorage, StorageError } from "@raftarium/storage";
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 
 import { toDataDirectoryError, toDiskError } from "./errors.ts";
 import { DataDirectoryError, FaultyDisk, NodeDisk, openDisk } from "./index.ts";
 import type { OpenedDisk } from "./index.ts";
-import { lockByProcessId } from "./lock.ts";
+import { MONITOR_INTERVAL_MS, lockByProcessId, monitorLock } from "./lock.ts";
 import { freeBytesOf, writeThroughFlag } from "./node-disk.ts";
 
 const DEADLINE = { timeout: 20_000 };
@@ -391,3 +391,21 @@ describe("FaultyDisk", () => {
     await awaitCallback((done) => opened.close(done));
   });
 });
+
+test.each(["none", "another file"])(
+  "the lock's monitor reports a deleted directory when it finds %s",
+  async (found) => {
+    const opened = await openDirectory(directory);
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+    onTestFinished(() => {
+      vi.useRealTimers();
+      opened.unlock();
+    });
+    const lost = new Promise<Error>((resolve) => monitorLock(directory, resolve));
+    fs.rmSync(directory, { recursive: true });
+    fs.mkdirSync(directory);
+    if (found !== "none") fs.writeFileSync(join(directory, "lock.db"), "");
+    vi.advanceTimersByTime(MONITOR_INTERVAL_MS);
+    expect((await lost).message).toContain(`expected its lock.db, found ${found}`);
+  },
+);

@@ -1,6 +1,6 @@
 /** Opens and locks the data directory, and recovers the WAL and the snapshot in it. */
 import { promisify } from "node:util";
-import { FaultyDisk, openDisk } from "@raftarium/disk";
+import { FaultyDisk, monitorLock, openDisk } from "@raftarium/disk";
 import { openStorage, type Disk, type OpenedStorage } from "@raftarium/storage";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
@@ -21,7 +21,8 @@ export interface DataDirectory {
 /**
  * @param speed returns the cluster's speed, which scales injected disk delays; null disables fault
  *   injection
- * @param onFatal receives the first failed write or fsync; by default, the process exits
+ * @param onFatal receives the first failed write or fsync, or the loss of the directory; by default,
+ *   the process exits
  */
 export async function openDataDirectory(
   config: NodeConfig,
@@ -52,6 +53,7 @@ export async function openDataDirectory(
       { torn: storage.torn },
       "truncated a torn write that a crash left at the end of the WAL",
     );
+  const stopMonitor = monitorLock(config.dataDir, onFatal);
   const diskFreeBytes = lastKnownFreeBytes(disk);
   return {
     freeBytes() {
@@ -61,6 +63,7 @@ export async function openDataDirectory(
     faulty,
     storage,
     async close() {
+      stopMonitor();
       await new Promise<void>((resolve) => storage.close(resolve));
       opened.unlock();
     },
