@@ -22,7 +22,7 @@ import type { WatchRequest } from "../watch/watcher.ts";
 export interface QueueTxn {
   readonly kind: "txn";
   readonly compare: readonly (Compare & { readonly target: "create" | "mod" })[];
-  readonly success: readonly (PutRequest | DeleteRangeRequest)[];
+  readonly success: readonly (PutRequest | DeleteRangeRequest | RangeRequest)[];
   readonly failure: readonly (PutRequest | RangeRequest)[];
 }
 
@@ -55,6 +55,11 @@ export interface WrittenQueueEntry extends QueueEntry {
 }
 
 const SLASH = 0x2f;
+/**
+ * An entry up to this size is written by a conditional txn, as observers know it from etcd's clients.
+ * That txn contains the value twice, so a larger entry could exceed the size limit of a request.
+ */
+const CONDITIONAL_ENTRY_BYTES_MAX = 1024;
 
 export function queueRange(name: Uint8Array): Required<KeyRange> {
   const key = new ByteWriter().raw(name).byte(SLASH).take();
@@ -76,14 +81,14 @@ export function* enqueue(
     .raw(bytesOf(lease.toString(16)))
     .take();
   const put = { kind: "put", key, lease, value } as const;
-  const { succeeded, revision, responses } = (yield {
-    kind: "txn",
-    compare: [revisionEquals("create", key, 0)],
-    success: [put],
-    failure: [put, { kind: "range", key }],
-  }) as TxnResponse;
+  const putAndRead = [put, { kind: "range", key }] as const;
+  const txn: QueueTxn =
+    key.length + value.length > CONDITIONAL_ENTRY_BYTES_MAX
+      ? { kind: "txn", compare: [], success: putAndRead, failure: [] }
+      : { ...conditionalTxn(revisionEquals("create", key, 0), put), failure: putAndRead };
+  const { revision, responses } = (yield txn) as TxnResponse;
   const found = responses.find((response) => response.kind === "range");
-  const createRevision = succeeded ? revision : (found?.kvs[0]?.createRevision ?? 0);
+  const createRevision = found?.kvs[0]?.createRevision ?? revision;
   return { key, createRevision, modRevision: revision, lease };
 }
 

@@ -150,3 +150,21 @@ test("lock, user and role names that exceed the request size limit are rejected"
     expect(refusal).toContain("etcdserver: request is too large");
   }
 });
+
+test.each([
+  [4, 1_500_000],
+  [500_000, 0],
+])(
+  "a campaign with a name of %i and a value of %i bytes succeeds and can be repeated",
+  async (nameBytes, valueBytes) => {
+    await using node = await serveScriptedNode(1);
+    const request = {
+      name: new Uint8Array(nameBytes),
+      value: new Uint8Array(valueBytes),
+      lease: await leaseOf(node),
+    };
+    const first = await callUnary(node.client, Election.method.campaign, request);
+    const second = await callUnary(node.client, Election.method.campaign, request);
+    expect([first.leader?.rev, second.leader?.rev]).toEqual([2n, 2n]);
+  },
+);
