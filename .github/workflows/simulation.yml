@@ -1,4 +1,5 @@
-# Runs the simulator on new seeds every night, sharded over 20 runners. See docs/internals/simulation.md.
+# Runs the simulator, sharded over 20 runners, and the stress test on new seeds every night.
+# See docs/internals/simulation.md.
 name: Simulation
 
 on:
@@ -58,6 +59,16 @@ jobs:
         with:
           persist-credentials: false
       - run: npx --yes pnpm@12 test:nightly
+  stress:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7.0.0
+        with:
+          persist-credentials: false
+      - run: npx --yes pnpm@12 stress --seed "$GITHUB_RUN_NUMBER"
+      # Each case sends 4,000 to 8,000 calls at once. Hashing that many passwords would take minutes.
+      - run: npx --yes pnpm@12 stress --seed "$GITHUB_RUN_NUMBER" --only "^(?!Auth).* many " --calls 8000
   summary:
     needs: part
     if: ${{ !cancelled() }}
