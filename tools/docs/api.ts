@@ -2,6 +2,7 @@
 import type { DescMethod } from "@bufbuild/protobuf";
 import { AlarmRequest_AlarmAction as AlarmAction } from "@raftarium/protocol/etcd";
 import { TURN_MS_MAX } from "../../packages/grpc/src/admission/admission-queue.ts";
+import { RESERVED_DESCRIPTORS } from "../../packages/server/src/net/connection-limit.ts";
 import { GRPC_JS_MESSAGE_BYTES_MAX } from "../../packages/server/src/services/index.ts";
 import { SCALAR_LENGTH_MAX } from "../../packages/grpc/src/decoding/json-scanner.ts";
 import { DEFAULT_REQUEST_LIMITS, NESTING_MAX } from "../../packages/grpc/src/decoding/limits.ts";
@@ -114,6 +115,11 @@ const LIMITS: readonly (readonly [limit: string, value: string, consequence: str
     "requests in progress",
     setting("limits.inflightRequestBytesMax"),
     `the node stops reading; ${TOO_MANY_REQUESTS} once ${QUEUE_BUDGET_MULTIPLE} times as much waits`,
+  ],
+  [
+    "client connections, on Linux",
+    `\`ulimit -n\` less ${RESERVED_DESCRIPTORS}`,
+    "the node closes further ones",
   ],
   [
     "open requests and streams of a connection",

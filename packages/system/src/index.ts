@@ -3,7 +3,7 @@
  * safe output.
  */
 export { readPidFileOwner } from "./pid-file.ts";
-export { memoryLimitBytes } from "./memory-limit.ts";
+export { memoryLimitBytes, openFilesLimit } from "./resource-limits.ts";
 export { enableCodeCache } from "./compile-cache.ts";
 export { onLauncherExit } from "./launchers.ts";
 export { ignoreOutputErrors, sanitizeOutput, printLine } from "./output.ts";

@@ -1,6 +1,6 @@
 /** Tests how the memory limit is read from the files of Linux. */
 import { expect, test } from "vitest";
-import { linuxLimitBytes } from "./memory-limit.ts";
+import { linuxLimitBytes } from "./resource-limits.ts";
 
 const limitWith = (files: Record<string, string>): number =>
   linuxLimitBytes((path) => files[path] ?? "");

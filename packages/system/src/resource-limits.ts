@@ -1,4 +1,4 @@
-/** Finds out how much memory this process may use. */
+/** Finds out how much memory and how many open files this process may use. */
 import { readFileSync } from "node:fs";
 import { totalmem } from "node:os";
 import { posix } from "node:path";
@@ -10,6 +10,11 @@ type ReadText = (path: string) => string;
 export function memoryLimitBytes(): number {
   // Node.js reports 0 if it knows of no limit.
   return Math.min(totalmem(), process.constrainedMemory() || Infinity, linuxLimitBytes(readText));
+}
+
+/** Returns the limit on open files and sockets, or Infinity outside Linux. */
+export function openFilesLimit(): number {
+  return Number(/^Max open files +(\d+)/m.exec(readText("/proc/self/limits"))?.[1] ?? Infinity);
 }
 
 /**
