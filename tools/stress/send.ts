@@ -21,7 +21,8 @@ const BLOCKING: ReadonlySet<DescMethod> = new Set<DescMethod>([
   Health.method.watch,
 ]);
 const OPEN_MS = 1000;
-const TIMEOUT_MS = 120_000;
+/** The open calls of a case time out once the node has sent nothing to any of them for this long. */
+const SILENCE_MS_MAX = 120_000;
 
 /** The number of calls for each outcome: `OK`, a gRPC or HTTP error, `open`, `timeout` or `broken`. */
 export type CallOutcomeCounts = Record<string, number>;
@@ -50,11 +51,18 @@ export async function sendCase(
     ),
   );
   const outcomes: CallOutcomeCounts = {};
+  let silence: NodeJS.Timeout | undefined;
+  const timeout = new Promise<string>((resolve) => {
+    silence = setTimeout(resolve, SILENCE_MS_MAX, "timeout");
+  });
+  const onProgress = (): void => void silence?.refresh();
   const calls = Array.from({ length: each.callCount }, async (_, at) => {
-    const outcome = await call(sessions[at % sessions.length]!, each, body);
+    const session = sessions[at % sessions.length]!;
+    const outcome = await Promise.race([call(session, each, body, onProgress), timeout]);
     outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
   });
   await Promise.all(calls);
+  clearTimeout(silence);
   for (const session of sessions) session.destroy();
   return outcomes;
 }
@@ -70,15 +78,17 @@ function headersOf({ method, encoding }: StressCase) {
   };
 }
 
-function call(session: ClientHttp2Session, each: StressCase, body: Buffer): Promise<string> {
+function call(
+  session: ClientHttp2Session,
+  each: StressCase,
+  body: Buffer,
+  onProgress: () => void,
+): Promise<string> {
   const stream = session.request({ ":method": "POST", ...headersOf(each) });
   const mayStayOpen = BLOCKING.has(each.method) && !each.mustBeRejected;
   return new Promise((resolve) => {
     let outcome = "broken";
-    const timer = setTimeout(
-      () => resolve(mayStayOpen ? "open" : "timeout"),
-      mayStayOpen ? OPEN_MS : TIMEOUT_MS,
-    );
+    const timer = mayStayOpen ? setTimeout(resolve, OPEN_MS, "open") : undefined;
     const readStatus = ({ ":status": http, "grpc-status": grpc }: IncomingHttpHeaders): void => {
       if (grpc !== undefined) outcome = Status[Number(grpc)] ?? "UNKNOWN";
       else if (each.encoding === "json")
@@ -90,6 +100,6 @@ function call(session: ClientHttp2Session, each: StressCase, body: Buffer): Prom
     };
     stream.on("response", readStatus).on("trailers", readStatus);
     stream.on("end", finish).on("error", finish).on("close", finish);
-    stream.resume().end(body);
+    stream.on("response", onProgress).on("data", onProgress).end(body);
   });
 }
