@@ -1,4 +1,5 @@
 /** Starts an etcd cluster for comparison, on the same host and file system as Raftarium. */
+import { execFileSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
@@ -22,6 +23,12 @@ export interface EtcdCluster {
 }
 
 const url = (port: number): string => `http://127.0.0.1:${port}`;
+
+/** Returns the name and version of the `etcd` on PATH, such as `etcd 3.7.4`. */
+export function etcdVersion(): string {
+  const [line = ""] = execFileSync("etcd", ["--version"], { encoding: "utf8" }).split("\n");
+  return line.replace(" Version:", "");
+}
 
 /** Starts etcd with its default heartbeat and election timeouts. Requires `etcd` on PATH. */
 export async function startEtcd(directory: string, count: number): Promise<EtcdCluster> {

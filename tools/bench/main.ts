@@ -2,11 +2,12 @@
  * `pnpm bench`: benchmarks three durable node processes under load. With `--against etcd` it also
  * runs three etcd processes in alternating rounds and prints the ratios.
  */
-import { rmSync } from "node:fs";
+import { appendFileSync, rmSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { startCluster } from "../../test/e2e/processes/cluster.ts";
+import { combineRuns, readRun, type SavedRun } from "./combine.ts";
 import { benchCore } from "./core.ts";
 import {
   WARM_UP_SECONDS,
@@ -16,7 +17,7 @@ import {
   type Target,
 } from "./compare.ts";
 import { measureEmbedded, measureEmbeddedIdle } from "./embedded/measure.ts";
-import { startEtcd, type EtcdCluster } from "./etcd.ts";
+import { etcdVersion, startEtcd, type EtcdCluster } from "./etcd.ts";
 import { measureFailover } from "./failover.ts";
 import { measureFollowers } from "./followers.ts";
 import { createLoadClient } from "./go-client.ts";
@@ -67,9 +68,12 @@ Other options:
   --keys N           number of keys for --stalls (default 1000000)
   --seeds N          number of histories per case for --history (default 1)
   --only TEXT        run only the cases of --many-watches, --history or --stalls whose name contains TEXT
-  --json             print one JSON document on standard output`;
+  --json             print one JSON document on standard output
+  --save FILE        write that document to FILE
+  --combine FILE...  print the ranges over saved runs against etcd, and measure nothing`;
 
-const { values } = parseArgs({
+const { values, positionals } = parseArgs({
+  allowPositionals: process.argv.includes("--combine"),
   options: {
     against: { type: "string" },
     clients: { type: "string", default: "1,64,1000" },
@@ -96,6 +100,8 @@ const { values } = parseArgs({
     seeds: { type: "string", default: "1" },
     only: { type: "string", default: "" },
     json: { type: "boolean", default: false },
+    save: { type: "string" },
+    combine: { type: "boolean", default: false },
     help: { type: "boolean", default: false },
     // Released options. The default comparison reports the tail latency.
     tail: { type: "boolean", default: false },
@@ -107,10 +113,25 @@ const log = (line: string): void => {
   if (!values.json) process.stdout.write(`${line}\n`);
 };
 
+const HOST = `${cpus().length} x ${cpus()[0]?.model ?? "?"}, Node.js ${process.version}`;
+
 if (values.help) process.stdout.write(`${HELP}\n`);
+else if (values.combine) printRanges();
 else {
-  const figures = await measure();
-  if (values.json) process.stdout.write(`${JSON.stringify(figures, null, 2)}\n`);
+  // A file that cannot be written must fail before the measurement, which takes minutes.
+  if (values.save !== undefined) appendFileSync(values.save, "");
+  const json = `${JSON.stringify(await measure(), null, 2)}\n`;
+  if (values.json) process.stdout.write(json);
+  if (values.save !== undefined) writeFileSync(values.save, json);
+}
+
+function printRanges(): void {
+  try {
+    process.stdout.write(`${combineRuns(positionals.map(readRun)).join("\n")}\n`);
+  } catch (error) {
+    process.stderr.write(`${(error as Error).message}\n`);
+    process.exitCode = 64;
+  }
 }
 
 async function measure(): Promise<unknown> {
@@ -120,7 +141,8 @@ async function measure(): Promise<unknown> {
   if (values.core) return benchCore(log);
   if (values.history) return benchHistory({ seeds: Number(values.seeds), only: values.only }, log);
   const directory = join(process.cwd(), ".raftarium", `bench-${process.pid}`);
-  log(`${cpus().length} x ${cpus()[0]?.model ?? "?"}, Node.js ${process.version}, fdatasync on`);
+  const peer = values.against === "etcd" ? etcdVersion() : null;
+  log(`${HOST}, fdatasync on${peer === null ? "" : `, against ${peer}`}`);
   try {
     if (values.embedded && values.idle) return await measureEmbeddedIdle(directory, log);
     if (values.embedded) return await measureEmbedded(directory, comparisonOptions(), log);
@@ -135,14 +157,14 @@ async function measure(): Promise<unknown> {
       const options = { keys: Number(values.keys), only: values.only };
       return await measureStalls(directory, options, log);
     }
-    return await measureCluster(directory);
+    return await measureCluster(directory, peer);
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
 /** Runs the benchmarks that use a three-node cluster, and an etcd cluster if requested. */
-async function measureCluster(directory: string): Promise<unknown> {
+async function measureCluster(directory: string, peer: string | null): Promise<unknown> {
   const ours = await startCluster(3, { log: { level: "warn" } }, join(directory, "raftarium"));
   let etcd: EtcdCluster | null = null;
   try {
@@ -158,12 +180,16 @@ async function measureCluster(directory: string): Promise<unknown> {
       const termOf = async (): Promise<number> => currentTerm((await ours.leader()).client);
       return await measureLargeValues(clusters, client, termOf, log);
     }
-    const rows = await compare(clusters, client, comparisonOptions(), log);
+    const startedAt = new Date().toISOString();
+    const setup = { ...comparisonOptions(), host: HOST, peer, client: client.description };
+    const peakMb: Record<string, number[]> = {};
+    const rows = await compare(clusters, client, setup, log);
     for (const { name, members } of clusters) {
-      const peaks = (await members()).map(({ pid }) => residentMb(pid, "VmHWM").toFixed(0));
-      log(`peak memory of ${name}: ${peaks.join(", ")} MB`);
+      peakMb[name] = (await members()).map(({ pid }) => Math.round(residentMb(pid, "VmHWM")));
+      log(`peak memory of ${name}: ${peakMb[name].join(", ")} MB`);
     }
-    return { rows, failover: values["no-failover"] ? null : await measureFailover(ours, log) };
+    const run: SavedRun = { startedAt, setup, rows, peakMb };
+    return { ...run, failover: values["no-failover"] ? null : await measureFailover(ours, log) };
   } finally {
     await ours.close();
     await etcd?.close();
