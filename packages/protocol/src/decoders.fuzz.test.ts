@@ -6,9 +6,7 @@ import { create, fromBinary, toBinary, type DescMessage } from "@bufbuild/protob
 import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
-import { PutRequestSchema, RangeRequestSchema } from "./gen/etcdserverpb/rpc_pb.ts";
 import { FrameSchema } from "./gen/raftarium/raft/v1/raft_pb.ts";
-import { readPutRequest, readRangeRequest } from "./kv/kv-codec.ts";
 import { decodeAppendFrame } from "./peer/append-codec.ts";
 import { decodeForwardedFrame } from "./peer/forwarded-codec.ts";
 import { frameFromWire } from "./peer/frame.ts";
@@ -102,10 +100,6 @@ function inputsOf(desc: DescMessage, messages: fc.Arbitrary<object>) {
   });
 }
 
-const bytes = fc.uint8Array({ maxLength: 20 });
-const puts = fc.record({ key: bytes, value: bytes, prevKv: fc.boolean() });
-const ranges = fc.record({ key: bytes, rangeEnd: bytes, serializable: fc.boolean() });
-
 function framesOf(
   kind: "requests" | "answers" | "envelope",
   wrap = (value: object) => value,
@@ -128,22 +122,19 @@ function decodeAppend(input: Uint8Array): object | null {
 }
 
 test.each([
-  ["PutRequest", PutRequestSchema, puts, readPutRequest],
-  ["RangeRequest", RangeRequestSchema, ranges, readRangeRequest],
-  ["forwarded requests", FrameSchema, framesOf("requests"), decodeForwardedFrame],
-  ["forwarded responses", FrameSchema, framesOf("answers"), decodeForwardedFrame],
-  ["AppendEntries", FrameSchema, appendsOf("appendEntries"), decodeAppend],
-  ["AppendEntries responses", FrameSchema, appendsOf("appendEntriesResponse"), decodeAppend],
+  ["forwarded requests", framesOf("requests"), decodeForwardedFrame],
+  ["forwarded responses", framesOf("answers"), decodeForwardedFrame],
+  ["AppendEntries", appendsOf("appendEntries"), decodeAppend],
+  ["AppendEntries responses", appendsOf("appendEntriesResponse"), decodeAppend],
 ] as const)(
   "the decoder of %s returns null or what the generated code returns",
-  (_name, desc, messages, decode) => {
+  (_name, messages, decode) => {
     let decodedCount = 0;
-    const property = fc.property(inputsOf(desc, messages), (input) => {
+    const property = fc.property(inputsOf(FrameSchema, messages), (input) => {
       const decoded = decode(input);
       if (decoded === null) return;
       decodedCount += 1;
-      const generated = fromBinary<DescMessage>(desc, input);
-      expect(decoded).toEqual(desc === FrameSchema ? frameFromWire(generated as never) : generated);
+      expect(decoded).toEqual(frameFromWire(fromBinary(FrameSchema, input)));
     });
     fc.assert(property, { numRuns: RUNS, ...SEED });
     expect(decodedCount).toBeGreaterThan(0);

@@ -1,23 +1,13 @@
 /**
  * Tests that the hand-written put and range codecs either match the generated code or return null.
  */
-import type { DescMessage, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
-import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import type { DescMessage, MessageInitShape } from "@bufbuild/protobuf";
+import { create, toBinary } from "@bufbuild/protobuf";
 import * as fc from "fast-check";
 import type { Arbitrary } from "fast-check";
 import { describe, expect, test } from "vitest";
-import {
-  PutRequestSchema,
-  PutResponseSchema,
-  RangeRequestSchema,
-  RangeResponseSchema,
-} from "../gen/etcdserverpb/rpc_pb.ts";
-import {
-  readPutRequest,
-  readRangeRequest,
-  writePutResponse,
-  writeRangeResponse,
-} from "./kv-codec.ts";
+import { PutResponseSchema, RangeResponseSchema } from "../gen/etcdserverpb/rpc_pb.ts";
+import { writePutResponse, writeRangeResponse } from "./kv-codec.ts";
 import { integer } from "../testing/arbitraries.ts";
 
 const bytes = fc.uint8Array({ maxLength: 300 });
@@ -38,64 +28,6 @@ const keyValue = fc.record({
   createRevision: safeBigInt,
   modRevision: safeBigInt,
   version: safeBigInt,
-});
-
-function testDecoder<D extends DescMessage>(
-  desc: D,
-  read: (found: Uint8Array<ArrayBuffer>) => MessageShape<D> | null,
-  common: Arbitrary<MessageInitShape<D>>,
-  uncommon: Arbitrary<MessageInitShape<D>>,
-): void {
-  const write = (value: MessageInitShape<D>): Uint8Array<ArrayBuffer> =>
-    toBinary(desc, create(desc, value)).slice();
-
-  test("the hand-written decoder decodes every common request", () => {
-    fc.assert(
-      fc.property(common, (value) => {
-        expect(read(write(value))).toEqual(create(desc, value));
-      }),
-    );
-  });
-
-  test("the hand-written decoder matches the generated code or returns null for uncommon and corrupted requests", () => {
-    const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 3 });
-    let readCount = 0;
-    fc.assert(
-      fc.property(fc.oneof(common, uncommon), damage, (value, corruptions) => {
-        const damaged = write(value);
-        for (const [at, byte] of corruptions)
-          if (damaged.length > 0) damaged[at % damaged.length] = byte;
-        const found = read(damaged);
-        if (found === null) return;
-        readCount += 1;
-        expect(found).toEqual(fromBinary(desc, damaged));
-      }),
-      { numRuns: 2000 },
-    );
-    expect(readCount).toBeGreaterThan(100);
-  });
-}
-
-describe("PutRequest", () => {
-  const common = fc.record({ key: bytes, value: bytes, prevKv: bool });
-  const uncommon = fc.record({ key: bytes, lease: int64, ignoreValue: bool, ignoreLease: bool });
-  testDecoder(PutRequestSchema, readPutRequest, common, uncommon);
-});
-
-describe("RangeRequest", () => {
-  const common = fc.record({ key: bytes, rangeEnd: bytes, serializable: bool });
-  const uncommon = fc.record({
-    key: bytes,
-    limit: int64,
-    revision: int64,
-    sortOrder: fc.constantFrom<(0 | 1 | 2)[]>(0, 1, 2),
-    sortTarget: fc.constantFrom<(0 | 1 | 4)[]>(0, 1, 4),
-    keysOnly: bool,
-    countOnly: bool,
-    minModRevision: int64,
-    maxCreateRevision: int64,
-  });
-  testDecoder(RangeRequestSchema, readRangeRequest, common, uncommon);
 });
 
 /**

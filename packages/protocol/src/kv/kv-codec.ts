@@ -1,79 +1,18 @@
 /**
- * Hand-written server-side codecs for puts and single-key ranges, which decode requests and encode
- * responses. Each returns null for an uncommon or invalid message, which then falls back to the
- * generated code.
+ * Hand-written encoders for the responses to puts and single-key ranges. Each returns null for an
+ * uncommon message, which then falls back to the generated code.
  */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type {
-  PutRequest,
   PutResponseSchema,
-  RangeRequest,
   RangeResponseSchema,
   ResponseHeaderSchema,
 } from "../gen/etcdserverpb/rpc_pb.ts";
-import { RangeRequest_SortOrder, RangeRequest_SortTarget } from "../gen/etcdserverpb/rpc_pb.ts";
-import { WireReader, WireWriter, lengthTag, varintTag } from "../base/wire.ts";
+import { WireWriter, varintTag } from "../base/wire.ts";
 
 const EMPTY = new Uint8Array(0);
 /** An upper bound on the size of a response, excluding its key and value. */
 const BYTES_MAX = 120;
-
-/**
- * Reads a request that consists of at most two `bytes` fields and one flag, as most requests do.
- * Returns null if the request has any other field or is malformed.
- */
-function readCommonFields(bytes: Uint8Array<ArrayBuffer>, flagTag: number) {
-  const reader = new WireReader(bytes);
-  const end = bytes.length;
-  let first = EMPTY;
-  let second = EMPTY;
-  let flag = false;
-  while (reader.at < end && reader.ok) {
-    const tag = reader.varint();
-    if (tag === lengthTag(1)) first = reader.data(end);
-    else if (tag === lengthTag(2)) second = reader.data(end);
-    else if (tag === flagTag) flag = reader.varint() !== 0;
-    else return null;
-  }
-  return reader.ok && reader.at === end ? { first, second, flag } : null;
-}
-
-export function readPutRequest(bytes: Uint8Array<ArrayBuffer>): PutRequest | null {
-  const fields = readCommonFields(bytes, varintTag(4));
-  if (fields === null) return null;
-  const { first: key, second: value, flag: prevKv } = fields;
-  return {
-    $typeName: "etcdserverpb.PutRequest",
-    key,
-    value,
-    lease: 0n,
-    prevKv,
-    ignoreValue: false,
-    ignoreLease: false,
-  };
-}
-
-export function readRangeRequest(bytes: Uint8Array<ArrayBuffer>): RangeRequest | null {
-  const fields = readCommonFields(bytes, varintTag(7));
-  if (fields === null) return null;
-  const { first: key, second: rangeEnd, flag: serializable } = fields;
-  return {
-    $typeName: "etcdserverpb.RangeRequest",
-    key,
-    rangeEnd,
-    limit: 0n,
-    revision: 0n,
-    sortOrder: RangeRequest_SortOrder.NONE,
-    sortTarget: RangeRequest_SortTarget.KEY,
-    serializable,
-    keysOnly: false,
-    countOnly: false,
-    minModRevision: 0n,
-    maxModRevision: 0n,
-    minCreateRevision: 0n,
-    maxCreateRevision: 0n,
-  };
-}
 
 export function writePutResponse(
   response: MessageInitShape<typeof PutResponseSchema>,

@@ -1,28 +1,14 @@
 /** Encodes and decodes the requests and responses of calls. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type { DescMessage, DescMethod, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
-import {
-  PutRequestSchema,
-  PutResponseSchema,
-  RangeRequestSchema,
-  RangeResponseSchema,
-} from "../gen/etcdserverpb/rpc_pb.ts";
-import {
-  readPutRequest,
-  readRangeRequest,
-  writePutResponse,
-  writeRangeResponse,
-} from "../kv/kv-codec.ts";
+import { PutResponseSchema, RangeResponseSchema } from "../gen/etcdserverpb/rpc_pb.ts";
+import { writePutResponse, writeRangeResponse } from "../kv/kv-codec.ts";
 import { Chunks } from "../base/chunks.ts";
 
 /**
  * Hand-written codecs for the messages on the hot path. A codec returns null for an uncommon
  * message, which then falls back to the generated code.
  */
-const READERS = new Map<DescMessage, (bytes: Uint8Array<ArrayBuffer>) => object | null>([
-  [PutRequestSchema, readPutRequest],
-  [RangeRequestSchema, readRangeRequest],
-]);
 const WRITERS = new Map<DescMessage, (value: never) => Uint8Array | null>([
   [PutResponseSchema, writePutResponse],
   [RangeResponseSchema, writeRangeResponse],
@@ -46,10 +32,7 @@ export function decodeMessage<D extends DescMessage>(
   bytes: Uint8Array,
   recursionLimit = 100,
 ): MessageShape<D> {
-  const common = READERS.get(desc)?.(bytes as Uint8Array<ArrayBuffer>);
-  return (
-    (common as MessageShape<D> | null | undefined) ?? fromBinary(desc, bytes, { recursionLimit })
-  );
+  return fromBinary(desc, bytes, { recursionLimit });
 }
 
 /** The property under which a decoded request keeps its original bytes. */
