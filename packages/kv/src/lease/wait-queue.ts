@@ -5,7 +5,7 @@
  *
  * The caller of a `QueueProcedure` executes each yielded request and passes the response back in.
  */
-import { ByteWriter, bytesOf, prefixEnd } from "@raftarium/bytes";
+import { ByteWriter, bytesOf, knob, prefixEnd } from "@raftarium/bytes";
 import type {
   Compare,
   DeleteRangeRequest,
@@ -59,7 +59,7 @@ const SLASH = 0x2f;
  * An entry up to this size is written by a conditional txn, as observers know it from etcd's clients.
  * That txn contains the value twice, so a larger entry could exceed the size limit of a request.
  */
-const CONDITIONAL_ENTRY_BYTES_MAX = 1024;
+const CONDITIONAL_ENTRY_BYTES_MAX = knob("waitQueue.conditionalEntryBytesMax", 1024, [1]);
 
 export function queueRange(name: Uint8Array): Required<KeyRange> {
   const key = new ByteWriter().raw(name).byte(SLASH).take();
@@ -83,7 +83,7 @@ export function* enqueue(
   const put = { kind: "put", key, lease, value } as const;
   const putAndRead = [put, { kind: "range", key }] as const;
   const txn: QueueTxn =
-    key.length + value.length > CONDITIONAL_ENTRY_BYTES_MAX
+    key.length + value.length > CONDITIONAL_ENTRY_BYTES_MAX.value
       ? { kind: "txn", compare: [], success: putAndRead, failure: [] }
       : { ...conditionalTxn(revisionEquals("create", key, 0), put), failure: putAndRead };
   const { revision, responses } = (yield txn) as TxnResponse;

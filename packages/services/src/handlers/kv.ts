@@ -100,7 +100,9 @@ export function kvService(parts: KvServiceParts): ServiceHandlers<typeof KV> {
     put(call, done) {
       const request = putFromWire(call.request);
       if (!accepted(KV.method.put, request, call, done)) return;
-      writes.write(new KvWrite(parts, KV.method.put, request, call, putToWire), call, done);
+      // The previous value may be large, and the incremental encoder does not copy it.
+      const toWire = request.prevKv === true ? encodeResponseIncrementally : putToWire;
+      writes.write(new KvWrite(parts, KV.method.put, request, call, toWire), call, done);
     },
     deleteRange(call, done) {
       const { deleteRange: method } = KV.method;
