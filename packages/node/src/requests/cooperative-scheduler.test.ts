@@ -68,3 +68,12 @@ test("a one-step task completes synchronously, and a canceled task runs no furth
   expect(step).toHaveBeenCalledTimes(stepsRun);
   expect(onDone.mock.calls).toEqual([[null]]);
 });
+
+test("functions run at once until the turn's time is used up, and the rest in later turns", async () => {
+  const scheduler = new CooperativeScheduler(PORTS);
+  const task = vi.fn(() => void (nowMs += 2));
+  for (let count = 0; count < 5; count += 1) scheduler.nowOrLater(task);
+  expect(task).toHaveBeenCalledTimes(2);
+  await turn();
+  expect(task).toHaveBeenCalledTimes(4);
+});

@@ -71,6 +71,13 @@ export class CooperativeScheduler {
     this.#scheduleTurn();
   }
 
+  /** Runs a function now, or in a later turn if this turn's time is used up. */
+  nowOrLater(task: () => void): void {
+    if (this.#usedMs >= TURN_MS_MAX.value) return this.later(task);
+    this.#runTimed(task);
+    if (this.#usedMs > 0) this.#scheduleTurn();
+  }
+
   /** Runs one step now, or returns null if this turn's time is used up. */
   stepIfTimeLeft<Result>(steps: Steps<Result>): IteratorResult<undefined, Result> | null {
     if (this.#usedMs >= TURN_MS_MAX.value) return null;

@@ -153,8 +153,11 @@ const INDETERMINATE_MESSAGES: Readonly<Record<IndeterminateReason, string>> = {
 /** Returns the error for a request that definitely failed for this reason. */
 export function failureOf(reason: FailureReason): RpcError {
   const advice = reason === "disk-full" ? DISK_FULL_ADVICE : undefined;
-  return failed(...FAILURES[reason], undefined, advice);
+  return (failures[reason] ??= failed(...FAILURES[reason], undefined, advice));
 }
+
+/** Caches the errors, because each retry needs one, and its stack trace costs more than the retry. */
+const failures: Partial<Record<FailureReason, RpcError>> = {};
 
 /** Returns the error for a request whose outcome is indeterminate for this reason. */
 export function indeterminateErrorOf(reason: IndeterminateReason): RpcError {

@@ -74,11 +74,15 @@ export class Forwarder {
     if (endpoint === undefined) return onFailure(notSent());
     const connection = this.#connectionTo(leaderId, endpoint);
     if (connection === null) return this.#forwardAsCall(others, request, leaderId, onFailure);
-    connection.whenReady((isReady) => {
+    const proceed = (isReady: boolean): void => {
       if (request.over) return;
       if (isReady) this.#send(connection, request, leaderId, onFailure);
       else this.#forwardAsCall(others, request, leaderId, onFailure);
-    });
+    };
+    // After a failover, thousands of requests may wait for the same connection.
+    connection.whenReady((isReady) =>
+      request.requests.scheduler.nowOrLater(() => proceed(isReady)),
+    );
   }
 
   /**

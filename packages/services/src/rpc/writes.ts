@@ -120,7 +120,9 @@ export class WritePath {
       (index) => this.acknowledged.record(index),
     );
     this.dispatcher = new (host.substitutes?.Attempts ?? RequestDispatcher)(node, {
-      later: (task) => void host.loop.after(host.retryMs, task),
+      // During a failover, thousands of requests are due for a retry at once.
+      later: (task) =>
+        void host.loop.after(host.retryMs, () => requests.scheduler.nowOrLater(task)),
       forward: (write, leaderId, ended) => this.#forwarder.forward(write, leaderId, ended),
       exclusion: () => exclusionErrorOf(node),
     });
