@@ -14,6 +14,7 @@ import { Auth } from "@raftarium/protocol/etcd";
 import { OPERATOR_HEADER } from "@raftarium/protocol/headers";
 import { Status, type HeaderMap } from "@raftarium/protocol/rpc";
 import { sleep, waitFor, type AttemptError, type Coroutine } from "@raftarium/services/client";
+import { NO_LINK_FAULT } from "@raftarium/faults";
 import { decodeAscii, encodeAscii } from "../base/text.ts";
 import type { OpenCall } from "../base/calls.ts";
 import type { RunContext } from "../clients/run-context.ts";
@@ -49,6 +50,8 @@ export class ApiClient {
   readonly connection: VirtualClient;
   stepCount = 0;
   isStopped = false;
+  /** The node that the script has cut off, at which a step runs only on request. */
+  #isolatedId = 0;
 
   constructor(run: RunContext) {
     this.run = run;
@@ -114,15 +117,18 @@ export class ApiClient {
     const { fleet, chain, rng } = this.run;
     this.stepCount += 1;
     for (let count = 0; count < ATTEMPTS_MAX && !this.isStopped; count += 1) {
-      const nodeId = options.nodeId ?? rng.pick(chain.committed.configuration.voters);
+      const nodeId =
+        options.nodeId ??
+        rng.pick(chain.committed.configuration.voters.filter((id) => id !== this.#isolatedId));
       const process = fleet.find(nodeId)!;
       const { running } = process;
+      const found = { nodeId, hasRestarted: (): boolean => process.running !== running };
+      if (nodeId === this.#isolatedId) return found;
       const plan = onceAt(nodeId, "read", 2 * PAUSE_MS);
       const { outcome } = yield* waitFor<Reply<unknown>>((resolve) =>
         this.connection.call(Auth.method.authStatus, {}, plan, resolve),
       );
-      if (outcome === "ok" && !this.isStopped)
-        return { nodeId, hasRestarted: () => process.running !== running };
+      if (outcome === "ok" && !this.isStopped) return found;
       yield* this.sleep(PAUSE_MS);
     }
     throw new Abandoned("no node served a read");
@@ -149,6 +155,30 @@ export class ApiClient {
     const stream: ScriptedStream<MessageShape<O>> = { ...call, responses: [], error: undefined };
     if (method.methodKind === "bidi_streaming") stream.send(message);
     return stream;
+  }
+
+  /** Runs steps while one follower is cut off. Returns undefined if no majority would remain. */
+  *withIsolatedNode<Result>(
+    steps: (nodeId: number) => Coroutine<Result>,
+  ): Coroutine<Result | undefined> {
+    const { fleet, network, rng } = this.run;
+    const followers = fleet.all.filter((process) => !process.isLeader());
+    if (fleet.all.length < 3 || followers.length === 0) return undefined;
+    const { nodeId } = yield* this.#findCurrentNode({ nodeId: rng.pick(followers).nodeId });
+    const links = fleet.all
+      .filter((other) => other.nodeId !== nodeId)
+      .flatMap((other) => [
+        { ...NO_LINK_FAULT, cut: true, source: nodeId, target: other.nodeId },
+        { ...NO_LINK_FAULT, cut: true, source: other.nodeId, target: nodeId },
+      ]);
+    network.addFaults(links);
+    this.#isolatedId = nodeId;
+    try {
+      return yield* steps(nodeId);
+    } finally {
+      this.#isolatedId = 0;
+      network.endFaults(links);
+    }
   }
 
   /** Waits for the end of a call, and returns its error message, or "" for OK. */

@@ -18,6 +18,8 @@ import {
   invalidRequestScript,
   quotaScript,
   rangeScript,
+  partitionScript,
+  sharedNodeScript,
 } from "./store-scripts.ts";
 import { DEFAULT_SERVICE_SETTINGS } from "../server/virtual-server.ts";
 
@@ -27,11 +29,12 @@ const INDEPENDENT_SCRIPTS = [
   electionScript,
   lockScript,
   rangeScript,
+  sharedNodeScript,
   backupScript,
   invalidRequestScript,
 ];
-/** These scripts change the state of the whole cluster. */
-const FINAL_SCRIPTS = [authScript, authScript, quotaScript, membershipScript];
+/** These scripts affect the whole cluster. */
+const FINAL_SCRIPTS = [authScript, authScript, partitionScript, quotaScript, membershipScript];
 /** The faults that leave the membership and the free space to the scripts. */
 const SCRIPT_FAULTS: readonly FaultKind[] = [
   "crash",
@@ -64,7 +67,7 @@ export function overridesForScripts(sampled: Swarm, rng: Rng): Partial<Swarm> {
     lockUserCount: 0,
     pastReadUs: 0,
     storeCommandUs: 0,
-    wideSteps: 0,
+    wideSteps: 3,
     sessionBytes: null,
     // The scripts write large values, and compact the history themselves.
     valueBytesMax: SCRIPT_LIMITS.requestBytesMax,

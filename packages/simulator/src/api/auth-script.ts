@@ -51,7 +51,9 @@ export function* authScript(api: ApiClient): Coroutine {
   yield* api.call(auth.roleAdd, { name: role });
   yield* api.call(auth.userGrantRole, { user: name, role });
   yield* api.call(auth.authEnable, {});
+  yield* api.call(KV.method.put, { key: KEYS[0]! });
   const user = yield* logIn(api, name, "old");
+  const { ID: expiring } = yield* api.call(Lease.method.leaseGrant, { TTL: 2n }, user);
   const grants = new Map<string, Grant>();
   for (let count = 0; count < 3; count += 1) {
     const span = sampleSpan(api);
@@ -76,9 +78,15 @@ export function* authScript(api: ApiClient): Coroutine {
     anonymous.responses.flatMap(({ events }) => events),
     [],
   );
-  if (rng.happens(0.7)) return;
-  yield* api.call(auth.authDisable, {});
+  yield* api.until("a lease to expire", () =>
+    api.run.fleet.all.every(({ running }) => !running?.kv.leases().get(expiring)),
+  );
+  if (rng.happens(0.5)) return;
+  const root = { ...(yield* logIn(api, "root", "old")), nodeId: 1 };
+  yield* api.call(auth.authDisable, {}, root);
   yield* api.call(KV.method.put, { key: KEYS[0]! }, { headers: {} });
+  yield* api.call(auth.authEnable, {});
+  yield* api.rejects(/invalid auth token/, auth.userList, {}, root);
 }
 
 function* logIn(api: ApiClient, user: string, password: string): Coroutine<{ headers: HeaderMap }> {
@@ -236,7 +244,14 @@ function* checkRevocation(api: ApiClient, user: StepOptions): Coroutine {
     [api.call(auth.userDelete, { name }), /invalid auth token/, false],
     [api.call(auth.userChangePassword, { name, password: "new" }), /invalid auth token/, true],
   ]);
-  yield* change;
+  // A node that learns of the change only while it waits for a read must still refuse that read.
+  const read = yield* api.withIsolatedNode(function* (nodeId) {
+    yield* change;
+    return yield* api.open(KV.method.range, { key }, { ...user, nodeId });
+  });
+  if (read === undefined) yield* change;
+  else
+    api.expect("whether a lagging node served a read", (yield* api.statusOf(read)) === "", false);
   yield* api.rejects(error, KV.method.put, { key }, user);
   yield* api.rejects(error, KV.method.range, { key }, user);
   yield* api.call(KV.method.put, { key }, keepsWatch ? yield* logIn(api, name, "new") : {});

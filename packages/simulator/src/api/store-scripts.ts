@@ -14,9 +14,11 @@ import {
 import { SESSION_HEADER } from "@raftarium/protocol/headers";
 import { toTxnRequest } from "@raftarium/protocol/kv-client";
 import { SessionService, StateMachineService } from "@raftarium/protocol/machine";
-import { sessionHeadersOf, type Coroutine } from "@raftarium/services/client";
+import { sessionHeadersOf, REQUIRE_LEADER, outcomeOfAttempt } from "@raftarium/services/client";
+import type { Coroutine, AttemptError } from "@raftarium/services/client";
 import { encodeAscii } from "../base/text.ts";
 import { under, watchOf, type ApiClient } from "./api-client.ts";
+import { KEY_PREFIX } from "../base/commands.ts";
 
 /** The limits of a run with API scripts, which are low enough to reach. */
 export const SCRIPT_LIMITS = {
@@ -75,7 +77,7 @@ export function* rangeScript(api: ApiClient): Coroutine {
   const stream = yield* api.open(KV.method.rangeStream, request, slowly);
   yield* api.until("the first chunk", () => stream.responses.length > 0);
   // The stream must stay at the revision of its first chunk.
-  yield* api.call(KV.method.deleteRange, all);
+  const { header } = yield* api.call(KV.method.deleteRange, all);
   const chunks = (yield* api.responsesOf(stream)).map(({ rangeResponse }) => rangeResponse!);
   api.expect(
     "a streamed range",
@@ -87,6 +89,86 @@ export function* rangeScript(api: ApiClient): Coroutine {
     [chunks.at(-1)!.count, chunks.at(-1)!.more],
     [rows.length, limit > 0],
   );
+  api.expect(
+    "whether its revision precedes the delete",
+    chunks.at(-1)!.header!.revision < header!.revision,
+    true,
+  );
+}
+
+/** Makes requests that share the budgets and caches of one node. */
+export function* sharedNodeScript(api: ApiClient): Coroutine {
+  const { nodeId } = api.run.rng.pick(api.run.fleet.all);
+  const key = encodeAscii("s");
+  const { header } = yield* api.call(KV.method.put, { key, value: valueOf(api, 6000) });
+  const startRevision = header!.revision + 1n;
+  const watches = [];
+  for (const prevKv of [true, false])
+    watches.push(
+      yield* api.open(Watch.method.watch, watchOf({ key, prevKv, startRevision }), { nodeId }),
+    );
+  // The responses stay unread, so the node may refuse some of them after the write has taken effect.
+  const put = { method: KV.method.put, message: { key, ignoreValue: true, prevKv: true } };
+  const outcomes: string[] = [];
+  for (let count = 0; count < 5; count += 1) {
+    const end = (error: AttemptError | null): void =>
+      void outcomes.push(error === null ? "ok" : outcomeOfAttempt(error));
+    api.connection.open(nodeId, put, { response() {}, end, readUs: () => 100_000 });
+  }
+  yield* api.until("five writes to end", () => outcomes.length === 5);
+  const { version } = (yield* api.call(KV.method.put, { key, prevKv: true })).prevKv!;
+  api.expect(
+    "whether a failed write took effect",
+    version > 1 + outcomes.filter((each) => each !== "failed").length,
+    false,
+  );
+  for (const [at, watch] of watches.entries()) {
+    yield* api.until("an event", () => watch.responses.length > 1);
+    api.expect(
+      "whether an event has its previous value",
+      watch.responses[1]!.events[0]!.prevKv !== undefined,
+      at === 0,
+    );
+    watch.cancel();
+  }
+  // A canceled long read must not keep the next one of its connection waiting.
+  (yield* api.open(
+    KV.method.range,
+    { ...under(KEY_PREFIX), serializable: true },
+    { nodeId },
+  )).cancel();
+  yield* api.call(KV.method.range, under(KEY_PREFIX), { nodeId });
+}
+
+/** Checks what a node without a leader tells its clients. */
+export function* partitionScript(api: ApiClient): Coroutine {
+  const key = encodeAscii("x");
+  const get = (serializable: boolean) => [
+    { request: { case: "requestRange", value: { key, serializable } } } as const,
+  ];
+  yield* api.withIsolatedNode(function* (nodeId) {
+    const [success, failure] = api.run.rng.shuffled([get(true), get(false)]);
+    const mixed = yield* api.open(
+      KV.method.txn,
+      { success: success!, failure: failure! },
+      { nodeId },
+    );
+    yield* api.call(KV.method.txn, { success: get(true) }, { nodeId });
+    const process = api.run.fleet.find(nodeId)!;
+    yield* api.until(
+      "the node to miss its leader",
+      () => process.running?.node.basicStatus().leaderId === null,
+    );
+    const options = { nodeId, headers: REQUIRE_LEADER };
+    const watch = yield* api.open(Watch.method.watch, watchOf({ key }), options);
+    const read = yield* api.open(KV.method.range, { key, serializable: true }, options);
+    yield* api.sleep(2500);
+    // A fault may have made the node a leader with a lease, or the end of the faults may have healed it.
+    if (api.run.swarm.faults.length === 0 && !api.isStopped)
+      api.expect("the responses that need a leader", [...mixed.responses, ...read.responses], []);
+    mixed.cancel();
+    yield* api.until("a stream that requires a leader to end", () => watch.error !== undefined);
+  });
 }
 
 export function* backupScript(api: ApiClient): Coroutine {

@@ -3,6 +3,7 @@ import type { ForwardedResponse } from "@raftarium/protocol";
 import { LOG_INDEX_HEADER } from "@raftarium/protocol/headers";
 import { RpcError, Status } from "@raftarium/protocol/rpc";
 import type { PeerResult, SendToPeer, ServiceHost } from "@raftarium/services";
+import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import type { ServerParts } from "../environment/fleet.ts";
 
 /** The transport fails a request whose link stays silent for this long beyond its timeout. */
@@ -15,18 +16,28 @@ export function peerPortsOf({
   ports,
 }: ServerParts): Pick<ServiceHost, "sendToPeer" | "connectToPeer"> {
   const { network, timeline, monitor, transcode = (frame) => frame } = ports;
+  /** The writes whose last attempt may take effect. All attempts of a call send the same array. */
+  const inDoubt = new WeakSet<Uint8Array>();
 
   const sendToPeer: SendToPeer = (peerId, sent, done) => {
+    const isWrite = /\.(KV|StateMachineService)\//.test(sent.method);
+    if (inDoubt.has(sent.message)) {
+      const explanation = `node ${nodeId} forwards a write again, although its last attempt may take effect`;
+      monitor?.report({ invariant: "request outcome", explanation, nodeIds: [nodeId] });
+    }
     let isOpen = true;
     const finish = (response: ForwardedResponse | null): void => {
       if (!isOpen) return;
       isOpen = false;
       hangUp?.();
+      const outcome = response?.headers.find(({ name }) => name === OUTCOME_HEADER)?.value;
+      if (outcome === "failed") inDoubt.delete(sent.message);
       enter(() => done(response));
     };
     const peer = fleet.router.listenerAt(peerId, node.addressOf(peerId));
     const hangUp = peer?.connect(() => finish(null));
     if (!peer || !hangUp) return false;
+    if (isWrite) inDoubt.add(sent.message);
     const running = peer.running!;
     timeline.after(1000 * (sent.patienceMs + SILENCE_MS), () => finish(null));
     const responder = {
@@ -41,7 +52,7 @@ export function peerPortsOf({
     network.pass(nodeId, peerId, () =>
       running.enter(() => {
         running.server().forwarded.handle(nodeId, requests[0]!, responder);
-        if (peer.isLeader() && /\.(KV|StateMachineService)\//.test(sent.method)) {
+        if (peer.isLeader() && isWrite) {
           monitor?.probes.reach("a leader appends a forwarded write", peerId);
         }
       }),
