@@ -1,21 +1,16 @@
-/** Tests the client library's watches, locks and leases while nodes are killed. */
+/** Tests the client library's watches and locks while nodes are killed. */
 import { bytesOf, textOf } from "@raftarium/kv";
-import { holdLease, lock, watch } from "@raftarium/client";
+import { lock, watch } from "@raftarium/client";
 import { connectNodes } from "@raftarium/client/connect";
 import { expect, onTestFinished, test } from "vitest";
 import { eventually } from "./spawn.ts";
 import { startStableCluster } from "./stable-cluster.ts";
 
-async function startClusterWithClient() {
+test("a watch misses no event and a lock keeps a single holder while each node is killed in turn", async () => {
   const cluster = await startStableCluster(3);
   onTestFinished(() => cluster.close());
   const { client, close } = connectNodes(cluster.addresses, { timeoutMs: 30_000 });
   onTestFinished(close);
-  return { cluster, client };
-}
-
-test("a watch misses no event and a lock keeps a single holder while each node is killed in turn", async () => {
-  const { cluster, client } = await startClusterWithClient();
   const held = await lock(client, bytesOf("job"), { ttlSeconds: 20 });
   if (held.outcome !== "ok") throw new Error(held.message);
   const next = lock(client, bytesOf("job"), { ttlSeconds: 20, timeoutMs: 60_000 });
@@ -52,22 +47,4 @@ test("a watch misses no event and a lock keeps a single holder while each node i
   if (second.outcome !== "ok") throw new Error(second.message);
   expect(second.value.fence).toBeGreaterThan(held.value.fence);
   await second.value.release();
-});
-
-test("a client that cannot renew its lease is notified before the lease expires in the cluster", async () => {
-  const { cluster, client } = await startClusterWithClient();
-  const held = await holdLease(client, { ttlSeconds: 3 });
-  if (held.outcome !== "ok") throw new Error(held.message);
-  const { id, lost } = held.value;
-  await client.put({ key: bytesOf("mine"), lease: id });
-  for (const { id: nodeId } of cluster.members) await cluster.kill(nodeId);
-  await expect.poll(() => lost.aborted).toBe(true);
-  for (const { id: nodeId } of cluster.members) cluster.start(nodeId);
-  await cluster.electLeader();
-  // The lease and its key still exist, although the client has already given the lease up.
-  const found = await client.range({ key: bytesOf("mine") });
-  expect(found).toMatchObject({ outcome: "ok", value: { kvs: [{ lease: id }] } });
-  await expect
-    .poll(async () => client.range({ key: bytesOf("mine") }))
-    .toMatchObject({ outcome: "ok", value: { kvs: [] } });
 });

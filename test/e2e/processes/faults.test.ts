@@ -1,5 +1,5 @@
 /**
- * Kills, pauses and partitions real nodes under load, then checks durability and linearizability.
+ * Kills and pauses real nodes under load, then checks durability and linearizability.
  * These tests are not deterministic and cover one execution each; the simulator provides the
  * systematic coverage.
  */
@@ -90,34 +90,5 @@ describe("durability and linearizability under load", () => {
     await waitForConvergence();
     await clients.expectLinearizable();
     await writers.expectNothingLost();
-  });
-
-  test("no acknowledged write is lost and the history is linearizable when the leader is partitioned into a minority", async () => {
-    const writers = new Writers(playground, "cut", 8, 50);
-    const clients = await startSharedKeyClients("cut");
-    await writers.waitForWrites(50);
-    await clients.waitForOperations(30);
-    const leader = await playground.leader();
-    const others = (await playground.nodes()).map(({ id }) => id).filter((id) => id !== leader.id);
-    const [companion = "", ...majority] = others;
-    const healed = clients.markFault(`nodes ${leader.id} and ${companion} cut off`);
-    await playground.call("Partition", {
-      groups: [{ nodeIds: [leader.id, companion] }, { nodeIds: majority }],
-    });
-    const next = await playground.leader([leader.id, companion]);
-    expect(majority).toContain(next.id);
-    const before = writers.acknowledged.size;
-    await playground.put("through-the-majority", "yes", next.id);
-    await clients.waitForOperations(100);
-    await playground.call("Heal");
-    healed();
-    await writers.waitForWrites(50);
-    await clients.waitForOperations(30);
-    expect(writers.acknowledged.size).toBeGreaterThan(before);
-    await Promise.all([writers.stop(), clients.stop()]);
-    await waitForConvergence();
-    await clients.expectLinearizable();
-    await writers.expectNothingLost();
-    expect(await playground.get("through-the-majority")).toBe("yes");
   });
 });

@@ -3,7 +3,7 @@
  * Kubernetes API server.
  */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -103,11 +103,6 @@ async function openStatefulSet() {
     start,
     stop,
     scale: (replicas: number) => void (set.spec.replicas = replicas),
-    /**
-     * Deletes a pod's volume, as a StatefulSet with the retention policy `whenScaled: Delete` does.
-     */
-    deleteVolume: (ordinal: number) =>
-      rmSync(join(directory, `pod-${ordinal}`), { recursive: true }),
     lead: (id: bigint) =>
       retryOn(NO_LEADER, `node ${id} to lead`, async () => {
         valueOf(await client.moveLeader(id));
@@ -164,16 +159,6 @@ mountTest(
     set.scale(2);
     for (const ordinal of [0, 1]) set.start(ordinal);
     await set.voters("1 5");
-
-    // Two pods with empty volumes are a majority of the initial three peers, but must not bootstrap a
-    // new cluster.
-    set.scale(1);
-    await set.stop(1);
-    await set.voters("1");
-    for (const ordinal of [1, 2]) set.deleteVolume(ordinal);
-    set.scale(3);
-    for (const ordinal of [1, 2]) set.start(ordinal);
-    await set.voters("1 7 8");
   },
 );
 

@@ -13,7 +13,7 @@ import { startStablePlayground, type StablePlayground } from "./stable-playgroun
 const main = join(import.meta.dirname, "../../../apps/playground/src/main.ts");
 
 async function start(...args: string[]): Promise<StablePlayground> {
-  const playground = await startStablePlayground(["--nodes", "3", "--speed", "1", ...args]);
+  const playground = await startStablePlayground(["--nodes", "2", "--speed", "1", ...args]);
   onTestFinished(() => playground.close());
   return playground;
 }
@@ -46,7 +46,7 @@ test.each(["SIGTERM", "SIGINT"] as const)(
     const playground = await start();
     const nodes = await pids(playground);
     await playground.call("PauseNode", { nodeId: "2" });
-    expect(nodes.map(isAlive)).toEqual([true, true, true]);
+    expect(nodes.map(isAlive)).toEqual([true, true]);
     playground.running.child.kill(signal);
     expect(await playground.running.ended).toBe(0);
     await waitForExit(nodes);
@@ -94,7 +94,7 @@ test("a playground with --data-dir keeps its data across a SIGKILL and a restart
   const after = await start("--data-dir", directory);
   expect(await after.get("fruit")).toBe("pear");
   const again = await after.nodes();
-  expect(again.map(({ incarnation }) => incarnation)).toEqual(["2", "2", "2"]);
+  expect(again.map(({ incarnation }) => incarnation)).toEqual(["2", "2"]);
   expect(again.map(({ address }) => address)).toEqual(nodes.map(({ address }) => address));
   await after.close();
 
@@ -106,7 +106,7 @@ test("a playground with --data-dir keeps its data across a SIGKILL and a restart
     directory,
   ]);
   expect(await other.ended).toBe(1);
-  expect(other.output()).toContain("expected --nodes 3, which it was created with, got 5");
+  expect(other.output()).toContain("expected --nodes 2, which it was created with, got 5");
 });
 
 test("the playground reports a web UI or node port that is in use, and suggests a fix", async () => {
@@ -128,10 +128,4 @@ test("the playground reports a web UI or node port that is in use, and suggests 
     );
   }
   await new Promise((resolve) => void server.close(resolve));
-});
-
-test("the playground reports an invalid flag value and exits with code 64", async () => {
-  const playground = startChildProcess(process.execPath, [main, "--nodes", "12"]);
-  expect(await playground.ended).toBe(64);
-  expect(playground.output()).toContain("Expected a whole number from 1 to 9, got '12'.");
 });

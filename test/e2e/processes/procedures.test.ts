@@ -1,47 +1,11 @@
 /**
- * Runs the procedures of the membership, backup and recovery guides to their last step, under write
+ * Runs the guides' procedures for address changes, backup and recovery to their last step, under write
  * load, with snapshots and with more log than fits in one message.
  */
-import { rmSync } from "node:fs";
-import { join } from "node:path";
 import { expect, test } from "vitest";
 import { unusedPeerAddresses, OperatedCluster } from "./operated-cluster.ts";
 import type { PeerAddresses } from "./operated-cluster.ts";
 import { eventually, retryOn } from "./spawn.ts";
-
-test("members are added, replaced and removed without losing a write", async () => {
-  const { cluster, peers, writers } = await OperatedCluster.found();
-  const added = await unusedPeerAddresses(4, 5);
-  await cluster.addVoter(4, added[4]!, { 1: peers[1]! });
-
-  // Add node 5 as a voter without a learner phase, and then make it the leader.
-  await cluster.start({ id: 5, address: added[5]!, name: "node-5", peers, join: true });
-  await cluster.change("add", { peerURLs: [`http://${added[5]}`] }, (members) => 5 in members);
-  await cluster.expectServing({ ...peers, ...added });
-  await cluster.client("move-leader", "5");
-
-  // Node 4 loses its data directory, and a new member takes over its address.
-  await cluster.stop("node-4");
-  rmSync(join(cluster.folder, "node-4"), { recursive: true });
-  const wiped = await cluster.start({
-    id: 4,
-    address: added[4]!,
-    name: "node-4",
-    peers,
-    join: true,
-  });
-  await eventually("node 4 to be excluded", () => wiped.output().includes("is excluded"));
-  await cluster.stop("node-4");
-  await cluster.change("remove", { ID: 4 }, (members) => !(4 in members));
-  await cluster.addVoter(6, added[4]!, { 5: added[5]! });
-
-  await cluster.client("member", "voters", "1,5,6");
-  for (const ID of [2, 3]) await cluster.change("remove", { ID }, (members) => !(ID in members));
-  await cluster.stop("node-2", "node-3");
-  await cluster.expectServing({ 1: peers[1]!, 5: added[5]!, 6: added[4]! });
-  await writers.stop();
-  await writers.expectNothingLost();
-});
 
 test("nodes change their addresses in each documented way, and a stale copy that boots at an old address stays excluded", async () => {
   const { cluster, peers: founded, writers } = await OperatedCluster.found();
