@@ -58,6 +58,11 @@ jobs:
       - uses: actions/checkout@v7.0.0
         with:
           persist-credentials: false
+      # The example of a Raft in Go needs a newer version than the runner's default.
+      - uses: actions/setup-go@v6.0.0
+        with:
+          go-version: stable
+          cache: false
       - run: npx --yes pnpm@12 test:nightly
   stress:
     runs-on: ubuntu-24.04

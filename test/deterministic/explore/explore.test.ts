@@ -30,6 +30,9 @@ import type { Preset } from "./presets.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
 
+/** Only `pnpm test:nightly` completes the searches that have more states than this. */
+const STATES_MAX = process.env["NIGHTLY"] === "true" ? ALL : 10_000;
+
 const create = await loadInspectableCore();
 
 /**
@@ -56,17 +59,18 @@ const SMALLER: readonly (readonly [
 
 describe("model checking of the other presets", () => {
   test.each(SMALLER.map(([preset, ...rest]) => [preset.name, ...rest, preset] as const))(
-    "an exhaustive search of the preset %s with %o finds no violation",
+    "a search of the preset %s with %o finds no violation",
     (_name, smaller, statesMin, { bounds, start }) => {
       const within = { ...bounds, ...smaller };
+      const isComplete = statesMin < STATES_MAX;
       const { trace, isExhausted, states, findAmbiguity } = explore(create, within, {
-        statesMax: ALL,
+        statesMax: isComplete ? ALL : STATES_MAX,
         start,
       });
       expect(findAmbiguity()).toBeNull();
       expect(trace).toEqual([]);
-      expect(isExhausted).toBe(true);
-      expect(states).toBeGreaterThan(statesMin);
+      expect(isExhausted).toBe(isComplete);
+      expect(states).toBeGreaterThanOrEqual(Math.min(statesMin, STATES_MAX));
     },
   );
 });

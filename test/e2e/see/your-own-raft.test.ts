@@ -18,6 +18,8 @@ const { stdout: goVersion } = spawnSync("go", ["version"], { encoding: "utf8" })
 const hasGo = Number(/go1\.(\d+)/.exec(goVersion ?? "")?.[1] ?? 0) >= GO_MINOR_MIN;
 /** The rarest bug shows in one of six runs, so this many runs miss it with a probability of 1e-8. */
 const RUN_COUNT = 100;
+/** The length of the search for false positives, which cannot end early. */
+const CORRECT_RUN_COUNT = process.env["NIGHTLY"] === "true" ? RUN_COUNT : 20;
 
 interface Program {
   readonly command: string;
@@ -46,7 +48,7 @@ async function firstFinding({ command, args, env }: Program): Promise<Finding | 
     }
   }
   reader.end();
-  expect(reader.runs().length).toBeGreaterThanOrEqual(RUN_COUNT);
+  expect(reader.runs().length).toBeGreaterThanOrEqual(CORRECT_RUN_COUNT);
   return findings()[0] ?? null;
 }
 
@@ -71,19 +73,19 @@ test.each(["go", "ts"])("the example's see.%s is identical to the shipped helper
 
 describe("in TypeScript", () => {
   const program = join(example, "typescript/run.ts");
-  const runs = (...options: string[]): Program => ({
+  const runs = (count: number, ...options: string[]): Program => ({
     command: process.execPath,
-    args: [program, "--runs", `${RUN_COUNT}`, ...options],
+    args: [program, "--runs", `${count}`, ...options],
   });
 
   test("the checker reports nothing for the correct TypeScript implementation", async () => {
-    expect(await firstFinding(runs())).toBeNull();
+    expect(await firstFinding(runs(CORRECT_RUN_COUNT))).toBeNull();
   });
 
   test.each(BUGS)(
     "the checker finds the bug %s in the TypeScript implementation and suggests its cause",
     async (bug, cause) => {
-      expect((await firstFinding(runs("--bug", bug)))?.cause).toMatch(cause);
+      expect((await firstFinding(runs(RUN_COUNT, "--bug", bug)))?.cause).toMatch(cause);
     },
   );
 });
@@ -102,20 +104,20 @@ describe("in Go", () => {
     });
     expect(status).toBe(0);
   });
-  const runs = (bug: string): Program => ({
+  const runs = (count: number, bug: string): Program => ({
     command: join(directory, "raft"),
     args: ["-test.v"],
-    env: { RUNS: `${RUN_COUNT}`, BUG: bug },
+    env: { RUNS: `${count}`, BUG: bug },
   });
 
   test("the checker reports nothing for the correct Go implementation", async () => {
-    expect(await firstFinding(runs(""))).toBeNull();
+    expect(await firstFinding(runs(CORRECT_RUN_COUNT, ""))).toBeNull();
   });
 
   test.each(BUGS)(
     "the checker finds the bug %s in the Go implementation and suggests its cause",
     async (bug, cause) => {
-      expect((await firstFinding(runs(bug)))?.cause).toMatch(cause);
+      expect((await firstFinding(runs(RUN_COUNT, bug)))?.cause).toMatch(cause);
     },
   );
 });
