@@ -1,6 +1,6 @@
 /**
- * Installs the latest version of each supported Node.js release line. The behavior that
- * `VERSION_TESTS` depend on (HTTP/2 streams, files, startup) has changed within release lines.
+ * Installs the latest version of each supported Node.js release line but the running one. The behavior
+ * that `VERSION_TESTS` depend on (HTTP/2 streams, files, startup) has changed within release lines.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";
@@ -29,7 +29,8 @@ export type NodeVersion =
 
 /** Installs the Node.js versions in the background, and returns each one or why it is missing. */
 export function installNodeVersions(): Promise<readonly NodeVersion[]> {
-  return Promise.all(RELEASE_LINES.map(install));
+  const others = RELEASE_LINES.filter((line) => !process.version.startsWith(`v${line}.`));
+  return Promise.all(others.map(install));
 }
 
 async function install(line: string): Promise<NodeVersion> {

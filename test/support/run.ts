@@ -7,12 +7,15 @@ import { rmSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { bundleNode } from "../../apps/playground/src/local/bundle.ts";
 import { ensureWebUiBuilt } from "../../apps/playground/src/web-ui/build.ts";
 import { installBrowser, findBrowser } from "../e2e/browser/find-browser.ts";
 import { buildSiteIn } from "../e2e/browser/static-site.ts";
+import { bundleCommandIn } from "../e2e/processes/bundled-command.ts";
 import { runCommand } from "./command.ts";
 import { VERSION_TESTS, installNodeVersions, type NodeVersion } from "./node-versions.ts";
 import { REPORTS_DIRECTORY } from "./reports.ts";
+import { runToEnd } from "./subprocess.ts";
 import { TestRun, type TestGroup } from "./test-run.ts";
 
 const USAGE = `usage: pnpm test
@@ -54,7 +57,7 @@ const cpuBound = (name: string, selection: readonly string[]): TestGroup => ({
 async function runDefaultTests(): Promise<number> {
   const run = new TestRun(join(REPORTS_DIRECTORY, "test"));
   const runRealTime = async (): Promise<void> => {
-    await prepareBrowserTests();
+    await Promise.all([prepareBrowserTests(), prepareNodes()]);
     await run.runGroup(realTime("e2e", projects("e2e:system")));
     await run.runGroup(realTime("integration", projects("e2e:packages")));
   };
@@ -72,7 +75,12 @@ async function runSlowTests(): Promise<number> {
   const run = new TestRun(join(REPORTS_DIRECTORY, "slow"));
   const nodeVersions = installNodeVersions();
   const runRealTime = async (): Promise<void> => {
-    await Promise.all([prepareBrowserTests(), prepareStaticSite()]);
+    await Promise.all([
+      prepareBrowserTests(),
+      prepareNodes(),
+      prepareStaticSite(),
+      prepareCommand(),
+    ]);
     await run.runGroup(realTime("e2e", projects("e2e:slow")));
     await Promise.all((await nodeVersions).map((node) => runOnNodeVersion(run, node)));
   };
@@ -86,7 +94,7 @@ async function runOnNodeVersion(run: TestRun, node: NodeVersion): Promise<void> 
   if ("problem" in node) {
     if (process.env["CI"] !== "true") run.addSkip(node.problem);
     else run.addFailure({ name: `Node.js ${node.line}`, message: node.problem });
-  } else if (node.version !== process.version) {
+  } else {
     const env = { PATH: `${node.path}:${process.env["PATH"]}` };
     await run.runGroup({ ...realTime(`node-${node.version}`, VERSION_TESTS), workers: 1, env });
   }
@@ -114,8 +122,28 @@ async function prepareBrowserTests(): Promise<void> {
 async function prepareStaticSite(): Promise<void> {
   const directory = resolve("node_modules/.cache/static-site");
   rmSync(directory, { recursive: true, force: true });
-  const [built] = await Promise.allSettled([buildSiteIn(directory)]);
+  const [built] = await Promise.allSettled([buildSiteIn(directory, { manual: true })]);
   if (built.status === "fulfilled") process.env["BUILT_SITE"] = directory;
+}
+
+/** Bundles `raftarium` once. After a failure here, its tests try again and report the cause. */
+async function prepareCommand(): Promise<void> {
+  const directory = resolve("node_modules/.cache/command");
+  rmSync(directory, { recursive: true, force: true });
+  const [built] = await Promise.allSettled([bundleCommandIn(directory)]);
+  if (built.status === "fulfilled") process.env["BUILT_COMMAND"] = built.value;
+}
+
+/**
+ * Bundles the node once, and fills the compile cache. Node.js writes that cache on a normal exit, but
+ * tests kill most nodes, and start many programs before the first one exits.
+ */
+async function prepareNodes(): Promise<void> {
+  const [bundle] = await Promise.allSettled([bundleNode(resolve(), null)]);
+  if (bundle.status === "rejected") return;
+  for (const program of [bundle.value, "apps/playground/src/main.ts"]) {
+    await runToEnd([process.execPath, program, "--help"]);
+  }
 }
 
 // Share a compile cache, because most test files start their own process and load the same modules.

@@ -1,6 +1,6 @@
 /** Tests the manual that `pnpm build:static` adds to the static site. */
 import { expect, onTestFinished, test } from "vitest";
-import { ACTION_TIMEOUT_MS, collectConsoleErrors, launchBrowser } from "./recorded-page.ts";
+import { launchBrowser, openPage } from "./recorded-page.ts";
 import { buildSite } from "./static-site.ts";
 
 test("the help links to the manual, which has navigation, search and a link back under any base path", async () => {
@@ -8,10 +8,7 @@ test("the help links to the manual, which has navigation, search and a link back
   onTestFinished(() => site.close());
   const browser = await launchBrowser();
   onTestFinished(() => browser.close());
-  const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
-  page.setDefaultTimeout(ACTION_TIMEOUT_MS);
-  const consoleErrors = collectConsoleErrors(page);
-  await page.goto(site.url);
+  const { page, consoleErrors } = await openPage(browser, site.url, { width: 1440, height: 900 });
   await page.getByRole("button", { name: /^Node 1,/ }).waitFor();
   await page.keyboard.press("?");
   await page.getByRole("link", { name: "Manual" }).click();

@@ -1,7 +1,7 @@
 /**
  * Runs commands as a reader of the docs would, in a private checkout and a network namespace in
  * which all ports are free. `pnpm` and `npx` are replaced with stubs that skip package resolution,
- * and `raftarium` runs from the checkout's sources.
+ * and `raftarium` runs from the checkout's sources, or from a bundle for its most frequent subcommands.
  */
 import {
   chmodSync,
@@ -15,6 +15,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { openNamespace, type Namespace } from "../network/namespace.ts";
+import { bundledCommand } from "../processes/bundled-command.ts";
 import { stopChildProcess, startChildProcess, type RunningProcess } from "../processes/spawn.ts";
 
 const root = join(import.meta.dirname, "../../..");
@@ -41,7 +42,7 @@ export class Terminals {
     mkdirSync(join(folder, ".bin"));
     writeProgram(join(folder, ".bin/pnpm"), pnpmScript());
     writeProgram(join(folder, ".bin/npx"), 'shift 2; exec pnpm "$@"');
-    writeProgram(join(folder, ".bin/raftarium"), 'exec pnpm raftarium "$@"');
+    writeProgram(join(folder, ".bin/raftarium"), raftariumScript(await bundledCommand()));
     // The checkout stands in for a global installation of the package.
     mkdirSync(join(folder, ".global"));
     symlinkSync(root, join(folder, ".global/raftarium"));
@@ -97,6 +98,15 @@ export class Terminals {
 function writeProgram(file: string, text: string): void {
   writeFileSync(file, `#!/bin/sh\n${text}\n`);
   chmodSync(file, 0o755);
+}
+
+function raftariumScript(bundled: string): string {
+  return [
+    "case $1 in",
+    `client | node | restore) exec '${process.execPath}' '${bundled}' "$@" ;;`,
+    '*) exec pnpm raftarium "$@" ;;',
+    "esac",
+  ].join("\n");
 }
 
 /**

@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { stringify } from "yaml";
+import { bundledCommand } from "./bundled-command.ts";
 import { nodeProgram } from "./cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
 import { eventually, startChildProcess, retryOn, type RunningProcess } from "./spawn.ts";
@@ -24,7 +25,6 @@ export interface NodeConfigFile {
   readonly join?: boolean;
 }
 
-const RAFTARIUM = join(import.meta.dirname, "../../../apps/raftarium/src/checkout.ts");
 /**
  * Small limits, so that a snapshot takes several chunks and the log after it takes several appends.
  */
@@ -63,6 +63,7 @@ export class OperatedCluster implements WriterStore {
     string,
     { readonly file: NodeConfigFile; readonly process: RunningProcess }
   >();
+  readonly #command = bundledCommand();
   #requestCount = 0;
 
   constructor() {
@@ -132,7 +133,11 @@ export class OperatedCluster implements WriterStore {
 
   /** Runs the `raftarium` command, and rejects with its output unless it succeeds. */
   async raftarium(...args: string[]): Promise<string> {
-    const command = startChildProcess(process.execPath, [RAFTARIUM, ...args], this.folder);
+    const command = startChildProcess(
+      process.execPath,
+      [await this.#command, ...args],
+      this.folder,
+    );
     if ((await command.ended) !== 0) throw new Error(command.output());
     return command.output();
   }
