@@ -35,9 +35,13 @@ export async function findAxeViolationsInThemes(
 /** @param rules the ids of the axe rules to run. Defaults to all rules. */
 async function runAxe(page: Page, rules?: readonly string[]): Promise<AxeViolations> {
   await page.emulateMedia({ reducedMotion: "reduce" });
+  // The builder would inject and compile axe again for every run.
+  const source = (await page.evaluate("'axe' in window")) === true ? { axeSource: ";" } : {};
   // For speed, collect details only for violations. axe's legacy mode avoids opening a second page,
   // which is needed only for iframes.
-  const axe = new AxeBuilder({ page }).setLegacyMode().options({ resultTypes: ["violations"] });
+  const axe = new AxeBuilder({ page, ...source })
+    .setLegacyMode()
+    .options({ resultTypes: ["violations"] });
   if (rules !== undefined) axe.withRules([...rules]);
   const { violations } = await axe.analyze();
   await page.emulateMedia({ reducedMotion: null });

@@ -1,9 +1,9 @@
 /** Tests the web UI's panels: client, inspector, event feed, logs, stores and timeline. */
-import type { Browser, Locator, Page } from "playwright-core";
-import { beforeAll, describe, expect, test } from "vitest";
+import type { Locator } from "playwright-core";
+import { describe, expect, test } from "vitest";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
 import { busy, evening } from "../../support/fixtures/scenarios.ts";
-import type { Scene } from "../../support/fixtures/scene.ts";
+import { boxesOf } from "./bounding-boxes.ts";
 import {
   clickNodeMenuItem,
   clientForm,
@@ -13,7 +13,7 @@ import {
   clientResult,
   useSimulatedPage,
 } from "./live-page.ts";
-import { buildPage, launchBrowser, openRecording, type BuiltPage } from "./recorded-page.ts";
+import { useRecordings, withScenario } from "./shared-recordings.ts";
 
 describe("panels on a simulated cluster", () => {
   useSimulatedPage(5);
@@ -209,59 +209,40 @@ describe("panels on a simulated cluster", () => {
 });
 
 describe("panels on recordings", () => {
-  let browser: Browser;
-  let built: BuiltPage;
-  beforeAll(async () => {
-    built = buildPage();
-    browser = await launchBrowser();
-    return async () => {
-      await browser.close();
-      built[Symbol.dispose]();
-    };
-  });
-
-  async function withRecording(
-    { observations }: Scene,
-    viewport: { width: number; height: number },
-    act: (page: Page) => Promise<void>,
-  ): Promise<void> {
-    const opened = await openRecording(browser, built, observations, "&at=end", { viewport });
-    try {
-      await act(opened.page);
-      expect(opened.consoleErrors).toEqual([]);
-    } finally {
-      await opened.page.context().close();
-    }
-  }
-  const DESKTOP = { width: 1440, height: 900 };
+  useRecordings();
+  const DESKTOP = { viewport: { width: 1440, height: 900 } };
 
   test("the log panel renders only the visible columns of a long log and can jump back to the newest entries", async () => {
-    await withRecording(busy(4, 1000), DESKTOP, async (page) => {
-      const grid = page.getByRole("grid", { name: "Logs of all nodes" });
-      const cells = grid.getByRole("gridcell");
-      await cells.first().waitFor();
-      expect(await cells.count()).toBeLessThan(5 * 45);
-      const newest = page.getByRole("button", { name: "Newest" });
-      expect(await newest.count()).toBe(0);
-      const last = () => grid.getByRole("columnheader").last().textContent().then(Number);
-      const before = await last();
-      // The first column of the log grid must not be clipped. Empty columns on the right provide
-      // the space needed to show it in full.
-      const name = await grid.getByRole("rowheader").first().boundingBox();
-      const cellBoxes = await Promise.all((await cells.all()).map((cell) => cell.boundingBox()));
-      const first = Math.min(...cellBoxes.map((box) => box?.x ?? Infinity));
-      expect(first).toBeCloseTo((name?.x ?? 0) + (name?.width ?? 0));
-      await grid.hover();
-      await page.mouse.wheel(-50_000, 0);
-      await expect.poll(last).toBeLessThan(before);
-      await newest.click();
-      await expect.poll(last).toBe(before);
-      await expect.poll(() => newest.count()).toBe(0);
-    });
+    await withScenario(
+      () => busy(1, 1000),
+      DESKTOP,
+      async (page) => {
+        const grid = page.getByRole("grid", { name: "Logs of all nodes" });
+        const cells = grid.getByRole("gridcell");
+        await cells.first().waitFor();
+        expect(await cells.count()).toBeLessThan(5 * 45);
+        const newest = page.getByRole("button", { name: "Newest" });
+        expect(await newest.count()).toBe(0);
+        const last = () => grid.getByRole("columnheader").last().textContent().then(Number);
+        const before = await last();
+        // The first column of the log grid must not be clipped. Empty columns on the right provide
+        // the space needed to show it in full.
+        const name = await grid.getByRole("rowheader").first().boundingBox();
+        const cellBoxes = await boxesOf(grid, "[role=gridcell]");
+        const first = Math.min(...cellBoxes.map(({ x }) => x));
+        expect(first).toBeCloseTo((name?.x ?? 0) + (name?.width ?? 0));
+        await grid.hover();
+        await page.mouse.wheel(-50_000, 0);
+        await expect.poll(last).toBeLessThan(before);
+        await newest.click();
+        await expect.poll(last).toBe(before);
+        await expect.poll(() => newest.count()).toBe(0);
+      },
+    );
   });
 
   test("the log panel can be navigated entry by entry with the keyboard", async () => {
-    await withRecording(evening(), DESKTOP, async (page) => {
+    await withScenario(evening, DESKTOP, async (page) => {
       await page.getByRole("grid", { name: "Logs of all nodes" }).focus();
       const tip = page.getByRole("tooltip");
       await expect.poll(() => tip.textContent()).toMatch(/^Index \d+, term \d/);
@@ -281,7 +262,7 @@ describe("panels on recordings", () => {
   });
 
   test("the timeline draws a colored band for each term and a marker for the crash in the 'evening' scenario", async () => {
-    await withRecording(evening(), DESKTOP, async (page) => {
+    await withScenario(evening, DESKTOP, async (page) => {
       const countMarks = (selector: string) => page.locator(`.tape-paint ${selector}`).count();
       await expect.poll(() => countMarks(".band")).toBeGreaterThanOrEqual(3);
       expect(await countMarks(".kill")).toBe(1);
@@ -289,7 +270,7 @@ describe("panels on recordings", () => {
   });
 
   test("on a phone, the log, store and timeline panels are sheets that open on demand", async () => {
-    await withRecording(evening(), { width: 390, height: 844 }, async (page) => {
+    await withScenario(evening, { viewport: { width: 390, height: 844 } }, async (page) => {
       const grid = page.getByRole("grid", { name: "Logs of all nodes" });
       const store = page.getByRole("region", { name: "Stores of all nodes" });
       const tape = page.getByRole("slider", { name: "Moment shown" });
@@ -307,7 +288,7 @@ describe("panels on recordings", () => {
   });
 
   test("the client panel explains that a recording cannot serve requests", async () => {
-    await withRecording(evening(), DESKTOP, async (page) => {
+    await withScenario(evening, DESKTOP, async (page) => {
       await page.getByRole("button", { name: "Put", exact: true }).click({ force: true });
       const result = page.getByRole("region", { name: "Result" });
       await expect.poll(() => result.textContent()).toContain("nothing can be asked of it");

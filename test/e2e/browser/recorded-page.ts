@@ -128,17 +128,20 @@ export async function waitForAnimations(page: Page): Promise<void> {
     .then(() => true)`);
 }
 
-/**
- * Opens an empty page that serves the built web UI without a server. `visit` loads the UI with a
- * query string and waits for its nodes.
- * @param recording the content of /recording.jsonl.
- */
+export interface OpenedBuiltPage extends OpenedPage {
+  /** Loads the web UI with a query string, and waits for its nodes. */
+  readonly visit: (query: string) => Promise<void>;
+  /** Like `visit`, for a recording. `query` holds additional parameters, such as "&at=end". */
+  readonly visitRecording: (observations: readonly Observation[], query: string) => Promise<void>;
+}
+
+/** Opens an empty page that serves the built web UI without a server. */
 export async function openBuiltPage(
   browser: Pick<Browser, "newContext">,
   built: BuiltPage,
   options: BrowserContextOptions,
-  recording = "",
-): Promise<OpenedPage & { readonly visit: (query: string) => Promise<void> }> {
+): Promise<OpenedBuiltPage> {
+  let recording = "";
   const context = await browser.newContext(options);
   await limitFrameRate(context);
   await context.route(`${ORIGIN}/**`, async (route) => {
@@ -160,7 +163,11 @@ export async function openBuiltPage(
     await page.evaluate("document.fonts.ready.then(() => true)");
     await waitForAnimations(page);
   };
-  return { page, consoleErrors: collectConsoleErrors(page), visit };
+  const visitRecording: OpenedBuiltPage["visitRecording"] = (observations, query) => {
+    recording = observations.map((observation) => JSON.stringify(observation)).join("\n");
+    return visit(`?recording=/recording.jsonl${query}`);
+  };
+  return { page, consoleErrors: collectConsoleErrors(page), visit, visitRecording };
 }
 
 /**
@@ -174,8 +181,7 @@ export async function openRecording(
   query: string,
   options: BrowserContextOptions,
 ): Promise<OpenedPage> {
-  const lines = observations.map((observation) => JSON.stringify(observation)).join("\n");
-  const opened = await openBuiltPage(browser, built, options, lines);
-  await opened.visit(`?recording=/recording.jsonl${query}`);
+  const opened = await openBuiltPage(browser, built, options);
+  await opened.visitRecording(observations, query);
   return opened;
 }

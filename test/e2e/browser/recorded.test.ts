@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { createFold } from "@raftarium/observer";
 import { LIGHT, sceneOf, toSvg } from "@raftarium/scene";
-import type { Browser, Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import type { Page } from "playwright-core";
+import { describe, expect, test } from "vitest";
 import { findAxeViolationsInThemes } from "./accessibility.ts";
 import { boxesOf, findOverlaps, type Box } from "./bounding-boxes.ts";
 import {
@@ -21,14 +21,8 @@ import {
   slowLink,
   splitVote,
 } from "../../support/fixtures/scenarios.ts";
-import type { Scene } from "../../support/fixtures/scene.ts";
-import {
-  buildPage,
-  launchBrowser,
-  openRecording,
-  waitForAnimations,
-  type BuiltPage,
-} from "./recorded-page.ts";
+import { waitForAnimations } from "./recorded-page.ts";
+import { built, useRecordings, withScenario } from "./shared-recordings.ts";
 
 const SIZES = [
   { width: 1280, height: 720 },
@@ -37,41 +31,7 @@ const SIZES = [
   { width: 390, height: 844 },
 ];
 
-let browser: Browser;
-let built: BuiltPage;
-beforeAll(async () => {
-  built = buildPage();
-  browser = await launchBrowser();
-});
-afterAll(async () => {
-  await browser.close();
-  built[Symbol.dispose]();
-});
-
-/**
- * Opens a scenario's recording at its end, runs `act` and asserts that no console errors were
- * logged. Always closes the page.
- */
-async function withScenario(
-  scenario: () => Scene,
-  options: Parameters<typeof openRecording>[4],
-  act: (page: Page) => Promise<void>,
-): Promise<void> {
-  const { observations } = scenario();
-  const { page, consoleErrors } = await openRecording(
-    browser,
-    built,
-    observations,
-    "&at=end",
-    options,
-  );
-  try {
-    await act(page);
-    expect(consoleErrors).toEqual([]);
-  } finally {
-    await page.context().close();
-  }
-}
+useRecordings();
 
 const DESKTOP = { viewport: { width: 1440, height: 900 } };
 
@@ -87,7 +47,8 @@ test("the web UI's initial scripts are a production build and under 250 kB gzipp
 });
 
 describe("accessibility", () => {
-  const scenarios = { healthy, splitVote, crashedAndPaused, lostDirectory, slowLink };
+  // live.test.ts checks a healthy cluster.
+  const scenarios = { splitVote, crashedAndPaused, lostDirectory, slowLink };
   test.each(Object.entries(scenarios))(
     "axe finds no accessibility violations in either theme in the %s scenario",
     async (_name, scenario) => {

@@ -365,6 +365,7 @@ test("a panel whose code fails to load shows an error and can be retried while t
     viewport: { width: 1440, height: 900 },
     serviceWorkers: "block",
   });
+  await limitFrameRate(context);
   const page = await context.newPage();
   page.setDefaultTimeout(ACTION_TIMEOUT_MS);
   await page.goto(url);
