@@ -3,12 +3,12 @@
  * installed.
  */
 import { writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { build } from "esbuild";
+import { callUnary } from "@raftarium/grpc";
+import { Cluster } from "@raftarium/protocol/etcd";
 import { stringify } from "yaml";
 import { beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { COMMONJS_BANNER } from "../../../apps/playground/src/local/bundle.ts";
+import { runCli } from "../../../apps/cli/src/testing/run.ts";
 import { missingCommand, skipIfMissing } from "../../support/requirements.ts";
 import { nodeProgram } from "./cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
@@ -22,21 +22,11 @@ import {
 import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 import { STABLE_TIMING } from "./elections.ts";
 
-const program = join(tmpdir(), "raft-client.mjs");
+const program = join(import.meta.dirname, "../../../apps/cli/src/main.ts");
 const missingEtcdctl = missingCommand("etcdctl", "version");
 let cluster: StableCluster;
 
 beforeAll(async () => {
-  // The tests run the client about 60 times, and a bundle starts much faster than the sources.
-  await build({
-    entryPoints: [join(import.meta.dirname, "../../../apps/cli/src/main.ts")],
-    outfile: program,
-    bundle: true,
-    platform: "node",
-    format: "esm",
-    logLevel: "error",
-    banner: { js: COMMONJS_BANNER },
-  });
   cluster = await startStableCluster(3);
   return () => cluster.close();
 });
@@ -54,10 +44,24 @@ async function finish(running: RunningProcess): Promise<ProcessResult> {
 
 const endpoints = (): string => cluster.addresses.join(",");
 
-function raftClient(...argv: string[]): Promise<ProcessResult> {
+function raftClientProcess(...argv: string[]): Promise<ProcessResult> {
   return finish(
     startChildProcess(process.execPath, [program, "--endpoints", endpoints(), ...argv]),
   );
+}
+
+/** Runs the client in this process, because a process for each command is slow. */
+async function raftClient(...argv: string[]): Promise<ProcessResult> {
+  if (argv[0] === "member" || argv[0] === "move-leader") await waitForMemberLists();
+  const { exitCode, output, stderr } = await runCli(["--endpoints", endpoints(), ...argv]);
+  return { exitCode, output: output + stderr };
+}
+
+/** Brings all running nodes up to date, because each checks a change against its own member list. */
+async function waitForMemberLists(): Promise<void> {
+  for (const { client } of cluster.members.filter((member) => member.process !== null)) {
+    await callUnary(client, Cluster.method.memberList, { linearizable: true });
+  }
 }
 
 /** Repeats a membership command for as long as the leader rejects it with `rejection`. */
@@ -71,13 +75,12 @@ function changeMembership(rejection: RegExp, ...argv: string[]): Promise<Process
 
 describe("raft-client", () => {
   test("raft-client adds a key and reads it from every node", async () => {
-    expect(await raftClient("--action", "add", "--key", "K", "--value", "V")).toEqual({
+    expect(await raftClientProcess("--action", "add", "--key", "K", "--value", "V")).toEqual({
       exitCode: 0,
       output: "OK\n",
     });
     for (const { address } of cluster.members) {
-      const argv = [program, "--endpoints", address, "--action", "get", "--key", "K"];
-      expect(await finish(startChildProcess(process.execPath, argv))).toEqual({
+      expect(await raftClient("--endpoints", address, "--action", "get", "--key", "K")).toEqual({
         exitCode: 0,
         output: "V\n",
       });
@@ -97,9 +100,16 @@ describe("raft-client", () => {
   });
 
   test("raft-client lock exits with its command's exit code, or reports why the command could not start", async () => {
-    const done = await raftClient("lock", "job", "--", "sh", "-c", "echo $RAFTARIUM_FENCE; exit 7");
+    const done = await raftClientProcess(
+      "lock",
+      "job",
+      "--",
+      "sh",
+      "-c",
+      "echo $RAFTARIUM_FENCE; exit 7",
+    );
     expect(done).toEqual({ exitCode: 7, output: expect.stringMatching(/^\d+\n$/) });
-    const { exitCode, output } = await raftClient("lock", "job", "--", "no-such-command");
+    const { exitCode, output } = await raftClientProcess("lock", "job", "--", "no-such-command");
     expect([exitCode, output]).toEqual([1, expect.stringMatching(/cannot run .*no-such-command/)]);
   });
 
@@ -129,7 +139,10 @@ describe("raft-client", () => {
     await cluster.kill(crashed.id);
     // The write must succeed even if the client first tries the dead node or a follower that has no
     // leader yet.
-    const [after] = await Promise.all([raftClient("put", "after", "2"), cluster.electLeader()]);
+    const [after] = await Promise.all([
+      raftClientProcess("put", "after", "2"),
+      cluster.electLeader(),
+    ]);
     expect(after).toEqual({ exitCode: 0, output: "OK\n" });
     expect((await raftClient("get", "before")).output).toBe("1\n");
     cluster.start(crashed.id);
@@ -179,9 +192,7 @@ describe("raft-client", () => {
     try {
       const localReadArgs = ["--endpoints", address, "get", "--serializable", "joined"];
       await eventually("the learner has replicated the earlier write", async () => {
-        const { output } = await finish(
-          startChildProcess(process.execPath, [program, ...localReadArgs]),
-        );
+        const { output } = await raftClient(...localReadArgs);
         return output === "yes\n";
       });
       const promoted = await changeMembership(/in sync with leader/, "promote", "4");

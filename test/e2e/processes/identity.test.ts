@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { Client, credentials } from "@grpc/grpc-js";
 import { Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
-import { expect, onTestFinished, test } from "vitest";
+import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { stringify } from "yaml";
-import { nodeProgram, type TestCluster } from "./cluster.ts";
+import { nodeProgram } from "./cluster.ts";
 import { freePorts } from "@raftarium/supervisor";
 import { stopChildProcess, eventually, startChildProcess, retryOn, NOT_SERVING } from "./spawn.ts";
 import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
@@ -17,11 +17,12 @@ import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const shortDeadline = (): { deadline: number } => ({ deadline: Date.now() + 2000 });
 
-async function startThree(): Promise<StableCluster> {
-  const cluster = await startStableCluster(3);
-  onTestFinished(() => cluster.close());
-  return cluster;
-}
+let cluster: StableCluster;
+beforeAll(async () => {
+  cluster = await startStableCluster(3);
+  await untilRegistered();
+  return () => cluster.close();
+});
 
 function put(client: Client, key: string): Promise<unknown> {
   return callUnary(client, KV.method.put, { key: bytes(key), value: bytes("1") }, shortDeadline());
@@ -36,7 +37,7 @@ function putWithRetry(client: Client, key: string): Promise<unknown> {
  * Waits until every node has applied the entry that registers the directory ids. From then on the
  * cluster can distinguish a lost data directory from a new one.
  */
-async function untilRegistered(cluster: TestCluster): Promise<void> {
+async function untilRegistered(): Promise<void> {
   const appliedIndexOf = async ({ client }: { client: Client }): Promise<bigint> => {
     return (await callUnary(client, Maintenance.method.status, {}, shortDeadline()))
       .raftAppliedIndex;
@@ -48,9 +49,6 @@ async function untilRegistered(cluster: TestCluster): Promise<void> {
 }
 
 test("a node that lost its data directory neither votes nor acknowledges writes", async () => {
-  const cluster = await startThree();
-  await cluster.leader();
-  await untilRegistered(cluster);
   await cluster.kill(3);
   const writer = await cluster.electLeader();
   for (const key of ["a", "b", "c"]) await putWithRetry(writer.client, key);
@@ -84,8 +82,33 @@ test("a node that lost its data directory neither votes nor acknowledges writes"
   await putWithRetry(second.client, "d");
 });
 
+test("a node that bootstrapped its own cluster rejects writes after it is added to another cluster", async () => {
+  const { directory } = cluster;
+  const leader = await cluster.leader();
+  const [port] = await freePorts(1);
+  const address = `127.0.0.1:${port}`;
+  const config = join(directory, "node4.yaml");
+  const settings = { cluster: "test", id: 4, listen: address, peers: [{ id: 4, address }] };
+  writeFileSync(config, stringify({ ...settings, dataDir: join(directory, "node-4") }));
+  const fourthNode = startChildProcess(process.execPath, [await nodeProgram(), "--config", config]);
+  onTestFinished(() => stopChildProcess(fourthNode));
+  const client = new Client(address, credentials.createInsecure());
+  onTestFinished(() => client.close());
+  await putWithRetry(client, "alone");
+
+  const request = { peerURLs: [`http://${address}`], isLearner: true };
+  await callUnary(leader.client, Cluster.method.memberAdd, request, {
+    deadline: Date.now() + 10_000,
+  });
+  await eventually("node 4 to reject writes with the reason", async () => {
+    const error = await put(client, "alone").then(String, String);
+    return error.includes("it bootstrapped a cluster of its own");
+  });
+  await putWithRetry((await cluster.leader()).client, "more");
+});
+
+// This test comes last, because it leaves a node excluded.
 test("a node that restarts from an older copy of its data directory is rejected by peers that saw its later state", async () => {
-  const cluster = await startThree();
   const leader = await cluster.leader();
   const other = cluster.members.find((member) => member !== leader)!;
   const dataDir = join(cluster.directory, `node-${other.id}`);
@@ -111,31 +134,4 @@ test("a node that restarts from an older copy of its data directory is rejected 
     other.process?.output().includes("its data directory is an older copy"),
   );
   await putWithRetry(leader.client, "on");
-});
-
-test("a node that bootstrapped its own cluster rejects writes after it is added to another cluster", async () => {
-  const cluster = await startThree();
-  const { directory } = cluster;
-  const leader = await cluster.leader();
-  await untilRegistered(cluster);
-  const [port] = await freePorts(1);
-  const address = `127.0.0.1:${port}`;
-  const config = join(directory, "node4.yaml");
-  const settings = { cluster: "test", id: 4, listen: address, peers: [{ id: 4, address }] };
-  writeFileSync(config, stringify({ ...settings, dataDir: join(directory, "node-4") }));
-  const fourthNode = startChildProcess(process.execPath, [await nodeProgram(), "--config", config]);
-  onTestFinished(() => stopChildProcess(fourthNode));
-  const client = new Client(address, credentials.createInsecure());
-  onTestFinished(() => client.close());
-  await putWithRetry(client, "alone");
-
-  const request = { peerURLs: [`http://${address}`], isLearner: true };
-  await callUnary(leader.client, Cluster.method.memberAdd, request, {
-    deadline: Date.now() + 10_000,
-  });
-  await eventually("node 4 to reject writes with the reason", async () => {
-    const error = await put(client, "alone").then(String, String);
-    return error.includes("it bootstrapped a cluster of its own");
-  });
-  await putWithRetry((await cluster.leader()).client, "more");
 });

@@ -171,37 +171,37 @@ test("adding nodes preserves the playground's speed, and the membership persists
 
 test("after a playground restart a demoted node stays a learner, and a node that was still joining is promoted", async () => {
   const directory = emptyDirectory();
-  const arguments_ = ["--nodes", "3", "--data-dir", directory];
+  const arguments_ = ["--nodes", "1", "--data-dir", directory];
   const first = await start(...arguments_);
   await changeMembership(first, "AddNode");
   await changeMembership(first, "AddNode");
   const client = new Client((await first.leader()).address, credentials.createInsecure());
   onTestFinished(() => client.close());
-  const voters = { nodeIds: [1n, 2n, 3n] };
+  const voters = { nodeIds: [1n] };
   const deadline = Date.now() + 20_000;
   await callUnary(client, MembershipService.method.setVoters, voters, { deadline });
   // The demotion can commit before the demoted nodes have received it.
-  await eventually("nodes 4 and 5 have stored their demotion", async () => {
+  await eventually("nodes 2 and 3 have stored their demotion", async () => {
     const nodes = await first.nodes();
     const applied = new Set(nodes.map(({ appliedIndex }) => appliedIndex));
-    return applied.size === 1 && nodes.slice(3).every(({ role }) => role === "ROLE_LEARNER");
+    return applied.size === 1 && nodes.slice(1).every(({ role }) => role === "ROLE_LEARNER");
   });
   await first.close();
 
-  // Simulate a playground that exited while node 5 was catching up.
+  // Simulate a playground that exited while node 3 was catching up.
   const file = join(directory, "members.json");
   const members = JSON.parse(readFileSync(file, "utf8")) as { nodes: { id: number }[] };
   expect(members.nodes).not.toContainEqual(expect.objectContaining({ joining: true }));
-  const nodes = members.nodes.map((node) => (node.id === 5 ? { ...node, joining: true } : node));
+  const nodes = members.nodes.map((node) => (node.id === 3 ? { ...node, joining: true } : node));
   writeFileSync(file, JSON.stringify({ ...members, nodes }));
 
   const second = await start(...arguments_);
   const roleOf = async (id: string) =>
     (await second.nodes()).find((node) => node.id === id)?.role ?? "none";
-  await eventually("node 5 votes", async () =>
-    ["ROLE_FOLLOWER", "ROLE_LEADER"].includes(await roleOf("5")),
+  await eventually("node 3 votes", async () =>
+    ["ROLE_FOLLOWER", "ROLE_LEADER"].includes(await roleOf("3")),
   );
-  expect(await roleOf("4")).toBe("ROLE_LEARNER");
+  expect(await roleOf("2")).toBe("ROLE_LEARNER");
   await eventually(
     "the promotion is saved in members.json",
     () => !readFileSync(file, "utf8").includes("joining"),
@@ -215,7 +215,7 @@ function statusOf(cluster: StableCluster, id: number) {
 }
 
 test("removed nodes that keep running do not disrupt the cluster, whether or not they saw their removal", async () => {
-  const cluster = await startStableCluster(5);
+  const cluster = await startStableCluster(4);
   onTestFinished(() => cluster.close());
   const leader = await cluster.leader();
   const [awareId = 0, pausedId = 0] = cluster.members

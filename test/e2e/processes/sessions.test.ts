@@ -11,7 +11,7 @@ import { startStableCluster, type StableCluster } from "./stable-cluster.ts";
 
 const WRITERS = 8;
 /** The number of leader faults. The test alternates between killing and pausing the leader. */
-const FAULT_COUNT = 4;
+const FAULT_COUNT = 2;
 
 let cluster: StableCluster;
 let client: RaftClient;

@@ -55,7 +55,7 @@ async function restart(id: number, extraSettings: object): Promise<void> {
   close();
 }
 
-const PAUSE_MS = 5;
+const PAUSE_MS = 25;
 
 /**
  * Starts a client that writes sequentially. `stop()` returns the outcomes of the writes that did

@@ -9,9 +9,12 @@ import { PlaygroundService } from "@raftarium/protocol/playground";
 import { COPY_RESTORED_US, SimulatedCluster } from "@raftarium/simulator/cluster";
 import type { ClusterCopy, CopiedMessage, CopiedProcess } from "@raftarium/simulator/cluster";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { eventually } from "./spawn.ts";
 import { startStablePlayground, type StablePlayground } from "./stable-playground.ts";
 
 const TIMES = Number(process.env["WHAT_IF_TIMES"] ?? 3);
+/** The number of writes that are committed before each fault. */
+const WRITES_MIN = 50;
 
 let playground: StablePlayground;
 
@@ -43,8 +46,11 @@ test(
     const service = createClient(PlaygroundService, transport);
     const copyCluster = async (): Promise<ClusterCopy> =>
       copiedClusterFrom<CopiedProcess, CopiedMessage>(await service.copyCluster({}));
-    await service.setLoad({ requestsPerSecond: 500 });
+    const commitIndex = async () => Number((await playground.leader()).commitIndex ?? 0);
     for (let time = 0; time < TIMES; time += 1) {
+      const goal = (await commitIndex()) + WRITES_MIN;
+      await service.setLoad({ requestsPerSecond: 500 });
+      await eventually("the load to commit writes", async () => (await commitIndex()) >= goal);
       const nodeId = BigInt(1 + (time % 5));
       // Crash a node, pause it or make it campaign before taking the copy.
       if (time % 3 === 0) await service.crashNode({ nodeId });
@@ -71,6 +77,8 @@ test(
 
       // The simulation must not have changed the real cluster.
       expect(await copyCluster()).toEqual(copy);
+      // Under load, a slow host would get more work the longer a restart takes.
+      await service.setLoad({ requestsPerSecond: 0 });
       await service.thaw({});
       if (time % 3 === 0) await service.restartNode({ nodeId });
       else if (time % 3 === 1) await service.resumeNode({ nodeId });

@@ -76,11 +76,8 @@ test("every request field is classified in FIELD_CLASSIFICATIONS, and DECISIONS 
 
 test.for(EXAMPLES.map(titled))("%s", async ([, example]) => {
   const { kind, value } = example.decision!;
-  const without = await outcomeOf(example);
+  const without = await baselineOf(example);
   const withField = await outcomeOf(example, value);
-  // Check that the outcome is deterministic. Otherwise a difference caused by the field would prove
-  // nothing.
-  expect(await outcomeOf(example)).toEqual(without);
   let found: FieldClassification["kind"] = "implemented";
   if (withField.error !== null) found = "rejected";
   else if (withField.text === without.text) found = "redundant";
@@ -98,6 +95,27 @@ test.for(EXAMPLES.filter(({ field }) => field.enum !== undefined).map(titled))(
     else expect(outcome).toEqual(await outcomeOf(example, unknownValue.actsAs));
   },
 );
+
+interface Outcome {
+  readonly error: string | null;
+  readonly text: string;
+}
+
+const baselines = new Map<string, Outcome>();
+
+/** Returns the outcome without the field. Many fields of a method share that request. */
+async function baselineOf(example: Example): Promise<Outcome> {
+  const { base, setup } = example.decision!;
+  const key = JSON.stringify([example.method.toString(), example.embed(base), setup]);
+  const known = baselines.get(key);
+  if (known !== undefined) return known;
+  const without = await outcomeOf(example);
+  // Check that the outcome is deterministic. Otherwise a difference caused by the field would prove
+  // nothing.
+  expect(await outcomeOf(example)).toEqual(without);
+  baselines.set(key, without);
+  return without;
+}
 
 /** Sends the example to a fresh node. The text covers the response and the node's state afterward. */
 async function outcomeOf({ method, field, decision, embed }: Example, value?: JsonValue) {
