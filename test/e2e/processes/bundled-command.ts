@@ -1,14 +1,17 @@
 /** Bundles `raftarium` as the npm package does. A bundle starts in half the time of its sources. */
+import { execFile } from "node:child_process";
 import { copyFileSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { buildPrograms } from "../../../apps/raftarium/pack/programs.ts";
+import { promisify } from "node:util";
 
 const root = join(import.meta.dirname, "../../..");
 
 /** Returns the path of the command. It lacks the package's web UI, helpers and libraries. */
 export async function bundleCommandIn(directory: string): Promise<string> {
-  await buildPrograms(root, join(directory, "dist"));
+  // A concurrent `bundleNode` would stop the esbuild service of this process.
+  const script = join(root, "apps/raftarium/pack/programs.ts");
+  await promisify(execFile)(process.execPath, [script, join(directory, "dist")]);
   copyFileSync(join(root, "package.json"), join(directory, "package.json"));
   return join(directory, "dist/raftarium.js");
 }
