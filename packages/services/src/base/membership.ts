@@ -25,7 +25,11 @@ export function exclusionText(exclusion: Exclusion, id: NodeId): string {
         `votes and acknowledged entries; restore that directory, or ${rejoinAdvice}`
       );
     case "elsewhere":
-      return `is excluded: it bootstrapped a cluster of its own, but is a member of another one; ${rejoinAdvice}`;
+      return (
+        "is excluded: it bootstrapped a cluster of its own, but another cluster lists it as a member. " +
+        "If this node has your data, stop the other nodes, which lacked join: true, and restart this " +
+        `one. Only if the other cluster has your data, replace this node there: ${rejoinAdvice}`
+      );
     case "removed":
       return "was removed from the cluster; it can be stopped, and its data deleted";
     case "superseded":

@@ -36,6 +36,7 @@ type VariedByRun =
   | "directoryId"
   | "initialConfiguration"
   | "address"
+  | "bootstrap"
   | "configuredAddresses"
   | "declaredMoves"
   | "forcesMove"
