@@ -32,7 +32,7 @@ async function main(): Promise<number | null> {
     for (const warning of warnings) log.warn(warning);
     if (args.recover) {
       const { recover } = await import("@raftarium/server/commands/recover");
-      const member = { ...config, ...pod?.survivorSettings(config) };
+      const member = { ...config, ...pod?.storedPodSettings(config) };
       process.stdout.write(`${await recover(member, args.acceptDataLoss ?? false, log)}\n`);
       return 0;
     }

@@ -1,4 +1,5 @@
 /** Maps a pod to its address and to its cluster member, which is either configured or added later. */
+import { isSameAddress } from "../addresses/endpoints.ts";
 
 type Peers = { id: number; address: string }[];
 
@@ -26,7 +27,11 @@ export function podOf(name: string, peers: Peers): Pod {
         `${set || "raftarium"}-0.SERVICE:7101, got ${found}`,
     );
   }
-  return { name, set, ordinal: Number(ordinal), address: name + first.slice(first.search(/[.:]/)) };
+  return { name, set, ordinal: Number(ordinal), address: withPodName(first, name) };
+}
+
+function withPodName(address: string, name: string): string {
+  return address.replace(/^[^.:]*/, name);
 }
 
 /** Returns the ordinal of the pod at an address, or null if the pod is not in this StatefulSet. */
@@ -79,12 +84,29 @@ export function planPodStart(
   if (known !== null && known.id !== null) {
     // A founder follows the file while that lists it, so that an edit can move the cluster.
     const isListed = known.isFounder === true && founder?.id === known.id;
+    const current = currentPeers(pod, known.id, known.peers, isListed ? peers : []);
     const settings = { id: known.id, join: true, bootstrap: false };
-    return { kind: "resume", settings: { ...settings, peers: isListed ? peers : known.peers } };
+    return { kind: "resume", settings: { ...settings, peers: current } };
   }
   if (known !== null || founder === undefined) return { kind: "join" };
   const settings = { id: founder.id, join: false, bootstrap: bootstrap && !joins, peers };
   if (volume !== "used" && !settings.bootstrap) return { kind: "join" };
   if (volume !== "empty") return { kind: "resume", settings };
   return { kind: "found", settings, isFirst: hasLowestOrdinal(pod, peers) };
+}
+
+/**
+ * Returns the members' present addresses. A volume says only which pod ran each member, because it
+ * may have been copied to this pod, and the Service may have been renamed.
+ */
+function currentPeers(pod: Pod, ownId: number, recorded: Peers, listed: Peers): Peers {
+  const peers = [{ id: ownId, address: pod.address }];
+  for (const { id, address: before } of [...recorded, ...listed]) {
+    const ordinal = ordinalAt(before, pod.set);
+    const inService = ordinal === null ? before : withPodName(pod.address, `${pod.set}-${ordinal}`);
+    const address = listed.find((peer) => peer.id === id)?.address ?? inService;
+    if (peers.every((peer) => peer.id !== id && !isSameAddress(peer.address, address)))
+      peers.push({ id, address });
+  }
+  return peers.toSorted((a, b) => a.id - b.id);
 }

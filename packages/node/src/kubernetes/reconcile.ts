@@ -20,14 +20,22 @@ export function shouldRemainMember(ordinal: number, set: StatefulSet | null): bo
 }
 
 /**
- * Returns the record that lets a founder resume after an edit has removed it from `peers`. Returns
- * null until the node has taken part in a cluster, because its file may still be corrected.
+ * Returns the next content of `member.json`, which follows the pods in the log. A founder has none
+ * until it has taken part in a cluster, because its file may still be corrected.
  */
-export function founderRecord(
-  { id, term }: RaftStatus,
+export function podRecord(
+  { set }: Pod,
+  { id, term, configuration: { addresses } }: RaftStatus,
+  known: PodMembership | null,
   peers: PodSettings["peers"],
 ): PodMembership | null {
-  return term === 0 ? null : { id, peers, isFounder: true };
+  if (known === null) return term === 0 ? null : { id, peers, isFounder: true };
+  // A log that lacks this node's addition is older than the record.
+  if (known.id === null || !addresses[id]) return known;
+  const members = Object.entries(addresses).filter(
+    ([, address]) => ordinalAt(address, set) !== null,
+  );
+  return { ...known, peers: members.map(([key, address]) => ({ id: Number(key), address })) };
 }
 
 export type JoinStep =

@@ -55,3 +55,48 @@ test.each([
   };
   expect(planPodStart(podOf("db-0", file.peers), file, known, volume).kind).toBe(kind);
 });
+
+test.each([
+  [
+    "a joined pod has its own entry",
+    "db-1",
+    "a",
+    false,
+    { 1: "db-0.a:1" },
+    { 1: "db-0.a:1", 3: "db-1.a:1" },
+  ],
+  [
+    "a copied volume has the address of its new pod",
+    "db-0",
+    "a",
+    false,
+    { 1: "db-0.a:1", 3: "db-1.a:1" },
+    { 3: "db-0.a:1" },
+  ],
+  [
+    "members keep their pods in a renamed Service",
+    "db-2",
+    "b",
+    false,
+    { 1: "db-1.a:1", 2: "db-0.a:1" },
+    { 1: "db-1.b:1", 2: "db-0.b:1", 3: "db-2.b:1" },
+  ],
+  [
+    "a founder follows the file, except for a replaced member",
+    "db-2",
+    "b",
+    true,
+    { 1: "old-0.a:1", 4: "db-1.a:1" },
+    { 1: "db-0.b:1", 3: "db-2.b:1", 4: "db-1.b:1" },
+  ],
+])("when node 3 resumes, %s", (_, name, service, isFounder, recorded, expected) => {
+  const listed = [0, 1, 2].map((at) => ({ id: at + 1, address: `db-${at}.${service}:1` }));
+  const file = { peers: listed, join: false, bootstrap: false };
+  const known = { id: 3, peers: peersOf(recorded), isFounder };
+  const plan = planPodStart(podOf(name, listed), file, known, "used");
+  expect(plan).toMatchObject({ kind: "resume", settings: { peers: peersOf(expected) } });
+});
+
+function peersOf(addresses: Record<number, string>): typeof peers {
+  return Object.entries(addresses).map(([id, address]) => ({ id: Number(id), address }));
+}

@@ -4,10 +4,11 @@
  * restart changes nothing.
  */
 import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import type { NodeApi } from "@raftarium/node";
 import {
-  founderRecord,
   nextPodStep,
+  podRecord,
   shouldRemainMember,
   silentPods,
   type Pod,
@@ -19,7 +20,7 @@ import { readPodMembership, writePodMembership } from "./pod.ts";
 import { ownPod } from "./startup.ts";
 import { inClusterApiServer, readStatefulSet, type ApiServer } from "./stateful-set.ts";
 
-export { foundOnPod, resolvePodSettings, survivorSettings } from "./startup.ts";
+export { foundOnPod, resolvePodSettings, storedPodSettings } from "./startup.ts";
 
 const RECONCILE_INTERVAL_MS = 1000;
 const RETRY_MS = 500;
@@ -60,8 +61,9 @@ export function startReconciling(config: NodeConfig, node: Node, log: Log): () =
   readStatefulSet(server, pod.set).catch(({ message }: Error) => log.warn(message));
   let known = readPodMembership(config.dataDir);
   const stopReconciling = runPeriodically(RECONCILE_INTERVAL_MS, log, async () => {
-    const record = known ?? founderRecord(node.status(), config.peers);
-    if (record !== null && known === null) writePodMembership(config.dataDir, record);
+    const record = podRecord(pod, node.status(), known, config.peers);
+    if (record !== null && !isDeepStrictEqual(record, known))
+      writePodMembership(config.dataDir, record);
     known = record;
     await reconcileSelf(config, node, withMembers, log);
   });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { validateConfig } from "../config/load.ts";
 import { writePodMembership } from "./pod.ts";
-import { survivorSettings } from "./startup.ts";
+import { storedPodSettings } from "./startup.ts";
 
 test("a pod is recovered with the member id in its volume, and with its own DNS name", () => {
   vi.stubEnv("HOSTNAME", "db-2");
@@ -14,9 +14,9 @@ test("a pod is recovered with the member id in its volume, and with its own DNS 
   const peers = [{ id: 1, address: "db-0.db:7101" }];
   const file = { cluster: "db", id: 1, listen: "127.0.0.1:7101", dataDir, peers };
   const { config } = validateConfig(file, "node.yaml");
-  expect(() => survivorSettings(config)).toThrow("choose another pod");
+  expect(() => storedPodSettings(config)).toThrow("choose another pod");
   writePodMembership(dataDir, { id: 7, peers });
-  expect(survivorSettings(config)).toMatchObject({
+  expect(storedPodSettings(config)).toMatchObject({
     id: 7,
     peers: [...peers, { id: 7, address: "db-2.db:7101" }],
   });

@@ -65,17 +65,10 @@ export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<
 }
 
 /** @throws Error if the pod's volume has no member's data */
-function storedPodSettings(config: NodeConfig): PodSettings {
+export function storedPodSettings(config: NodeConfig): PodSettings {
   const plan = planOf(config);
   if (plan.kind === "resume") return plan.settings;
   throw new Error(`expected a member's data in ${config.dataDir}, found none; choose another pod`);
-}
-
-/** Returns the settings for `--recover`, which logs the address in the pod's own entry of `peers`. */
-export function survivorSettings(config: NodeConfig): PodSettings {
-  const settings = storedPodSettings(config);
-  const others = settings.peers.filter(({ id }) => id !== settings.id);
-  return { ...settings, peers: [...others, { id: settings.id, address: ownPod(config).address }] };
 }
 
 /**

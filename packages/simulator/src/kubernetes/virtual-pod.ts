@@ -68,7 +68,7 @@ export class VirtualPod {
     this.#peers = settings.peers;
     node.address = this.pod.address;
     const entries = Object.fromEntries(settings.peers.map((peer) => [peer.id, peer.address]));
-    node.file = { ...settings, peers: { ...entries, [id]: node.address } };
+    node.file = { ...settings, peers: entries };
     node.retired = false;
     node.start();
   }
@@ -89,9 +89,9 @@ export class VirtualPod {
   reconcile(set: StatefulSet): void {
     if (this.state === "joining") return this.#list((members) => this.#join(members));
     if (this.node?.health !== "running") return;
-    const { founderRecord, nextPodStep, shouldRemainMember, silentPods } = this.#rules;
+    const { nextPodStep, podRecord, shouldRemainMember, silentPods } = this.#rules;
     const status = this.node.running!.node.status();
-    this.known ??= founderRecord(status, this.#peers);
+    this.known = podRecord(this.pod, status, this.known, this.#peers);
     for (const { nodeId, ordinal } of silentPods(status, this.pod)) {
       if (!shouldRemainMember(ordinal, set)) this.#change({ kind: "remove", nodeId });
     }
@@ -128,7 +128,7 @@ export class VirtualPod {
     if (step.kind === "start") {
       this.#run.log?.(`pod ${name} joins as node ${step.id}`);
       this.loseVolume();
-      this.known = { id: step.id, peers: members };
+      this.known = { id: step.id, peers: members.filter(({ id }) => id !== step.id) };
       return this.start(members);
     }
     this.#hasRequestedAddition = true;
