@@ -121,6 +121,20 @@ describe("delivery", () => {
 });
 
 describe("handshake", () => {
+  test("an unlisted node reports its own entry only if its own process responds there", async () => {
+    const reached: string[] = [];
+    const original = await startPeer(1);
+    const copy = await startPeer(1, {
+      senderTo: () => ({ directoryId: 1, clusterId: 1, targetDirectoryId: 1, unlisted: true }),
+      onReachedSelf: (endpoint) => reached.push(endpoint),
+    });
+    copy.transport.setPeers(new Map([[1, original.address]]));
+    await expect.poll(() => original.refusals).toHaveLength(1);
+    copy.transport.setPeers(new Map([[1, copy.address]]));
+    await expect.poll(() => reached).toEqual([copy.address]);
+    expect(copy.states).toEqual([]);
+  });
+
   test.each<[string, Partial<Hello>, RegExp]>([
     ["the wrong cluster", { cluster: "other" }, /expected cluster "test", got "other"/],
     ["the wrong target node", { target: 3 }, /it looked for node 3, this is node 1/],

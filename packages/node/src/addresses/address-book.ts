@@ -16,7 +16,7 @@ export class AddressBook {
   readonly #core: Configurations;
   readonly #moves = new Map<NodeId, DeclaredMove>();
   /**
-   * This node's address in the log, once a peer has reached this process by dialing it. That proves
+   * This node's address in the log, once a connection to it has reached this process. That proves
    * the address to be this process's, even if `ownAddress` is spelled differently.
    */
   #reachedAt: string | null = null;
@@ -80,7 +80,7 @@ export class AddressBook {
     return hasHost(this.ownAddress) && isSameAddress(this.ownAddress, logged);
   }
 
-  /** Records the address that a peer has dialed to reach this process. */
+  /** Records the address that was dialed to reach this process. */
   recordReachedAt(address: string | undefined): void {
     const logged = this.loggedAddressOf(this.#id);
     if (address === undefined || logged === this.#reachedAt) return;

@@ -238,6 +238,22 @@ describe("stale files and old data directories", () => {
     expect(cluster.commits(copy, lagging)).toBe(false);
   });
 
+  test("a member without its own entry in `peers`, which no peer dials, leads once it has reached itself", () => {
+    const [cluster, one, two, three] = found(THREE);
+    const directory = cluster.stop(three);
+    cluster.settle();
+    const four = addVoter(cluster, 4, "d:1");
+    cluster.change({ kind: "remove", nodeId: 1 });
+    for (const host of [one, two]) cluster.stop(host);
+    cluster.start(3, THREE, { directory });
+    const options = { directory: cluster.stop(four), address: ":1", configuredAddresses: THREE };
+    const restarted = cluster.start(4, FIVE, options);
+    restarted.raft.reachedSelf?.("other:1");
+    expect(cluster.commits(restarted)).toBe(false);
+    restarted.raft.reachedSelf?.("d:1");
+    expect(cluster.commits(restarted)).toBe(true);
+  });
+
   test("a data directory that was copied before the first configuration entry cannot become the leader", () => {
     const cluster = new AddressCluster();
     const [one, two] = [1, 2].map((id) => cluster.start(id, THREE, { registersEarly: false })) as [
@@ -308,6 +324,26 @@ describe("lost data directories", () => {
     cluster.partition(...wiped);
     expect(cluster.commits(...wiped)).toBe(false);
     expect(cluster.commits(...others)).toBe(true);
+  });
+
+  test.each([true, false])(
+    "a joining node with bootstrap: %s elects a founder only if the key allows it",
+    (bootstrap) => {
+      const cluster = new AddressCluster();
+      const hosts = [cluster.start(1, THREE), cluster.start(2, THREE, { join: true, bootstrap })];
+      expect(cluster.commits(...hosts)).toBe(bootstrap);
+    },
+  );
+
+  test("a member ignores new nodes that list it as a founder of their own cluster", () => {
+    const [cluster, one, two, three] = found(THREE);
+    const before = one.raft.entries(1, 9);
+    const { term } = one.raft.status();
+    const peers = { 1: "a:1", 4: "d:1", 5: "e:1" };
+    const founders = [4, 5].map((id) => cluster.start(id, peers));
+    expect(cluster.commits(...founders)).toBe(true);
+    expect([one.raft.status().term, one.raft.entries(1, 9)]).toEqual([term, before]);
+    expect(cluster.commits(one, two, three)).toBe(true);
   });
 
   test("a recovered node adds a member that replays the old cluster's log entry by entry", () => {

@@ -97,4 +97,6 @@ export interface Raft extends Core.Raft {
   senderTo(target: NodeId): Sender;
   /** Returns the address to dial for a member, or undefined if it is unknown. */
   addressOf(target: NodeId): string | undefined;
+  /** Records that this process has dialed `endpoint` and reached itself. */
+  reachedSelf?(endpoint: string): void;
 }
