@@ -11,7 +11,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
       {
         file: "requests/dispatcher.ts",
         from: '      if (outcome === "unknown") return request.fail(failure);\n',
-        to: "      void outcome;\n",
+        to: '      isRetryable ||= outcome === "unknown";\n',
       },
     ],
   },
