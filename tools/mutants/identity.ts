@@ -3,6 +3,7 @@
  * acknowledged entries.
  */
 import type { Mutant } from "./mutant.ts";
+import { withFaults } from "./mutant.ts";
 
 export const IDENTITY_MUTANTS: readonly Mutant[] = [
   {
@@ -80,6 +81,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
   {
     bug: "a voter that has missed a move ignores the moved candidate",
     packageName: "node",
+    overrides: { ...withFaults("move", "crash", "isolate node"), nodeCount: 3 },
     patches: [
       {
         file: "addresses/address-filter.ts",

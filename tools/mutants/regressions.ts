@@ -1,13 +1,8 @@
 /** Mutants that restore bugs which the simulator found in this project. */
-import type { Swarm } from "@raftarium/simulator";
 import type { Mutant } from "./mutant.ts";
+import { withFaults } from "./mutant.ts";
 
 /** Returns settings with little load, in which each of these faults occurs about every three seconds. */
-function withFaults(...kinds: Swarm["faults"][number]["kind"][]): Partial<Swarm> {
-  const faults = kinds.map((kind) => ({ kind, intervalUs: 3_000_000, durationUs: 1_500_000 }));
-  return { clientCount: 1, faults };
-}
-
 const LOCK_CONTENTION = { ...withFaults("isolate node", "slow link"), lockUserCount: 3 };
 
 export const REGRESSION_MUTANTS: readonly Mutant[] = [

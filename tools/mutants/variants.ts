@@ -81,6 +81,19 @@ export const VARIANT_MUTANTS: readonly Mutant[] = [
   {
     bug: "a snapshot replaces the whole log although the log extends beyond it",
     packageName: "raft",
+    overrides: {
+      nodeCount: 5,
+      snapshotEntries: 3,
+      trailingEntries: 0,
+      network: {
+        delayUsMin: 500,
+        jitterUs: 15_000,
+        dropRate: 0.25,
+        duplicateRate: 0,
+        reorder: true,
+        cutsStopFlying: true,
+      },
+    },
     patches: [
       {
         file: "snapshots.ts",

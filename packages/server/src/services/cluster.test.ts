@@ -4,7 +4,7 @@ import { Cluster } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { MembershipService } from "@raftarium/protocol/machine";
 import { expect, test } from "vitest";
-import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
+import { rejectionOf, serveScriptedNode, servePair } from "../testing/scripted-node.ts";
 
 test("MemberList returns every member with its name and URLs", async () => {
   await using node = await serveScriptedNode(2);
@@ -98,11 +98,17 @@ test("a membership change is rejected if a majority of the new voters would not 
   await add(false);
   await remove(3n);
   expect(changes).toEqual(["add-learner", "remove", "replace", "remove"]);
-  // A follower cannot tell which voters are active, so it leaves the check to the leader.
-  node.active = [];
-  node.leaderId = 1;
-  await remove(3n);
-  expect(changes).toHaveLength(5);
+});
+
+test("a follower leaves it to the leader whether a member exists and which voters are active", async () => {
+  await using pair = await servePair();
+  const { follower, leader } = pair;
+  const changes: unknown[] = [];
+  leader.onChange = (change) => changes.push(change);
+  leader.learners = [4];
+  follower.active = [];
+  await callUnary(follower.client, Cluster.method.memberRemove, { ID: 4n });
+  expect(changes).toEqual([{ kind: "remove", nodeId: 4 }]);
 });
 
 test("SetVoters makes exactly the given members voters, and the others learners", async () => {

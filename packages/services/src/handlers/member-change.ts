@@ -71,8 +71,10 @@ export function memberChangeHandler<I extends DescMessage, O extends DescMessage
       method,
       kind: "membership",
       propose: (rpc, onOutcome) => change.propose(rpc, onOutcome),
-      describe: () => ({ description: describeChange(change.latest) }),
-      toResponse: () => toResponse(change.latest),
+      describe: () => ({
+        description: change.latest ? describeChange(change.latest) : "change the members",
+      }),
+      toResponse: () => toResponse(change.latest!),
     };
     writes.write(operation, call, done);
   };
@@ -83,24 +85,32 @@ class MemberChange {
   readonly #plan: Plan;
   /**
    * The membership change as it was last proposed. Before the first proposal, it is the change as
-   * planned when the request arrived.
+   * planned when the request arrived, or null if that failed on a follower.
    */
-  latest: ConfigurationChange;
+  latest: ConfigurationChange | null = null;
   /** Each voter's `lastHeardTick` when this request first checked it in the current term. */
   readonly #initialHeardTicks = new Map<NodeId, number>();
   #term: Term = 0;
 
-  /** @throws RpcError if the change is invalid for the membership that this node knows */
+  /** @throws RpcError if the request is malformed, or if this node leads and the change is invalid */
   constructor(node: MembershipApi, plan: Plan) {
     this.#node = node;
     this.#plan = plan;
-    const planned = plan(node.configuration());
-    this.latest = planned.change;
-    this.#canCommit(planned);
+    try {
+      const planned = plan(node.configuration());
+      this.latest = planned.change;
+      this.#canCommit(planned);
+    } catch (error) {
+      // A follower's membership may be stale, so it leaves the decision to the leader.
+      const isMalformed = toRpcError(error).code === Status.INVALID_ARGUMENT;
+      if (isMalformed || node.status().role === "leader") throw error;
+    }
   }
 
   propose(rpc: Rpc, done: (outcome: ProposalOutcome<null>) => void): void {
     if (rpc.over) return;
+    const { role, leaderId } = this.#node.status();
+    if (role !== "leader") return done({ kind: "refused", reason: "not-leader", leaderId });
     const reject = (error: RpcError): void => {
       rpc.inFlight = false;
       rpc.fail(error);

@@ -24,9 +24,21 @@ export function* membershipScript(api: ApiClient): Coroutine {
     yield* api.rejects(NOT_READY, cluster.memberAdd, { peerURLs });
     yield* api.rejects(NOT_READY, cluster.memberRemove, { ID: 1n });
   }
+  function* add(): Coroutine {
+    const { member } = yield* api.call(cluster.memberAdd, {
+      peerURLs: urlsOf(50),
+      isLearner: true,
+    });
+    api.expect("the new member", [member!.ID, member!.isLearner], [ID, true]);
+  }
+  // A follower that has not heard of the new member must leave the decision to its leader.
+  const update = yield* api.withIsolatedNode(function* (laggingId) {
+    yield* add();
+    return yield* api.open(cluster.memberUpdate, { ID, peerURLs }, { nodeId: laggingId });
+  });
+  if (update === undefined) yield* add();
+  else yield* api.responsesOf(update);
   const process = fleet.join(nodeId);
-  const { member } = yield* api.call(cluster.memberAdd, { peerURLs: urlsOf(50), isLearner: true });
-  api.expect("the new member", [member!.ID, member!.isLearner], [ID, true]);
   yield* api.call(cluster.memberUpdate, { ID, peerURLs });
   const steps = [
     api.rejects(/URLs already exists/, cluster.memberAdd, { peerURLs, isLearner: true }),
