@@ -16,7 +16,8 @@ import { createManualQueue } from "../testing/manual-turns.ts";
 import { bindGrpcServer, listenOnLoopback } from "../testing/servers.ts";
 import { TURN_MS_MAX } from "./admission-queue.ts";
 import type { Admission } from "./admission.ts";
-import { PacedSocket, SLICE_BYTES } from "./paced-socket.ts";
+import { PacedSocket } from "./paced-socket.ts";
+import { HTTP1_SLICE_BYTES, HTTP2_SLICE_FRAMES, Http2Slicer } from "./slices.ts";
 
 test("tasks run at once until the turn's time is used up, and then round-robin by connection", async () => {
   const { queue, spend, nextTurn } = createManualQueue();
@@ -38,24 +39,43 @@ test("a paced socket passes on its bytes in order, as the queue and its reader a
   const { queue, spend, nextTurn } = createManualQueue();
   const socket = new Duplex({ read: () => undefined });
   const slices: Buffer[] = [];
-  const paced = new PacedSocket(socket, queue).on("data", (slice: Buffer) => {
+  const paced = new PacedSocket(socket, queue, "http1").on("data", (slice: Buffer) => {
     slices.push(slice);
     spend();
   });
   await nextTurn();
-  const sent = [Buffer.alloc(4 * SLICE_BYTES, "abc"), Buffer.from("end")];
+  const sent = [Buffer.alloc(4 * HTTP1_SLICE_BYTES, "abc"), Buffer.from("end")];
   for (const bytes of sent) socket.push(bytes);
   await nextTurn();
   expect([slices.length, socket.isPaused()]).toEqual([2, true]);
   paced.pause();
   for (let turn = 0; turn < 3; turn += 1) await nextTurn();
-  expect(paced.readableLength).toBe(SLICE_BYTES);
+  expect(paced.readableLength).toBe(HTTP1_SLICE_BYTES);
   paced.resume();
   for (let turn = 0; turn < 4; turn += 1) await nextTurn();
   expect(Buffer.concat(slices).equals(Buffer.concat(sent))).toBe(true);
   socket.destroy();
   await nextTurn();
   expect(paced.destroyed).toBe(true);
+});
+
+test("an HTTP/2 slice has a limited number of frames, wherever the previous read ended", () => {
+  const frameOf = (length: number): Buffer => {
+    const frame = Buffer.alloc(9 + length, 0xff);
+    frame.writeUIntBE(length, 0, 3);
+    return frame;
+  };
+  const start = Buffer.concat([Buffer.alloc(24, 0xff), frameOf(300)]);
+  const burst = Buffer.alloc(1000 * 14, frameOf(5));
+  for (let split = 1; split < start.length; split += 1) {
+    const slicer = new Http2Slicer();
+    const reads = [start.subarray(0, split), start.subarray(split), burst];
+    expect(reads.map((bytes) => slicer.next(bytes))).toEqual([
+      split,
+      start.length - split,
+      HTTP2_SLICE_FRAMES * 14,
+    ]);
+  }
 });
 
 /** Serves a method that never responds, and returns a function that calls it with a message. */

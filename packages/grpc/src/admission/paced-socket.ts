@@ -7,11 +7,10 @@ import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { connectionIdentityOf, inheritIdentity } from "../connection.ts";
 import type { AdmissionQueue } from "./admission-queue.ts";
+import { Http1Slicer, Http2Slicer, type Slicer } from "./slices.ts";
 
-/** A slice holds about 100 small calls. */
-export const SLICE_BYTES = 4096;
-/** The approximate number of bytes of small calls that are parsed in a millisecond. */
-const PARSED_BYTES_PER_MS = 1024;
+/** The approximate time to parse a full slice. */
+const SLICE_MS = 4;
 /** Writes of up to this total size are joined, which costs less than passing on each of them. */
 const JOINED_BYTES_MAX = 64 * 1024;
 
@@ -20,16 +19,18 @@ type Done = (error?: Error | null) => void;
 export class PacedSocket extends Duplex {
   readonly #socket: Duplex;
   readonly #queue: AdmissionQueue;
+  readonly #slicer: Slicer;
   readonly #peer: string;
   /** The received bytes that the server has not been given. The socket is paused meanwhile. */
   #unread: Buffer | null = null;
   /** True while the server has paused this stream and has not taken the last slice. */
   #isBlocked = false;
 
-  constructor(socket: Duplex, queue: AdmissionQueue) {
+  constructor(socket: Duplex, queue: AdmissionQueue, protocol: "http1" | "http2") {
     super({ allowHalfOpen: false, readableHighWaterMark: 1 });
     this.#socket = socket;
     this.#queue = queue;
+    this.#slicer = protocol === "http1" ? new Http1Slicer() : new Http2Slicer();
     this.#peer = connectionIdentityOf(socket).peer;
     inheritIdentity(this, socket);
     socket.on("data", (bytes: Buffer) => {
@@ -58,11 +59,12 @@ export class PacedSocket extends Duplex {
   readonly #passSlice = (): void => {
     if (this.destroyed) return;
     const bytes = this.#unread!;
-    const isLast = bytes.length <= SLICE_BYTES;
-    this.#unread = isLast ? null : bytes.subarray(SLICE_BYTES);
-    this.#isBlocked = !this.push(isLast ? bytes : bytes.subarray(0, SLICE_BYTES));
+    const length = this.#slicer.next(bytes);
+    const isLast = length === bytes.length;
+    this.#unread = isLast ? null : bytes.subarray(length);
+    this.#isBlocked = !this.push(isLast ? bytes : bytes.subarray(0, length));
     // The server parses a buffered slice whenever it resumes, which the queue cannot schedule.
-    if (this.#isBlocked) this.#queue.charge(this.readableLength / PARSED_BYTES_PER_MS);
+    if (this.#isBlocked) this.#queue.charge(SLICE_MS * this.#slicer.fullness);
     else this.#continue();
   };
 
