@@ -27,6 +27,7 @@ export interface Mutant extends Bug {
   readonly overrides?: Partial<Swarm>;
 }
 
+/** Returns settings with little load, in which each of these faults occurs about every three seconds. */
 export function withFaults(...kinds: Swarm["faults"][number]["kind"][]): Partial<Swarm> {
   const faults = kinds.map((kind) => ({ kind, intervalUs: 3_000_000, durationUs: 1_500_000 }));
   return { clientCount: 1, faults };

@@ -2,7 +2,6 @@
 import type { Mutant } from "./mutant.ts";
 import { withFaults } from "./mutant.ts";
 
-/** Returns settings with little load, in which each of these faults occurs about every three seconds. */
 const LOCK_CONTENTION = { ...withFaults("isolate node", "slow link"), lockUserCount: 3 };
 
 export const REGRESSION_MUTANTS: readonly Mutant[] = [
