@@ -38,6 +38,14 @@ test("a lease is lost at the end of its TTL if a renewal fails just before that"
   expect(held).toMatchObject({ value: { lost: { aborted: true } } });
 });
 
+test("a lease whose TTL is longer than the longest timer is not polled", async () => {
+  const call = async () => ({ outcome: "ok", value: { ID: 1n, TTL: 10n ** 8n } });
+  await holdLease({ call } as unknown as RaftClient);
+  const startedMs = Date.now();
+  await vi.advanceTimersToNextTimerAsync();
+  expect(Date.now() - startedMs).toBe(2 ** 31 - 1);
+});
+
 test("lock fails if its lease was not renewed in time, even though its key still exists", async () => {
   const value = { ID: 1n, TTL: 2n, key: new Uint8Array(), kvs: [{ createRevision: 7n }] };
   const client = {

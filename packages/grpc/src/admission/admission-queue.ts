@@ -63,6 +63,14 @@ export class AdmissionQueue {
     this.#ports.afterCallbacks(() => this.enqueue(peer, task));
   }
 
+  /** Runs a task in the first later turn in which its connection has no waiting tasks. */
+  whenIdle(peer: string, task: Task): void {
+    this.#ports.soon(() => {
+      if (this.#waiting.has(peer)) this.enqueue(peer, () => this.whenIdle(peer, task));
+      else task();
+    });
+  }
+
   /** Shortens this turn by the estimated duration of work that a task causes in a later turn. */
   charge(durationMs: number): void {
     if (this.#turnEndMs !== null) this.#turnEndMs -= durationMs;

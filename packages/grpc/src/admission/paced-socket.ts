@@ -38,6 +38,11 @@ export class PacedSocket extends Duplex {
       queue.run(this.#peer, this.#passSlice);
       if (this.#unread !== null || this.#isBlocked) socket.pause();
     });
+    if (protocol === "http1") {
+      // A client may close its side right after a request that still waits for admission.
+      socket.allowHalfOpen = true;
+      socket.on("end", () => queue.whenIdle(this.#peer, () => this.destroySoon()));
+    }
     // An error is always followed by the "close" event.
     socket.on("error", () => undefined);
     socket.on("timeout", () => this.emit("timeout"));

@@ -12,6 +12,8 @@ import type { Outcome } from "./outcome.ts";
 const TTL_SECONDS = 10;
 const LOCK_TIMEOUT_MS = 10_000;
 const RETRY_DELAY_MS = 200;
+/** A longer timer would fire at once. */
+const TIMER_MS_MAX = 2 ** 31 - 1;
 
 export interface LeasePorts<S extends Signal = Signal> {
   readonly timers: Timers;
@@ -75,13 +77,14 @@ function* keepAlive(
   lostController: Controller,
 ): Coroutine {
   const { signal } = lostController;
+  const intervalMs = Math.min(ttlMs / 3, TIMER_MS_MAX);
   let renewedMs = sentMs;
-  let dueMs = sentMs + ttlMs / 3;
+  let dueMs = sentMs + intervalMs;
   const expiryMs = (): number => renewedMs + realTtlMs();
   // The expiry has a timer of its own, so that no pause or slow call can delay `lost`.
   function* expire(): Coroutine {
     while (!signal.aborted && timers.nowMs() < expiryMs()) {
-      yield* sleep(timers, Math.min(expiryMs() - timers.nowMs(), ttlMs), signal);
+      yield* sleep(timers, Math.min(expiryMs() - timers.nowMs(), intervalMs), signal);
     }
     lostController.abort();
   }
@@ -89,12 +92,12 @@ function* keepAlive(
   while (!signal.aborted) {
     yield* sleep(timers, Math.max(0, dueMs - timers.nowMs()), signal);
     const startedMs = timers.nowMs();
-    const timeoutMs = expiryMs() - startedMs;
+    const timeoutMs = Math.min(expiryMs() - startedMs, TIMER_MS_MAX);
     if (signal.aborted || timeoutMs <= 0) break;
     const { renew } = RenewalService.method;
     const renewed = yield* call(renew, { ID: id }, "repeatable", { timeoutMs, signal });
     if (renewed.outcome !== "ok") dueMs = timers.nowMs() + RETRY_DELAY_MS;
-    else if (renewed.value.TTL > 0n) [renewedMs, dueMs] = [startedMs, startedMs + ttlMs / 3];
+    else if (renewed.value.TTL > 0n) [renewedMs, dueMs] = [startedMs, startedMs + intervalMs];
     else break;
   }
   lostController.abort();

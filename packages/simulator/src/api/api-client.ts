@@ -103,7 +103,8 @@ export class ApiClient {
       this.run.log?.(`script calls ${method.name} at node ${nodeId}: ${text}`);
       if (hasRestarted()) throw new Abandoned(`node ${nodeId} restarted`);
       if (reply.outcome === "ok" || expected?.test(text) === true) return reply;
-      if (reply.outcome === "unknown") throw new Abandoned(`${method.name} ended with "${text}"`);
+      if (reply.outcome === "unknown" || text === REJECTION_MESSAGES.timedOut)
+        throw new Abandoned(`${method.name} ended with "${text}"`);
       if (reply.code !== "unavailable" && text !== REJECTION_MESSAGES.tooManyRequests) return reply;
       yield* this.sleep(PAUSE_MS);
     }

@@ -235,6 +235,9 @@ function* checkRevocation(api: ApiClient, user: StepOptions): Coroutine {
     name: role,
     perm: { key, permType: Access.READWRITE },
   });
+  const installs = (): number | undefined =>
+    new Map(api.run.monitor!.probes.entries()).get("a follower installs a snapshot");
+  const installsBefore = installs();
   const watch = yield* api.open(Watch.method.watch, watchOf({ key }), user);
   yield* api.until("a watch to be created", () => watch.responses.length > 0);
   const [change, error, keepsWatch] = api.run.rng.pick<[Coroutine<unknown>, RegExp, boolean]>([
@@ -255,6 +258,15 @@ function* checkRevocation(api: ApiClient, user: StepOptions): Coroutine {
   yield* api.rejects(error, KV.method.put, { key }, user);
   yield* api.rejects(error, KV.method.range, { key }, user);
   yield* api.call(KV.method.put, { key }, keepsWatch ? yield* logIn(api, name, "new") : {});
-  yield* api.until("an event or a cancellation", () => watch.responses.length > 1);
+  // A node that learns of a new password from a snapshot cannot tell that the user is the same.
+  const asksForLogin = (): boolean =>
+    keepsWatch &&
+    watch.error?.details.includes("no valid login") === true &&
+    installs() !== installsBefore;
+  yield* api.until(
+    "an event or a cancellation",
+    () => watch.responses.length > 1 || asksForLogin(),
+  );
+  if (asksForLogin()) return;
   api.expect("the cancellation of a watch", watch.responses[1]!.canceled, !keepsWatch);
 }

@@ -147,12 +147,11 @@ export function* partitionScript(api: ApiClient): Coroutine {
     { request: { case: "requestRange", value: { key, serializable } } } as const,
   ];
   yield* api.withIsolatedNode(function* (nodeId) {
-    const [success, failure] = api.run.rng.shuffled([get(true), get(false)]);
-    const mixed = yield* api.open(
-      KV.method.txn,
-      { success: success!, failure: failure! },
-      { nodeId },
-    );
+    const mixed = [];
+    for (const isSuccessLocal of [true, false]) {
+      const txn = { success: get(isSuccessLocal), failure: get(!isSuccessLocal) };
+      mixed.push(yield* api.open(KV.method.txn, txn, { nodeId }));
+    }
     yield* api.call(KV.method.txn, { success: get(true) }, { nodeId });
     const process = api.run.fleet.find(nodeId)!;
     yield* api.until(
@@ -165,8 +164,12 @@ export function* partitionScript(api: ApiClient): Coroutine {
     yield* api.sleep(2500);
     // A fault may have made the node a leader with a lease, or the end of the faults may have healed it.
     if (api.run.swarm.faults.length === 0 && !api.isStopped)
-      api.expect("the responses that need a leader", [...mixed.responses, ...read.responses], []);
-    mixed.cancel();
+      api.expect(
+        "the responses that need a leader",
+        [...mixed, read].flatMap(({ responses }): unknown[] => responses),
+        [],
+      );
+    for (const txn of mixed) txn.cancel();
     yield* api.until("a stream that requires a leader to end", () => watch.error !== undefined);
   });
 }
