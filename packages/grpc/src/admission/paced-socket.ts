@@ -41,7 +41,9 @@ export class PacedSocket extends Duplex {
     if (protocol === "http1") {
       // A client may close its side right after a request that still waits for admission.
       socket.allowHalfOpen = true;
-      socket.on("end", () => queue.whenIdle(this.#peer, () => this.destroySoon()));
+      const close = (): void => queue.whenIdle(this.#peer, () => this.destroySoon());
+      // The first wait lets the handler start, and the second covers a response in the next turn.
+      socket.on("end", () => queue.whenIdle(this.#peer, close));
     }
     // An error is always followed by the "close" event.
     socket.on("error", () => undefined);
