@@ -38,7 +38,7 @@ const realTime = (name: string, selection: readonly string[]): TestGroup => ({
   name,
   selection,
   // These tests spend much of their time waiting.
-  workers: Math.min(2 * CORES, WORKERS_MAX),
+  workers: Math.min(Math.ceil(1.5 * CORES), WORKERS_MAX),
   isBackground: false,
 });
 
