@@ -236,6 +236,14 @@ describe("a rolling upgrade", () => {
   });
   const changed = { ...first, apply: (state: { sum: number }, add: number) => (state.sum += add) };
   const next = { ...changed, version: 2, previous: first };
+  const network = {
+    delayUsMin: 500,
+    jitterUs: 2000,
+    dropRate: 0.02,
+    duplicateRate: 0.02,
+    reorder: true,
+    cutsStopFlying: true,
+  };
   const upgradeTo = (spec: object): SimulationResult => {
     const upgradeFrom = adaptModule({ default: first }, "old.ts");
     const machine = adaptModule({ default: defineStateMachine(spec as never) }, "new.ts");
@@ -243,6 +251,16 @@ describe("a rolling upgrade", () => {
       seed: 1,
       nodeCount: 3,
       seconds: 10,
+      // The upgrade begins only after up to 30 commands, which some sampled settings do not reach.
+      overrides: {
+        faults: [],
+        syncUsMin: 200,
+        syncJitterUs: 200,
+        network,
+        clientCount: 2,
+        thinkUs: 100_000,
+        restUs: 0,
+      },
       stateMachine: { ...machine, upgradeFrom },
     });
   };

@@ -2,13 +2,14 @@
  * Prints simulated Raftarium runs in the any-raft event format, parses the output again, and checks
  * the resulting states and violations. `pnpm see:campaign` runs more seeds and all planted bugs.
  */
-import { verdictOf } from "@raftarium/any-raft";
+import { verdictOf, mainFinding } from "@raftarium/any-raft";
 import { createFold, type ClusterView } from "@raftarium/observer";
 import { describe, expect, test } from "vitest";
 import { MUTANTS } from "../../../tools/mutants/mutants.ts";
 import { SECONDS_PER_SEED, detectMutant, falseAlarms } from "../../../tools/see/campaign.ts";
 import { readBack } from "../../../tools/see/read-back.ts";
 import { OUTPUT_VARIATIONS } from "../../../tools/see/variations.ts";
+import { loadMutant } from "../../../tools/mutants/load.ts";
 
 /**
  * Extracts the part of each node's state that the any-raft event format can express. Entries that a
@@ -66,12 +67,22 @@ describe("mutated implementation", () => {
   test.each([
     "votes are given without looking at the candidate's log",
     "a node votes for two candidates in one term",
-    "a leader commits entries of earlier terms by counting replicas (section 5.4.2)",
     "a vote is not on disk before it is granted",
     "a reply sets matchIndex to the leader's current last index",
   ])("the mutant '%s' is reported as a violation", async (bug) => {
     const mutant = MUTANTS.find((other) => other.bug === bug);
     if (mutant === undefined) throw new Error(`expected a mutant '${bug}', found none`);
     expect(await detectMutant(mutant, 200)).toMatchObject({ result: "found" });
+  });
+
+  test("a commit by counting the replicas of an earlier term is reported before it loses an entry", async () => {
+    const bug = "a leader commits entries of earlier terms by counting replicas (section 5.4.2)";
+    using loaded = await loadMutant(MUTANTS.find((other) => other.bug === bug)!);
+    let name: string | undefined;
+    for (let seed = 1; seed <= 50 && name === undefined; seed += 1) {
+      const { runs } = readBack({ seed, seconds: 20, sabotage: loaded.sabotage });
+      name = mainFinding(runs[0]!)?.name;
+    }
+    expect(name).toBe("commit of an earlier term");
   });
 });

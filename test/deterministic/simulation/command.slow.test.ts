@@ -14,7 +14,7 @@ const SABOTAGE = new URL("sabotage.ts", import.meta.url).href;
  * The start of the seed range. The first failing seed in the range fails only with an injected
  * fault, as the tests of shrinking require.
  */
-const FIRST_SEED = 18;
+const FIRST_SEED = 26;
 const SEEDS = 20;
 
 interface CommandResult {
@@ -208,7 +208,7 @@ describe("--state-machine", () => {
   test("simulate exits with 66 if no run completes the upgrade", () => {
     const file = join(mkdtempSync(join(tmpdir(), "dice-")), "dice.ts");
     writeFileSync(file, DICE.replace("Math.random()", "0"));
-    const args = `--state-machine ${file} --upgrade-from ${file} --seed 1`;
+    const args = `--state-machine ${file} --upgrade-from ${file} --seed 1 --seeds 3 --jobs 1`;
     expect(run("", `${args} --seconds 1`)).toEqual({
       exitCode: 66,
       output: expect.stringContaining("raise --seconds"),

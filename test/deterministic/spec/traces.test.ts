@@ -6,17 +6,9 @@ import { loadMutant } from "../../../tools/mutants/load.ts";
 import { loadSpecification } from "../../../tools/spec/specification.ts";
 import type { CoreTrace } from "../../../tools/spec/trace.ts";
 import { describeRejection, validateSeed } from "../../../tools/spec/validate.ts";
+import { readSeeds } from "../../../tools/mutants/seeds.ts";
 
 const SEEDS = Array.from({ length: 20 }, (_, at) => at + 1);
-
-/** Returns the first result that is not null, without trying the remaining seeds. */
-function firstOf<Result>(attempt: (seed: number) => Result | null): Result | null {
-  for (const seed of SEEDS) {
-    const result = attempt(seed);
-    if (result !== null) return result;
-  }
-  return null;
-}
 
 test("the specification allows every step of 20 seeds, which take every kind of action", () => {
   const spec = loadSpecification();
@@ -35,13 +27,13 @@ test("the specification allows every step of 20 seeds, which take every kind of 
 });
 
 describe.each(LATE_VOTE_MUTANTS)("if $bug", (mutant) => {
+  const seed = readSeeds().get(mutant.bug)!;
+
   test("trace validation names the seed, the step, the rule and the fields", async () => {
     const spec = loadSpecification();
     using loaded = await loadMutant(mutant);
-    const report = firstOf((seed) => {
-      const { rejection } = validateSeed(spec, seed, loaded.sabotage);
-      return rejection && describeRejection(seed, rejection);
-    });
+    const { rejection } = validateSeed(spec, seed, loaded.sabotage);
+    const report = rejection && describeRejection(seed, rejection);
     expect(report).toMatch(/^Seed \d+, step \d+: node \d breaks the rule ".+"\./);
     expect(report).toMatch(/differs: votes is Set\(.+\) in the core, and Set\(.*\) in the spec/);
   });
@@ -49,9 +41,7 @@ describe.each(LATE_VOTE_MUTANTS)("if $bug", (mutant) => {
   test("the simulator reports a violation of an internal invariant", async () => {
     using loaded = await loadMutant(mutant);
     const { sabotage } = loaded;
-    const violation = firstOf(
-      (seed) => simulate({ seed, nodeCount: nodeCountOf(seed), seconds: 20, sabotage }).violation,
-    );
+    const { violation } = simulate({ seed, nodeCount: nodeCountOf(seed), seconds: 20, sabotage });
     expect(violation?.invariant).toBe("internal state");
     expect(violation?.explanation).toMatch(/both votes and lateVotes|that node \d has not cast/);
   });

@@ -75,7 +75,7 @@ export const splitVoteLesson: Lesson = {
       prediction: predict(
         "One running node has not voted yet. Who will win this term?",
         wrongOption(
-          "The candidate that gets that vote will win.",
+          "Whichever candidate gets that vote will win.",
           "Having the most votes is not enough. A winner needs a quorum of all four nodes, " +
             "including the crashed one.",
         ),

@@ -3,7 +3,6 @@
  * that also apply to real nodes use the types of packages/faults.
  */
 import type { LinkView } from "@raftarium/observer";
-import type { ActionOf } from "@raftarium/faults";
 import type { TrapTarget } from "../environment/disk-trap.ts";
 import type { Probe } from "./probes.ts";
 import type { FaultKind } from "./swarm-settings.ts";
@@ -15,10 +14,12 @@ import type { VirtualHostFaultAction } from "./host-faults.ts";
  */
 export type FaultAction = SharedAction | VirtualHostFaultAction | SimulatorAction;
 
-type SharedAction =
-  | ActionOf<"links">
-  | ActionOf<"pause" | "campaign">
-  | ActionOf<"transfer-leadership">;
+/** These are spelled out, because the published types must not depend on the schema's library. */
+type SharedAction = Readonly<
+  | { kind: "links"; links: readonly LinkView[] }
+  | { kind: "pause" | "campaign"; nodeId: number }
+  | { kind: "transfer-leadership"; nodeId: number }
+>;
 
 type SimulatorAction = Readonly<
   /** Crashes the nodes in `victims`. Each restarts `restartUs` after the fault ends. */

@@ -60,6 +60,15 @@ test("an overloaded cluster causes no liveness violation as long as it keeps com
     inflightAppendsMax: 2,
     syncUsMin: 20 * MS,
     syncJitterUs: 20 * MS,
+    // No limit sheds the load, and the bound on progress is short.
+    uncommittedBytesMax: 1 << 22,
+    knobs: {},
+    tickUs: 50 * MS,
+    heartbeatTicks: 1,
+    electionTicksMin: 4,
+    electionTicksMax: 8,
+    preVote: true,
+    checkQuorum: true,
     // The clients time out and retry, which adds to the backlog.
     clientCount: 6,
     thinkUs: 5 * MS,
