@@ -2,7 +2,7 @@
 import { EventEmitter, once } from "node:events";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { AdmissionQueue, TURN_MS_MAX } from "./admission-queue.ts";
 import { PacedSocket } from "./paced-socket.ts";
 
@@ -18,11 +18,12 @@ test("a request that waits for admission gets its response although the client h
   });
   queue.hasTime();
   nowMs = TURN_MS_MAX;
-  await using server = createServer((socket) => {
+  const server = createServer((socket) => {
     const paced = new PacedSocket(socket, queue, "http1");
     paced.on("data", (bytes: Buffer) => paced.write(bytes));
     socket.on("end", () => events.emit("end"));
   });
+  onTestFinished(() => void server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
   const client = connect((server.address() as AddressInfo).port, "127.0.0.1");
   expect(await text(client.end("request"))).toBe("request");

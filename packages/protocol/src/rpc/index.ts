@@ -1,4 +1,4 @@
-/** What handlers and transports share, without I/O: calls, errors and the encoding of messages. */
+/** The calls, errors and message encoding that handlers and transports share, without I/O. */
 export { Chunks } from "../base/chunks.ts";
 export * from "./call.ts";
 export * from "./messages.ts";

@@ -31,7 +31,7 @@ export function* membershipScript(api: ApiClient): Coroutine {
     });
     api.expect("the new member", [member!.ID, member!.isLearner], [ID, true]);
   }
-  // A follower that has not heard of the new member must leave the decision to its leader.
+  // A follower that does not know the new member must leave the decision to its leader.
   const update = yield* api.withIsolatedNode(function* (laggingId) {
     yield* add();
     return yield* api.open(cluster.memberUpdate, { ID, peerURLs }, { nodeId: laggingId });
