@@ -148,6 +148,11 @@ describe("panels on a simulated cluster", () => {
     await page.getByRole("button", { name: "Unfreeze" }).click();
     await page.getByRole("gridcell", { name: "lost" }).first().waitFor();
     await nodeButton(`[^${leaderId}]`, "leader, .*running").waitFor();
+    // A restart ends the request, which the node would otherwise retry until its timeout.
+    await clickNodeMenuItem(leaderId, "Crash");
+    await nodeButton(leaderId, "crashed").waitFor();
+    await clickNodeMenuItem(leaderId, "Restart");
+    await nodeButton(leaderId, "running").waitFor();
     await page.getByRole("button", { name: "Heal all" }).click();
     await expectResult(/it did not take effect, another entry was committed at index \d+/);
     await expect
