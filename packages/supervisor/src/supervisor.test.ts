@@ -210,7 +210,10 @@ test("start fails if the node is not listening within startMsMax", async () => {
     args: [fakeNode, "mute"],
     logFile: join(directory, "mute.log"),
   });
-  await expect(shortTimeout.start(1)).rejects.toMatchObject({ code: "start-failed" });
+  await expect(shortTimeout.start(1)).rejects.toMatchObject({
+    code: "start-failed",
+    message: expect.stringContaining("timed out after 0.3 s"),
+  });
   await shortTimeout.close();
 });
 
