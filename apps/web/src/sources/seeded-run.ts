@@ -75,7 +75,7 @@ export function createSeededRunSource(run: SeededRun): ObservationSource {
           );
         }
         timeline.end();
-        timeline.setConnection({ state: "recorded", detail: "This life is over." });
+        timeline.setConnection({ state: "recorded", detail: "This run has ended." });
         timeline.seek(data.simulatedUs);
       });
       // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
