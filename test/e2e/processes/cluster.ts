@@ -156,6 +156,9 @@ export async function startCluster(
         const [first = 0n] = leaders;
         if (first === 0n || leaders.some((leader) => leader !== first)) return undefined;
         return running.find((member) => BigInt(member.id) === first);
+      }).catch((error: unknown) => {
+        running.forEach(assertRunning);
+        throw error;
       });
     },
     async close() {
@@ -169,4 +172,13 @@ export async function startCluster(
   };
   for (const { id } of members) cluster.start(id);
   return cluster;
+}
+
+/** Reports a node's exit with its output, which benchmarks and campaigns do not save. */
+function assertRunning({ id, process }: Member): void {
+  const status = process?.child.exitCode ?? process?.child.signalCode ?? null;
+  if (status === null) return;
+  throw new Error(
+    `expected node ${id} to run, but it exited (${status}):\n${process?.output().slice(-5000)}`,
+  );
 }
