@@ -26,6 +26,20 @@ test("replaying the injected faults as a schedule reproduces the trace hash", ()
   expect(changedRuns).toBeGreaterThan(2);
 });
 
+test.each([
+  [24, "runsLedger"],
+  [102, "runsStatefulSet"],
+  [10, "runsApiScripts"],
+])("shrinking seed %i keeps its scenario, %s", (seed, scenario) => {
+  // A node throws at its first observation, so every attempt fails in the same way.
+  const onObservation = ({ nodeId }: { nodeId: number }): void => {
+    if (nodeId > 0) throw new Error("planted");
+  };
+  const { options, result } = shrink({ seed, nodeCount: 3, seconds: 1, onObservation })!;
+  expect(options.overrides).toBeDefined();
+  expect(result.swarm).toEqual(simulate({ ...options, [scenario]: true }).swarm);
+});
+
 test("shrinking reduces a failure to a minimal set of faults", () => {
   const options: SimulationOptions = {
     seed: 2,
