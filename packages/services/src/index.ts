@@ -44,6 +44,7 @@ export type {
   BackupChunk,
   ServiceHost,
 } from "./rpc/host.ts";
+export { errorOfResponse } from "./rpc/peer-ports.ts";
 export type { SendToPeer, PeerRequest, PeerResult, PeerChannel } from "./rpc/peer-ports.ts";
 export { ReadPath } from "./rpc/reads.ts";
 export { RpcTracker } from "./rpc/request.ts";

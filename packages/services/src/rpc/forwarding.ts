@@ -4,7 +4,7 @@
  * it.
  */
 import type { Message } from "@bufbuild/protobuf";
-import { Status, RpcError, encodeRequest, pathOf } from "@raftarium/protocol/rpc";
+import { Status, encodeRequest, pathOf, type RpcError } from "@raftarium/protocol/rpc";
 import { endpointsOf } from "@raftarium/node";
 import type { ForwardFailure, LogIndex, NodeId, RoutedWrite } from "@raftarium/node";
 import {
@@ -18,7 +18,7 @@ import {
 } from "../base/errors.ts";
 import type { ServiceHost } from "./host.ts";
 import { FORWARDED_HEADER, LOG_INDEX_HEADER, TIMEOUT_HEADER } from "@raftarium/protocol/headers";
-import type { PeerChannel, PeerResult } from "./peer-ports.ts";
+import { errorOfResponse, type PeerChannel, type PeerResult } from "./peer-ports.ts";
 import type { Rpc } from "./request.ts";
 
 type OnFailure = (failure: ForwardFailure<RpcError>) => void;
@@ -115,11 +115,7 @@ export class Forwarder {
       if (request.finished || isCut?.(leaderId) === true) return;
       if (response === null)
         return onFailure(indeterminate(indeterminateErrorOf("connection-lost")));
-      const { code, details, headers } = response;
-      if (code !== Status.OK) {
-        const trailers = Object.fromEntries(headers.map(({ name, value }) => [name, value]));
-        return onFailure(failureOfError(new RpcError(code as Status, details, trailers)));
-      }
+      if (response.code !== Status.OK) return onFailure(failureOfError(errorOfResponse(response)));
       this.#onAcknowledged(response.logIndex ?? 0);
       request.succeed(response.message);
     });

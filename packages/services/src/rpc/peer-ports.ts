@@ -1,7 +1,7 @@
 /** The two ways in which a node sends a request to another: on the peer stream, or as a call. */
 import type { NodeId } from "@raftarium/node";
 import type { ForwardedRequest, ForwardedResponse } from "@raftarium/protocol";
-import type { HeaderMap, RpcError } from "@raftarium/protocol/rpc";
+import { RpcError, type HeaderMap, type Status } from "@raftarium/protocol/rpc";
 
 /**
  * Sends a request on the peer stream, or returns false if it cannot. `done` receives null if the
@@ -12,6 +12,12 @@ export type SendToPeer = (
   request: Omit<ForwardedRequest, "id">,
   done: (response: ForwardedResponse | null) => void,
 ) => boolean;
+
+/** Returns the error of a response whose code is not OK. */
+export function errorOfResponse({ code, details, headers }: ForwardedResponse): RpcError {
+  const trailers = Object.fromEntries(headers.map(({ name, value }) => [name, value]));
+  return new RpcError(code as Status, details, trailers);
+}
 
 /** Sends the responses to the requests that arrived on a peer stream. */
 export interface PeerResponder {

@@ -1,7 +1,8 @@
 /** Carries the requests that the services of one node send to those of another. */
 import type { ForwardedResponse } from "@raftarium/protocol";
 import { LOG_INDEX_HEADER } from "@raftarium/protocol/headers";
-import { RpcError, Status } from "@raftarium/protocol/rpc";
+import { Status } from "@raftarium/protocol/rpc";
+import { errorOfResponse } from "@raftarium/services";
 import type { PeerResult, SendToPeer, ServiceHost } from "@raftarium/services";
 import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import type { ServerParts } from "../environment/fleet.ts";
@@ -79,9 +80,8 @@ export function peerPortsOf({
 
 function resultOf(response: ForwardedResponse | null): PeerResult {
   if (response === null) return { kind: "connection-lost" };
-  const { code, details, message, headers, logIndex } = response;
+  const { code, message, logIndex } = response;
   if (code === Status.OK)
     return { kind: "response", message, trailers: { [LOG_INDEX_HEADER]: String(logIndex) } };
-  const trailers = Object.fromEntries(headers.map(({ name, value }) => [name, value]));
-  return { kind: "error", error: new RpcError(code as Status, details, trailers) };
+  return { kind: "error", error: errorOfResponse(response) };
 }
