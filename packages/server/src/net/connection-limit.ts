@@ -1,6 +1,7 @@
 /**
  * Keeps clients from taking the file descriptors that a node needs for its files and peers. Peers
- * share the clients' port, so every connection is accepted, and is judged by its first bytes.
+ * and clients use the same port, so the node accepts every connection, and applies the limit once
+ * the first bytes show that the connection is a client's.
  */
 import type { Socket } from "node:net";
 

@@ -6,7 +6,7 @@ import { Status, CloseListeners } from "@raftarium/protocol/rpc";
 import type { Call, Caller, Respond, RpcError, UnaryMethod } from "@raftarium/protocol/rpc";
 import type { NodeId } from "@raftarium/node";
 import type { ForwardedRequest } from "@raftarium/protocol";
-import { failed } from "../base/errors.ts";
+import { failed, failureOf } from "../base/errors.ts";
 import { FORWARDED_HEADER, TIMEOUT_HEADER } from "@raftarium/protocol/headers";
 import type { PeerResponder } from "./peer-ports.ts";
 
@@ -41,6 +41,11 @@ export class ForwardedCalls {
       }
     };
     method.handle(call, done);
+  }
+
+  /** Fails a request whose timeout passed before `handle` was called, so that it had no effect. */
+  rejectAsTimedOut({ id }: ForwardedRequest, responder: PeerResponder): void {
+    respondWithError(id, responder, failureOf("timed-out"));
   }
 }
 
