@@ -59,6 +59,10 @@ export class NameRanges {
   /** True if `#ranges` is sorted and disjoint. */
   #isNormalized = true;
 
+  get isEmpty(): boolean {
+    return this.#ranges.length === 0;
+  }
+
   add(start: string, end: string | null): void {
     this.#ranges.push({ start, end });
     this.#isNormalized = false;

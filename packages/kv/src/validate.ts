@@ -140,7 +140,7 @@ function deletesUnbounded(operation: Operation): boolean {
  * @param includeUnbounded whether to count deletes of unbounded ranges, which etcd ignores
  */
 function writeSetOf(branch: readonly Operation[], includeUnbounded: boolean): WriteSet | null {
-  const puts = new Set<string>();
+  let puts = new Set<string>();
   const deletes = new NameRanges();
   for (const operation of branch) {
     if (operation.kind !== "delete-range") continue;
@@ -148,24 +148,31 @@ function writeSetOf(branch: readonly Operation[], includeUnbounded: boolean): Wr
     const start = nameOf(operation.key);
     deletes.add(start, endNameOf(start, operation.rangeEnd));
   }
-  const isWritten = (name: string): boolean => puts.has(name) || deletes.has(name);
-
   for (const operation of branch) {
     if (operation.kind !== "txn") continue;
     const success = writeSetOf(operation.success, includeUnbounded);
     const failure = writeSetOf(operation.failure, includeUnbounded);
     if (success === null || failure === null) return null;
-    const nested = new Set([...success.puts, ...failure.puts]);
-    for (const name of nested) if (isWritten(name)) return null;
-    for (const name of nested) puts.add(name);
+    const nested = mergeSets(success.puts, failure.puts);
+    if (!deletes.isEmpty) for (const name of nested) if (deletes.has(name)) return null;
+    const putCount = puts.size + nested.size;
+    puts = mergeSets(puts, nested);
+    if (puts.size < putCount) return null;
     deletes.addAll(success.deletes);
     deletes.addAll(failure.deletes);
   }
   for (const operation of branch) {
     if (operation.kind !== "put") continue;
     const name = nameOf(operation.key);
-    if (isWritten(name)) return null;
+    if (puts.has(name) || deletes.has(name)) return null;
     puts.add(name);
   }
   return { puts, deletes };
+}
+
+/** Adds the smaller set to the larger one and returns it, so that no level of nesting copies all keys. */
+function mergeSets(left: Set<string>, right: Set<string>): Set<string> {
+  if (left.size < right.size) return mergeSets(right, left);
+  for (const name of right) left.add(name);
+  return left;
 }
