@@ -40,6 +40,20 @@ test("the chunks of RangeStream add up to the Range response, despite concurrent
   }
 });
 
+test("RangeStream sends large values in chunks that fit gRPC's default message limit", async () => {
+  await using node = await serveScriptedNode(1);
+  const keys = Array.from({ length: 12 }, (_, index) => `key ${10 + index}`);
+  const value = Buffer.alloc(2 ** 20);
+  for (const key of keys)
+    node.machine.apply(encodeCommand({ kind: "put", key: bytesOf(key), value }), 1);
+  const request = { key: bytesOf("key"), rangeEnd: bytesOf("kez") };
+  const chunks: string[][] = [];
+  for await (const chunk of callServerStream(node.client, KV.method.rangeStream, request))
+    chunks.push((chunk as RangeStreamResponse).rangeResponse!.kvs.map(({ key }) => textOf(key)));
+  expect(chunks.flat()).toEqual(keys);
+  expect(Math.max(...chunks.map(({ length }) => length))).toBeLessThan(4);
+});
+
 test("with a sort target and no order, the chunks add up to the sorted Range response", async () => {
   await using node = await serveScriptedNode(1);
   const { client } = node;

@@ -13,6 +13,7 @@ import {
   type RangeResponse,
   type RangeStreamResponseSchema,
 } from "@raftarium/protocol/etcd";
+import { Chunks } from "@raftarium/protocol/chunks";
 import { rangeFromWire } from "@raftarium/protocol/kv";
 import { failed, kvFailure } from "../base/errors.ts";
 import { callInternally } from "../rpc/inner-call.ts";
@@ -23,6 +24,8 @@ import { spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
  */
 const CHUNK_BYTES = knob("rangeStream.chunkBytes", 1024 * 1024, [64, 1000]);
 const FIRST_CHUNK_KEYS = knob("rangeStream.firstChunkKeys", 100, [1, 3]);
+/** A larger chunk is read again with fewer keys, because copying it would stall the event loop. */
+const CHUNK_BYTES_MAX = 3 * 1024 * 1024;
 
 type Call = ServerStreamCall<RangeRequest, MessageInitShape<typeof RangeStreamResponseSchema>>;
 type RangeHandler = MethodHandler<typeof KV.method.range>;
@@ -69,9 +72,9 @@ function* sendInKeyOrder(call: Call, range: RangeHandler): Coroutine {
     const chunkRequest = { ...call.request, key, revision, serializable, limit: BigInt(keys) };
     let found: RangeResponse;
     try {
-      found = yield* callInternally(KV.method.range, range, chunkRequest, call);
+      found = yield* callInternally(KV.method.range, withChunkLimit(range), chunkRequest, call);
     } catch (error) {
-      // The values are larger than expected, so the chunk does not fit in the memory for responses.
+      // The values are larger than expected, so the chunk exceeds its limit or the memory for responses.
       if (keys === 1 || toRpcError(error).code !== Status.RESOURCE_EXHAUSTED) throw error;
       keys = Math.ceil(keys / 10);
       continue;
@@ -96,6 +99,20 @@ function* sendInKeyOrder(call: Call, range: RangeHandler): Coroutine {
       wanted - sent,
     );
   }
+}
+
+/** Returns a handler that fails if the response to a request for several keys exceeds `CHUNK_BYTES_MAX`. */
+function withChunkLimit(range: RangeHandler): RangeHandler {
+  return (call, done) =>
+    range(call, (error, response) => {
+      if (
+        response instanceof Chunks &&
+        response.length > CHUNK_BYTES_MAX &&
+        call.request.limit > 1n
+      )
+        done(failed(Status.RESOURCE_EXHAUSTED, "the chunk is too large"));
+      else done(error, response);
+    });
 }
 
 /**
