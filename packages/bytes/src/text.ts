@@ -1,5 +1,15 @@
-/** Ordering, map keys and UTF-8 conversion for byte strings. Pure packages have no TextDecoder. */
+/** Ordering, map keys and UTF-8 conversion for byte strings. */
 import { WHITESPACE_ESCAPES, hasControlCharacters } from "./sanitize.ts";
+
+// Every runtime has these deterministic classes, but the types of a pure package omit them.
+declare const TextEncoder: new () => { encode(text: string): Uint8Array };
+declare const TextDecoder: new (
+  label: "utf-8",
+  options: { fatal: true; ignoreBOM: true },
+) => { decode(bytes: Uint8Array): string };
+
+/** The runtime converts texts of at least this length, because a loop over a megabyte stalls a node. */
+const NATIVE_LENGTH_MIN = 4096;
 
 export const EMPTY: Uint8Array = new Uint8Array(0);
 
@@ -59,6 +69,7 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
 
 /** Encodes text as UTF-8. A lone surrogate becomes U+FFFD. */
 export function bytesOf(text: string): Uint8Array {
+  if (text.length >= NATIVE_LENGTH_MIN) return new TextEncoder().encode(text);
   // A UTF-16 code unit needs at most three bytes.
   const bytes = new Uint8Array(3 * text.length);
   let length = 0;
@@ -92,6 +103,13 @@ const DECODED_CODES_MAX = 4096;
 
 /** Decodes UTF-8 without escaping or truncation. An invalid byte becomes U+FFFD. */
 export function decodedText(bytes: Uint8Array): string {
+  if (bytes.length >= NATIVE_LENGTH_MIN) {
+    try {
+      return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+    } catch {
+      // TextDecoder would replace a truncated sequence as a whole, and not each of its bytes.
+    }
+  }
   let text = "";
   // Appending single characters would make V8 retain a 32-byte node for each of them.
   for (let at = 0; at < bytes.length;) {
