@@ -10,6 +10,11 @@
 
 /** No task starts once this much time has passed since the first task of a turn. */
 export const TURN_MS_MAX = 10;
+/**
+ * A turn that exceeds its budget by this much is followed by one without client work. `setImmediate`
+ * runs right after the I/O callbacks, so two expensive requests could otherwise run with no timers between.
+ */
+export const OVERRUN_MS_MAX = 20;
 /** A connection runs its tasks for this long before the next connection is served. */
 const QUANTUM_MS = 1;
 
@@ -40,7 +45,7 @@ export class AdmissionQueue {
     const nowMs = this.#ports.nowMs();
     if (this.#turnEndMs !== null) return nowMs < this.#turnEndMs;
     this.#turnEndMs = nowMs + TURN_MS_MAX;
-    this.#ports.soon(this.#beginTurn);
+    this.#ports.soon(this.#endTurn);
     return true;
   }
 
@@ -75,6 +80,11 @@ export class AdmissionQueue {
   charge(durationMs: number): void {
     if (this.#turnEndMs !== null) this.#turnEndMs -= durationMs;
   }
+
+  readonly #endTurn = (): void => {
+    if (this.#ports.nowMs() < this.#turnEndMs! + OVERRUN_MS_MAX) this.#beginTurn();
+    else this.#ports.soon(this.#beginTurn);
+  };
 
   readonly #beginTurn = (): void => {
     this.#turnEndMs = null;

@@ -14,7 +14,7 @@ import { BLOCKING_RESERVATION_MS } from "../fast-path/fast-path.ts";
 import { FastPath, JsonCalls, RequestBudget, createAdmission, httpPathsOf } from "../index.ts";
 import { createManualQueue } from "../testing/manual-turns.ts";
 import { bindGrpcServer, listenOnLoopback } from "../testing/servers.ts";
-import { TURN_MS_MAX } from "./admission-queue.ts";
+import { OVERRUN_MS_MAX, TURN_MS_MAX } from "./admission-queue.ts";
 import type { Admission } from "./admission.ts";
 import { PacedSocket } from "./paced-socket.ts";
 import { HTTP1_SLICE_BYTES, HTTP2_SLICE_FRAMES, Http2Slicer } from "./slices.ts";
@@ -35,7 +35,18 @@ test("tasks run at once until the turn's time is used up, and then round-robin b
   expect(served).toEqual(["a4", "a5"]);
 });
 
-test("a paced socket passes on its bytes in order, as the queue and its reader allow", async () => {
+test("the queue runs no task in the turn after a task that far exceeded the budget", async () => {
+  const { queue, spend, nextTurn } = createManualQueue();
+  let hasRun = false;
+  queue.run("a", () => spend(TURN_MS_MAX + OVERRUN_MS_MAX));
+  queue.run("b", () => (hasRun = true));
+  await nextTurn();
+  expect(hasRun).toBe(false);
+  await nextTurn();
+  expect(hasRun).toBe(true);
+});
+
+test("a paced socket delivers bytes in order, and waits while the turn's budget is used up or its reader is paused", async () => {
   const { queue, spend, nextTurn } = createManualQueue();
   const socket = new Duplex({ read: () => undefined });
   const slices: Buffer[] = [];
