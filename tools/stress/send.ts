@@ -5,22 +5,26 @@ import type { DescMethod } from "@bufbuild/protobuf";
 import { status as Status } from "@grpc/grpc-js";
 import { MESSAGE_PREFIX_BYTES, httpPathsOf } from "@raftarium/grpc";
 import { Election } from "@raftarium/protocol/election";
-import { Watch } from "@raftarium/protocol/etcd";
+import { Maintenance, Watch } from "@raftarium/protocol/etcd";
 import { Health } from "@raftarium/protocol/health";
 import { Lock } from "@raftarium/protocol/lock";
 import type { StressCase } from "./cases.ts";
 import { toJson, toProtobuf } from "./messages.ts";
 
 const CONNECTIONS_MAX = 4;
-/** The methods whose valid calls may never end. They are canceled after `OPEN_MS`. */
-const BLOCKING: ReadonlySet<DescMethod> = new Set<DescMethod>([
-  Watch.method.watch,
-  Lock.method.lock,
-  Election.method.campaign,
-  Election.method.observe,
-  Health.method.watch,
+/** The time after which the valid calls of a method are canceled. Other calls run to their end. */
+const OPEN_MS: ReadonlyMap<DescMethod, number> = new Map<DescMethod, number>([
+  // These calls may never end.
+  [Watch.method.watch, 1000],
+  [Lock.method.lock, 1000],
+  [Election.method.campaign, 1000],
+  [Election.method.observe, 1000],
+  [Health.method.watch, 1000],
+  // Each of these calls reads the whole store, so hundreds of them would take minutes.
+  [Maintenance.method.snapshot, 5000],
+  [Maintenance.method.hash, 5000],
+  [Maintenance.method.hashKV, 5000],
 ]);
-const OPEN_MS = 1000;
 /** The open calls of a case time out once the node has sent nothing to any of them for this long. */
 const SILENCE_MS_MAX = 120_000;
 
@@ -85,10 +89,10 @@ function call(
   onProgress: () => void,
 ): Promise<string> {
   const stream = session.request({ ":method": "POST", ...headersOf(each) });
-  const mayStayOpen = BLOCKING.has(each.method) && !each.mustBeRejected;
+  const openMs = each.mustBeRejected ? undefined : OPEN_MS.get(each.method);
   return new Promise((resolve) => {
     let outcome = "broken";
-    const timer = mayStayOpen ? setTimeout(resolve, OPEN_MS, "open") : undefined;
+    const timer = openMs === undefined ? undefined : setTimeout(resolve, openMs, "open");
     const readStatus = ({ ":status": http, "grpc-status": grpc }: IncomingHttpHeaders): void => {
       if (grpc !== undefined) outcome = Status[Number(grpc)] ?? "UNKNOWN";
       else if (each.encoding === "json")
