@@ -25,7 +25,7 @@ import { spawn, waitFor, type Coroutine } from "../base/coroutine.ts";
 const CHUNK_BYTES = knob("rangeStream.chunkBytes", 1024 * 1024, [64, 1000]);
 const FIRST_CHUNK_KEYS = knob("rangeStream.firstChunkKeys", 100, [1, 3]);
 /** A larger chunk is read again with fewer keys, because copying it would stall the event loop. */
-const CHUNK_BYTES_MAX = 3 * 1024 * 1024;
+const CHUNK_BYTES_MAX = knob("rangeStream.chunkBytesMax", 3 * 1024 * 1024, [200, 3000]);
 
 type Call = ServerStreamCall<RangeRequest, MessageInitShape<typeof RangeStreamResponseSchema>>;
 type RangeHandler = MethodHandler<typeof KV.method.range>;
@@ -107,7 +107,7 @@ function withChunkLimit(range: RangeHandler): RangeHandler {
     range(call, (error, response) => {
       if (
         response instanceof Chunks &&
-        response.length > CHUNK_BYTES_MAX &&
+        response.length > CHUNK_BYTES_MAX.value &&
         call.request.limit > 1n
       )
         done(failed(Status.RESOURCE_EXHAUSTED, "the chunk is too large"));
