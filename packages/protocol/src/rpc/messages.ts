@@ -27,12 +27,13 @@ export function encodeMessage<D extends DescMessage>(
   return WRITERS.get(desc)?.(message as never) ?? toBinary(desc, create(desc, message));
 }
 
+/** Skips unknown fields. Each would take over 100 bytes of heap, which no request budget counts. */
 export function decodeMessage<D extends DescMessage>(
   desc: D,
   bytes: Uint8Array,
   recursionLimit = 100,
 ): MessageShape<D> {
-  return fromBinary(desc, bytes, { recursionLimit });
+  return fromBinary(desc, bytes, { recursionLimit, readUnknownFields: false });
 }
 
 /** The property under which a decoded request keeps its original bytes. */
