@@ -43,9 +43,9 @@ export function foundersAtStart(
   recovered: RecoveredState,
 ): (FoundingRecord & { readonly isUncertain?: boolean }) | null {
   if (isBlank(recovered)) {
-    // A file that may found a cluster can be corrected until the node has taken part in one.
-    if (!bootstrap && record?.isProvisional === false) return record;
+    if (record?.isProvisional === false) return record;
     if (!bootstrap && !join) return null;
+    // A file that may found a cluster can be corrected until the node has taken part in one.
     return { founders: join ? {} : peers, predatesIds: false, isProvisional: bootstrap };
   }
   if (record !== null) return record;

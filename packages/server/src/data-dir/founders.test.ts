@@ -38,6 +38,12 @@ test("with bootstrap: false, only a bootstrapped or joining directory starts", (
   expect(createDirectory().votersAt(0, { join: true, bootstrap: false })).toBe("");
 });
 
+test("a bootstrapped directory keeps its founders if the file lacks bootstrap: false", () => {
+  const { dataDir, load, votersAt } = createDirectory();
+  writeFounders(dataDir, { ...load(0), isProvisional: false });
+  expect([votersAt(0, ALONE), votersAt(0, { join: true })]).toEqual(["1,2,3", "1,2,3"]);
+});
+
 test("a directory of version 0.3.0 keeps the peers of its last start", () => {
   const { dataDir, load, votersAt } = createDirectory();
   writeFileSync(join(dataDir, "identity"), "7\n");
