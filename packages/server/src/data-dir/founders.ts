@@ -49,6 +49,11 @@ export function loadFounders(
   return next;
 }
 
+export function hasFounders(dataDir: string): boolean {
+  return existsSync(join(dataDir, "founders"));
+}
+
+/** Call this only after the WAL is opened, because a record without a WAL counts as a lost WAL. */
 export function writeFounders(dataDir: string, record: FoundingRecord): void {
   const stored = { ...record, checksum: checksumOf(record) };
   writeDurably(join(dataDir, "founders"), `${JSON.stringify(stored)}\n`);

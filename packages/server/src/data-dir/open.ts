@@ -4,6 +4,7 @@ import { FaultyDisk, monitorLock, openDisk } from "@raftarium/disk";
 import { openStorage, type Disk, type OpenedStorage } from "@raftarium/storage";
 import type { NodeConfig } from "../config/load.ts";
 import type { Log } from "../base/logger.ts";
+import { hasFounders } from "./founders.ts";
 
 export interface DataDirectory {
   /**
@@ -40,6 +41,7 @@ export async function openDataDirectory(
     disk,
     cluster: config.cluster,
     nodeId: config.id,
+    wasUsed: hasFounders(config.dataDir),
     segmentBytes: config.limits.segmentBytes,
     // A custom state machine either restores its snapshot, which verifies it, or has its state on disk.
     verifiedSnapshotBytesMax: config.stateMachine === "kv" ? undefined : 16 * 1024 * 1024,

@@ -66,6 +66,7 @@ type VariedByApiScripts =
   | "watchBytesPerClientMax";
 
 interface Fixed {
+  wasUsed: "A simulated wipe deletes the whole directory.";
   image: "Only the interactive copy of a real cluster sets it.";
   treatsAnonymousAsCluster: "Only the interactive copy of a real cluster sets it.";
   registersEarly: "It is false only beside a release without directory ids.";
