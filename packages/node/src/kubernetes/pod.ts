@@ -70,7 +70,12 @@ export type PodPlan =
   | { readonly kind: "found"; readonly settings: PodSettings; readonly isFirst: boolean }
   | { readonly kind: "join" };
 
-/** A volume is `blank` if a node has started on it, but has neither voted nor heard of a term. */
+/**
+ * The state of a volume, which matters only if it has no `member.json`.
+ * - `empty`: No node has started on it.
+ * - `blank`: A node has started on it, but has neither voted nor heard of a term.
+ * - `used`: Its node has voted or heard of a term, so peers may rely on its data.
+ */
 export type VolumeState = "empty" | "blank" | "used";
 
 /** Decides how a pod starts, from its configuration file and from the content of its volume. */

@@ -1,5 +1,7 @@
 /** Decides which membership changes bring a cluster in line with its StatefulSet. */
 import type { NodeId, RaftStatus } from "@raftarium/raft";
+import { isSameAddress } from "../addresses/endpoints.ts";
+import type { Raft } from "../addresses/types.ts";
 import { membershipOf } from "../membership-state.ts";
 import { ordinalAt, type Pod, type PodMembership, type PodSettings } from "./pod.ts";
 
@@ -57,6 +59,31 @@ export function nextJoinStep(
   if (own === undefined) return { kind: "add" };
   // A member that an earlier process added may have acknowledged entries that this volume lacks.
   return { kind: hasRequestedAddition ? "start" : "remove", id: own.id };
+}
+
+/**
+ * - `remove`: The pod requests its member's removal. Unless that succeeds, it lists the members again.
+ * - `forget`: The removal is committed, so the pod gives up its id and its data.
+ * - `keep`: The member runs elsewhere, and the volume is a copy. The pod exits without a change.
+ */
+export type LeaveStep = "remove" | "forget" | "keep";
+
+/**
+ * Returns the next step of a pod that was scaled down.
+ *
+ * @param members the result of a linearizable read
+ */
+export function nextLeaveStep(
+  address: string,
+  node: Pick<Raft, "status" | "senderTo">,
+  members: PodSettings["peers"],
+): LeaveStep {
+  const { id, configuration } = node.status();
+  const member = members.find((one) => one.id === id);
+  if (member === undefined) return "forget";
+  // The log may have another spelling of the pod's address, at which this process was reached.
+  const confirmed = node.senderTo(id).unlisted === true ? "" : configuration.addresses[id];
+  return isSameAddress(member.address, confirmed || address) ? "remove" : "keep";
 }
 
 /**

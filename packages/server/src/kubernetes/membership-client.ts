@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { formatCallFailure, type ClientUser, type Outcome } from "@raftarium/client";
 import { connectNodes, type Connection } from "@raftarium/client/connect";
 import { credentialsOf } from "@raftarium/client/credentials";
-import { nextJoinStep } from "@raftarium/node/kubernetes";
+import { nextJoinStep, type LeaveStep } from "@raftarium/node/kubernetes";
 import type { Member } from "@raftarium/protocol/etcd";
 import type { NodeConfig } from "../config/load.ts";
 import { clientFilesOf } from "../net/tls-certificates.ts";
@@ -35,11 +35,17 @@ export interface MembershipClient {
   ids(): Promise<number[] | undefined>;
   /** Requests the promotion once. The leader rejects it while the learner is behind. */
   promote(id: number): Promise<void>;
+  /** Requests the removal once. Resolves also if an earlier removal is still uncommitted. */
+  remove(id: number): Promise<void>;
   /**
-   * Resolves once the member is removed. Rejects with the last error if that takes more than
-   * `timeoutMs`.
+   * Performs the `remove` steps of a leaving pod, and resolves to its final step. Rejects with the
+   * last error if that takes more than `timeoutMs`.
    */
-  remove(id: number, timeoutMs: number): Promise<void>;
+  leave(
+    id: number,
+    nextStep: (members: NodeConfig["peers"]) => LeaveStep,
+    timeoutMs: number,
+  ): Promise<"forget" | "keep">;
   close(): void;
 }
 
@@ -107,13 +113,22 @@ export function connectToMembers(
     async promote(id) {
       await client.memberPromote({ ID: BigInt(id) });
     },
-    async remove(id, timeoutMs) {
+    async remove(id) {
+      const removed = await client.memberRemove({ ID: BigInt(id) });
+      if (removed.outcome !== "ok" && removed.code !== "not found")
+        throw new Error(formatCallFailure(removed));
+    },
+    async leave(id, nextStep, timeoutMs) {
       const deadlineMs = performance.now() + timeoutMs;
       for (;;) {
-        const removed = await client.memberRemove({ ID: BigInt(id) });
-        if (removed.outcome === "ok" || removed.code === "not found") return;
-        if (performance.now() > deadlineMs) throw new Error(formatCallFailure(removed));
-        await wait(removed);
+        const listed = await list();
+        const step = listed.outcome === "ok" ? nextStep(listed.value.members.map(peerOf)) : null;
+        if (step === "forget" || step === "keep") return step;
+        // "not found" is no success, because the leader answers from its uncommitted configuration.
+        const result = step === null ? listed : await client.memberRemove({ ID: BigInt(id) });
+        if (result.outcome === "ok") return "forget";
+        if (performance.now() > deadlineMs) throw new Error(formatCallFailure(result));
+        await wait(result);
       }
     },
     close,

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import type { NodeApi } from "@raftarium/node";
 import {
+  nextLeaveStep,
   nextPodStep,
   podRecord,
   shouldRemainMember,
@@ -37,7 +38,7 @@ const API_RETRY_MS_MAX = 12_000;
  */
 const LEAVE_MS_MAX = 45_000;
 
-type Node = Pick<NodeApi<never>, "status">;
+type Node = Pick<NodeApi<never>, "status" | "senderTo">;
 
 /** Runs `request` with a client that is connected to the current members. */
 type WithMembers = <T>(request: (members: MembershipClient) => Promise<T>) => Promise<T>;
@@ -74,7 +75,7 @@ export function startReconciling(config: NodeConfig, node: Node, log: Log): () =
     stopReconciling();
     // A leader keeps removing the members of scaled-down pods while it leaves, because unresponsive
     // members can block every other removal.
-    await leaveIfScaledDown(config, pod, server, withMembers, log);
+    await leaveIfScaledDown(config, pod, server, node, withMembers, log);
     stopSweeping();
   };
 }
@@ -119,7 +120,7 @@ async function sweep(
   for (const { nodeId, ordinal } of silent) {
     if (shouldRemainMember(ordinal, set)) continue;
     log.info({ nodeId }, `removing a member: ${pod.set}-${ordinal} was scaled down`);
-    await withMembers((members) => members.remove(nodeId, 0));
+    await withMembers((members) => members.remove(nodeId));
   }
 }
 
@@ -127,6 +128,7 @@ async function leaveIfScaledDown(
   { id, dataDir }: NodeConfig,
   pod: Pod,
   server: ApiServer,
+  node: Node,
   withMembers: WithMembers,
   log: Log,
 ): Promise<void> {
@@ -134,7 +136,10 @@ async function leaveIfScaledDown(
     if (shouldRemainMember(pod.ordinal, await withRetries(() => readStatefulSet(server, pod.set))))
       return;
     log.info(`leaving the cluster: ${pod.name} was scaled down`);
-    await withMembers((members) => members.remove(id, LEAVE_MS_MAX));
+    const step = await withMembers((members) =>
+      members.leave(id, (listed) => nextLeaveStep(pod.address, node, listed), LEAVE_MS_MAX),
+    );
+    if (step === "keep") throw new Error(`node ${id} is a member at another address`);
     writePodMembership(dataDir, { id: null });
   } catch (error) {
     log.warn(`shutting down without leaving the cluster: ${(error as Error).message}`);

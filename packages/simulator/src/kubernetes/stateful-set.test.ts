@@ -42,6 +42,15 @@ test.each<[string, Rules]>([
     "a pod assumes that it is listed",
     { nextPodStep: (status) => nextPodStep(status, [status.id]) },
   ],
+  [
+    "a leaving pod trusts an uncommitted configuration",
+    {
+      nextLeaveStep(_, node) {
+        const { id, configuration } = node.status();
+        return configuration.addresses[id] ? "remove" : "forget";
+      },
+    },
+  ],
 ])("a seed fails only if %s", (_, bug) => {
   const seed = SEEDS.find((candidate) => violationOf(candidate, bug) !== null);
   expect(seed).toBeDefined();

@@ -96,7 +96,7 @@ export class VirtualPod {
       if (!shouldRemainMember(ordinal, set)) this.#change({ kind: "remove", nodeId });
     }
     if (!shouldRemainMember(this.pod.ordinal, set))
-      this.#change({ kind: "remove", nodeId: status.id });
+      return this.#list((members) => this.#leave(members));
     const perform = (members?: Peers): void => {
       const step = nextPodStep(
         status,
@@ -105,11 +105,25 @@ export class VirtualPod {
       if (step === "list") this.#list(perform);
       if (step === "promote") this.#change({ kind: "promote", nodeId: status.id });
       if (step === "warn") this.#followWarning(status.id);
-      if (step !== "rejoin") return;
-      this.known = { id: null };
-      this.kill();
+      if (step === "rejoin") this.#forget();
     };
     perform();
+  }
+
+  #leave(members: Peers): void {
+    if (this.node?.health !== "running") return;
+    const { nodeId, running } = this.node;
+    const step = this.#rules.nextLeaveStep(this.pod.address, running!.node, members);
+    if (step === "remove") return this.#change({ kind: "remove", nodeId });
+    if (step === "keep") return this.kill();
+    if (this.#run.chain.wasRemoved(nodeId)) return this.#forget();
+    const explanation = `pod ${this.pod.name} discards the data of member ${nodeId}`;
+    this.#run.checker.report({ invariant: "configuration chain", explanation, nodeIds: [nodeId] });
+  }
+
+  #forget(): void {
+    this.known = { id: null };
+    this.kill();
   }
 
   /** Deletes the volume, as the pod's warning tells the operator to do. */
