@@ -13,6 +13,8 @@ export class AddressBook {
   /** The address that this node announces. */
   readonly ownAddress: string;
   readonly #id: NodeId;
+  /** This node's own entry in `peers`. */
+  readonly #entry: string | undefined;
   readonly #core: Configurations;
   readonly #moves = new Map<NodeId, DeclaredMove>();
   /**
@@ -28,11 +30,17 @@ export class AddressBook {
     for (const [key, to] of Object.entries(namedAddresses)) this.declareMove(Number(key), to);
     for (const [key, move] of Object.entries(declaredMoves)) this.#moves.set(Number(key), move);
     if (options.forcesMove === true) this.#forceMoves(configuredAddresses);
-    // The node's own entry in `peers` differs from `address` if traffic is forwarded to it. The
-    // entry is announced if neither of them is in the log.
-    const entry = configuredAddresses[id] ?? address;
-    const isInPlace = this.isLogged(id, entry) || (hasHost(address) && this.isLogged(id, address));
-    this.ownAddress = this.#moves.get(id)?.to ?? (isInPlace ? address : entry);
+    this.#entry = configuredAddresses[id];
+    this.ownAddress = this.#moves.get(id)?.to ?? this.#addressToAnnounce(address);
+  }
+
+  /** Chooses between the listening address and the own entry, which differ behind a proxy. */
+  #addressToAnnounce(address: string): string {
+    const entry = this.#entry ?? address;
+    const isInLog = hasHost(address) && isSameAddress(address, this.loggedAddressOf(this.#id));
+    if (entry === address || isInLog) return address;
+    // A node whose entry is logged has not moved, and no leader logs an address without a host.
+    return this.isLogged(this.#id, entry) ? address.replace(/^.*:/, ":") : entry;
   }
 
   #forceMoves(addresses: Addresses): void {
@@ -86,6 +94,14 @@ export class AddressBook {
     if (address === undefined || logged === this.#reachedAt) return;
     // If the peer's endpoint list also has a declared address, it is unknown which one was dialed.
     if (keepsEndpoints(address, logged)) this.#reachedAt = logged;
+  }
+
+  /**
+   * Records that this process has dialed itself, unless its entry places it elsewhere. On a cloned
+   * machine, the original's address may lead to the clone.
+   */
+  recordReachedSelf(endpoint: string): void {
+    if (this.isLogged(this.#id, this.#entry ?? endpoint)) this.recordReachedAt(endpoint);
   }
 
   /** Returns true if `address` is the member's logged address, or if the log has none for it. */

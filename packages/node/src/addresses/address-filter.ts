@@ -50,7 +50,7 @@ export function withAddresses(core: Core.Raft, options: RaftOptions): Raft {
       const isSameNode = keepsEndpoints(book.loggedAddressOf(change.nodeId), change.address);
       return target.step(isSameNode ? { ...input, change: { ...change, isSameNode } } : input);
     },
-    reachedSelf: (endpoint) => book.recordReachedAt(endpoint),
+    reachedSelf: (endpoint) => book.recordReachedSelf(endpoint),
     status: () => target.status(),
     senderTo: (nodeId) => target.senderTo(nodeId),
     addressOf: (nodeId) => (filter ?? book).addressOf(nodeId),

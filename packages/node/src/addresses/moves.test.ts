@@ -163,6 +163,32 @@ describe("the three ways to move nodes", () => {
   );
 });
 
+describe("nodes behind a proxy", () => {
+  test("the leader does not log the `listen` address of a node whose proxy is down", () => {
+    const [cluster, , , three] = found(THREE);
+    const directory = cluster.stop(three);
+    cluster.settle();
+    const { raft } = cluster.start(3, THREE, { directory, address: "private:2" });
+    const { leader } = cluster;
+    const { term, lastIndex: lastLogIndex, lastTerm: lastLogTerm } = raft.status();
+    const request = { term: term + 1, lastLogIndex, lastLogTerm, preVote: true };
+    const message = { type: "request-vote", ...request, leadershipTransfer: false } as const;
+    cluster.step(leader, { kind: "message", from: 3, message, sender: raft.senderTo(leader.id) });
+    expect(addressesAt(leader)).toEqual(THREE);
+  });
+
+  test.each([
+    ["c:1", false],
+    ["clone:1", true],
+  ])("a node with the entry %s that reaches itself at c:1 has unlisted: %s", (entry, unlisted) => {
+    const [cluster, , , three] = found(THREE);
+    const options = { directory: cluster.stop(three), address: ":2" };
+    const { raft } = cluster.start(3, { ...THREE, 3: entry }, options);
+    raft.reachedSelf?.("c:1");
+    expect(raft.senderTo(1).unlisted).toBe(unlisted);
+  });
+});
+
 describe("stale files and old data directories", () => {
   test.each([
     ["an unchanged entry", THREE],
