@@ -62,3 +62,16 @@ test("--recover reports the state, and changes it only if data loss is accepted 
   );
   await expect(recover(config, true, log)).rejects.toThrow("it needs no recovery");
 });
+
+test.each([
+  ["0.0.0.0:9", "127.0.0.1:9"],
+  ["0.0.0.0:10", "0.0.0.0:10"],
+])("--recover on %s without an own entry reports that it logged %s", async (listen, logged) => {
+  const { config, end } = await pair();
+  await write(config);
+  await end();
+  // The dry run records the founders.
+  await recover(config, false, log);
+  const moved = { ...config, listen, join: true, peers: config.peers.slice(1) };
+  expect(await recover(moved, true, log)).toContain(`dial this node at ${logged}.`);
+});
