@@ -1,7 +1,8 @@
 /** Tests embedded nodes and test clusters on real sockets and disks. */
 import { once } from "node:events";
-import { rmSync } from "node:fs";
+import { mkdirSync } from "node:fs";
 import { connect } from "node:net";
+import { join } from "node:path";
 import { connectNodes } from "@raftarium/client/connect";
 import type { StateMachine } from "@raftarium/node";
 import { defineStateMachine } from "@raftarium/node/machine";
@@ -183,16 +184,16 @@ describe("a single node", () => {
     await using node = await startNode(options);
     const failure = new Promise<RaftError>((resolve) => node.once("error", resolve));
     await node.propose({ add: 1 });
-    // The first proposal starts a snapshot, whose files would race with the deletion.
+    // The first proposal starts a snapshot, which uses the path that this test then blocks.
     await node.snapshot();
-    rmSync(options.dataDir, { recursive: true, maxRetries: 10 });
+    mkdirSync(join(options.dataDir, "snapshot-local.tmp"));
     const error = await expectRaftError(
       (async () => {
         for (;;) await node.propose({ add: 1 });
       })(),
     );
     expect(error).toMatchObject({ code: "stopped", cause: await failure });
-    expect((await failure).message).toContain("ENOENT");
+    expect((await failure).message).toContain("EEXIST");
     expect(node.status().state).toBe("failed");
   });
 
