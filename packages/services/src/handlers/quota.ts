@@ -74,7 +74,7 @@ export class StorageQuota {
   /** Returns an error if some member may run a version that would apply an alarm or a long txn differently. */
   checkSupport(): RpcError | null {
     if (this.#hosted.machine.alarms().wereUsed) return null;
-    const unsupported = this.#host.membersWithoutAlarms?.() ?? [];
+    const unsupported = this.#host.membersWithoutAlarms();
     if (unsupported.length === 0) return null;
     const nodes = unsupported.map((nodeId) => `node ${nodeId}`).join(", ");
     const text =

@@ -109,8 +109,8 @@ export interface ServiceHost extends RequestHost, AuthenticatorOptions {
   readonly membersWithoutLeases: () => readonly NodeId[];
   /** Returns the members that are not known to support negative lease ids. */
   readonly membersWithoutNegativeLeaseIds: () => readonly NodeId[];
-  /** Returns the members that are not known to support alarms. Defaults to none. */
-  readonly membersWithoutAlarms?: () => readonly NodeId[];
+  /** Returns the members that are not known to support alarms. */
+  readonly membersWithoutAlarms: () => readonly NodeId[];
   /** Returns how many times the node's full state was sent to observers. Defaults to 0. */
   readonly viewsSent?: () => number;
   /** The observation hub's polling methods. They are omitted if the node cannot be observed. */
