@@ -3,7 +3,12 @@
  * releases, sets one clock wrong, and repairs nodes. In the end it follows the upgrade guide.
  */
 import { CLUSTER_VERSION, readReplicaEntry } from "@raftarium/node";
-import { decodeValue, encodeValue, formatValue } from "@raftarium/node/machine";
+import {
+  decodeValue,
+  encodeValue,
+  formatValue,
+  readStateMachineModule,
+} from "@raftarium/node/machine";
 import { membersOf } from "@raftarium/raft";
 import type { CustomMachineHost } from "../base/environment.ts";
 import type { Rng } from "../base/rng.ts";
@@ -114,10 +119,11 @@ export class LedgerScenario implements MachineScenario {
     if (this.#kind === "defined") return { machine, isDefined: true };
     const file = this.#files.get(serverId) ?? { index: 0, chunks: [] };
     this.#files.set(serverId, file);
-    return {
-      machine: asByteLevel(machine, this.#kind === "on disk" ? file : null, this.#rng),
-      isDefined: false,
+    const exports = {
+      stateMachineName: "ledger",
+      default: () => asByteLevel(machine, this.#kind === "on disk" ? file : null, this.#rng),
     };
+    return { machine: readStateMachineModule(exports, "the ledger").create(), isDefined: false };
   }
 
   onStarted(process: ReplicaProcess): void {

@@ -1,5 +1,10 @@
 /** The state machine of the seeds that test upgrades and divergence, in all its releases. */
-import { decodeValue, defineStateMachine, type DefinedStateMachine } from "@raftarium/node/machine";
+import {
+  decodeValue,
+  defineStateMachine,
+  readStateMachineModule,
+  type DefinedStateMachine,
+} from "@raftarium/node/machine";
 import type { ApplyContext, StateMachine } from "@raftarium/node";
 import { createNotes, editNotes, editNotesInvalidly, type Notes } from "./ledger-notes.ts";
 
@@ -81,7 +86,8 @@ export function createLedger(
   const first = defineStateMachine({ name: "ledger", initial, apply });
   const second = defineStateMachine({ ...first, version: 2, previous: first, migrate });
   const third = defineStateMachine({ ...second, version: 3, previous: second });
-  return [first, second, third][version - 1]!.create();
+  const exports = { default: [first, second, third][version - 1] };
+  return readStateMachineModule(exports, "the ledger").create() as DefinedStateMachine;
 }
 
 export function readLedger(machine: StateMachine): Ledger {
