@@ -53,9 +53,9 @@ export class ApiClient {
   /** The node that the script has cut off, at which a step runs only on request. */
   #isolatedId = 0;
 
-  constructor(run: RunContext) {
+  constructor(run: RunContext, peer = "script") {
     this.run = run;
-    this.connection = new VirtualClient(run, "script");
+    this.connection = new VirtualClient(run, peer);
   }
 
   /** Makes a call that must succeed. */

@@ -10,6 +10,7 @@ import type { RunContext } from "../clients/run-context.ts";
 import { onceAt } from "../clients/virtual-client.ts";
 import { Abandoned, AS_OPERATOR, ApiClient } from "./api-client.ts";
 import { authScript } from "./auth-script.ts";
+import { embeddedScript, libraryScript, shutdownScript } from "./client-scripts.ts";
 import { electionScript, leaseScript, lockScript, oldReleaseScript } from "./lease-scripts.ts";
 import { membershipScript } from "./membership-script.ts";
 import {
@@ -19,6 +20,7 @@ import {
   quotaScript,
   rangeScript,
   partitionScript,
+  sessionScript,
   sharedNodeScript,
 } from "./store-scripts.ts";
 import { DEFAULT_SERVICE_SETTINGS } from "../server/virtual-server.ts";
@@ -32,6 +34,9 @@ const INDEPENDENT_SCRIPTS = [
   sharedNodeScript,
   backupScript,
   invalidRequestScript,
+  libraryScript,
+  embeddedScript,
+  sessionScript,
 ];
 /** These scripts affect the whole cluster. */
 const FINAL_SCRIPTS = [authScript, authScript, partitionScript, quotaScript, membershipScript];
@@ -96,8 +101,9 @@ export class ApiScripts {
     const first = rng.happens(0.3) ? [oldReleaseScript] : [];
     for (const script of [
       ...first,
-      ...rng.shuffled(INDEPENDENT_SCRIPTS).slice(0, 2),
-      rng.pick(FINAL_SCRIPTS),
+      ...rng.shuffled(INDEPENDENT_SCRIPTS).slice(0, 3),
+      // A fault could restart a node in the middle of its shutdown.
+      rng.pick(swarm.faults.length === 0 ? [...FINAL_SCRIPTS, shutdownScript] : FINAL_SCRIPTS),
     ]) {
       try {
         yield* script(this.#api);

@@ -1,6 +1,7 @@
 /** Enables auth, and compares what a user may do with the permissions that were granted. */
 import type { DescMethodUnary } from "@bufbuild/protobuf";
 import { Permission_Type as Access } from "@raftarium/protocol/auth";
+import { Election } from "@raftarium/protocol/election";
 import {
   AlarmRequest_AlarmAction as Action,
   Auth,
@@ -13,9 +14,14 @@ import {
 import { OPERATOR_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { toTxnRequest } from "@raftarium/protocol/kv-client";
 import { Lock } from "@raftarium/protocol/lock";
-import { MembershipService, RenewalService, SessionService } from "@raftarium/protocol/machine";
+import {
+  MembershipService,
+  RenewalService,
+  SessionService,
+  TokenService,
+} from "@raftarium/protocol/machine";
 import type { HeaderMap } from "@raftarium/protocol/rpc";
-import { sessionHeadersOf, type Coroutine } from "@raftarium/services/client";
+import { REQUIRE_LEADER, sessionHeadersOf, type Coroutine } from "@raftarium/services/client";
 import { encodeAscii } from "../base/text.ts";
 import { under, watchOf, type ApiClient, type StepOptions } from "./api-client.ts";
 
@@ -53,6 +59,8 @@ export function* authScript(api: ApiClient): Coroutine {
   yield* api.call(auth.authEnable, {});
   yield* api.call(KV.method.put, { key: KEYS[0]! });
   const user = yield* logIn(api, name, "old");
+  const root = { ...(yield* logIn(api, "root", "old")), nodeId: 1 };
+  const loginMs = api.connection.timers.nowMs();
   const { ID: expiring } = yield* api.call(Lease.method.leaseGrant, { TTL: 2n }, user);
   const grants = new Map<string, Grant>();
   for (let count = 0; count < 3; count += 1) {
@@ -70,7 +78,7 @@ export function* authScript(api: ApiClient): Coroutine {
   for (let count = 0; count < 12; count += 1) yield* checkAccess(api, user, [...grants.values()]);
   for (const method of rng.shuffled(ROOT_METHODS).slice(0, 6))
     yield* api.rejects(DENIED, method, {}, user);
-  for (const step of rng.shuffled(rejectedSteps(api, user)).slice(0, 6)) yield* step;
+  for (const step of rng.shuffled(rejectedSteps(api, user)).slice(0, 10)) yield* step;
   yield* checkSessionOwner(api, user);
   yield* checkRevocation(api, user);
   api.expect(
@@ -81,8 +89,7 @@ export function* authScript(api: ApiClient): Coroutine {
   yield* api.until("a lease to expire", () =>
     api.run.fleet.all.every(({ running }) => !running?.kv.leases().get(expiring)),
   );
-  if (rng.happens(0.5)) return;
-  const root = { ...(yield* logIn(api, "root", "old")), nodeId: 1 };
+  if (rng.happens(0.5)) return yield* checkTokenSharing(api, root, loginMs);
   yield* api.call(auth.authDisable, {}, root);
   yield* api.call(KV.method.put, { key: KEYS[0]! }, { headers: {} });
   yield* api.call(auth.authEnable, {});
@@ -90,7 +97,11 @@ export function* authScript(api: ApiClient): Coroutine {
 }
 
 function* logIn(api: ApiClient, user: string, password: string): Coroutine<{ headers: HeaderMap }> {
-  const { token } = yield* api.call(auth.authenticate, { name: user, password }, { headers: {} });
+  const { token } = yield* api.call(
+    auth.authenticate,
+    { name: user, password },
+    { headers: REQUIRE_LEADER },
+  );
   return {
     headers: api.run.rng.happens(0.5)
       ? { [TOKEN_HEADER]: token }
@@ -164,9 +175,17 @@ function* checkAccess(api: ApiClient, user: StepOptions, grants: readonly Grant[
       return yield* check(may(Access.WRITE, single), Lease.method.leaseRevoke, { ID });
     }
     case "watch": {
-      const watch = yield* api.open(Watch.method.watch, watchOf(range), user);
+      const agent = rng.pick(["connect-es", "grpc-go"]);
+      const headers = { ...user.headers, "user-agent": agent };
+      const watch = yield* api.open(Watch.method.watch, watchOf(range), { headers });
       yield* api.until("a watch to be created", () => watch.responses.length > 0);
-      api.expect("the refusal of a watch", watch.responses[0]!.canceled, !may(Access.READ, span));
+      const { canceled, cancelReason } = watch.responses[0]!;
+      const prefix = agent === "grpc-go" ? "rpc error: code = PermissionDenied desc = " : "";
+      api.expect(
+        "the refusal of a watch",
+        [canceled, cancelReason],
+        may(Access.READ, span) ? [false, ""] : [true, `${prefix}etcdserver: permission denied`],
+      );
       watch.cancel();
     }
   }
@@ -189,6 +208,10 @@ function rejectedSteps(api: ApiClient, user: { headers: HeaderMap }): Coroutine[
     api.rejects(/authentication failed/, auth.authenticate, { name, password: "wrong" }),
     api.rejects(/authentication failed/, auth.authenticate, { name: "nobody", password: "old" }),
     api.rejects(DENIED, Maintenance.method.alarm, { action: Action.DEACTIVATE }, user),
+    api.rejects(null, Maintenance.method.alarm, {}, user),
+    api.rejects(DENIED, Election.method.leader, { name: encodeAscii("q") }, user),
+    api.rejects(/invalid auth token/, KV.method.put, { key }, { headers: { [TOKEN_HEADER]: "x" } }),
+    checkEmptyPassword(api),
     api.rejects(DENIED, Lock.method.lock, { name: encodeAscii("q") }, user),
     api.rejects(/already exists/, auth.userAdd, { name, options: { noPassword: true } }),
     api.rejects(/already exists/, auth.roleAdd, { name: role }),
@@ -207,6 +230,20 @@ function rejectedSteps(api: ApiClient, user: { headers: HeaderMap }): Coroutine[
       api.rejects(/not found/, method as DescMethodUnary, {}),
     ),
   ];
+}
+
+/** Checks that a node offers its peers the use of a token that is ten seconds old. */
+function* checkTokenSharing(api: ApiClient, root: StepOptions, loginMs: number): Coroutine {
+  yield* api.sleep(Math.max(0, loginMs + 10_100 - api.connection.timers.nowMs()));
+  const { uses } = yield* api.call(TokenService.method.listTokenUses, {}, root);
+  api.expect("whether the node shares the use of a token", uses.length > 0, true);
+}
+
+/** Checks that a change to an empty password disables logins. */
+function* checkEmptyPassword(api: ApiClient): Coroutine {
+  yield* api.call(auth.userAdd, { name: "eve", password: "old" });
+  yield* api.call(auth.userChangePassword, { name: "eve" });
+  yield* api.rejects(/authentication failed/, auth.authenticate, { name: "eve" });
 }
 
 /** Checks that a user cannot obtain the cached response to another user's write. */

@@ -1,4 +1,5 @@
 /** The scripts for leases, and for the locks and elections that use them. */
+import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import { Election } from "@raftarium/protocol/election";
 import {
   AlarmRequest_AlarmAction as Action,
@@ -13,6 +14,7 @@ import { Lock } from "@raftarium/protocol/lock";
 import { RenewalService } from "@raftarium/protocol/machine";
 import type { Coroutine } from "@raftarium/services/client";
 import { decodeAscii, encodeAscii } from "../base/text.ts";
+import { leaderOf } from "../environment/fleet.ts";
 import { Abandoned, under, type ApiClient } from "./api-client.ts";
 
 const { method: leases } = Lease;
@@ -139,22 +141,33 @@ export function* oldReleaseScript(api: ApiClient): Coroutine {
   const put = { kind: "put", key: encodeAscii("o"), value: encodeAscii("") } as const;
   const txn = { kind: "txn", compare: [], success: [], failure: [] } as const;
   const leased = { ...txn, failure: [{ ...txn, success: [{ ...put, lease: 1n }] }] };
-  const unsupported = /not confirmed for node/;
+  const compare = [{ key: put.key, target: "lease", result: "equal", operand: 1n }] as const;
+  function* refuses<I extends DescMessage>(
+    method: DescMethodUnary<I>,
+    request: MessageInitShape<I>,
+  ): Coroutine {
+    // A follower retries until the deadline, which on a slow network leaves the outcome unknown.
+    const asksLeader = api.run.swarm.faults.length > 0;
+    if (asksLeader) yield* api.until("a leader", () => leaderOf(fleet) !== null);
+    const options = asksLeader ? { nodeId: leaderOf(fleet)!.nodeId } : {};
+    yield* api.rejects(/not confirmed for node/, method, request, options);
+  }
   fleet.missingFeatures = ["leases", "negative lease ids", "alarms"];
   try {
     yield* rng.pick([
-      api.rejects(unsupported, leases.leaseGrant, { TTL }),
-      api.rejects(unsupported, KV.method.put, { ...put, lease: 1n }),
-      api.rejects(unsupported, KV.method.txn, toTxnRequest(leased)),
-      api.rejects(unsupported, Auth.method.roleAdd, { name: "role" }),
-      api.rejects(unsupported, Maintenance.method.alarm, {
+      refuses(leases.leaseGrant, { TTL }),
+      refuses(KV.method.put, { ...put, lease: 1n }),
+      refuses(KV.method.txn, toTxnRequest(leased)),
+      refuses(KV.method.txn, toTxnRequest({ ...txn, compare, success: [put] })),
+      refuses(Auth.method.roleAdd, { name: "role" }),
+      refuses(Maintenance.method.alarm, {
         action: Action.ACTIVATE,
         alarm: AlarmType.NOSPACE,
       }),
     ]);
     yield* api.call(KV.method.txn, toTxnRequest({ ...txn, success: [put] }));
     fleet.missingFeatures = ["negative lease ids"];
-    yield* api.rejects(unsupported, leases.leaseGrant, { ID: -1n, TTL });
+    yield* refuses(leases.leaseGrant, { ID: -1n, TTL });
   } finally {
     fleet.missingFeatures = [];
   }

@@ -20,9 +20,15 @@ export function* membershipScript(api: ApiClient): Coroutine {
   const founders = fleet.all.map(({ nodeId }) => BigInt(nodeId));
   const nodeId = fleet.nextId!;
   const [ID, peerURLs] = [BigInt(nodeId), urlsOf(nodeId)];
+  // After a leader change, this request would really move a follower.
+  if (api.run.swarm.faults.length === 0 || founders.length < 3) {
+    const move = { ID: BigInt(leaderOf(fleet)?.nodeId ?? 1), peerURLs };
+    yield* api.rejects(/it is the leader|not enough started/, cluster.memberUpdate, move);
+  }
   if (founders.length === 1) {
     yield* api.rejects(NOT_READY, cluster.memberAdd, { peerURLs });
     yield* api.rejects(NOT_READY, cluster.memberRemove, { ID: 1n });
+    yield* api.call(Maintenance.method.moveLeader, { targetID: 1n });
   }
   function* add(): Coroutine {
     const { member } = yield* api.call(cluster.memberAdd, {
@@ -55,7 +61,7 @@ export function* membershipScript(api: ApiClient): Coroutine {
     api.rejects(NOT_READY, cluster.memberPromote, { ID }),
     api.rejects(NOT_READY, setVoters, { nodeIds: [...founders, ID] }),
     api.rejects(null, cluster.memberUpdate, { ID, peerURLs }),
-    change(api, setVoters, { nodeIds: founders }),
+    change(api, setVoters, { nodeIds: [...founders, 1n] }),
   ];
   for (const step of rng.shuffled(steps).slice(0, 6)) yield* step;
   process.start();
@@ -90,7 +96,9 @@ function* change<I extends DescMessage>(
 }
 
 function* expectVoters(api: ApiClient, ids: readonly bigint[]): Coroutine {
-  const { members } = yield* api.call(cluster.memberList, { linearizable: true });
+  const { members } = yield* api.call(cluster.memberList, {
+    linearizable: api.run.rng.happens(0.7),
+  });
   const found = members.map(({ ID, isLearner, peerURLs }) => [ID, isLearner, peerURLs]);
   api.expect(
     "the members",

@@ -4,6 +4,8 @@ import { Election } from "@raftarium/protocol/election";
 import {
   AlarmRequest_AlarmAction as Action,
   AlarmType,
+  Auth,
+  DowngradeRequest_DowngradeAction as Downgrade,
   KV,
   Lease,
   Maintenance,
@@ -11,13 +13,13 @@ import {
   RangeRequest_SortOrder as Order,
   RangeRequest_SortTarget as Target,
 } from "@raftarium/protocol/etcd";
-import { SESSION_HEADER } from "@raftarium/protocol/headers";
+import { ANSWERED_HEADER, SESSION_HEADER } from "@raftarium/protocol/headers";
 import { toTxnRequest } from "@raftarium/protocol/kv-client";
 import { SessionService, StateMachineService } from "@raftarium/protocol/machine";
 import { sessionHeadersOf, REQUIRE_LEADER, outcomeOfAttempt } from "@raftarium/services/client";
 import type { Coroutine, AttemptError } from "@raftarium/services/client";
 import { encodeAscii } from "../base/text.ts";
-import { under, watchOf, type ApiClient } from "./api-client.ts";
+import { ApiClient, under, watchOf } from "./api-client.ts";
 import { KEY_PREFIX } from "../base/commands.ts";
 
 /** The limits of a run with API scripts, which are low enough to reach. */
@@ -29,6 +31,7 @@ export const SCRIPT_LIMITS = {
 } as const;
 
 const { method: maintenance } = Maintenance;
+const UNKNOWN_ENUM = 9 as never;
 
 function valueOf({ run: { rng } }: ApiClient, length: number): Uint8Array {
   return encodeAscii(
@@ -63,10 +66,28 @@ export function* rangeScript(api: ApiClient): Coroutine {
     if ((yield* api.statusOf(read)).startsWith("raftarium: too many responses")) continue;
     api.expect("a range", rowsOf((yield* api.responsesOf(read))[0]!.kvs), rows);
   }
-  const events = () => watch.responses.flatMap((response) => response.events.map(({ kv }) => kv!));
+  const events = ({ responses } = watch) =>
+    responses.flatMap((response) => response.events.map(({ kv }) => kv!));
   yield* api.until("the events of a slow watch", () => events().length >= rows.length);
   api.expect("the events", rowsOf(events()), rows);
   watch.cancel();
+
+  // Stalled watches may delay another one on their connection, but it must lose no event.
+  const other = new ApiClient(api.run, "stalled");
+  const streams = [];
+  for (const readUs of [...Array<number>(4).fill(5_000_000), 0])
+    streams.push(
+      yield* other.open(Watch.method.watch, watchOf({ ...all, startRevision: 1n }), {
+        nodeId,
+        readUs,
+      }),
+    );
+  const reader = streams.pop()!;
+  yield* api.sleep(rng.pick([300, 1300]));
+  for (const stalled of streams) stalled.cancel();
+  yield* api.until("the events of a delayed watch", () => events(reader).length >= rows.length);
+  api.expect("the delayed events", rowsOf(events(reader)), rows);
+  reader.cancel();
 
   const limit = rng.pick([0, 0, 3]);
   const request = {
@@ -140,6 +161,30 @@ export function* sharedNodeScript(api: ApiClient): Coroutine {
   yield* api.call(KV.method.range, under(KEY_PREFIX), { nodeId });
 }
 
+/** Misuses a session, which must never apply a write twice. */
+export function* sessionScript(api: ApiClient): Coroutine {
+  const { openSession, closeSession } = SessionService.method;
+  const key = encodeAscii("t");
+  const { session } = yield* api.call(openSession, {});
+  const headers = sessionHeadersOf({ session, sequence: 1, answeredThrough: 0 });
+  for (const name of [SESSION_HEADER, ANSWERED_HEADER])
+    yield* api.rejects(
+      /whole number/,
+      KV.method.put,
+      { key },
+      { headers: { ...headers, [name]: "-1" } },
+    );
+  yield* api.call(KV.method.put, { key }, { headers });
+  yield* api.rejects(/of an earlier put/, KV.method.deleteRange, { key }, { headers });
+  for (let count = 0; count < 2; count += 1) yield* api.call(closeSession, { session });
+  yield* api.rejects(/not open/, KV.method.put, { key }, { headers });
+  api.expect(
+    "the number of applied puts",
+    (yield* api.call(KV.method.range, { key })).kvs[0]?.version,
+    1,
+  );
+}
+
 /** Checks what a node without a leader tells its clients. */
 export function* partitionScript(api: ApiClient): Coroutine {
   const key = encodeAscii("x");
@@ -162,6 +207,12 @@ export function* partitionScript(api: ApiClient): Coroutine {
     const watch = yield* api.open(Watch.method.watch, watchOf({ key }), options);
     const read = yield* api.open(KV.method.range, { key, serializable: true }, options);
     yield* api.sleep(2500);
+    const { leader, errors } = yield* api.call(maintenance.status, {}, { nodeId });
+    api.expect(
+      "whether the status has the error",
+      errors.includes("etcdserver: no leader"),
+      leader === 0n,
+    );
     // A fault may have made the node a leader with a lease, or the end of the faults may have healed it.
     if (api.run.swarm.faults.length === 0 && !api.isStopped)
       api.expect(
@@ -171,6 +222,7 @@ export function* partitionScript(api: ApiClient): Coroutine {
       );
     for (const txn of mixed) txn.cancel();
     yield* api.until("a stream that requires a leader to end", () => watch.error !== undefined);
+    yield* api.rejects(/no leader|not enabled/, Auth.method.authenticate, {}, options);
   });
 }
 
@@ -190,7 +242,11 @@ export function* backupScript(api: ApiClient): Coroutine {
     (yield* api.call(maintenance.hash, {})).hash === hash,
     false,
   );
-  const backup = yield* api.open(maintenance.snapshot, {}, { readUs: 2000 });
+  // An abandoned backup must not keep the next one waiting.
+  const { nodeId } = api.run.rng.pick(api.run.fleet.all);
+  const abandoned = yield* api.open(maintenance.snapshot, {}, { nodeId, readUs: 500_000 });
+  api.connection.timers.after(api.run.rng.pick([0, 200]), abandoned.cancel);
+  const backup = yield* api.open(maintenance.snapshot, {}, { nodeId, readUs: 2000 });
   yield* api.until("the first chunk", () => backup.responses.length > 0);
   yield* api.call(KV.method.deleteRange, { key });
   const restored = createKv();
@@ -199,9 +255,8 @@ export function* backupScript(api: ApiClient): Coroutine {
   restore.end();
   const found = restored.range({ kind: "range", key });
   api.expect("a value in a backup", found.ok && found.response.kvs[0]?.value, value);
-  const { nodeId } = api.run.rng.pick(api.run.fleet.all);
   for (const { header } of [
-    yield* api.call(maintenance.status, {}, { nodeId }),
+    yield* api.call(maintenance.status, {}, { nodeId, headers: REQUIRE_LEADER }),
     yield* api.call(KV.method.put, { key }, { nodeId }),
   ]) {
     api.expect(
@@ -234,6 +289,7 @@ export function* invalidRequestScript(api: ApiClient): Coroutine {
       value: new Uint8Array(SCRIPT_LIMITS.requestBytesMax),
     }),
     api.rejects(/too many operations/, KV.method.txn, txnOf(SCRIPT_LIMITS.txnOperationsMax + 1)),
+    api.rejects(/key is not provided/, KV.method.txn, { compare: [{}] }),
     api.rejects(/duplicate key/, KV.method.txn, txnOf(2)),
     api.rejects(/key not found/, KV.method.txn, { success: [{}] }),
     api.rejects(/future revision/, KV.method.compact, { revision: 2n ** 60n }),
@@ -251,9 +307,18 @@ export function* invalidRequestScript(api: ApiClient): Coroutine {
     api.rejects(/downgrade target/, maintenance.downgrade, {
       version: api.run.rng.pick(["3.5", ""]),
     }),
+    api.rejects(null, maintenance.downgrade, { action: Downgrade.CANCEL }),
+    api.rejects(/invalid sort option/, KV.method.range, { key, sortOrder: UNKNOWN_ENUM }),
+    api.rejects(/expected an alarm action/, maintenance.alarm, { action: UNKNOWN_ENUM }),
+    api.rejects(/expected permType/, Auth.method.roleGrantPermission, {
+      perm: { permType: UNKNOWN_ENUM },
+    }),
+    api.rejects(/too large/, Auth.method.roleAdd, {
+      name: "r".repeat(SCRIPT_LIMITS.requestBytesMax),
+    }),
     api.rejects(/use the KV service/, StateMachineService.method.propose, {}),
   ];
-  for (const step of api.run.rng.shuffled(steps).slice(0, 8)) yield* step;
+  for (const step of api.run.rng.shuffled(steps).slice(0, 12)) yield* step;
   api.expect(
     "the keys that invalid requests wrote",
     (yield* api.call(KV.method.range, { key })).count,
@@ -261,15 +326,27 @@ export function* invalidRequestScript(api: ApiClient): Coroutine {
   );
   // A write whose client has left must not stay open at the node.
   (yield* api.open(KV.method.deleteRange, { key })).cancel();
-  const sorted = yield* api.open(KV.method.rangeStream, { key, sortOrder: Order.DESCEND });
-  api.expect(
-    "the error of a sorted stream",
-    yield* api.statusOf(sorted),
-    "RangeStream does not support custom sort orders",
-  );
+  const future = "etcdserver: mvcc: required revision is a future revision";
+  for (const [options, error] of api.run.rng
+    .shuffled([
+      [{ sortOrder: Order.DESCEND }, "RangeStream does not support custom sort orders"],
+      [
+        { sortOrder: Order.ASCEND, minModRevision: 1n },
+        "RangeStream does not support revision filters",
+      ],
+      [{ sortOrder: UNKNOWN_ENUM }, "etcdserver: invalid sort option"],
+      [{ revision: 10_000n }, future],
+      [{ revision: 10_000n, sortTarget: Target.MOD }, future],
+    ] as const)
+    .slice(0, 3)) {
+    const stream = yield* api.open(KV.method.rangeStream, { key, ...options });
+    api.expect("the error of a range stream", yield* api.statusOf(stream), error);
+  }
 
   const large = watchOf({ key: new Uint8Array(SCRIPT_LIMITS.watchBytesPerClientMax) });
   const watch = yield* api.open(Watch.method.watch, large);
+  // An empty request has no response.
+  watch.send({});
   for (const value of [
     { key, watchId: 5n },
     { key, watchId: 5n },
@@ -305,6 +382,11 @@ export function* quotaScript(api: ApiClient): Coroutine {
   const { errors } = yield* api.call(maintenance.status, {});
   api.expect("whether the status has the alarm", errors.join().includes("NOSPACE"), true);
   yield* api.rejects(/space exceeded/, KV.method.put, { key });
+  const { session } = yield* api.call(SessionService.method.openSession, {});
+  const headers = sessionHeadersOf({ session, sequence: 1, answeredThrough: 0 });
+  yield* api.rejects(/space exceeded/, KV.method.put, { key }, { headers });
+  const disarmed = yield* api.call(maintenance.alarm, { action: Action.DEACTIVATE });
+  api.expect("the alarms that a request without a type disarms", disarmed.alarms, []);
   yield* api.rejects(/space exceeded/, Lease.method.leaseGrant, { TTL: 5n });
   const { header, prevKvs } = yield* api.call(KV.method.deleteRange, { key, prevKv: true });
   api.expect("the number of applied puts", prevKvs[0]?.version, bytes / value.length);
@@ -319,6 +401,16 @@ export function* quotaScript(api: ApiClient): Coroutine {
   yield* api.call(maintenance.alarm, { ...corrupt, action: Action.ACTIVATE });
   yield* api.call(maintenance.alarm, { ...corrupt, action: Action.DEACTIVATE, memberID: 2n });
   yield* api.rejects(/corrupt cluster/, KV.method.deleteRange, { key });
+  api.expect(
+    "the alarms",
+    (yield* api.call(maintenance.alarm, {})).alarms.map(({ alarm }) => alarm),
+    [AlarmType.CORRUPT],
+  );
+  api.expect(
+    "whether the status has it",
+    (yield* api.call(maintenance.status, {})).errors.includes("memberID:1 alarm:CORRUPT"),
+    true,
+  );
   api.expect(
     "the NOSPACE alarms",
     (yield* api.call(maintenance.alarm, { alarm: AlarmType.NOSPACE })).alarms,
