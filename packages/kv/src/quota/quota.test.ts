@@ -7,6 +7,7 @@ import { ERRORS } from "../errors.ts";
 import { createKv, type KvMachine } from "../state-machine.ts";
 import { runToCompletion } from "../steps.ts";
 import { DEFAULT_LIMITS, type Command, type Operation } from "../types.ts";
+import { ALARMS_MAX } from "./alarms.ts";
 
 const key = bytesOf("k");
 const ALL = { kind: "range", key: new Uint8Array(1), rangeEnd: new Uint8Array(1) } as const;
@@ -95,4 +96,14 @@ test("the usage returns to zero once everything is deleted, compacted and reclai
   held.return?.();
   while (!kv.reclaim());
   expect(kv.usage()).toMatchObject({ bytes: 0, heapBytes: 0 });
+});
+
+test("the number of alarms is limited, but an active one can be raised again", () => {
+  const kv = createKv();
+  const raise = (id: number) =>
+    apply(kv, { ...NO_SPACE, action: "activate", memberId: BigInt(id) });
+  for (let id = 0; id < ALARMS_MAX; id += 1) raise(id);
+  expect(raise(ALARMS_MAX)).toBe(ERRORS.tooManyAlarms);
+  expect(raise(0).ok).toBe(true);
+  expect(kv.alarms().active).toHaveLength(ALARMS_MAX);
 });

@@ -2,7 +2,7 @@
 import { Metadata, status as Status } from "@grpc/grpc-js";
 import { Auth } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
 import { ROOT_LOGIN, serveWithAuth, withToken } from "../testing/auth.ts";
 import { PasswordHasher } from "./passwords.ts";
@@ -24,6 +24,18 @@ test("a password change without a password disables logins until the next change
   }
   await callUnary(node.client, userChangePassword, { name: "ann", password: "new" }, asRoot);
   expect((await logIn("new")).token).not.toBe("");
+});
+
+test("a login fails if the password changes while it is being verified", async () => {
+  await using node = await serveWithAuth();
+  const asRoot = await withToken(node, ROOT_LOGIN);
+  const verify = vi.spyOn(PasswordHasher.prototype, "verify").mockImplementationOnce(async () => {
+    await callUnary(node.client, userChangePassword, { name: "root", password: "new" }, asRoot);
+    return true;
+  });
+  onTestFinished(() => verify.mockRestore());
+  const login = callUnary(node.client, authenticate, ROOT_LOGIN);
+  expect(await rejectionOf(login)).toContain("authentication failed");
 });
 
 test("a hash in an unsupported format is rejected and changes nothing", async () => {
