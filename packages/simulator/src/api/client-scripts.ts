@@ -25,8 +25,9 @@ export function* libraryScript(api: ApiClient): Coroutine {
   if (held.outcome !== "ok") throw new Abandoned(held.message);
   const { key, fence, lease } = held.value;
   try {
-    const { signal, abort } = createController();
-    connection.timers.after(200, abort);
+    const controller = createController();
+    const { signal } = controller;
+    connection.timers.after(200, () => controller.abort());
     const rival = yield* acquireLock(ports, name, null, { signal });
     if (lease.lost.aborted) throw new Abandoned("the lease was lost");
     api.expect("whether a second client got the lock", rival.outcome === "ok", false);
@@ -94,9 +95,10 @@ export function* embeddedScript(api: ApiClient): Coroutine {
   yield* expectFailure("invalid", start(put, {}));
   yield* expectFailure("refused", start(Cluster.method.memberRemove, { ID: 51n }));
 
-  const { signal, abort } = createController();
+  const controller = createController();
+  const { signal } = controller;
   const pending = [{ signal }, { signal }, {}].map((options) => start(put, { key }, options));
-  enter(abort);
+  enter(() => controller.abort());
   const late = start(put, { key }, { signal });
   enter(() => client.close({}));
   yield* expectFailure("aborted", late);

@@ -74,15 +74,16 @@ export function* rangeScript(api: ApiClient): Coroutine {
 
   // Stalled watches may delay another one on their connection, but it must lose no event.
   const other = new ApiClient(api.run, "stalled");
+  const open = (readUs: number) =>
+    other.open(Watch.method.watch, watchOf({ ...all, startRevision: 1n }), { nodeId, readUs });
   const streams = [];
-  for (const readUs of [...Array<number>(4).fill(5_000_000), 0])
-    streams.push(
-      yield* other.open(Watch.method.watch, watchOf({ ...all, startRevision: 1n }), {
-        nodeId,
-        readUs,
-      }),
-    );
-  const reader = streams.pop()!;
+  for (let count = 0; count < 4; count += 1) {
+    const stalled = yield* open(5_000_000);
+    // With very low limits, it also blocks the read that precedes the next step.
+    api.connection.timers.after(2000, () => stalled.cancel());
+    streams.push(stalled);
+  }
+  const reader = yield* open(0);
   yield* api.sleep(rng.pick([300, 1300]));
   for (const stalled of streams) stalled.cancel();
   yield* api.until("the events of a delayed watch", () => events(reader).length >= rows.length);
@@ -245,7 +246,7 @@ export function* backupScript(api: ApiClient): Coroutine {
   // An abandoned backup must not keep the next one waiting.
   const { nodeId } = api.run.rng.pick(api.run.fleet.all);
   const abandoned = yield* api.open(maintenance.snapshot, {}, { nodeId, readUs: 500_000 });
-  api.connection.timers.after(api.run.rng.pick([0, 200]), abandoned.cancel);
+  api.connection.timers.after(api.run.rng.pick([0, 200]), () => abandoned.cancel());
   const backup = yield* api.open(maintenance.snapshot, {}, { nodeId, readUs: 2000 });
   yield* api.until("the first chunk", () => backup.responses.length > 0);
   yield* api.call(KV.method.deleteRange, { key });
