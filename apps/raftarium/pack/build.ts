@@ -13,7 +13,7 @@ import { buildPrograms } from "./programs.ts";
  * Matches the chunks that the web UI loads first. Only these are shipped precompressed, because
  * compressed copies of the others are not worth the package size.
  */
-const FIRST_SCREEN = /^(index|live|client|headers|rpc-error|playground_pb)-/;
+const FIRST_SCREEN = /^(index|live|client|headers|rpc-error|playground_pb)-[\w-]{8}\./;
 
 /** @param outDir the package's `dist` directory. Its previous contents are deleted. */
 export async function buildPackage(root: string, outDir: string): Promise<void> {
