@@ -73,8 +73,8 @@ export type PodPlan =
 /**
  * The state of a volume, which matters only if it has no `member.json`.
  * - `empty`: No node has started on it.
- * - `blank`: A node has started on it, but has neither voted nor heard of a term.
- * - `used`: Its node has voted or heard of a term, so peers may rely on its data.
+ * - `blank`: A node has started on it, but has neither voted nor received a term.
+ * - `used`: Its node has voted or received a term, so peers may rely on its data.
  */
 export type VolumeState = "empty" | "blank" | "used";
 
