@@ -2,18 +2,12 @@
  * Builds the contents of the published package: programs, libraries, the web UI and license
  * notices.
  */
-import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildWebUi } from "@raftarium/app-playground/web-ui/build-page";
 import { buildLibraries } from "./libraries.ts";
 import { formatLicenseNotices } from "./notices.ts";
 import { buildPrograms } from "./programs.ts";
-
-/**
- * Matches the chunks that the web UI loads first. Only these are shipped precompressed, because
- * compressed copies of the others are not worth the package size.
- */
-const FIRST_SCREEN = /^(index|live|client|headers|rpc-error|playground_pb)-[\w-]{8}\./;
 
 /** @param outDir the package's `dist` directory. Its previous contents are deleted. */
 export async function buildPackage(root: string, outDir: string): Promise<void> {
@@ -23,10 +17,6 @@ export async function buildPackage(root: string, outDir: string): Promise<void> 
     buildLibraries(root, join(outDir, "lib")),
     buildWebUi(root, join(outDir, "page")),
   ]);
-  const assets = join(outDir, "page/assets");
-  for (const name of readdirSync(assets)) {
-    if (name.endsWith(".gz") && !FIRST_SCREEN.test(name)) rmSync(join(assets, name));
-  }
   const helpers = join(root, "apps/see/helpers");
   if (existsSync(helpers)) cpSync(helpers, join(outDir, "helpers"), { recursive: true });
   const bundled = [programs, ...libraries].flatMap(({ inputs }) =>

@@ -4,7 +4,6 @@ import {
   cpSync,
   existsSync,
   mkdtempSync,
-  readFileSync,
   readdirSync,
   realpathSync,
   renameSync,
@@ -16,7 +15,6 @@ import {
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { gzipSync } from "node:zlib";
 import { buildDirectory } from "./build-directory.ts";
 import { WEB_UI_DIRECTORY } from "./static-server.ts";
 import { isStale } from "./stale.ts";
@@ -107,7 +105,6 @@ export async function buildWebUi(root: string, outDir: string): Promise<readonly
       build: { outDir, emptyOutDir: true },
       resolve: { alias: copy === null ? {} : { [FONTS]: join(copy, FONTS) } },
     });
-    gzipAssets(join(outDir, "assets"));
     const outputs = "output" in built ? built.output : [];
     return outputs.flatMap((file) =>
       file.type === "chunk"
@@ -118,18 +115,6 @@ export async function buildWebUi(root: string, outDir: string): Promise<readonly
     );
   } finally {
     if (copy !== null) rmSync(copy, { recursive: true, force: true });
-  }
-}
-
-/**
- * Precompresses scripts and style sheets with gzip, for browsers on slow connections such as
- * tunnels.
- */
-function gzipAssets(directory: string): void {
-  for (const name of readdirSync(directory)) {
-    if (!/\.(js|css)$/.test(name)) continue;
-    const path = join(directory, name);
-    writeFileSync(`${path}.gz`, gzipSync(readFileSync(path)));
   }
 }
 

@@ -3,7 +3,6 @@ import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { createServer, request, type IncomingHttpHeaders, type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gzipSync } from "node:zlib";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { staticWebUi } from "./static-server.ts";
@@ -112,15 +111,17 @@ test.each([
   expect(body).not.toContain("secret");
 });
 
-test("a client that accepts gzip receives the precompressed asset", async () => {
-  writeFileSync(join(directory, "page/assets/main-1a2b.js.gz"), gzipSync("export {};"));
-  const compressed = await send("/assets/main-1a2b.js", { headers: { "accept-encoding": "gzip" } });
-  expect(compressed.headers).toMatchObject({
+test("an asset is compressed only for a client that accepts gzip", async () => {
+  const script = Array.from({ length: 50_000 }, (_, index) => `f(${index});`).join("");
+  writeFileSync(join(directory, "page/assets/large-3c4d.js"), script);
+  const compressed = await fetch(`http://127.0.0.1:${port}/assets/large-3c4d.js`);
+  expect(Object.fromEntries(compressed.headers)).toMatchObject({
     "content-encoding": "gzip",
     "content-type": "text/javascript",
     vary: "Accept-Encoding",
   });
-  expect((await send("/assets/main-1a2b.js")).body).toBe("export {};");
+  expect(await compressed.text()).toBe(script);
+  expect((await send("/assets/large-3c4d.js")).body).toBe(script);
 });
 
 test("an invalid Range header is ignored", async () => {

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync } from "node:fs";
 import type { ServerResponse } from "node:http";
 import { join } from "node:path";
+import compression from "@polka/compression";
 import { queryParametersOf, uiDataSourceOf } from "@raftarium/protocol/shown-source";
 import sirv from "sirv";
 import type { WebUi } from "../assets.ts";
@@ -49,7 +50,6 @@ export function staticWebUi(dist: string): WebUi {
     // Look up files at each request, because a rebuild may replace them.
     dev: true,
     etag: true,
-    gzip: true,
     single: true,
     // Paths that contain `%` never fall back to index.html, because URL-decoding them may fail.
     ignores: /%/,
@@ -59,8 +59,11 @@ export function staticWebUi(dist: string): WebUi {
         response.setHeader("cache-control", "public, max-age=31536000, immutable");
       }
       response.setHeader("referrer-policy", "no-referrer");
+      response.setHeader("vary", "Accept-Encoding");
     },
   });
+  // Browsers may be on slow connections, such as tunnels. A higher level would delay local ones.
+  const compress = compression({ level: 4 });
   return {
     handle(request, response) {
       if (request.method !== "GET" && request.method !== "HEAD") {
@@ -74,7 +77,7 @@ export function staticWebUi(dist: string): WebUi {
         "content-security-policy",
         contentSecurityPolicy(request.url ?? "").join("; "),
       );
-      serve(request, response, () => notFound(response));
+      compress(request, response, () => serve(request, response, () => notFound(response)));
     },
     close: async () => {},
     fonts: fontsIn(dist),
