@@ -62,6 +62,7 @@ export function* authScript(api: ApiClient): Coroutine {
   const root = { ...(yield* logIn(api, "root", "old")), nodeId: 1 };
   const loginMs = api.connection.timers.nowMs();
   const { ID: expiring } = yield* api.call(Lease.method.leaseGrant, { TTL: 2n }, user);
+  yield* checkWatch(api, user, under("p"), false);
   const grants = new Map<string, Grant>();
   for (let count = 0; count < 3; count += 1) {
     const span = sampleSpan(api);
@@ -174,20 +175,30 @@ function* checkAccess(api: ApiClient, user: StepOptions, grants: readonly Grant[
       yield* check(mayAttach, KV.method.put, { key: KEYS[other.first], lease: ID });
       return yield* check(may(Access.WRITE, single), Lease.method.leaseRevoke, { ID });
     }
-    case "watch": {
-      const agent = rng.pick(["connect-es", "grpc-go"]);
-      const headers = { ...user.headers, "user-agent": agent };
-      const watch = yield* api.open(Watch.method.watch, watchOf(range), { headers });
-      yield* api.until("a watch to be created", () => watch.responses.length > 0);
-      const { canceled, cancelReason } = watch.responses[0]!;
-      const prefix = agent === "grpc-go" ? "rpc error: code = PermissionDenied desc = " : "";
-      api.expect(
-        "the refusal of a watch",
-        [canceled, cancelReason],
-        may(Access.READ, span) ? [false, ""] : [true, `${prefix}etcdserver: permission denied`],
-      );
-      watch.cancel();
-    }
+    case "watch":
+      return yield* checkWatch(api, user, range, may(Access.READ, span));
+  }
+}
+
+/** Creates a watch as two kinds of client, each of which expects its own text for a refusal. */
+function* checkWatch(
+  api: ApiClient,
+  user: StepOptions,
+  range: object,
+  isAllowed: boolean,
+): Coroutine {
+  for (const agent of ["connect-es", "grpc-go"]) {
+    const headers = { ...user.headers, "user-agent": agent };
+    const watch = yield* api.open(Watch.method.watch, watchOf(range), { headers });
+    yield* api.until("a watch to be created", () => watch.responses.length > 0);
+    const { canceled, cancelReason } = watch.responses[0]!;
+    const prefix = agent === "grpc-go" ? "rpc error: code = PermissionDenied desc = " : "";
+    api.expect(
+      "the refusal of a watch",
+      [canceled, cancelReason],
+      isAllowed ? [false, ""] : [true, `${prefix}etcdserver: permission denied`],
+    );
+    watch.cancel();
   }
 }
 

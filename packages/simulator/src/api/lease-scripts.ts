@@ -141,7 +141,12 @@ export function* oldReleaseScript(api: ApiClient): Coroutine {
   const put = { kind: "put", key: encodeAscii("o"), value: encodeAscii("") } as const;
   const txn = { kind: "txn", compare: [], success: [], failure: [] } as const;
   const leased = { ...txn, failure: [{ ...txn, success: [{ ...put, lease: 1n }] }] };
-  const compare = [{ key: put.key, target: "lease", result: "equal", operand: 1n }] as const;
+  const comparesLease = (operand: bigint) =>
+    ({
+      ...txn,
+      compare: [{ key: put.key, target: "lease", result: "equal", operand }],
+      success: [put],
+    }) as const;
   function* refuses<I extends DescMessage>(
     method: DescMethodUnary<I>,
     request: MessageInitShape<I>,
@@ -158,14 +163,15 @@ export function* oldReleaseScript(api: ApiClient): Coroutine {
       refuses(leases.leaseGrant, { TTL }),
       refuses(KV.method.put, { ...put, lease: 1n }),
       refuses(KV.method.txn, toTxnRequest(leased)),
-      refuses(KV.method.txn, toTxnRequest({ ...txn, compare, success: [put] })),
+      refuses(KV.method.txn, toTxnRequest(comparesLease(1n))),
       refuses(Auth.method.roleAdd, { name: "role" }),
       refuses(Maintenance.method.alarm, {
         action: Action.ACTIVATE,
         alarm: AlarmType.NOSPACE,
       }),
     ]);
-    yield* api.call(KV.method.txn, toTxnRequest({ ...txn, success: [put] }));
+    const { succeeded } = yield* api.call(KV.method.txn, toTxnRequest(comparesLease(0n)));
+    api.expect("whether a key has no lease", succeeded, true);
     fleet.missingFeatures = ["negative lease ids"];
     yield* refuses(leases.leaseGrant, { ID: -1n, TTL });
   } finally {

@@ -28,7 +28,12 @@ export function* membershipScript(api: ApiClient): Coroutine {
   if (founders.length === 1) {
     yield* api.rejects(NOT_READY, cluster.memberAdd, { peerURLs });
     yield* api.rejects(NOT_READY, cluster.memberRemove, { ID: 1n });
-    yield* api.call(Maintenance.method.moveLeader, { targetID: 1n });
+  }
+  if (api.run.swarm.faults.length === 0 || founders.length === 1) {
+    const { moveLeader } = Maintenance.method;
+    const atLeader = { nodeId: leaderOf(fleet)?.nodeId ?? 1 };
+    yield* api.rejects(/bad leader transferee/, moveLeader, { targetID: ID }, atLeader);
+    yield* api.call(moveLeader, { targetID: BigInt(atLeader.nodeId) }, atLeader);
   }
   function* add(): Coroutine {
     const { member } = yield* api.call(cluster.memberAdd, {
@@ -63,7 +68,7 @@ export function* membershipScript(api: ApiClient): Coroutine {
     api.rejects(null, cluster.memberUpdate, { ID, peerURLs }),
     change(api, setVoters, { nodeIds: [...founders, 1n] }),
   ];
-  for (const step of rng.shuffled(steps).slice(0, 6)) yield* step;
+  for (const step of rng.shuffled(steps)) yield* step;
   process.start();
   if (rng.happens(0.5)) yield* change(api, cluster.memberPromote, { ID });
   else yield* change(api, setVoters, { nodeIds: [...founders, ID] });

@@ -116,6 +116,12 @@ export function* rangeScript(api: ApiClient): Coroutine {
     chunks.at(-1)!.header!.revision < header!.revision,
     true,
   );
+  for (const sortTarget of [Target.KEY, Target.MOD]) {
+    const past = { ...all, sortTarget, revision: header!.revision - 1n };
+    const responses = yield* api.responsesOf(yield* api.open(KV.method.rangeStream, past));
+    const kvs = responses.flatMap(({ rangeResponse }) => rangeResponse!.kvs);
+    api.expect("a streamed range at a past revision", rowsOf(kvs), rows);
+  }
 }
 
 /** Makes requests that share the budgets and caches of one node. */
