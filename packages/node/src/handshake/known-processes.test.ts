@@ -19,3 +19,11 @@ test.each([
   known.remember(hello(5, address, directoryId), REGISTERED_ID);
   expect(known.checkHello(hello(2, address, REGISTERED_ID), false) === null).toBe(isAccepted);
 });
+
+test("a second process with the same incarnation is rejected only while the first is connected", () => {
+  const known = new KnownProcesses();
+  const first = hello(5, "two:1", REGISTERED_ID);
+  known.remember(first);
+  expect(known.checkHello({ ...first, instance: 1 }, true)).toContain("another process");
+  expect(known.checkHello({ ...first, instance: 1 }, false)).toBeNull();
+});

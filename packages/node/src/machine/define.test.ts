@@ -328,3 +328,19 @@ test.each([
   const spec = { name: "a", initial: () => ({}), apply() {}, ...members };
   expect(() => defineStateMachine(spec as never).create()).toThrow(message);
 });
+
+test("set operations see the changes that the same command has made", () => {
+  const replica = replicaOf(() => ({ ids: new Set([1]) }));
+  const outcome = replica.apply(({ ids }) => {
+    const changed = ids.add(2) as Set<number> & { union(other: Set<number>): Set<number> };
+    return [...changed.union(new Set([3]))];
+  });
+  expect(outcome).toEqual({ value: [1, 2, 3] });
+});
+
+test("a command that defines an accessor in the state is rejected", () => {
+  const replica = replicaOf(() => ({ count: 1 }));
+  const outcome = replica.apply((state) => Object.defineProperty(state, "count", { get: () => 2 }));
+  expect(JSON.stringify(outcome)).toContain("define an accessor");
+  expect(replica.query()).toEqual({ count: 1 });
+});

@@ -5,6 +5,7 @@ import { decodeValue, defineStateMachine, encodeValue } from "../machine/index.t
 import type { StateMachine } from "../ports.ts";
 import { timestampedEntry, versionSwitchEntry } from "./entries.ts";
 import { Replica } from "./replica.ts";
+import { MigrationTrial, planSwitch } from "./switches.ts";
 
 const switchTo = (clusterVersion: number, version = 1) =>
   versionSwitchEntry({ clusterVersion, version }, 9, 4);
@@ -74,4 +75,79 @@ test("a node stops at the switch to a cluster version that it does not know", ()
   expect(() => replay(first, [switchTo(2), switchTo(3)])).toThrow(
     "run the later release of Raftarium",
   );
+});
+
+test("a node stops at a version of the state machine that it lacks", () => {
+  expect(() => replay(first, [switchTo(2), switchTo(2, 2)])).toThrow("run the release that has it");
+});
+
+test("a node stops at a timestamped command if it has skipped the switch before it", () => {
+  expect(() => replay(first, [timestampedEntry(7, encodeValue(null))])).toThrow("replace the node");
+});
+
+test.each([
+  ["to return the state", undefined],
+  ["to add every field", {}],
+])(
+  "a migration that fails %s has no effect, but stops a node in cluster version 1",
+  (text, result) => {
+    const broken = defineStateMachine({
+      ...second,
+      previous: first,
+      migrate: () => result as never,
+    });
+    expect(replay(broken, [switchTo(2), switchTo(2, 2)])).toEqual({ runs: 0 });
+    expect(() => replay(broken, [switchTo(1), switchTo(1, 2)])).toThrow(text);
+  },
+);
+
+function replicaAtFirstVersion(definition: { create(): StateMachine }): Replica {
+  const replica = new Replica(definition.create(), {
+    nodeId: 1,
+    isDefined: true,
+    monotonicMs: () => 0,
+  });
+  replica.replicated.apply(switchTo(2), 1);
+  return replica;
+}
+
+test("the trial of a nondeterministic migration fails", () => {
+  let [runs, nowMs] = [0, 0];
+  const impure = defineStateMachine({
+    ...second,
+    previous: first,
+    migrate: () => ({ runs: (runs += 1) }),
+  });
+  const ports = {
+    clusterMs: () => 0,
+    monotonicMs: () => nowMs,
+    defer: (task: () => void) => task(),
+    log() {},
+  };
+  const trial = new MigrationTrial(replicaAtFirstVersion(impure), ports as never);
+  trial.request(2);
+  nowMs = 60_000;
+  trial.tick();
+  expect(trial.result.trialError).toContain("the same state twice");
+});
+
+test("a tie prevents a switch that every member has tried", () => {
+  const replica = replicaAtFirstVersion(second);
+  const report = { clusterVersion: 2, latestVersion: 2, triedVersion: 2, trialError: "" };
+  const configuration = { voters: [1], votersOutgoing: [], learners: [] };
+  const survey = { configuration, latest: new Map([[1, report]]), awaited: [] } as never;
+  expect(planSwitch(replica, survey).target).toEqual({ clusterVersion: 2, version: 2 });
+  replica.state.tiedIndex = 1;
+  expect(planSwitch(replica, survey).target).toBeNull();
+});
+
+test.each([
+  ["a later version", () => second.create().snapshot(), "expected version 2"],
+  ["another format", () => [Buffer.from("other\n")], "found another format"],
+])("a state machine rejects a snapshot of %s", (_origin, snapshot, message) => {
+  const restoring = first.create().restore();
+  expect(() => {
+    for (const chunk of snapshot()) restoring.write(chunk);
+    restoring.end();
+  }).toThrow(message);
 });

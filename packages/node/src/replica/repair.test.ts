@@ -55,3 +55,18 @@ test("a repair leaves the state alone if its backup cannot be saved", () => {
   const error = new Error("the disk is full");
   expect(repair(error)).toEqual({ steps: [], results: [error] });
 });
+
+test("a node releases the snapshot of a transfer that its receiver has abandoned", () => {
+  const release = vi.fn();
+  const snapshot = () => ({
+    next: () => ({ done: false, value: Uint8Array.of(1) }),
+    return: release,
+  });
+  const ports = { stateChunkBytes: 1, clusterMs: () => 0, monotonicMs: () => 0 };
+  const sender = new StateSender({ ...HEALTHY, replicated: { snapshot } } as never, ports as never);
+  sender.read({ nodeId: 2, transferId: 1, appliedIndex: 5, sequence: 0 }, 5);
+  sender.expire(1000);
+  expect(release).not.toHaveBeenCalled();
+  sender.expire(60_000);
+  expect(release).toHaveBeenCalledOnce();
+});

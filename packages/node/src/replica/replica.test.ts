@@ -280,3 +280,52 @@ describe("a state machine on disk", () => {
     );
   });
 });
+
+test("a second leader's switch to the same versions does not change the seed", () => {
+  const { apply, replica } = replicaOf();
+  apply(SWITCH, 1);
+  apply(versionSwitchEntry({ clusterVersion: 2, version: 1 }, 10, 0), 2);
+  expect(replica.state.seed).toBe(9);
+});
+
+test("a snapshot from before the first version switch is restored", () => {
+  const target = replicaOf();
+  restore(target, Buffer.concat([...replicaOf({}, 3).snapshot()]), 4);
+  expect(target.state.sum).toBe(3);
+  expect(target.replica.state).toMatchObject({ version: 0, commandIndex: 4 });
+});
+
+test("a snapshot that began before a repair is discarded", () => {
+  const { apply, replica } = replicaOf();
+  apply(SWITCH, 1);
+  apply(sourceEntry(1, 0), 2);
+  const done = vi.fn();
+  for (const index of [1, 2]) replica.whenSettled(index, done);
+  expect(done.mock.calls).toEqual([[false], [true]]);
+});
+
+test.each([
+  ["a source entry", (): Uint8Array => sourceEntry(1, 0)],
+  ["a matching hash", (hash: number) => checkpointOf({ hashIndex: 1, hash })],
+])("the replay of %s does not end a later divergence", (_name, entryOf) => {
+  const { apply, replica } = replicaOf({ stateHash: () => 7 });
+  replica.verifier.markDiverged(5, 6);
+  apply(SWITCH, 1);
+  apply(entryOf(replica.verifier.own.hash), 2);
+  expect(replica.verifier.divergedIndex).toBe(5);
+});
+
+test("restoring an intact snapshot ends only an earlier divergence", () => {
+  const { replica, apply, ...target } = replicaOf({ stateHash: () => 7 });
+  apply(SWITCH, 1);
+  const bytes = Buffer.concat([...target.snapshot()]);
+  replica.verifier.markDiverged(2, 6);
+  restore(target, bytes, 5);
+  expect(replica.verifier.divergedIndex).toBe(2);
+  restore(target, bytes, 6);
+  expect(replica.verifier.divergedIndex).toBeNull();
+});
+
+test.each([-1, 0.5, undefined])("a stored index of %s is rejected", (index) => {
+  expect(() => replicaOf({ storedIndex: () => index! })).toThrow("an index from 0 up");
+});

@@ -11,7 +11,7 @@ import {
 } from "./commands.ts";
 import { withSessions } from "./with-sessions.ts";
 import type { SessionNotice } from "./deduplication.ts";
-import { SESSION_LIMITS } from "./table.ts";
+import { SESSION_LIMITS, SessionTable } from "./table.ts";
 import type { SessionLimits } from "./table.ts";
 
 /** Creates a state machine that adds up command bytes and returns the running sum. */
@@ -317,4 +317,19 @@ describe("session snapshots", () => {
       }),
     );
   });
+});
+
+test("a session table with a truncated owner is rejected", () => {
+  const table = new SessionTable(SESSION_LIMITS);
+  table.open(1, "ann");
+  for (const end of [-1, -10]) {
+    expect(() => SessionTable.decode(table.encode().slice(0, end), SESSION_LIMITS)).toThrow(
+      RangeError,
+    );
+  }
+});
+
+test("a command with a truncated owner is malformed", () => {
+  const command = withSessionOwner("ann", encodeOpenSession());
+  expect(readCommand(command.subarray(0, -3)).kind).toBe("malformed");
 });
