@@ -2,6 +2,7 @@
  * Tests recovery from damaged files: a torn tail is truncated, and corruption of durable data
  * prevents opening.
  */
+import { crc32c } from "@raftarium/bytes";
 import { describe, expect, test } from "vitest";
 import { FRAME_HEADER_BYTES, frameSize, getFrameHeader, putFrameHeader } from "./wal/frame.ts";
 import { DURABLE_FILE, segmentName, snapshotName } from "./file-names.ts";
@@ -189,6 +190,16 @@ describe("loss of a segment's durable tail", () => {
     }
   });
 
+  test("a slot of the `durable` file with a flipped bit is ignored", () => {
+    const content = rig.disk.content(DURABLE_FILE);
+    for (const slotOffset of [0, content.length / 2]) {
+      const damaged = new StorageFixture(rig);
+      // This byte belongs to the segment's sequence number.
+      damaged.disk.flipBit(DURABLE_FILE, slotOffset + 13, 1);
+      expect(damaged.open().recovered.entries.length).toBe(3);
+    }
+  });
+
   test("the procedure in docs/guides/troubleshooting.md salvages the entries before a corrupt frame", () => {
     const long = withCompactedLog();
     const names = segmentNames(long);
@@ -339,4 +350,36 @@ describe("corruption of durable data", () => {
     expect(completed).toBe(false);
     expect(rig.fatal).toMatchObject([{ code: "CORRUPT_SNAPSHOT", file: snapshotName(3) }]);
   });
+});
+
+test.each([
+  ["a later format version", 0, 1, "UNKNOWN_FORMAT", "got 9"],
+  ["another segment's sequence number", 0, 13, "CORRUPT_LOG", "found segment 9"],
+  ["an unknown record type", 2, 0, "CORRUPT_LOG", "cannot be decoded"],
+  ["an unknown entry kind", 2, 1, "CORRUPT_LOG", "cannot be decoded"],
+  ["a wrong entry length", 2, 2, "CORRUPT_LOG", "cannot be decoded"],
+  ["a gap before its entry", 2, 6, "CORRUPT_LOG", "found 9"],
+])(
+  "a last frame with valid checksums and %s prevents opening",
+  (_problem, frame, bodyOffset, code, text) => {
+    const content = withThreeEntries().disk.content(FIRST_SEGMENT);
+    const [at, end] = frameOffsets(content).slice(frame) as [number, number];
+    const bytes = content.slice(0, end);
+    const header = getFrameHeader(bytes, at)!;
+    const start = at + FRAME_HEADER_BYTES;
+    bytes[start + bodyOffset] = 9;
+    putFrameHeader(bytes, at, {
+      ...header,
+      bodyCrc: crc32c(bytes, start, start + header.bodyLength),
+    });
+    const error = withContent(new StorageFixture(), FIRST_SEGMENT, bytes).openError();
+    expect(error).toMatchObject({ code, message: expect.stringContaining(text) });
+  },
+);
+
+test("a gap before the preallocated segment fails with MISSING_LOG even without the durable file", () => {
+  const rig = withoutDurableFile();
+  rig.disk.unplace(segmentName(2));
+  const error = withContent(rig, segmentName(3), new Uint8Array(4096)).openError();
+  expect(error).toMatchObject({ code: "MISSING_LOG", file: segmentName(2) });
 });

@@ -3,7 +3,7 @@ import { bytesOf } from "@raftarium/bytes";
 import { expect, test } from "vitest";
 import { createKv } from "../state-machine.ts";
 import { runToCompletion } from "../steps.ts";
-import { apply, put } from "../testing/requests.ts";
+import { apply, del, put, txn } from "../testing/requests.ts";
 import { WatchStream, type WatchNotice } from "./watch-stream.ts";
 
 const key = bytesOf("watched");
@@ -92,4 +92,45 @@ test("a watch with a negative start revision is canceled as compacted", () => {
     { created: true, canceled: true, cancelReason, watchId: -1n, revision: 1 },
   ]);
   expect(stream.size).toBe(0);
+});
+
+test("a watch of the empty key follows the smallest key", () => {
+  const { machine, stream, order, write } = openStream();
+  stream.create({ key: bytesOf("") });
+  apply(machine, put("\0", "1"));
+  write();
+  expect(order).toEqual(["created", "events"]);
+});
+
+test("a watch is canceled if a restored snapshot lacks its next events", () => {
+  const { machine, stream, notices, write } = openStream();
+  stream.create({ key });
+  const leader = createKv();
+  for (const value of ["1", "2", "3"]) apply(leader, put("watched", value));
+  apply(leader, { kind: "compact", revision: 4 });
+  const restoring = machine.restore();
+  for (const chunk of leader.snapshot()) restoring.write(chunk);
+  restoring.end();
+  write();
+  expect(notices).toMatchObject([{ created: true }, { canceled: true }]);
+});
+
+test("a watch cannot start at a compacted revision that wrote one key twice", () => {
+  const { machine, stream, notices, write } = openStream();
+  const success = [txn({ success: [put("watched", "1")] }), txn({ success: [del("watched")] })];
+  apply(machine, txn({ success }));
+  apply(machine, { kind: "compact", revision: 2 });
+  stream.create({ key, startRevision: 2 });
+  write();
+  expect(notices).toMatchObject([{ created: true }, { canceled: true }]);
+});
+
+test("a permission that is revoked during an earlier permission check cancels its watch", () => {
+  const { stream, notices } = openStream();
+  stream.create({ key });
+  stream.cancelDenied(() => {
+    stream.cancelDenied(() => "denied");
+    return null;
+  });
+  expect(notices).toMatchObject([{ created: true }, { cancelReason: "denied" }]);
 });
