@@ -4,13 +4,14 @@
  */
 import { create, fromBinary, type DescMethod } from "@bufbuild/protobuf";
 import { Metadata, status as Status, type ServiceError } from "@grpc/grpc-js";
-import { bytesOf } from "@raftarium/kv";
+import { bytesOf, encodePut } from "@raftarium/kv";
+import { encodeOpenSession, loggedCommand } from "@raftarium/node";
 import { Permission_Type } from "@raftarium/protocol/auth";
 import { Auth, KV, Lease, Watch, type WatchResponse } from "@raftarium/protocol/etcd";
 import { callBidiStream, callServerStream, callUnary } from "@raftarium/grpc";
 import { SEQUENCE_HEADER, SESSION_HEADER, TOKEN_HEADER } from "@raftarium/protocol/headers";
 import { RenewalService, SessionService, TokenService } from "@raftarium/protocol/machine";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { failed, authRequirementOf } from "@raftarium/services";
 import { messageOfCancelReason } from "../testing/auth.ts";
 import { serveScriptedNode, type ServedNode } from "../testing/scripted-node.ts";
@@ -220,6 +221,27 @@ test("a user cannot use or close another user's session, and observations contai
   expect(node.observed.length).toBeGreaterThan(10);
   // Observations must contain no password or hash. All passwords that `beforeAll` sets end in "'s".
   expect(JSON.stringify(node.observed)).not.toMatch(/'s|scrypt/);
+});
+
+test("a session without an owner does not reveal a user's cached result to an anonymous client", async () => {
+  node.applyNext(encodeOpenSession());
+  const session = node.api.basicStatus().appliedIndex;
+  const { machine, client } = node;
+  const command = machine.withPrincipal(
+    machine.users().get("root")!,
+    encodePut(secret, secret, true),
+  );
+  node.applyNext(loggedCommand(command, { session, sequence: 1, answeredThrough: 0 }));
+  // While auth is enabled, an anonymous request is rejected before it reaches the session.
+  const users = machine.users() as { isEnabled: boolean };
+  users.isEnabled = false;
+  onTestFinished(() => void (users.isEnabled = true));
+  const metadata = new Metadata();
+  metadata.set(SESSION_HEADER, String(session));
+  metadata.set(SEQUENCE_HEADER, "1");
+  await expect(
+    callUnary(client, KV.method.put, { key: secret }, { metadata }),
+  ).rejects.toMatchObject({ code: Status.PERMISSION_DENIED });
 });
 
 test("revoking a role cancels the user's watch before later writes are delivered", async () => {

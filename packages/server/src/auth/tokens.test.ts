@@ -91,3 +91,11 @@ test("a forged token is rejected, and a password change invalidates existing tok
   change("enable", { secret: "signs" });
   expect(other.read(after)).toBe(null);
 });
+
+test("a node stops sharing the use of a token once it has expired", () => {
+  const { clock, nodes } = createFixture();
+  nodes[0].recordUse({ digest: "digest", idleMs: 0 });
+  expect(nodes[0].uses()).toHaveLength(1);
+  clock.nowMs = 5 * MINUTE_MS;
+  expect(nodes[0].uses()).toEqual([]);
+});

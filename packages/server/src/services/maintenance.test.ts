@@ -96,3 +96,11 @@ test("canceling a snapshot stream releases the history that it pinned", async ()
   stream.on("error", () => {}).cancel();
   await expect.poll(() => machine.snapshotBytes()).toBeLessThan(value.length);
 });
+
+test("MoveLeader refuses a target whose disk is full", async () => {
+  await using node = await serveScriptedNode(1);
+  node.full = [2];
+  const moved = callUnary(node.client, Maintenance.method.moveLeader, { targetID: 2n });
+  expect(await rejectionOf(moved)).toContain("the disk of node 2 is full");
+  expect(node.leaderId).toBe(1);
+});

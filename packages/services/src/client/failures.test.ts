@@ -1,0 +1,36 @@
+/** Tests how the client library interprets the failures that no simulated node sends. */
+import { create } from "@bufbuild/protobuf";
+import { WatchResponseSchema } from "@raftarium/protocol/etcd";
+import { Status } from "@raftarium/protocol/rpc";
+import { expect, test, vi } from "vitest";
+import { spawn, waitFor } from "../base/coroutine.ts";
+import { grantLease } from "./lease.ts";
+import { outcomeOfAttempt } from "./outcome.ts";
+import { STALE_TOKEN_ERRORS, resumeRevision } from "./watch.ts";
+
+test.each([
+  ["PERMISSION_DENIED", "failed"],
+  ["INTERNAL", "unknown"],
+] as const)("without an outcome trailer, %s counts as %s", (name, outcome) => {
+  expect(outcomeOfAttempt({ code: Status[name], details: "", trailers: {} })).toBe(outcome);
+});
+
+test.each(STALE_TOKEN_ERRORS)("a watch that is canceled with '%s' may resume", (cancelReason) => {
+  const response = create(WatchResponseSchema, { canceled: true, cancelReason });
+  expect(() => resumeRevision(response, 5n)).toThrow(
+    expect.objectContaining({ code: Status.UNAVAILABLE }),
+  );
+});
+
+test("a lease is lost as soon as a renewal finds it revoked", () => {
+  const ttls = [9n, 0n];
+  const call = () =>
+    waitFor<object>((resolve) => resolve({ outcome: "ok", value: { ID: 1n, TTL: ttls.shift() } }));
+  const after = vi.fn((_delayMs: number, _task: () => void) => () => {});
+  const lost = new AbortController();
+  const ports = { timers: { nowMs: () => 0, after }, call, createController: () => lost };
+  spawn(grantLease(ports as never, {}));
+  expect(lost.signal.aborted).toBe(false);
+  after.mock.lastCall![1]();
+  expect(lost.signal.aborted).toBe(true);
+});

@@ -1,0 +1,89 @@
+/** Tests when a node refuses or aborts a backup. */
+import { Replica, type StateMachine } from "@raftarium/node";
+import { Status, type RpcError } from "@raftarium/protocol/rpc";
+import { expect, test, vi } from "vitest";
+import { SNAPSHOT_STREAMS_MAX, snapshotHandler } from "./snapshot-stream.ts";
+
+/** Serves backups at a follower of node 2, whose state machine stores its own state on disk. */
+function serve(overrides: object = {}) {
+  const state = {
+    id: 1,
+    leaderId: 2,
+    appliedIndex: 5,
+    commitIndex: 5,
+    storedIndex: 0,
+    read: "ready",
+    ...overrides,
+  };
+  const machine = { storedIndex: () => state.storedIndex } as StateMachine;
+  const replica = new Replica(machine, { nodeId: 1, isDefined: false, monotonicMs: () => 0 });
+  const node = {
+    basicStatus: () => state,
+    atRest: (task: () => void) => task(),
+    read: (done: (outcome: object) => void) => done({ kind: state.read }),
+  };
+  const timers = new Set<() => void>();
+  const loop = {
+    soon: (task: () => void) => task(),
+    after(_delayMs: number, task: () => void) {
+      timers.add(task);
+      return () => timers.delete(task);
+    },
+  };
+  const released = vi.fn();
+  function* backup() {
+    try {
+      for (const isLast of [false, true]) yield { bytes: Uint8Array.of(1), isLast };
+    } finally {
+      released();
+    }
+  }
+  const hosted = { kind: "custom", node, machine, replica };
+  const headers = { now: () => ({ clusterId: 1n, memberId: 1n, raftTerm: 1n }) };
+  const handler = snapshotHandler({ host: { loop, backup }, hosted, headers } as never);
+  const open = () => {
+    const write = vi.fn<(response: unknown, onRead: () => void) => void>();
+    const end = vi.fn<(error?: RpcError) => void>();
+    handler({ cancelled: false, onClose() {}, write, end } as never);
+    return { write, end };
+  };
+  return { open, timers, released };
+}
+
+test.each([
+  ["cannot reach its leader", { read: "refused" }, Status.UNAVAILABLE],
+  ["has no leader and unapplied entries", { leaderId: null, commitIndex: 6 }, Status.UNAVAILABLE],
+  [
+    "has no leader and no data",
+    { leaderId: null, appliedIndex: 0, commitIndex: 0 },
+    Status.UNAVAILABLE,
+  ],
+  ["has a state on disk that is ahead of the log", { storedIndex: 6 }, Status.DATA_LOSS],
+])("a node refuses every backup if it %s", (_condition, state, code) => {
+  const { open } = serve(state);
+  for (let count = 0; count <= SNAPSHOT_STREAMS_MAX.value; count += 1) {
+    const { write, end } = open();
+    expect(end.mock.calls).toMatchObject([[{ code }]]);
+    expect(write).not.toHaveBeenCalled();
+  }
+});
+
+test("a node without a leader serves a backup once it has applied all committed entries", () => {
+  const { open, timers } = serve({ leaderId: null, read: "refused" });
+  const { write, end } = open();
+  for (let count = 0; count < 2; count += 1) write.mock.lastCall![1]();
+  expect(end.mock.calls).toEqual([[]]);
+  expect(timers.size).toBe(0);
+});
+
+test("the idle timeout fails a backup, releases its snapshot and starts a waiting one", () => {
+  const { open, timers, released } = serve();
+  const [idle] = Array.from({ length: SNAPSHOT_STREAMS_MAX.value }, open);
+  const waiting = open();
+  expect(waiting.write).not.toHaveBeenCalled();
+  const [expire] = timers;
+  expire!();
+  expect(idle!.end.mock.calls).toMatchObject([[{ code: Status.DEADLINE_EXCEEDED }]]);
+  expect(released).toHaveBeenCalledOnce();
+  expect(waiting.write).toHaveBeenCalledOnce();
+});

@@ -1,0 +1,59 @@
+/** Tests that overrides and their outcomes keep their meaning between two replicas. */
+import { fromBinary } from "@bufbuild/protobuf";
+import { CHECKSUMS_MAX, Refusal, type ReplicaPeer } from "@raftarium/node";
+import { ReplicaService } from "@raftarium/protocol/machine";
+import { Status, encodeMessage } from "@raftarium/protocol/rpc";
+import { expect, test, vi } from "vitest";
+import { replicaClient, replicaService } from "./service.ts";
+
+const TIME_RESET = { kind: "time-reset" } as const;
+
+function clientOf(serve: (message: Uint8Array, respond: (response: object) => void) => void) {
+  const sendToPeer = (_id: number, { message }: { message: Uint8Array }, respond: () => void) => {
+    serve(message, respond);
+    return true;
+  };
+  return replicaClient({ loop: { after: () => () => {} }, sendToPeer } as never, 2, (task) =>
+    task(),
+  );
+}
+
+test.each([
+  ["an index", { kind: "source", sourceId: 3 }, 7],
+  ["a refusal", TIME_RESET, new Refusal("no effect")],
+  ["an unknown outcome", TIME_RESET, new Error("may commit")],
+] as const)("a forwarded override returns %s unchanged", (_name, request, result) => {
+  const { input, output } = ReplicaService.method.override;
+  const override = vi.fn<ReplicaPeer["override"]>((_request, done) => done(result));
+  const service = replicaService({ override } as never);
+  const reply = vi.fn();
+  clientOf((message, respond) =>
+    service.override({ request: fromBinary(input, message) } as never, (error, response) =>
+      respond(error ?? { code: Status.OK, message: encodeMessage(output, response!) }),
+    ),
+  ).override(request, reply);
+  expect(override.mock.lastCall![0]).toEqual(request);
+  expect(reply.mock.calls).toStrictEqual([[result]]);
+});
+
+test("a peer without the service reports cluster version 0 and refuses overrides", () => {
+  const client = clientOf((_message, respond) =>
+    respond({ code: Status.UNIMPLEMENTED, message: new Uint8Array() }),
+  );
+  const reply = vi.fn();
+  client.poll(
+    { appliedIndex: 0, firstIndex: 0, count: 0, trialVersion: 0, switchObstacle: "" },
+    reply,
+  );
+  client.override(TIME_RESET, reply);
+  expect(reply.mock.calls).toMatchObject([[{ clusterVersion: 0 }], [expect.any(Refusal)]]);
+});
+
+test("a poll for too many checksums is invalid", () => {
+  const done = vi.fn();
+  replicaService({} as never).getReplica(
+    { request: { count: CHECKSUMS_MAX.value + 1 } } as never,
+    done,
+  );
+  expect(done.mock.calls).toMatchObject([[{ code: Status.INVALID_ARGUMENT }]]);
+});
