@@ -89,9 +89,9 @@ export class AddressBook {
   }
 
   /** Records the address that was dialed to reach this process. */
-  recordReachedAt(address: string | undefined): void {
+  recordReachedAt(address: string): void {
     const logged = this.loggedAddressOf(this.#id);
-    if (address === undefined || logged === this.#reachedAt) return;
+    if (logged === this.#reachedAt) return;
     // If the peer's endpoint list also has a declared address, it is unknown which one was dialed.
     if (keepsEndpoints(address, logged)) this.#reachedAt = logged;
   }

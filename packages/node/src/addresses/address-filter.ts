@@ -118,7 +118,10 @@ class AddressFilter {
     const declared = book.declaredAddressOf(from);
     const isAtDeclared = declared !== undefined && isSameAddress(address, declared);
     const isDeclared = isAtDeclared && sender.moved === true;
-    if (!isResponse) book.recordReachedAt(sender.targetAddress);
+    if (!isResponse && sender.targetAddress !== undefined) {
+      book.recordReachedAt(sender.targetAddress);
+      this.#relocation?.recordReachedAt(sender.targetAddress);
+    }
     this.#recordExpectation(from, sender);
     if (this.#misplaced.size > 0 && (isLogged || isDeclared)) this.#misplaced.delete(from);
     const relocation = this.#relocation;

@@ -229,6 +229,21 @@ describe("stale files and old data directories", () => {
     expect(cluster.commits(...side)).toBe(false);
   });
 
+  test("a candidate whose own entry is stale does not count as a second mover", () => {
+    const [cluster, ...hosts] = found(THREE);
+    const peers = { ...THREE, 2: "b:2" };
+    const [one] = hosts.map((host) => {
+      const file: Addresses = host.id === 1 ? { ...peers, 1: "stale:1" } : peers;
+      const options = { address: file[host.id]!, configuredAddresses: file };
+      return cluster.start(host.id, peers, { ...options, directory: cluster.stop(host) });
+    });
+    // Node 1 campaigns before a peer's request shows that it is still at its logged address.
+    for (let tick = 0; tick < 100; tick += 1) cluster.step(one!, { kind: "tick" });
+    expect(addressesAt(one!)).toEqual(THREE);
+    cluster.settle();
+    expect(addressesAt(one!)).toEqual(peers);
+  });
+
   test("a stale file does not elect a node with the old machines of all other voters", () => {
     const [cluster, one, two, three] = found(THREE);
     const leftBehind = [one, two].map((host) => {

@@ -10,7 +10,7 @@ import { quorumValue, votersOf } from "@raftarium/raft";
 import type { Addresses, Configuration, NodeId, Raft, Term } from "@raftarium/raft";
 import type { RequestVoteResponse } from "@raftarium/raft";
 import type { AddressBook } from "./address-book.ts";
-import { isSameAddress } from "./endpoints.ts";
+import { isSameAddress, keepsEndpoints } from "./endpoints.ts";
 import { matchesMemberIdentity } from "./moves.ts";
 import type { MessageInput, Sender } from "./types.ts";
 
@@ -29,6 +29,8 @@ export class Relocation {
   #soughtIds: readonly NodeId[] = [];
   /** The last configuration that agreed with the file, which needs no further work. */
   #agreed: Configuration | null = null;
+  /** True once a peer has reached this process at its own entry, which may otherwise be stale. */
+  #isAtOwnEntry = false;
   /** True while this node has no leader, and the voters that seem not to have moved are no quorum. */
   isNeeded = false;
 
@@ -62,6 +64,12 @@ export class Relocation {
     else if (this.isMover(from, sender)) this.#stale.delete(from);
   }
 
+  /** Records the address that a peer dialed to reach this process. */
+  recordReachedAt(address: string): void {
+    if (this.#agreed !== null || this.#isAtOwnEntry) return;
+    this.#isAtOwnEntry = keepsEndpoints(address, this.#configured[this.#id] ?? "");
+  }
+
   /** Records a granted vote. Returns all votes once the election is unanimous, and otherwise none. */
   collect(input: MessageInput, sender: Sender, vote: RequestVoteResponse): MessageInput[] {
     const { role, term } = this.#core.basicStatus();
@@ -78,7 +86,7 @@ export class Relocation {
     const moverIds = votes
       .filter((one) => !this.#book.isLogged(one.from, one.sender?.address ?? ""))
       .map(({ from }) => from);
-    if (this.#hasMoved(this.#id)) moverIds.push(this.#id);
+    if (this.#isAtOwnEntry && this.#hasMoved(this.#id)) moverIds.push(this.#id);
     else if (this.#book.isUnlisted) return [];
     if (this.#isQuorumWithout(moverIds)) return [];
     if (!vote.preVote) this.#declare(term, moverIds);

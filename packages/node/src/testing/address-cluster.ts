@@ -2,6 +2,7 @@
  * A test cluster of Raft cores behind address filters. Disk writes complete at once, and messages
  * are routed by address.
  */
+import { isReply } from "@raftarium/observer";
 import type { Addresses, ConfigurationChange, Entry, HardState, NodeId } from "@raftarium/raft";
 import { createRaft } from "../addresses/address-filter.ts";
 import { endpointsOf } from "../addresses/endpoints.ts";
@@ -153,7 +154,8 @@ export class AddressCluster {
       );
       if (target === undefined) continue;
       // As in the transport, a process is known by the address at which it can be dialed.
-      const reached = { ...sender, address: from.address };
+      const targetAddress = isReply(message) ? sender.targetAddress : target.address;
+      const reached = { ...sender, address: from.address, targetAddress };
       this.#run(target, { kind: "message", from: from.id, message, sender: reached });
     }
   }
