@@ -10,6 +10,8 @@ import { KV, Lease } from "@raftarium/protocol/etcd";
 import { Lock } from "@raftarium/protocol/lock";
 import { pathOf, type BidiStreamCall } from "@raftarium/protocol/rpc";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { RequestDecoder } from "../decoding/decoder.ts";
+import { DEFAULT_REQUEST_LIMITS } from "../decoding/limits.ts";
 import { BLOCKING_RESERVATION_MS } from "../fast-path/fast-path.ts";
 import { FastPath, JsonCalls, RequestBudget, createAdmission, httpPathsOf } from "../index.ts";
 import { createManualQueue } from "../testing/manual-turns.ts";
@@ -171,6 +173,21 @@ describe.each(["identity", "gzip", "json"])("with the encoding %s", (encoding) =
     call.resume();
     await expect.poll(() => onRequest).toHaveBeenCalledOnce();
   });
+});
+
+test("a JSON request whose decoding uses up the turn is handled in the next turn", async () => {
+  const { queue, spend, nextTurn } = createManualQueue();
+  const decoder = new RequestDecoder(() => {
+    spend();
+    return DEFAULT_REQUEST_LIMITS;
+  });
+  const admission = createAdmission({ queue, decoder });
+  const onRequest = vi.fn();
+  const send = await serve(KV.method.txn, "json", admission, onRequest);
+  await send(Buffer.alloc(0));
+  expect(onRequest).not.toHaveBeenCalled();
+  await nextTurn();
+  expect(onRequest).toHaveBeenCalledOnce();
 });
 
 test.each(["identity", "gzip"])(
