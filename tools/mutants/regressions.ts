@@ -90,8 +90,8 @@ export const REGRESSION_MUTANTS: readonly Mutant[] = [
     patches: [
       {
         file: "addresses/address-filter.ts",
-        from: "    if (address !== undefined) {\n      effects =",
-        to: "    if (address !== undefined && this.#core.status().configuration.voters.length > 1) {\n      effects =",
+        from: "if (address === undefined) return effects;",
+        to: "if (address === undefined || this.#core.status().configuration.voters.length === 1) return effects;",
       },
     ],
   },

@@ -50,7 +50,7 @@ export function withAddresses(core: Core.Raft, options: RaftOptions): Raft {
       const isSameNode = keepsEndpoints(book.loggedAddressOf(change.nodeId), change.address);
       return target.step(isSameNode ? { ...input, change: { ...change, isSameNode } } : input);
     },
-    reachedSelf: (endpoint) => book.recordReachedSelf(endpoint),
+    reachedSelf: (endpoint) => filter?.recordReachedSelf(endpoint),
     status: () => target.status(),
     senderTo: (nodeId) => target.senderTo(nodeId),
     addressOf: (nodeId) => (filter ?? book).addressOf(nodeId),
@@ -92,17 +92,25 @@ class AddressFilter {
     return this.#book.addressOf(nodeId, this.#relocation?.presumedAddressOf(nodeId));
   }
 
+  recordReachedSelf(endpoint: string): void {
+    this.#book.recordReachedSelf(endpoint);
+    this.#relocation?.recordReachedAt(endpoint);
+  }
+
   step(input: Input): readonly Effect[] {
-    const book = this.#book;
     let effects = input.kind === "message" ? this.#receive(input) : this.#core.step(input);
     if (this.#relocation?.update() === true) effects = this.#withRedial(effects);
     if (effects.length === 0) return effects;
-    const address = book.declaredAddressOf(this.#id);
-    if (address !== undefined) {
-      effects = [...effects, ...proposeMove(this.#core, this.#id, address, true)];
-    }
-    book.endMoves();
+    effects = this.#withOwnMove(effects);
+    this.#book.endMoves();
     return this.#addressResponses(effects);
+  }
+
+  /** Proposes this node's own declared move, if it has one. */
+  #withOwnMove(effects: readonly Effect[]): readonly Effect[] {
+    const address = this.#book.declaredAddressOf(this.#id);
+    if (address === undefined) return effects;
+    return [...effects, ...proposeMove(this.#core, this.#id, address, true)];
   }
 
   #receive(input: MessageInput): readonly Effect[] {
@@ -144,7 +152,8 @@ class AddressFilter {
     if (isLogged || !isAtDeclared) return effects;
     if (isDeclared) {
       if (!matchesMemberIdentity(core, from, sender)) return effects;
-      return [...effects, ...proposeMove(core, from, declared, true)];
+      // The leader's own move comes first, so that the node with the newest log stays electable.
+      return [...this.#withOwnMove(effects), ...proposeMove(core, from, declared, true)];
     }
     // The process at the declared address does not report a move, so either the entry in `peers`
     // leads to an old data directory, or the log is behind.

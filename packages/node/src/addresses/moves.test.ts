@@ -3,7 +3,7 @@
  * configuration files.
  */
 import { recoverAlone } from "@raftarium/raft";
-import type { Addresses } from "@raftarium/raft";
+import type { Addresses, Message } from "@raftarium/raft";
 import { describe, expect, test } from "vitest";
 import { AddressCluster, type AddressClusterNode } from "../testing/address-cluster.ts";
 
@@ -161,6 +161,67 @@ describe("the three ways to move nodes", () => {
       expect(addressesAt(hosts[0]!)).toEqual(THREE);
     },
   );
+});
+
+describe("interrupted changes", () => {
+  const hasConfiguration = (message: Message) =>
+    message.type === "append-entries" &&
+    message.entries.some(({ kind }) => kind === "configuration");
+
+  /** Founds three nodes, of which node 1 leads. */
+  function foundThree() {
+    const founded = found(THREE);
+    const [cluster] = founded;
+    cluster.step(cluster.leader, { kind: "transfer-leadership", to: 1 });
+    return founded;
+  }
+
+  test("one mover of three voters gets no unanimous election in a joint configuration", () => {
+    const [cluster, one, two, three] = foundThree();
+    cluster.isDropped = (message, to) => to === 3 && hasConfiguration(message);
+    const moved = cluster.start(2, { ...THREE, 2: "b:2" }, { directory: cluster.stop(two) });
+    cluster.settle();
+    expect(one.raft.status().configuration.votersOutgoing).toEqual([1, 3]);
+    cluster.isDropped = () => false;
+    const peers = { ...MOVED, 1: "a:1" };
+    const restart = (hosts: AddressClusterNode[], forcesMove: boolean) =>
+      hosts.map((host) =>
+        cluster.start(host.id, peers, { directory: cluster.stop(host), forcesMove }),
+      );
+    const unforced = restart([one, moved, three], false);
+    expect(cluster.commits(...unforced)).toBe(false);
+    expect(cluster.commits(...restart(unforced, true))).toBe(true);
+  });
+
+  test("a move of two voters completes although its first leader could not replicate an address", () => {
+    const [cluster, one, two, three] = foundThree();
+    // The entry that only node 1 stores makes it the only node that can win all votes.
+    cluster.partition(one);
+    cluster.step(one, { kind: "propose", proposals: [{ id: 1, data: new Uint8Array(1) }] });
+    const peers = { ...MOVED, 3: "c:1" };
+    const restart = (host: AddressClusterNode) =>
+      cluster.start(host.id, peers, { directory: cluster.stop(host) });
+    const interrupted = [one, two, three].map(restart);
+    cluster.isDropped = hasConfiguration;
+    cluster.settle();
+    cluster.isDropped = () => false;
+    expect(cluster.commits(...interrupted.map(restart))).toBe(true);
+    expect(addressesAt(cluster.leader)).toEqual(peers);
+  });
+
+  test("a mover that no peer looks for is elected once it has reached itself", () => {
+    const [cluster, one, two, three] = foundThree();
+    cluster.partition(one);
+    const change = { kind: "remove", nodeId: 3 } as const;
+    cluster.step(one, { kind: "change-configuration", id: 1, change });
+    cluster.stop(three);
+    const peers = { 1: "a:2", 2: "b:1" };
+    const moved = cluster.start(1, peers, { directory: cluster.stop(one) });
+    cluster.start(2, peers, { directory: cluster.stop(two) });
+    expect(cluster.commits(moved)).toBe(false);
+    moved.raft.reachedSelf?.("a:2");
+    expect(cluster.commits(moved)).toBe(true);
+  });
 });
 
 describe("nodes behind a proxy", () => {

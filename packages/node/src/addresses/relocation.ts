@@ -29,9 +29,9 @@ export class Relocation {
   #soughtIds: readonly NodeId[] = [];
   /** The last configuration that agreed with the file, which needs no further work. */
   #agreed: Configuration | null = null;
-  /** True once a peer has reached this process at its own entry, which may otherwise be stale. */
+  /** True once a connection has reached this process at its own entry, which may otherwise be stale. */
   #isAtOwnEntry = false;
-  /** True while this node has no leader, and the voters that seem not to have moved are no quorum. */
+  /** True while this node has no leader, and seems to need a unanimous election. */
   isNeeded = false;
 
   constructor(core: Raft, book: AddressBook, id: NodeId, configured: Addresses) {
@@ -64,7 +64,7 @@ export class Relocation {
     else if (this.isMover(from, sender)) this.#stale.delete(from);
   }
 
-  /** Records the address that a peer dialed to reach this process. */
+  /** Records the address that was dialed to reach this process. */
   recordReachedAt(address: string): void {
     if (this.#agreed !== null || this.#isAtOwnEntry) return;
     this.#isAtOwnEntry = keepsEndpoints(address, this.#configured[this.#id] ?? "");
@@ -88,7 +88,7 @@ export class Relocation {
       .map(({ from }) => from);
     if (this.#isAtOwnEntry && this.#hasMoved(this.#id)) moverIds.push(this.#id);
     else if (this.#book.isUnlisted) return [];
-    if (this.#isQuorumWithout(moverIds)) return [];
+    if (!this.#needsException(moverIds)) return [];
     if (!vote.preVote) this.#declare(term, moverIds);
     return votes;
   }
@@ -113,7 +113,7 @@ export class Relocation {
 
     const ids = Object.keys(this.#configured).map(Number);
     const moverIds = leaderId === null ? ids.filter((nodeId) => this.#hasMoved(nodeId)) : [];
-    this.isNeeded = moverIds.length > 0 && !this.#isQuorumWithout(moverIds);
+    this.isNeeded = moverIds.length > 0 && this.#needsException(moverIds);
     const before = this.#soughtIds.join();
     // No leader dials a node that has moved, so it also looks for members whose moves are complete.
     if (moverIds.includes(this.#id)) this.#soughtIds = ids.filter((id) => this.#differs(id));
@@ -138,8 +138,15 @@ export class Relocation {
     return nodeId === this.#id ? this.#book.isUnlisted : !this.#stale.has(nodeId);
   }
 
-  #isQuorumWithout(moverIds: readonly NodeId[]): boolean {
+  /**
+   * Returns true if half of the voters or more have moved, and the others are no quorum. Fewer movers
+   * can block a joint configuration, but the fault model allows their old machines to return.
+   */
+  #needsException(moverIds: readonly NodeId[]): boolean {
     const { configuration } = this.#core.activeConfiguration();
-    return quorumValue(configuration, (nodeId) => Number(!moverIds.includes(nodeId))) === 1;
+    const stays = (nodeId: NodeId): boolean => !moverIds.includes(nodeId);
+    const voters = votersOf(configuration);
+    if (voters.filter(stays).length * 2 > voters.length) return false;
+    return quorumValue(configuration, (nodeId) => Number(stays(nodeId))) === 0;
   }
 }

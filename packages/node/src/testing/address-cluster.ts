@@ -4,6 +4,7 @@
  */
 import { isReply } from "@raftarium/observer";
 import type { Addresses, ConfigurationChange, Entry, HardState, NodeId } from "@raftarium/raft";
+import type { Message } from "@raftarium/raft";
 import { createRaft } from "../addresses/address-filter.ts";
 import { endpointsOf } from "../addresses/endpoints.ts";
 import type { Effect, Input, Raft, RaftOptions } from "../addresses/types.ts";
@@ -60,6 +61,8 @@ export class AddressCluster {
   }[] = [];
   #partition: readonly AddressClusterNode[] = [];
   #startCount = 0;
+  /** Decides which messages the network drops. */
+  isDropped: (message: Message, to: NodeId) => boolean = () => false;
 
   /** Starts a process at its own entry of `peers`, with an empty data directory by default. */
   start(
@@ -152,7 +155,7 @@ export class AddressCluster {
       const [target] = endpointsOf(effect.address ?? sender.targetAddress ?? "").flatMap((at) =>
         reachable.filter(({ address }) => address === at),
       );
-      if (target === undefined) continue;
+      if (target === undefined || this.isDropped(message, to)) continue;
       // As in the transport, a process is known by the address at which it can be dialed.
       const targetAddress = isReply(message) ? sender.targetAddress : target.address;
       const reached = { ...sender, address: from.address, targetAddress };

@@ -2,6 +2,7 @@
  * Moves nodes to new addresses and edits their configuration files, like an operator who does only
  * what the membership guide requires. Other entries in the files stay stale or missing.
  */
+import { quorumValue, votersOf, type Configuration } from "@raftarium/raft";
 import type { FaultAction, FileEdit } from "../base/faults.ts";
 import type { RunContext } from "../clients/run-context.ts";
 import type { VirtualProcess } from "../environment/process.ts";
@@ -109,12 +110,28 @@ export function completeMovesIfNeeded(
         nodeId === voter && (isPlaced || (configuration.addresses[voter] || address) !== address)
       );
     });
-  const isUnanimous = required.every(({ configuration: { voters, votersOutgoing } }) =>
-    [...voters, ...votersOutgoing].every(takesPart),
+  const isUnanimous = required.every(
+    ({ configuration }) =>
+      votersOf(configuration).every(takesPart) && !isBlockedByFewMovers(configuration, healed),
   );
   cluster.counts.add(isUnanimous ? "most voters moved" : "move forced");
   editConfigurationFiles(healed, members, !isUnanimous);
   return containsVoterMajority(healed, required);
+}
+
+/** Returns true if fewer than half of the voters have moved, and yet the others are no quorum. */
+function isBlockedByFewMovers(
+  configuration: Configuration,
+  healed: readonly VirtualProcess[],
+): boolean {
+  const stays = (voter: number): boolean =>
+    healed.some(
+      ({ nodeId, address }) =>
+        nodeId === voter && (configuration.addresses[voter] || address) === address,
+    );
+  const voters = votersOf(configuration);
+  const hasQuorum = quorumValue(configuration, (voter) => Number(stays(voter))) === 1;
+  return !hasQuorum && voters.filter(stays).length * 2 > voters.length;
 }
 
 /**
