@@ -152,7 +152,7 @@ class AddressFilter {
     if (isLogged || !isAtDeclared) return effects;
     if (isDeclared) {
       if (!matchesMemberIdentity(core, from, sender)) return effects;
-      // The leader's own move comes first, so that the node with the newest log stays electable.
+      // The leader's own move comes first, so that it stays electable if no peer stores the entry.
       return [...this.#withOwnMove(effects), ...proposeMove(core, from, declared, true)];
     }
     // The process at the declared address does not report a move, so either the entry in `peers`
