@@ -27,3 +27,9 @@ test("a second process with the same incarnation is rejected only while the firs
   expect(known.checkHello({ ...first, instance: 1 }, true)).toContain("another process");
   expect(known.checkHello({ ...first, instance: 1 }, false)).toBeNull();
 });
+
+test("a directory that was lost before its registration does not lock out the next one", () => {
+  const known = new KnownProcesses();
+  known.remember(hello(5, "two:1", 999));
+  expect(known.checkHello(hello(1, "two:1", REGISTERED_ID), false)).toBeNull();
+});

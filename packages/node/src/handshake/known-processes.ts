@@ -18,7 +18,7 @@ export interface ProcessHello {
  * a restart or a reconnect.
  */
 export class KnownProcesses {
-  readonly #latest = new Map<string, { readonly incarnation: number; readonly instance: number }>();
+  readonly #latest = new Map<string, ProcessHello>();
 
   /**
    * Returns the reason for rejecting the peer process that sent this Hello, or null to accept it.
@@ -27,7 +27,9 @@ export class KnownProcesses {
   checkHello(hello: ProcessHello, connected: boolean): string | null {
     const latest = this.#latest.get(processKeyOf(hello));
     if (latest === undefined || hello.incarnation > latest.incarnation) return null;
-    if (hello.incarnation < latest.incarnation) {
+    // Each data directory counts its own starts.
+    const isSameDirectory = hello.sender?.directoryId === latest.sender?.directoryId;
+    if (isSameDirectory && hello.incarnation < latest.incarnation) {
       return `cannot talk to node ${hello.source}: expected incarnation ${latest.incarnation} or later, got ${hello.incarnation}; either two nodes have this id, or it lost its data and needs a new id`;
     }
     if (hello.instance !== latest.instance && connected) {
@@ -38,12 +40,11 @@ export class KnownProcesses {
 
   /**
    * @param directoryId the node's registered directory id, or 0. A process with another directory is
-   *   not remembered, because its incarnation would lock out the member.
+   *   not remembered, so that it cannot replace the record of the member.
    */
   remember(hello: ProcessHello, directoryId = 0): void {
-    const { incarnation, instance, sender } = hello;
-    if (directoryId !== 0 && sender?.directoryId !== directoryId) return;
-    this.#latest.set(processKeyOf(hello), { incarnation, instance });
+    if (directoryId !== 0 && hello.sender?.directoryId !== directoryId) return;
+    this.#latest.set(processKeyOf(hello), hello);
   }
 }
 
