@@ -34,10 +34,15 @@ function withPodName(address: string, name: string): string {
   return address.replace(/^[^.:]*/, name);
 }
 
+/** Returns the name of the pod at an address, which is the same in every Service. */
+export function podNameAt(address: string): string {
+  return address.replace(/[.:].*/, "");
+}
+
 /** Returns the ordinal of the pod at an address, or null if the pod is not in this StatefulSet. */
 export function ordinalAt(address: string, set: string): number | null {
-  const [label = ""] = address.split(/[.:]/);
-  const ordinal = label.startsWith(`${set}-`) ? label.slice(set.length + 1) : "";
+  const name = podNameAt(address);
+  const ordinal = name.startsWith(`${set}-`) ? name.slice(set.length + 1) : "";
   return /^\d+$/.test(ordinal) ? Number(ordinal) : null;
 }
 

@@ -1,8 +1,8 @@
-/** Tests the steps of a pod that is scaled down, in a whole cluster. */
+/** Tests the steps of a pod that joins a cluster or is scaled down. */
 import { membersOf } from "@raftarium/raft";
 import { expect, test } from "vitest";
 import { AddressCluster, type AddressClusterNode } from "../testing/address-cluster.ts";
-import { nextLeaveStep } from "./reconcile.ts";
+import { nextJoinStep, nextLeaveStep } from "./reconcile.ts";
 
 const PEERS = { 1: "db-0.db:1", 2: "db-1.db:1", 3: "db-2.db:1" };
 
@@ -44,3 +44,15 @@ test("a pod removes its member if the log spells the pod's address differently",
   const { leader, stepOf } = found();
   expect(stepOf(leader, leader.address.replace(":", ".default.svc:"))).toBe("remove");
 });
+
+test.each([false, true])(
+  "a new volume replaces the pod's member at another spelling (addition requested: %s)",
+  (hasRequestedAddition) => {
+    const members = [
+      { id: 1, address: "db-10.db:1" },
+      { id: 2, address: "db-1.db:1" },
+    ];
+    const step = nextJoinStep("db-1.db.default.svc:1", members, hasRequestedAddition);
+    expect(step).toEqual({ kind: "remove", id: 2 });
+  },
+);
