@@ -357,6 +357,20 @@ describe("connections", () => {
     }
   });
 
+  test("the dialer tries a peer's next address when the process at one has another data directory", async () => {
+    const withDirectory = (directoryId: number, targetDirectoryId = 0) => ({
+      senderTo: () => ({ directoryId, clusterId: 1, targetDirectoryId }),
+    });
+    const empty = await startPeer(2, withDirectory(999));
+    const member = await startPeer(2, withDirectory(102));
+    const peers = new Map([[2, `${empty.address},${member.address}`]]);
+    const one = await startPeer(1, { peers, ...withDirectory(101, 102) });
+    await expect.poll(() => one.states.at(-1)).toBe("2 ready");
+    send(one, vote());
+    await expect.poll(() => [...empty.received, ...member.received]).toHaveLength(1);
+    expect(member.received).toHaveLength(1);
+  });
+
   test("an unreachable peer is redialed immediately when it dials this node", async () => {
     const port = await freePort();
     // Disable timers, so that only the peer's incoming connection can trigger another attempt.
