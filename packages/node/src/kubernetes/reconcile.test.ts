@@ -2,7 +2,8 @@
 import { membersOf } from "@raftarium/raft";
 import { expect, test } from "vitest";
 import { AddressCluster, type AddressClusterNode } from "../testing/address-cluster.ts";
-import { nextJoinStep, nextLeaveStep } from "./reconcile.ts";
+import { podOf } from "./pod.ts";
+import { nextJoinStep, nextLeaveStep, podRecord } from "./reconcile.ts";
 
 const PEERS = { 1: "db-0.db:1", 2: "db-1.db:1", 3: "db-2.db:1" };
 
@@ -56,3 +57,12 @@ test.each([false, true])(
     expect(step).toEqual({ kind: "remove", id: 2 });
   },
 );
+
+test("a founder gets its record only once its log has a durable entry", () => {
+  const { leader } = found();
+  const peers = [{ id: leader.id, address: leader.address }];
+  const pod = podOf(`db-${leader.id - 1}`, peers);
+  const status = leader.raft.status();
+  expect(podRecord(pod, { ...status, durableIndex: 0 }, null, peers)).toBeNull();
+  expect(podRecord(pod, status, null, peers)).toEqual({ id: leader.id, peers, isFounder: true });
+});

@@ -23,15 +23,15 @@ export function shouldRemainMember(ordinal: number, set: StatefulSet | null): bo
 
 /**
  * Returns the next content of `member.json`, which follows the pods in the log. A founder has none
- * until it has taken part in a cluster, because its file may still be corrected.
+ * until its log has a durable entry, because a pod with a record never founds a cluster.
  */
 export function podRecord(
   { set }: Pod,
-  { id, term, configuration: { addresses } }: RaftStatus,
+  { id, durableIndex, configuration: { addresses } }: RaftStatus,
   known: PodMembership | null,
   peers: PodSettings["peers"],
 ): PodMembership | null {
-  if (known === null) return term === 0 ? null : { id, peers, isFounder: true };
+  if (known === null) return durableIndex === 0 ? null : { id, peers, isFounder: true };
   // A log that lacks this node's addition is older than the record.
   if (known.id === null || !addresses[id]) return known;
   const members = Object.entries(addresses).filter(
