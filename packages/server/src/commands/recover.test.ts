@@ -75,3 +75,16 @@ test.each([
   const moved = { ...config, listen, join: true, peers: config.peers.slice(1) };
   expect(await recover(moved, true, log)).toContain(`dial this node at ${logged}.`);
 });
+
+test("--recover finds a running member that has moved to its address in peers", async () => {
+  const { config, end } = await pair();
+  await write(config);
+  // The first report records the founders' addresses.
+  await recover(config, false, log);
+  const moved = await pair();
+  await end();
+  const { peers } = moved.config;
+  await expect(recover({ ...config, peers }, true, log)).rejects.toThrow(
+    `found node 2 at ${peers[1]!.address}`,
+  );
+});
