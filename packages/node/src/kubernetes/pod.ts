@@ -1,5 +1,5 @@
 /** Maps a pod to its address and to its cluster member, which is either configured or added later. */
-import { isSameAddress } from "../addresses/endpoints.ts";
+import { endpointsOf, isSameAddress } from "../addresses/endpoints.ts";
 
 type Peers = { id: number; address: string }[];
 
@@ -19,7 +19,8 @@ export interface Pod {
  */
 export function podOf(name: string, peers: Peers): Pod {
   const [, set = "", ordinal = ""] = /^(.+)-(\d+)$/.exec(name) ?? [];
-  const first = peers.find(({ address }) => ordinalAt(address, set) !== null)?.address;
+  const endpoints = peers.flatMap(({ address }) => endpointsOf(address));
+  const first = endpoints.find((endpoint) => ordinalAt(endpoint, set) !== null);
   if (first === undefined) {
     const found = peers.map(({ address }) => address).join(", ");
     throw new Error(
@@ -34,16 +35,18 @@ function withPodName(address: string, name: string): string {
   return address.replace(/^[^.:]*/, name);
 }
 
-/** Returns the name of the pod at an address, which is the same in every Service. */
-export function podNameAt(address: string): string {
-  return address.replace(/[.:].*/, "");
+/** Returns the first label of each endpoint. A pod's label is its name, in every Service. */
+export function podNamesAt(address: string): string[] {
+  return endpointsOf(address).map((endpoint) => endpoint.replace(/[.:].*/, ""));
 }
 
 /** Returns the ordinal of the pod at an address, or null if the pod is not in this StatefulSet. */
 export function ordinalAt(address: string, set: string): number | null {
-  const name = podNameAt(address);
-  const ordinal = name.startsWith(`${set}-`) ? name.slice(set.length + 1) : "";
-  return /^\d+$/.test(ordinal) ? Number(ordinal) : null;
+  for (const name of podNamesAt(address)) {
+    const ordinal = name.startsWith(`${set}-`) ? name.slice(set.length + 1) : "";
+    if (/^\d+$/.test(ordinal)) return Number(ordinal);
+  }
+  return null;
 }
 
 /**
@@ -90,7 +93,7 @@ export function planPodStart(
   known: PodMembership | null,
   volume: VolumeState,
 ): PodPlan {
-  const founder = peers.find(({ address }) => address === pod.address);
+  const founder = peers.find(({ address }) => isSameAddress(pod.address, address));
   if (known !== null && known.id !== null) {
     // A founder follows the file while that lists it, so that an edit can move the cluster.
     const isListed = known.isFounder === true && founder?.id === known.id;

@@ -66,3 +66,8 @@ test("a founder gets its record only once its log has a durable entry", () => {
   expect(podRecord(pod, { ...status, durableIndex: 0 }, null, peers)).toBeNull();
   expect(podRecord(pod, status, null, peers)).toEqual({ id: leader.id, peers, isFounder: true });
 });
+
+test("a new volume replaces the pod's member if that has several addresses", () => {
+  const members = [{ id: 2, address: "10.0.0.5:1,db-1.db:1" }];
+  expect(nextJoinStep("db-1.db:1", members, false)).toEqual({ kind: "remove", id: 2 });
+});

@@ -3,7 +3,7 @@ import type { NodeId, RaftStatus } from "@raftarium/raft";
 import { isSameAddress } from "../addresses/endpoints.ts";
 import type { Raft } from "../addresses/types.ts";
 import { membershipOf } from "../membership-state.ts";
-import { ordinalAt, podNameAt, type Pod, type PodMembership, type PodSettings } from "./pod.ts";
+import { ordinalAt, podNamesAt, type Pod, type PodMembership, type PodSettings } from "./pod.ts";
 
 /** The fields of an apps/v1 StatefulSet that are used here. */
 export interface StatefulSet {
@@ -55,7 +55,8 @@ export function nextJoinStep(
   members: PodSettings["peers"],
   hasRequestedAddition: boolean,
 ): JoinStep {
-  const own = members.find((member) => podNameAt(member.address) === podNameAt(address));
+  const [name = ""] = podNamesAt(address);
+  const own = members.find((member) => podNamesAt(member.address).includes(name));
   if (own === undefined) return { kind: "add" };
   // A member that an earlier process added may have acknowledged entries that this volume lacks.
   const isOwnAddition = hasRequestedAddition && own.address === address;

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { formatCallFailure, type ClientUser, type Outcome } from "@raftarium/client";
 import { connectNodes, type Connection } from "@raftarium/client/connect";
 import { credentialsOf } from "@raftarium/client/credentials";
+import { endpointsOf } from "@raftarium/node";
 import { nextJoinStep, type LeaveStep } from "@raftarium/node/kubernetes";
 import type { Member } from "@raftarium/protocol/etcd";
 import type { NodeConfig } from "../config/load.ts";
@@ -55,7 +56,8 @@ export function connectToMembers(
   addresses: readonly string[],
   onWait: (text: string) => void,
 ): MembershipClient {
-  const { client, close }: Connection = connectNodes(addresses, {
+  const endpoints = addresses.flatMap(endpointsOf);
+  const { client, close }: Connection = connectNodes(endpoints, {
     tls: clientFilesOf(config),
     program: "kubernetes",
     timeoutMs: REQUEST_TIMEOUT_MS,
@@ -74,7 +76,7 @@ export function connectToMembers(
     async hasMember(id, assumeIfUnreachable) {
       for (;;) {
         // This read is serializable, because a bootstrapping cluster has no leader yet.
-        const listed = await client.memberList({}, { attemptsMax: addresses.length });
+        const listed = await client.memberList({}, { attemptsMax: endpoints.length });
         if (listed.outcome === "ok") {
           return listed.value.members.some(({ ID }) => ID === BigInt(id));
         }
@@ -136,7 +138,8 @@ export function connectToMembers(
 }
 
 function peerOf({ ID, peerURLs }: Member): NodeConfig["peers"][number] {
-  return { id: Number(ID), address: (peerURLs[0] ?? "").replace(/^https?:\/\//, "") };
+  const endpoints = peerURLs.map((url) => url.replace(/^https?:\/\//, ""));
+  return { id: Number(ID), address: endpoints.join() };
 }
 
 /** Returns the user for a cluster with auth enabled, from RAFTARIUM_USER and RAFTARIUM_PASSWORD. */

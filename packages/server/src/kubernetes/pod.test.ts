@@ -25,6 +25,14 @@ test("ordinalAt returns a pod's ordinal, and null for an address outside the Sta
   expect(addresses.map((address) => ordinalAt(address, "my-raft"))).toEqual([12, null, null, null]);
 });
 
+test("a pod is found among the several addresses of a peer", () => {
+  const lists = peers.map(({ id, address }) => ({ id, address: `10.0.0.${id}:7101,${address}` }));
+  const pod = podOf("my-raft-1", lists);
+  expect(pod.address).toBe("my-raft-1.my-raft.demo.svc:7101");
+  const plan = planPodStart(pod, { peers: lists, join: false, bootstrap: true }, null, "empty");
+  expect(plan).toMatchObject({ kind: "found", settings: { id: 2 }, isFirst: false });
+});
+
 test("resetting the data directory deletes the old member's data, even at the root of a volume", () => {
   const volume = mkdtempSync(join(tmpdir(), "raftarium-volume-"));
   expect(readPodMembership(volume)).toBeNull();

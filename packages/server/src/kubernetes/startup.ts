@@ -1,6 +1,6 @@
 /** Determines which member a pod is, for its node and for the commands that work on its volume. */
 import { hostname } from "node:os";
-import { isBlank } from "@raftarium/node";
+import { isBlank, isSameAddress } from "@raftarium/node";
 import { planPodStart, podOf } from "@raftarium/node/kubernetes";
 import type { Pod, PodPlan, PodSettings } from "@raftarium/node/kubernetes";
 import { hasStartedBefore } from "../base/incarnation.ts";
@@ -37,7 +37,9 @@ export async function resolvePodSettings(config: NodeConfig, log: Log): Promise<
   const { peers, dataDir } = config;
   const pod = ownPod(config);
   const plan = planOf(config, await hasBlankLog(config, log));
-  const others = peers.map(({ address }) => address).filter((address) => address !== pod.address);
+  const others = peers
+    .map(({ address }) => address)
+    .filter((address) => !isSameAddress(pod.address, address));
   if (plan.kind === "resume" || (plan.kind === "found" && others.length === 0))
     return plan.settings;
   if (!config.bootstrap) {
