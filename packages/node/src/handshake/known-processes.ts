@@ -43,9 +43,28 @@ export class KnownProcesses {
    *   not remembered, so that it cannot replace the record of the member.
    */
   remember(hello: ProcessHello, directoryId = 0): void {
-    if (directoryId !== 0 && hello.sender?.directoryId !== directoryId) return;
-    this.#latest.set(processKeyOf(hello), hello);
+    if (hasDirectory(hello, directoryId)) this.#latest.set(processKeyOf(hello), hello);
   }
+}
+
+function hasDirectory({ sender }: ProcessHello, directoryId: number): boolean {
+  return directoryId === 0 || sender?.directoryId === directoryId;
+}
+
+/**
+ * Returns the reason for trying the peer's next endpoint instead of the dialed one, or null. A peer
+ * with one endpoint always stays connected, so that it learns that it has lost its directory.
+ *
+ * @param directoryId the peer's registered directory id, or 0
+ */
+export function checkEndpoint(
+  hello: ProcessHello,
+  directoryId: number,
+  dialed: string,
+  endpoints: readonly string[],
+): string | null {
+  if (endpoints.length === 1 || hasDirectory(hello, directoryId)) return null;
+  return `cannot talk to node ${hello.source}: expected data directory ${directoryId} at ${dialed}, got ${hello.sender?.directoryId ?? 0}; stop that process, and replace the member if its directory is lost`;
 }
 
 /**
