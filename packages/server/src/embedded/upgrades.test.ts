@@ -308,7 +308,11 @@ describe("a repair", () => {
     await expect.poll(() => other.status().tiedIndex, EXPECT_POLL_OPTIONS).not.toBeNull();
     expect(await answers()).toEqual([1, 70]);
     await expect(other.repair()).rejects.toThrow("found a tie");
+    const diverged = new Promise<{ message: string }>((resolve) =>
+      cluster.node(1).once("diverged", resolve),
+    );
     await cluster.node(1).repair({ from: 2 });
+    expect((await diverged).message).toContain("the operator has named another node's state");
     expect(await answers()).toEqual([70, 70]);
     expect(other.status()).toMatchObject({
       tiedIndex: null,

@@ -76,8 +76,8 @@ function whenCurrent(hosted: HostedStateMachine, done: (refusal: RpcError | null
     const { id, appliedIndex } = node.basicStatus();
     if (hosted.kind === "custom") {
       if (hasRead) hosted.replica.checkStartIndex(appliedIndex);
-      const { isQuarantined, divergedIndex } = hosted.replica.verifier;
-      if (isQuarantined) return done(failed(Status.DATA_LOSS, divergenceText(id, divergedIndex!)));
+      if (hosted.replica.verifier.isQuarantined)
+        return done(failed(Status.DATA_LOSS, divergenceText(id, hosted.replica)));
     }
     if (hasRead || hasAllItKnows()) return done(null);
     const text =

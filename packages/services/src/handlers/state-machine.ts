@@ -64,7 +64,7 @@ export function stateMachineService(
       const execute = function* (): Steps<{ answer: Uint8Array } | RpcError> {
         if (!serializable) replica.checkStartIndex(node.basicStatus().appliedIndex);
         if (replica.verifier.isQuarantined) {
-          const text = divergenceText(node.basicStatus().id, replica.verifier.divergedIndex!);
+          const text = divergenceText(node.basicStatus().id, replica);
           return failed(Status.DATA_LOSS, text);
         }
         try {

@@ -4,7 +4,15 @@ import type { ServiceHost, Logger } from "../rpc/host.ts";
 
 const GUIDE = "(docs/guides/upgrade-a-state-machine.md#divergence)";
 
-export function divergenceText(nodeId: NodeId, index: number): string {
+/** Explains why a node does not serve its own state. The node must have a `divergedIndex`. */
+export function divergenceText(nodeId: NodeId, { needsRepair, verifier }: Replica): string {
+  const index = verifier.divergedIndex!;
+  if (needsRepair) {
+    return (
+      `node ${nodeId} counts as diverged from log entry ${index}, because the operator has named ` +
+      `another node's state as the cluster's; wait until it has copied that state ${GUIDE}`
+    );
+  }
   return (
     `node ${nodeId} has diverged: expected the state that the cluster recorded, found a difference ` +
     `at or after log entry ${index}. Either apply is not deterministic, or the state machine was ` +
@@ -64,7 +72,7 @@ function logReplica(replica: Replica, nodeId: NodeId, log: Logger): void {
         { version, clusterVersion: replica.state.clusterVersion, index },
         `switched to version ${version} of the state machine`,
       ),
-    onDiverged: (index) => log.error({ index }, divergenceText(nodeId, index)),
+    onDiverged: (index) => log.error({ index }, divergenceText(nodeId, replica)),
     onRepaired: () => log.info({}, "this node has the cluster's state again"),
     onTied: (index) => log.error({ index }, tieText(index)),
     onDisputed(range) {
@@ -94,10 +102,11 @@ export function observeDivergence(
   let reportedViews = 0;
   return host.onTimeAdvance(() => {
     const views = host.viewsSent?.() ?? 0;
-    const { divergedIndex } = replica.verifier;
-    if (divergedIndex === null || views === reportedViews) return;
+    // The choice of a source does not show that this node is nondeterministic.
+    const hasDiverged = replica.verifier.divergedIndex !== null && !replica.needsRepair;
+    if (!hasDiverged || views === reportedViews) return;
     reportedViews = views;
-    const explanation = divergenceText(host.nodeId, divergedIndex);
+    const explanation = divergenceText(host.nodeId, replica);
     node.observe({ kind: "invariant-violated", invariant: "determinism", explanation });
   });
 }
