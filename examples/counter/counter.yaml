@@ -1,4 +1,4 @@
-# A single-node cluster with the counter state machine: pnpm raft-node --config examples/counter/counter.yaml
+# A single-node cluster with the counter state machine: raftarium node --config counter/counter.yaml
 cluster: counter
 id: 1
 listen: 127.0.0.1:7201
