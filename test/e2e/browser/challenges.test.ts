@@ -54,6 +54,20 @@ test.each(["lesson=a-write", "challenge=double-voter"])(
   },
 );
 
+test("a printed lesson has its ring, logs and text below each other, and no controls", async () => {
+  await using fresh = await browser.newPage();
+  await fresh.goto(`${site.url}?lesson=a-write`);
+  await fresh.locator(".large-log").waitFor({ timeout: ACTION_TIMEOUT_MS });
+  await fresh.emulateMedia({ media: "print" });
+  let bottom = 0;
+  for (const selector of [".stage", ".large-log", ".lesson-text"]) {
+    const box = (await fresh.locator(selector).boundingBox())!;
+    expect(box.y, selector).toBeGreaterThanOrEqual(bottom - 1);
+    bottom = box.y + box.height;
+  }
+  expect(await fresh.locator(".button:visible").count()).toBe(0);
+});
+
 test("a learner solves a challenge, replays it with the rule restored, and shares a link to the solution", async () => {
   await page.goto(site.url);
   await button("Challenges").click();
@@ -122,6 +136,11 @@ test("a lecturer composes a set, and a student's link restores and grades the an
   await button("Create the link").click();
   await button("Add to the set").click();
   await page.getByText("Exercise: Elect").waitFor();
+  // Adding the set to itself changes nothing, as the score below shows.
+  const pasted = page.getByLabel("Link to an existing question");
+  await pasted.fill(await createdLink());
+  await button("Add from the link").click();
+  await expect.poll(() => pasted.inputValue()).toBe("");
 
   await page.goto(await createdLink());
   await button("Start").click();

@@ -222,7 +222,11 @@ export function ExerciseEditor() {
   const [draft, setDraft] = useState(loadDraft);
   const [result, setResult] = useState<EditorResult>({});
   const panel = useRef<HTMLElement>(null);
-  useEffect(() => panel.current?.focus(), []);
+  useEffect(() => {
+    panel.current?.focus();
+    // The side column keeps the scroll position of the list that the editor replaces.
+    panel.current?.scrollIntoView({ block: "start" });
+  }, []);
   const bind = (name: keyof Draft) => ({
     className: "field",
     value: draft[name],

@@ -135,7 +135,8 @@ async function withLinked({ title, queries }: ProblemSet, link: string): Promise
   const parameters = new URLSearchParams(link.trim().split("?")[1]);
   if (parameters.has("set")) {
     const other = await openSet(parameters);
-    return { title: title || other.title, queries: [...queries, ...other.queries] };
+    const added = other.queries.filter((query) => !queries.includes(query));
+    return { title: title || other.title, queries: [...queries, ...added] };
   }
   if (!parameters.has("question") && !parameters.has("exercise"))
     fail("a link to a question, an exercise or a set", "this is none of them");

@@ -3,6 +3,13 @@ import { flushSync } from "react-dom";
 import type { AnimationLoop } from "../state/loop.ts";
 import { showTheme, uiStore } from "../state/ui.ts";
 
+/** Lets print.css scale a lesson's stage as a whole, because its marks are placed in pixels. */
+function keepStageSize(): void {
+  const area = document.querySelector<HTMLElement>(".stage-area");
+  area?.style.setProperty("--screen-width", String(area.clientWidth));
+  area?.style.setProperty("--screen-height", String(area.clientHeight));
+}
+
 export function installPrintHandlers(loop: AnimationLoop): void {
   let onScreen = uiStore.get().theme;
   const print = (printing: boolean) => {
@@ -17,7 +24,10 @@ export function installPrintHandlers(loop: AnimationLoop): void {
   };
   // Switch to the print layout before the browser measures the page, because the browser scales the
   // whole page to fit its widest element.
-  addEventListener("beforeprint", () => print(true));
+  addEventListener("beforeprint", () => {
+    keepStageSize();
+    print(true);
+  });
   addEventListener("afterprint", () => print(false));
   matchMedia("print").addEventListener("change", ({ matches }) => print(matches));
 }

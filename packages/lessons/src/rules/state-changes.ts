@@ -31,7 +31,8 @@ export function explainChange(body: ObservationBody, before: ClusterNode): RuleV
             ? "a command"
             : "a configuration";
       const text = `${node} appends ${first === last ? `${what} as ` : ""}${formatEntries(first.index, last.index)}, in term ${last.term}.`;
-      return ruleVerdict("notable", "leader-append", text);
+      // The no-op follows from the election, which is the notable decision of that moment.
+      return ruleVerdict(first.kind === "no-op" ? "routine" : "notable", "leader-append", text);
     }
     case "durable-advanced": {
       const { durableIndex: index } = body;
