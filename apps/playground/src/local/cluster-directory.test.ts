@@ -85,3 +85,15 @@ test("a data directory that another playground is using is rejected", async () =
     `the playground with pid ${process.ppid} is using it; stop that playground, or choose another --data-dir`,
   );
 });
+
+test("the default directory is not cleared while another playground is using it", async () => {
+  const freshDir = mkdtempSync(join(tmpdir(), "raftarium-cluster-directory-"));
+  const locations = { port: 7100, anyPorts: true, dataDir: null, freshDir };
+  const prepare = () =>
+    prepareClusterDirectory({ ...locations, nodes: 1, leaseReads: false, prefer: null });
+  const { path } = await prepare();
+  expect(readFileSync(join(path, "in-use.pid"), "utf8")).toBe(String(process.pid));
+  writeFileSync(join(path, "in-use.pid"), String(process.ppid));
+  await expect(prepare()).rejects.toThrow(`the playground with pid ${process.ppid} is using it`);
+  expect(existsSync(join(path, "node-1.yaml"))).toBe(true);
+});
