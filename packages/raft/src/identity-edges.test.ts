@@ -5,7 +5,7 @@ import { registeredConfiguration, member, receive } from "../test/directories.ts
 import { Driver, command, only, optionsFor, recovered } from "../test/driver.ts";
 import { observations, voters } from "../test/driver.ts";
 import { loggedDirectory } from "./index.ts";
-import type { Configuration, SnapshotMetadata } from "./index.ts";
+import type { Configuration, Message, SnapshotMetadata } from "./index.ts";
 import { append } from "./testing/messages.ts";
 import { requestVote, vote } from "./testing/messages.ts";
 
@@ -152,4 +152,43 @@ test("an excluded node reports the reason in an effect and an observation", () =
   const why = { kind: "excluded", exclusion: "forgotten" };
   expect(only(effects, "excluded")).toEqual([why]);
   expect(observations(effects, "role-changed")).toMatchObject([{ role: "follower", why }]);
+});
+
+/** The state of each node of a cluster that was restored from a backup. */
+const restored: SnapshotMetadata = {
+  index: 1,
+  term: 1000,
+  configurationIndex: 1,
+  configuration: { ...voters(1, 2, 3), identities: { clusterId: 555, directories: {} } },
+};
+
+test("a node that knows its cluster id is not excluded by a sender that lacks the id", () => {
+  const node = member(1, { recovered: recovered(1000, [], { snapshot: restored }) });
+  receive(node, 3, requestVote(1001, [2, 1]), { targetDirectoryId: 999 });
+  expect(node.raft.status()).toMatchObject({ term: 1000 });
+  expect(node.raft.status().exclusion).toBeUndefined();
+  receive(node, 3, requestVote(1001, [2, 1]), { targetDirectoryId: 999, clusterId: 555 });
+  expect(node.raft.status().exclusion).toBe("forgotten");
+});
+
+test.each<[string, Message]>([
+  ["AppendEntries", append(1001, [1, 1000], [])],
+  [
+    "InstallSnapshot",
+    {
+      type: "install-snapshot",
+      term: 1001,
+      snapshot: restored,
+      offset: 0,
+      data: new Uint8Array(0),
+      done: true,
+    },
+  ],
+])("a founder without a cluster id excludes itself at a restored leader's %s", (_, request) => {
+  const snapshot = { index: 5, term: 1, configurationIndex: 0, configuration: voters(1, 2, 3) };
+  const node = member(3, { recovered: recovered(1, [], { snapshot }) });
+  receive(node, 1, append(2, [5, 1], []), { clusterId: 101 });
+  expect(node.raft.basicStatus().leaderId).toBe(1);
+  expect(only(receive(node, 1, request, { clusterId: 555 }), "send")).toEqual([]);
+  expect(node.raft.status().exclusion).toBe("superseded");
 });

@@ -4,6 +4,8 @@ import { expect, test } from "vitest";
 import { KnownProcesses } from "./known-processes.ts";
 
 const REGISTERED_ID = 102;
+const REGISTERED = { clusterId: 1, targetDirectoryId: REGISTERED_ID };
+const UNREGISTERED = { clusterId: 1, targetDirectoryId: 0 };
 
 function hello(incarnation: number, address: string, directoryId: number): ProcessHello {
   const sender = { address, directoryId, clusterId: 1, targetDirectoryId: 0 };
@@ -16,7 +18,7 @@ test.each([
   ["is accepted after a process with another directory", "two:1", 999, true],
 ])("a member %s", (_, address, directoryId, isAccepted) => {
   const known = new KnownProcesses();
-  known.remember(hello(5, address, directoryId), REGISTERED_ID);
+  known.remember(hello(5, address, directoryId), REGISTERED);
   expect(known.checkHello(hello(2, address, REGISTERED_ID), false) === null).toBe(isAccepted);
 });
 
@@ -32,4 +34,18 @@ test("a directory that was lost before its registration does not lock out the ne
   const known = new KnownProcesses();
   known.remember(hello(5, "two:1", 999));
   expect(known.checkHello(hello(1, "two:1", REGISTERED_ID), false)).toBeNull();
+});
+
+test.each([
+  ["another cluster", 7, UNREGISTERED],
+  ["a directory that is registered as another since", 0, REGISTERED],
+])("a connected process of %s does not lock out the member", (_, clusterId, expected) => {
+  const known = new KnownProcesses();
+  const { sender, ...process } = hello(5, "two:1", 999);
+  const foreign = { ...process, sender: { ...sender!, clusterId } };
+  const own = hello(2, "two:1", REGISTERED_ID);
+  known.remember(foreign, UNREGISTERED);
+  expect(known.checkHello(own, true, expected)).toBeNull();
+  known.remember(own, expected);
+  expect(known.checkHello(foreign, true, expected)).toContain("another process");
 });

@@ -24,9 +24,11 @@ export class KnownProcesses {
    * Returns the reason for rejecting the peer process that sent this Hello, or null to accept it.
    * `connected` is true if a stream from the same node id and address is already open.
    */
-  checkHello(hello: ProcessHello, connected: boolean): string | null {
+  checkHello(hello: ProcessHello, connected: boolean, expected?: ExpectedIds): string | null {
     const latest = this.#latest.get(processKeyOf(hello));
-    if (latest === undefined || hello.incarnation > latest.incarnation) return null;
+    // The ids may have become known since the latest process connected.
+    if (latest === undefined || !mayBeMember(latest, expected)) return null;
+    if (hello.incarnation > latest.incarnation && mayBeMember(hello, expected)) return null;
     // Each data directory counts its own starts.
     const isSameDirectory = hello.sender?.directoryId === latest.sender?.directoryId;
     if (isSameDirectory && hello.incarnation < latest.incarnation) {
@@ -38,13 +40,19 @@ export class KnownProcesses {
     return null;
   }
 
-  /**
-   * @param directoryId the node's registered directory id, or 0. A process with another directory is
-   *   not remembered, so that it cannot replace the record of the member.
-   */
-  remember(hello: ProcessHello, directoryId = 0): void {
-    if (hasDirectory(hello, directoryId)) this.#latest.set(processKeyOf(hello), hello);
+  /** Records an accepted process, unless its ids show that it is not the member. */
+  remember(hello: ProcessHello, expected?: ExpectedIds): void {
+    if (mayBeMember(hello, expected)) this.#latest.set(processKeyOf(hello), hello);
   }
+}
+
+/** This node's cluster id, and the peer's registered directory id. Each is 0 while it is unknown. */
+type ExpectedIds = Pick<Sender, "clusterId" | "targetDirectoryId">;
+
+function mayBeMember(hello: ProcessHello, expected: ExpectedIds | undefined): boolean {
+  const { clusterId = 0, targetDirectoryId = 0 } = expected ?? {};
+  if (targetDirectoryId !== 0) return hasDirectory(hello, targetDirectoryId);
+  return clusterId === 0 || [0, clusterId].includes(hello.sender?.clusterId ?? 0);
 }
 
 function hasDirectory({ sender }: ProcessHello, directoryId: number): boolean {

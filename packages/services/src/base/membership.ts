@@ -34,8 +34,8 @@ export function exclusionText(exclusion: Exclusion, id: NodeId): string {
       return "was removed from the cluster; it can be stopped, and its data deleted";
     case "superseded":
       return (
-        "is excluded: the cluster was recovered from another node's directory, and continues without " +
-        "this node; stop it, and keep its data until you know that the cluster lacks none of it"
+        "is excluded: the cluster was restored from a backup or recovered from another node's directory, " +
+        "and continues without this node; stop it, and keep its data until you know that the cluster lacks none of it"
       );
   }
 }

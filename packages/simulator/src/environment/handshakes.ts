@@ -42,17 +42,18 @@ export class Handshakes {
     if (peer?.running != null) {
       const announced = peer.running.node.senderTo(receiver.nodeId);
       const hello = { source, incarnation, instance, sender: announced, started: peer.started };
+      const expected = running.node.senderTo(source);
       // A response arrives on a connection that the receiver has dialed.
       const isDialed = isReply(message);
       const refusal = isDialed
         ? stale.checkHello(hello, peer.address)
-        : (stale.checkHello(hello) ?? known.checkHello(hello, true));
+        : (stale.checkHello(hello) ?? known.checkHello(hello, true, expected));
       if (refusal !== null) {
         if (!peer.isImpostor)
           createViolationReporter(this.#checker, receiver.nodeId)("progress", refusal);
         return;
       }
-      if (!isDialed) known.remember(hello, running.node.senderTo(source).targetDirectoryId);
+      if (!isDialed) known.remember(hello, expected);
     }
     stale.observe({ ...envelope, sender: { ...sender, instance } });
   }
