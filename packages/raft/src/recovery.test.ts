@@ -28,7 +28,7 @@ describe("recovery from a single survivor", () => {
   test("a recovered survivor elects itself and commits its whole log", () => {
     const options = optionsFor(3, { directoryId: 103, recovered: after(before, members) });
     const node = new Driver(options).lead();
-    expect(node.raft.status()).toMatchObject({ role: "leader", term: 8, commitIndex: 6 });
+    expect(node.raft.status()).toMatchObject({ role: "leader", term: 1007, commitIndex: 6 });
     expect(node.raft.status().configuration).toEqual(alone);
     const applied = node.effects.flatMap((effect) =>
       effect.kind === "apply" ? effect.entries : [],
@@ -52,15 +52,15 @@ describe("recovery from a single survivor", () => {
     const found = recovered(4, [], { snapshot });
     expect(loggedState(found)).toEqual({ lastIndex: 9, lastTerm: 4, configuration: members });
     const next = after(found, members);
-    expect(next.entries).toMatchObject([{ index: 10, term: 5 }]);
+    expect(next.entries).toMatchObject([{ index: 10, term: 1004 }]);
     expect(loggedState(next).configuration).toEqual(alone);
   });
 
-  test("disaster recovery starts a new term above the surviving node's persisted term", () => {
+  test("disaster recovery skips the terms that the old cluster may have used without the survivor", () => {
     const found = recovered(6, logOf(1, 2));
     expect(loggedState(found).configuration).toBeNull();
     expect(recoverAlone(found, registeredConfiguration, survivor).hardState).toMatchObject({
-      term: 7,
+      term: 1006,
       votedFor: 3,
     });
   });
@@ -115,7 +115,7 @@ describe("old members whose disks reappear after a recovery", () => {
           "superseded",
           "superseded",
         ]);
-        expect(node.raft.status()).toMatchObject({ role: "leader", term: 3 });
+        expect(node.raft.status()).toMatchObject({ role: "leader", term: 1002 });
         expect(node.raft.status().exclusion).toBeUndefined();
       }
     },

@@ -10,6 +10,12 @@ import { membersOf } from "./quorum.ts";
 import type { Configuration, DirectoryId, Entry, HardState, NodeId } from "./types.ts";
 import type { LogIndex, RecoveredState, Term } from "./types.ts";
 
+/**
+ * The old cluster may have held elections that the survivor missed. If the new cluster reused their
+ * terms, an old node's different entries would pass the consistency check of AppendEntries.
+ */
+const SKIPPED_TERMS = 1000;
+
 /** The last index, last term and membership of a log recovered from storage. */
 export interface LoggedState {
   readonly lastIndex: LogIndex;
@@ -48,7 +54,7 @@ export function recoverAlone(
   { id, address, directoryId, clusterId }: Survivor,
 ): { readonly hardState: HardState; readonly entries: readonly [Entry] } {
   const index = loggedState(recovered).lastIndex + 1;
-  const term = Math.max(recovered.hardState.term, recovered.snapshot?.term ?? 0) + 1;
+  const term = Math.max(recovered.hardState.term, recovered.snapshot?.term ?? 0) + SKIPPED_TERMS;
   const usedIds = [id, ...membersOf(members), ...Object.keys(members.addresses).map(Number)];
   const data = encodeConfiguration({
     voters: [id],

@@ -38,5 +38,5 @@ test("recoverAlone is atomic: after power loss the node has either the old or th
     }
     hasMore = rig.step();
   }
-  expect([...found]).toEqual(["4: 9, unchanged", "5: 10, 3"]);
+  expect([...found]).toEqual(["4: 9, unchanged", "1004: 10, 3"]);
 });
