@@ -130,3 +130,19 @@ test("a request forwarded to a node that is shutting down fails definitely, so i
   const refused = { code: 14, headers: [{ name: "raftarium-outcome", value: "failed" }] };
   await expect.poll(() => responses).toMatchObject([{ code: 0 }, refused]);
 });
+
+test.each([
+  ["the member", { directoryId: 102, clusterId: 1 }, 102, true],
+  ["another data directory", { directoryId: 999, clusterId: 0 }, 102, false],
+  ["another cluster", { directoryId: 999, clusterId: 7 }, 0, false],
+])("requests go to the member only: %s responds", async (_, ids, targetDirectoryId, isSent) => {
+  const senderTo = () => ({ ...ids, targetDirectoryId: 0 });
+  const leader = await startPeer(2, { senderTo, onRequest: () => {} });
+  const { transport, states } = await startPeer(1, {
+    peers: new Map([[2, leader.address]]),
+    senderTo: () => ({ directoryId: 101, clusterId: 1, targetDirectoryId }),
+  });
+  await expect.poll(() => states.at(-1)).toBe("2 ready");
+  expect(transport.forward(2, request("put"), () => {})).toBe(isSent);
+  expect(transport.memberEndpointOf(2)).toBe(isSent ? leader.address : null);
+});

@@ -2,6 +2,7 @@
 import type { LogIndex, NodeId, Term } from "@raftarium/raft";
 import { hasHost } from "../addresses/endpoints.ts";
 import type { Sender } from "../addresses/types.ts";
+import { mayBeMember, type ExpectedIds } from "./member-ids.ts";
 
 /** The fields of a Hello frame that identify a process. */
 export interface ProcessHello {
@@ -27,8 +28,8 @@ export class KnownProcesses {
   checkHello(hello: ProcessHello, connected: boolean, expected?: ExpectedIds): string | null {
     const latest = this.#latest.get(processKeyOf(hello));
     // The ids may have become known since the latest process connected.
-    if (latest === undefined || !mayBeMember(latest, expected)) return null;
-    if (hello.incarnation > latest.incarnation && mayBeMember(hello, expected)) return null;
+    if (latest === undefined || !mayBeMember(latest.sender, expected)) return null;
+    if (hello.incarnation > latest.incarnation && mayBeMember(hello.sender, expected)) return null;
     // Each data directory counts its own starts.
     const isSameDirectory = hello.sender?.directoryId === latest.sender?.directoryId;
     if (isSameDirectory && hello.incarnation < latest.incarnation) {
@@ -42,37 +43,8 @@ export class KnownProcesses {
 
   /** Records an accepted process, unless its ids show that it is not the member. */
   remember(hello: ProcessHello, expected?: ExpectedIds): void {
-    if (mayBeMember(hello, expected)) this.#latest.set(processKeyOf(hello), hello);
+    if (mayBeMember(hello.sender, expected)) this.#latest.set(processKeyOf(hello), hello);
   }
-}
-
-/** This node's cluster id, and the peer's registered directory id. Each is 0 while it is unknown. */
-type ExpectedIds = Pick<Sender, "clusterId" | "targetDirectoryId">;
-
-function mayBeMember(hello: ProcessHello, expected: ExpectedIds | undefined): boolean {
-  const { clusterId = 0, targetDirectoryId = 0 } = expected ?? {};
-  if (targetDirectoryId !== 0) return hasDirectory(hello, targetDirectoryId);
-  return clusterId === 0 || [0, clusterId].includes(hello.sender?.clusterId ?? 0);
-}
-
-function hasDirectory({ sender }: ProcessHello, directoryId: number): boolean {
-  return directoryId === 0 || sender?.directoryId === directoryId;
-}
-
-/**
- * Returns the reason for trying the peer's next endpoint instead of the dialed one, or null. A peer
- * with one endpoint always stays connected, so that it learns that it has lost its directory.
- *
- * @param directoryId the peer's registered directory id, or 0
- */
-export function checkEndpoint(
-  hello: ProcessHello,
-  directoryId: number,
-  dialed: string,
-  endpoints: readonly string[],
-): string | null {
-  if (endpoints.length === 1 || hasDirectory(hello, directoryId)) return null;
-  return `cannot talk to node ${hello.source}: expected data directory ${directoryId} at ${dialed}, got ${hello.sender?.directoryId ?? 0}; stop that process, and replace the member if its directory is lost`;
 }
 
 /**

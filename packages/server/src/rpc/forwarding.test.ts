@@ -56,6 +56,20 @@ test.each<[string, (stream: ServerHttp2Stream) => void]>([
   expect(follower.machine.stats().revision).toBe(1);
 });
 
+test("a write that is forwarded to the leader of another cluster has no effect there", async () => {
+  await using follower = await serveScriptedNode(1);
+  await using foreign = await serveScriptedNode(2);
+  foreign.leaderId = follower.leaderId = 2;
+  follower.addresses[2] = foreign.address;
+  follower.api.senderTo = () => ({ directoryId: 101, clusterId: 1, targetDirectoryId: 102 });
+  foreign.api.senderTo = () => {
+    follower.leaderId = 1;
+    return { directoryId: 999, clusterId: 7, targetDirectoryId: 0 };
+  };
+  await callUnary(follower.client, KV.method.put, { key: bytesOf("fruit") });
+  expect([follower, foreign].map(({ machine }) => machine.stats().revision)).toEqual([2, 1]);
+});
+
 test("a request with an invalid forwarded-by header is treated as a direct client request", async () => {
   await using node = await serveScriptedNode(1);
   for (const source of ["x", "-1", "1.5", ""]) {

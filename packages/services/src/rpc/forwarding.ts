@@ -5,8 +5,8 @@
  */
 import type { Message } from "@bufbuild/protobuf";
 import { Status, encodeRequest, pathOf, type RpcError } from "@raftarium/protocol/rpc";
-import { endpointsOf } from "@raftarium/node";
-import type { ForwardFailure, LogIndex, NodeId, RoutedWrite } from "@raftarium/node";
+import { endpointsOf, mayBeMember } from "@raftarium/node";
+import type { ForwardFailure, LogIndex, NodeApi, NodeId, RoutedWrite } from "@raftarium/node";
 import {
   adviceOf,
   indeterminateErrorOf,
@@ -17,10 +17,16 @@ import {
   unknown,
 } from "../base/errors.ts";
 import type { ServiceHost } from "./host.ts";
-import { FORWARDED_HEADER, LOG_INDEX_HEADER, TIMEOUT_HEADER } from "@raftarium/protocol/headers";
+import {
+  FORWARDED_HEADER,
+  LEADER_IDS_HEADER,
+  LOG_INDEX_HEADER,
+  TIMEOUT_HEADER,
+} from "@raftarium/protocol/headers";
 import { errorOfResponse, type PeerChannel, type PeerResult } from "./peer-ports.ts";
 import type { Rpc } from "./request.ts";
 
+type ForwardingNode = Pick<NodeApi<unknown>, "addressOf" | "senderTo">;
 type OnFailure = (failure: ForwardFailure<RpcError>) => void;
 
 /** Returns the time left until the request's deadline, in milliseconds. */
@@ -28,22 +34,26 @@ function remainingMsOf({ deadlineMs, requests }: Rpc): number {
   return Math.max(1, Math.ceil(deadlineMs - requests.nowMs()));
 }
 
+/** Returns true if a write was forwarded to this node, but was meant for another process. */
+export function isMisdirected({ call, requests }: Rpc, node: ForwardingNode): boolean {
+  const ids = call.caller.header(LEADER_IDS_HEADER);
+  if (ids === undefined) return false;
+  const [clusterId = 0, targetDirectoryId = 0] = ids.split(" ").map(Number);
+  return !mayBeMember(node.senderTo(requests.host.nodeId), { clusterId, targetDirectoryId });
+}
+
 export class Forwarder {
   readonly #host: ServiceHost;
-  readonly #addressOf: (nodeId: NodeId) => string | undefined;
+  readonly #node: ForwardingNode;
   readonly #onAcknowledged: (index: LogIndex) => void;
   /** The connections to other nodes, by address. */
   readonly #connections = new Map<string, PeerChannel>();
 
   /** @param onAcknowledged receives the log index of each successful write, or 0 if the leader sent none */
-  constructor(
-    host: ServiceHost,
-    addressOf: (nodeId: NodeId) => string | undefined,
-    onAcknowledged: (index: LogIndex) => void,
-  ) {
+  constructor(host: ServiceHost, node: ForwardingNode, onAcknowledged: (index: LogIndex) => void) {
     this.#onAcknowledged = onAcknowledged;
     this.#host = host;
-    this.#addressOf = addressOf;
+    this.#node = node;
   }
 
   /**
@@ -56,28 +66,13 @@ export class Forwarder {
     onFailure: OnFailure,
   ): void {
     if (!ownCall && this.#forwardOnStream(request, leaderId, onFailure)) return;
-    const address = this.#addressOf(leaderId);
-    if (address === undefined) onFailure(notSent());
-    else this.#forwardAsCall(endpointsOf(address), request, leaderId, onFailure);
-  }
-
-  /**
-   * Forwards a write as a gRPC call to the first of the leader's endpoints that accepts a
-   * connection.
-   */
-  #forwardAsCall(
-    [endpoint, ...others]: string[],
-    request: Rpc,
-    leaderId: NodeId,
-    onFailure: OnFailure,
-  ): void {
-    if (endpoint === undefined) return onFailure(notSent());
-    const connection = this.#connectionTo(leaderId, endpoint);
-    if (connection === null) return this.#forwardAsCall(others, request, leaderId, onFailure);
+    const endpoint = this.#endpointOf(leaderId);
+    const connection = endpoint === null ? null : this.#connectionTo(leaderId, endpoint);
+    if (connection === null) return onFailure(notSent());
     const proceed = (isReady: boolean): void => {
       if (request.over) return;
       if (isReady) this.#send(connection, request, leaderId, onFailure);
-      else this.#forwardAsCall(others, request, leaderId, onFailure);
+      else onFailure(notSent());
     };
     // After a failover, thousands of requests may wait for the same connection.
     connection.whenReady((isReady) =>
@@ -85,12 +80,20 @@ export class Forwarder {
     );
   }
 
+  /** Any server at the leader's address could acknowledge a write, so a handshake must precede it. */
+  #endpointOf(leaderId: NodeId): string | null {
+    const { memberEndpointOf } = this.#host;
+    if (memberEndpointOf !== undefined) return memberEndpointOf(leaderId);
+    // A removed member's address is the empty string.
+    return endpointsOf(this.#node.addressOf(leaderId) ?? "")[0] || null;
+  }
+
   /**
    * Gracefully closes the connections to a node that became unreachable, so that the next request
    * opens a new connection.
    */
   unreachable(nodeId: NodeId): void {
-    for (const endpoint of endpointsOf(this.#addressOf(nodeId) ?? "")) {
+    for (const endpoint of endpointsOf(this.#node.addressOf(nodeId) ?? "")) {
       // Requests that are in flight on the old connection can still complete.
       this.#connections.get(endpoint)?.close();
     }
@@ -124,7 +127,12 @@ export class Forwarder {
   }
 
   #send(connection: PeerChannel, request: Rpc, leaderId: NodeId, onFailure: OnFailure): void {
-    const headers: Record<string, string> = { [FORWARDED_HEADER]: String(this.#host.nodeId) };
+    const { clusterId, targetDirectoryId } = this.#node.senderTo(leaderId);
+    const headers: Record<string, string> = {
+      [FORWARDED_HEADER]: String(this.#host.nodeId),
+      // The endpoint's name may lead to another host than it did for the handshake.
+      [LEADER_IDS_HEADER]: `${clusterId} ${targetDirectoryId}`,
+    };
     for (const { name, value } of request.forwardingHeaders()) headers[name] = value;
     const leftMs = remainingMsOf(request);
     // A gRPC deadline would expire while cluster time is frozen, so send the timeout as a header

@@ -122,6 +122,11 @@ export interface ServiceHost extends RequestHost, AuthenticatorOptions {
    */
   readonly isCut?: (source: NodeId) => boolean;
   readonly sendToPeer?: SendToPeer;
+  /**
+   * Returns the endpoint at which a handshake has found a member, or null if there is none. A host
+   * without handshakes omits this, and the member's first endpoint is used.
+   */
+  readonly memberEndpointOf?: (nodeId: NodeId) => string | null;
   /** Returns null if the address is malformed, which a member's entry in the log can be. */
   readonly connectToPeer: (peerId: NodeId, address: string) => PeerChannel | null;
   /**

@@ -28,7 +28,7 @@ import { Cluster, KV, Maintenance } from "@raftarium/protocol/etcd";
 import { MembershipService, StateMachineService } from "@raftarium/protocol/machine";
 import { AcknowledgedWrites } from "./acknowledged-writes.ts";
 import { failed, kvFailure, exclusionErrorOf } from "../base/errors.ts";
-import { Forwarder } from "./forwarding.ts";
+import { Forwarder, isMisdirected } from "./forwarding.ts";
 import { sessionPositionOf, sessionErrorOf } from "./session-headers.ts";
 import { Rpc, type RpcTracker } from "./request.ts";
 import type { Executor } from "../base/coroutine.ts";
@@ -95,7 +95,14 @@ interface PendingWrite extends RoutedWrite<RpcError, Rpc> {
 
 type ProposingNode = Pick<
   NodeApi<unknown>,
-  "addressOf" | "basicStatus" | "configuration" | "follow" | "propose" | "read" | "status"
+  | "addressOf"
+  | "basicStatus"
+  | "configuration"
+  | "follow"
+  | "propose"
+  | "read"
+  | "senderTo"
+  | "status"
 >;
 
 export class WritePath {
@@ -113,12 +120,7 @@ export class WritePath {
     this.#proposer = propose === undefined ? node : { propose };
     const { host } = requests;
     this.acknowledged = new AcknowledgedWrites(node, host);
-    this.#forwarder = new Forwarder(
-      host,
-      // A removed member's address is the empty string.
-      (nodeId) => node.addressOf(nodeId) || undefined,
-      (index) => this.acknowledged.record(index),
-    );
+    this.#forwarder = new Forwarder(host, node, (index) => this.acknowledged.record(index));
     this.dispatcher = new (host.substitutes?.Attempts ?? RequestDispatcher)(node, {
       // During a failover, thousands of requests are due for a retry at once.
       later: (task) =>
@@ -142,6 +144,8 @@ export class WritePath {
     if (rpc.forwardedBy !== null && this.#requests.host.isCut?.(rpc.forwardedBy) === true) return;
 
     // 1. Validate.
+    if (rpc.forwardedBy !== null && isMisdirected(rpc, this.#node))
+      return rpc.fail(this.#requests.failed("not-leader"));
     const position = sessionPositionOf(call.caller);
     if (position instanceof RpcError) return rpc.fail(position);
     if (position !== null && !SERVICES_WITH_SESSIONS.has(method.parent)) {
