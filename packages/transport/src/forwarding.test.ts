@@ -146,3 +146,13 @@ test.each([
   expect(transport.forward(2, request("put"), () => {})).toBe(isSent);
   expect(transport.memberEndpointOf(2)).toBe(isSent ? leader.address : null);
 });
+
+test("a node that knows no ids forwards only to a process that has dialed it", async () => {
+  const senderTo = () => ({ directoryId: 100, clusterId: 0, targetDirectoryId: 0 });
+  const leader = await startPeer(2, { senderTo, onRequest: () => {} });
+  const follower = await startPeer(1, { senderTo, peers: new Map([[2, leader.address]]) });
+  await expect.poll(() => follower.states.at(-1)).toBe("2 ready");
+  expect(follower.transport.forward(2, request("put"), () => {})).toBe(false);
+  leader.transport.setPeers(new Map([[1, follower.address]]));
+  await expect.poll(() => follower.transport.forward(2, request("put"), () => {})).toBe(true);
+});

@@ -366,9 +366,13 @@ describe("connections", () => {
     const peers = new Map([[2, `${empty.address},${member.address}`]]);
     const one = await startPeer(1, { peers, ...withDirectory(101, 102) });
     await expect.poll(() => one.states.at(-1)).toBe("2 ready");
+    // The first message tells the process that it has lost its directory.
     send(one, vote());
-    await expect.poll(() => [...empty.received, ...member.received]).toHaveLength(1);
-    expect(member.received).toHaveLength(1);
+    await expect.poll(() => empty.received).toHaveLength(1);
+    const endpoint = () => one.transport.memberEndpointOf(2);
+    await expect.poll(endpoint, { timeout: 20_000 }).toBe(member.address);
+    send(one, vote());
+    await expect.poll(() => member.received).toHaveLength(1);
   });
 
   test("an unreachable peer is redialed immediately when it dials this node", async () => {

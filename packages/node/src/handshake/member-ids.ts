@@ -5,27 +5,24 @@ import type { Sender } from "../addresses/types.ts";
 export type ExpectedIds = Pick<Sender, "clusterId" | "targetDirectoryId">;
 type ProcessIds = Pick<Sender, "clusterId" | "directoryId">;
 
-/** Returns false if the process lacks the member's data directory, or belongs to another cluster. */
+/**
+ * Returns true if the ids show that the process is the member, false if they show that it is not,
+ * and null if too few of them are known.
+ */
+export function isMemberProcess(
+  process: ProcessIds | undefined,
+  expected: ExpectedIds | undefined,
+): boolean | null {
+  const { clusterId = 0, targetDirectoryId = 0 } = expected ?? {};
+  // A recovered node keeps its directory, and must be reached in order to fence the old members.
+  if (targetDirectoryId !== 0) return process?.directoryId === targetDirectoryId;
+  const found = process?.clusterId ?? 0;
+  return clusterId === 0 || found === 0 ? null : found === clusterId;
+}
+
 export function mayBeMember(
   process: ProcessIds | undefined,
   expected: ExpectedIds | undefined,
 ): boolean {
-  if (expected === undefined) return true;
-  const { clusterId, targetDirectoryId } = expected;
-  if (targetDirectoryId !== 0 && process?.directoryId !== targetDirectoryId) return false;
-  return clusterId === 0 || (process?.clusterId || clusterId) === clusterId;
-}
-
-/**
- * Returns the reason for trying the peer's next endpoint instead of the dialed one, or null. A peer
- * with one endpoint always stays connected, so that it learns that it has lost its directory.
- */
-export function checkEndpoint(
-  process: ProcessIds | undefined,
-  expected: ExpectedIds | undefined,
-  dialed: string,
-  endpoints: readonly string[],
-): string | null {
-  if (endpoints.length === 1 || mayBeMember(process, expected)) return null;
-  return `cannot talk to the process at ${dialed}: expected the member's data directory, got another one; stop that process, and replace the member if its directory is lost`;
+  return isMemberProcess(process, expected) !== false;
 }

@@ -5,6 +5,7 @@ import { bytesOf } from "@raftarium/kv";
 import { KV } from "@raftarium/protocol/etcd";
 import { callUnary } from "@raftarium/grpc";
 import { FORWARDED_HEADER } from "@raftarium/protocol/headers";
+import { OUTCOME_HEADER } from "@raftarium/protocol/refusal";
 import { listenOnLoopback } from "@raftarium/grpc/testing/servers";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { rejectionOf, serveScriptedNode } from "../testing/scripted-node.ts";
@@ -24,6 +25,21 @@ test("a follower retries a forwarded write if the leader refuses the HTTP/2 stre
     header: { memberId: 1n, revision: 2n },
   });
   expect(refused).toHaveBeenCalledOnce();
+});
+
+test("a follower retries a rejected write on a new connection", async () => {
+  await using follower = await serveScriptedNode(1);
+  const sessions: unknown[] = [];
+  const removed = createServer().on("stream", (stream) => {
+    if (sessions.push(stream.session) === 2) follower.leaderId = 1;
+    const headers = { "content-type": "application/grpc", "grpc-status": "14" };
+    stream.respond({ ...headers, [OUTCOME_HEADER]: "failed" }, { endStream: true });
+  });
+  onTestFinished(() => void removed.close());
+  follower.leaderId = 2;
+  follower.addresses[2] = `127.0.0.1:${await listenOnLoopback(removed)}`;
+  await callUnary(follower.client, KV.method.put, { key: bytesOf("fruit") });
+  expect(new Set(sessions).size).toBe(2);
 });
 
 const failWith = (text: string) => (stream: ServerHttp2Stream) =>

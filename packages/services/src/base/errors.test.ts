@@ -11,7 +11,7 @@ test("a write whose response was too large is not reported as failed", () => {
 test.each([
   ["forgotten", "another data directory", false],
   ["elsewhere", "a cluster of its own", false],
-  ["superseded", "was recovered", true],
+  ["superseded", "was restored from a backup or recovered", true],
 ])("a node that is excluded as %s fails requests and says why", (exclusion, text, isRemoved) => {
   const configuration = { voters: [1], votersOutgoing: [], learners: [], addresses: {} };
   const error = exclusionErrorOf({ status: () => ({ id: 1, exclusion, configuration }) as never })!;

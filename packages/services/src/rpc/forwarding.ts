@@ -149,7 +149,12 @@ export class Forwarder {
     connection.call(call, (result) => {
       // A cut link drops the response, so the request will time out.
       if (request.finished || this.#host.isCut?.(leaderId) === true) return;
-      if (result.kind !== "response") return onFailure(failureOfCall(result));
+      if (result.kind !== "response") {
+        const failure = failureOfCall(result);
+        // The name may lead to another host by now, so a retry needs a new connection.
+        if (failure.isRetryable) connection.close();
+        return onFailure(failure);
+      }
       this.#onAcknowledged(Number(result.trailers[LOG_INDEX_HEADER]) || 0);
       // The leader has already put this node's id in the response header, so the response is
       // relayed without being decoded.
