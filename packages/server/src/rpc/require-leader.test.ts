@@ -21,8 +21,8 @@ test("a unary request with the hasleader header fails immediately while there is
   ];
   await Promise.all(sendRequests());
   node.leaderId = null;
-  for (const call of sendRequests()) {
-    expect(await rejectionOf(call)).toBe("UNAVAILABLE, failed: etcdserver: no leader");
+  for (const rejection of await Promise.all(sendRequests().map((call) => rejectionOf(call)))) {
+    expect(rejection).toBe("UNAVAILABLE, failed: etcdserver: no leader");
   }
   await callUnary(node.client, KV.method.range, { key, serializable: true });
 });
