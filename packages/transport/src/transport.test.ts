@@ -375,6 +375,21 @@ describe("connections", () => {
     await expect.poll(() => member.received).toHaveLength(1);
   });
 
+  test("a process of another cluster changes neither a member's stream nor its client URLs", async () => {
+    const ids = (directoryId: number, clusterId: number) => ({
+      senderTo: () => ({ directoryId, clusterId, targetDirectoryId: 0 }),
+    });
+    const member = await startPeer(2, { ...ids(102, 1), clientUrls: ["http://new:1"] });
+    const one = await startPeer(1, { ...ids(101, 1), peers: new Map([[2, member.address]]) });
+    await expect.poll(() => one.states.at(-1)).toBe("2 ready");
+    const states = [...one.states];
+    const peers = new Map([[1, one.address]]);
+    const clientUrls = ["http://old:1"];
+    const old = await startPeer(2, { ...ids(999, 7), incarnation: 9, peers, clientUrls });
+    await expect.poll(() => old.states).toContain("1 ready");
+    expect([one.states, one.transport.clientUrlsOf(2)]).toEqual([states, ["http://new:1"]]);
+  });
+
   test("an unreachable peer is redialed immediately when it dials this node", async () => {
     const port = await freePort();
     // Disable timers, so that only the peer's incoming connection can trigger another attempt.

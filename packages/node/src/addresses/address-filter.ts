@@ -12,6 +12,7 @@ import { isReply } from "@raftarium/observer";
 import { createRaft as createCore } from "@raftarium/raft";
 import type * as Core from "@raftarium/raft";
 import type { Message, NodeId, RequestVote, Term } from "@raftarium/raft";
+import { mayBeMember } from "../handshake/member-ids.ts";
 import { AddressBook } from "./address-book.ts";
 import { hasHost, isAddressTaken, isSameAddress, keepsEndpoints } from "./endpoints.ts";
 import { matchesMemberIdentity, mayMoveMember, proposeMove } from "./moves.ts";
@@ -133,7 +134,7 @@ class AddressFilter {
     this.#recordExpectation(from, sender);
     if (this.#misplaced.size > 0 && (isLogged || isDeclared)) this.#misplaced.delete(from);
     const relocation = this.#relocation;
-    relocation?.observe(from, sender, isLogged);
+    if (mayBeMember(sender, core.senderTo(from))) relocation?.observe(from, sender, isLogged);
     if (relocation !== null && message.type === "request-vote-response" && message.voteGranted) {
       const mayCount = isLogged || relocation.isMover(from, sender);
       const votes = mayCount ? relocation.collect(input, sender, message) : [];

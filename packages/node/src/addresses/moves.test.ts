@@ -97,6 +97,23 @@ describe("the three ways to move nodes", () => {
     }
   });
 
+  test("the messages of another cluster do not end the search for a mover", () => {
+    const [cluster, one, two, three] = found(THREE);
+    const peers = { ...MOVED, 1: THREE[1] };
+    const directories = [one, two, three].map((host) => cluster.stop(host));
+    const stayer = cluster.start(1, peers, { directory: directories[0]! });
+    cluster.settle();
+    expect(stayer.raft.addressOf(2)).toContain(MOVED[2]);
+    const sender = { directoryId: 999, clusterId: 7, targetDirectoryId: 0, address: THREE[2] };
+    cluster.step(stayer, {
+      kind: "message",
+      from: 2,
+      message: { type: "timeout-now", term: 1 },
+      sender,
+    });
+    expect(stayer.raft.addressOf(2)).toContain(MOVED[2]);
+  });
+
   test("a forced move needs only a majority, and the missing voter follows later", () => {
     const [cluster, ...hosts] = found(THREE);
     const directories = hosts.map((host) => cluster.stop(host));
