@@ -77,9 +77,10 @@ const TESTS: Readonly<Record<string, (example: Example) => Promise<void> | void>
     await example.start(/^registered /m, "service.mjs");
   },
   async "job-queue"(example) {
+    // The example needs `--bootstrap` since 0.4.0. Earlier ones ignore the argument.
     await Promise.all(
       ["1", "2"].map((id) =>
-        example.start(/^listening on/m, "server.mjs", id, String(example.port)),
+        example.start(/^listening on/m, "server.mjs", id, String(example.port), "--bootstrap"),
       ),
     );
     // The example answers with 503 during an election, and adding a job twice changes nothing.
