@@ -8,8 +8,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
-import { API, SignatureKind, SymbolFlags, TypeFlags } from "typescript/unstable/sync";
-import type { Checker, Project, Symbol as TypeSymbol, Type } from "typescript/unstable/sync";
+import { API, SignatureKind, SymbolFlags, TypeFlags } from "typescript/sync";
+import type { Checker, Project, Symbol as TypeSymbol, Type } from "typescript/sync";
 import type { Checkout } from "./checkout.ts";
 
 export interface Edge {
@@ -96,7 +96,7 @@ export class TypeGraph implements Disposable {
         config,
         JSON.stringify({ extends: checkout.path("tsconfig.node.json"), compilerOptions, files }),
       );
-      return this.#api.updateSnapshot({ openProjects: [config] }).getProjects()[0]!;
+      return this.#api.createSnapshot({ openProjects: [config] }).getProjects()[0]!;
     } finally {
       rmSync(directory, { recursive: true });
     }
@@ -106,7 +106,7 @@ export class TypeGraph implements Disposable {
     const checker = this.#checker;
     const module = checker.getSymbolAtLocation(this.#project.program.getSourceFile(file)!)!;
     // Unlike the exports, the members of the module's object omit a class that `export type` exports.
-    const values = checker.getPropertiesOfType(checker.getTypeOfSymbol(module)!);
+    const values = checker.getPropertiesOfType(checker.getTypeOfSymbol(module));
     const types = checker.getExportsOfModule(module).flatMap((exported) => {
       const symbol =
         (exported.flags & SymbolFlags.Alias) === 0 ? exported : checker.getAliasedSymbol(exported);
@@ -124,7 +124,7 @@ export class TypeGraph implements Disposable {
 
   /** Returns a type without `undefined` and `null`. */
   definedPartOf(type: Type): Type {
-    return type.isUnionType() ? this.#checker.getNonNullableType(type)! : type;
+    return type.isUnionType() ? this.#checker.getNonNullableType(type) : type;
   }
 
   edgesOf(type: Type): readonly Edge[] {

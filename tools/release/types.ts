@@ -2,7 +2,7 @@
  * Lists the members of a release's exported types, and finds those that a later build lacks. A line
  * is a path in the type graph with the kinds of value at its end: `server/Peer .id : number`.
  */
-import type { Type } from "typescript/unstable/sync";
+import type { Type } from "typescript/sync";
 import { kindsOf, type Edge, type TypeGraph } from "./type-graph.ts";
 
 /**

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { readStateMachineModule } from "./module.ts";
 
-test.each([
+test.each<[string, Record<string, unknown>]>([
   ["to export a function by default", {}],
   ['got "a b"', { default() {}, stateMachineName: "a b" }],
   ["to be synchronous", { default: () => ({ async apply() {} }) }],

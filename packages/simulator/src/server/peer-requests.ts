@@ -44,15 +44,15 @@ export function peerPortsOf({
     const responder = {
       over: false,
       add(response: ForwardedResponse, onSent?: () => void): void {
-        const { answers } = transcode({ kind: "answers", answers: [response] });
-        network.pass(peerId, nodeId, () => finish(answers[0]!));
+        const answer = transcode({ kind: "answers", answers: [response] }).answers.at(0)!;
+        network.pass(peerId, nodeId, () => finish(answer));
         onSent?.();
       },
     };
     const { requests } = transcode({ kind: "requests", requests: [{ ...sent, id: 1 }] });
     network.pass(nodeId, peerId, () =>
       running.enter(() => {
-        running.server().forwarded.handle(nodeId, requests[0]!, responder);
+        running.server().forwarded.handle(nodeId, requests.at(0)!, responder);
         if (peer.isLeader() && isWrite) {
           monitor?.probes.reach("a leader appends a forwarded write", peerId);
         }
