@@ -32,6 +32,21 @@ test.each([
   },
 );
 
+test("the protocol is detected if several chunks were buffered before the first read", async () => {
+  // In object mode, `read` returns one chunk at a time, as it does for every stream on Node.js 26.
+  const connection = new PassThrough({ objectMode: true });
+  for (const chunk of ["P", "R", "I", " * HTTP", "/2.0"]) connection.write(Buffer.from(chunk));
+  await turn();
+  const taken: string[] = [];
+  splitByProtocol(connection, {
+    http1: () => void taken.push("http1"),
+    http2: () => void taken.push("http2"),
+  });
+  await turn();
+  expect(taken).toEqual(["http2"]);
+  expect((await connection.end().toArray()).join("")).toBe("PRI * HTTP/2.0");
+});
+
 test("an accepted connection has TCP keep-alive", async ({ skip }) => {
   skip(process.platform !== "linux", "it requires Linux");
   const listening = await listenForConnections("127.0.0.1:0", (socket) => socket.resume());

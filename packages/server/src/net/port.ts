@@ -66,11 +66,14 @@ export function dispatchByFirstBytes<Connection extends Duplex>(
 ): void {
   let start: Buffer = Buffer.alloc(0);
   const peek = (): void => {
-    const bytes = connection.read() as Buffer | null;
-    if (bytes === null) return;
-    start = Buffer.concat([start, bytes]);
-    const accept = choose(start);
-    if (accept === null) return;
+    let accept: ReturnType<typeof choose> = null;
+    // Since Node.js 26, `read` returns one chunk, and the others cause no further event.
+    while (accept === null) {
+      const bytes = connection.read() as Buffer | null;
+      if (bytes === null) return;
+      start = Buffer.concat([start, bytes]);
+      accept = choose(start);
+    }
     connection.off("readable", peek);
     connection.unshift(start);
     accept(connection);
