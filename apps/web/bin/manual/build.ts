@@ -85,10 +85,13 @@ function writePages(directory: string, sourceUrl: string | null): void {
         : content,
     );
   }
+  // A data URL works on pages of every depth, under any base path.
+  const icon = readFileSync(join(ROOT, "apps/web/public/icon.svg"), "base64");
   const config = {
     title: "Raftarium manual",
     description: "Raft in TypeScript: a visual playground, a library and testing tools",
     base: "./",
+    head: [["link", { rel: "icon", href: `data:image/svg+xml;base64,${icon}` }]],
     // The guides link to the local playground.
     ignoreDeadLinks: "localhostLinks",
     // The pages are plain Markdown, in which <NAME> and {…} are text.
