@@ -61,7 +61,7 @@ export const CORNER_CASE_MUTANTS: readonly Mutant[] = [
       {
         file: "wal/records.ts",
         from: "      watermark,\n      recordCount:",
-        to: "      watermark: offset + length,\n      recordCount:",
+        to: "      watermark: offset + bytes.length + largeBytes,\n      recordCount:",
       },
     ],
   },

@@ -72,6 +72,7 @@ export function runOracles(sabotage: Sabotage, limits: OracleSearchLimits): Orac
     seed += 1;
     const options = { seed, nodeCount: nodeCountOf(seed), seconds: SIMULATED_SECONDS };
     const { violations } = simulate({ ...options, sabotage, eventsMax: EVENTS_MAX, toTheEnd });
+    violations.forEach(rejectBrokenPatch);
     for (const { invariant } of violations) {
       const oracle = oracleOf(invariant);
       if (!first.has(oracle)) first.set(oracle, { seed, invariant });
@@ -87,6 +88,12 @@ export function runOracles(sabotage: Sabotage, limits: OracleSearchLimits): Orac
   const seedsToTheEnd = seed;
   while (first.size === 0 && seed < limits.seedsMax && elapsedMs() < limits.anyMsMax) run(false);
   return { first, seedsToTheEnd, seeds: seed };
+}
+
+/** Patches are not type-checked, so a typo in one would otherwise count as a detected bug. */
+export function rejectBrokenPatch({ explanation }: Pick<Violation, "explanation">): void {
+  if (!explanation.includes("ReferenceError")) return;
+  throw new Error(`expected the patched code to run, found "${explanation}"; correct the patch`);
 }
 
 export function oracleOf(invariant: Violation["invariant"]): Oracle {

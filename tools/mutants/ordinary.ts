@@ -13,6 +13,7 @@ import { print, markdownRow } from "../../test/support/command.ts";
 import { applyPatch } from "./load.ts";
 import type { Bug } from "./mutant.ts";
 import type { Options } from "./options.ts";
+import { rejectBrokenPatch } from "./oracles.ts";
 
 const ROOT = realpathSync(join(import.meta.dirname, "../.."));
 
@@ -22,7 +23,11 @@ export type SourceOverlay = ReadonlyMap<string, string>;
 /** The fields of the output of `pnpm simulate --json` that are used here. */
 interface Campaign {
   readonly processorSeconds: number;
-  readonly failures: readonly { readonly seed: number; readonly invariant: string }[];
+  readonly failures: readonly {
+    readonly seed: number;
+    readonly invariant: string;
+    readonly explanation: string;
+  }[];
   readonly overBudget: readonly { readonly seed: number; readonly budget: string }[];
   readonly story?: readonly string[];
 }
@@ -78,6 +83,7 @@ export function runOrdinarySeeds(options: Options): number {
       throw new Error(`expected a result of the simulation of "${bug}", got:\n${stderr}`);
     }
     const { failures, overBudget, processorSeconds, story } = JSON.parse(stdout) as Campaign;
+    failures.forEach(rejectBrokenPatch);
     const [first] = [
       ...failures,
       ...overBudget.map(({ seed, budget }) => ({ seed, invariant: `(budget of ${budget})` })),

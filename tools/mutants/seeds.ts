@@ -6,27 +6,27 @@ import { print } from "../../test/support/command.ts";
 import { loadMutant } from "./load.ts";
 import type { Mutant } from "./mutant.ts";
 import { MUTANTS } from "./mutants.ts";
-import { EVENTS_MAX, SIMULATED_SECONDS } from "./oracles.ts";
+import { EVENTS_MAX, rejectBrokenPatch, SIMULATED_SECONDS, type Detection } from "./oracles.ts";
 
 const SEEDS_FILE = new URL("../../test/deterministic/simulation/seeds.txt", import.meta.url);
 
-const HEADER = `# Each line has a seed and a mutant of tools/mutants. The seed must fail with that mutant and pass
-# without it. \`pnpm mutants --refresh\` adds new mutants, and replaces the seeds that a change has made stale.
+const HEADER = `# Each line has a seed, an invariant and a mutant of tools/mutants. The seed must violate that invariant with
+# the mutant, and pass without it. \`pnpm mutants --refresh\` adds new mutants, and updates the stale lines.
 `;
 
 /** The mutants that need a seed. */
 export const REACHABLE_MUTANTS = MUTANTS.filter(({ unreachable }) => unreachable === undefined);
 
-/** Returns the seed of each mutant, by the mutant's description. */
-export function readSeeds(file: URL | string = SEEDS_FILE): Map<string, number> {
-  const seeds = new Map<string, number>();
+/** Returns the seed and the invariant of each mutant, by the mutant's description. */
+export function readSeeds(file: URL | string = SEEDS_FILE): Map<string, Detection> {
+  const seeds = new Map<string, Detection>();
   for (const line of readFileSync(file, "utf8").split(/\r?\n/)) {
     if (line === "" || line.startsWith("#")) continue;
-    const [, seed, bug] = /^(\d+) (.+)$/.exec(line) ?? [];
+    const [, seed, invariant = "", bug] = /^(\d+) \[(.+?)\] (.+)$/.exec(line) ?? [];
     if (bug === undefined) {
-      throw new Error(`cannot read seeds.txt: expected a seed and a mutant, found "${line}"`);
+      throw new Error(`cannot read seeds.txt: expected "SEED [INVARIANT] MUTANT", found "${line}"`);
     }
-    seeds.set(bug, Number(seed));
+    seeds.set(bug, { seed: Number(seed), invariant });
   }
   return seeds;
 }
@@ -42,10 +42,10 @@ export function violationOf(
     nodeCount: overrides.nodeCount ?? nodeCountOf(seed),
     seconds: SIMULATED_SECONDS,
   };
-  return (
-    simulate({ ...options, eventsMax: EVENTS_MAX, overrides, sabotage }).violation?.invariant ??
-    null
-  );
+  const { violation } = simulate({ ...options, eventsMax: EVENTS_MAX, overrides, sabotage });
+  if (violation === null) return null;
+  rejectBrokenPatch(violation);
+  return violation.invariant;
 }
 
 interface Search {
@@ -66,19 +66,23 @@ export async function refreshSeeds(
     const { bug, unreachable } = mutant;
     if (unreachable !== undefined) continue;
     using loaded = await loadMutant(mutant);
+    const detect = (seed: number): Detection | null => {
+      const invariant = violationOf(seed, mutant, loaded.sabotage);
+      return invariant === null ? null : { seed, invariant };
+    };
     const listed = seeds.get(bug);
-    if (listed !== undefined && violationOf(listed, mutant, loaded.sabotage) !== null) continue;
-    let seed = firstSeed;
-    while (seed <= lastSeed && violationOf(seed, mutant, loaded.sabotage) === null) seed += 1;
-    if (seed > lastSeed) {
+    let found = listed === undefined ? null : detect(listed.seed);
+    if (found !== null && found.invariant === listed?.invariant) continue;
+    for (let seed = firstSeed; found === null && seed <= lastSeed; seed += 1) found = detect(seed);
+    if (found === null) {
       print(`none of the seeds ${firstSeed} to ${lastSeed} detects "${bug}"; raise --seeds`);
       exitCode = 1;
-    } else if (violationOf(seed, mutant) === null) {
-      print(`${listed ?? "new"} -> ${seed} ${bug}`);
+    } else if (violationOf(found.seed, mutant) === null) {
+      print(`${listed === undefined ? "new" : format(listed)} -> ${format(found)} ${bug}`);
       // A search may take minutes, so an interrupted command keeps what it has found.
-      writeSeeds(seeds.set(bug, seed), file);
+      writeSeeds(seeds.set(bug, found), file);
     } else {
-      print(`seed ${seed} also fails without "${bug}"; fix that failure first`);
+      print(`seed ${found.seed} also fails without "${bug}"; fix that failure first`);
       exitCode = 1;
     }
   }
@@ -86,7 +90,14 @@ export async function refreshSeeds(
   return exitCode;
 }
 
-function writeSeeds(seeds: ReadonlyMap<string, number>, file: URL | string): void {
+function format({ seed, invariant }: Detection): string {
+  return `${seed} [${invariant}]`;
+}
+
+function writeSeeds(seeds: ReadonlyMap<string, Detection>, file: URL | string): void {
   const listed = REACHABLE_MUTANTS.filter(({ bug }) => seeds.has(bug));
-  writeFileSync(file, HEADER + listed.map(({ bug }) => `${seeds.get(bug)} ${bug}\n`).join(""));
+  writeFileSync(
+    file,
+    HEADER + listed.map(({ bug }) => `${format(seeds.get(bug)!)} ${bug}\n`).join(""),
+  );
 }

@@ -99,9 +99,9 @@ describe("regression seeds", () => {
     expect(new Set(seeds.keys()), "run pnpm mutants --refresh").toEqual(new Set(bugs));
   });
 
-  // mutants.test.ts checks that each seed fails with its mutant.
+  // mutants.nightly.test.ts checks that each seed fails with its mutant.
   for (const mutant of REACHABLE_MUTANTS) {
-    const seed = seeds.get(mutant.bug) ?? 1;
+    const seed = seeds.get(mutant.bug)?.seed ?? 1;
     if (seed <= FIRST_SEEDS && mutant.overrides === undefined) continue;
     test(`seed ${seed} passes without the bug: ${mutant.bug}`, () => {
       expect(violationOf(seed, mutant)).toBeNull();

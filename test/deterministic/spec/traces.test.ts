@@ -27,7 +27,7 @@ test("the specification allows every step of 20 seeds, which take every kind of 
 });
 
 describe.each(LATE_VOTE_MUTANTS)("if $bug", (mutant) => {
-  const seed = readSeeds().get(mutant.bug)!;
+  const seed = readSeeds().get(mutant.bug)!.seed;
 
   test("trace validation names the seed, the step, the rule and the fields", async () => {
     const spec = loadSpecification();

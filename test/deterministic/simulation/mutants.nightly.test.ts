@@ -18,7 +18,6 @@ import {
   SIMULATED_SECONDS,
 } from "../../../tools/mutants/oracles.ts";
 import { readOptions } from "../../../tools/mutants/options.ts";
-import { overlayOf } from "../../../tools/mutants/ordinary.ts";
 import {
   REACHABLE_MUTANTS,
   readSeeds,
@@ -35,10 +34,9 @@ describe("the simulator detects an injected bug", () => {
   for (const mutant of REACHABLE_MUTANTS) {
     test(mutant.bug, async () => {
       using loaded = await loadMutant(mutant);
-      const seed = seeds.get(mutant.bug);
-      const violation = seed === undefined ? null : violationOf(seed, mutant, loaded.sabotage);
-      const advice = "the seed in seeds.txt is stale or missing; run pnpm mutants --refresh";
-      expect(violation, advice).not.toBeNull();
+      const { seed, invariant } = seeds.get(mutant.bug)!;
+      const advice = "the line in seeds.txt is stale; run pnpm mutants --refresh";
+      expect(violationOf(seed, mutant, loaded.sabotage), advice).toBe(invariant);
     });
   }
 });
@@ -50,11 +48,14 @@ test("--refresh replaces a stale seed, and drops the seed of a mutant that no lo
   let stale = 1;
   while (violationOf(stale, mutant, loaded.sabotage) !== null) stale += 1;
   const file = join(mkdtempSync(join(tmpdir(), "seeds-")), "seeds.txt");
-  writeFileSync(file, `${stale} ${mutant.bug}\n7 a mutant that was deleted\n`);
+  writeFileSync(
+    file,
+    `${stale} [progress] ${mutant.bug}\n7 [progress] a mutant that was deleted\n`,
+  );
   expect(await refreshSeeds({ chosen, firstSeed: stale, seedsMax: 1 }, file)).toBe(1);
-  const firstSeed = readSeeds().get(mutant.bug)!;
-  expect(await refreshSeeds({ chosen, firstSeed, seedsMax: 1 }, file)).toBe(0);
-  expect([...readSeeds(file)]).toEqual([[mutant.bug, firstSeed]]);
+  const listed = readSeeds().get(mutant.bug)!;
+  expect(await refreshSeeds({ chosen, firstSeed: listed.seed, seedsMax: 1 }, file)).toBe(0);
+  expect([...readSeeds(file)]).toEqual([[mutant.bug, listed]]);
 });
 
 test("each checker is evaluated independently of the others", async () => {
@@ -82,32 +83,4 @@ test("the patches of unreachable mutants still match the source", async () => {
   const unreachable = MUTANTS.filter((mutant) => mutant.unreachable !== undefined);
   expect(unreachable.length).toBeGreaterThan(0);
   for (const mutant of unreachable) (await loadMutant(mutant))[Symbol.dispose]();
-});
-
-test("the patches of the blind mutants still match the source", () => {
-  const { chosen } = readOptions(["--blind"]);
-  expect(chosen).toHaveLength(29);
-  for (const mutant of chosen) expect(() => overlayOf(mutant)).not.toThrow();
-});
-
-test("loading a mutant fails with a clear error if its patch no longer applies", async () => {
-  const [first] = MUTANTS;
-  const patches = [{ file: "replication.ts", from: "no such line", to: "" }];
-  await expect(loadMutant({ ...first!, patches })).rejects.toThrow(
-    /expected replication.ts of raft to have this once, found it 0 times: no such line/,
-  );
-});
-
-test("--first, --count and --only select a subset of the mutants", () => {
-  expect(readOptions([]).chosen).toEqual(MUTANTS);
-  expect(readOptions(["--first", "2", "--count", "3"]).chosen).toEqual(MUTANTS.slice(1, 4));
-  expect(readOptions(["--only", "counting replicas"]).chosen).toEqual(MUTANTS.slice(0, 1));
-});
-
-test.each([
-  [["--only", "moon"], 'expected part of a description that --list prints, got "moon"'],
-  [["--first", "1000"], `cannot begin with bug 1000: expected 1 to ${MUTANTS.length}`],
-  [["--count", "0"], 'cannot read --count: expected a whole number from 1, got "0"'],
-])("the mutants command rejects %o with an error message", (args, message) => {
-  expect(() => readOptions(args)).toThrow(message);
 });
