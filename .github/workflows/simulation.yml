@@ -1,4 +1,5 @@
-# Runs the simulator, sharded over 20 runners, and the stress test on new seeds every night.
+# Runs the simulator, sharded over 20 runners, and the stress test on new seeds every night,
+# together with the nightly tests and the release check.
 # See docs/internals/simulation.md.
 name: Simulation
 
@@ -51,19 +52,29 @@ jobs:
           persist-credentials: false
       - run: npx --yes pnpm@12 spec --seed "$FIRST_SEED" --seeds 20000
       - run: npx --yes pnpm@12 spec --search --seed "$FIRST_SEED" --seeds 20000
-  model-checking:
+  tests:
+    name: pnpm ${{ matrix.script }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        script: ["test:nightly", "release:check"]
+    env:
+      SCRIPT: ${{ matrix.script }}
     steps:
       - uses: actions/checkout@v7.0.0
         with:
           persist-credentials: false
+          # The release check clones the repository and builds earlier releases.
+          fetch-depth: 0
       # The example of a Raft in Go needs a newer version than the runner's default.
       - uses: actions/setup-go@v6.0.0
         with:
           go-version: stable
           cache: false
-      - run: npx --yes pnpm@12 test:nightly
+      # Installing tools and injecting real network and disk faults require root.
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run "$SCRIPT"
   stress:
     runs-on: ubuntu-24.04
     timeout-minutes: 90

@@ -53,8 +53,7 @@ jobs:
       - uses: actions/setup-node@v6.0.0
         with:
           node-version: 24
-      # The runner has Google Chrome. With CI=true, a test that needs Linux would fail instead of
-      # being skipped.
+      # With CI=true, a test that needs Linux would fail instead of being skipped.
       - run: CI=false npx --yes pnpm@12 test
       - uses: actions/upload-artifact@v7.0.1
         if: ${{ failure() }}

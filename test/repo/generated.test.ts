@@ -3,7 +3,8 @@
  * because other tests read the checkout at the same time.
  */
 import { spawnSync } from "node:child_process";
-import { mkdirSync } from "node:fs";
+import { hash } from "node:crypto";
+import { globSync, mkdirSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { expect, test } from "vitest";
@@ -24,8 +25,16 @@ function expectSuccess(program: string, ...args: string[]): void {
   expect(status, `${stdout}${stderr}${error?.message ?? ""}`).toBe(0);
 }
 
+/** Returns a hash of each file under a folder, by its relative path. */
+function hashesIn(folder: string): Record<string, string> {
+  const paths = globSync("**/*.*", { cwd: folder });
+  return Object.fromEntries(
+    paths.map((path) => [path, hash("sha1", readFileSync(join(folder, path)))]),
+  );
+}
+
 function expectUpToDate(folder: string): void {
-  expectSuccess("diff", "--recursive", "--brief", folder, join(tmpdir(), folder));
+  expect(hashesIn(join(root, folder))).toEqual(hashesIn(join(tmpdir(), folder)));
 }
 
 test("the code generated from the protos is up to date (if not, run `pnpm generate`)", () => {

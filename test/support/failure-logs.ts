@@ -1,6 +1,6 @@
 /**
- * Saves the output of every process that an end-to-end test file has started. The reporter of
- * `pnpm test` deletes these logs if the file passes: only the reporter sees failures in hooks.
+ * Saves the output of every process that an end-to-end test file has started. reporter.ts
+ * deletes these logs if the file passes: only the reporter sees failures in hooks.
  */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,90 +1,52 @@
-/** A vitest reporter that sends the result of each test file to the parent process, `run.ts`. */
+/**
+ * Ends Vitest's output with the reasons for skipped tests, the names of the failed ones, and the
+ * line `N passed, N failed`. It also deletes the process logs of the files that passed.
+ */
 import { existsSync, rmSync } from "node:fs";
 import { relative } from "node:path";
-import { stripVTControlCharacters } from "node:util";
-import type { Reporter, TestModule, TestSpecification } from "vitest/node";
+import type { Reporter, TestModule } from "vitest/node";
+import { print } from "./command.ts";
 import { logDirectory } from "./reports.ts";
 
-export interface TestFailure {
-  readonly name: string;
-  readonly message: string;
-}
-
-export interface FileResult {
-  readonly file: string;
-  readonly durationMs: number;
-  readonly passed: number;
-  readonly failures: readonly TestFailure[];
-  /** The reason for each skipped test. */
-  readonly skips: readonly string[];
-  /** The tests' annotations, which are warnings that do not fail a test. */
-  readonly notes: readonly string[];
-}
-
-export type ReporterMessage = { readonly files: number } | FileResult;
-
-/** An error that vitest has passed from a worker to the reporter. */
-interface SerializedError {
-  readonly message?: string;
-  readonly stack?: string;
-  readonly diff?: string;
-  readonly cause?: unknown;
-}
-
-export default class ParentReporter implements Reporter {
-  onTestRunStart(specifications: readonly TestSpecification[]): void {
-    process.send?.({ files: specifications.length } satisfies ReporterMessage);
-  }
-
+export default class SummaryReporter implements Reporter {
   onTestModuleEnd(module: TestModule): void {
-    const result = resultOf(module);
-    if (result.failures.length === 0) {
-      rmSync(logDirectory(module.moduleId), { recursive: true, force: true });
+    if (module.ok()) rmSync(logDirectory(module.moduleId), { recursive: true, force: true });
+  }
+
+  onTestRunEnd(modules: readonly TestModule[], unhandled: readonly { message: string }[]): void {
+    const tests = modules.flatMap((module) => [...module.children.allTests()]);
+    for (const { type, message } of tests.flatMap((test) => test.annotations())) {
+      if (type === "notice") print(`note: ${message}`);
     }
-    process.send?.(result satisfies ReporterMessage);
+
+    const results = tests.map((test) => test.result());
+    const skips = results
+      .filter((result) => result.state === "skipped")
+      .map(({ note }) => note ?? "the test was not selected, or its setup failed");
+    for (const reason of new Set(skips)) {
+      print(`skipped ${skips.filter((each) => each === reason).length}: ${reason}`);
+    }
+
+    const failures = [
+      ...modules.flatMap(failuresOf),
+      ...unhandled.map(({ message }) => `an unhandled error: ${message}`),
+    ];
+    for (const failure of failures) print(`failed: ${failure}`);
+
+    const passed = results.filter(({ state }) => state === "passed").length;
+    const skipped = skips.length === 0 ? "" : `, ${skips.length} skipped`;
+    print(`${passed} passed, ${failures.length} failed${skipped}`);
   }
 }
 
-function resultOf(module: TestModule): FileResult {
+function failuresOf(module: TestModule): string[] {
   const file = relative("", module.moduleId);
   const logs = logDirectory(module.moduleId);
-  const failures: TestFailure[] = [];
-  const addFailure = (name: string, errors: readonly SerializedError[]): void => {
-    const lines = errors.map((error) => describeError(error, module.moduleId));
-    if (existsSync(logs)) lines.push(`The logs of its processes are in ${logs}.`);
-    failures.push({ name, message: stripVTControlCharacters(lines.join("\n")) });
-  };
-
+  const hint = existsSync(logs) ? ` (the logs of its processes are in ${logs})` : "";
   // Errors during loading and in hooks belong to the file or a suite, not to a test.
-  if (module.errors().length > 0) addFailure(file, module.errors());
-  for (const suite of module.children.allSuites()) {
-    if (suite.errors().length > 0) addFailure(`${file}: ${suite.fullName}`, suite.errors());
-  }
-  const unexplainedSkip =
-    failures.length > 0 ? "its setup failed" : `no reason is given in ${file}`;
-  const skips: string[] = [];
-  let passed = 0;
-  for (const test of module.children.allTests()) {
-    const result = test.result();
-    if (result.state === "passed") passed += 1;
-    else if (result.state === "failed") addFailure(`${file}: ${test.fullName}`, result.errors);
-    else skips.push((result.state === "skipped" ? result.note : undefined) ?? unexplainedSkip);
-  }
-  const annotations = [...module.children.allTests()].flatMap((test) => test.annotations());
-  const notes = annotations
-    .filter(({ type }) => type === "notice")
-    .map(({ message }) => `${file}: ${message}`);
-  const { collectDuration, duration } = module.diagnostic();
-  return { file, durationMs: collectDuration + duration, passed, failures, skips, notes };
-}
-
-/** Returns an error's whole message, its line in the test file, its diff and its causes. */
-function describeError(error: SerializedError, testFile: string): string {
-  const line = error.stack?.split(`${testFile}:`)[1]?.match(/^\d+/)?.[0];
-  const parts = [`${line === undefined ? "" : `line ${line}: `}${error.message ?? ""}`];
-  if (error.diff !== undefined) parts.push(error.diff);
-  if (typeof error.cause === "object" && error.cause !== null) {
-    parts.push(`caused by: ${describeError(error.cause, testFile)}`);
-  }
-  return parts.join("\n");
+  const suites = [module, ...module.children.allSuites()];
+  return [
+    ...suites.filter((suite) => suite.errors().length > 0),
+    ...module.children.allTests("failed"),
+  ].map((failed) => `${file}${failed.type === "module" ? "" : `: ${failed.fullName}`}${hint}`);
 }

@@ -49,9 +49,9 @@ export async function buildSiteIn(directory: string, { manual = false } = {}): P
   if (stderr !== "") throw new Error(`expected the static site to build, got: ${stderr}`);
 }
 
-/** Builds and serves the site. `BUILT_SITE` may name a shared build, which has the manual. */
+/** Builds and serves the site. `BUILT_SITE` may name a shared build, which lacks the manual. */
 export async function buildSite({ manual = false } = {}): Promise<Site> {
-  const shared = process.env["BUILT_SITE"];
+  const shared = manual ? undefined : process.env["BUILT_SITE"];
   const directory = shared ?? mkdtempSync(join(tmpdir(), "raftarium-public-"));
   if (shared === undefined) await buildSiteIn(directory, { manual });
   const server = await serve(directory);

@@ -12,9 +12,9 @@
  *     ```sh skip="ten minutes"      do not run, for this reason; options are checked against --help
  *     ```yaml file=node4.yaml       save the block under this file name
  */
-import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { filesMatching } from "../../support/files.ts";
 
 export const root = join(import.meta.dirname, "../../..");
 
@@ -53,11 +53,10 @@ export function commandsOf(block: CodeBlock): string[] {
     .filter((line) => line.trim() !== "");
 }
 
-const DOCUMENT_GLOBS = ["ARCHITECTURE.md", "CONTRIBUTING.md", "docs/*.md", "examples/*.md"];
-const files = execFileSync("git", ["ls-files", ...DOCUMENT_GLOBS], { cwd: root, encoding: "utf8" });
+const files = filesMatching("ARCHITECTURE.md", "CONTRIBUTING.md", "{docs,examples}/**/*.md");
 
 /** The tested documents in reading order, beginning with the README. */
-export const documents = ["README.md", ...files.trim().split("\n")].map((file) => ({
+export const documents = ["README.md", ...files].map((file) => ({
   file,
   text: readFileSync(join(root, file), "utf8"),
 }));

@@ -1,6 +1,6 @@
 /**
  * Classifies each field of each etcd request as implemented, rejected or redundant, with an example
- * that proves it. `request-fields.test.ts` runs the examples. Messages are written in protobuf's
+ * that proves it. `request-fields.e2e.test.ts` runs the examples. Messages are written in protobuf's
  * JSON form.
  */
 import type { JsonObject, JsonValue } from "@bufbuild/protobuf";

@@ -21,8 +21,6 @@ import { cutBetween } from "../stage/cut-between.ts";
 import { nodeActionsOf } from "../stage/node-actions.ts";
 
 const TURNS_MAX = 2000;
-/** Each lesson gets a different quarter of the mistakes, except in `pnpm test:nightly`. */
-const MISTAKE_STRIDE = process.env["NIGHTLY"] === "true" ? 1 : 4;
 
 /** A student who operates the controls of the web UI. */
 class User extends Student {
@@ -304,10 +302,7 @@ describe.each(PLAIN_RUNS)("lesson $lesson.name", ({ lesson, controls }) => {
     expect([...take(lesson, () => way).user.obstacles]).toEqual([]);
   });
 
-  const mistakes = applicable(MISTAKES).filter(
-    (_, at) => (at + LESSONS.indexOf(lesson)) % MISTAKE_STRIDE === 0,
-  );
-  test.each(mistakes)("guides a user who %s", (_, mistake) => {
+  test.each(applicable(MISTAKES))("guides a user who %s", (_, mistake) => {
     const { user } = take(lesson, () => once(mistake));
     // The generic explanation appears only after a long wait, so each known mistake must get a
     // specific one.

@@ -18,8 +18,6 @@ const { stdout: goVersion } = spawnSync("go", ["version"], { encoding: "utf8" })
 const hasGo = Number(/go1\.(\d+)/.exec(goVersion ?? "")?.[1] ?? 0) >= GO_MINOR_MIN;
 /** The rarest bug shows in one of six runs, so this many runs miss it with a probability of 1e-8. */
 const RUN_COUNT = 100;
-/** The length of the search for false positives, which cannot end early. */
-const CORRECT_RUN_COUNT = process.env["NIGHTLY"] === "true" ? RUN_COUNT : 20;
 
 interface Program {
   readonly command: string;
@@ -48,7 +46,7 @@ async function firstFinding({ command, args, env }: Program): Promise<Finding | 
     }
   }
   reader.end();
-  expect(reader.runs().length).toBeGreaterThanOrEqual(CORRECT_RUN_COUNT);
+  expect(reader.runs().length).toBeGreaterThanOrEqual(RUN_COUNT);
   return findings()[0] ?? null;
 }
 
@@ -79,7 +77,7 @@ describe("in TypeScript", () => {
   });
 
   test("the checker reports nothing for the correct TypeScript implementation", async () => {
-    expect(await firstFinding(runs(CORRECT_RUN_COUNT))).toBeNull();
+    expect(await firstFinding(runs(RUN_COUNT))).toBeNull();
   });
 
   test.each(BUGS)(
@@ -111,7 +109,7 @@ describe("in Go", () => {
   });
 
   test("the checker reports nothing for the correct Go implementation", async () => {
-    expect(await firstFinding(runs(CORRECT_RUN_COUNT, ""))).toBeNull();
+    expect(await firstFinding(runs(RUN_COUNT, ""))).toBeNull();
   });
 
   test.each(BUGS)(

@@ -30,9 +30,6 @@ import type { Preset } from "./presets.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
 
-/** Only `pnpm test:nightly` completes the searches that have more states than this. */
-const STATES_MAX = process.env["NIGHTLY"] === "true" ? ALL : 10_000;
-
 const create = await loadInspectableCore();
 
 /**
@@ -62,15 +59,14 @@ describe("model checking of the other presets", () => {
     "a search of the preset %s with %o finds no violation",
     (_name, smaller, statesMin, { bounds, start }) => {
       const within = { ...bounds, ...smaller };
-      const isComplete = statesMin < STATES_MAX;
       const { trace, isExhausted, states, findAmbiguity } = explore(create, within, {
-        statesMax: isComplete ? ALL : STATES_MAX,
+        statesMax: ALL,
         start,
       });
       expect(findAmbiguity()).toBeNull();
       expect(trace).toEqual([]);
-      expect(isExhausted).toBe(isComplete);
-      expect(states).toBeGreaterThanOrEqual(Math.min(statesMin, STATES_MAX));
+      expect(isExhausted).toBe(true);
+      expect(states).toBeGreaterThanOrEqual(statesMin);
     },
   );
 });

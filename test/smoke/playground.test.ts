@@ -1,0 +1,38 @@
+/** Tests the main use of Raftarium on real processes, with the protocol that the web UI uses. */
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createClient } from "@connectrpc/connect";
+import { createGrpcWebTransport } from "@connectrpc/connect-node";
+import { KV } from "@raftarium/protocol/etcd";
+import { expect, onTestFinished, test } from "vitest";
+import { startStablePlayground } from "../e2e/processes/stable-playground.ts";
+
+test("`pnpm dev` serves the web UI, and its cluster keeps every write after the leader crashes", async () => {
+  const options = ["--nodes", "3", "--speed", "1", "--data-dir", join(tmpdir(), "data")];
+  const playground = await startStablePlayground(["--dev", ...options]);
+  onTestFinished(() => playground.close());
+  expect(await (await fetch(playground.url)).text()).toContain("<title>Raftarium");
+
+  const kv = createClient(
+    KV,
+    createGrpcWebTransport({
+      baseUrl: playground.url,
+      httpVersion: "1.1",
+      defaultTimeoutMs: 60_000,
+    }),
+  );
+  const put = (key: string, value: string) =>
+    kv.put({ key: Buffer.from(key), value: Buffer.from(value) });
+  await put("fruit", "pear");
+  await put("tree", "oak");
+
+  const leader = await playground.leader();
+  await playground.call("CrashNode", { nodeId: leader.id });
+  expect((await playground.electLeader([leader.id])).id).not.toBe(leader.id);
+  expect(() => process.kill(leader.pid!, 0)).toThrow("ESRCH");
+  await put("vine", "ivy");
+
+  const { kvs } = await kv.range({ key: Buffer.from("a"), rangeEnd: Buffer.from("z") });
+  expect(kvs.map(({ value }) => Buffer.from(value).toString())).toEqual(["pear", "oak", "ivy"]);
+  expect(await playground.violations()).toEqual([]);
+});
