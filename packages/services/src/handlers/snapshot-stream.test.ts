@@ -5,7 +5,7 @@ import { expect, test, vi } from "vitest";
 import { SNAPSHOT_STREAMS_MAX, snapshotHandler } from "./snapshot-stream.ts";
 
 /** Serves backups at a follower of node 2, whose state machine stores its own state on disk. */
-function serve(overrides: object = {}) {
+function serve(overrides: object = {}, requestHeaders: Record<string, string> = {}) {
   const state = {
     id: 1,
     leaderId: 2,
@@ -13,12 +13,14 @@ function serve(overrides: object = {}) {
     commitIndex: 5,
     storedIndex: 0,
     read: "ready",
+    configuration: { voters: [1, 2], votersOutgoing: [], learners: [], addresses: {} },
     ...overrides,
   };
   const machine = { storedIndex: () => state.storedIndex } as StateMachine;
   const replica = new Replica(machine, { nodeId: 1, isDefined: false, monotonicMs: () => 0 });
   const node = {
     basicStatus: () => state,
+    status: () => state,
     atRest: (task: () => void) => task(),
     read: (done: (outcome: object) => void) => done({ kind: state.read }),
   };
@@ -44,7 +46,8 @@ function serve(overrides: object = {}) {
   const open = () => {
     const write = vi.fn<(response: unknown, onRead: () => void) => void>();
     const end = vi.fn<(error?: RpcError) => void>();
-    handler({ cancelled: false, onClose() {}, write, end } as never);
+    const caller = { header: (name: string) => requestHeaders[name] };
+    handler({ caller, cancelled: false, onClose() {}, write, end } as never);
     return { write, end };
   };
   return { open, timers, released };
@@ -74,6 +77,18 @@ test("a node without a leader serves a backup once it has applied all committed 
   for (let count = 0; count < 2; count += 1) write.mock.lastCall![1]();
   expect(end.mock.calls).toEqual([[]]);
   expect(timers.size).toBe(0);
+});
+
+test.each([
+  ["was removed", { exclusion: "removed" }],
+  ["was superseded", { exclusion: "superseded", leaderId: null }],
+  ["runs at an unexpected address", { expectedAt: "one:1", leaderId: null }],
+])("a node that %s serves a backup only on explicit request", (_condition, exclusion) => {
+  const state = { ...exclusion, read: "refused" };
+  const refused = serve(state).open();
+  expect(refused.end.mock.lastCall![0]!.details).toContain("--allow-excluded");
+  expect(refused.write).not.toHaveBeenCalled();
+  expect(serve(state, { "raftarium-allow-excluded": "true" }).open().write).toHaveBeenCalled();
 });
 
 test("the idle timeout fails a backup, releases its snapshot and starts a waiting one", () => {

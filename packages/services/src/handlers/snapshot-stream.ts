@@ -6,8 +6,9 @@ import { knob } from "@raftarium/bytes";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Status, type ServerStreamCall, type RpcError } from "@raftarium/protocol/rpc";
 import type { SnapshotRequest, SnapshotResponseSchema } from "@raftarium/protocol/etcd";
+import { ALLOW_EXCLUDED_HEADER } from "@raftarium/protocol/headers";
 import { headerToWire } from "@raftarium/protocol/kv";
-import { failed } from "../base/errors.ts";
+import { exclusionErrorOf, failed } from "../base/errors.ts";
 import { divergenceText } from "../replica/reports.ts";
 import type { HostedStateMachine, ServiceHost } from "../rpc/host.ts";
 import type { ResponseHeaders } from "../rpc/response-headers.ts";
@@ -42,7 +43,7 @@ export function snapshotHandler(source: SnapshotSource): (call: SnapshotCall) =>
       if (active.size >= SNAPSHOT_STREAMS_MAX.value) return;
       waiting.delete(call);
       active.add(call);
-      whenCurrent(source.hosted, (refusal) => {
+      whenCurrent(call, source.hosted, (refusal) => {
         if (call.cancelled) return;
         if (refusal === null) return send(call, source, () => finish(call));
         call.end(refusal);
@@ -66,11 +67,23 @@ export function snapshotHandler(source: SnapshotSource): (call: SnapshotCall) =>
  * Calls `done` when the node has the cluster's data, or with the reason why it lacks them. A backup
  * needs no quorum, so without a leader the node serves all that it knows to be committed.
  */
-function whenCurrent(hosted: HostedStateMachine, done: (refusal: RpcError | null) => void): void {
+function whenCurrent(
+  call: SnapshotCall,
+  hosted: HostedStateMachine,
+  done: (refusal: RpcError | null) => void,
+): void {
   const { node } = hosted;
+  const isExcluded = exclusionErrorOf(node) !== null;
+  if (isExcluded && call.caller.header(ALLOW_EXCLUDED_HEADER) !== "true") {
+    const text =
+      `cannot take a backup: expected node ${node.basicStatus().id} to be a member, found that it ` +
+      "is removed or excluded, so it receives no writes; use another endpoint, or save this " +
+      "node's state with: raftarium client snapshot save --allow-excluded FILE";
+    return done(failed(Status.UNAVAILABLE, text));
+  }
   const hasAllItKnows = (): boolean => {
     const { id, leaderId, appliedIndex, commitIndex } = node.basicStatus();
-    return (leaderId ?? id) === id && appliedIndex >= Math.max(1, commitIndex);
+    return (isExcluded || (leaderId ?? id) === id) && appliedIndex >= Math.max(1, commitIndex);
   };
   const check = (hasRead: boolean): void => {
     const { id, appliedIndex } = node.basicStatus();
