@@ -242,7 +242,7 @@ describe("raft-client", () => {
     // Three of four voters form a quorum, so the new voter does not need to be running.
     const added = await changeMembership(/2 of the 4 voters would run/, "add", address);
     expect(added.output).toMatch(/ voter$/m);
-    const voter = /^(\d+) .*$/m.exec(added.output.trimEnd().split("\n").at(-1) ?? "")?.[1] ?? "";
+    const voter = new RegExp(`^(\\d+) .*${address} +voter$`, "m").exec(added.output)?.[1] ?? "";
     expect(Number(voter)).toBeGreaterThan(Number(id));
     expect((await raftClient("put", "joint", "yes")).exitCode).toBe(0);
     expect((await raftClient("member", "remove", voter)).exitCode).toBe(0);

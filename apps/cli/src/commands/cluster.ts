@@ -2,7 +2,7 @@
 import { setTimeout } from "node:timers/promises";
 import { formatCallFailure } from "@raftarium/client";
 import type { Outcome, RaftClient, StatusOfEndpoint } from "@raftarium/client";
-import type { Member } from "@raftarium/protocol/etcd";
+import type { Member, MemberAddResponse } from "@raftarium/protocol/etcd";
 import { MEMBER_ID_HEADER } from "@raftarium/protocol/headers";
 import type { Command } from "commander";
 import { DEFAULT_ENDPOINTS } from "../endpoints.ts";
@@ -55,15 +55,26 @@ function addMemberCommands(member: Command, run: RunCommand): void {
     .option("--id <id>", "ID of the new member (default: chosen by the cluster)", parseInteger(1))
     .addHelpText(
       "after",
-      "\nIn the new node's configuration, set id to this ID, listen to its address and join to true,\n" +
-        "and list the ID and address of any existing member under peers.\n\n" +
+      "\nThe command prints the new node's configuration and the next steps on standard error.\n\n" +
         "Example:\n  raft-client member add 127.0.0.1:7106 --id 6 --learner",
     )
     .action((address: string, options: { readonly learner?: boolean; readonly id?: number }) => {
       const { learner: isLearner = false, id } = options;
       const peerURLs = urlsOf(address);
       const headers = id === undefined ? {} : { [MEMBER_ID_HEADER]: `${id}` };
-      return members((client) => client.memberAdd({ peerURLs, isLearner }, { headers }));
+      return run(async ({ callCluster, io, options: { endpoints } }) => {
+        let steps = "";
+        const exitCode = await callCluster(
+          (client) => client.memberAdd({ peerURLs, isLearner }, { headers }),
+          (added) => {
+            steps = joinSteps(added, endpoints);
+            return membersText(added);
+          },
+          membersJson,
+        );
+        if (steps !== "") io.printError(steps);
+        return exitCode;
+      });
     });
   member
     .command("promote")
@@ -99,6 +110,31 @@ function urlsOf(addresses: string): string[] {
   return addresses
     .split(",")
     .map((address) => (/^https?:\/\//.test(address) ? address : `http://${address}`));
+}
+
+function addressesOf({ peerURLs }: Member): string[] {
+  return peerURLs.map((url) => url.replace(/^https?:\/\//, ""));
+}
+
+/** Returns a new member's configuration, and the commands that complete its addition. */
+function joinSteps({ member, members }: MemberAddResponse, endpoints: readonly string[]): string {
+  if (member === undefined) return "";
+  const { ID: id, isLearner } = member;
+  const flag = endpoints === DEFAULT_ENDPOINTS ? "" : ` --endpoints ${endpoints.join()}`;
+  const promotion = `Promote it once it has caught up:\n  raftarium client${flag} member promote ${id}`;
+  return `
+Save this as node${id}.yaml, and add a member's other keys, such as cluster, stateMachine and tls:
+
+id: ${id}
+listen: "${addressesOf(member)[0]}"
+dataDir: node-${id}
+join: true
+bootstrap: false
+peers:
+${members.map((peer) => `  - { id: ${peer.ID}, address: "${addressesOf(peer).join()}" }`).join("\n")}
+
+Start the node:
+  raftarium node --config node${id}.yaml${isLearner ? `\n${promotion}` : ""}`;
 }
 
 interface Members {
