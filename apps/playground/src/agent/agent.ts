@@ -10,10 +10,7 @@ import { AGENT_VARIABLE } from "@raftarium/server/attach/observer-service";
 import { parseAgentOptions, type AgentOptions } from "./options.ts";
 import { startAgentServer } from "./server.ts";
 
-/**
- * The startup timeout, as in container/kubernetes.yaml. A slow host can take minutes to load a
- * large data directory.
- */
+/** The startup timeout. A slow host can take minutes to load a large data directory. */
 const START_MS_MAX = 300_000;
 /** Node.js flags for a node process. See "Memory" in docs/guides/troubleshooting.md. */
 const NODE_FLAGS = ["--max-semi-space-size=16", "--disable-warning=ExperimentalWarning"];
