@@ -133,7 +133,8 @@ export class RequestReader implements BudgetedRequest {
     // Flow control holds back the client while the stream is paused.
     if (this.#isWaiting) this.#stream.pause();
     else if (!this.#stream.readableEnded) this.#stream.resume();
-    else if (!this.#sink.hasRequestStream) this.#sink.end(this.#framingError());
+    else if (!this.#sink.hasRequestStream || this.#bufferedBytes > 0)
+      this.#sink.end(this.#framingError());
     else {
       this.stop();
       this.#sink.handleRequestsEnd();

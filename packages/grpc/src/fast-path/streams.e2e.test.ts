@@ -71,6 +71,12 @@ test.each([
   expect([await status, ids]).toEqual([code, []]);
 });
 
+test.each([2, 8])("a stream that ends after %i bytes of a request fails", async (length) => {
+  const { stream, status, ids } = await openCall();
+  stream.resume().end(Uint8Array.from([...cancelRequest(1), ...cancelRequest(2).slice(0, length)]));
+  expect([await status, ids]).toEqual([Status.INTERNAL, [1]]);
+});
+
 test("an incomplete large request holds the node's request budget until the rest arrives", async () => {
   const { stream, ids, budget } = await openCall();
   const reserve = vi.spyOn(budget, "reserve");
@@ -83,6 +89,9 @@ test("an incomplete large request holds the node's request budget until the rest
 });
 
 test("a call ends at its deadline", async () => {
+  // The clock is paused, so that the deadline cannot pass before the handler starts.
+  using now = vi.spyOn(Date, "now");
+  now.mockReturnValue(0);
   const { status } = await openCall({ "grpc-timeout": "20m" });
   expect(await status).toBe(Status.DEADLINE_EXCEEDED);
 });

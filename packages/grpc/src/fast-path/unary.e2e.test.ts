@@ -137,6 +137,21 @@ test("an oversized or badly framed message is rejected before it reaches the han
   expect(put).not.toHaveBeenCalled();
 });
 
+test.each([
+  ["an expired deadline", { "grpc-timeout": "0n" }, 200, status.DEADLINE_EXCEEDED],
+  ["the method GET", { ":method": "GET" }, 405, status.INTERNAL],
+])("a request with %s does not reach the handler", async (_, headers, httpStatus, code) => {
+  const put = vi.fn<PutHandler>((_call, done) => done(null, {}));
+  const { address } = await serve(put);
+  const stream = openSession(address).request({ ...PUT, ...headers }, { endStream: false });
+  expect((await once(stream.end(Buffer.alloc(5)), "response"))[0]).toMatchObject({
+    ":status": httpStatus,
+    "grpc-status": String(code),
+    "raftarium-outcome": "failed",
+  });
+  expect(put).not.toHaveBeenCalled();
+});
+
 test("the stream of a rejected request is closed even if the client never ends it", async () => {
   const { address, dial } = await serve((_call, done) => done(null, {}), {
     "grpc.max_concurrent_streams": 2,
