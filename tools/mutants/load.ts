@@ -160,6 +160,7 @@ function selectComponents({ packageName }: Mutant, loaded: PatchedExports): Sabo
         Retries: required(loaded.Retries),
         SessionPool: required(loaded.SessionPool),
         Turns: required(loaded.CooperativeScheduler),
+        confirmLeadership: required(loaded.confirmLeadership),
         BoundedStream: required(loaded.BoundedStream),
       };
     case "services":

@@ -1,5 +1,5 @@
 /** Mutants for watches, leases and locks. */
-import type { Mutant } from "./mutant.ts";
+import { withFaults, type Mutant } from "./mutant.ts";
 
 export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
   {
@@ -90,6 +90,24 @@ export const WATCH_LEASE_LOCK_MUTANTS: readonly Mutant[] = [
         file: "lease/lessor.ts",
         from: "      this.#expiresAtMs = new WeakMap();\n",
         to: "",
+      },
+    ],
+  },
+  {
+    bug: "a leader that is cut off renews a lease without confirming its leadership",
+    packageName: "node",
+    overrides: {
+      ...withFaults("isolate node"),
+      nodeCount: 3,
+      lockUserCount: 3,
+      checkQuorum: false,
+      leaseReads: false,
+    },
+    patches: [
+      {
+        file: "requests/confirm-leadership.ts",
+        from: "  node.read((outcome) => {",
+        to: '  return done({ kind: "applied", index: 0, term, result: null });\n  node.read((outcome) => {',
       },
     ],
   },

@@ -7,6 +7,7 @@ import type {
   SessionNotice,
   StateMachine,
   CooperativeScheduler,
+  confirmLeadership,
   RequestDispatcher,
 } from "@raftarium/node";
 import type {
@@ -59,6 +60,7 @@ export interface ServiceSubstitutes {
   readonly WatchStream?: typeof WatchStream;
   readonly waitForTurn?: typeof waitUntilFirst;
   readonly abandonEntry?: typeof abandonEntry;
+  readonly confirmLeadership?: typeof confirmLeadership;
   readonly Attempts?: typeof RequestDispatcher;
   readonly Turns?: typeof CooperativeScheduler;
 }

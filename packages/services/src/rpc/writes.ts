@@ -192,7 +192,8 @@ export class WritePath {
     if (command !== null) {
       this.#proposer.propose(command, done, (index, term) => rpc.proposed(index, term));
     } else if (operation.kind === "membership") operation.propose(rpc, done);
-    else confirmLeadership(this.#node, done);
+    else
+      (this.#requests.host.substitutes?.confirmLeadership ?? confirmLeadership)(this.#node, done);
   }
 
   // 6. Respond.

@@ -6,7 +6,7 @@
 import type { InvariantChecker } from "@raftarium/checker";
 import { encodeCommand } from "@raftarium/kv";
 import type { Fleet } from "../environment/fleet.ts";
-import type { Revoker, TickCount } from "../base/environment.ts";
+import type { LeadingLessor, Revoker, TickCount } from "../base/environment.ts";
 import { fingerprintOf } from "../base/trace-hash.ts";
 
 type Revocation = Revoker & { readonly atTicks: number };
@@ -33,6 +33,8 @@ export class LeaseChecker {
   readonly #byRevocation = new Map<number, bigint>();
   /** Maps each lock name to the lease of the client that believes it holds the lock. */
   readonly #locks = new Map<string, bigint>();
+  /** The lessor of the highest term, which alone can still commit a revocation. */
+  #lessor: LeadingLessor | null = null;
 
   constructor(checker: InvariantChecker, fleet: () => Fleet, tickUs: number) {
     this.#checker = checker;
@@ -57,6 +59,27 @@ export class LeaseChecker {
     const lease = this.#leases.get(id)!;
     lease.sent = sent;
     this.#checkFullTtl(id, lease);
+    this.#checkHonored(id, lease);
+  }
+
+  leads(lessor: LeadingLessor): void {
+    if (lessor.term > (this.#lessor?.term ?? 0)) this.#lessor = lessor;
+  }
+
+  /**
+   * Checks that the latest leader will honor an acknowledged renewal. Waiting for an early revocation
+   * would miss most lost renewals, because the holder's next one usually arrives in time.
+   */
+  #checkHonored(id: bigint, { ttlTicks, sent }: TrackedLease): void {
+    if (this.#lessor === null) return;
+    const { term, ticks } = this.#lessor;
+    const honoredTicks = (this.#lessor.expiryTicksOf(id) ?? Infinity) - (sent.get(ticks) ?? 0);
+    if (honoredTicks >= ttlTicks) return;
+    this.#report(
+      "whole leases",
+      `a renewal of lease ${id.toString(16)} was acknowledged for ${ttlTicks} ticks, but the leader ` +
+        `of term ${term} honors only ${honoredTicks} of them`,
+    );
   }
 
   giveUp(id: bigint): void {

@@ -174,19 +174,26 @@ export function loggerOf(nodeId: number, log: ServerParts["ports"]["log"]): Logg
   return { info: write, warn: write, error: write };
 }
 
-/** Returns a Lessor that reports the leases that it lets expire. */
+/** Returns a Lessor that reports when it starts to lead, and the leases that it lets expire. */
 function observedLessorOf({
   process: { ticks, isImpostor },
-  ports: { sabotage, onExpiry },
+  ports: { sabotage, swarm, onExpiry, onLessor },
 }: ServerParts): typeof Lessor {
   const Base = sabotage.Lessor ?? Lessor;
   if (onExpiry === undefined || isImpostor) return Base;
   const led = { term: 0, sinceTicks: 0 };
   return class extends Base {
+    #expiryTicksOf(id: bigint): number | null {
+      const seconds = this.left(id);
+      return seconds === null ? null : ticks.count + Math.ceil((seconds * 1e6) / swarm.tickUs);
+    }
+
     override keepTime(...[nowMs, node]: Parameters<Lessor["keepTime"]>): void {
       const { role, term } = node.basicStatus();
-      if (role === "leader" && term !== led.term)
+      if (role === "leader" && term !== led.term) {
         Object.assign(led, { term, sinceTicks: ticks.count });
+        onLessor?.({ term, ticks, expiryTicksOf: (id) => this.#expiryTicksOf(id) });
+      }
       super.keepTime(nowMs, {
         ...node,
         propose(command, done) {
