@@ -4,7 +4,12 @@ import { ignoreOutputErrors, printLine } from "@raftarium/system";
 import { EXIT_USAGE } from "@raftarium/system/command-line";
 import { warningsForEtcdVariables } from "@raftarium/server/config/etcd-settings";
 import { describeConfig } from "@raftarium/server/config/report";
-import { ConfigError, loadConfig, type NodeConfig } from "@raftarium/server/config/load";
+import {
+  ConfigError,
+  loadConfig,
+  rejectCopiedFile,
+  type NodeConfig,
+} from "@raftarium/server/config/load";
 import { exitOnSignalsDuringStartup } from "@raftarium/server/runtime/shutdown";
 import { createLog, type Log } from "@raftarium/server/base/logger";
 import { startProcess } from "@raftarium/server/process";
@@ -21,6 +26,7 @@ async function main(): Promise<number | null> {
     // A pod's file has no id, so it is validated as that of a joining node.
     const placeholders = pod && { id: 1, join: true };
     const loaded = checkCertificates(loadConfig(args.config, { ...flags, ...placeholders }));
+    if (pod === null) rejectCopiedFile(args.config, loaded.config);
     const warnings = [...loaded.warnings, ...warningsForEtcdVariables(process.env)];
     if (args.check) {
       printLine(process.stdout, describeConfig(args.config, { ...loaded, warnings }));

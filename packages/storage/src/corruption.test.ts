@@ -242,7 +242,7 @@ describe("corruption of durable data", () => {
         file: FIRST_SEGMENT,
         offset,
       });
-      expect(error.message).toMatch(/remove the data directory and add the node as a new member/);
+      expect(error.message).toMatch(/keep the directory.*add the node as a new member/);
     }
   });
 

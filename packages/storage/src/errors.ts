@@ -35,9 +35,9 @@ export interface StorageError {
 }
 
 const REPLACE_MEMBER_ADVICE =
-  "this node must not vote with this data: remove the data directory and add the node as a new member " +
-  "with a new id; if no other node has the data, restore a copy of the whole directory, or see " +
-  "docs/guides/troubleshooting.md for how to salvage data";
+  "this node must not vote with this data, but keep the directory, which may be the only copy. If a " +
+  "majority of the voters is healthy, add the node as a new member with a new id and a new dataDir; " +
+  "otherwise see docs/guides/troubleshooting.md for how to recover or salvage the data";
 
 export function corruptLog(file: string, offset: number, reason: string): StorageError {
   const message =

@@ -70,7 +70,7 @@ export class StaleDirectoryDetector {
     return (
       `cannot talk to node ${source}: its data directory is an older copy: expected entry ${index} ` +
       `of term ${term}, which it acknowledged, and found entry ${started.index} of term ` +
-      `${started.term}; restore the latest copy, or replace the member`
+      `${started.term}; start it with the directory on which it last ran, or replace the member`
     );
   }
 }

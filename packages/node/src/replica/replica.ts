@@ -168,7 +168,7 @@ export class Replica implements SnapshotGate {
     if (this.startIndex > 0 && snapshot === null && entries.length === 0) {
       throw new Error(
         `cannot start: expected a new data directory to have an empty state machine, found one ` +
-          `that has applied index ${this.startIndex}; delete its files, or restore the data directory`,
+          `that has applied index ${this.startIndex}; point dataDir at the original directory, or move the state machine's files aside`,
       );
     }
     const snapshotIndex = snapshot?.index ?? 0;

@@ -72,7 +72,8 @@ test("one line is logged for each change of the leader or its term, and none oth
 
 test("a removed node logs its removal once, including after a restart", () => {
   const removed = without(3);
-  const line = "warn was removed from the cluster; it can be stopped, and its data deleted";
+  const line =
+    "warn was removed from the cluster; stop it, and keep its data until you know that the cluster is healthy";
   expect(logged(FOLLOWER, removed, removed)).toEqual([line]);
   expect(logged(removed)).toEqual([line]);
 });

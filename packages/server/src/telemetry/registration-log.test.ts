@@ -1,5 +1,6 @@
 /** Tests which voters count as unregistered, and how excluded peers are reported. */
 import type { RaftStatus } from "@raftarium/node";
+import { foundingConfiguration } from "@raftarium/node";
 import { expect, test } from "vitest";
 import { unregisteredVoters, withExcludedPeers } from "./registration-log.ts";
 
@@ -28,7 +29,15 @@ test("a voter is unregistered until it has reported its directory id and stored 
 });
 
 test("a connected peer with a mismatched directory id is reported as unreachable", () => {
-  const reasons = withExcludedPeers(new Map([[2, null]]), { strangers: [2] });
+  const configuration = foundingConfiguration({});
+  const reasons = withExcludedPeers(new Map([[2, null]]), { strangers: [2], configuration });
   expect(reasons.get(2)).toContain("another data directory than the cluster knows");
-  expect(withExcludedPeers(new Map([[2, null]]), {}).get(2)).toBeNull();
+  expect(withExcludedPeers(new Map([[2, null]]), { configuration }).get(2)).toBeNull();
+});
+
+test("a restored node blames the restore for peers of another cluster", () => {
+  const identities = { clusterId: 555, directories: {} };
+  const configuration = { ...foundingConfiguration({}), identities };
+  const reason = withExcludedPeers(new Map(), { strangers: [2], configuration }).get(2);
+  expect(reason).toMatch(/this node was restored.*leave them running, and replace this member/);
 });
